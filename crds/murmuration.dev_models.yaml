@@ -550,6 +550,15 @@ spec:
                               message: learning.optimizer.momentum must be a decimal number in quotes such as "0.9".
                             - rule: self.matches(r'^0([.][0-9]*)?$') || !self.matches(r'^[0-9.]+$')
                               message: learning.optimizer.momentum must be below "1" such as "0.9".
+                        maxVelocity:
+                          description: 'With momentum: largest norm of the velocity, as decimal text. No step is longer than learningRate times this. Default: "5".'
+                          type: string
+                          maxLength: 25
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
+                              message: learning.optimizer.maxVelocity must be a decimal number in quotes such as "5".
+                            - rule: "!self.matches(r'^0([.]0*)?$')"
+                              message: learning.optimizer.maxVelocity must be more than zero such as "5".
                         decaySteps:
                           description: "Learning rate decay: the rate is learningRate / (1 + age / decaySteps), where age is the number of updates. Ignored with preset: pegasos. Default: no decay."
                           type: integer

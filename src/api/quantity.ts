@@ -78,3 +78,13 @@ export const decimal = (field: string, example: string) =>
       holds: (self) => DECIMAL.test(self),
     },
   ]);
+
+/** A decimal number above zero. */
+export const positiveDecimal = (field: string, example: string) =>
+  ruled(decimal(field, example), [
+    {
+      cel: `!self.matches(r'^0([.]0*)?$')`,
+      says: `${field} must be more than zero such as "${example}".`,
+      holds: (self) => Number(self) !== 0,
+    },
+  ]);

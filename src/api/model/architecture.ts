@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { fileDigest, filePath, fileUrl, objectName } from '../metadata.ts';
-import { decimal } from '../quantity.ts';
+import { positiveDecimal } from '../quantity.ts';
 import { atMostOne, exactlyOne, ruled, whole } from '../rules.ts';
 
 /** Predefined architectures. */
@@ -82,13 +82,7 @@ export const architecture = ruled(
     vocabulary: whole(2, 10_000_000)
       .optional()
       .describe('For preset: text. Number of tokens. Features are token ids from 0 to vocabulary - 1.'),
-    lambda: ruled(decimal('architecture.lambda', '0.0001'), [
-      {
-        cel: `!self.matches(r'^0([.]0*)?$')`,
-        says: 'architecture.lambda must be more than zero such as "0.0001".',
-        holds: (self) => Number(self) !== 0,
-      },
-    ])
+    lambda: positiveDecimal('architecture.lambda', '0.0001')
       .optional()
       .describe('For preset: pegasos. Strength of the regularisation. Default: "0.0001".'),
   }),

@@ -1,16 +1,12 @@
 import { z } from 'zod';
-import { decimal } from '../quantity.ts';
+import { decimal, positiveDecimal } from '../quantity.ts';
 import { ruled, whole } from '../rules.ts';
+
+const DEFAULT_MAX_VELOCITY = '5';
 
 export const optimizer = z.object({
   name: z.enum(['sgd', 'adam']).default('sgd').describe('Optimizer of the training steps.'),
-  learningRate: ruled(decimal('learning.optimizer.learningRate', '0.3'), [
-    {
-      cel: `!self.matches(r'^0([.]0*)?$')`,
-      says: 'learning.optimizer.learningRate must be more than zero such as "0.3".',
-      holds: (self) => Number(self) !== 0,
-    },
-  ])
+  learningRate: positiveDecimal('learning.optimizer.learningRate', '0.3')
     .default('0.3')
     .describe('Learning rate, as decimal text.'),
   momentum: ruled(decimal('learning.optimizer.momentum', '0.9'), [
@@ -24,6 +20,12 @@ export const optimizer = z.object({
     .describe(
       'Share of the last step that is added to the next one, as decimal text. Ignored with name: adam and preset: pegasos. ' +
         'Default: "0".',
+    ),
+  maxVelocity: positiveDecimal('learning.optimizer.maxVelocity', DEFAULT_MAX_VELOCITY)
+    .optional()
+    .describe(
+      'With momentum: largest norm of the velocity, as decimal text. No step is longer than learningRate times this. ' +
+        `Default: "${DEFAULT_MAX_VELOCITY}".`,
     ),
   decaySteps: whole(1, 1_000_000_000)
     .optional()
@@ -44,9 +46,15 @@ export interface StepSize {
   readonly learningRate: number;
   /** Share of the last step that is added to the next one. */
   readonly momentum: number;
+  /** With momentum, a step is at most so many times as long as the learning rate. */
+  readonly maxVelocity: number;
 }
 
-/** Learning rate and momentum of an optimizer, with what is used where the spec has none. */
-export function stepSizeOf({ learningRate, momentum = '0' }: z.output<typeof optimizer>): StepSize {
-  return { learningRate: Number(learningRate), momentum: Number(momentum) };
+/** The numbers of an optimizer, with what is used where the spec has none. */
+export function stepSizeOf({
+  learningRate,
+  momentum = '0',
+  maxVelocity = DEFAULT_MAX_VELOCITY,
+}: z.output<typeof optimizer>): StepSize {
+  return { learningRate: Number(learningRate), momentum: Number(momentum), maxVelocity: Number(maxVelocity) };
 }

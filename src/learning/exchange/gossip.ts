@@ -3,6 +3,12 @@ import { type MergeRule, mergeShare } from './merge.ts';
 import { type Opened, type Own, type Parcel, rangeOf, type Strategy } from './strategy.ts';
 
 /**
+ * Momentum follows a merge only if the two models are less than so many exchanges apart. A validator that is new or was away catches up in
+ * one large move, and must not keep moving after it.
+ */
+const FOLLOWED_EXCHANGES = 4;
+
+/**
  * Gossip learning, Algorithm 1 (Ormandi, Hegedus, Jelasity 2013): models are merged by age, and the result has the higher age.
  * With more than one part, the parts are sent in turn, and each has its own age (Hegedus, Danner, Jelasity 2021), so that an older
  * part counts by the updates that it has seen.
@@ -12,6 +18,8 @@ export class GossipStrategy implements Strategy {
   readonly #rule: MergeRule;
   readonly #ages: number[];
   #next = 0;
+  /** The last own training: the age after it, and its number of updates. */
+  #last = { age: 0, steps: 0 };
 
   /** @param parts into how many parts the weights are cut; one is sent at a time */
   constructor(rule: MergeRule, parts = 1) {
@@ -21,6 +29,7 @@ export class GossipStrategy implements Strategy {
 
   reset(own: Own): void {
     this.#ages.fill(own.age);
+    this.#last = { age: own.age, steps: 0 };
   }
 
   outgoing(own: Own): Parcel {
@@ -42,7 +51,8 @@ export class GossipStrategy implements Strategy {
       flat = own.flat.slice();
       flat.set(weights, rangeOf(part, flat.length)[0]);
     }
-    return { parcel, flat, share: mergeShare(this.#rule, this.#ages[part.index] ?? 0, age) };
+    const isFollowed = Math.abs(age - this.#last.age) < FOLLOWED_EXCHANGES * this.#last.steps;
+    return { parcel, flat, share: mergeShare(this.#rule, this.#ages[part.index] ?? 0, age), isFollowed };
   }
 
   merge(own: Own, { parcel, flat, share }: Opened, force: number): void {
@@ -57,7 +67,8 @@ export class GossipStrategy implements Strategy {
     return true;
   }
 
-  trained(_own: Own, steps: number): void {
+  trained({ age }: Own, steps: number): void {
+    this.#last = { age, steps };
     for (let i = 0; i < this.#ages.length; i++) this.#ages[i] = (this.#ages[i] ?? 0) + steps;
   }
 }

@@ -12,6 +12,8 @@ import type { Trainee } from './trainee.ts';
 
 /** From this share on, a merge replaces the own model, and its running average starts again. */
 const TAKEOVER_SHARE = 0.9;
+/** Momentum does not follow a model that is further away than this, relative to the norm of the own weights. */
+const FOLLOWED_DISTANCE = 0.5;
 const EQUAL: Sender = { relation: 'peer', trust: 1 };
 
 export interface ParticipantParts {
@@ -97,7 +99,7 @@ export class Participant {
     // Between an aggregator and its members the age identifies the round, and is not limited.
     const age = told.way === 'peer' ? Math.min(told.age, believableAge(this.own.age, ages)) : told.age;
     const parcel = { ...told, age };
-    const { strategy, guard } = this.#parts;
+    const { strategy, guard, trainee } = this.#parts;
     const opened = strategy.open(this.own, parcel, relation);
     if (typeof opened === 'string') return this.#refused(`Message refused: ${opened}.`);
     const isWhole = opened.isWhole === true;
@@ -106,8 +108,15 @@ export class Participant {
     if (reason !== undefined) {
       return { ...measured, age: this.own.age, accepted: false, isNews, reason: `Message refused: ${reason}.` };
     }
+    const share = opened.share * force;
+    const isTakeover = share >= TAKEOVER_SHARE;
+    // Momentum would make a harmful model that passed the guard more harmful.
+    const isHarmless = measured.gain >= 0 && measured.distance < FOLLOWED_DISTANCE;
+    if (opened.isFollowed === true && isHarmless && !isTakeover) {
+      trainee.followMerge?.(this.own.flat, opened.flat, share, this.own.age);
+    }
     strategy.merge(this.own, opened, force);
-    if (opened.share * force >= TAKEOVER_SHARE) this.#average.restart(this.own.flat);
+    if (isTakeover) this.#average.restart(this.own.flat);
     return { ...measured, age: this.own.age, accepted: true, isNews };
   }
 

@@ -39,6 +39,8 @@ export interface Opened {
   readonly share: number;
   /** Whether it replaces the own model instead of being merged. */
   readonly isWhole?: boolean;
+  /** Whether the momentum of training follows the merge. */
+  readonly isFollowed?: boolean;
 }
 
 /**

@@ -15,6 +15,8 @@ export interface Trainee {
    * @throws ModelError when training diverged; the weights are then as before
    */
   train(weights: Float32Array, age: number): { readonly steps: number; readonly loss: number };
+  /** Called before `received` is merged into `weights` with this share, so that the momentum can follow. Absent where there is none. */
+  followMerge?(weights: Float32Array, received: Float32Array, share: number, age: number): void;
   /** Mean loss on the rows of the shared probe. */
   probe(weights: Float32Array): number;
   /** The same for what `mergeInto` would make of the weights. Without it they are merged in a copy, which needs more memory. */

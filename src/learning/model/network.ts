@@ -3,6 +3,7 @@ import { stepSizeOf } from '../../api/index.ts';
 import type { LearnableModelSpec } from '../spec.ts';
 import type { Backend } from './backend.ts';
 import { rateAt } from './learning-rate.ts';
+import { followedShare } from './momentum.ts';
 import { layersOf } from './simd/layers.ts';
 import { SimdTrainer } from './simd/simd-trainer.ts';
 import { TensorFlowTrainer } from './tensorflow-trainer.ts';
@@ -14,11 +15,12 @@ import { type Layout, layoutOf } from './weight-layout.ts';
  * pooling are computed by SimdTrainer, which is faster than the WebAssembly backend of TensorFlow.js at all sizes that were measured.
  * Everything else is computed by TensorFlow.js, and so is everything if native TensorFlow is installed.
  */
-export class Network implements Trainer {
+export class Network implements Omit<Trainer, 'follow'> {
   readonly layout: Layout;
   /** Whether the model has convolutions. */
   readonly isConvolutional: boolean;
   readonly #trainer: Trainer;
+  readonly #followed: number;
 
   /** @param model belongs to the network from now on */
   constructor(
@@ -38,6 +40,7 @@ export class Network implements Trainer {
     );
     this.isConvolutional = model.layers.some((layer) => layer.getClassName().includes('Conv'));
     this.#trainer = this.#trainerOf(backend, model, spec, columns, classes);
+    this.#followed = followedShare(stepSizeOf(spec.learning.optimizer).momentum, spec.learning.localSteps);
   }
 
   write(flat: Float32Array): void {
@@ -46,6 +49,11 @@ export class Network implements Trainer {
 
   blend(flat: Float32Array, share: number): void {
     this.#trainer.blend(flat, share);
+  }
+
+  /** See Trainee.followMerge. */
+  followMerge(weights: Float32Array, received: Float32Array, share: number, age: number): void {
+    this.#trainer.follow(weights, received, this.#followed * share, age);
   }
 
   read(into: Float32Array): boolean {
@@ -73,9 +81,9 @@ export class Network implements Trainer {
   ): Trainer {
     const { batchSize } = learning;
     const { name, decaySteps } = learning.optimizer;
-    const { learningRate, momentum } = stepSizeOf(learning.optimizer);
+    const { learningRate, momentum, maxVelocity } = stepSizeOf(learning.optimizer);
     const rate = (age: number): number => rateAt(learningRate, decaySteps, age - 1);
-    const terms = { momentum, rate };
+    const terms = { momentum, maxVelocity, rate };
     const isPegasos = architecture.preset === 'pegasos';
     const optimizer = isPegasos ? { lambda: architecture.lambda } : name;
     const tensorFlow = new TensorFlowTrainer(backend, model, this.layout, { optimizer, ...terms, columns, classes });

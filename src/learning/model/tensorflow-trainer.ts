@@ -1,14 +1,14 @@
 import type { GradSaveFunc, Optimizer, Scalar, Tensor, Variable } from '@tensorflow/tfjs-core';
 import type { LayersModel } from '@tensorflow/tfjs-layers';
 import type { Backend } from './backend.ts';
+import type { MomentumTerms } from './momentum.ts';
+import { TensorFlowMomentum } from './tensorflow-momentum.ts';
 import type { Trainer } from './trainer.ts';
 import { allFinite, type Layout, mergeInto, type Slot } from './weight-layout.ts';
 
 /** How a TensorFlowTrainer learns. */
-export interface TensorFlowTerms {
+export interface TensorFlowTerms extends MomentumTerms {
   readonly optimizer: 'sgd' | 'adam' | { readonly lambda: string | undefined };
-  /** Share of the last step that a step of sgd keeps, 0..1. */
-  readonly momentum: number;
   /** Learning rate of the step that leads to this age. */
   readonly rate: (age: number) => number;
   /** How many numbers a record has. */
@@ -23,7 +23,7 @@ export class TensorFlowTrainer implements Trainer {
   readonly #layout: Layout;
   readonly #variables: readonly Variable[];
   readonly #trainable: Variable[];
-  readonly #optimizer: Optimizer | Pegasos;
+  readonly #optimizer: Optimizer | TensorFlowMomentum | Pegasos;
   readonly #rate: (age: number) => number;
   readonly #columns: number;
   readonly #classes: number;
@@ -39,7 +39,7 @@ export class TensorFlowTrainer implements Trainer {
     this.#trainable = model.trainableWeights.map((weight) => weight.read() as Variable);
     this.#rate = rate;
     if (typeof optimizer === 'object') this.#optimizer = new Pegasos(backend, optimizer.lambda);
-    else if (optimizer === 'sgd' && momentum > 0) this.#optimizer = backend.core.train.momentum(rate(1), momentum);
+    else if (optimizer === 'sgd' && momentum > 0) this.#optimizer = new TensorFlowMomentum(backend, terms);
     else this.#optimizer = backend.core.train[optimizer](rate(1));
   }
 
@@ -54,6 +54,15 @@ export class TensorFlowTrainer implements Trainer {
       mergeInto(values, flat.subarray(offset, offset + length), share);
       return values;
     });
+  }
+
+  follow(from: Float32Array, to: Float32Array, share: number, age: number): void {
+    if (!(this.#optimizer instanceof TensorFlowMomentum)) return;
+    const factor = -share / this.#rate(age);
+    for (const [nth, { offset, length }] of this.#layout.slots.entries()) {
+      const change = to.subarray(offset, offset + length).map((x, i) => factor * (x - (from[offset + i] as number)));
+      this.#optimizer.add(this.#variables[nth] as Variable, change);
+    }
   }
 
   read(into: Float32Array): boolean {
@@ -78,6 +87,8 @@ export class TensorFlowTrainer implements Trainer {
           : this.#crossEntropy(logits, targets);
       }, this.#trainable);
       if (this.#optimizer instanceof Pegasos) this.#optimizer.step(this.#trainable, grads, age);
+      else if (this.#optimizer instanceof TensorFlowMomentum)
+        this.#optimizer.step(this.#trainable, grads, this.#rate(age));
       else {
         this.#setRate(this.#optimizer, age);
         this.#optimizer.applyGradients(grads);

@@ -7,6 +7,8 @@ export interface Trainer {
   write(flat: Float32Array): void;
   /** Moves the weights towards others, by this share of the way. */
   blend(flat: Float32Array, share: number): void;
+  /** Changes the momentum as if the step that led to `age` had also moved the weights by `share * (to - from)`. Without momentum it does nothing. */
+  follow(from: Float32Array, to: Float32Array, share: number, age: number): void;
   /** Copies the weights out if all are finite numbers. @returns whether they are */
   read(into: Float32Array): boolean;
   /** Trains one step on rows of scaled features; `age` is the model's age after it. @returns the mean loss before the step */

@@ -113,6 +113,7 @@ export class Engine {
       layout: network.layout,
       guessing: evaluator.guessing,
       train: (weights, age) => this.#train(weights, age),
+      followMerge: (...merge) => network.followMerge(...merge),
       probe: (weights) => evaluator.evaluate(weights, judged).loss,
       probeMerged: (weights, received, share) => evaluator.evaluateMerged(weights, received, share, judged).loss,
     };

@@ -673,6 +673,12 @@ const MODELS: readonly Case[] = [
   ),
   learning('with only a learning rate', { optimizer: { learningRate: '0.05' } }),
   learning('with momentum', { optimizer: { learningRate: '0.1', momentum: '0.9' } }),
+  learning('with a limit of the velocity', { optimizer: { momentum: '0.9', maxVelocity: '20' } }),
+  learning(
+    'with no velocity at all',
+    { optimizer: { maxVelocity: '0' } },
+    'learning.optimizer.maxVelocity must be more than zero',
+  ),
   learning('with a momentum of one', { optimizer: { momentum: '1' } }, 'learning.optimizer.momentum must be below "1"'),
   learning('with an unknown optimizer', { optimizer: { name: 'adagrad' } }, 'supported values: "sgd", "adam"'),
   learning('with a limit that is not used', { mergeLimit: 5 }, 'learning.mergeLimit is required with merge: limited'),

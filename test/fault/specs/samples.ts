@@ -278,6 +278,7 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
   'Model.data.scale': decimalText,
   'Model.data.users.maxRows': { valid: [2000], alongside: { 'data.users.maxRowsPerUser': 1 } },
   'Model.learning.optimizer.learningRate': decimalText,
+  'Model.learning.optimizer.maxVelocity': { valid: ['0.5', '1000'], nonsense: ['0', '-1', ''] },
   'Model.learning.optimizer.momentum': { valid: ['0', '0.9'], nonsense: ['1', '0,9', ''] },
   'Model.learning.optimizer.decaySteps': { valid: [2000] },
   'Model.learning.merge': { valid: ['mean'], nonsense: ['limited'], alongside: { 'learning.mergeLimit': undefined } },

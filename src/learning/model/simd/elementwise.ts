@@ -2,7 +2,8 @@ import { add, type Code, get, type Local, number, programOf, repeat, set, spread
 import { loadProgram, type WasmMemory } from './wasm-engine.ts';
 
 const BYTES = Float32Array.BYTES_PER_ELEMENT;
-const VECTOR = 4;
+/** Numbers in a vector. */
+export const VECTOR = 4;
 
 /** What a program computes with each number of some arrays, for four of them at once. */
 export interface Elementwise {

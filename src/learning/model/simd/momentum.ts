@@ -1,37 +1,76 @@
+import type { MomentumTerms } from '../momentum.ts';
 import { type Elementwise, type ElementwiseProgram, loadElementwise } from './elementwise.ts';
 import { LEAST, type Optimizer, type OptimizerSpace } from './optimizer.ts';
-import { get, load4, multiplyAdd4, set, store4, unlessTiny4 } from './wasm-code.ts';
+import { eachPiece, type Placement } from './placement.ts';
+import { loadSumOfSquares, type SumOfSquares } from './sum-of-squares.ts';
+import { get, load4, multiply4, multiplyAdd4, set, store4, unlessTiny4 } from './wasm-code.ts';
 import type { WasmMemory } from './wasm-engine.ts';
 
-const MOVE: Elementwise = {
-  arrays: 3,
-  factors: 3,
+const ADD_GRADIENTS: Elementwise = {
+  arrays: 2,
+  factors: 2,
   variables: 1,
-  body: ([weight = [], velocity = [], gradient = []], [momentum = [], minusRate = [], least = []], [speed = 0]) => [
+  body: ([velocity = [], gradient = []], [momentum = [], least = []], [speed = 0]) => [
     ...set(speed, multiplyAdd4(load4(velocity, 0), momentum, load4(gradient, 0))),
     ...store4(velocity, 0, unlessTiny4(speed, least)),
+  ],
+};
+
+const MOVE: Elementwise = {
+  arrays: 2,
+  factors: 2,
+  variables: 1,
+  body: ([weight = [], velocity = []], [kept = [], minusRate = []], [speed = 0]) => [
+    ...set(speed, multiply4(load4(velocity, 0), kept)),
+    ...store4(velocity, 0, get(speed)),
     ...store4(weight, 0, multiplyAdd4(get(speed), minusRate, load4(weight, 0))),
   ],
 };
 
-/** Gradient descent with momentum: v = momentum v + gradient, w = w - rate v. TensorFlow.js takes the same steps. */
+type Space = OptimizerSpace & Pick<Placement, 'layers'>;
+
+/** Gradient descent with momentum; see MomentumTerms. */
 export class Momentum implements Optimizer {
-  readonly #space: OptimizerSpace;
-  readonly #momentum: number;
+  readonly #space: Space;
+  readonly #terms: MomentumTerms;
+  readonly #addGradients: ElementwiseProgram;
+  readonly #sumOfSquares: SumOfSquares;
   readonly #move: ElementwiseProgram;
 
-  constructor(memory: WasmMemory, space: OptimizerSpace, momentum: number) {
+  constructor(memory: WasmMemory, space: Space, terms: MomentumTerms) {
     this.#space = space;
-    this.#momentum = momentum;
+    this.#terms = terms;
+    this.#addGradients = loadElementwise(memory, ADD_GRADIENTS);
+    this.#sumOfSquares = loadSumOfSquares(memory, space.factors);
     this.#move = loadElementwise(memory, MOVE);
   }
 
-  begin(rate: number): void {
-    this.#space.numbers.set([this.#momentum, -rate, LEAST], this.#space.factors);
+  begin(): void {
+    this.#space.numbers.set([this.#terms.momentum, LEAST], this.#space.factors);
   }
 
   move(weights: number, gradients: number, count: number): void {
     const { kept, factors } = this.#space;
-    this.#move([weights, kept + weights, gradients], count, factors);
+    this.#addGradients([kept + weights, gradients], count, factors);
+  }
+
+  end(rate: number): void {
+    const { numbers, layers, weights, kept, factors } = this.#space;
+    let squares = 0;
+    eachPiece(layers, (position, start, end) => {
+      squares += this.#sumOfSquares(kept + position, end - start);
+    });
+    numbers.set([Math.min(1, this.#terms.maxVelocity / Math.sqrt(squares)), -rate], factors);
+    this.#move([0, kept], weights, factors);
+  }
+
+  /** Adds `factor * (to - from)` to the velocity. */
+  add(from: Float32Array, to: Float32Array, factor: number): void {
+    const { numbers, layers, kept } = this.#space;
+    eachPiece(layers, (position, start, end) => {
+      for (let i = start, at = kept + position; i < end; i++, at++) {
+        numbers[at] = (numbers[at] as number) + factor * ((to[i] as number) - (from[i] as number));
+      }
+    });
   }
 }

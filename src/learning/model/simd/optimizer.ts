@@ -4,6 +4,8 @@ export interface Optimizer {
   begin(rate: number): void;
   /** Moves weights against their gradients. The count is a multiple of four. */
   move(weights: number, gradients: number, count: number): void;
+  /** Ends the step. An optimizer that needs all gradients first moves the weights only now. */
+  end?(rate: number): void;
 }
 
 /** Memory of an optimizer. */

@@ -155,3 +155,21 @@ function withWeights(
 }
 
 export const padded = (count: number, block: number): number => Math.ceil(count / block) * block;
+
+/** Calls `use` for each piece of the flat weights that is also in one piece in memory. */
+export function eachPiece(
+  layers: readonly PlacedLayer[],
+  use: (position: number, start: number, end: number) => void,
+): void {
+  let start = 0;
+  for (const layer of layers) {
+    if (layer.kind === 'pooling') continue;
+    const { inputs, hasBias, kernel, bias, width, given } = layer;
+    const { channels } = given;
+    const [pieces, length] = width === channels ? [1, inputs * channels] : [inputs, channels];
+    for (let i = 0; i < pieces; i++, start += length) use(kernel + i * width, start, start + length);
+    if (!hasBias) continue;
+    use(bias, start, start + channels);
+    start += channels;
+  }
+}

@@ -1,3 +1,4 @@
+import type { MomentumTerms } from '../momentum.ts';
 import type { Trainer } from '../trainer.ts';
 import { allFinite, mergeInto } from '../weight-layout.ts';
 import { Adam } from './adam.ts';
@@ -8,7 +9,7 @@ import { Momentum } from './momentum.ts';
 import { loadMultiplyAdd, ROWS } from './multiply.ts';
 import type { Optimizer } from './optimizer.ts';
 import { loadPixelPrograms } from './pixels.ts';
-import { type PlacedLayer, type Placement, placementOf } from './placement.ts';
+import { eachPiece, type PlacedLayer, type Placement, placementOf } from './placement.ts';
 import { ComputedPooling } from './pooling-layer.ts';
 import { loadRelu } from './relu.ts';
 import { createMemory } from './wasm-engine.ts';
@@ -17,10 +18,8 @@ import { ComputedWeighted } from './weighted-layer.ts';
 const FLOAT_BYTES = Float32Array.BYTES_PER_ELEMENT;
 
 /** How a SimdTrainer learns. */
-export interface SimdTerms {
+export interface SimdTerms extends MomentumTerms {
   readonly optimizer: 'sgd' | 'adam';
-  /** Share of the last step that a step of sgd keeps, 0..1. */
-  readonly momentum: number;
   /** Learning rate of the step that leads to this age. */
   readonly rate: (age: number) => number;
   /** Most rows in a step. */
@@ -69,27 +68,31 @@ export class SimdTrainer implements Trainer {
     numbers.fill(1, place.ones, place.ones + ROWS);
     const space = { ...place, numbers, multiplyAdd, pixels: loadPixelPrograms(memory), relu: loadRelu(memory) };
     if (isAdam) return new SimdTrainer(place, terms, space, new Adam(memory, space));
-    const momentum = hasMomentum ? new Momentum(memory, space, terms.momentum) : undefined;
+    const momentum = hasMomentum ? new Momentum(memory, space, terms) : undefined;
     return new SimdTrainer(place, terms, space, momentum);
   }
 
   write(flat: Float32Array): void {
-    this.#eachRow((position, start, end) => this.#numbers.set(flat.subarray(start, end), position));
+    eachPiece(this.#place.layers, (position, start, end) => this.#numbers.set(flat.subarray(start, end), position));
   }
 
   blend(flat: Float32Array, share: number): void {
-    this.#eachRow((position, start, end) => {
+    eachPiece(this.#place.layers, (position, start, end) => {
       mergeInto(this.#numbers.subarray(position, position + end - start), flat.subarray(start, end), share);
     });
   }
 
+  follow(from: Float32Array, to: Float32Array, share: number, age: number): void {
+    if (this.#optimizer instanceof Momentum) this.#optimizer.add(from, to, -share / this.#terms.rate(age));
+  }
+
   read(into: Float32Array): boolean {
     let isSound = true;
-    this.#eachRow((position, start, end) => {
+    eachPiece(this.#place.layers, (position, start, end) => {
       isSound &&= allFinite(this.#numbers.subarray(position, position + end - start));
     });
     if (!isSound) return false;
-    this.#eachRow((position, start, end) => {
+    eachPiece(this.#place.layers, (position, start, end) => {
       into.set(this.#numbers.subarray(position, position + end - start), start);
     });
     return true;
@@ -106,6 +109,7 @@ export class SimdTrainer implements Trainer {
     for (const layer of this.#layers.toReversed()) {
       layer.learn(rows, (weights, count, addGradients) => this.#move(weights, count, addGradients));
     }
+    this.#optimizer?.end?.(rate);
     return loss / rows;
   }
 
@@ -127,21 +131,6 @@ export class SimdTrainer implements Trainer {
 
   dispose(): void {
     // The memory is freed with this object.
-  }
-
-  /** Calls `copy` for each piece of the flat weights that is also in one piece here. */
-  #eachRow(copy: (position: number, start: number, end: number) => void): void {
-    let start = 0;
-    for (const layer of this.#place.layers) {
-      if (layer.kind === 'pooling') continue;
-      const { inputs, hasBias, kernel, bias, width, given } = layer;
-      const { channels } = given;
-      const [pieces, length] = width === channels ? [1, inputs * channels] : [inputs, channels];
-      for (let i = 0; i < pieces; i++, start += length) copy(kernel + i * width, start, start + length);
-      if (!hasBias) continue;
-      copy(bias, start, start + channels);
-      start += channels;
-    }
   }
 
   #compute(features: Float32Array, rows: number): void {

@@ -21,14 +21,18 @@ const trainee: Trainee = {
   probe: ([first = 0]) => Math.abs(10 - first),
 };
 
-function participant(learning: object = {}, guard = new Guard(trainee, { clips: false, alike: false })): Participant {
+function participant(
+  learning: object = {},
+  guard = new Guard(trainee, { clips: false, alike: false }),
+  own = trainee,
+): Participant {
   const { learning: chosen } = ModelSpec.parse({
     data: { source: { builtin: 'digits' }, classes: 10 },
     learning: { ...learning, compression: { bits: 32, ...(learning as { compression?: object }).compression } },
   });
   return new Participant({
     uid: 'uid-1',
-    trainee,
+    trainee: own,
     start: new Float32Array(4),
     strategy: createStrategy(chosen, layout.size),
     packing: packingOf(chosen.compression),
@@ -84,5 +88,50 @@ describe('a frame for users', () => {
     const before = judged();
     for (let i = 0; i < 40; i++) one.blend(fair.frame(), { maxShare: 0.2 });
     expect(judged()).toEqual(before);
+  });
+});
+
+describe('momentum', () => {
+  /** What momentum is told when a validator with weights of 6 at age 100 merges these models. */
+  function followed(
+    models: readonly (readonly [weight: number, age: number])[],
+    { learning = {}, trust = 1, isTrained = true } = {},
+  ) {
+    const told: number[][] = [];
+    const followMerge: Trainee['followMerge'] = (own, received, share) =>
+      void told.push([own[0]!, received[0]!, share]);
+    const [receiver, sender] = [participant(learning, undefined, { ...trainee, followMerge }), participant(learning)];
+    receiver.load(new Float32Array(4).fill(5), 99);
+    receiver.update();
+    if (!isTrained) receiver.load(receiver.own.flat, 100);
+    for (const [weight, age] of models) {
+      sender.load(new Float32Array(4).fill(weight), age);
+      expect(receiver.merge(sender.message()!, { relation: 'peer', trust }).accepted).toBe(true);
+    }
+    return told;
+  }
+
+  it('follows a merge as far as the sender is trusted', () => {
+    expect(followed([[7, 100]])).toEqual([[6, 7, 0.5]]);
+    expect(followed([[7, 100]], { trust: 0.5 })).toEqual([[6, 7, 0.25]]);
+  });
+
+  it.each<[string, ...Parameters<typeof followed>]>([
+    ['a model that makes the own one worse', [[5, 100]], {}],
+    ['a distant model', [[10, 100]], {}],
+    ['a late model', [[7, 90]], {}],
+    [
+      'any of the models with which a validator catches up',
+      [
+        [7, 110],
+        [7, 110],
+      ],
+      {},
+    ],
+    ['a model that replaces the own one', [[7, 102]], { learning: { merge: 'limited', mergeLimit: 1 } }],
+    ['a model that arrives before loaded weights were trained', [[7, 100]], { isTrained: false }],
+    ['the strategy outer, which has a momentum of its own', [[7, 100]], { learning: { strategy: 'outer' } }],
+  ])('does not follow %s', (_, ...merges) => {
+    expect(followed(...merges)).toEqual([]);
   });
 });

@@ -21,6 +21,7 @@ const flat = layer('Flatten');
 const SAME = { padding: 'same' };
 const ADAM = { optimizer: { name: 'adam', learningRate: '0.01', decaySteps: 50 } };
 const MOMENTUM = { optimizer: { learningRate: '0.1', decaySteps: 50, momentum: '0.9' } };
+const LIMITED = { optimizer: { ...MOMENTUM.optimizer, maxVelocity: '0.3' } };
 /** Does nothing, but models with it are computed by TensorFlow.js. */
 const DROPOUT = layer('Dropout', { rate: 0 });
 
@@ -56,6 +57,8 @@ describe('a model learns as in TensorFlow.js', () => {
     ['reshaped records', [image(6, 6), flat, dense(10)], {}],
     ['a falling learning rate', [dense(32, RELU), dense(10)], { optimizer: { learningRate: '0.5', decaySteps: 5 } }],
     ['momentum', [dense(70, RELU), dense(10)], MOMENTUM],
+    ['a limited velocity, with padding', [dense(70, RELU), dense(13), dense(10)], LIMITED],
+    ['a limited velocity, with convolutions', [image(6, 6, 1), convolution(8, 3), flat, dense(10)], LIMITED],
     ['adam', [dense(70, RELU), dense(10)], ADAM],
     [
       'convolutions and pooling',
@@ -104,10 +107,13 @@ describe('a model learns as in TensorFlow.js', () => {
       const features = records(rows);
       const labels = Int32Array.from({ length: rows }, () => Math.floor(random() * CLASSES));
       expect(fast.step(features, labels, age)).toBeCloseTo(slow.step(features, labels, age), 5);
-      // As after a merge: momentum stays.
+      // A merge, which momentum follows.
       if (age === STEPS / 2) {
         const merged = weightsOf(slow).map((weight) => weight / 2);
-        for (const network of [fast, slow]) network.write(merged);
+        for (const network of [fast, slow]) {
+          network.followMerge(weightsOf(network), merged, 0.2, age);
+          network.write(merged);
+        }
       }
     }
     expectClose(weightsOf(fast), weightsOf(slow));
@@ -135,5 +141,47 @@ describe('a model learns as in TensorFlow.js', () => {
     const [one, other] = [await networkOf(series, {}), await networkOf([DROPOUT, ...series], {})];
     const record = Float32Array.from({ length: COLUMNS }, Math.cos);
     expectClose(one.logits(record), other.logits(record));
+  });
+});
+
+describe.each([
+  ['with vector instructions', []],
+  ['in TensorFlow.js', [DROPOUT]],
+])('momentum %s', (_, first) => {
+  const layers = [...first, dense(10, { use_bias: false })];
+  /** How far a step on one record moves each weight. A record of zeros has no gradient. */
+  const moveOf = (network: Network, feature: number): Float32Array => {
+    const before = weightsOf(network);
+    network.step(new Float32Array(COLUMNS).fill(feature), Int32Array.of(3), 1);
+    return weightsOf(network).map((weight, i) => weight - before[i]!);
+  };
+
+  it.each([
+    [{}, 0.25],
+    [{ optimizer: { learningRate: '0.2', momentum: '0.5', maxVelocity: '7' } }, 1.4],
+  ])('takes no step that is longer than rate times maxVelocity: %j', async (learning, length) => {
+    const network = await networkOf(layers, learning);
+    network.write(new Float32Array(network.layout.size));
+    expect(Math.hypot(...moveOf(network, 1000))).toBeCloseTo(length, 4);
+    network.dispose();
+  });
+
+  it.each([
+    [{ localSteps: 1 }, 0.0036],
+    [{ localSteps: 100 }, 0.00036],
+    [{ optimizer: { learningRate: '0.3' } }, 0],
+    [ADAM, 0],
+  ])('continues a merge of 0.05 in the next step, if there is momentum: %j', async (learning, moved) => {
+    const network = await networkOf(layers, learning);
+    moveOf(network, 0);
+    const own = weightsOf(network);
+    network.followMerge(
+      own,
+      own.map((weight) => weight + 0.1),
+      0.5,
+      1,
+    );
+    expectClose(moveOf(network, 0), own.fill(moved));
+    network.dispose();
   });
 });

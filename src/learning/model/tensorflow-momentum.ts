@@ -1,0 +1,51 @@
+import type { NamedTensorMap, Variable } from '@tensorflow/tfjs-core';
+import type { Backend } from './backend.ts';
+import type { MomentumTerms } from './momentum.ts';
+
+/** Gradient descent with momentum; see MomentumTerms. The optimizer of TensorFlow.js can neither limit its velocity nor add to it. */
+export class TensorFlowMomentum {
+  readonly #core: Backend['core'];
+  readonly #terms: MomentumTerms;
+  /** By weight, from its first step on. */
+  readonly #velocities = new Map<Variable, Variable>();
+
+  constructor({ core }: Backend, terms: MomentumTerms) {
+    this.#core = core;
+    this.#terms = terms;
+  }
+
+  /** To be called within `tidy`. The norm stays a tensor, so that a GPU is not waited for. */
+  step(weights: readonly Variable[], gradients: NamedTensorMap, rate: number): void {
+    const core = this.#core;
+    const { momentum, maxVelocity } = this.#terms;
+    let squares = core.scalar(0);
+    for (const weight of weights) {
+      const gradient = gradients[weight.name];
+      if (gradient === undefined) continue;
+      squares = core.tidy(() => {
+        const velocity = this.#velocities.get(weight) ?? core.variable(core.zerosLike(weight), false);
+        this.#velocities.set(weight, velocity);
+        velocity.assign(core.add(core.mul(velocity, momentum), gradient));
+        return core.add(squares, core.sum(core.square(velocity)));
+      });
+    }
+    const kept = core.div(maxVelocity, core.maximum(core.sqrt(squares), maxVelocity));
+    for (const [weight, velocity] of this.#velocities) {
+      core.tidy(() => {
+        velocity.assign(core.mul(velocity, kept));
+        weight.assign(core.sub(weight, core.mul(velocity, rate)));
+      });
+    }
+  }
+
+  /** Adds to the velocity of a weight. One that is not trained has none. */
+  add(weight: Variable, values: Float32Array): void {
+    const core = this.#core;
+    const velocity = this.#velocities.get(weight);
+    core.tidy(() => velocity?.assign(core.add(velocity, core.tensor(values, weight.shape))));
+  }
+
+  dispose(): void {
+    for (const velocity of this.#velocities.values()) velocity.dispose();
+  }
+}
