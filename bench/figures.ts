@@ -37,7 +37,7 @@ export function row<Name extends string>(
 }
 
 /** Whether a value reaches its goal, undefined if there is no goal. */
-function isReached({ least, below, most }: Goal, value: number): boolean | undefined {
+function isReached(value: number, { least, below, most }: Goal = {}): boolean | undefined {
   if (least !== undefined) return value >= least;
   if (below !== undefined) return value < below;
   return most === undefined ? undefined : value <= most;
@@ -74,12 +74,12 @@ export const judged = <Name extends string>(
 ): Columns<Row<Name>> => ({
   goal: ({ name }) => inWords(goals[name]),
   reached: (row) => {
-    const reached = isReached(goals[row.name], of(row));
+    const reached = isReached(of(row), goals[row.name]);
     return reached === undefined ? '' : reached ? 'yes' : 'NO';
   },
 });
 
-function inWords({ least, below, most }: Goal): string {
+function inWords({ least, below, most }: Goal = {}): string {
   if (least !== undefined) return `>= ${least}`;
   if (below !== undefined) return `< ${below}`;
   return most === undefined ? '' : `<= ${most}`;

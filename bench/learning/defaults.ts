@@ -3,8 +3,8 @@ import { grid } from '../figures.ts';
 import type { Settings } from './measures.ts';
 import { NetworkTask } from './networks.ts';
 import { modelOf, runOf } from './processes/runs.ts';
-import { dataOf } from './races.ts';
 import { Fleet } from './simulator.ts';
+import { TASKS } from './tasks.ts';
 
 /** Learning rates and momentum to compare. The first is the default. */
 const PACES = [
@@ -33,7 +33,7 @@ export async function defaults({ nodes, seed, tell }: Settings): Promise<readonl
   for (const [name, exchanges] of Object.entries(RUNS)) {
     const run = runOf(name, { localSteps: 10 });
     const { partition } = run;
-    const task = await NetworkTask.load(modelOf(run).spec, dataOf(run.task));
+    const task = await NetworkTask.load(modelOf(run).spec, TASKS[run.task].read());
     const line = [name, String(exchanges)];
     for (const [learningRate, momentum] of PACES) {
       const terms = { learningRate, momentum, localSteps: run.localSteps, partition, seed };

@@ -3,10 +3,9 @@ import * as shared from '../figures.ts';
 /** Goals for the figures. */
 const GOALS = {
   speedup_8: { least: 3 },
-  speedup_16: {},
-  speedup_8_by_label: {},
   cnn_speedup_8: { least: 3 },
   mnist_speedup_8: { least: 3 },
+  mnist_cnn_speedup_8: { least: 3 },
   flights_speedup_8: { least: 3 },
   mu_err_10: { most: 0.173 },
   mu_err_50: { most: 0.094 },
@@ -30,13 +29,13 @@ const GOALS = {
   digits_mlp_mb: {},
 } as const satisfies Readonly<Record<string, shared.Goal>>;
 
-export type FigureName = keyof typeof GOALS;
+export type FigureName = keyof typeof GOALS | `${string}speedup_${string}`;
 export type Row = shared.Row<FigureName>;
 
 const COLUMNS: shared.Columns<Row> = {
   ...shared.measured,
   beside: ({ peer, peerValue }) => (peer === undefined ? '' : `${peerValue}, ${peer}`),
-  ...shared.judged(GOALS),
+  ...shared.judged<FigureName>(GOALS),
   detail: ({ detail }) => detail,
 };
 

@@ -3,19 +3,23 @@ import { writeFigures } from '../figures.ts';
 import { listed, type PartFigures, Parts, wholeNumber } from '../parts.ts';
 import { defaults } from './defaults.ts';
 import { type FigureName, type Row, table } from './figures.ts';
+import { hardships } from './hardships.ts';
 import { byz33, byzantine, compression, cycles, fedavg, int8, type Settings } from './measures.ts';
 import { newcomers } from './newcomers.ts';
 import { PROCESS_FLAGS, PROCESS_HELP, processFlags } from './processes/flags.ts';
 import { processes } from './processes/measures.ts';
 import { ownTable } from './processes/own-table.ts';
-import { speedup } from './speedup.ts';
+import { figuresOf, type RaceName } from './speedup/races.ts';
+import { speedup } from './speedup/speedup.ts';
+import { tune } from './speedup/tune.ts';
 import { stragglers } from './stragglers.ts';
 
 const PARTS = {
-  speedup: ['speedup_8', 'speedup_16', 'speedup_8_by_label'],
-  cnn_speedup: ['cnn_speedup_8'],
-  mnist_speedup: ['mnist_speedup_8'],
-  flights_speedup: ['flights_speedup_8'],
+  speedup: figuresOf('speedup'),
+  cnn_speedup: figuresOf('cnn_speedup'),
+  mnist_speedup: figuresOf('mnist_speedup'),
+  mnist_cnn_speedup: figuresOf('mnist_cnn_speedup'),
+  flights_speedup: figuresOf('flights_speedup'),
   cycles: ['mu_err_10', 'mu_err_50', 'mu_err_100', 'mu_err_200', 'mu_af_err_200', 'mu_af_cost_200'],
   fedavg: ['fedavg_gap_iid_100', 'fedavg_gap_single_100'],
   int8: ['int8_cost'],
@@ -33,6 +37,7 @@ const PARTS = {
   ],
   // Parts that print tables only, and run only if they are named.
   defaults: [],
+  hardships: [],
   compression: [],
   byzantine: [],
   newcomers: [],
@@ -52,13 +57,15 @@ processes.
   --data FILE     use your own table; a tenth of its rows is held out
   --label COLUMN  name or number of its label column (default: last)
   --fields YAML   for part table: the section data of a Model, without its source
+  --real          for speed-ups: also with validators in separate processes, and with Flower
+  --tune          for speed-ups: search the best learning rates and momenta instead, and write them to speedup/paces.json
   --help          show this help
 
 ${PROCESS_HELP}
 
 Part table trains the table in --data with four validators, and with scikit-learn's logistic regression.
 
-Parts and their figures (defaults, compression, byzantine, newcomers and table print tables only; byzantine takes long):
+Parts and their figures (those without figures print tables only; byzantine and mnist_cnn_speedup take long):
 ${listed(PARTS)}
 
 Examples:
@@ -79,6 +86,8 @@ const { values } = parseArgs({
     data: { type: 'string' },
     label: { type: 'string' },
     fields: { type: 'string' },
+    real: { type: 'boolean', default: false },
+    tune: { type: 'boolean', default: false },
     ...PROCESS_FLAGS,
     help: { type: 'boolean', default: false },
   },
@@ -100,18 +109,24 @@ const settings: Settings = {
 };
 
 const only = new Set(values.only?.split(','));
+const race = (name: RaceName): Promise<readonly Row[]> =>
+  values.tune
+    ? tune(name, tell)
+    : speedup(name, { ...settings, only, real: values.real ? processFlags(values) : undefined });
 const runs: Readonly<Record<PartName, () => Promise<readonly Row[]>>> = {
-  speedup: () => speedup('speedup', settings),
-  cnn_speedup: () => speedup('cnn_speedup', settings),
-  mnist_speedup: () => speedup('mnist_speedup', settings),
-  flights_speedup: () => speedup('flights_speedup', settings),
+  speedup: () => race('speedup'),
+  cnn_speedup: () => race('cnn_speedup'),
+  mnist_speedup: () => race('mnist_speedup'),
+  mnist_cnn_speedup: () => race('mnist_cnn_speedup'),
+  flights_speedup: () => race('flights_speedup'),
   cycles: () => cycles(settings),
   fedavg: () => fedavg(settings),
   int8: () => int8(settings),
   byz33: () => byz33(settings),
   stragglers: () => stragglers(settings),
-  processes: () => processes({ nodes: settings.nodes, tell, only, ...processFlags(values) }),
+  processes: () => processes({ ...settings, only, ...processFlags(values) }),
   defaults: () => defaults(settings),
+  hardships: () => hardships(settings),
   compression: () => compression(settings),
   byzantine: () => byzantine(settings),
   newcomers: () => newcomers(settings),

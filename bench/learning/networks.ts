@@ -19,6 +19,7 @@ import { seeded, seedOf } from '../../src/learning/random.ts';
 import type { LearnableModelSpec } from '../../src/learning/spec.ts';
 import type { DataFile } from '../../src/learning/types.ts';
 import { Evaluator } from '../../src/learning/worker/evaluator.ts';
+import { uidOf } from './processes/runs.ts';
 import type { Partition } from './tables.ts';
 
 const PROBE_SEED = 7;
@@ -31,6 +32,8 @@ export interface NetworkTerms {
   readonly localSteps: number;
   readonly partition?: Partition;
   readonly seed: number;
+  /** Number of trainers with wrong labels, which are the last ones. */
+  readonly rolled?: number;
 }
 
 /** Trainers of one fleet, and what they start from. */
@@ -67,14 +70,14 @@ export class NetworkTask {
   }
 
   async trainees(of: number, terms: NetworkTerms): Promise<NetworkTrainees> {
-    const { learningRate, momentum, localSteps, partition = 'iid', seed } = terms;
+    const { learningRate, momentum, localSteps, partition = 'iid', seed, rolled = 0 } = terms;
     const { shared } = this.#tables;
     const { columns, classes, labels } = shared;
     const { train, test } = this.#split;
     const optimizer = { name: 'sgd' as const, learningRate: String(learningRate), momentum: String(momentum) };
-    const spec = { ...this.#spec, learning: { ...this.#spec.learning, optimizer } };
+    const spec = { ...this.#spec, learning: { ...this.#spec.learning, optimizer, localSteps } };
     const build = async (): Promise<Network> => {
-      const model = await buildModel(this.#backend, spec.architecture, shared, classes, seedOf(`speedup/${seed}`));
+      const model = await buildModel(this.#backend, spec.architecture, shared, classes, seedOf(uidOf(seed)));
       return new Network(this.#backend, model, spec, columns, classes);
     };
     const network = await build();
@@ -92,11 +95,13 @@ export class NetworkTask {
     const trainees = trained.map((own, index): Trainee => {
       const rows = partitionRows(train, labels, partition, { index, of });
       const random = seeded(seedOf(`${seed}/${index}`));
-      const batches = new Batches(shared, rows, this.#scaling, spec.learning.batchSize, random);
+      const table = index < of - rolled ? shared : { ...shared, labels: labels.map((label) => (label + 1) % classes) };
+      const batches = new Batches(table, rows, this.#scaling, spec.learning.batchSize, random);
       return {
         layout: network.layout,
         guessing: evaluator.guessing,
         probe: (weights) => evaluator.evaluate(weights, probe).loss,
+        followMerge: (...merge) => own.followMerge(...merge),
         train: trainerOf(own, batches, localSteps),
       };
     });

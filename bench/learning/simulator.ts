@@ -157,6 +157,7 @@ export class Fleet {
       layout: trainee.layout,
       guessing: trainee.guessing,
       probe: (weights) => trainee.probe(weights),
+      followMerge: (...merge) => trainee.followMerge?.(...merge),
       train: (weights, age) => {
         const trained = trainee.train(weights, age);
         this.steps[i] = (this.steps[i] ?? 0) + trained.steps;

@@ -20,7 +20,7 @@ export class PythonPeer {
 
   constructor(uses: PythonPackage, script: string) {
     const { stdin, stdout } = spawn(installPython(uses), [join(import.meta.dirname, script)], {
-      env: { ...process.env, ...ONE_THREAD },
+      env: { ...process.env, ...ONE_THREAD, PYTHONPATH: join(import.meta.dirname, '..'), PYTHONDONTWRITEBYTECODE: '1' },
       stdio: ['pipe', 'pipe', 'inherit'],
     });
     this.#tasks = stdin;

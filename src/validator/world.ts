@@ -1,8 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Disk, realDisk } from '../disk/index.ts';
+import { createLearner, type Learner, type LearnerInit } from '../learning/index.ts';
 
-/** Time, randomness and disk of a validator; tests pass in their own. */
+/** Time, randomness, disk and threads of a validator; tests pass in their own. */
 export interface World {
   /** Unix milliseconds. */
   readonly now: () => number;
@@ -16,6 +17,8 @@ export interface World {
   readonly nonce: (bytes: number) => Uint8Array;
   /** File system of the chunk store. */
   readonly disk: Disk;
+  /** Starts the training thread of a model. */
+  readonly createLearner: (init: LearnerInit) => Learner;
 }
 
 export const realWorld: World = {
@@ -25,4 +28,5 @@ export const realWorld: World = {
   random: Math.random,
   nonce: randomBytes,
   disk: realDisk,
+  createLearner,
 };

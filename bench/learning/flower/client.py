@@ -12,7 +12,7 @@ class Client(flwr.client.NumPyClient):
     def __init__(self, task, index):
         self._task = task
         self._batches = tasks.Batches(task.parts[index], task.batch_size, seed=1000 + index)
-        self._velocity = [np.zeros_like(weight) for weight in tasks.start(task)]
+        self._velocity = [np.zeros_like(weight) for weight in task.start]
 
     def fit(self, parameters, config):
         task = self._task

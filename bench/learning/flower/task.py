@@ -1,4 +1,4 @@
-"""Data and model for a run of Flower: the same rows as in our fleet, and the same MLP with one hidden layer, in NumPy."""
+"""Data and model for a run of Flower: the same rows, layers and first weights as in our fleet."""
 
 import json
 import os
@@ -6,20 +6,21 @@ import threading
 from dataclasses import dataclass
 
 import numpy as np
+from numpy_network import forward, gradients
 
 
 @dataclass(frozen=True)
 class Task:
-    """The type FlowerConfig in messages.ts."""
+    """What processes/flower.ts writes."""
 
     address: str
-    rounds: int
+    looks: list
     local_steps: int
     batch_size: int
     learning_rate: float
     momentum: float
-    hidden: int
-    classes: int
+    max_velocity: float
+    start: list
     features: np.ndarray
     labels: np.ndarray
     test: np.ndarray
@@ -32,13 +33,13 @@ def read(path):
     labels = np.fromfile(given["labels"], dtype="<i4")
     return Task(
         address=given["address"],
-        rounds=given["rounds"],
+        looks=given["looks"],
         local_steps=given["localSteps"],
         batch_size=given["batchSize"],
         learning_rate=given["learningRate"],
         momentum=given["momentum"],
-        hidden=given["hidden"],
-        classes=given["classes"],
+        max_velocity=given["maxVelocity"],
+        start=[np.array(one["values"], np.float32).reshape(one["shape"]) for one in given["start"]],
         features=np.fromfile(given["features"], dtype="<f4").reshape(len(labels), -1),
         labels=labels,
         test=np.array(given["test"]),
@@ -57,48 +58,20 @@ def end_with_bench():
     threading.Thread(target=watch, daemon=True).start()
 
 
-def start(task, seed=1):
-    """Initial weights: Glorot uniform as in TensorFlow, and zeros for biases."""
-    draw = np.random.default_rng(seed)
-
-    def glorot(ins, outs):
-        most = np.sqrt(6 / (ins + outs))
-        return draw.uniform(-most, most, (ins, outs)).astype(np.float32)
-
-    columns = task.features.shape[1]
-    return [
-        glorot(columns, task.hidden),
-        np.zeros(task.hidden, np.float32),
-        glorot(task.hidden, task.classes),
-        np.zeros(task.classes, np.float32),
-    ]
-
-
-def logits(weights, features):
-    w1, b1, w2, b2 = weights
-    hidden = np.maximum(features @ w1 + b1, 0)
-    return hidden, hidden @ w2 + b2
-
-
 def step(weights, velocity, features, labels, task):
-    """One step of gradient descent with momentum on the mean cross-entropy, in place."""
-    w2 = weights[2]
-    hidden, out = logits(weights, features)
-    out -= out.max(axis=1, keepdims=True)
-    chances = np.exp(out)
-    chances /= chances.sum(axis=1, keepdims=True)
-    chances[np.arange(len(labels)), labels] -= 1
-    chances /= len(labels)
-    back = (chances @ w2.T) * (hidden > 0)
-    gradients = [features.T @ back, back.sum(axis=0), hidden.T @ chances, chances.sum(axis=0)]
-    for weight, speed, gradient in zip(weights, velocity, gradients):
+    """One step of gradient descent with momentum and a limited velocity, in place, as validators take it."""
+    for speed, gradient in zip(velocity, gradients(weights, features, labels)):
         speed *= task.momentum
         speed += gradient
+    norm = sum(float(np.vdot(speed, speed)) for speed in velocity) ** 0.5
+    for weight, speed in zip(weights, velocity):
+        if task.momentum > 0 and norm > task.max_velocity:
+            speed *= task.max_velocity / norm
         weight -= task.learning_rate * speed
 
 
 def accuracy(weights, task):
-    _, out = logits(weights, task.features[task.test])
+    out, _ = forward(weights, task.features[task.test])
     return float((out.argmax(axis=1) == task.labels[task.test]).mean())
 
 

@@ -1,15 +1,12 @@
+import type { Learner } from '../../../src/learning/index.ts';
 import type { Count } from './messages.ts';
 
-/**
- * Counts the updates of a validator, and pauses training after an exact number of them while the rest of the process
- * continues. It is called during the wait before each update.
- */
+/** Counts the updates of a validator, and pauses training after an exact number of them while the rest of the process continues. */
 export class Gate {
   readonly #now: () => number;
   readonly #onHeld: (count: Count) => void;
   #limit = 0;
-  #updates = -1;
-  #at = 0;
+  #count: Count = { updates: 0, at: 0 };
   #opened = Promise.withResolvers<void>();
 
   /**
@@ -23,7 +20,7 @@ export class Gate {
 
   /** Number of updates, and the time of the last one. */
   get count(): Count {
-    return { updates: Math.max(0, this.#updates), at: this.#at };
+    return this.#count;
   }
 
   /** Continues training until this total number of updates. */
@@ -33,18 +30,19 @@ export class Gate {
     this.#opened = Promise.withResolvers();
   }
 
-  /** Called between two updates. Waits if the limit is reached. Rejects when aborted. */
-  async pass(signal: AbortSignal): Promise<void> {
-    this.#updates += 1;
-    this.#at = this.#now();
-    if (this.#updates < this.#limit) return;
-    const aborted = Promise.withResolvers<never>();
-    const abort = () => aborted.reject(signal.reason);
-    signal.addEventListener('abort', abort, { once: true });
-    if (signal.aborted) abort();
-    this.#onHeld(this.count);
-    await Promise.race([this.#opened.promise, aborted.promise]).finally(() =>
-      signal.removeEventListener('abort', abort),
-    );
+  /** Holds back the updates of a learner that are beyond the limit, and the messages that follow them. */
+  watch(learner: Pick<Learner, 'update' | 'message'>): void {
+    const [update, message] = [learner.update.bind(learner), learner.message.bind(learner)];
+    let allowed = Promise.resolve();
+    learner.update = async () => {
+      if (this.#count.updates >= this.#limit) {
+        allowed = this.#opened.promise;
+        this.#onHeld(this.#count);
+      }
+      const result = await allowed.then(update);
+      this.#count = { updates: this.#count.updates + 1, at: this.#now() };
+      return result;
+    };
+    learner.message = (way) => allowed.then(() => message(way));
   }
 }

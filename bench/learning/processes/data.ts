@@ -3,27 +3,42 @@ import { join } from 'node:path';
 import { DEFAULT_DATA_LIMITS } from '../../../src/learning/data/files/limits.ts';
 import { applyScaling, partitionRows, scalingOf, splitRows } from '../../../src/learning/data/split.ts';
 import { prepareData } from '../../../src/learning/data/tables.ts';
-import { createLearner, type Evaluation, type Snapshot } from '../../../src/learning/index.ts';
+import { createLearner, type Evaluation, type Learner, type Snapshot } from '../../../src/learning/index.ts';
 import type { CharterModel } from '../../../src/overlay/index.ts';
 import { loadFiles } from '../../../src/validator/learn/load-files.ts';
 
 /** Evaluates weights on the held-out rows. */
-export async function judge(
+export function judge(
   model: CharterModel,
   snapshots: readonly Snapshot[],
   mounts: string,
   signal: AbortSignal,
 ): Promise<readonly Evaluation[]> {
-  const { data, release } = await loadFiles(model, { mounts }, signal);
-  const learner = createLearner({ model, partition: { index: 0, of: 1 }, data, backend: 'wasm', log: () => undefined });
-  try {
-    await learner.ready();
+  return withLearner(model, mounts, signal, async (learner) => {
     const found: Evaluation[] = [];
     for (const snapshot of snapshots) {
       await learner.load(snapshot);
       found.push(await learner.evaluate());
     }
     return found;
+  });
+}
+
+/** The weights that validators start from. */
+export const firstWeights = (model: CharterModel, mounts: string, signal: AbortSignal): Promise<Snapshot> =>
+  withLearner(model, mounts, signal, (learner) => learner.snapshot());
+
+async function withLearner<T>(
+  model: CharterModel,
+  mounts: string,
+  signal: AbortSignal,
+  use: (learner: Learner) => Promise<T>,
+): Promise<T> {
+  const { data, release } = await loadFiles(model, { mounts }, signal);
+  const learner = createLearner({ model, partition: { index: 0, of: 1 }, data, backend: 'wasm', log: () => undefined });
+  try {
+    await learner.ready();
+    return await use(learner);
   } finally {
     await learner.close();
     await release?.();

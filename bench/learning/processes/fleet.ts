@@ -14,6 +14,7 @@ import { samplesOf, sum } from '../../operator/parse-metrics.ts';
 import type { Count, ValidatorConfig } from './messages.ts';
 import type { CpuTime } from './outcome.ts';
 import { ValidatorProcess } from './process.ts';
+import { type Recording, readRecording } from './recording.ts';
 
 const LOOK_MILLISECONDS = 500;
 /** Time for pending messages after the last validator has finished. */
@@ -24,6 +25,8 @@ export interface FleetOptions {
   readonly model: CharterModel;
   /** Whether each validator has its own network, with all the data and without peers. */
   readonly isLone?: boolean;
+  /** The updates after which the weights of a validator are recorded. */
+  readonly recorded?: (validator: number) => readonly number[];
   /** Folder for this fleet only. */
   readonly folder: string;
   readonly mounts: string;
@@ -113,6 +116,11 @@ export class Fleet implements AsyncDisposable {
     );
   }
 
+  /** What the validators recorded until they were stopped. */
+  recordings(): readonly Recording[] {
+    return this.#birds.map(({ folder }) => readRecording(folder));
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     await this.stop();
   }
@@ -135,6 +143,7 @@ export class Fleet implements AsyncDisposable {
           folder: home,
           charter: join(isLone ? home : folder, 'charter.bin'),
           mounts,
+          recorded: this.#options.recorded?.(at),
         };
         const member = { peerId: identity.peerId, name, stakeKey: publicKeyOf(stake), weight: 1, notAfter: 0 };
         return { config, member: { ...member, role: 'validator' as const } };

@@ -1,59 +1,51 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
+import { closeSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { CharterModel } from '../../../src/overlay/index.ts';
+import { stepSizeOf } from '../../../src/api/index.ts';
 import { freePort } from '../../../test/free-port.ts';
-import { deal } from './data.ts';
+import { looksUntil } from '../curve.ts';
+import { deal, firstWeights } from './data.ts';
 import { installPython } from './install-python.ts';
-import { BATCH_SIZE, type Run } from './runs.ts';
+import type { Trained, TrainOptions } from './train.ts';
 
 const FLOWER = { name: 'flwr', version: '1.41.0', modules: 'flwr.server, flwr.client, numpy' } as const;
 const PYTHON = join(import.meta.dirname, '..', 'flower');
-/** Units of the hidden layer in the preset `mlp`, see src/learning/model/architecture.ts. */
-const HIDDEN = 32;
 /** Disables telemetry, and limits each process to one thread, like ours. */
 const ENVIRONMENT = {
+  PYTHONPATH: join(PYTHON, '..', '..'),
+  PYTHONDONTWRITEBYTECODE: '1',
   FLWR_TELEMETRY_ENABLED: '0',
   OMP_NUM_THREADS: '1',
   OPENBLAS_NUM_THREADS: '1',
   MKL_NUM_THREADS: '1',
 };
 
-/** The result of a run of Flower. */
-export interface FlowerOutcome {
+/** Where a run of Flower is after a round. */
+interface Round {
+  readonly round: number;
   /** Accuracy of the averaged model on the held-out rows. */
   readonly accuracy: number;
-  /** From the first round to the end of the last. */
+  /** From the first round to the end of this one. */
   readonly seconds: number;
   /** Serialised models, in both directions. */
   readonly bytes: number;
 }
 
-export interface FlowerOptions {
-  readonly run: Run;
-  readonly model: CharterModel;
-  readonly clients: number;
-  readonly folder: string;
-  readonly mounts: string;
-  readonly signal: AbortSignal;
-}
-
 /** Runs federated averaging with Flower: a server and several clients in separate processes, one round per update. */
-export async function flower(options: FlowerOptions): Promise<FlowerOutcome> {
-  const { run, model, clients, folder, mounts, signal } = options;
+export async function flower(options: TrainOptions): Promise<Trained> {
+  const { updates, model, validators, folder, mounts, signal } = options;
   const python = installPython(FLOWER);
-  mkdirSync(folder, { recursive: true });
+  const { localSteps, batchSize, optimizer } = model.spec.learning;
+  const { tensors } = await firstWeights(model, mounts, signal);
   const config = join(folder, 'config.json');
   const given = {
-    ...(await deal(model, clients, mounts, folder, signal)),
+    ...(await deal(model, validators, mounts, folder, signal)),
     address: `127.0.0.1:${await freePort()}`,
-    rounds: run.updates,
-    localSteps: run.localSteps,
-    batchSize: BATCH_SIZE,
-    learningRate: Number(run.learningRate),
-    momentum: Number(run.momentum),
-    hidden: HIDDEN,
-    classes: model.spec.data.classes,
+    looks: looksUntil(updates),
+    localSteps,
+    batchSize,
+    ...stepSizeOf(optimizer),
+    start: tensors.map(({ shape, data }) => ({ shape, values: [...data] })),
   };
   writeFileSync(config, JSON.stringify(given));
   const logs = ['server', ...given.parts.map((_, at) => `client-${at}`)].map((name) => join(folder, `${name}.log`));
@@ -86,8 +78,15 @@ export async function flower(options: FlowerOptions): Promise<FlowerOutcome> {
     let said = '';
     for await (const text of server.stdout?.setEncoding('utf8') ?? []) said += text;
     const line = said.trim().split('\n').at(-1) ?? '';
-    if (!line.startsWith('{')) throw new Error(`Flower ended without a result:\n${endOf(blamed)}`);
-    return JSON.parse(line) as FlowerOutcome;
+    if (!line.startsWith('[')) throw new Error(`Flower ended without a result:\n${endOf(blamed)}`);
+    const rounds = JSON.parse(line) as Round[];
+    const curve = rounds.map(({ round, seconds, accuracy }) => ({
+      batches: round * localSteps,
+      seconds,
+      error: 1 - accuracy,
+    }));
+    const { accuracy, seconds, bytes } = rounds.at(-1) as Round;
+    return { accuracies: [accuracy], seconds, bytes, curve };
   } finally {
     for (const child of children) child.kill();
     signal.throwIfAborted();

@@ -1,31 +1,27 @@
-import { mkdirSync, rmSync } from 'node:fs';
-import { mkdtemp } from 'node:fs/promises';
-import { availableParallelism, tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { availableParallelism } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { CharterModel } from '../../../src/overlay/index.ts';
 import { grid } from '../../figures.ts';
+import { effortUntil } from '../curve.ts';
 import type { Row } from '../figures.ts';
-import { judge } from './data.ts';
 import type { ProcessFlags } from './flags.ts';
 import { Fleet } from './fleet.ts';
 import { flower } from './flower.ts';
-import { monotonicMs } from './messages.ts';
-import { writeMnist } from './mnist.ts';
+import { Folders } from './folders.ts';
 import {
   type Comparison,
   figuresOf,
   inWords,
   type Outcome,
+  pooled,
   rowsOf,
   tableOf,
   trainingShare,
   utilisationRow,
 } from './outcome.ts';
-import { FLEET_WAIT_MILLISECONDS, MNIST_CLAIM, modelOf, nameOf, type Run, runOf, stepsOf } from './runs.ts';
+import { modelOf, nameOf, type Run, runOf, stepsOf } from './runs.ts';
+import { train } from './train.ts';
 
 const VALIDATORS = 8;
-const TOLD_EVERY_MILLISECONDS = 10_000;
 /** Warm-up before utilisation is measured. */
 const WARM_UP_MILLISECONDS = 15_000;
 /** The run for measuring utilisation, which needs most CPU. */
@@ -34,6 +30,8 @@ const UTILISATION_RUN = 'mnist/cnn/iid';
 export interface ProcessSettings extends ProcessFlags {
   /** Largest number of validators. */
   readonly nodes: number;
+  /** The first seed. */
+  readonly seed: number;
   /** Names of the selected parts and figures. Empty for all. */
   readonly only: ReadonlySet<string>;
   readonly tell: (line: string) => void;
@@ -43,8 +41,8 @@ export interface ProcessSettings extends ProcessFlags {
 export async function processes(settings: ProcessSettings): Promise<readonly Row[]> {
   const { only, tell, minutes } = settings;
   const signal = AbortSignal.timeout(minutes * 60_000);
-  const folder = await mkdtemp(join(settings.folder ?? tmpdir(), 'murmuration-learning-'));
-  const stage = new Stage(settings, folder, signal);
+  using folders = new Folders(settings.folder);
+  const stage = new Stage(settings, folders, signal);
   const isWanted = (name: string): boolean => only.size === 0 || only.has('processes') || only.has(name);
   const compared: Comparison[] = [];
   const rows: Row[] = [];
@@ -56,14 +54,10 @@ export async function processes(settings: ProcessSettings): Promise<readonly Row
       tell(signal.aborted ? `  ${what}: not done within ${minutes} minutes` : `  ${what} failed: ${String(error)}`);
     }
   };
-  try {
-    if (isWanted('utilisation_pct')) await attempt('utilisation_pct', async () => rows.push(await stage.utilisation()));
-    for (const run of settings.runs.map((name) => runOf(name, settings.changed))) {
-      if (isWanted('processes') || figuresOf(run).some(isWanted))
-        await attempt(nameOf(run), async () => compared.push(await stage.compare(run)));
-    }
-  } finally {
-    rmSync(folder, { recursive: true, force: true, maxRetries: 10, retryDelay: 200 });
+  if (isWanted('utilisation_pct')) await attempt('utilisation_pct', async () => rows.push(await stage.utilisation()));
+  for (const run of settings.runs.map((name) => runOf(name, settings.changed))) {
+    if (isWanted('processes') || figuresOf(run).some(isWanted))
+      await attempt(nameOf(run), async () => compared.push(await stage.compare(run)));
   }
   if (compared.length > 0) tell(grid(...tableOf(compared)));
   return [...rows, ...compared.flatMap(rowsOf).filter(({ name }) => isWanted(name))];
@@ -72,40 +66,43 @@ export async function processes(settings: ProcessSettings): Promise<readonly Row
 /** Starts fleets one after another, and measures them. */
 class Stage {
   readonly #settings: ProcessSettings;
-  readonly #folder: string;
-  readonly #mounts: string;
+  readonly #folders: Folders;
   readonly #signal: AbortSignal;
   readonly #validators: number;
-  #folders = 0;
 
-  constructor(settings: ProcessSettings, folder: string, signal: AbortSignal) {
+  constructor(settings: ProcessSettings, folders: Folders, signal: AbortSignal) {
     this.#settings = settings;
-    this.#folder = folder;
-    this.#mounts = join(folder, 'mounts');
+    this.#folders = folders;
     this.#signal = signal;
     this.#validators = Math.min(VALIDATORS, settings.nodes);
-    writeMnist(join(this.#mounts, 'claim', MNIST_CLAIM));
   }
 
-  /** Runs a fleet, a single process, and Flower if it has the model. */
+  /** Runs a fleet, a single process and Flower. Each seed has other first weights and other held-out rows. */
   async compare(run: Run): Promise<Comparison> {
-    const { isWithFlower, tell } = this.#settings;
+    const { isWithFlower, seed: first, seeds = 1 } = this.#settings;
     const validators = this.#validators;
-    const fleet = await this.#learn(run, validators);
-    const central = await this.#learn({ ...run, updates: run.updates * validators }, 1);
-    const short = await this.#learn(run, 1);
-    const compared = { run, validators, fleet, central, short };
-    if (!isWithFlower || run.preset !== 'mlp' || run.partition !== 'iid') return compared;
-    tell(`  ${nameOf(run)}: Flower, ${run.updates} rounds of ${validators} clients`);
-    const { accuracy, ...rest } = await flower({
+    const all: Record<'fleet' | 'central' | 'short' | 'flower', Outcome[]> = {
+      fleet: [],
+      central: [],
+      short: [],
+      flower: [],
+    };
+    for (let seed = first; seed < first + seeds; seed++) {
+      const together = { ...run, seed, splitSeed: seed };
+      const alone = { ...together, learningRate: run.loneRate };
+      all.fleet.push(await this.#learn(together, validators));
+      if (isWithFlower) all.flower.push(await this.#learn(together, validators, flower));
+      all.central.push(await this.#learn({ ...alone, localSteps: run.localSteps * validators }, 1));
+      all.short.push(await this.#learn(alone, 1));
+    }
+    const compared = {
       run,
-      model: modelOf(run),
-      clients: validators,
-      folder: this.#newFolder(),
-      mounts: this.#mounts,
-      signal: this.#signal,
-    });
-    return { ...compared, flower: { accuracies: [accuracy], steps: stepsOf(run, validators), ...rest } };
+      validators,
+      fleet: pooled(all.fleet),
+      central: pooled(all.central),
+      short: pooled(all.short),
+    };
+    return isWithFlower ? { ...compared, flower: pooled(all.flower) } : compared;
   }
 
   /** Measures a fleet, then the same number of validators without peers. */
@@ -118,7 +115,13 @@ class Stage {
   }
 
   async #trainingShare(run: Run, isLone: boolean): Promise<number> {
-    await using fleet = await this.#start(modelOf(run), this.#validators, isLone);
+    await using fleet = await Fleet.start({
+      model: modelOf(run),
+      validators: this.#validators,
+      isLone,
+      ...this.#folders.next(run.task),
+      signal: this.#signal,
+    });
     fleet.go();
     await this.#sleep(WARM_UP_MILLISECONDS);
     const before = await fleet.cpuTime();
@@ -130,23 +133,18 @@ class Stage {
     return share;
   }
 
-  async #learn(run: Run, validators: number): Promise<Outcome> {
-    const name = `${nameOf(run)} on ${validators} process${validators === 1 ? '' : 'es'}`;
-    const model = validators > 1 ? modelOf(run, FLEET_WAIT_MILLISECONDS) : modelOf(run);
-    await using fleet = await this.#start(model, validators, false);
-    const progress = new AbortController();
-    const started = monotonicMs();
-    fleet.go(run.updates);
-    const telling = this.#tellOf(name, fleet, run, validators, progress.signal);
-    const held = await fleet.held().finally(() => progress.abort());
-    await telling;
-    const seconds = (Math.max(...held.map(({ at }) => at)) - started) / 1000;
-    const bytes = await fleet.sentBytes();
-    await fleet.stop();
-    const found = await judge(model, await fleet.snapshots(), this.#mounts, this.#signal);
-    const accuracies = found.map(({ accuracy }) => accuracy);
-    const steps = stepsOf(run, validators);
-    const outcome = { accuracies, seconds, bytes, steps };
+  async #learn(run: Run, validators: number, how = train): Promise<Outcome> {
+    const name = `${nameOf(run)}, ${how === flower ? 'Flower' : `${validators} process${validators === 1 ? '' : 'es'}`}`;
+    const { curve, ...end } = await how({
+      model: modelOf(run),
+      validators,
+      updates: run.updates,
+      ...this.#folders.next(run.task),
+      signal: this.#signal,
+      tell: this.#settings.tell,
+    });
+    const secondsToTarget = (await effortUntil(run.target, curve)).seconds;
+    const outcome = { ...end, secondsToTarget, steps: stepsOf(run, validators) };
     // Print it now, since later runs may exceed the time limit.
     this.#settings.tell(`  ${inWords(name, outcome)}`);
     return outcome;
@@ -154,34 +152,5 @@ class Stage {
 
   #sleep(milliseconds: number): Promise<void> {
     return sleep(milliseconds, undefined, { signal: this.#signal });
-  }
-
-  #start(model: CharterModel, validators: number, isLone: boolean): Promise<Fleet> {
-    return Fleet.start({
-      validators,
-      model,
-      isLone,
-      folder: this.#newFolder(),
-      mounts: this.#mounts,
-      signal: this.#signal,
-    });
-  }
-
-  /** Prints the progress regularly. */
-  async #tellOf(name: string, fleet: Fleet, run: Run, validators: number, signal: AbortSignal): Promise<void> {
-    while (!signal.aborted) {
-      await sleep(TOLD_EVERY_MILLISECONDS, undefined, { signal }).catch(() => undefined);
-      if (signal.aborted) return;
-      const counts = await fleet.counts().catch(() => []);
-      const done = counts.reduce((sum, { updates }) => sum + updates, 0);
-      this.#settings.tell(`  ${name}: ${((100 * done) / (run.updates * validators)).toFixed(0)} %`);
-    }
-  }
-
-  #newFolder(): string {
-    this.#folders += 1;
-    const folder = join(this.#folder, String(this.#folders));
-    mkdirSync(folder);
-    return folder;
   }
 }

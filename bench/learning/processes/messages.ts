@@ -18,6 +18,8 @@ export interface ValidatorConfig {
   readonly charter: string;
   /** Folder of volumes. */
   readonly mounts: string;
+  /** If set, a Recording is written, with the weights after each of these updates. */
+  readonly recorded?: readonly number[] | undefined;
 }
 
 export type Command =

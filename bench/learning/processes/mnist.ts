@@ -1,6 +1,4 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { join } from 'node:path';
 
 /** Side of an image, in pixels. */
 const SIDE = 28;
@@ -49,12 +47,4 @@ export function idxFile(bytes: Uint8Array, sides: readonly number[]): Uint8Array
 export function mnistFiles(): { readonly records: Uint8Array; readonly labels: Uint8Array } {
   const { pixels, labels } = mnistImages();
   return { records: idxFile(pixels, [labels.length, SIDE, SIDE]), labels: idxFile(labels, [labels.length]) };
-}
-
-/** Creates a folder with the two files of MNIST. */
-export function writeMnist(folder: string): void {
-  const { records, labels } = mnistFiles();
-  mkdirSync(folder, { recursive: true });
-  writeFileSync(join(folder, MNIST_FILES.records), records);
-  writeFileSync(join(folder, MNIST_FILES.labels), labels);
 }

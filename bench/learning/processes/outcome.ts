@@ -1,4 +1,4 @@
-import { round, row } from '../../figures.ts';
+import { median, round, row } from '../../figures.ts';
 import type { FigureName, Row } from '../figures.ts';
 import { nameOf, type Run, stepsOf } from './runs.ts';
 
@@ -8,6 +8,8 @@ export interface Outcome {
   readonly accuracies: readonly number[];
   /** From the start of training to the last update. */
   readonly seconds: number;
+  /** Until the target of the run was reached; infinite if it was not. */
+  readonly secondsToTarget: number;
   /** Size of all sent models. */
   readonly bytes: number;
   /** Total number of mini-batches. */
@@ -31,6 +33,15 @@ const ACCURACY = 'accuracy';
 
 export const mean = (values: readonly number[]): number =>
   values.reduce((sum, value) => sum + value, 0) / values.length;
+
+/** The results of several seeds as one: all accuracies, the median time to the target, and the means of the rest. */
+export const pooled = (outcomes: readonly Outcome[]): Outcome => ({
+  accuracies: outcomes.flatMap(({ accuracies }) => accuracies),
+  seconds: mean(outcomes.map(({ seconds }) => seconds)),
+  secondsToTarget: median(outcomes.map(({ secondsToTarget }) => secondsToTarget)),
+  bytes: mean(outcomes.map(({ bytes }) => bytes)),
+  steps: mean(outcomes.map(({ steps }) => steps)),
+});
 
 /** Names of the figures of a run. */
 export function figuresOf({ task, preset, partition }: Pick<Run, 'task' | 'preset' | 'partition'>): FigureName[] {
@@ -75,8 +86,22 @@ export function inWords(name: string, { accuracies, seconds, bytes, steps }: Out
 
 /** A table of all comparisons. */
 export function tableOf(compared: readonly Comparison[]): [readonly string[], readonly (readonly string[])[]] {
-  const head = ['run', 'who', 'accuracy', 'worst', 'mini-batches', 'wall time, s', 'mini-batches/s', 'models sent, MB'];
-  const line = (name: string, who: string, { accuracies, seconds, bytes, steps }: Outcome): readonly string[] => [
+  const head = [
+    'run',
+    'who',
+    'accuracy',
+    'worst',
+    'mini-batches',
+    'wall time, s',
+    'mini-batches/s',
+    'models sent, MB',
+    'to target, s',
+  ];
+  const line = (
+    name: string,
+    who: string,
+    { accuracies, secondsToTarget, seconds, bytes, steps }: Outcome,
+  ): readonly string[] => [
     name,
     who,
     mean(accuracies).toFixed(3),
@@ -85,6 +110,7 @@ export function tableOf(compared: readonly Comparison[]): [readonly string[], re
     seconds.toFixed(1),
     (steps / seconds).toFixed(0),
     (bytes / 1e6).toFixed(1),
+    Number.isFinite(secondsToTarget) ? secondsToTarget.toFixed(1) : 'not reached',
   ];
   const lines = compared.flatMap(({ run, validators, fleet, central, short, flower }) => [
     line(nameOf(run), `${validators} validators`, fleet),

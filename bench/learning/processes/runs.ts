@@ -1,46 +1,53 @@
 import { ModelSpec } from '../../../src/api/index.ts';
+import { DEFAULT_OPTIMIZER } from '../../../src/api/model/optimizer.ts';
 import type { CharterModel } from '../../../src/overlay/index.ts';
-import { MNIST_FILES } from './mnist.ts';
+import { TASKS, type TaskName } from '../tasks.ts';
 
 /** Mean time from one exchange to the next: the shortest allowed one, so that CPUs are always busy. */
 export const WAIT_MILLISECONDS = 10;
-/**
- * The same for fleets whose accuracy is measured. If eight validators with a small model exchange more often on two cores, some fall behind for
- * a while, and their models are refused or replaced before they are merged.
- */
-export const FLEET_WAIT_MILLISECONDS = 40;
-/** Name of the volume with MNIST. */
-export const MNIST_CLAIM = 'mnist';
 export const BATCH_SIZE = 32;
 /** No versions are created, since only training and gossip are measured. */
 export const NEVER = 1_000_000_000;
 
-const TASKS = ['digits', 'mnist'] as const;
+const IMAGES = ['digits', 'mnist'] as const;
 const PRESETS = ['mlp', 'cnn'] as const;
 const PARTITIONS = ['iid', 'byLabel'] as const;
 
-/** Model, data and length of a run. */
-export interface Run {
-  readonly task: (typeof TASKS)[number];
+/** What validators learn, and how. */
+export interface Training {
+  readonly task: TaskName;
   readonly preset: (typeof PRESETS)[number];
   readonly partition: (typeof PARTITIONS)[number];
-  /** Updates per validator. */
-  readonly updates: number;
   /** Mini-batches per update. */
-  readonly localSteps: number;
-  /** Decimal text. */
-  readonly learningRate: string;
-  /** Decimal text. */
-  readonly momentum: string;
+  readonly localSteps?: number;
+  readonly fanout?: number;
+  readonly learningRate?: number;
+  readonly momentum?: number;
+  /** Decides the first weights and the order of rows. */
+  readonly seed?: number;
+  /** Decides which rows are held out. */
+  readonly splitSeed?: number;
 }
 
-/** Updates, steps, learning rates and momentum. For parts by label with fewer steps between exchanges, but more exchanges. */
+/** A training of a fixed length, after which accuracies are compared. */
+export interface Run extends Training {
+  readonly task: (typeof IMAGES)[number];
+  /** Updates per validator. */
+  readonly updates: number;
+  readonly localSteps: number;
+  /** The time until this error is measured too. */
+  readonly target: number;
+  /** The learning rate of one process with all rows, whose steps are not averaged with others. */
+  readonly loneRate: number;
+}
+
+/** Updates of ten mini-batches, and the best of three learning rates for each side, in simulations with other seeds. */
 const TERMS = {
-  'digits/mlp': { updates: 300, localSteps: 10, learningRate: '0.1', momentum: '0.9' },
-  'digits/cnn': { updates: 60, localSteps: 10, learningRate: '0.1', momentum: '0' },
-  'mnist/mlp': { updates: 240, localSteps: 10, learningRate: '0.05', momentum: '0.9' },
-  'mnist/cnn': { updates: 40, localSteps: 10, learningRate: '0.1', momentum: '0' },
-} as const satisfies Readonly<Record<string, Pick<Run, 'updates' | 'localSteps' | 'learningRate' | 'momentum'>>>;
+  'digits/mlp': { updates: 300, target: 0.05, learningRate: 0.4, loneRate: 0.2 },
+  'digits/cnn': { updates: 200, target: 0.05, learningRate: 0.2, loneRate: 0.1 },
+  'mnist/mlp': { updates: 240, target: 0.08, learningRate: 0.1, loneRate: 0.025 },
+  'mnist/cnn': { updates: 120, target: 0.05, learningRate: 0.1, loneRate: 0.025 },
+} as const;
 
 /** The default runs. */
 export const USUAL_RUNS = ['digits/mlp/iid', 'digits/cnn/iid', 'mnist/mlp/iid', 'mnist/cnn/iid', 'digits/mlp/byLabel'];
@@ -49,14 +56,15 @@ export const USUAL_RUNS = ['digits/mlp/iid', 'digits/cnn/iid', 'mnist/mlp/iid', 
 export function runOf(text: string, changed: Partial<Pick<Run, 'updates' | 'localSteps'>> = {}): Run {
   const [task, preset, partition = 'iid', ...more] = text.split('/');
   const run = {
-    task: oneOf(TASKS, task, text),
+    task: oneOf(IMAGES, task, text),
     preset: oneOf(PRESETS, preset, text),
     partition: oneOf(PARTITIONS, partition, text),
   };
   if (more.length > 0) throw new RangeError(`"${text}" has more than three words: write mnist/cnn/iid.`);
   const terms = TERMS[`${run.task}/${run.preset}`];
-  const few = { updates: 1000, localSteps: 2, learningRate: '0.1', momentum: '0' };
-  return { ...run, ...(run.partition === 'byLabel' ? few : terms), ...changed };
+  // With parts by label, validators exchange models more often.
+  const few = { updates: 5 * terms.updates, localSteps: 2, learningRate: 0.1 };
+  return { ...run, ...terms, localSteps: 10, ...(run.partition === 'byLabel' ? few : {}), ...changed };
 }
 
 export const nameOf = ({ task, preset, partition }: Run): string => `${task}/${preset}/${partition}`;
@@ -70,32 +78,29 @@ function oneOf<T extends string>(known: readonly T[], word: string | undefined, 
 /** Total number of mini-batches of a fleet. */
 export const stepsOf = ({ updates, localSteps }: Run, validators: number): number => validators * updates * localSteps;
 
-/** The Model of a run, as in a charter. */
-export function modelOf(run: Run, waitMilliseconds = WAIT_MILLISECONDS): CharterModel {
-  const { task, preset, partition, localSteps, learningRate, momentum } = run;
-  const data =
-    task === 'digits'
-      ? { source: { builtin: 'digits' } }
-      : {
-          source: { claim: { claimName: MNIST_CLAIM, path: MNIST_FILES.records } },
-          format: 'idx',
-          labels: { file: MNIST_FILES.labels },
-          split: { testRows: 1000 },
-        };
+/** The uid of a Model, from which validators derive the first weights. */
+export const uidOf = (seed: number): string => `b8a7c0de-0000-4000-8000-${String(seed).padStart(12, '0')}`;
+
+/** The Model of a training, as in a charter. What the training does not set has its default. */
+export function modelOf(training: Training, waitMilliseconds = WAIT_MILLISECONDS): CharterModel {
+  const { task, preset, partition, localSteps, fanout, seed = 1, splitSeed } = training;
+  const { learningRate = DEFAULT_OPTIMIZER.learningRate, momentum = DEFAULT_OPTIMIZER.momentum } = training;
+  const { data, testRows } = TASKS[task];
   return {
-    uid: 'b8a7c0de-0000-4000-8000-00000000be9c',
+    uid: uidOf(seed),
     name: task,
     generation: 1,
     probeSeed: 7,
     spec: ModelSpec.parse({
       network: 'bench',
       architecture: { preset },
-      data: { ...data, classes: 10, partition },
+      data: { ...data, partition, split: { testRows, seed: splitSeed } },
       learning: {
         waitMilliseconds,
         localSteps,
+        fanout,
         batchSize: BATCH_SIZE,
-        optimizer: { name: 'sgd', learningRate, momentum },
+        optimizer: { name: 'sgd', learningRate: String(learningRate), momentum: String(momentum) },
       },
       versions: { everyAge: NEVER },
     }),

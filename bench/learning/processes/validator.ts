@@ -10,10 +10,7 @@ import { startValidator } from '../../../src/validator/index.ts';
 import { realWorld, type World } from '../../../src/validator/world.ts';
 import { Gate } from './count-updates.ts';
 import { type Command, type Event, monotonicMs, type ValidatorConfig } from './messages.ts';
-import { FLEET_WAIT_MILLISECONDS } from './runs.ts';
-
-/** Shorter waits are those between exchanges, since no versions are created. */
-const LONGEST_WAIT_MILLISECONDS = 1.5 * FLEET_WAIT_MILLISECONDS;
+import { Recorder } from './recording.ts';
 
 if (import.meta.main) {
   run(JSON.parse(process.argv[2] ?? '') as ValidatorConfig).catch((error: unknown) => {
@@ -21,13 +18,16 @@ if (import.meta.main) {
   });
 }
 
-async function run({ name, network, authority, folder, charter, mounts }: ValidatorConfig): Promise<void> {
+async function run({ name, network, authority, folder, charter, mounts, recorded }: ValidatorConfig): Promise<void> {
   const log = pino({ level: process.env.LOG_LEVEL ?? 'warn' }, pino.destination(2));
   const stop = new AbortController();
   const gate = new Gate(monotonicMs, (count) => tell({ event: 'held', ...count }));
-  const sleep: World['sleep'] = async (milliseconds, signal) => {
-    if (milliseconds <= LONGEST_WAIT_MILLISECONDS) await gate.pass(signal);
-    await realWorld.sleep(milliseconds, signal);
+  const recorder = recorded && new Recorder(recorded, monotonicMs);
+  const createLearner: World['createLearner'] = (init) => {
+    const learner = realWorld.createLearner(init);
+    recorder?.watch(learner);
+    gate.watch(learner);
+    return learner;
   };
   process.once('disconnect', () => process.exit(0));
   process.on('message', (command: Command) => {
@@ -58,11 +58,12 @@ async function run({ name, network, authority, folder, charter, mounts }: Valida
     mounts,
     env: { MURMURATION_BACKEND: process.env.MURMURATION_BACKEND ?? 'wasm' },
     log,
-    world: { sleep },
+    world: { createLearner },
     signal: stop.signal,
   });
   tell({ event: 'up', addresses: running.addresses, url: running.url });
   await running.stopped;
+  await recorder?.save(folder);
   process.exit(0);
 }
 

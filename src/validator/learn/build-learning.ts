@@ -1,4 +1,4 @@
-import { CheckpointStore, createLearner } from '../../learning/index.ts';
+import { CheckpointStore } from '../../learning/index.ts';
 import { trustInModels } from '../../trust/index.ts';
 import { encodeLearn, LEARN_PROTOCOL } from '../member-protocols.ts';
 import type { ValidatorContext } from '../start/context.ts';
@@ -59,7 +59,7 @@ function modelTaskParts(
     loadData: (model, signal, onProgress) => loadFiles(model, { ...options, onProgress }, signal),
     watchData: (model) => watchFiles(model, options, world.monotonic),
     createLearner: (init) =>
-      createLearner({
+      world.createLearner({
         ...init,
         spent: (operation, seconds) => metrics.learnerCpuSeconds.inc({ model: init.model.name, operation }, seconds),
       }),

@@ -18,7 +18,6 @@ import { modelOf, nameOf, runOf, stepsOf, USUAL_RUNS } from '../../../bench/lear
 import { readTable } from '../../../src/learning/data/tables.ts';
 
 describe('a gate before updates', () => {
-  const forGood = new AbortController().signal;
   const turn = () => new Promise((resolve) => setImmediate(resolve));
 
   it('holds the first until it is opened, and the one after the last', async () => {
@@ -29,16 +28,18 @@ describe('a gate before updates', () => {
       (count) => held.push(count),
     );
     let passed = 0;
+    const update = async () => {
+      now += 10;
+      return { age: ++passed, loss: 0 };
+    };
+    const learner = { update, message: async () => undefined };
+    gate.watch(learner);
     const loop = async () => {
-      for (;;) {
-        await gate.pass(forGood);
-        passed++;
-        now += 10;
-      }
+      for (;;) await learner.update();
     };
     void loop();
     await turn();
-    expect([passed, held]).toEqual([0, [{ updates: 0, at: 100 }]]);
+    expect([passed, held]).toEqual([0, [{ updates: 0, at: 0 }]]);
     gate.open(3);
     await turn();
     const at3 = { updates: 3, at: 130 };
@@ -48,23 +49,30 @@ describe('a gate before updates', () => {
     expect([passed, held.at(-1)]).toEqual([4, { updates: 4, at: 140 }]);
   });
 
-  it('lets go who is stopped while it is held', async () => {
-    const stop = new AbortController();
+  it('keeps a message behind the update that it holds', async () => {
+    const calls: string[] = [];
+    const learner = {
+      update: async () => ({ age: calls.push('update'), loss: 0 }),
+      message: async () => void calls.push('message'),
+    };
     const gate = new Gate(
       () => 0,
       () => undefined,
     );
-    const passing = gate.pass(stop.signal);
-    stop.abort(new Error('stops'));
-    await expect(passing).rejects.toThrow('stops');
-    await expect(gate.pass(stop.signal)).rejects.toThrow('stops');
+    gate.watch(learner);
+    const both = Promise.all([learner.update(), learner.message()]);
+    await turn();
+    expect(calls).toEqual([]);
+    gate.open(1);
+    await both;
+    expect(calls).toEqual(['update', 'message']);
   });
 });
 
 describe('a run', () => {
   it('is read from its name, and its terms may be changed', () => {
     expect(runOf('mnist/cnn')).toMatchObject({ task: 'mnist', preset: 'cnn', partition: 'iid', localSteps: 10 });
-    expect(runOf('digits/mlp/byLabel')).toMatchObject({ partition: 'byLabel', localSteps: 2, learningRate: '0.1' });
+    expect(runOf('digits/mlp/byLabel')).toMatchObject({ partition: 'byLabel', localSteps: 2, learningRate: 0.1 });
     expect(runOf('digits/mlp/iid', { updates: 7 })).toMatchObject({ updates: 7, localSteps: 10 });
     expect(USUAL_RUNS.map((name) => nameOf(runOf(name)))).toEqual(USUAL_RUNS);
   });
@@ -140,7 +148,7 @@ describe('MNIST', () => {
 describe('figures of a comparison', () => {
   const run = runOf('digits/mlp/iid', { updates: 100 });
   const outcome = (accuracies: number[], seconds: number, bytes = 0): Outcome => {
-    return { accuracies, seconds, bytes, steps: stepsOf(run, 2) };
+    return { accuracies, seconds, secondsToTarget: seconds / 2, bytes, steps: stepsOf(run, 2) };
   };
   const compared: Comparison = {
     run,
@@ -183,10 +191,10 @@ describe('figures of a comparison', () => {
   it('have a table with a line for each that learned', () => {
     const [, lines] = tableOf([compared]);
     expect(lines).toEqual([
-      ['digits/mlp/iid', '2 validators', '0.920', '0.900', '2000', '10.0', '200', '4.0'],
-      ['', 'one process, all mini-batches', '0.950', '0.950', '2000', '20.0', '100', '0.0'],
-      ['', 'one process, mini-batches of one validator', '0.910', '0.910', '2000', '10.0', '200', '0.0'],
-      ['', FLOWER, '0.960', '0.960', '2000', '40.0', '50', '16.0'],
+      ['digits/mlp/iid', '2 validators', '0.920', '0.900', '2000', '10.0', '200', '4.0', '5.0'],
+      ['', 'one process, all mini-batches', '0.950', '0.950', '2000', '20.0', '100', '0.0', '10.0'],
+      ['', 'one process, mini-batches of one validator', '0.910', '0.910', '2000', '10.0', '200', '0.0', '5.0'],
+      ['', FLOWER, '0.960', '0.960', '2000', '40.0', '50', '16.0', '20.0'],
     ]);
   });
 });

@@ -1,0 +1,76 @@
+import { stepSizeOf } from '../../src/api/index.ts';
+import { grid } from '../figures.ts';
+import { ATTACKS } from './attackers.ts';
+import type { Settings } from './measures.ts';
+import { NetworkTask } from './networks.ts';
+import { mean } from './processes/outcome.ts';
+import { modelOf } from './processes/runs.ts';
+import { EXTREME, FAIR, Fleet, type FleetOptions } from './simulator.ts';
+import { TASKS } from './tasks.ts';
+
+const EXCHANGES = 60;
+const SEEDS = 3;
+const { spec } = modelOf({ task: 'digits', preset: 'mlp', partition: 'iid' });
+
+/** What makes learning hard for a fleet. With an attack, a third of the validators take part in it. */
+export interface Hardship extends Pick<FleetOptions, 'partition' | 'weather' | 'work' | 'stragglers' | 'attack'> {
+  /** Default: 12. */
+  readonly validators?: number;
+}
+
+const HARDSHIPS: Readonly<Record<string, Hardship>> = {
+  none: {},
+  '4 validators': { validators: 4 },
+  '100 validators': { validators: 100 },
+  '1000 validators': { validators: 1000 },
+  'one class each': { partition: 'byLabel' },
+  'each is away a third of the time': { weather: { ...FAIR, online: 2 / 3 } },
+  'half of the messages are lost, the others late': { weather: EXTREME },
+  'no pause between exchanges': { work: 1 },
+  'one is 30 times slower': { work: 0.2, stragglers: { 0: { slower: 30 } } },
+  ...Object.fromEntries(Object.entries(ATTACKS).map(([name, attack]) => [`attack: ${name}`, { attack }])),
+};
+
+export const loadDigits = (): Promise<NetworkTask> => NetworkTask.load(spec, TASKS.digits.read());
+
+/** Mean error of the honest validators of a fleet with default settings. @param isFollowing whether momentum follows merges, as in validators */
+export async function errorUnder(
+  task: NetworkTask,
+  hardship: Hardship,
+  seed: number,
+  isFollowing = true,
+): Promise<number> {
+  const { validators = 12, partition = 'iid', attack } = hardship;
+  const attackers = attack === undefined ? 0 : Math.floor(validators / 3);
+  const rolled = attack === ATTACKS['label roll'] ? attackers : 0;
+  const { optimizer, localSteps } = spec.learning;
+  const all = await task.trainees(validators, { ...stepSizeOf(optimizer), localSteps, partition, rolled, seed });
+  const trainees = isFollowing ? all.trainees : all.trainees.map(({ followMerge: _, ...trainee }) => trainee);
+  const fleet = new Fleet({ ...hardship, learning: {}, trainees, start: all.start, attackers, seed });
+  try {
+    await fleet.run(EXCHANGES);
+    return mean(fleet.honest.map(({ participant }) => all.error(participant.average)));
+  } finally {
+    fleet.stop();
+    all.dispose();
+  }
+}
+
+/** Trains the digits under each hardship, with momentum that follows merges and with momentum that does not. */
+export async function hardships({ nodes, seed, tell }: Settings): Promise<readonly []> {
+  const task = await loadDigits();
+  const cells: string[][] = [];
+  for (const [name, hardship] of Object.entries(HARDSHIPS)) {
+    if ((hardship.validators ?? 0) > nodes) continue;
+    const line = [name];
+    for (const isFollowing of [true, false]) {
+      const errors: number[] = [];
+      for (let nth = 0; nth < SEEDS; nth++) errors.push(await errorUnder(task, hardship, seed + nth, isFollowing));
+      line.push(mean(errors).toFixed(3));
+    }
+    tell(`  ${line.join('  ')}`);
+    cells.push(line);
+  }
+  tell(grid(['hardship', 'mean error', 'if momentum ignored merges'], cells));
+  return [];
+}
