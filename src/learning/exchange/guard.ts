@@ -65,6 +65,9 @@ export interface GuardTerms {
  * Where validators have different data, a model that was just trained on two labels is bad at all others, but useful to a validator
  * that does not know these two. So there a model is also accepted when merging it improves the own model. The sender's reputation
  * always depends on the effect of the merge.
+ *
+ * Where they have the same kind of data, the loss on the probe can fall to almost 0 while one validator still has rows to learn. Its models
+ * are accepted if the loss after the merge is negligible. Otherwise the fleet would never learn these rows, and refuse it for ever.
  */
 export class Guard {
   readonly #judged: Judged;
@@ -115,10 +118,13 @@ export class Guard {
     const after = loss > before && share >= HARMLESS_SHARE ? this.#merged(own, received, share) : loss;
     const limit = this.#gate.limit(before, share, isNeighbours);
     if (isNeighbours) this.#gate.remember(loss, share);
-    const gain = gainOf(before, after);
-    const helps = after <= before && !this.#gate.isNarrow(isNeighbours);
+    const { negligible } = this.#gate;
+    const gain = gainOf(before, after, negligible);
+    const isHarmless = this.#gate.isNarrow(isNeighbours)
+      ? after <= negligible && loss < this.#judged.guessing
+      : after <= before;
     // NaN and Infinity are above every limit.
-    if (loss <= limit || helps) return { gain };
+    if (loss <= limit || isHarmless) return { gain };
     return {
       gain,
       reason: `its loss on the shared probe is ${loss.toPrecision(3)}, the limit is ${limit.toPrecision(3)}`,
@@ -134,9 +140,10 @@ export class Guard {
   }
 }
 
-/** A loss that is not a number counts as the greatest harm. */
-function gainOf(before: number, after: number): number {
-  const gain = (before - after) / Math.max(before, 1e-9);
+/** All negligible losses count as equal. A loss that is not a number counts as the greatest harm. */
+function gainOf(before: number, after: number, negligible: number): number {
+  const [from, to] = [Math.max(before, negligible), Math.max(after, negligible)];
+  const gain = (from - to) / from;
   return after >= 0 && Number.isFinite(gain) ? gain : Number.NEGATIVE_INFINITY;
 }
 

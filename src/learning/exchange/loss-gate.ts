@@ -38,6 +38,11 @@ export class ProbeGate {
     this.#alike = alike;
   }
 
+  /** A loss that is good enough for every gate. */
+  get negligible(): number {
+    return NARROW.always * this.#guessing;
+  }
+
   /** Whether the narrow gate applies: not for models of users, whose data may be of another kind. */
   isNarrow(isNeighbours: boolean): boolean {
     return this.#alike && isNeighbours;

@@ -84,6 +84,25 @@ describe('the guard', () => {
     expect(new Guard(valley, met).judge(own, received, 0.01, false, 1).gain).toBe(-1.5);
   });
 
+  describe('in a fleet whose loss is almost 0', () => {
+    /** Judges a model with this loss, after whose merge the own loss of 0.001 would be `merged`. */
+    function judge(loss: number, merged: number, alike = true) {
+      const guard = new Guard({ ...judged, probeMerged: () => merged }, { clips: false, alike });
+      for (let i = 0; i < 8; i++) guard.judge(weights(0.001), weights(0.001), 0.5, false, 1);
+      return guard.judge(weights(0.001), weights(loss), 0.5, false, 1);
+    }
+
+    it('accepts a worse model if the loss stays negligible, and does not blame its sender', () => {
+      expect(judge(0.3, 0.01)).toMatchObject({ gain: 0, force: 1 });
+      expect(judge(0.05, 0.01, false)).toMatchObject({ gain: 0, force: 1 });
+    });
+
+    it('refuses it if the loss rises further, or if it is no better than guessing', () => {
+      expect(judge(0.3, 0.04)).toMatchObject({ gain: -1, force: 0 });
+      expect(judge(1.5, 0.01).force).toBe(0);
+    });
+  });
+
   it('limits the force by clipping and by the reputation of the sender', () => {
     const guard = new Guard(judged, { clips: true, alike: false });
     for (let i = 0; i < 20; i++) guard.judge(weights(0.5, 1), weights(0.5, 2), 0.5, false, 1);
