@@ -18,7 +18,7 @@ import {
   trainingShare,
   utilisationRow,
 } from './outcome.ts';
-import { modelOf, nameOf, type Run, runOf, stepsOf } from './runs.ts';
+import { FLEET_WAIT_MILLISECONDS, modelOf, nameOf, type Run, runOf, stepsOf, WAIT_MILLISECONDS } from './runs.ts';
 import { train } from './train.ts';
 
 const VALIDATORS = 8;
@@ -136,7 +136,7 @@ class Stage {
   async #learn(run: Run, validators: number, how = train): Promise<Outcome> {
     const name = `${nameOf(run)}, ${how === flower ? 'Flower' : `${validators} process${validators === 1 ? '' : 'es'}`}`;
     const { curve, ...end } = await how({
-      model: modelOf(run),
+      model: modelOf(run, validators === 1 ? WAIT_MILLISECONDS : FLEET_WAIT_MILLISECONDS),
       validators,
       updates: run.updates,
       ...this.#folders.next(run.task),

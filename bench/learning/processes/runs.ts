@@ -5,6 +5,8 @@ import { TASKS, type TaskName } from '../tasks.ts';
 
 /** Mean time from one exchange to the next: the shortest allowed one, so that CPUs are always busy. */
 export const WAIT_MILLISECONDS = 10;
+/** The same where accuracies are compared. If eight validators on two cores never pause, they end less accurate. */
+export const FLEET_WAIT_MILLISECONDS = 20;
 export const BATCH_SIZE = 32;
 /** No versions are created, since only training and gossip are measured. */
 export const NEVER = 1_000_000_000;
