@@ -63,14 +63,17 @@ const tooBusy = { do: 'refuse', code: 429, reason: 'TooManyRequests', retryAfter
 const expired = { code: 410, reason: 'Expired' } as const;
 const resumes = ({ verb, url }: Asked): boolean => verb === 'watch' && !url.searchParams.has('sendInitialEvents');
 
-/** Repeats an action until the fault ends. */
+/**
+ * Repeats an action until the fault ends. The pauses grow: a watch that never lasts five seconds rightly waits up to half a minute
+ * between attempts, and then it is chance whether the operator finishes in time.
+ */
 const repeatedly =
   (ms: number, act: (scene: Scene) => Promise<void> | void): Begin =>
   (scene) => {
     const stop = new AbortController();
     const going = (async () => {
-      while (!stop.signal.aborted) {
-        await setTimeout(ms * (0.5 + scene.random()), undefined, { signal: stop.signal }).catch(() => undefined);
+      for (let pause = ms; !stop.signal.aborted; pause = Math.min(1.15 * pause, 4 * ms)) {
+        await setTimeout(pause * (0.5 + scene.random()), undefined, { signal: stop.signal }).catch(() => undefined);
         if (!stop.signal.aborted) await act(scene);
       }
     })();

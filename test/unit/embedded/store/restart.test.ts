@@ -114,9 +114,9 @@ describe('after a kill', () => {
     mkdirSync(`${file()}.new`);
     await write(100);
     rmSync(`${file()}.new`, { recursive: true });
-    const { ino } = statSync(file());
-    await write(500);
-    expect(statSync(file()).ino).not.toBe(ino);
+    expect(readFileSync(file(), 'utf8')).toContain('"100 50"');
+    await write(3000); // the last thousand changes stay in the file
+    expect(readFileSync(file(), 'utf8')).not.toContain('"100 50"');
     const before = everything();
     await kill();
     expect(everything()).toEqual(before);

@@ -12,6 +12,7 @@ import {
   type Member,
   memoryCharterStore,
   type Overlay,
+  providerKey,
 } from '../../../../src/overlay/index.ts';
 import {
   encodeRows,
@@ -302,6 +303,13 @@ describe('validators with little room for users', () => {
     const people = [person(ann), person(bob, { name: 'bob' })];
     stage = await Stage.set({ maxRows: 100, maxRowsPerUser: 60 }, people);
     [one, other] = stage.birds.map(({ member }) => member.peerId) as [string, string];
+    // A user does not wait for a second validator.
+    const { overlay } = await stage.enter(ann);
+    for (const peer of [one, other]) await ask(overlay, peer, { v: 1, k: 'offer', model: stage.model.uid });
+    await eventually('both validators to be announced', 60, async () => {
+      const found = await overlay.findProviders(providerKey.data(stage.model.uid), AbortSignal.timeout(5000));
+      return found.length === 2 ? true : undefined;
+    });
   });
   afterAll(() => stage[Symbol.asyncDispose]());
 
