@@ -63,16 +63,13 @@ const tooBusy = { do: 'refuse', code: 429, reason: 'TooManyRequests', retryAfter
 const expired = { code: 410, reason: 'Expired' } as const;
 const resumes = ({ verb, url }: Asked): boolean => verb === 'watch' && !url.searchParams.has('sendInitialEvents');
 
-/**
- * Repeats an action until the fault ends. The pauses grow: a watch that never lasts five seconds rightly waits up to half a minute
- * between attempts, and then it is chance whether the operator finishes in time.
- */
+/** Repeats an action until the fault ends. The pauses grow from `ms` to `longestMs`. */
 const repeatedly =
-  (ms: number, act: (scene: Scene) => Promise<void> | void): Begin =>
+  (ms: number, act: (scene: Scene) => Promise<void> | void, longestMs = ms): Begin =>
   (scene) => {
     const stop = new AbortController();
     const going = (async () => {
-      for (let pause = ms; !stop.signal.aborted; pause = Math.min(1.15 * pause, 4 * ms)) {
+      for (let pause = ms; !stop.signal.aborted; pause = Math.min(1.15 * pause, longestMs)) {
         await setTimeout(pause * (0.5 + scene.random()), undefined, { signal: stop.signal }).catch(() => undefined);
         if (!stop.signal.aborted) await act(scene);
       }
@@ -155,14 +152,19 @@ export const otherFaults: Readonly<Record<string, Begin>> = {
   ),
   'answers to writes that are lost': rules((scene) => some(scene, 1 / 3, is('write'), { do: 'lose' })),
   'writes that never arrive': rules((scene) => some(scene, 1 / 3, is('write'), { do: 'reset' })),
-  'a server that lags behind after a fail-over': repeatedly(4_000, async ({ stage, proxy }) => {
-    const { resourceVersion } = await stage.client.page(Namespace, { limit: 1 });
-    await setTimeout(1_000);
-    proxy.past(resourceVersion);
-    proxy.reset();
-    await setTimeout(2_000);
-    proxy.present();
-  }),
+  // The pauses grow, since a watch that never lasts five seconds waits up to half a minute between attempts.
+  'a server that lags behind after a fail-over': repeatedly(
+    4_000,
+    async ({ stage, proxy }) => {
+      const { resourceVersion } = await stage.client.page(Namespace, { limit: 1 });
+      await setTimeout(1_000);
+      proxy.past(resourceVersion);
+      proxy.reset();
+      await setTimeout(2_000);
+      proxy.present();
+    },
+    16_000,
+  ),
   'an operator that starts anew': repeatedly(6_000, ({ stage }) => stage.restart()),
   'a wall clock that jumps': (scene) => {
     const end = repeatedly(3_000, ({ clock, random }) => clock.stand((random() < 0.5 ? -1 : 1) * 3_600_000))(scene);
