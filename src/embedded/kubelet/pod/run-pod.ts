@@ -6,7 +6,7 @@ import type { Endpoint } from '../network/files.ts';
 import { VolumeProblem } from '../volumes/content.ts';
 import { makeRoot } from '../volumes/root.ts';
 import { accountFiles, accountPath, accountVolume, type Volumes } from '../volumes/volumes.ts';
-import { pause } from '../wait.ts';
+import { aborted, pause } from '../wait.ts';
 import { type CommandSetting, commandOf, probeCommand } from './command.ts';
 import type { ProbeTarget } from './probe.ts';
 import { Container } from './run-container.ts';
@@ -165,7 +165,7 @@ export class PodRunner {
       const ended = container.run();
       if (isSidecar(container.spec)) {
         sidecars.push({ container, ended });
-        await Promise.race([container.started, ended]);
+        await Promise.race([container.started, ended, aborted(this.#stop.signal)]);
       } else if ((await ended)?.exitCode !== 0) return false;
     }
     return !this.#stop.signal.aborted;

@@ -76,6 +76,17 @@ describe('a pod on the kubelet', () => {
     );
   });
 
+  it.each([
+    ['no-image', { image: 'nginx' }],
+    ['no-secret', { image, envFrom: [{ secretRef: { name: 'absent' } }] }],
+  ])('does not use up its grace period if its sidecar cannot start: %s', async (name, side) => {
+    const initContainers = [{ name: 'side', restartPolicy: 'Always' as const, ...side }];
+    cluster.run(name, once('', { initContainers, terminationGracePeriodSeconds: 3600 }));
+    await cluster.until(name, (pod) => pod?.status?.initContainerStatuses?.[0]?.state.waiting?.message !== undefined);
+    cluster.objects.delete(cluster.kind('pods'), { namespace: 'default', name });
+    expect(await cluster.until(name, (pod) => pod === undefined)).toBeUndefined();
+  });
+
   it('tells how its program ended, and what that said', async () => {
     cluster.run('failing', once("console.log('one'); console.error('two'); process.exitCode = 3;"));
     const { status } = await cluster.until('failing', isOver);
