@@ -35,9 +35,13 @@ export const badInput = (): void => {
   describe('wrong input leads to a condition with a reason and a fix, and correcting the spec is enough', () => {
     const cluster = new Cluster(inject('kubeconfig'), 'bad-input');
 
-    /** The image of the installed release. */
-    const releaseImage = async () =>
-      (await cluster.in('default').get('pod', 'flock-0'))?.spec.containers[0].image as string;
+    /** The image of the installed release. It is read in this namespace, since other tests replace the pods of theirs. */
+    const releaseImage = () =>
+      eventually<string>(
+        'pod/learner',
+        120,
+        async () => (await cluster.get('pod', 'learner'))?.spec.containers[0].image,
+      );
 
     /** Waits for Ready=False with this reason and a message that says what to do. */
     async function refused(kind: 'vn' | 'mdl', name: string, reason: string, words: RegExp): Promise<void> {

@@ -35,6 +35,7 @@ ${spec}
 
 describe.concurrent('wrong input leads to a condition with a reason and a fix, and correcting the spec is enough', () => {
   let home: Home;
+  let image: string;
   const digest = new Map<string, string>();
 
   const refused = async (kind: typeof Model | typeof ValidatorNode, name: string, reason: string, words: RegExp) => {
@@ -46,7 +47,9 @@ describe.concurrent('wrong input leads to a condition with a reason and a fix, a
   };
   const accepted = (kind: typeof Model | typeof ValidatorNode, name: string, type: string) =>
     eventually(`${name} to be ${type}`, 60, async () => {
-      return condition(await home.find(kind as typeof Model, name), type).status === 'True';
+      const { status, reason, message } = condition(await home.find(kind as typeof Model, name), type);
+      if (status !== 'True') throw new Error(`${reason}: ${message}`);
+      return true;
     });
 
   beforeAll(async () => {
@@ -66,6 +69,8 @@ describe.concurrent('wrong input leads to a condition with a reason and a fix, a
     const manifest = `${home.folder}/learner.yaml`;
     await writeFile(manifest, node('learner', ''));
     await home.done('up', '--cluster', 'embedded', '--manifest', manifest);
+    // Read it before the tests: their models add a volume, so the pod is replaced and for a moment does not exist.
+    image = await eventually('the pod', 60, async () => (await home.find(Pod, 'learner'))?.spec?.containers[0]?.image);
     await home.client.create(ConfigMap, {
       apiVersion: 'v1',
       kind: 'ConfigMap',
@@ -91,8 +96,7 @@ describe.concurrent('wrong input leads to a condition with a reason and a fix, a
   test('an image that does not exist: ImagePullFailed', async () => {
     await home.apply(node('no-image', '  image: localhost/no-such-image:1'));
     await refused(ValidatorNode, 'no-image', 'ImagePullFailed', /localhost\/no-such-image:1/);
-    const own = (await home.find(Pod, 'learner'))?.spec?.containers[0]?.image;
-    await home.apply(node('no-image', `  image: ${own}`));
+    await home.apply(node('no-image', `  image: ${image}`));
     await accepted(ValidatorNode, 'no-image', 'PodReady');
   });
 

@@ -146,7 +146,8 @@ export async function eventually<T>(
       last = error;
     }
     if (isOver()) {
-      throw new Error(`waited ${seconds} s for ${what}, in vain`, { cause: last });
+      const why = last instanceof Error ? `: ${last.message}` : '';
+      throw new Error(`waited ${seconds} s for ${what}, in vain${why}`, { cause: last });
     }
     await sleep(200);
   }
