@@ -111,7 +111,7 @@ const settings: Settings = {
 const only = new Set(values.only?.split(','));
 const race = (name: RaceName): Promise<readonly Row[]> =>
   values.tune
-    ? tune(name, tell)
+    ? tune(name, only, tell)
     : speedup(name, { ...settings, only, real: values.real ? processFlags(values) : undefined });
 const runs: Readonly<Record<PartName, () => Promise<readonly Row[]>>> = {
   speedup: () => race('speedup'),

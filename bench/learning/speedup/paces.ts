@@ -1,6 +1,5 @@
 import { readFileSync, writeFileSync } from 'node:fs';
-import type { Partition } from '../tables.ts';
-import type { Entrant, RaceName } from './races.ts';
+import type { RaceName } from './races.ts';
 
 const FILE = new URL('paces.json', import.meta.url);
 
@@ -9,16 +8,17 @@ export interface Pace {
   readonly momentum: number;
 }
 
-/** Who has a pace of its own. Fleets of 16 use that of 8. */
-export type Side = `${RaceName} ${'lone' | 'gossip busy' | `${'gossip' | 'flower'} ${Partition}`}`;
-
-export const sideOf = (race: RaceName, { partition, isBusy }: Entrant): Side =>
-  `${race} gossip ${isBusy ? 'busy' : partition}`;
+/** Who has a pace of its own: the one trainer of a race, and the validators and Flower for each of its figures. */
+export type Side = `${RaceName} lone` | `${RaceName}_${string} ${'gossip' | 'flower'}`;
 
 const readPaces = (): Readonly<Record<Side, Pace>> => JSON.parse(readFileSync(FILE, 'utf8'));
 
 /** The best pace that tune.ts has found. */
-export const paceOf = (side: Side): Pace => readPaces()[side];
+export function paceOf(side: Side): Pace {
+  const pace = readPaces()[side];
+  if (pace === undefined) throw new Error(`paces.json has no entry "${side}". Add one, and improve it with --tune.`);
+  return pace;
+}
 
 export function savePace(side: Side, pace: Pace): void {
   const lines = Object.entries({ ...readPaces(), [side]: pace }).map(

@@ -56,5 +56,9 @@ export const figureOf = (race: RaceName, { validators, partition, isBusy }: Entr
 
 export const figuresOf = (race: RaceName): readonly FigureName[] => FLEETS.map((fleet) => figureOf(race, fleet));
 
+/** @param only names of races and figures; empty for all */
+export const chosenFleets = (race: RaceName, only: ReadonlySet<string>): readonly Entrant[] =>
+  FLEETS.filter((fleet) => only.size === 0 || only.has(race) || only.has(figureOf(race, fleet)));
+
 export const loadTask = (race: Race): Promise<NetworkTask> =>
   NetworkTask.load(modelOf({ ...race, partition: 'iid' }).spec, TASKS[race.task].read());

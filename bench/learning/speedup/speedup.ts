@@ -10,8 +10,8 @@ import { FLOWER } from '../processes/outcome.ts';
 import { modelOf, WAIT_MILLISECONDS } from '../processes/runs.ts';
 import { train } from '../processes/train.ts';
 import { learningOf } from '../simulator.ts';
-import { paceOf, sideOf } from './paces.ts';
-import { FLEETS, figureOf, LONE, loadTask, MOST_BATCHES, RACES, type RaceName } from './races.ts';
+import { paceOf } from './paces.ts';
+import { chosenFleets, FLEETS, figureOf, LONE, loadTask, MOST_BATCHES, RACES, type RaceName } from './races.ts';
 import { averagingCurve, gossipCurve, type Trial } from './simulated.ts';
 
 const REAL_SEEDS = 3;
@@ -42,10 +42,13 @@ export async function speedup(
     tell(`  mini-batches of ${who}: ${all.map(count).join(', ')}`);
     return { batches: median(all.map(({ batches }) => batches)), seconds: median(all.map(({ seconds }) => seconds)) };
   };
-  const simulated = (who: string, curve: typeof gossipCurve, terms: Terms): Promise<Effort> =>
-    medianOf(who, race.seeds, (seed) =>
-      effortUntil(race.target, curve(task, { ...terms, seed, batches: MOST_BATCHES })),
-    );
+  const simulated = (
+    who: string,
+    curve: typeof gossipCurve,
+    terms: Terms,
+    seeds = real?.seeds ?? race.seeds,
+  ): Promise<Effort> =>
+    medianOf(who, seeds, (seed) => effortUntil(race.target, curve(task, { ...terms, seed, batches: MOST_BATCHES })));
   const inProcesses = (flags: ProcessFlags, how: typeof train, terms: Terms, expected: Effort): Promise<Effort> =>
     medianOf('the same in processes', flags.seeds ?? REAL_SEEDS, async (seed) => {
       using folders = new Folders(flags.folder);
@@ -61,16 +64,15 @@ export async function speedup(
       return effortUntil(race.target, curve);
     });
 
-  const one = await simulated('one trainer', gossipCurve, { ...LONE, ...paceOf(`${name} lone`) });
+  const one = await simulated('one trainer', gossipCurve, { ...LONE, ...paceOf(`${name} lone`) }, race.seeds);
   const times = (each: Effort): number => one.batches / each.batches;
   const detail = (each: Effort): string =>
     `mini-batches until error ${race.target}: one trainer ${count(one)}, each validator ${count(each)}`;
   const rows: Row[] = [];
-  for (const fleet of FLEETS) {
+  for (const fleet of chosenFleets(name, only)) {
     const figure = figureOf(name, fleet);
-    if (only.size > 0 && !only.has(name) && !only.has(figure)) continue;
     const validators = Math.min(fleet.validators, nodes);
-    const ours = { ...fleet, validators, ...paceOf(sideOf(name, fleet)) };
+    const ours = { ...fleet, validators, ...paceOf(`${figure} gossip`) };
     const each = await simulated(`each validator for ${figure}`, gossipCurve, ours);
     rows.push(row(figure, times(each), 'times', detail(each)));
     if (fleet === FLEETS[0]) {
@@ -85,11 +87,10 @@ export async function speedup(
     }
     if (real === undefined) continue;
     const apart = await inProcesses(real, train, ours, each);
-    const theirs = { ...ours, ...paceOf(`${name} flower ${fleet.partition}`) };
+    const theirs = real.isWithFlower && !fleet.isBusy ? { ...ours, ...paceOf(`${figure} flower`) } : undefined;
     const central =
-      real.isWithFlower && !fleet.isBusy
-        ? await inProcesses(real, flower, theirs, await simulated('federated averaging', averagingCurve, theirs))
-        : undefined;
+      theirs &&
+      (await inProcesses(real, flower, theirs, await simulated('federated averaging', averagingCurve, theirs)));
     const beside = central && { name: FLOWER, value: times(central) };
     const seconds = `${apart.seconds.toFixed(1)} s${central === undefined ? '' : `, Flower ${central.seconds.toFixed(1)} s`}`;
     rows.push(row(`${figure}_processes`, times(apart), 'times', `${detail(apart)}; ${seconds}`, beside));

@@ -1,6 +1,6 @@
 import { effortUntil } from '../curve.ts';
-import { type Pace, paceOf, type Side, savePace, sideOf } from './paces.ts';
-import { type Entrant, FLEETS, LONE, loadTask, MOST_BATCHES, RACES, type RaceName } from './races.ts';
+import { type Pace, paceOf, type Side, savePace } from './paces.ts';
+import { chosenFleets, type Entrant, figureOf, LONE, loadTask, MOST_BATCHES, RACES, type RaceName } from './races.ts';
 import { averagingCurve, gossipCurve } from './simulated.ts';
 
 const RATES = [0.018, 0.025, 0.035, 0.05, 0.07, 0.1, 0.14, 0.2, 0.28, 0.4, 0.56, 0.8, 1.1, 1.6];
@@ -18,7 +18,11 @@ const MOVES = [
 const FIRST_SEED = 1001;
 
 /** Searches the pace with which each side of a race needs the fewest mini-batches, and saves it. */
-export async function tune(name: RaceName, tell: (line: string) => void): Promise<readonly []> {
+export async function tune(
+  name: RaceName,
+  only: ReadonlySet<string>,
+  tell: (line: string) => void,
+): Promise<readonly []> {
   const race = RACES[name];
   const task = await loadTask(race);
   const search = async (side: Side, entrant: Entrant, curve: typeof gossipCurve, seeds: number): Promise<void> => {
@@ -37,10 +41,11 @@ export async function tune(name: RaceName, tell: (line: string) => void): Promis
     savePace(side, best);
   };
   await search(`${name} lone`, LONE, gossipCurve, 2 * race.seeds);
-  for (const fleet of FLEETS.filter(({ validators }) => validators === 8)) {
+  for (const fleet of chosenFleets(name, only)) {
+    const figure = figureOf(name, fleet);
     const seeds = Math.ceil(race.seeds / (fleet.partition === 'iid' ? 1.5 : 4.5));
-    await search(sideOf(name, fleet), fleet, gossipCurve, seeds);
-    if (!fleet.isBusy) await search(`${name} flower ${fleet.partition}`, fleet, averagingCurve, seeds);
+    await search(`${figure} gossip`, fleet, gossipCurve, seeds);
+    if (!fleet.isBusy) await search(`${figure} flower`, fleet, averagingCurve, seeds);
   }
   return [];
 }
