@@ -16,6 +16,8 @@ const { spec } = modelOf({ task: 'digits', preset: 'mlp', partition: 'iid' });
 export interface Hardship extends Pick<FleetOptions, 'partition' | 'weather' | 'work' | 'stragglers' | 'attack'> {
   /** Default: 12. */
   readonly validators?: number;
+  /** Afterwards all train for so many exchanges without a network. */
+  readonly cutOff?: number;
 }
 
 const HARDSHIPS: Readonly<Record<string, Hardship>> = {
@@ -24,6 +26,7 @@ const HARDSHIPS: Readonly<Record<string, Hardship>> = {
   '100 validators': { validators: 100 },
   '1000 validators': { validators: 1000 },
   'one class each': { partition: 'byLabel' },
+  'one class each, then all are cut off for as long': { partition: 'byLabel', cutOff: EXCHANGES },
   'each is away a third of the time': { weather: { ...FAIR, online: 2 / 3 } },
   'half of the messages are lost, the others late': { weather: EXTREME },
   'no pause between exchanges': { work: 1 },
@@ -40,7 +43,7 @@ export async function errorUnder(
   seed: number,
   isFollowing = true,
 ): Promise<number> {
-  const { validators = 12, partition = 'iid', attack } = hardship;
+  const { validators = 12, partition = 'iid', cutOff = 0, attack } = hardship;
   const attackers = attack === undefined ? 0 : Math.floor(validators / 3);
   const rolled = attack === ATTACKS['label roll'] ? attackers : 0;
   const { optimizer, localSteps } = spec.learning;
@@ -49,6 +52,8 @@ export async function errorUnder(
   const fleet = new Fleet({ ...hardship, learning: {}, trainees, start: all.start, attackers, seed });
   try {
     await fleet.run(EXCHANGES);
+    for (const { id } of fleet.peers) fleet.cutOff(id, true);
+    await fleet.run(cutOff);
     return mean(fleet.honest.map(({ participant }) => all.error(participant.average)));
   } finally {
     fleet.stop();

@@ -2,7 +2,13 @@ import { type Learning, ModelSpec } from '../../src/api/index.ts';
 import { oneAtATime } from '../../src/disk/index.ts';
 import { Guard } from '../../src/learning/exchange/guard.ts';
 import { Participant } from '../../src/learning/exchange/participant.ts';
-import { createRouting, createStrategy, guardTermsOf, packingOf } from '../../src/learning/exchange/strategies.ts';
+import {
+  createRouting,
+  createStrategy,
+  guardTermsOf,
+  isDrifting,
+  packingOf,
+} from '../../src/learning/exchange/strategies.ts';
 import type { Trainee } from '../../src/learning/exchange/trainee.ts';
 import type { Learner } from '../../src/learning/index.ts';
 import { STEADY, TokenAccount } from '../../src/learning/index.ts';
@@ -119,6 +125,7 @@ export class Fleet {
         strategy: createStrategy(learning, start.length),
         packing: packingOf(learning.compression),
         guard: options.guard?.(trainee) ?? new Guard(trainee, guardTermsOf({ data: { partition }, learning })),
+        isDrifting: () => isDrifting(partition, trainees.length),
       }),
     }));
     const members = this.peers.map(({ id }) => id);

@@ -1,6 +1,5 @@
-import { mergeInto } from '../model/weight-layout.ts';
 import { HARMLESS_SHARE, ProbeGate } from './loss-gate.ts';
-import type { Trainee } from './trainee.ts';
+import { lossAfterMerge, type Trainee } from './trainee.ts';
 
 /** Number of past distances that are kept. */
 const MEMORY = 64;
@@ -115,7 +114,7 @@ export class Guard {
       return { gain: 0 };
     }
     const before = this.#judged.probe(own);
-    const after = loss > before && share >= HARMLESS_SHARE ? this.#merged(own, received, share) : loss;
+    const after = loss > before && share >= HARMLESS_SHARE ? lossAfterMerge(this.#judged, own, received, share) : loss;
     const limit = this.#gate.limit(before, share, isNeighbours);
     if (isNeighbours) this.#gate.remember(loss, share);
     const { negligible } = this.#gate;
@@ -129,14 +128,6 @@ export class Guard {
       gain,
       reason: `its loss on the shared probe is ${loss.toPrecision(3)}, the limit is ${limit.toPrecision(3)}`,
     };
-  }
-
-  /** Loss on the probe after a merge with this share. */
-  #merged(own: Float32Array, received: Float32Array, share: number): number {
-    if (this.#judged.probeMerged !== undefined) return this.#judged.probeMerged(own, received, share);
-    const merged = own.slice();
-    mergeInto(merged, received, share);
-    return this.#judged.probe(merged);
   }
 }
 

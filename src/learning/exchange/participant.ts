@@ -8,7 +8,7 @@ import type { Guard } from './guard.ts';
 import { mergeShare } from './merge.ts';
 import { RunningAverage } from './running-average.ts';
 import type { Own, Parcel, Strategy, Way } from './strategy.ts';
-import type { Trainee } from './trainee.ts';
+import { lossAfterMerge, type Trainee } from './trainee.ts';
 
 /** From this share on, a merge replaces the own model, and its running average starts again. */
 const TAKEOVER_SHARE = 0.9;
@@ -26,6 +26,8 @@ export interface ParticipantParts {
   readonly packing: FramePacking;
   /** Judges received models. */
   readonly guard: Pick<Guard, 'judge'>;
+  /** Whether training pulls the weights away from those of the others; see `isDrifting` in strategies.ts. */
+  readonly isDrifting: () => boolean;
 }
 
 /**
@@ -39,6 +41,8 @@ export class Participant {
   readonly #owed = new ErrorFeedback();
   #average: RunningAverage;
   #loss = Number.NaN;
+  /** When the own weights last took in another model; `just`: since they were trained. Loaded weights count as merged earlier. */
+  #merged: 'never' | 'just' | 'earlier' = 'never';
 
   constructor({ start, ...parts }: ParticipantParts) {
     this.#parts = parts;
@@ -61,6 +65,7 @@ export class Participant {
     this.own.flat.set(flat);
     this.own.age = age;
     this.#average = new RunningAverage(flat, age > 0);
+    this.#merged = age > 0 ? 'earlier' : 'never';
     this.#owed.clear();
     this.#parts.strategy.reset(this.own);
   }
@@ -69,7 +74,8 @@ export class Participant {
   update(): { readonly age: number; readonly loss: number } {
     const { strategy, trainee } = this.#parts;
     if (strategy.prepare(this.own)) {
-      if (this.own.age > 0) this.#average.observe(this.own.flat);
+      if (this.own.age > 0) this.#observe();
+      if (this.#merged === 'just') this.#merged = 'earlier';
       const { steps, loss } = trainee.train(this.own.flat, this.own.age);
       this.own.age += steps;
       this.#loss = loss;
@@ -116,6 +122,7 @@ export class Participant {
       trainee.followMerge?.(this.own.flat, opened.flat, share, this.own.age);
     }
     strategy.merge(this.own, opened, force);
+    this.#merged = 'just';
     if (isTakeover) this.#average.restart(this.own.flat);
     return { ...measured, age: this.own.age, accepted: true, isNews };
   }
@@ -145,6 +152,14 @@ export class Participant {
     const given = this.#whole(bytes);
     if (typeof given === 'string') throw new ModelError(given);
     this.load(given.flat, given.age);
+  }
+
+  #observe(): void {
+    const { trainee, isDrifting } = this.#parts;
+    const { flat } = this.own;
+    // A validator that has never learned from others has nothing of theirs to forget.
+    if (this.#merged === 'never' || !isDrifting()) this.#average.observe(flat);
+    else this.#average.observeUnlessHarmful(flat, this.#merged === 'just', (...of) => lossAfterMerge(trainee, ...of));
   }
 
   /** Decodes a message of `frame`: all weights and their age. */

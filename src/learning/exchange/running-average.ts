@@ -1,14 +1,25 @@
+import { mergeInto } from '../model/weight-layout.ts';
+
 /** The average covers about 1 / (1 - 0.95) = 20 updates. */
 const DECAY = 0.95;
+/** Of so many merged weights in a row, at least one is taken. The probe is small, and does not show all that a fleet learns. */
+const PATIENCE = 20;
+
+/** The loss on the shared probe that `average` would have after taking in `weights` with this share. */
+export type AverageProbe = (average: Float32Array, weights: Float32Array, share: number) => number;
 
 /**
  * An exponential moving average of the weights (Polyak and Juditsky 1992). It is what a validator evaluates, serves and
- * certifies. When a validator has only some of the labels, each update pulls the trained weights towards these; the average is
- * steadier and more accurate. The decay grows to 0.95 over the first updates, so that the untrained start is soon forgotten.
+ * certifies, and is steadier and more accurate than the weights. The decay grows to 0.95 over the first updates, so that the
+ * untrained start is soon forgotten.
  */
 export class RunningAverage {
   readonly flat: Float32Array;
   #observed: number;
+  /** Its loss on the probe; infinite if that is not known. */
+  #loss = Number.POSITIVE_INFINITY;
+  /** How often merged weights were offered since any were taken. */
+  #offered = 0;
 
   /** @param isTrained whether `start` is a trained model, such as a checkpoint */
   constructor(start: Float32Array, isTrained: boolean) {
@@ -17,19 +28,36 @@ export class RunningAverage {
   }
 
   observe(weights: Float32Array): void {
-    const n = this.#observed;
-    const decay = Number.isFinite(n) ? Math.min(DECAY, n / (10 + n)) : DECAY;
+    mergeInto(this.flat, weights, this.#share());
     this.#observed++;
-    const average = this.flat;
-    for (let i = 0; i < average.length; i++) {
-      const w = weights[i] as number;
-      average[i] = w + decay * ((average[i] as number) - w);
-    }
+    this.#loss = Number.POSITIVE_INFINITY;
+    this.#offered = 0;
+  }
+
+  /**
+   * Leaves out weights that would make the average worse on the probe. Where a validator has only some of the labels, each update
+   * pulls its weights towards these, and without merges it soon forgets the others; see docs/adr/0020.
+   * @param isMerged whether another model was merged into the weights since they were trained
+   */
+  observeUnlessHarmful(weights: Float32Array, isMerged: boolean, probe: AverageProbe): void {
+    const loss = probe(this.flat, weights, this.#share());
+    if (isMerged) this.#offered++;
+    const isWanted = loss <= this.#loss || this.#offered >= PATIENCE;
+    if (!isWanted) return;
+    this.observe(weights);
+    this.#loss = loss;
   }
 
   /** Starts again from these weights: the model was replaced. */
   restart(weights: Float32Array): void {
     this.flat.set(weights);
     this.#observed = 0;
+    this.#loss = Number.POSITIVE_INFINITY;
+  }
+
+  /** The share of the next weights. */
+  #share(): number {
+    const n = this.#observed;
+    return 1 - (Number.isFinite(n) ? Math.min(DECAY, n / (10 + n)) : DECAY);
   }
 }

@@ -73,3 +73,7 @@ export function guardTermsOf({
   const alike = data.partition === 'iid';
   return { alike, clips: learning.clip === 'ball' || (learning.clip === 'auto' && alike) };
 }
+
+/** Whether training pulls the weights of a validator away from those of the others: there are others, and their data are of other kinds. */
+export const isDrifting = (partition: ModelData['partition'], validators: number): boolean =>
+  partition !== 'iid' && validators > 1;

@@ -1,4 +1,4 @@
-import type { Layout } from '../model/weight-layout.ts';
+import { type Layout, mergeInto } from '../model/weight-layout.ts';
 
 /**
  * A model that can be trained, as strategies see it: flat weights, training on the own rows, and a loss on the shared probe. The
@@ -21,4 +21,17 @@ export interface Trainee {
   probe(weights: Float32Array): number;
   /** The same for what `mergeInto` would make of the weights. Without it they are merged in a copy, which needs more memory. */
   probeMerged?(weights: Float32Array, received: Float32Array, share: number): number;
+}
+
+/** Loss on the shared probe after a merge with this share. */
+export function lossAfterMerge(
+  trainee: Pick<Trainee, 'probe' | 'probeMerged'>,
+  weights: Float32Array,
+  received: Float32Array,
+  share: number,
+): number {
+  if (trainee.probeMerged !== undefined) return trainee.probeMerged(weights, received, share);
+  const merged = weights.slice();
+  mergeInto(merged, received, share);
+  return trainee.probe(merged);
 }

@@ -34,6 +34,10 @@ export class TrainingRows {
     this.#batches = this.#batchesOf(partition);
   }
 
+  get partition(): PartitionSlot {
+    return this.#partition;
+  }
+
   next(): Examples {
     return this.#batches.next();
   }

@@ -29,6 +29,17 @@ describe('gossip learning on the digits, four validators', () => {
     expect(refused).toBeLessThanOrEqual(24);
   });
 
+  it('still recognises all digits on a validator that knows few of them and hears from nobody', async () => {
+    const spec = digitsSpec({ data: { partition: 'byLabel' }, learning: { localSteps: 2 } });
+    const engines = await fleet(4, { spec });
+    gossip(engines, 150);
+    const [alone] = engines;
+    const before = alone!.evaluate().accuracy;
+    expect(before).toBeGreaterThan(0.9);
+    for (let update = 0; update < 300; update++) alone!.update();
+    expect(alone!.evaluate().accuracy).toBeGreaterThan(before - 0.01);
+  });
+
   it('gives a good reputation to the only validator that knows some digits, and learns them from it though it is three times slower', async () => {
     const spec = digitsSpec({
       data: { partition: 'byLabel' },

@@ -4,7 +4,7 @@ import { GossipStrategy } from '../../../../src/learning/exchange/gossip.ts';
 import { Guard } from '../../../../src/learning/exchange/guard.ts';
 import { ProbeGate } from '../../../../src/learning/exchange/loss-gate.ts';
 import { mergeShare } from '../../../../src/learning/exchange/merge.ts';
-import { RunningAverage } from '../../../../src/learning/exchange/running-average.ts';
+import { type AverageProbe, RunningAverage } from '../../../../src/learning/exchange/running-average.ts';
 import { mergeInto } from '../../../../src/learning/model/weight-layout.ts';
 
 const age = fc.nat(1_000_000);
@@ -93,6 +93,42 @@ describe('the running average', () => {
     expect(average.flat[0]).toBeCloseTo(9.5, 5);
     average.restart(Float32Array.of(3));
     expect(average.flat[0]).toBe(3);
+  });
+});
+
+describe('a running average that leaves out harmful weights', () => {
+  /** The loss is the distance from 10. */
+  const probe: AverageProbe = ([from], [to], share) => Math.abs(10 - (from! + share * (to! - from!)));
+  function offer(average: RunningAverage, weight: number, times: number, isMerged: boolean): number {
+    for (let i = 0; i < times; i++) average.observeUnlessHarmful(Float32Array.of(weight), isMerged, probe);
+    return average.flat[0]!;
+  }
+  function at(weight: number): RunningAverage {
+    const average = new RunningAverage(Float32Array.of(weight), true);
+    offer(average, weight, 1, false);
+    return average;
+  }
+
+  it('takes weights that improve it, even if they are worse than it by themselves', () => {
+    expect(offer(at(8), 28, 1, false)).toBeCloseTo(9, 5);
+  });
+
+  it('never takes harmful weights that were trained without a merge', () => {
+    expect(offer(at(10), 0, 1000, false)).toBe(10);
+  });
+
+  it('takes every twentieth of harmful weights that were merged', () => {
+    const average = at(10);
+    expect(offer(average, 0, 19, true)).toBe(10);
+    expect(offer(average, 0, 1, true)).toBeCloseTo(9.5, 5);
+    expect(offer(average, 0, 19, true)).toBeCloseTo(9.5, 5);
+  });
+
+  it.each(['restart', 'observe'] as const)('does not compare with its loss from before %s', (change) => {
+    const average = at(10);
+    average[change](Float32Array.of(-100));
+    const before = average.flat[0]!;
+    expect(offer(average, 5, 1, false)).toBeGreaterThan(before);
   });
 });
 

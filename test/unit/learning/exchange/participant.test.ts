@@ -25,6 +25,7 @@ function participant(
   learning: object = {},
   guard = new Guard(trainee, { clips: false, alike: false }),
   own = trainee,
+  isDrifting = false,
 ): Participant {
   const { learning: chosen } = ModelSpec.parse({
     data: { source: { builtin: 'digits' }, classes: 10 },
@@ -37,6 +38,7 @@ function participant(
     strategy: createStrategy(chosen, layout.size),
     packing: packingOf(chosen.compression),
     guard,
+    isDrifting: () => isDrifting,
   });
 }
 
@@ -88,6 +90,32 @@ describe('a frame for users', () => {
     const before = judged();
     for (let i = 0; i < 40; i++) one.blend(fair.frame(), { maxShare: 0.2 });
     expect(judged()).toEqual(before);
+  });
+});
+
+describe('the served weights of a validator that drifts', () => {
+  /** It starts at the best weights, and training leads away from them. */
+  function drifting(): Participant {
+    const one = participant({}, undefined, undefined, true);
+    one.load(new Float32Array(4).fill(10), 100);
+    return one;
+  }
+
+  it.each(['a merge', 'a restart'])('stay as they are while it trains alone after %s', (event) => {
+    const one = drifting();
+    if (event === 'a merge') expect(one.merge(drifting().message()!).accepted).toBe(true);
+    for (let i = 0; i < 50; i++) one.update();
+    expect([one.own.flat[0], one.average[0]]).toEqual([60, 10]);
+  });
+
+  it('follow what the fleet agrees on, even if the probe does not', () => {
+    const [one, other] = [drifting(), drifting()];
+    for (let i = 0; i < 25; i++) {
+      expect(one.merge(other.message()!).accepted).toBe(true);
+      one.update();
+      other.update();
+    }
+    expect(one.average[0]).toBeGreaterThan(10.5);
   });
 });
 

@@ -1,3 +1,4 @@
+import { gunzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { splitRows } from '../../../../src/learning/data/split.ts';
 import { DataError, ModelError } from '../../../../src/learning/errors.ts';
@@ -283,6 +284,21 @@ describe('an engine', () => {
     const [probabilities] = one.predict([Array(64).fill(0)]);
     expect(probabilities![7]).toBeGreaterThan(0.9);
     expect(one.evaluate().accuracy).toBeLessThan(0.5);
+  });
+
+  it('serves what its own data teach, whatever the probe says, once it is the only validator', async () => {
+    const trained = await engine();
+    for (let i = 0; i < 30; i++) trained.update();
+    const allSevens = new TextEncoder().encode(gunzipSync(DIGITS).toString().replace(/,\d$/gm, ',7'));
+    const spec = digitsSpec({ data: { partition: 'own' } });
+    const one = await engine({ spec, ownData: allSevens, resume: trained.snapshot() });
+    const accuracyAfterTraining = (): number => {
+      for (let i = 0; i < 60; i++) one.update();
+      return one.evaluate().accuracy;
+    };
+    expect(accuracyAfterTraining()).toBeGreaterThan(0.9);
+    one.repartition({ index: 0, of: 1 });
+    expect(accuracyAfterTraining()).toBeLessThan(0.5);
   });
 
   it('says that the learning rate is too high when training diverges, and stays as it was', async () => {
