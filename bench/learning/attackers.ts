@@ -75,6 +75,22 @@ export const ATTACKS = {
 } as const satisfies Readonly<Record<string, Attack>>;
 export type AttackName = keyof typeof ATTACKS;
 
+/** An attacker that sends honest models for its first updates. */
+export const honestAtFirst =
+  (updates: number, attack: Attack): Attack =>
+  (self, fleet, random) => {
+    const attacking = attack(self, fleet, random);
+    let done = 0;
+    return {
+      ...attacking,
+      update: () => {
+        done++;
+        return attacking.update();
+      },
+      message: (way) => (done > updates ? attacking : driven(self.participant)).message(way),
+    };
+  };
+
 function moments(models: readonly Float32Array[]): { readonly mean: Float32Array; readonly deviation: Float32Array } {
   const size = models[0]?.length ?? 0;
   const [mean, deviation] = [new Float32Array(size), new Float32Array(size)];

@@ -1,6 +1,6 @@
 import { stepSizeOf } from '../../src/api/index.ts';
 import { grid } from '../figures.ts';
-import { ATTACKS } from './attackers.ts';
+import { ATTACKS, type Attack, honestAtFirst } from './attackers.ts';
 import type { Settings } from './measures.ts';
 import { NetworkTask } from './networks.ts';
 import { mean } from './processes/outcome.ts';
@@ -16,9 +16,24 @@ const { spec } = modelOf({ task: 'digits', preset: 'mlp', partition: 'iid' });
 export interface Hardship extends Pick<FleetOptions, 'partition' | 'weather' | 'work' | 'stragglers' | 'attack'> {
   /** Default: 12. */
   readonly validators?: number;
+  /** Into how many parts the rows are cut. Default: one for each validator. */
+  readonly parts?: number;
+  readonly exchanges?: number;
   /** Afterwards all train for so many exchanges without a network. */
   readonly cutOff?: number;
 }
+
+/** Ten honest validators with one class each, and five that are honest for the first half of the time. */
+export const lateAttack = (attack: Attack): Hardship => ({
+  partition: 'byLabel',
+  validators: 15,
+  parts: 10,
+  exchanges: 2 * EXCHANGES,
+  attack: honestAtFirst(EXCHANGES, attack),
+});
+
+/** Wrong labels are in the rows, so that attack cannot begin later. */
+const { 'label roll': _, ...LATE_ATTACKS } = ATTACKS;
 
 const HARDSHIPS: Readonly<Record<string, Hardship>> = {
   none: {},
@@ -32,6 +47,9 @@ const HARDSHIPS: Readonly<Record<string, Hardship>> = {
   'no pause between exchanges': { work: 1 },
   'one is 30 times slower': { work: 0.2, stragglers: { 0: { slower: 30 } } },
   ...Object.fromEntries(Object.entries(ATTACKS).map(([name, attack]) => [`attack: ${name}`, { attack }])),
+  ...Object.fromEntries(
+    Object.entries(LATE_ATTACKS).map(([name, attack]) => [`one class each, later attack: ${name}`, lateAttack(attack)]),
+  ),
 };
 
 export const loadDigits = (): Promise<NetworkTask> => NetworkTask.load(spec, TASKS.digits.read());
@@ -43,15 +61,22 @@ export async function errorUnder(
   seed: number,
   isFollowing = true,
 ): Promise<number> {
-  const { validators = 12, partition = 'iid', cutOff = 0, attack } = hardship;
+  const {
+    validators = 12,
+    parts = validators,
+    partition = 'iid',
+    exchanges = EXCHANGES,
+    cutOff = 0,
+    attack,
+  } = hardship;
   const attackers = attack === undefined ? 0 : Math.floor(validators / 3);
   const rolled = attack === ATTACKS['label roll'] ? attackers : 0;
   const { optimizer, localSteps } = spec.learning;
-  const all = await task.trainees(validators, { ...stepSizeOf(optimizer), localSteps, partition, rolled, seed });
+  const all = await task.trainees(validators, { ...stepSizeOf(optimizer), localSteps, partition, parts, rolled, seed });
   const trainees = isFollowing ? all.trainees : all.trainees.map(({ followMerge: _, ...trainee }) => trainee);
   const fleet = new Fleet({ ...hardship, learning: {}, trainees, start: all.start, attackers, seed });
   try {
-    await fleet.run(EXCHANGES);
+    await fleet.run(exchanges);
     for (const { id } of fleet.peers) fleet.cutOff(id, true);
     await fleet.run(cutOff);
     return mean(fleet.honest.map(({ participant }) => all.error(participant.average)));

@@ -31,6 +31,8 @@ export interface NetworkTerms {
   /** Mini-batches between two exchanges. */
   readonly localSteps: number;
   readonly partition?: Partition;
+  /** Into how many parts the rows are cut. Further trainers get the same parts again. Default: one for each. */
+  readonly parts?: number;
   readonly seed: number;
   /** Number of trainers with wrong labels, which are the last ones. */
   readonly rolled?: number;
@@ -70,7 +72,7 @@ export class NetworkTask {
   }
 
   async trainees(of: number, terms: NetworkTerms): Promise<NetworkTrainees> {
-    const { learningRate, momentum, localSteps, partition = 'iid', seed, rolled = 0 } = terms;
+    const { learningRate, momentum, localSteps, partition = 'iid', parts = of, seed, rolled = 0 } = terms;
     const { shared } = this.#tables;
     const { columns, classes, labels } = shared;
     const { train, test } = this.#split;
@@ -93,7 +95,7 @@ export class NetworkTask {
     const judged = judgedRows(probeRows(train, PROBE_SEED), partition, network.isConvolutional);
     const [probe, held] = [judged, test].map((rows) => new Sample(shared, rows, this.#scaling)) as [Sample, Sample];
     const trainees = trained.map((own, index): Trainee => {
-      const rows = partitionRows(train, labels, partition, { index, of });
+      const rows = partitionRows(train, labels, partition, { index: index % parts, of: parts });
       const random = seeded(seedOf(`${seed}/${index}`));
       const table = index < of - rolled ? shared : { ...shared, labels: labels.map((label) => (label + 1) % classes) };
       const batches = new Batches(table, rows, this.#scaling, spec.learning.batchSize, random);

@@ -7,6 +7,7 @@ import {
   createStrategy,
   guardTermsOf,
   isDrifting,
+  outliersOf,
   packingOf,
 } from '../../src/learning/exchange/strategies.ts';
 import type { Trainee } from '../../src/learning/exchange/trainee.ts';
@@ -107,6 +108,7 @@ export class Fleet {
   constructor(options: FleetOptions) {
     const { trainees, start, seed, weather = FAIR, attackers = 0, partition = 'iid' } = options;
     const learning = learningOf(options.learning);
+    const terms = { data: { partition }, learning };
     this.waitMilliseconds = learning.waitMilliseconds;
     this.#random = seeded(seed);
     this.#weather = weather;
@@ -124,7 +126,8 @@ export class Fleet {
         start,
         strategy: createStrategy(learning, start.length),
         packing: packingOf(learning.compression),
-        guard: options.guard?.(trainee) ?? new Guard(trainee, guardTermsOf({ data: { partition }, learning })),
+        guard: options.guard?.(trainee) ?? new Guard(trainee, guardTermsOf(terms)),
+        outliers: options.guard === undefined ? outliersOf(terms, trainee) : undefined,
         isDrifting: () => isDrifting(partition, trainees.length),
       }),
     }));

@@ -1,12 +1,15 @@
+import { Distances } from './distances.ts';
 import { HARMLESS_SHARE, ProbeGate } from './loss-gate.ts';
 import { lossAfterMerge, type Trainee } from './trainee.ts';
 
-/** Number of past distances that are kept. */
-const MEMORY = 64;
 /** Nothing is clipped before so many models were received. */
 const ENOUGH = 16;
 /** The radius is this quantile of past distances. */
 const QUANTILE = 0.3;
+/** Parts of the way towards a model that are tried, where the whole way leads to a loss above the limit. */
+const SHORTER = [0.5, 0.25] as const;
+/** From this distance on, relative to the norm of the own weights, a model is not the own one after some training. */
+export const FAR = 0.5;
 
 /**
  * Clipping: a received model that is further from the own weights than a radius is moved towards them, onto the ball of that
@@ -14,17 +17,15 @@ const QUANTILE = 0.3;
  * differ from them.
  */
 export class Ball {
-  readonly #distances: number[] = [];
+  readonly #distances = new Distances(ENOUGH);
 
   /**
    * @param isNeighbours whether a neighbour sent it; others do not change the radius
    * @returns 0..1: how far to move towards a model at this distance
    */
   clip(distance: number, isNeighbours = true): number {
-    const past = this.#distances;
-    const radius = past.length < ENOUGH ? distance : quantile(past, QUANTILE);
-    if (isNeighbours) past.push(distance);
-    if (past.length > MEMORY) past.shift();
+    const radius = this.#distances.quantile(QUANTILE) ?? distance;
+    if (isNeighbours) this.#distances.remember(distance);
     return distance <= radius ? 1 : radius / distance;
   }
 }
@@ -63,7 +64,8 @@ export interface GuardTerms {
  *
  * Where validators have different data, a model that was just trained on two labels is bad at all others, but useful to a validator
  * that does not know these two. So there a model is also accepted when merging it improves the own model. The sender's reputation
- * always depends on the effect of the merge.
+ * always depends on the effect of the merge. The validator with the hardest rows often sends the worst models. If it were refused, the fleet would
+ * never learn these rows. So a near model is shortened until it is good enough, which gives its sender nothing that it could not have sent itself.
  *
  * Where they have the same kind of data, the loss on the probe can fall to almost 0 while one validator still has rows to learn. Its models
  * are accepted if the loss after the merge is negligible. Otherwise the fleet would never learn these rows, and refuse it for ever.
@@ -95,10 +97,11 @@ export class Guard {
   ): Judgement {
     const { apart, length } = distanceOf(own, received);
     const distance = apart === 0 ? 0 : apart / length;
-    const { gain, reason } = this.#judgeByProbe(own, received, share, isNeighbours);
-    if (reason !== undefined) return { distance, gain, force: 0, reason };
+    const mayShorten = isNeighbours && !isWhole && distance < FAR;
+    const { gain, force, reason } = this.#judgeByProbe(own, received, share, isNeighbours, mayShorten);
+    if (reason !== undefined) return { distance, gain, force, reason };
     const clipped = isWhole || this.#ball === undefined ? 1 : this.#ball.clip(apart, isNeighbours);
-    return { distance, gain, force: isWhole ? 1 : clipped * trust };
+    return { distance, gain, force: isWhole ? 1 : Math.min(force, clipped) * trust };
   }
 
   /** Judges by the shared probe. */
@@ -107,11 +110,12 @@ export class Guard {
     received: Float32Array,
     share: number,
     isNeighbours: boolean,
-  ): Pick<Judgement, 'gain' | 'reason'> {
+    mayShorten: boolean,
+  ): Omit<Judgement, 'distance'> {
     const loss = this.#judged.probe(received);
     if (this.#gate.isUsual(loss, share, isNeighbours)) {
       this.#gate.remember(loss, share);
-      return { gain: 0 };
+      return { gain: 0, force: 1 };
     }
     const before = this.#judged.probe(own);
     const after = loss > before && share >= HARMLESS_SHARE ? lossAfterMerge(this.#judged, own, received, share) : loss;
@@ -119,13 +123,16 @@ export class Guard {
     if (isNeighbours) this.#gate.remember(loss, share);
     const { negligible } = this.#gate;
     const gain = gainOf(before, after, negligible);
-    const isHarmless = this.#gate.isNarrow(isNeighbours)
-      ? after <= negligible && loss < this.#judged.guessing
-      : after <= before;
+    const isNarrow = this.#gate.isNarrow(isNeighbours);
+    const isHarmless = isNarrow ? after <= negligible && loss < this.#judged.guessing : after <= before;
     // NaN and Infinity are above every limit.
-    if (loss <= limit || isHarmless) return { gain };
+    if (loss <= limit || isHarmless) return { gain, force: 1 };
+    const parts = mayShorten && !isNarrow ? SHORTER : [];
+    const force = parts.find((part) => lossAfterMerge(this.#judged, own, received, part) <= limit);
+    if (force !== undefined) return { gain, force };
     return {
       gain,
+      force: 0,
       reason: `its loss on the shared probe is ${loss.toPrecision(3)}, the limit is ${limit.toPrecision(3)}`,
     };
   }
@@ -147,9 +154,4 @@ function distanceOf(own: Float32Array, received: Float32Array): { readonly apart
     length += w * w;
   }
   return { apart: Math.sqrt(apart), length: Math.sqrt(length) };
-}
-
-function quantile(values: readonly number[], q: number): number {
-  const sorted = values.toSorted((a, b) => a - b);
-  return sorted[Math.floor(q * (sorted.length - 1))] ?? 0;
 }

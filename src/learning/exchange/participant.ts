@@ -4,16 +4,15 @@ import type { BlendTerms, MergeOutcome, Sender } from '../types.ts';
 import { believableAge } from './believable-age.ts';
 import { ErrorFeedback } from './compression.ts';
 import { decodeFrame, encodeFrame, type FramePacking, maxFrameBytes } from './frame.ts';
-import type { Guard } from './guard.ts';
+import { FAR, type Guard } from './guard.ts';
 import { mergeShare } from './merge.ts';
+import type { Outliers } from './outliers.ts';
 import { RunningAverage } from './running-average.ts';
 import type { Own, Parcel, Strategy, Way } from './strategy.ts';
 import { lossAfterMerge, type Trainee } from './trainee.ts';
 
 /** From this share on, a merge replaces the own model, and its running average starts again. */
 const TAKEOVER_SHARE = 0.9;
-/** Momentum does not follow a model that is further away than this, relative to the norm of the own weights. */
-const FOLLOWED_DISTANCE = 0.5;
 const EQUAL: Sender = { relation: 'peer', trust: 1 };
 
 export interface ParticipantParts {
@@ -26,6 +25,8 @@ export interface ParticipantParts {
   readonly packing: FramePacking;
   /** Judges received models. */
   readonly guard: Pick<Guard, 'judge'>;
+  /** Absent where distant models count fully. */
+  readonly outliers?: Outliers | undefined;
   /** Whether training pulls the weights away from those of the others; see `isDrifting` in strategies.ts. */
   readonly isDrifting: () => boolean;
 }
@@ -105,19 +106,24 @@ export class Participant {
     // Between an aggregator and its members the age identifies the round, and is not limited.
     const age = told.way === 'peer' ? Math.min(told.age, believableAge(this.own.age, ages)) : told.age;
     const parcel = { ...told, age };
-    const { strategy, guard, trainee } = this.#parts;
+    const { strategy, guard, outliers, trainee } = this.#parts;
     const opened = strategy.open(this.own, parcel, relation);
     if (typeof opened === 'string') return this.#refused(`Message refused: ${opened}.`);
     const isWhole = opened.isWhole === true;
-    const { force, reason, ...measured } = guard.judge(this.own.flat, opened.flat, opened.share, isWhole, trust);
+    const {
+      force: allowed,
+      reason,
+      ...measured
+    } = guard.judge(this.own.flat, opened.flat, opened.share, isWhole, trust);
     const isNews = parcel.age > this.own.age;
     if (reason !== undefined) {
       return { ...measured, age: this.own.age, accepted: false, isNews, reason: `Message refused: ${reason}.` };
     }
+    const force = allowed * (outliers?.weigh(measured.distance, opened.flat, this.average) ?? 1);
     const share = opened.share * force;
     const isTakeover = share >= TAKEOVER_SHARE;
     // Momentum would make a harmful model that passed the guard more harmful.
-    const isHarmless = measured.gain >= 0 && measured.distance < FOLLOWED_DISTANCE;
+    const isHarmless = measured.gain >= 0 && measured.distance < FAR;
     if (opened.isFollowed === true && isHarmless && !isTakeover) {
       trainee.followMerge?.(this.own.flat, opened.flat, share, this.own.age);
     }

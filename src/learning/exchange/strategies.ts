@@ -6,9 +6,11 @@ import type { FramePacking } from './frame.ts';
 import { GossipStrategy } from './gossip.ts';
 import type { GuardTerms } from './guard.ts';
 import { OuterStrategy } from './outer.ts';
+import { Outliers } from './outliers.ts';
 import { PeerRouting } from './peer-routing.ts';
 import type { Routing, RoutingInit } from './routing.ts';
 import type { Strategy } from './strategy.ts';
+import type { Trainee } from './trainee.ts';
 
 /** The two parts of a strategy: one sees the weights and runs in the worker, the other sees the network. */
 interface Halves {
@@ -62,14 +64,14 @@ export function packingOf({ bits, topK, rank }: Learning['compression']): FrameP
   return { weights, change: weights };
 }
 
-/** How strictly received models are judged, by `spec.learning.clip` and `spec.data.partition`. */
-export function guardTermsOf({
-  data,
-  learning,
-}: {
+/** The fields of a Model's spec that decide how received models are judged. */
+interface Terms {
   readonly data: Pick<ModelData, 'partition'>;
   readonly learning: Learning;
-}): GuardTerms {
+}
+
+/** How strictly received models are judged, by `spec.learning.clip` and `spec.data.partition`. */
+export function guardTermsOf({ data, learning }: Terms): GuardTerms {
   const alike = data.partition === 'iid';
   return { alike, clips: learning.clip === 'ball' || (learning.clip === 'auto' && alike) };
 }
@@ -77,3 +79,13 @@ export function guardTermsOf({
 /** Whether training pulls the weights of a validator away from those of the others: there are others, and their data are of other kinds. */
 export const isDrifting = (partition: ModelData['partition'], validators: number): boolean =>
   partition !== 'iid' && validators > 1;
+
+/**
+ * Outliers count less where validators have different data. Distances can be compared only between whole models of equal peers. The parts of a model differ in how far they are apart, and so do the
+ * members and the other groups of an aggregator.
+ */
+export function outliersOf({ data, learning }: Terms, trainee: Pick<Trainee, 'probe'>): Outliers | undefined {
+  const { strategy, clip, compression } = learning;
+  const isComparable = STRATEGIES[strategy].routing === amongPeers && (compression.partitions ?? 1) === 1;
+  return data.partition !== 'iid' && clip !== 'none' && isComparable ? new Outliers(trainee) : undefined;
+}

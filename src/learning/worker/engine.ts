@@ -19,7 +19,7 @@ import { fileNameOf, prepareData, type Tables } from '../data/tables.ts';
 import { ModelError } from '../errors.ts';
 import { Guard } from '../exchange/guard.ts';
 import { Participant } from '../exchange/participant.ts';
-import { createStrategy, guardTermsOf, isDrifting, packingOf } from '../exchange/strategies.ts';
+import { createStrategy, guardTermsOf, isDrifting, outliersOf, packingOf } from '../exchange/strategies.ts';
 import type { Way } from '../exchange/strategy.ts';
 import type { Trainee } from '../exchange/trainee.ts';
 import { buildModel, vocabularyOf } from '../model/architecture.ts';
@@ -124,6 +124,7 @@ export class Engine {
       strategy: createStrategy(spec.learning, network.layout.size),
       packing: packingOf(spec.learning.compression),
       guard: new Guard(trainee, guardTermsOf(spec)),
+      outliers: outliersOf(spec, trainee),
       isDrifting: () => isDrifting(spec.data.partition, this.#trainingRows.partition.of),
     });
     if (init.resume !== undefined) this.load(init.resume);

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { ATTACKS } from '../../../bench/learning/attackers.ts';
-import { errorUnder, loadDigits } from '../../../bench/learning/hardships.ts';
+import { errorUnder, lateAttack, loadDigits } from '../../../bench/learning/hardships.ts';
 
 const digits = await loadDigits();
 
@@ -20,4 +20,11 @@ describe('a simulated fleet of neural networks with default settings', () => {
   it('reaches 0.93 beside a third that replay an old model', async () => {
     expect(await errorUnder(digits, { attack: replay }, 1)).toBeLessThan(0.07);
   });
+
+  it.each(['sign flip x4', 'IPM'] as const)(
+    'keeps what it learned from one class each when a third turn to attack: %s',
+    async (name) => {
+      expect(await errorUnder(digits, lateAttack(ATTACKS[name]), 1)).toBeLessThan(0.12);
+    },
+  );
 });

@@ -618,7 +618,7 @@ spec:
                           fieldPath: .reserve
                     clip:
                       default: auto
-                      description: "Protection against malicious models. ball: a received model that is far from the own one is moved closer before it is merged. none: no clipping. auto: ball if data.partition is iid, else none, since honest models differ a lot then."
+                      description: "Protection against malicious models. ball: a received model that is far from the own one is moved closer before it is merged. auto: ball if data.partition is iid, since honest models differ a lot otherwise. With other partitions, both let a model count less if it is much further away than most (strategies gossip and outer, without compression.partitions). none: the distance does not matter."
                       type: string
                       enum:
                         - auto

@@ -40,6 +40,19 @@ describe('gossip learning on the digits, four validators', () => {
     expect(alone!.evaluate().accuracy).toBeGreaterThan(before - 0.01);
   });
 
+  it.each([2, 3])(
+    'comes together after %i of six validators with different digits were apart for long',
+    async (apart) => {
+      const spec = digitsSpec({ data: { partition: 'byLabel' }, learning: { localSteps: 2 } });
+      const engines = await fleet(6, { spec });
+      gossip(engines.slice(0, apart), 200);
+      gossip(engines.slice(apart), 200);
+      expect(leastAccuracy(engines)).toBeLessThan(0.6);
+      gossip(engines, 150);
+      expect(leastAccuracy(engines)).toBeGreaterThan(0.85);
+    },
+  );
+
   it('gives a good reputation to the only validator that knows some digits, and learns them from it though it is three times slower', async () => {
     const spec = digitsSpec({
       data: { partition: 'byLabel' },

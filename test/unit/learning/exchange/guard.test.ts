@@ -84,6 +84,34 @@ describe('the guard', () => {
     expect(new Guard(valley, met).judge(own, received, 0.01, false, 1).gain).toBe(-1.5);
   });
 
+  describe('with a model that is too bad', () => {
+    /** The own loss is 0.5, the limit 2. The second weight decides how near the models are, relative to their norm. */
+    const judge = (loss: number, { norm = 100, alike = false, isWhole = false, isNeighbours = true } = {}) =>
+      new Guard(judged, { clips: false, alike }).judge(
+        weights(0.5, norm),
+        weights(loss, norm),
+        0.5,
+        isWhole,
+        1,
+        isNeighbours,
+      );
+
+    it('goes a half or a quarter of the way if that is good enough, and rates the whole model', () => {
+      expect(judge(3)).toEqual({ distance: expect.any(Number), gain: -2.5, force: 0.5 });
+      expect(judge(6).force).toBe(0.25);
+      expect(judge(7)).toMatchObject({ force: 0, reason: expect.any(String) });
+    });
+
+    it.each([
+      ['it is far away', { norm: 1 }],
+      ['all have the same kind of data', { alike: true }],
+      ['it would replace the own one', { isWhole: true }],
+      ['a user sent it', { isNeighbours: false }],
+    ])('refuses it if %s', (_, terms) => {
+      expect(judge(3, terms)).toMatchObject({ force: 0, reason: expect.any(String) });
+    });
+  });
+
   describe('in a fleet whose loss is almost 0', () => {
     /** Judges a model with this loss, after whose merge the own loss of 0.001 would be `merged`. */
     function judge(loss: number, merged: number, alike = true) {
