@@ -219,8 +219,12 @@ describe('slashing protection', () => {
 
   it('keeps only a few files', async () => {
     const dir = await folder();
-    const store = await ProtectionStore.open(dir, publicKey);
-    for (let age = 1; age <= 30; age++) await store.protect(intent(age, 1), () => 0);
+    let now = 0;
+    const store = await ProtectionStore.open(dir, publicKey, { now: () => now });
+    for (let age = 1; age <= 30; age++) {
+      now += 1000;
+      await store.protect(intent(age, 1), () => 0);
+    }
     expect((await readdir(dir)).length).toBeLessThanOrEqual(8);
     expect((await ProtectionStore.open(dir, publicKey)).last('n', 'm')?.age).toBe(30);
   });
