@@ -16,8 +16,9 @@ afterEach(() => rm(join(place.folder, '..'), { recursive: true, force: true }));
 
 /** A process that looks like a cluster to others. */
 async function standIn(name: string): Promise<{ readonly pid: number; readonly end: () => Promise<unknown> }> {
-  const child = spawn(process.execPath, ['-e', 'setInterval(() => 0, 1000)', 'cluster', '--name', name]);
-  await once(child, 'spawn');
+  const child = spawn(process.execPath, ['-e', 'console.log(); setInterval(() => 0, 1000)', 'cluster', '--name', name]);
+  // The event "spawn" can come before the system shows the command line.
+  await once(child.stdout, 'data');
   const end = (): Promise<unknown> => {
     child.kill('SIGKILL');
     return once(child, 'exit');
