@@ -100,6 +100,8 @@ export const REASONS = {
   InProgress: 'InProgress',
   /** spec.paused is true, so the operator changes nothing. */
   Paused: 'Paused',
+  /** The fleet is scaled to zero. Its pods are stopped, and its volumes and keys are kept. */
+  ScaledToZero: 'ScaledToZero',
   /** The object is being deleted. A validator's chunks are copied to others first. */
   Deleting: 'Deleting',
   /** The validator is cordoned or being deleted, and its chunks are being copied to others. */
@@ -178,6 +180,8 @@ export const REASONS = {
   LabelOutOfRange: 'LabelOutOfRange',
   /** The architecture cannot be built, or does not fit the data. */
   ArchitectureInvalid: 'ArchitectureInvalid',
+  /** The loss or the weights are no longer finite. Usually the learning rate is too high, or the data are not scaled. */
+  TrainingDiverged: 'TrainingDiverged',
 
   /** The operator receives no reports from the validator, or from any validator of the model. */
   NoReports: 'NoReports',
@@ -197,6 +201,8 @@ export const REASONS = {
   QuorumLost: 'QuorumLost',
   /** No version has been certified yet. */
   NoVersion: 'NoVersion',
+  /** A version was certified, but no validator of the network has its chunks any more. */
+  VersionLost: 'VersionLost',
   /** There are fewer complete copies than the spec asks for. */
   UnderReplicated: 'UnderReplicated',
   /** Copies were lost, and other validators are making new ones. */
@@ -212,7 +218,7 @@ export const REASONS = {
 } as const;
 export type Reason = (typeof REASONS)[keyof typeof REASONS];
 
-/** Reasons why a model cannot be trained: its data or its architecture have to be corrected. */
+/** Reasons why a model cannot be trained: its data, architecture or optimizer have to be corrected. */
 export const UNTRAINABLE: readonly Reason[] = [
   REASONS.DataUnreachable,
   REASONS.DataDigestMismatch,
@@ -224,6 +230,7 @@ export const UNTRAINABLE: readonly Reason[] = [
   REASONS.DataTooLarge,
   REASONS.LabelOutOfRange,
   REASONS.ArchitectureInvalid,
+  REASONS.TrainingDiverged,
 ];
 
 /** An object with conditions in its status. */

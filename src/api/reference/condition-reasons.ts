@@ -26,7 +26,14 @@ const kstatus = {
 
 const node: Readonly<Record<NodeConditionType, ConditionReasons>> = {
   Ready: {
-    reasons: [REASONS.Deleting, REASONS.Paused, REASONS.DataChanged, REASONS.VolumeFull, ...REFUSALS],
+    reasons: [
+      REASONS.Deleting,
+      REASONS.Paused,
+      REASONS.ScaledToZero,
+      REASONS.DataChanged,
+      REASONS.VolumeFull,
+      ...REFUSALS,
+    ],
     or: 'that of `KeysReady`, `PodReady` or `Connected`',
   },
   ...kstatus,
@@ -45,6 +52,7 @@ const node: Readonly<Record<NodeConditionType, ConditionReasons>> = {
     reasons: [
       REASONS.Pending,
       REASONS.InProgress,
+      REASONS.ScaledToZero,
       REASONS.ImagePullFailed,
       REASONS.Unschedulable,
       REASONS.NoGpuFree,
@@ -113,7 +121,7 @@ const model: Readonly<Record<ModelConditionType, ConditionReasons>> = {
   ...kstatus,
   Learning: { reasons: [REASONS.Pending, REASONS.NoReports, REASONS.TargetReached, REASONS.Stuck] },
   Converged: { reasons: [REASONS.Pending, REASONS.BelowTarget] },
-  Replicated: { reasons: [REASONS.NoVersion, REASONS.UnderReplicated, REASONS.CapacityExceeded] },
+  Replicated: { reasons: [REASONS.NoVersion, REASONS.VersionLost, REASONS.UnderReplicated, REASONS.CapacityExceeded] },
 };
 
 const shard: Readonly<Record<ShardConditionType, ConditionReasons>> = {
