@@ -40,10 +40,10 @@ const columns = [
   { head: 'SIZE', cell: ({ text }: Piece) => bytes(Buffer.byteLength(text)) },
 ];
 
-/** Creates the file, readable by its owner only. */
+/** Creates the file. An existing one is never replaced. */
 async function writeNew(file: string, content: Uint8Array): Promise<void> {
   try {
-    await writeFile(file, content, { flag: 'wx', mode: 0o600 });
+    await writeFile(file, content, { flag: 'wx' });
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EEXIST') {
       throw misused(`${file} exists already.`, 'Choose another file with --out.');

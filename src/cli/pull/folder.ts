@@ -2,10 +2,10 @@
  * The folder that a version is pulled into. It is filled under a temporary name that includes the version, and renamed when
  * it is complete. So an interrupted pull can continue, and there is never an incomplete model under the final name.
  */
-import { mkdir, open, readFile, rename, stat } from 'node:fs/promises';
+import { mkdir, open, readFile, rename, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { chunkLength, type Manifest, matches } from '../../chunks/index.ts';
-import { errorCode, realDisk, syncFolder, writeSynced } from '../../disk/index.ts';
+import { errorCode, realDisk, syncFolder } from '../../disk/index.ts';
 
 const mib = 1024 * 1024;
 
@@ -92,10 +92,8 @@ export class PulledFolder {
         await shard.close();
       }
     }
-    for (const { name, content } of files) {
-      const bytes = typeof content === 'string' ? Buffer.from(content) : content;
-      await writeSynced(realDisk, join(this.part, name), [bytes], 'w');
-    }
+    // Not through `realDisk`, whose files only their owner can read: a model is often served by another user.
+    for (const { name, content } of files) await writeFile(join(this.part, name), content, { flush: true });
     await syncFolder(realDisk, this.part);
     await rename(this.part, this.#out);
     await syncFolder(realDisk, dirname(this.#out));

@@ -30,7 +30,7 @@ function headerOf(name: string, size: number, seconds: number): Buffer {
     );
   };
   header.write(name, 0);
-  octal(0o600, 100, 8);
+  octal(0o644, 100, 8);
   octal(0, 108, 8);
   octal(0, 116, 8);
   octal(size, 124, 12);

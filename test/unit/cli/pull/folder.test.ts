@@ -1,6 +1,6 @@
 import { mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { buildVersion } from '../../../../src/chunks/index.ts';
 import { lookAt, missingIn, PulledFolder, Shards } from '../../../../src/cli/pull/folder.ts';
 import { folder } from '../../validator/fixtures.ts';
@@ -45,6 +45,17 @@ describe('a folder that is being pulled', () => {
     expect(Buffer.concat(parts).equals(stream)).toBe(true);
     expect(await missingIn(out, manifest)).toEqual([]);
     expect(await readdir(join(out, '..'))).toEqual(['model']);
+  });
+
+  it.each([0o022, 0o002, 0o077])('has the modes that the umask %i gives, for all of its files', async (umask) => {
+    const out = join(await folder(), 'models', 'model');
+    const before = process.umask(umask);
+    onTestFinished(() => void process.umask(before));
+    const pulled = await PulledFolder.open(out, version, manifest);
+    await pulled.finish([...files, { name: 'model.json', content: new Uint8Array(1) }]);
+    const modeOf = async (name: string) => (await stat(join(out, name))).mode & 0o777;
+    expect(await Promise.all((await readdir(out)).map(modeOf))).toEqual(Array(5).fill(0o666 & ~umask));
+    expect(await Promise.all(['.', '..'].map(modeOf))).toEqual(Array(2).fill(0o777 & ~umask));
   });
 
   it('goes on from what is there and right, not from what is there', async () => {

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtemp, readFile, rm, stat } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
@@ -64,7 +64,9 @@ describe('murmur support-bundle', () => {
     expect(text).not.toContain(secret);
     expect(text).not.toContain(Buffer.from(secret).toString('base64'));
     expect(api.asked.filter(({ path }) => /secrets|configmaps/.test(path))).toEqual([]);
-    expect((await stat(file)).mode & 0o777).toBe(0o600);
+    await writeFile(join(folder, 'ordinary'), '');
+    expect((await stat(file)).mode).toBe((await stat(join(folder, 'ordinary'))).mode);
+    expect(execFileSync('tar', ['-tvzf', file], { encoding: 'utf8' })).toMatch(/^(-rw-r--r--.*\n)+$/);
 
     const listed = execFileSync('tar', ['-tzf', file], { encoding: 'utf8' }).trim().split('\n');
     const names = listed.map((name) => name.split('/').slice(1).join('/'));
