@@ -1,4 +1,4 @@
-/** HTTP requests to a validator, through the API server's pod proxy. */
+/** HTTP requests to a validator, through the API server's pod proxy. See `forward-fallback.ts` for where that fails. */
 import type { z } from 'zod';
 import { PORTS } from '../../api/index.ts';
 import type { Transport } from '../../kube/index.ts';
@@ -32,6 +32,15 @@ export interface Wish {
 /** The API server's path for a path of the validator. */
 const proxied = ({ namespace, pod }: Pod, path: string): string =>
   `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(pod)}:${PORTS.http}/proxy${path}`;
+
+const proxiedShape = new RegExp(`^/api/v1/namespaces/([^/]+)/pods/([^/]+):${PORTS.http}/proxy(/.*)$`);
+
+/** The reverse of `proxied`. Undefined for other paths of the API server. */
+export function unproxied(apiPath: string): (Omit<Pod, 'transport'> & { readonly path: string }) | undefined {
+  const [, namespace, pod, path] = proxiedShape.exec(apiPath) ?? [];
+  if (namespace === undefined || pod === undefined || path === undefined) return undefined;
+  return { namespace: decodeURIComponent(namespace), pod: decodeURIComponent(pod), path };
+}
 
 /** Returns status and body. Rejects if there is no answer, or it is too large or too late. */
 export async function exchange(

@@ -86,13 +86,16 @@ export class Tunnels {
       if (socket.destroyed) opened.close();
       else socket.resume();
     } catch (error) {
-      // The ws library rejects with an event that has the error's message.
-      const why = (error as { readonly message?: unknown }).message;
-      this.#refused.set(
-        pod,
-        typeof why === 'string' && why !== '' ? why : 'the API server refused to forward the port',
-      );
+      this.#refused.set(pod, whyRefused(error));
       socket.destroy();
     }
   }
+}
+
+function whyRefused(error: unknown): string {
+  // The ws library rejects with an event that has the error's message.
+  const { message } = error as { readonly message?: unknown };
+  if (typeof message !== 'string' || message === '') return 'the API server refused to forward the port';
+  // A WebSocket is opened with GET. From Kubernetes 1.35, the API server checks `create` as well.
+  return message.endsWith('response: 403') ? '403: you need permission to get and create pods/portforward' : message;
 }

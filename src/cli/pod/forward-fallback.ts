@@ -1,0 +1,120 @@
+/**
+ * Reaches validators through a port forward where the pod proxy cannot.
+ *
+ * The pod proxy connects from the control plane to the pod's address. Firewalls often drop these packets, as is usual on EKS,
+ * and then the request hangs. A port forward goes through the kubelet, which the control plane can reach.
+ */
+import { Readable } from 'node:stream';
+import { Agent } from 'undici';
+import { PORTS } from '../../api/index.ts';
+import type { Clock, Transport, TransportAnswer, TransportRequest } from '../../kube/index.ts';
+import { reasonOf } from '../errors.ts';
+import { maxJsonBytes, parseJson, readBytes, refusalOf, unproxied } from './exchange.ts';
+import type { Tunnels } from './tunnels.ts';
+
+/** How long the preferred route may take before the other one is tried too. ms */
+const headStart = 2000;
+
+type Route = 'proxy' | 'forward';
+const routeNames = { proxy: 'the pod proxy', forward: 'the port forward' } as const;
+
+export interface ForwardFallbackInit {
+  readonly transport: Transport;
+  /** Port forwards to pods of `namespace`. The caller closes them. */
+  readonly tunnels: Pick<Tunnels, 'to' | 'refusal'>;
+  readonly namespace: string;
+  readonly clock: Clock;
+}
+
+/**
+ * A transport that races the two routes to a validator, as Happy Eyeballs (RFC 8305) races two addresses. The route that has
+ * answered last goes first. A validator may get a request twice, which is safe because no request changes it. Other requests
+ * pass unchanged.
+ */
+export class ForwardFallback implements Transport {
+  readonly host: string;
+  readonly #init: ForwardFallbackInit;
+  /** Not the global dispatcher, which may use an HTTP proxy. */
+  readonly #agent = new Agent();
+  #preferred: Route = 'proxy';
+
+  constructor(init: ForwardFallbackInit) {
+    this.#init = init;
+    this.host = init.transport.host;
+  }
+
+  request(request: TransportRequest): Promise<TransportAnswer> {
+    const target = unproxied(request.path);
+    if (target?.namespace !== this.#init.namespace) return this.#init.transport.request(request);
+    return this.#race(request.signal, {
+      proxy: (signal) => this.#proxy({ ...request, signal }),
+      forward: (signal) => this.#forward(target.pod, { ...request, path: target.path, signal }),
+    });
+  }
+
+  refreshCredentials(): void {
+    this.#init.transport.refreshCredentials();
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([this.#agent.destroy(), this.#init.transport.close()]);
+  }
+
+  /** Each route returns the validator's answer, or throws. @throws Error with the reasons of both routes */
+  async #race(
+    signal: AbortSignal,
+    routes: Readonly<Record<Route, (signal: AbortSignal) => Promise<TransportAnswer>>>,
+  ): Promise<TransportAnswer> {
+    signal.throwIfAborted();
+    const first = this.#preferred;
+    const second = otherThan(first);
+    const stops = { proxy: new AbortController(), forward: new AbortController() };
+    const failures: Partial<Record<Route, string>> = {};
+    const secondMayStart = Promise.withResolvers<void>();
+    const cancelTimer = this.#init.clock.after(headStart, secondMayStart.resolve);
+    const attempt = async (route: Route) => {
+      const own = AbortSignal.any([signal, stops[route].signal]);
+      own.throwIfAborted();
+      try {
+        return { route, answer: await routes[route](own) };
+      } catch (error) {
+        failures[route] = `${routeNames[route]} failed (${reasonOf(error)})`;
+        secondMayStart.resolve();
+        throw error;
+      }
+    };
+    try {
+      const { route, answer } = await Promise.any([attempt(first), secondMayStart.promise.then(() => attempt(second))]);
+      stops[otherThan(route)].abort();
+      this.#preferred = route;
+      return answer;
+    } catch {
+      throw new Error([failures.proxy, failures.forward].filter((text) => text !== undefined).join(', and '));
+    } finally {
+      cancelTimer();
+    }
+  }
+
+  async #proxy(request: TransportRequest): Promise<TransportAnswer> {
+    const answer = await this.#init.transport.request(request);
+    if (answer.status < 500) return answer;
+    const bytes = await readBytes(answer.body, maxJsonBytes);
+    // Validators answer with `error`, the API server with a Status, and load balancers with any text.
+    const { error } = (parseJson(bytes) ?? {}) as { readonly error?: unknown };
+    if (typeof error !== 'string') throw new Error(refusalOf(answer.status, bytes));
+    return { ...answer, body: Readable.from([bytes]) };
+  }
+
+  async #forward(pod: string, { method, path, headers, body, signal }: TransportRequest): Promise<TransportAnswer> {
+    const { tunnels } = this.#init;
+    const origin = `http://127.0.0.1:${await tunnels.to(pod, PORTS.http)}`;
+    try {
+      const answer = await this.#agent.request({ origin, method, path, headers, body: body ?? null, signal });
+      return { status: answer.statusCode, retryAfter: undefined, body: answer.body };
+    } catch (error) {
+      throw new Error(tunnels.refusal(pod) ?? reasonOf(error));
+    }
+  }
+}
+
+const otherThan = (route: Route): Route => (route === 'proxy' ? 'forward' : 'proxy');
