@@ -2,13 +2,13 @@
 import { z } from 'zod';
 import {
   certificateOf,
+  exactVotingSet,
   MAX_VOTERS,
   type SetCertificate,
   type SetVote,
   type SignedVote,
   signedVoteV2Schema,
   type VotingSet,
-  votingSetOf,
 } from '../../trust/index.ts';
 
 const signature = z
@@ -61,7 +61,7 @@ export function readSetAnswer<T extends Shown>(
 
 function votingSetFrom(voters: Shown['votingSet']['voters']): VotingSet | undefined {
   try {
-    return votingSetOf(voters);
+    return exactVotingSet(voters);
   } catch {
     return undefined; // a key is not a point of the curve
   }

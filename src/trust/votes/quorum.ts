@@ -58,10 +58,13 @@ export interface VoteSum {
 
 /** Whether votes reach the quorum. @param total weight of all that can vote */
 export function isEnough({ weight, voters }: VoteSum, total: bigint, { quorum, minimumVoters }: QuorumRules): boolean {
+  return weight >= quorumWeight(total, quorum) && total > 0n && voters >= Math.max(1, minimumVoters);
+}
+
+/** The least weight that reaches a quorum. @param total weight of all that can vote */
+export function quorumWeight(total: bigint, quorum: string): bigint {
   const { numerator, denominator } = parseQuorum(quorum);
-  return (
-    total > 0n && weight * BigInt(denominator) >= total * BigInt(numerator) && voters >= Math.max(1, minimumVoters)
-  );
+  return (total * BigInt(numerator) + BigInt(denominator - 1)) / BigInt(denominator);
 }
 
 /** Sum of the weights. */

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { decodeChecked, encode, MalformedError } from '../../codec/index.ts';
 import { publicKeySchema } from '../shapes.ts';
+import { cappedWeights } from './fault-tolerance.ts';
 import type { VotingMember } from './quorum.ts';
 import { addressOf, keccak, stringWord, uintWord } from './typed-data.ts';
 
@@ -21,19 +22,26 @@ export interface VotingSet {
   readonly total: bigint;
 }
 
+/** The voting set of these members, with {@link cappedWeights}; undefined when nobody has weight. */
+export const votingSetOf = (members: readonly VotingMember[]): VotingSet | undefined =>
+  exactVotingSet(cappedWeights(votersOf(members)));
+
 /**
- * The voting set of these members; undefined when nobody has weight. Where at least four vote, nobody gets more than a third of the weight, so that
- * the others can always decide without the greatest one.
+ * The voting set with exactly these weights; undefined when nobody has weight. Sets that exist are read with it, since an earlier
+ * release may have capped their weights differently.
  */
-export function votingSetOf(members: readonly VotingMember[]): VotingSet | undefined {
+export function exactVotingSet(members: readonly VotingMember[]): VotingSet | undefined {
+  const voters = votersOf(members);
+  return voters.length === 0 ? undefined : withDigest(voters);
+}
+
+/** The members that have a stake key and weight, each once, sorted by stake key. */
+function votersOf(members: readonly VotingMember[]): readonly VotingMember[] {
   const weights = new Map(members.map(({ stakeKey, weight }) => [stakeKey, Math.floor(weight)]));
-  const voters = [...weights]
+  return [...weights]
     .filter(([stakeKey, weight]) => stakeKey !== '' && weight > 0)
     .map(([stakeKey, weight]) => ({ stakeKey, weight }))
     .sort((a, b) => (a.stakeKey < b.stakeKey ? -1 : 1));
-  if (voters.length === 0) return undefined;
-  const most = greatestWeight(voters);
-  return withDigest(voters.map(({ stakeKey, weight }) => ({ stakeKey, weight: Math.min(weight, most) })));
 }
 
 /** DAG-CBOR `{v: 1, voters: [[stake key (33 bytes), weight]]}`. */
@@ -83,16 +91,4 @@ function withDigest(voters: readonly VotingMember[]): VotingSet {
     places: new Map(voters.map(({ stakeKey }, place) => [stakeKey, place])),
     total: voters.reduce((sum, { weight }) => sum + BigInt(weight), 0n),
   };
-}
-
-/** The greatest weight that leaves nobody above a third of the sum, after all greater weights were lowered to it. */
-function greatestWeight(voters: readonly VotingMember[]): number {
-  if (voters.length < 4) return Number.POSITIVE_INFINITY;
-  const [first = 0n, second = 0n, ...others] = voters
-    .map(({ weight }) => BigInt(weight))
-    .sort((a, b) => (a > b ? -1 : 1));
-  const rest = others.reduce((sum, weight) => sum + weight, 0n);
-  if (2n * first <= second + rest) return Number(first);
-  const half = (second + rest) / 2n;
-  return Number(second <= half ? half : rest);
 }

@@ -3,11 +3,13 @@ import { answerShape, check, signedText } from '../../../../src/cli/pull/check-c
 import type { Charter, CharterModel } from '../../../../src/overlay/index.ts';
 import {
   certificateOf,
+  exactVotingSet,
   type MemberCertificate,
   showCertificate,
   voteDigest,
   votingSetOf,
 } from '../../../../src/trust/index.ts';
+import { setVote } from '../../trust/fixtures.ts';
 import { certify, charterOf, member, peer, staker, version } from '../../validator/fixtures.ts';
 import { digits } from '../../validator/flock.ts';
 
@@ -196,6 +198,19 @@ describe('a certificate of a voting set', () => {
     const refusal = expect.stringContaining('does not name its voting set');
     expect(checkAnswer({}, { ...model, voting: [{ from: 0, set: '0'.repeat(64) }] })).toEqual({ refusal });
     expect(checkAnswer({}, model)).toEqual({ refusal });
+  });
+
+  it('is taken with a set in which release 0.2.0 left a validator a third of the weight', () => {
+    const old = exactVotingSet(set.voters.map((one, index) => ({ ...one, weight: index < 2 ? 2 : 1 })))!;
+    const signed = stakers.map(({ key }) =>
+      setVote(key, old, { network, model: uid, age, version: built.cid.toString() }),
+    );
+    const certificate = showCertificate(certificateOf(signed, old)!, old);
+    const outcome = checkAnswer(
+      { certificate, votingSet: { digest: old.digest, voters: old.voters } },
+      { ...model, voting: [{ from: 0, set: old.digest }] },
+    );
+    expect(outcome).not.toHaveProperty('refusal');
   });
 
   it('is not taken with other weights than those of the set', () => {

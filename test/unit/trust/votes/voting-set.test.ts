@@ -45,7 +45,7 @@ describe('a voting set', () => {
     expect(() => decodeVotingSet(encode({ v: 1, voters }))).toThrow(MalformedError);
   });
 
-  it('gives nobody more than a third of the weight where at least four vote, and lowers no other weight', () => {
+  it('keeps every weight below a third where at least four vote, and lowers no other weight', () => {
     const weights = fc.array(fc.oneof(fc.integer({ min: 1, max: 20 }), fc.maxSafeNat()), {
       minLength: 1,
       maxLength: 8,
@@ -57,7 +57,7 @@ describe('a voting set', () => {
         const most = Math.max(...voters.map(({ weight }) => weight));
         const isLimited = voters.some(({ stakeKey, weight }) => weight !== asked.get(stakeKey));
         if (voters.length < 4) expect(isLimited).toBe(false);
-        else expect(3n * BigInt(most)).toBeLessThanOrEqual(total);
+        else expect(3n * BigInt(most)).toBeLessThan(total);
         for (const { stakeKey, weight } of voters) expect(weight === asked.get(stakeKey) || weight === most).toBe(true);
       }),
       { numRuns: 50 },
