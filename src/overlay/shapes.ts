@@ -20,10 +20,12 @@ export const networkText = z
   .string()
   .regex(/^[a-z0-9.-]{1,253}\/[a-z0-9.-]{1,253}$/, 'is not of the form namespace/network');
 
+/** A CID, read as its canonical spelling, so that equal CIDs are equal texts. `CID.parse` alone keeps the spelling. */
 export const cidText = z
   .string()
-  .max(128)
-  .refine((text) => parses(() => CID.parse(text)), 'is not a CID');
+  .max(128, { abort: true })
+  .refine((text) => parses(() => CID.parse(text)), { error: 'is not a CID', abort: true })
+  .overwrite((text) => CID.decode(CID.parse(text).bytes).toString());
 
 export const addressText = z
   .string()

@@ -1,4 +1,5 @@
-import { type VotingMember, weightOf } from '../../trust/index.ts';
+import type { ValidatorNodeStatus } from '../../api/index.ts';
+import { areTwoVersions, type VotingMember, weightOf } from '../../trust/index.ts';
 import type { ValidatorNode } from '../kinds.ts';
 
 /** Voters and the sum of their weights. */
@@ -18,7 +19,14 @@ export const isQuorum = (weight: bigint, { total }: Weighted): boolean => weight
 
 /** Whether there is proof against the stake key that a validator has now. */
 export const isConvicted = ({ status }: Pick<ValidatorNode, 'status'>): boolean =>
-  status?.evidence !== undefined && status.evidence.publicKey === status.stake?.publicKey;
+  isProof(status?.evidence, status?.stake?.publicKey);
+
+/** Whether evidence in a status counts against a stake key. Release 0.2.0 also recorded two spellings of one version, which prove nothing. */
+export function isProof(evidence: ValidatorNodeStatus['evidence'], publicKey: string | undefined): boolean {
+  if (evidence === undefined || evidence.publicKey !== publicKey) return false;
+  const [one = '', other = ''] = evidence.versions;
+  return areTwoVersions(one, other);
+}
 
 /**
  * The validators whose votes count. Those with proof against their stake key are left out: their reputation is 0, so stake times reputation is 0 too.

@@ -1,4 +1,5 @@
 import { NODE_CONDITIONS, REASONS, shortCid, type ValidatorNodeStatus } from '../../api/index.ts';
+import { isProof } from '../network/weights.ts';
 import { type Judgement, no, yes } from '../reconcile/conditions.ts';
 import type { NodeWorld } from './world.ts';
 
@@ -12,7 +13,7 @@ export type RecordedEvidence = NonNullable<ValidatorNodeStatus['evidence']>;
  */
 export function evidenceOf({ node, evidence }: NodeWorld, publicKey: string | undefined): RecordedEvidence | undefined {
   const recorded = node.status?.evidence;
-  if (recorded !== undefined && recorded.publicKey === publicKey) return recorded;
+  if (isProof(recorded, publicKey)) return recorded;
   return evidence === undefined || evidence.publicKey !== publicKey
     ? undefined
     : { ...evidence, versions: [...evidence.versions] };

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { MalformedError } from '../../codec/index.ts';
 import { isFromLaterRelease } from '../votes/messages.ts';
-import { decodeEvidence, type Evidence } from './evidence.ts';
+import { decodeEvidence, type Evidence, SameVersionError } from './evidence.ts';
 
 /** Most messages whose digest is remembered. */
 const MAX_SEEN = 4096;
@@ -10,7 +10,7 @@ const MAX_SEEN = 4096;
 export class EvidenceInbox {
   readonly #seen = new Set<string>();
 
-  /** Decodes and verifies evidence that was not taken before. A format of a later release counts as seen. */
+  /** Decodes and verifies evidence that was not taken before. What honest validators of other releases may send counts as seen. */
   take(bytes: Uint8Array): Evidence | 'seen' | 'malformed' {
     const digest = createHash('sha256').update(bytes).digest('base64');
     if (this.#seen.has(digest)) return 'seen';
@@ -19,6 +19,7 @@ export class EvidenceInbox {
     try {
       return decodeEvidence(bytes);
     } catch (error) {
+      if (error instanceof SameVersionError) return 'seen';
       if (error instanceof MalformedError) return isFromLaterRelease(bytes) ? 'seen' : 'malformed';
       throw error;
     }

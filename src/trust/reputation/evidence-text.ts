@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { MalformedError } from '../../codec/index.ts';
-import { signedVoteSchema } from '../votes/vote.ts';
-import { type Evidence, evidenceOf } from './evidence.ts';
+import { type SignedVote, storedVoteSchema } from '../votes/vote.ts';
+import { checkedEvidence, type Evidence } from './evidence.ts';
 
 /** Evidence as JSON: all that is needed to verify it, and nothing that would have to be believed. */
 export interface ShownEvidence {
@@ -10,17 +10,11 @@ export interface ShownEvidence {
   readonly votes: readonly { readonly vote: Evidence['a']['vote']; readonly signature: string }[];
 }
 
-const shownSchema = z.object({
-  reason: z.literal('DoubleVote'),
-  votes: z
-    .array(
-      z.strictObject({
-        vote: z.unknown(),
-        signature: z.string().regex(/^[0-9a-f]{128}$/, 'must be 128 hex digits'),
-      }),
-    )
-    .length(2),
+const shownVoteSchema = z.strictObject({
+  vote: z.unknown(),
+  signature: z.string().regex(/^[0-9a-f]{128}$/, 'must be 128 hex digits'),
 });
+const shownSchema = z.object({ reason: z.literal('DoubleVote'), votes: z.tuple([shownVoteSchema, shownVoteSchema]) });
 
 export const showEvidence = ({ a, b }: Evidence): ShownEvidence => ({
   reason: 'DoubleVote',
@@ -34,15 +28,14 @@ export const showEvidence = ({ a, b }: Evidence): ShownEvidence => ({
 export function readEvidence(json: unknown): Evidence {
   const shown = shownSchema.safeParse(json);
   if (!shown.success) throw new MalformedError('evidence', whyNot(shown.error));
-  const [one, other] = shown.data.votes.map(({ vote, signature }, nth) => {
-    const signed = signedVoteSchema.safeParse({ vote, signature: new Uint8Array(Buffer.from(signature, 'hex')) });
-    if (!signed.success) throw new MalformedError('evidence', `votes.${nth}.${whyNot(signed.error)}`);
-    return signed.data;
-  });
-  const evidence = one && other && evidenceOf(one, other);
-  if (evidence === undefined)
-    throw new MalformedError('evidence', 'the two votes do not contradict each other, or a signature is wrong');
-  return evidence;
+  const [one, other] = shown.data.votes;
+  return checkedEvidence(readVote(one, 0), readVote(other, 1));
+}
+
+function readVote({ vote, signature }: z.output<typeof shownVoteSchema>, nth: number): SignedVote {
+  const signed = storedVoteSchema.safeParse({ vote, signature: new Uint8Array(Buffer.from(signature, 'hex')) });
+  if (!signed.success) throw new MalformedError('evidence', `votes.${nth}.${whyNot(signed.error)}`);
+  return signed.data;
 }
 
 function whyNot({ issues: [issue] }: z.ZodError): string {

@@ -1,12 +1,13 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { decodeChecked, encode, MalformedError } from '../../codec/index.ts';
-import { type SignedVote, signedVoteSchema, verifyVote } from '../votes/vote.ts';
+import { canonicalVersion } from '../shapes.ts';
+import { type SignedVote, storedVoteSchema, verifyVote } from '../votes/vote.ts';
 
 const MAX_EVIDENCE_BYTES = 4 * 1024;
 
 const evidenceSchema = z
-  .strictObject({ v: z.union([z.literal(1), z.literal(2)]), a: signedVoteSchema, b: signedVoteSchema })
+  .strictObject({ v: z.union([z.literal(1), z.literal(2)]), a: storedVoteSchema, b: storedVoteSchema })
   .readonly();
 
 /** Two different votes of one key for one (network, model, age). Anybody can verify it without further data. */
@@ -30,10 +31,15 @@ export function verifyEvidence({ v, a, b }: Evidence): boolean {
     a.vote.model === b.vote.model &&
     a.vote.age === b.vote.age &&
     a.vote.version < b.vote.version &&
+    areTwoVersions(a.vote.version, b.vote.version) &&
     verifyVote(a) &&
     verifyVote(b)
   );
 }
+
+/** Whether two texts name different versions. Two spellings of one CID do not, since one signature holds for both. */
+export const areTwoVersions = (one: string, other: string): boolean =>
+  (canonicalVersion(one) ?? one) !== (canonicalVersion(other) ?? other);
 
 /**
  * Whether evidence is against a member of a network, for a vote in that network. Only such evidence counts, because anybody can make keys that vote
@@ -63,10 +69,25 @@ export function encodeEvidence(evidence: Evidence): Uint8Array {
   return encode(evidence);
 }
 
-/** Throws MalformedError when the bytes are not valid evidence. */
-export function decodeEvidence(bytes: Uint8Array): Evidence {
-  const evidence = decodeChecked(bytes, evidenceSchema, { what: 'evidence', maxBytes: MAX_EVIDENCE_BYTES });
-  if (!verifyEvidence(evidence))
+/** Both votes are for one version. Release 0.2.0 took two spellings of one vote for evidence, and passes it on in good faith. */
+export class SameVersionError extends MalformedError {
+  constructor() {
+    super('evidence', 'the two votes do not contradict each other: both are for the same version');
+  }
+}
+
+/** Makes evidence from two votes that are said to contradict each other. @throws MalformedError if they do not */
+export function checkedEvidence(one: SignedVote, other: SignedVote): Evidence {
+  if (formatOf(one, other) === 2 && !areTwoVersions(one.vote.version, other.vote.version)) throw new SameVersionError();
+  const evidence = evidenceOf(one, other);
+  if (evidence === undefined)
     throw new MalformedError('evidence', 'the two votes do not contradict each other, or a signature is wrong');
   return evidence;
+}
+
+/** Throws MalformedError when the bytes are not valid evidence. */
+export function decodeEvidence(bytes: Uint8Array): Evidence {
+  const { v, a, b } = decodeChecked(bytes, evidenceSchema, { what: 'evidence', maxBytes: MAX_EVIDENCE_BYTES });
+  if (v !== formatOf(a, b)) throw new MalformedError('evidence', `its votes do not belong to version ${v}`);
+  return checkedEvidence(a, b);
 }

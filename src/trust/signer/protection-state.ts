@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
-import { publicKeySchema, versionFields } from '../shapes.ts';
+import { publicKeySchema, storedVersionSchema, versionFields } from '../shapes.ts';
 import type { Intent } from './protection-errors.ts';
 import { type SignedAges, union } from './signed-ages.ts';
 
@@ -12,7 +12,7 @@ const stateSchema = z.strictObject({
   /** The key that the store protects. */
   publicKey: publicKeySchema,
   /** What was signed for each model, see signed-ages.ts. Release 0.1.0 uses the latest age of each model. */
-  signed: z.array(z.strictObject(versionFields)).max(100_000),
+  signed: z.array(z.strictObject({ ...versionFields, version: storedVersionSchema })).max(100_000),
 });
 export type ProtectionState = z.infer<typeof stateSchema>;
 

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { ageSchema, nameSchema, publicKeySchema, versionSchema } from '../shapes.ts';
+import { ageSchema, nameSchema, publicKeySchema, storedVersionSchema } from '../shapes.ts';
 import { ProtectionStore } from './protection.ts';
 import { protectionFolder, protectionFolders } from './protection-folder.ts';
 
@@ -9,7 +9,7 @@ const voteSchema = z.strictObject({
   model: nameSchema,
   age: ageSchema,
   /** CID of the manifest. */
-  version: versionSchema,
+  version: storedVersionSchema,
 });
 
 const historySchema = z.strictObject({

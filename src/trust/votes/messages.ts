@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { decodeChecked, encode, MalformedError } from '../../codec/index.ts';
-import { versionFields, votingSetDigestSchema } from '../shapes.ts';
+import { storedVersionSchema, versionFields, votingSetDigestSchema } from '../shapes.ts';
 import { type Certificate, memberCertificateSchema } from './certificate.ts';
 import { setCertificateSchema } from './set-certificate.ts';
 import { type SignedVote, signedVoteV1Schema, signedVoteV2Schema } from './vote.ts';
@@ -39,6 +39,7 @@ const messageV2Schema = z.discriminatedUnion('kind', [
       /** The sender has a certificate that is too large for a gossip message. */
       kind: z.literal('certified'),
       ...versionFields,
+      version: storedVersionSchema,
       set: votingSetDigestSchema,
     })
     .readonly(),

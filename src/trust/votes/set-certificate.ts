@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { bitmapBytes, bitmapOf, hasBit } from '../../codec/index.ts';
-import { signatureSchema, versionFields, votingSetDigestSchema } from '../shapes.ts';
+import { signatureSchema, storedVersionSchema, versionFields, votingSetDigestSchema } from '../shapes.ts';
 import { isEnough, type QuorumRules } from './quorum.ts';
 import { type SetVote, type SignedVote, verifyVote } from './vote.ts';
 import { MAX_VOTERS, type VotingSet } from './voting-set.ts';
@@ -9,6 +9,7 @@ export const setCertificateSchema = z
   .strictObject({
     v: z.literal(2),
     ...versionFields,
+    version: storedVersionSchema,
     /** Digest of the voting set. */
     set: votingSetDigestSchema,
     /** Who signed: a bitmap in which bit `i` stands for voter `i` of the set. */

@@ -2,7 +2,13 @@ import { createHash } from 'node:crypto';
 import { CID } from 'multiformats/cid';
 import { z } from 'zod';
 import { encode } from '../../codec/index.ts';
-import { publicKeySchema, signatureSchema, versionFields, votingSetDigestSchema } from '../shapes.ts';
+import {
+  publicKeySchema,
+  signatureSchema,
+  storedVersionSchema,
+  versionFields,
+  votingSetDigestSchema,
+} from '../shapes.ts';
 import { verifySignature } from '../signer/stake-key.ts';
 import { bytesWord, keccak, stringWord, uintWord } from './typed-data.ts';
 
@@ -12,15 +18,15 @@ const fields = {
   voter: publicKeySchema,
 } as const;
 
+const setVoteFields = {
+  v: z.literal(2),
+  ...fields,
+  /** Digest of the voting set that the vote counts in. */
+  set: votingSetDigestSchema,
+} as const;
+
 const memberVoteSchema = z.strictObject({ v: z.literal(1), ...fields }).readonly();
-const setVoteSchema = z
-  .strictObject({
-    v: z.literal(2),
-    ...fields,
-    /** Digest of the voting set that the vote counts in. */
-    set: votingSetDigestSchema,
-  })
-  .readonly();
+const setVoteSchema = z.strictObject(setVoteFields).readonly();
 
 /** Version 1: counts among the members of the charter that a validator has. Used for heights without a voting set. */
 export type MemberVote = z.infer<typeof memberVoteSchema>;
@@ -34,6 +40,16 @@ export const voteSchema = z.discriminatedUnion('v', [memberVoteSchema, setVoteSc
 export const signedVoteV1Schema = z.strictObject({ vote: memberVoteSchema, signature: signatureSchema }).readonly();
 export const signedVoteV2Schema = z.strictObject({ vote: setVoteSchema, signature: signatureSchema }).readonly();
 export const signedVoteSchema = z.strictObject({ vote: voteSchema, signature: signatureSchema }).readonly();
+/** A vote in evidence. Version 2 signs the digest of the CID, so its signature holds for the canonical spelling too. */
+export const storedVoteSchema = z
+  .strictObject({
+    vote: z.discriminatedUnion('v', [
+      memberVoteSchema,
+      z.strictObject({ ...setVoteFields, version: storedVersionSchema }).readonly(),
+    ]),
+    signature: signatureSchema,
+  })
+  .readonly();
 export interface SignedVote<V extends Vote = Vote> {
   readonly vote: V;
   readonly signature: Uint8Array;

@@ -4,12 +4,14 @@ import { findCondition, Model } from '../../../src/api/index.ts';
 import { operatorMetrics } from '../../../src/operator/metrics.ts';
 import { type Learner, type ModelWorld, modelStatus } from '../../../src/operator/model/status.ts';
 import type { Heard } from '../../../src/operator/network/heard.ts';
+import { isConvicted } from '../../../src/operator/network/weights.ts';
 import { nodeStatus } from '../../../src/operator/node/status.ts';
 import type { NodeWorld } from '../../../src/operator/node/world.ts';
 import type { Copy } from '../../../src/operator/shard/holders.ts';
 import type { Placing } from '../../../src/operator/shard/plan.ts';
 import { type ShardWorld, shardStatus } from '../../../src/operator/shard/status.ts';
 import type { ModelReport } from '../../../src/overlay/index.ts';
+import { versionCid } from '../trust/fixtures.ts';
 import { Cluster, heard, NOW, nodeOf } from './cluster.ts';
 
 const SECOND = 1000;
@@ -409,6 +411,18 @@ describe('the status of a ValidatorNode', () => {
     );
     expect(renewed).toMatchObject({ Trusted: 'True Reconciled' });
     expect(renewed.status).not.toHaveProperty('evidence');
+  });
+
+  it('is Trusted again if the recorded evidence is one vote in two spellings', () => {
+    const publicKey = '02ab';
+    const stake = { is: 'key', name: publicKey, uid: undefined, node: 'solo' } as never;
+    const versions = [versionCid(1), `${versionCid(1)}=`];
+    const evidence = { reason: 'DoubleVote', id: 'a1'.repeat(16), publicKey, model: 'digits', height: 500, versions };
+    const framed = { stake: { publicKey } as never, evidence };
+    expect(isConvicted({ status: framed })).toBe(false);
+    const judged = judgeNode({ stake, heard: fresh }, framed);
+    expect(judged).toMatchObject({ Trusted: 'True Reconciled' });
+    expect(judged.status).not.toHaveProperty('evidence');
   });
 
   it('shows how far the data are read before training starts', () => {

@@ -1,4 +1,4 @@
-import { writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
@@ -47,6 +47,12 @@ describe('murmur evidence verify', () => {
     const { code, out, err } = await verify(content);
     expect([code, out]).toEqual([1, '']);
     expect(err).toMatch(/^murmur: proof proves nothing: .*\nFix: /);
+  });
+
+  it('refuses one honest vote in two spellings', async () => {
+    const { code, err } = await verify(await readFile(new URL('one-vote-twice.json', import.meta.url)));
+    expect(code).toBe(1);
+    expect(err).toContain('both are for the same version');
   });
 
   it('refuses a file that is missing, or much too large', async () => {
