@@ -53,11 +53,12 @@ COPY tools/image/tensorflow-addon.sh /usr/local/bin/
 WORKDIR /app
 
 # Installed into the same node_modules, since the add-on and the program must share
-# one copy of tfjs-core.
+# one copy of tfjs-core. With --no-save, npm silently skips a package that is an optional peer.
 FROM addon-tools AS tensorflow-addon
 COPY --from=packages /app/package.json ./
 COPY --from=packages /app/node_modules node_modules
-RUN npm install --no-save --omit=dev --ignore-scripts --no-audit --no-fund @tensorflow/tfjs-node@4.22.0 node-api-headers@1.6.0
+RUN npm pkg delete peerDependencies peerDependenciesMeta \
+ && npm install --no-save --omit=dev --ignore-scripts --no-audit --no-fund @tensorflow/tfjs-node@4.22.0 node-api-headers@1.6.0
 RUN tensorflow-addon.sh tfjs-node tensorflow-cpu==2.21.0
 COPY tools/image/trim.sh /usr/local/bin/
 RUN trim.sh node_modules
@@ -69,13 +70,15 @@ COPY --from=tensorflow-addon /app/node_modules node_modules
 FROM addon-tools AS gpu-addon
 COPY --from=packages /app/package.json ./
 COPY --from=packages /app/node_modules node_modules
-RUN npm install --no-save --omit=dev --ignore-scripts --no-audit --no-fund @tensorflow/tfjs-node-gpu@4.22.0 node-api-headers@1.6.0
+RUN npm pkg delete peerDependencies peerDependenciesMeta \
+ && npm install --no-save --omit=dev --ignore-scripts --no-audit --no-fund @tensorflow/tfjs-node-gpu@4.22.0 node-api-headers@1.6.0
 RUN tensorflow-addon.sh tfjs-node-gpu tensorflow==2.21.0
 COPY tools/image/trim.sh /usr/local/bin/
 RUN trim.sh node_modules
 
 # The CUDA libraries that TensorFlow loads; the driver's comes from the node. All are of CUDA 12.9, which runs on drivers from 525 on.
 # TensorFlow's own extra `and-cuda` names ranges, from which pip takes parts of different releases.
+# TensorFlow compiles kernels such as Exp, Log and Sqrt at run time, with ptxas and libdevice from the package of nvcc.
 FROM addon-tools AS cuda
 RUN python3 -m pip download --no-deps --only-binary=:all: --python-version 311 --dest /tmp/wheels \
       --platform manylinux_2_28_x86_64 --platform manylinux_2_27_x86_64 --platform manylinux_2_25_x86_64 \
@@ -83,14 +86,17 @@ RUN python3 -m pip download --no-deps --only-binary=:all: --python-version 311 -
       nvidia-cublas-cu12==12.9.1.4 nvidia-cuda-cupti-cu12==12.9.79 nvidia-cuda-nvrtc-cu12==12.9.86 \
       nvidia-cuda-runtime-cu12==12.9.79 nvidia-cudnn-cu12==9.10.2.21 nvidia-cufft-cu12==11.4.1.4 \
       nvidia-curand-cu12==10.3.10.19 nvidia-cusolver-cu12==11.7.5.82 nvidia-cusparse-cu12==12.5.10.65 \
-      nvidia-nccl-cu12==2.27.7 nvidia-nvjitlink-cu12==12.9.86 \
+      nvidia-nccl-cu12==2.27.7 nvidia-cuda-nvcc-cu12==12.9.86 nvidia-nvjitlink-cu12==12.9.86 \
  && mkdir -p /cuda/lib \
  && for wheel in /tmp/wheels/*.whl; do python3 -m zipfile -e "$wheel" /tmp/files && rm "$wheel"; done \
+ && install -D -m 755 /tmp/files/nvidia/cuda_nvcc/bin/ptxas /cuda/bin/ptxas \
+ && install -D -m 644 /tmp/files/nvidia/cuda_nvcc/nvvm/libdevice/libdevice.10.bc /cuda/nvvm/libdevice/libdevice.10.bc \
+ && rm -r /tmp/files/nvidia/cuda_nvcc \
  && find /tmp/files/nvidia -name '*.so*' -exec mv {} /cuda/lib/ \; \
  && rm -rf /tmp/wheels /tmp/files
 
 FROM murmuration AS murmuration-gpu
-COPY --from=cuda /cuda/lib /usr/local/cuda/lib
+COPY --from=cuda /cuda /usr/local/cuda
 COPY --from=gpu-addon /app/node_modules node_modules
 # libcupti needs it, and Node does not.
 COPY --from=cuda /usr/lib/x86_64-linux-gnu/libutil.so.1 /usr/local/cuda/lib/

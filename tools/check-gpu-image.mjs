@@ -1,6 +1,12 @@
-// Loads every CUDA library that TensorFlow looks for, which needs no GPU, and says which ones cannot be loaded and why.
+// Checks that the GPU image has what TensorFlow needs to train, and says what is missing and why. It needs no GPU.
 //   docker run --rm -i --network none --entrypoint node IMAGE --input-type=module - < tools/check-gpu-image.mjs
-// Arguments, if any, are the libraries to load instead.
+// Arguments, if any, are the libraries to load instead. CUDA_DIR replaces /usr/local/cuda.
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+const CUDA_DIR = process.env.CUDA_DIR ?? '/usr/local/cuda';
 const ADDON = '/app/node_modules/@tensorflow/tfjs-node-gpu/lib/napi-v8/tfjs_binding.node';
 /** Those of TensorFlow's dso_loader.cc, and two that cuDNN and cuSPARSE load. */
 const CUDA = [
@@ -18,23 +24,49 @@ const CUDA = [
   'libnvJitLink.so.12',
 ];
 
-/** Why a library cannot be loaded; undefined if it can. */
-function failure(library) {
+const EMPTY_KERNEL = '.version 8.0\n.target sm_75\n.address_size 64\n.visible .entry empty() { ret; }\n';
+const BITCODE_MAGIC = '4243c0de';
+
+function load(library) {
   try {
     process.dlopen({ exports: {} }, library);
   } catch (error) {
     // It was loaded, but is no add-on of Node.
-    if (!/did not self-register/.test(error.message)) return error.message;
+    if (!/did not self-register/.test(error.message)) throw error;
   }
-  return undefined;
+}
+
+/** TensorFlow links the kernels that it compiles at run time, such as Exp, Log and Sqrt, with libdevice. */
+function readBitcode(file) {
+  if (readFileSync(file).toString('hex', 0, 4) !== BITCODE_MAGIC) throw new Error('it is not LLVM bitcode');
+}
+
+/** TensorFlow assembles these kernels with ptxas. */
+function assemble(ptxas) {
+  const folder = mkdtempSync(join(tmpdir(), 'ptxas-'));
+  try {
+    writeFileSync(join(folder, 'empty.ptx'), EMPTY_KERNEL);
+    execFileSync(ptxas, ['-arch=sm_75', '-o', 'empty.cubin', 'empty.ptx'], { cwd: folder, stdio: 'pipe' });
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
 }
 
 const given = process.argv.slice(2);
-const libraries = given.length > 0 ? given : [...CUDA, ADDON];
-const failed = libraries.filter((library) => {
-  const why = failure(library);
-  console.log(why === undefined ? `loaded   ${library}` : `MISSING  ${library}: ${why}`);
-  return why !== undefined;
+const checks = [
+  ...(given.length > 0 ? given : [...CUDA, ADDON]).map((library) => [library, load]),
+  [join(CUDA_DIR, 'nvvm/libdevice/libdevice.10.bc'), readBitcode],
+  [join(CUDA_DIR, 'bin/ptxas'), assemble],
+];
+const failed = checks.filter(([file, check]) => {
+  try {
+    check(file);
+    console.log(`ok       ${file}`);
+    return false;
+  } catch (error) {
+    console.log(`MISSING  ${file}: ${error.message}`);
+    return true;
+  }
 });
-console.log(`${libraries.length - failed.length} of ${libraries.length} libraries can be loaded`);
+console.log(`${checks.length - failed.length} of ${checks.length} files can be used`);
 process.exitCode = failed.length === 0 ? 0 : 1;
