@@ -5,9 +5,11 @@ import { type CharterModel, isVouchedFor, type Overlay } from '../../overlay/ind
 import {
   type Certificate,
   type CertifyingMember,
+  cappedWeights,
   type QuorumRules,
   type VotingSet,
   verifyCertificate,
+  weightOf,
 } from '../../trust/index.ts';
 import { askLatest } from './ask-latest.ts';
 
@@ -153,13 +155,15 @@ function isTrusted(
   rules: QuorumRules,
   set: VotingSet | undefined,
 ): boolean {
+  // Votes of version 1 count with the whole stake, but only for heights without a voting set.
+  if (certificate.v === 1 && set !== undefined) return false;
   if (verifyCertificate(certificate, members, rules, { set }).ok) return true;
   if (certificate.v === 2) return false;
   const voters = new Set(certificate.signatures.map(({ voter }) => voter));
-  const signers = members.filter(({ stakeKey }) => voters.has(stakeKey));
-  const weightOf = (some: readonly CertifyingMember[]) => some.reduce((sum, { weight }) => sum + weight, 0);
+  const all = cappedWeights(members);
+  const signers = all.filter(({ stakeKey }) => voters.has(stakeKey));
   return (
-    weightOf(signers) * 3 > weightOf(members) && verifyCertificate(certificate, signers, { ...rules, quorum: '1/1' }).ok
+    weightOf(signers) * 3n > weightOf(all) && verifyCertificate(certificate, signers, { ...rules, quorum: '1/1' }).ok
   );
 }
 

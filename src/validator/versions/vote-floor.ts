@@ -1,5 +1,5 @@
 import type { Member, Report } from '../../overlay/index.ts';
-import { believable, weightOf } from '../../trust/index.ts';
+import { believable, cappedWeights, weightOf } from '../../trust/index.ts';
 
 export interface VoteFloorParts {
   /** Own peer id. */
@@ -69,7 +69,7 @@ export function vouchedFor(
   told: ReadonlyMap<string, number> | undefined,
   { self, validators }: Pick<VoteFloorParts, 'self' | 'validators'>,
 ): number | undefined {
-  const all = validators();
+  const all = cappedWeights(validators());
   const total = weightOf(all);
   const others = all.flatMap(({ peerId, weight }) => {
     const value = peerId === self ? undefined : told?.get(peerId);

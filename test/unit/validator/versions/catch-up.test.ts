@@ -6,6 +6,7 @@ import {
   type CertifyingMember,
   encodeCertificate,
   type MemberCertificate,
+  votingSetOf,
 } from '../../../../src/trust/index.ts';
 import { encodeLatestReply } from '../../../../src/validator/member-protocols.ts';
 import { type CatchUpParts, catchUp } from '../../../../src/validator/versions/catch-up.ts';
@@ -170,6 +171,17 @@ describe('catching up', () => {
       const begun = await catchUp(model, 0, { ...parts, validators: () => grown(by) }, never);
       expect(begun?.age).toBe(age);
     }
+  });
+
+  it('refuses a version that only the validator with the largest stake has signed', async () => {
+    const alone = { ...at200, signatures: at200.signatures.slice(0, 1) };
+    const withStake = (stake: number) =>
+      validators.map((one) => (one.stakeKey === alone.signatures[0]?.voter ? { ...one, weight: stake } : one));
+    const lenient = digits({ versions: { everyAge: 200, minimumVoters: 1 } });
+    const { parts } = starting({ [anna]: alone }, [[anna]]);
+    expect(await catchUp(lenient, 0, { ...parts, validators: () => withStake(2) }, never)).toBeUndefined();
+    const inSet = { ...parts, validators: () => withStake(9), votingSet: () => votingSetOf(withStake(9)) };
+    expect(await catchUp(lenient, 0, inSet, never)).toBeUndefined();
   });
 
   it('accepts a version that the charter names, whoever signed it', async () => {

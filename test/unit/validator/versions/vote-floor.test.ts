@@ -34,8 +34,8 @@ it('is one height above the age that more than a third of the weight reports', (
   expect(floor.of('another')).toBeUndefined();
 });
 
-it('is not raised by one member that reports a huge age', () => {
-  const { floor, hear } = fleet([1, 1, 1, 1]);
+it.each([1, 9])('is not raised by one member with the stake %d that reports a huge age', (stake) => {
+  const { floor, hear } = fleet([1, stake, 1, 1]);
   hear(1, 1e12);
   hear(2, 1250);
   hear(3, 1200);
