@@ -1,6 +1,15 @@
 import type { RawWatchEvent } from '../client/calls.ts';
 import type { Client } from '../client/client.ts';
-import { BadRequest, errorFor, Gone, Invalid, KubeError, messageOf, type StatusBody } from '../errors.ts';
+import {
+  BadRequest,
+  errorFor,
+  Gone,
+  Invalid,
+  KubeError,
+  messageOf,
+  ServerTimeout,
+  type StatusBody,
+} from '../errors.ts';
 import type { Log } from '../log.ts';
 import { apiVersionOf, type Kind, kindText } from '../objects/kinds.ts';
 import { compareVersions, type Existing, type KubeObject, type Selector } from '../objects/objects.ts';
@@ -32,6 +41,9 @@ const AT_ONCE_MS = 2_000;
 const WORKED_MS = 5_000;
 
 type Events = AsyncIterator<readonly RawWatchEvent[]>;
+
+/** The server shows an older state than before, and may still catch up. */
+class Lagging extends ServerTimeout {}
 
 export interface WatcherInit<T extends KubeObject> {
   readonly client: Client;
@@ -70,7 +82,8 @@ export interface WatcherInit<T extends KubeObject> {
  * Guarantees: all changes are delivered in order, or are contained in a later 'replaced'. The watcher survives resets, silent
  * connections, streams that end within an event, ERROR events, 410, 429 and refused connections. It continues from the last
  * version that it delivered, or lists again if that one is too old. It never goes back in time: no event is delivered twice, and
- * a list that is older than delivered events is rejected for `behindMs`.
+ * a list that is older than delivered events is rejected for `behindMs`. If the server fails a streamed list, the watcher reads a
+ * plain list instead, as the reflector of client-go does.
  *
  * Caveats: changes can be merged, so that of three quick updates only the last is seen. If a server was restored to an older
  * state and has passed the last seen version before the watcher looks, this cannot be noticed: after a restore, restart this
@@ -132,8 +145,14 @@ export class Watcher<T extends KubeObject> {
         const from = this.#state.state;
         if (from === 'watching' && clock.monotonic() - this.#openedAt > WORKED_MS) this.#backoff.forget();
         this.#state = await this.#recovered(this.#state, error);
+        const { retryAfterMs } = error as Partial<KubeError>;
+        if (from !== 'listing' && this.state === 'listing' && retryAfterMs === undefined) {
+          const fields = { kind: kindText(kind), namespace, err: messageOf(error) };
+          log.info(fields, 'the server does not stream the list, so a plain list is read');
+          continue;
+        }
         this.#problem = messageOf(error);
-        const delayMs = Math.max(this.#backoff.next(), (error as Partial<KubeError>).retryAfterMs ?? 0);
+        const delayMs = Math.max(this.#backoff.next(), retryAfterMs ?? 0);
         log.warn(
           {
             kind: kindText(kind),
@@ -179,9 +198,12 @@ export class Watcher<T extends KubeObject> {
   /** The state from which to continue after a failure. */
   async #recovered(state: WatcherState<T>, error: unknown): Promise<WatcherState<T>> {
     await this.#close(state);
-    if (state.state === 'empty' && (error instanceof Invalid || error instanceof BadRequest) && this.#streamingServed) {
-      this.#streamingServed = false;
-      return { state: 'empty' };
+    if (state.state === 'empty' || state.state === 'streaming') {
+      const isUnsupported = error instanceof Invalid || error instanceof BadRequest;
+      if (isUnsupported) this.#streamingServed = false;
+      // With an etcd that cannot report the progress of watches, every streamed list fails with 500. But a 500 can also be
+      // temporary, so the next list is streamed again.
+      if (isUnsupported || isServerError(error)) return { state: 'listing', objects: [], continue: '' };
     }
     if (error instanceof Gone || fromTheFuture(error) || this.#behindSince !== undefined) return { state: 'empty' };
     switch (state.state) {
@@ -316,10 +338,10 @@ export class Watcher<T extends KubeObject> {
     this.#behindSince ??= clock.monotonic();
     const behind = `the server is at version ${resourceVersion}, older than ${this.#newest}, which it has shown before`;
     if (clock.monotonic() - this.#behindSince < behindMs) {
-      throw errorFor({
+      throw new Lagging({
         attempt: this.#attempt(),
         code: 504,
-        status: { message: `${behind}, so it is lagging behind` },
+        status: { reason: 'Timeout', message: `${behind}, so it is lagging behind` },
       });
     }
     log.warn(
@@ -395,6 +417,9 @@ export class Watcher<T extends KubeObject> {
     return `watch ${this.#init.kind.plural}`;
   }
 }
+
+const isServerError = (error: unknown): boolean =>
+  error instanceof KubeError && error.code >= 500 && !(error instanceof Lagging);
 
 /** The server was restored to an older state, in which this version does not exist yet. */
 function fromTheFuture(error: unknown): boolean {

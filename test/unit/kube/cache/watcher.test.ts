@@ -130,9 +130,51 @@ describe('the watcher', () => {
   });
 
   it('delivers nothing of an interrupted list', async () => {
-    server.play(stream([added('a', 3)], 'end'), stream([added('b', 4), end(9)]));
+    server.play(stream([added('a', 3)], 'reset'), stream([added('b', 4), end(9)]));
     await follow(['b'], 2);
     expect(told).toEqual(['added b@4']);
+  });
+
+  it.each([
+    ['is refused with 500', status(500, 'InternalError')],
+    ['sends an ERROR 500', stream([added('old', 3), failure(500, 'InternalError')])],
+    ['sends an ERROR 422', stream([failure(422, 'Invalid')])],
+    ['sends an ERROR 504', stream([failure(504, 'Timeout')])],
+    ['ends before its last object', stream([added('old', 3)], 'end')],
+  ])('falls back to a plain list without delay when the streamed list %s', async (_, failed) => {
+    server.play(failed, list(9, ['a']), stream([added('b', 12)]));
+    await follow(['a', 'b'], 3);
+    expect(asked(1)).not.toHaveProperty('watch');
+    expect(told).toEqual(['added a@8', 'added b@12']);
+    expect([clock.delays, watcher.problem]).toEqual([[], undefined]);
+  });
+
+  it('streams the next list again after a 500, which may have been temporary', async () => {
+    server.play(
+      status(500, 'InternalError'),
+      list(9, ['a']),
+      status(410, 'Expired'),
+      stream([added('b', 20), end(30)]),
+    );
+    await follow(['b'], 4);
+    expect(asked(3)).toMatchObject({ sendInitialEvents: 'true' });
+  });
+
+  it('waits for Retry-After, and asks an overloaded server for no plain list', async () => {
+    const later = { 'retry-after': '5' };
+    server.play(status(429, 'TooManyRequests', {}, later), status(503, 'ServiceUnavailable', {}, later));
+    server.play(list(9, ['a']), hang);
+    await follow(['a'], 4);
+    expect(asked(1)).toMatchObject({ sendInitialEvents: 'true' });
+    expect(clock.delays).toEqual([5000, 5000]);
+  });
+
+  it('follows a lagging server that refuses streamed lists once it has caught up', async () => {
+    const refused = status(500, 'InternalError');
+    server.play(refused, list(9, ['a']), status(410, 'Expired'), refused, list(5, ['old']));
+    server.play(refused, list(20, ['b']), hang);
+    await follow(['b'], 8);
+    expect(told).toEqual(['added a@8', 'added b@19', 'deleted a@8']);
   });
 
   it('continues from the last version without delay when the server ends the watch', async () => {
@@ -233,7 +275,7 @@ describe('the watcher', () => {
   });
 
   it('waits longer and longer while the server is away, up to 30 s', async () => {
-    server.play(...Array.from({ length: 8 }, () => status(500, 'InternalError')), stream([added('a', 3), end(9)]));
+    server.play(...Array.from({ length: 8 }, () => reset), stream([added('a', 3), end(9)]));
     await follow(['a'], 9);
     expect(clock.delays).toEqual([800, 1600, 3200, 6400, 12_800, 25_600, 30_000, 30_000]);
   });
