@@ -30,6 +30,7 @@ export async function startPage(init: FeedInit & { readonly port: number }): Pro
     token: randomBytes(18).toString('base64url'),
     port: init.port,
     feeds: { state: feed.states, curves: feed.curves },
+    clock: init.clock,
   });
   const running = feed.run();
   return {
@@ -81,7 +82,7 @@ export async function startSharedPage(init: SharedInit): Promise<RunningPage> {
       }),
   });
   const tokens = new TokenCheck({ now, ask: (token, namespace) => isAccepted(clientOf(token), namespace) });
-  const http = sharedPage({ namespace: init.namespace, tokens, sessions: new Sessions(now), watches });
+  const http = sharedPage({ namespace: init.namespace, tokens, sessions: new Sessions(now), watches, clock });
   const close = async (): Promise<void> => {
     await http.close();
     await watches.close();

@@ -3,6 +3,7 @@
  * nor other web pages can read it. The Host header must name this machine, so that no foreign name can be pointed to it.
  */
 import { timingSafeEqual } from 'node:crypto';
+import type { Clock } from '../kube/index.ts';
 import { type Feeds, pageServer, sendEvents } from './server.ts';
 
 export interface OwnPageInit {
@@ -10,6 +11,7 @@ export interface OwnPageInit {
   /** 0 for a free port. */
   readonly port: number;
   readonly feeds: Feeds;
+  readonly clock: Clock;
 }
 
 export interface RunningPage {
@@ -22,7 +24,7 @@ export interface RunningPage {
 const ownNames = new Set(['127.0.0.1', 'localhost', '[::1]']);
 
 /** @throws if the port is taken */
-export async function serveOwnPage({ token, port, feeds }: OwnPageInit): Promise<RunningPage> {
+export async function serveOwnPage({ token, port, feeds, clock }: OwnPageInit): Promise<RunningPage> {
   const http = pageServer(1024);
   http.addHook('onRequest', async (request, reply) => {
     const [, given = ''] = request.url.split(/[/?]/);
@@ -39,7 +41,7 @@ export async function serveOwnPage({ token, port, feeds }: OwnPageInit): Promise
     }
     return undefined;
   });
-  http.get('/:place/live', (_, reply) => sendEvents(reply, feeds));
+  http.get('/:place/live', (_, reply) => sendEvents(reply, feeds, clock));
   await http.listen({ host: '127.0.0.1', port });
   const address = http.server.address();
   const open = typeof address === 'object' && address !== null ? address.port : port;

@@ -1,5 +1,6 @@
 /** What every server of the page does: its headers, its files, and the stream of events that keeps it up to date. */
 import Fastify, { type FastifyInstance, type FastifyReply } from 'fastify';
+import type { Clock } from '../kube/index.ts';
 import type { Broadcast } from './broadcast.ts';
 import { documentText } from './document.ts';
 import { icon } from './icon.ts';
@@ -8,6 +9,9 @@ import { styleSheet } from './style-sheet.ts';
 
 /** Messages by the name of their event. */
 export type Feeds = Readonly<Record<string, Broadcast>>;
+
+/** Proxies close a response that is silent for too long: nginx after 60 s, some load balancers after 30 s. ms */
+const heartbeatEvery = 15_000;
 
 const headers = {
   'content-security-policy':
@@ -47,11 +51,18 @@ export function pageServer(bodyLimit: number): FastifyInstance {
  * Server-sent events. A browser that reads slowly gets the newest message only.
  * @param signal ends the stream. The browser then asks for a new one
  */
-export function sendEvents(reply: FastifyReply, feeds: Feeds, signal?: AbortSignal): void {
+export function sendEvents(reply: FastifyReply, feeds: Feeds, clock: Clock, signal?: AbortSignal): void {
   reply.hijack();
   const { raw } = reply;
-  raw.writeHead(200, { ...headers, 'content-type': 'text/event-stream; charset=utf-8' });
+  // Without X-Accel-Buffering, nginx holds events back until its buffer is full.
+  raw.writeHead(200, { ...headers, 'content-type': 'text/event-stream; charset=utf-8', 'x-accel-buffering': 'no' });
   raw.write('retry: 1000\n\n');
+  const beat = (): void => {
+    // A line that begins with a colon is a comment, which browsers ignore.
+    if (!raw.writableEnded && !raw.writableNeedDrain) raw.write(': heartbeat\n\n');
+    stopHeartbeat = clock.after(heartbeatEvery, beat);
+  };
+  let stopHeartbeat = clock.after(heartbeatEvery, beat);
   const stops = Object.entries(feeds).map(([event, feed]) => {
     const waiting = new Set<string>();
     const flush = (): void => {
@@ -73,6 +84,7 @@ export function sendEvents(reply: FastifyReply, feeds: Feeds, signal?: AbortSign
   signal?.addEventListener('abort', end, { once: true });
   raw.once('close', () => {
     signal?.removeEventListener('abort', end);
+    stopHeartbeat();
     for (const stop of stops) stop();
   });
 }

@@ -5,11 +5,13 @@
  * cookie with the id of a session. Browsers send this cookie only from pages of the name under which the viewer has signed in, so
  * no other page can use it, whatever its name is made to point to.
  */
+import { isIP } from 'node:net';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import type { Clock } from '../kube/index.ts';
 import { Broadcast } from './broadcast.ts';
 import { pageServer, sendEvents } from './server.ts';
 import type { Sessions } from './sessions.ts';
-import type { Checked, TokenCheck } from './token-check.ts';
+import type { Checked, Source, TokenCheck } from './token-check.ts';
 import type { Watches } from './watches.ts';
 
 export interface SharedPageInit {
@@ -18,6 +20,7 @@ export interface SharedPageInit {
   readonly tokens: Pick<TokenCheck, 'check'>;
   readonly sessions: Sessions;
   readonly watches: Watches;
+  readonly clock: Clock;
 }
 
 type Place = { readonly Params: { readonly place: string } };
@@ -33,7 +36,7 @@ const refusals: Readonly<Record<Exclude<Checked, 'accepted'>, readonly [code: nu
 };
 
 /** The caller listens, and closes it. */
-export function sharedPage({ namespace, tokens, sessions, watches }: SharedPageInit): FastifyInstance {
+export function sharedPage({ namespace, tokens, sessions, watches, clock }: SharedPageInit): FastifyInstance {
   const http = pageServer(16_384);
   // Other sites cannot send JSON without being asked first, and nobody here answers yes.
   http.removeContentTypeParser('text/plain');
@@ -51,7 +54,7 @@ export function sharedPage({ namespace, tokens, sessions, watches }: SharedPageI
     const token = proxied ?? sessions.tokenOf(sessionOf(request));
     if (token === undefined) return refuse(reply, 401, 'You see what your token may read in this cluster.');
     const { place } = request.params;
-    const checked = await tokens.check(token, place, proxied === undefined ? undefined : request.ip);
+    const checked = await tokens.check(token, place, proxied === undefined ? undefined : sourceOf(request));
     if (checked !== 'accepted') return refuse(reply, ...refusals[checked]);
     // The browser has gone in the meantime, and nothing would tell that again.
     if (reply.raw.destroyed) return reply.hijack();
@@ -61,7 +64,7 @@ export function sharedPage({ namespace, tokens, sessions, watches }: SharedPageI
     const access = new Broadcast();
     access.send('access', JSON.stringify(proxied === undefined ? 'session' : 'proxy'));
     const signal = AbortSignal.any([seat.signal, AbortSignal.timeout(longestStream)]);
-    sendEvents(reply, { access, state: seat.feed.states, curves: seat.feed.curves }, signal);
+    sendEvents(reply, { access, state: seat.feed.states, curves: seat.feed.curves }, clock, signal);
     return reply;
   });
 
@@ -70,7 +73,7 @@ export function sharedPage({ namespace, tokens, sessions, watches }: SharedPageI
     { schema: { body: { type: 'object', required: ['token'], properties: { token: { type: 'string' } } } } },
     async (request, reply) => {
       const token = request.body.token.trim();
-      const checked = await tokens.check(token, request.params.place, request.ip);
+      const checked = await tokens.check(token, request.params.place, sourceOf(request));
       if (checked !== 'accepted') return refuse(reply, ...refusals[checked]);
       return reply
         .header('set-cookie', cookieOf(request, sessions.begin(token)))
@@ -94,6 +97,19 @@ export function sharedPage({ namespace, tokens, sessions, watches }: SharedPageI
 
 const refuse = (reply: FastifyReply, code: number, text: string): FastifyReply =>
   reply.code(code).type('text/plain; charset=utf-8').send(text);
+
+/** A proxy appends the address of its client to X-Forwarded-For. Earlier entries come from the client, which can make them up. */
+function sourceOf({ ip, headers }: FastifyRequest): Source {
+  const last =
+    String(headers['x-forwarded-for'] ?? '')
+      .split(',')
+      .at(-1)
+      ?.trim() ?? '';
+  // Some load balancers add the client's port, as in 192.0.2.1:4711 or [2001:db8::1]:4711.
+  const [, v4, v6] = /^(?:([\d.]+)|\[([^\]]+)\]):\d+$/.exec(last) ?? [];
+  const address = v4 ?? v6 ?? last;
+  return { peer: ip, forwardedFor: isIP(address) === 0 ? undefined : address };
+}
 
 const bearerOf = ({ headers }: FastifyRequest): string | undefined =>
   /^Bearer +(\S+) *$/i.exec(headers.authorization ?? '')?.[1];

@@ -11,21 +11,39 @@ export interface TokenCheckInit {
 /** refused: the token is wrong or has expired. busy: too many wrong tokens came from this address. */
 export type Checked = 'accepted' | 'refused' | 'busy';
 
+/** Where a token came from. */
+export interface Source {
+  /** Address of the connection. Behind an Ingress, it is the same for all viewers. */
+  readonly peer: string;
+  /** Address of the client, if the peer says that it is a proxy. The peer may have made it up. */
+  readonly forwardedFor?: string | undefined;
+}
+
 interface Attempt {
-  readonly address: string | undefined;
+  readonly source: Source | undefined;
   readonly until: number;
   readonly isRefused: boolean;
 }
 
 /** How long a refused token is remembered. ms */
 const remembered = 60_000;
-const mostOfAddress = 20;
+const mostOfClient = 20;
+/** Bounds what a peer gains by making up addresses of clients. */
+const mostOfPeer = 300;
 const mostOfAll = 1000;
-/** What RFC 6750 allows in a bearer token, and as long as the headers of a request can be. */
-const shape = /^[\w.~+/-]{1,12000}=*$/;
+/** Beyond these limits one token is checked in this time, so that they slow down a shared address and do not lock it. ms */
+const spareEvery = 1000;
+/**
+ * Visible ASCII, and as long as the headers of a request can be. RFC 6750 allows less, but Kubernetes does not enforce that, and
+ * the tokens of Rancher contain a colon.
+ */
+const shape = /^[!-~]{1,12000}$/;
 
-const isFull = (attempts: readonly Attempt[], address: string): boolean =>
-  attempts.length >= mostOfAll || attempts.filter((attempt) => attempt.address === address).length >= mostOfAddress;
+function isFull(attempts: readonly Attempt[], { peer, forwardedFor }: Source): boolean {
+  const ofPeer = attempts.filter(({ source }) => source?.peer === peer);
+  const ofClient = ofPeer.filter(({ source }) => source?.forwardedFor === forwardedFor);
+  return attempts.length >= mostOfAll || ofPeer.length >= mostOfPeer || ofClient.length >= mostOfClient;
+}
 
 export class TokenCheck {
   readonly #init: TokenCheckInit;
@@ -33,26 +51,32 @@ export class TokenCheck {
   readonly #attempts = new Map<string, Attempt>();
   /** Tokens that wait until others were checked. */
   readonly #waiting: (() => void)[] = [];
+  /** When the next token may be checked beyond the limits. */
+  #nextSpare = Number.NEGATIVE_INFINITY;
 
   constructor(init: TokenCheckInit) {
     this.#init = init;
   }
 
-  /** @param address from which the token came. undefined: it was accepted before, so it is no guess */
-  async check(token: string, namespace: string, address: string | undefined): Promise<Checked> {
+  /** @param source undefined: the token was accepted before, so it is no guess */
+  async check(token: string, namespace: string, source: Source | undefined): Promise<Checked> {
     if (!shape.test(token)) return 'refused';
     const key = createHash('sha256').update(token).digest('base64');
     for (;;) {
       this.#forgetOld();
       const known = this.#attempts.get(key);
       if (known?.isRefused === true) return 'refused';
-      if (known !== undefined || address === undefined || !isFull([...this.#attempts.values()], address)) break;
+      if (known !== undefined || source === undefined || !isFull([...this.#attempts.values()], source)) break;
       // Only wrong tokens count, and those that are being checked now may be right.
       const refused = [...this.#attempts.values()].filter(({ isRefused }) => isRefused);
-      if (isFull(refused, address)) return 'busy';
+      if (isFull(refused, source)) {
+        if (this.#init.now() < this.#nextSpare) return 'busy';
+        this.#nextSpare = this.#init.now() + spareEvery;
+        break;
+      }
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
     }
-    const attempt = { address, until: this.#init.now() + remembered };
+    const attempt = { source, until: this.#init.now() + remembered };
     this.#attempts.set(key, { ...attempt, isRefused: false });
     let isRefused = false;
     try {

@@ -1,5 +1,6 @@
 import { request } from 'undici';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { systemClock } from '../../../src/kube/index.ts';
 import { Broadcast } from '../../../src/ui/broadcast.ts';
 import { type RunningPage, serveOwnPage } from '../../../src/ui/own-page.ts';
 import { patient } from '../../pace.ts';
@@ -7,7 +8,7 @@ import { patient } from '../../pace.ts';
 const states = new Broadcast();
 let page: RunningPage;
 beforeAll(async () => {
-  page = await serveOwnPage({ token: 'secret', port: 0, feeds: { state: states } });
+  page = await serveOwnPage({ token: 'secret', port: 0, feeds: { state: states }, clock: systemClock });
 });
 afterAll(() => page.close());
 

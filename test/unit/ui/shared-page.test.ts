@@ -7,14 +7,17 @@ import { Sessions } from '../../../src/ui/sessions.ts';
 import { sharedPage } from '../../../src/ui/shared-page.ts';
 import { TokenCheck } from '../../../src/ui/token-check.ts';
 import { Watches } from '../../../src/ui/watches.ts';
+import { StillClock } from '../kube/clock.ts';
 
 let http: FastifyInstance;
 let url: string;
 let valid: Set<string>;
 let now: number;
+let clock: StillClock;
 beforeEach(async () => {
   valid = new Set(['mine', 'yours']);
   now = 0;
+  clock = new StillClock();
   const watches = new Watches({
     clock: systemClock,
     log: silent,
@@ -25,7 +28,7 @@ beforeEach(async () => {
     },
   });
   const tokens = new TokenCheck({ now: () => now, ask: async (token) => valid.has(token) });
-  http = sharedPage({ namespace: 'default', tokens, sessions: new Sessions(() => now), watches });
+  http = sharedPage({ namespace: 'default', tokens, sessions: new Sessions(() => now), watches, clock });
   http.addHook('onClose', () => watches.close());
   url = await http.listen({ host: '127.0.0.1', port: 0 });
 });
@@ -110,4 +113,33 @@ it('can be used by no other site', async () => {
   expect(sent.statusCode).toBe(415);
   const link = { 'sec-fetch-site': 'cross-site', 'sec-fetch-mode': 'navigate' };
   expect((await http.inject({ url: '/default/', headers: link })).statusCode).toBe(200);
+});
+
+it.each([
+  ['its address', (_: number) => '192.0.2.1'],
+  ['made-up addresses before its own', (turn: number) => `198.51.100.${turn}, 192.0.2.1`],
+  ['changing ports', (turn: number) => `192.0.2.1:${4000 + turn}`],
+  ['IPv6 and changing ports', (turn: number) => `[2001:db8::1]:${4000 + turn}`],
+  ['text that is no address', (turn: number) => `name-${turn}`],
+])('limits the wrong tokens of one client behind a proxy, not of others: %s', async (_, forwardedFor) => {
+  const codes: number[] = [];
+  for (let turn = 0; turn < 25; turn += 1) {
+    codes.push((await signIn(`wrong-${turn}`, { 'x-forwarded-for': forwardedFor(turn) })).statusCode);
+  }
+  expect(codes.slice(20)).toEqual([401, 429, 429, 429, 429]);
+  const other = { 'x-forwarded-for': '192.0.2.2' };
+  expect((await signIn('mine', other)).statusCode).toBe(204);
+  expect(await live({ ...other, authorization: 'Bearer yours' })).toMatchObject({ code: 200 });
+});
+
+it('tells proxies not to buffer events, and sends a heartbeat every 15 s until the page is closed', async () => {
+  const { headers, body } = await request(`${url}/default/live`, { headers: { authorization: 'Bearer mine' } });
+  expect(headers['x-accel-buffering']).toBe('no');
+  await clock.pass(30_000);
+  let text = '';
+  for await (const part of body) {
+    text += part;
+    if (text.endsWith(': heartbeat\n\n: heartbeat\n\n')) break;
+  }
+  await expect.poll(() => clock.timers).toBe(0);
 });
