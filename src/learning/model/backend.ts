@@ -6,6 +6,7 @@ import type * as Core from '@tensorflow/tfjs-core';
 import type * as Layers from '@tensorflow/tfjs-layers';
 import { BackendUnavailableError } from '../errors.ts';
 import type { BackendName, LearnerLog } from '../types.ts';
+import { runTrialStep } from './trial-step.ts';
 import { patchWasmKernels } from './wasm-kernels.ts';
 
 /** TensorFlow.js and the backend in use. There is one for each process or worker. */
@@ -26,8 +27,8 @@ const PREFERENCE: readonly BackendName[] = ['tensorflow-gpu', 'tensorflow', 'was
 const COMPILED_ONCE = '--no-enable-enumerated-keyed-access-bytecode';
 
 /**
- * Loads the best available backend, or exactly `wanted`.
- * @throws BackendUnavailableError if the wanted one, or none at all, can be loaded
+ * Loads the best backend that can train, or exactly `wanted`. A backend counts only after it has run a training step.
+ * @throws BackendUnavailableError if the wanted one cannot train, or none can
  */
 export async function loadBackend(wanted: BackendName | undefined, log: LearnerLog): Promise<Backend> {
   if (process.versions.v8.startsWith('13.')) setFlagsFromString(COMPILED_ONCE);
@@ -39,11 +40,12 @@ export async function loadBackend(wanted: BackendName | undefined, log: LearnerL
     try {
       const found = await LOADERS[name](core);
       const layers = await import('@tensorflow/tfjs-layers');
+      checkTraining(core);
       log('debug', 'backend loaded', { backend: found });
       if (name === 'tensorflow-gpu' && found !== name) log('info', 'TensorFlow finds no GPU, so it trains on the CPU');
       return { name: found, core, layers };
     } catch (error) {
-      const why = error instanceof Error ? (error.message.split('\n')[0] ?? '') : String(error);
+      const why = messageOf(error).split('\n')[0] ?? '';
       causes.push(`${name}: ${why}`);
       // A package that is installed should load. Most images do not have the first two.
       const isInstalled = (error as { code?: unknown }).code !== 'ERR_MODULE_NOT_FOUND';
@@ -52,10 +54,22 @@ export async function loadBackend(wanted: BackendName | undefined, log: LearnerL
   }
   throw new BackendUnavailableError(
     wanted === undefined
-      ? `No TensorFlow.js backend can be loaded (${causes.join('; ')}). Install the package again.`
-      : `Backend ${causes.join('; ')}. Use an image with this backend, or unset MURMURATION_BACKEND.`,
+      ? `No TensorFlow.js backend can be used (${causes.join('; ')}). Install the package again.`
+      : `Backend ${causes.join('; ')}. Use an image in which this backend works, or unset MURMURATION_BACKEND.`,
   );
 }
+
+function checkTraining(core: typeof Core): void {
+  try {
+    runTrialStep(core);
+  } catch (error) {
+    // Native TensorFlow has the cause in the second line.
+    const why = messageOf(error).replaceAll('\n', ' ').replace(/\.$/, '');
+    throw new Error(`it loads, but a training step fails: ${why}`, { cause: error });
+  }
+}
+
+const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
 const LOADERS: Readonly<Record<BackendName, (core: typeof Core) => Promise<BackendName>>> = {
   'tensorflow-gpu': (core) => loadNative('@tensorflow/tfjs-node-gpu', core),
