@@ -27,7 +27,13 @@ export class ModelError extends Error {
   readonly reason = 'ModelInvalid';
 }
 
-/** The chosen TensorFlow.js backend could not be loaded, or none at all. */
+/** The loss, the weights or the outputs of a model are no longer finite; `message` says what to change. */
+export class TrainingDivergedError extends Error {
+  override readonly name = 'TrainingDivergedError';
+  readonly reason = 'TrainingDiverged';
+}
+
+/** The chosen TensorFlow.js backend cannot be loaded or cannot train, or none at all. */
 export class BackendUnavailableError extends Error {
   override readonly name = 'BackendUnavailableError';
   readonly reason = 'BackendUnavailable';

@@ -21,6 +21,7 @@ export {
   type DataReason,
   LearnerStoppedError,
   ModelError,
+  TrainingDivergedError,
 } from './errors.ts';
 export { type Pace, STEADY, TokenAccount } from './exchange/pace.ts';
 export type { Routing, RoutingInit, View } from './exchange/routing.ts';

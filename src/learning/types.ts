@@ -192,7 +192,7 @@ export interface Learner {
   load(snapshot: Snapshot): Promise<void>;
   /** Loss and accuracy of other weights, or of the own ones, on the shared probe. The own model does not change. */
   score(snapshot?: Snapshot): Promise<Evaluation>;
-  /** Class probabilities for rows as in the data file; rejects with BadInputError. */
+  /** Class probabilities for rows as in the data file; rejects with BadInputError, or with TrainingDivergedError if the model is at fault. */
   predict(instances: readonly Instance[]): Promise<number[][]>;
   /** Trains on another part of the rows, for example after the fleet has grown. Weights and age do not change. */
   repartition(partition: PartitionSlot): Promise<void>;

@@ -1,7 +1,7 @@
 /**
  * Why a user's request failed.
  * - `no-validator`: no validator takes users of this model, or none can be reached
- * - `data`: the rows do not fit the model
+ * - `data`: the rows do not fit the model, or training on them diverges
  * - `seal`: a sealed box is for another validator, or was changed
  * - `offer`: a validator's offer is not signed by that validator
  * - `invitation`: the invitation is invalid, has expired, or is not signed by its authority

@@ -5,6 +5,7 @@ import {
   type Learner,
   type LearnerInit,
   type LearnerLog,
+  TrainingDivergedError,
 } from '../learning/index.ts';
 import type { CharterModel } from '../overlay/index.ts';
 import { askValidator, type Way, whyNot } from './ask-validator.ts';
@@ -42,14 +43,17 @@ export class OwnModel {
     this.#init = init;
   }
 
-  /** Takes over the weights of the first validator that gives them, and trains one update. */
+  /**
+   * Takes over the weights of the first validator that gives them, and trains one update.
+   * @throws UserError with the reason `data` if training diverges
+   */
   async train(
     model: CharterModel,
     rows: OwnRows,
     validators: readonly { readonly peerId: string; readonly offer: UserOffer }[],
     signal: AbortSignal,
   ): Promise<TrainedModel | undefined> {
-    const { overlay, log } = this.#init;
+    const { overlay, log, file } = this.#init;
     const [first] = validators;
     if (first === undefined) return undefined;
     this.#learner ??= await this.#startLearner(model, rows, first.offer);
@@ -64,7 +68,15 @@ export class OwnModel {
         log?.('debug', 'a validator did not send its weights', { peer: peerId, reason: whyNot(error) });
       }
     }
-    const { age, loss } = await learner.update();
+    const { age, loss } = await learner.update().catch((error: unknown) => {
+      if (!(error instanceof TrainingDivergedError)) throw error;
+      throw new UserError(
+        'data',
+        `Training of model ${model.name} on ${file} diverged: the loss or the weights are NaN or infinite. Look for values far ` +
+          "outside the range of the model's data. If there are none, ask the owner of the Model for a lower learning rate.",
+        { cause: error },
+      );
+    });
     const frame = await learner.frame();
     if (frame.byteLength <= MAX_USER_PAYLOAD_BYTES) return { age, loss, frame };
     throw new UserError(

@@ -6,7 +6,7 @@ import { listFleets } from '../fleet/read.ts';
 import type { Io } from '../io.ts';
 import { askValidator } from '../predict/ask.ts';
 import { chooseValidators } from '../predict/choose.ts';
-import { type Answer, readInstances } from '../predict/instances.ts';
+import { type Answer, correctionOf, readInstances } from '../predict/instances.ts';
 import { namedFile } from '../project.ts';
 import { answerText } from '../render/answer.ts';
 import { printJson } from '../render/json.ts';
@@ -39,7 +39,7 @@ export async function predict(flags: PredictFlags, io: Io): Promise<void> {
       if (result.blames === 'request') {
         throw misused(
           `Model ${flags.model} cannot be asked that: ${result.refusal}`,
-          `Correct ${flags.file === '-' ? 'the rows' : flags.file}.`,
+          correctionOf(result.refusal, flags.file),
         );
       }
       refusals.push(saidBy(pod, result.refusal));

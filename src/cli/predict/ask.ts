@@ -2,7 +2,7 @@
 import type { Instance } from '../../learning/index.ts';
 import { reasonOf } from '../errors.ts';
 import { errorIn, exchange, maxJsonBytes, type Pod, parseJson, printable } from '../pod/exchange.ts';
-import { type Answer, readPredictions } from './instances.ts';
+import { type Answer, overflowIn, readPredictions } from './instances.ts';
 
 /** What to ask whom. */
 export interface Question extends Pod {
@@ -25,8 +25,16 @@ export async function askValidator(question: Question): Promise<Reply> {
       maxBytes: maxJsonBytes,
       signal,
     });
-    const answer = status < 300 ? readPredictions(parseJson(bytes)) : undefined;
+    const body = status < 300 ? parseJson(bytes) : undefined;
+    const answer = readPredictions(body);
     if (answer !== undefined) return answer;
+    const overflow = overflowIn(body);
+    if (overflow !== undefined) {
+      return {
+        refusal: `Instance ${overflow} has values so large that model ${model} overflows float32.`,
+        blames: 'request',
+      };
+    }
     const said = errorIn(bytes) ?? printable(bytes.toString('utf8').slice(0, 200));
     // 404: the pod, or the model in it, is not there (yet).
     const wrong = status >= 400 && status < 500 && status !== 404;

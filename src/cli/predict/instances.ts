@@ -4,7 +4,9 @@ import type { Cell, Instance } from '../../learning/index.ts';
 import { misused, reasonOf } from '../errors.ts';
 import { printable } from '../pod/exchange.ts';
 
-const cell = z.union([z.number(), z.string(), z.boolean(), z.null()]);
+/** Includes Infinity, which JSON such as 1e999 is read as, so that `checkRange` can name its row. */
+const number = z.custom<number>((value) => typeof value === 'number');
+const cell = z.union([number, z.string(), z.boolean(), z.null()]);
 const list = z.array(cell).min(1);
 const row = z.union([list, z.record(z.string(), cell)]);
 const body = z.union([
@@ -39,6 +41,7 @@ export function readInstances(text: string, file: string): readonly Instance[] {
   const [first] = parsed.data;
   parsed.data.forEach((one, i) => {
     checkKnown(one, `${file}: row ${i + 1}`);
+    checkRange(one, `${file}: row ${i + 1}`);
     if (!isList(one) || first === undefined || !isList(first) || one.length === first.length) return;
     throw misused(
       `${file}: row ${i + 1} has ${one.length} numbers, row 1 has ${first.length}.`,
@@ -55,9 +58,36 @@ function checkKnown(one: Instance, where: string): void {
   const at = Object.entries(one).find(([, value]) => value === null)?.[0];
   if (at === undefined) return;
   throw misused(
-    `${where} has null in column ${isList(one) ? Number(at) + 1 : `"${at}"`}.`,
+    `${where} has null in column ${columnName(one, at)}.`,
     'Write its value, or "" if the Model fills missing cells (data.missing: fill).',
   );
+}
+
+/** Infinity cannot be sent: it would become null, which is a missing value. */
+function checkRange(one: Instance, where: string): void {
+  const at = Object.entries(one).find(([, value]) => typeof value === 'number' && !Number.isFinite(value))?.[0];
+  if (at === undefined) return;
+  throw misused(
+    `${where} has a number in column ${columnName(one, at)} that is outside the range of float32 (±3.4e38).`,
+    "Write values in the range of the model's training data.",
+  );
+}
+
+const columnName = (one: Instance, key: string): string => (isList(one) ? String(Number(key) + 1) : `"${key}"`);
+
+/** What to correct after a refusal. Validators count instances from 0, and this command counts rows from 1. */
+export function correctionOf(refusal: string, file: string): string {
+  const instance = /^Instance (\d{1,9}) /.exec(refusal)?.[1];
+  if (instance === undefined) return `Correct ${file === '-' ? 'the rows' : file}.`;
+  return `Correct row ${Number(instance) + 1}${file === '-' ? '' : ` of ${file}`}.`;
+}
+
+const answerWithNulls = z.object({ predictions: z.array(z.array(z.number().nullable())) });
+
+/** Index of the first instance that has null among its predictions. Validators up to 0.2.0 answer so if an instance overflows. */
+export function overflowIn(value: unknown): number | undefined {
+  const found = answerWithNulls.safeParse(value).data?.predictions.findIndex((outputs) => outputs.includes(null));
+  return found === -1 ? undefined : found;
 }
 
 const answer = z.object({

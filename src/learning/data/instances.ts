@@ -53,6 +53,10 @@ export function featuresOf(instances: readonly Instance[], shape: InstanceShape)
   return features;
 }
 
+/** Says that an instance overflows when it is scaled, or in a layer of the model. */
+export const overflowMessage = (i: number, { model }: InstanceShape): string =>
+  `Instance ${i} has values so large that model ${model} overflows float32. Send values in the range of its training data.`;
+
 const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
@@ -95,7 +99,9 @@ function writeNumbers(instance: unknown, i: number, shape: InstanceShape, into: 
   }
   instance.forEach((value: unknown, c) => {
     if (typeof value !== 'number' || !Number.isFinite(Math.fround(value))) {
-      throw new BadInputError(`Instance ${i} has a value at position ${c} that is not a finite number.`);
+      throw new BadInputError(
+        `Instance ${i} has a value at position ${c} that is not a finite number in the range of float32 (±3.4e38).`,
+      );
     }
     if (vocabulary !== undefined && !isToken(value, vocabulary)) {
       throw new BadInputError(
@@ -129,6 +135,11 @@ function writeValues(
     const isFilled = isNone && writeFill(column, into, at);
     if (problem !== undefined && !isFilled) {
       const where = column.name === undefined ? `at position ${c}` : `for "${column.name}"`;
+      if (typeof value === 'number' && !Number.isFinite(Math.fround(value))) {
+        throw new BadInputError(
+          `Instance ${i} has ${value} ${where}, which is outside the range of float32 (±3.4e38).`,
+        );
+      }
       const shown = value === undefined ? 'no value' : JSON.stringify(value)?.slice(0, 60);
       throw new BadInputError(`Instance ${i} has ${shown} ${where}, which must be ${wantedBy(column)}.`);
     }

@@ -24,7 +24,10 @@ export function hinge(logits: Float32Array, label: number): number {
   return Math.max(0, 1 + other - (logits[label] as number));
 }
 
+/** Class probabilities. They add up to 1 also for logits so large that `logSumExp` is rounded to the greatest of them. */
 export function softmax(logits: Float32Array): number[] {
-  const total = logSumExp(logits);
-  return Array.from(logits, (logit) => Math.exp(logit - total));
+  const top = logits[greatest(logits)] as number;
+  const powers = Array.from(logits, (logit) => Math.exp(logit - top));
+  const sum = powers.reduce((total, power) => total + power, 0);
+  return powers.map((power) => power / sum);
 }

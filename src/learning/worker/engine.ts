@@ -3,7 +3,7 @@ import type { Dataset } from '../data/dataset.ts';
 import { originsOf } from '../data/features.ts';
 import { type DataLimits, DEFAULT_DATA_LIMITS } from '../data/files/limits.ts';
 import type { OnDataProgress } from '../data/files/progress.ts';
-import { featuresOf, type Instance } from '../data/instances.ts';
+import { featuresOf, type Instance, overflowMessage } from '../data/instances.ts';
 import { Sample } from '../data/sample.ts';
 import type { TableSchema } from '../data/schema.ts';
 import {
@@ -16,7 +16,7 @@ import {
   splitRows,
 } from '../data/split.ts';
 import { fileNameOf, prepareData, type Tables } from '../data/tables.ts';
-import { ModelError } from '../errors.ts';
+import { BadInputError, ModelError, TrainingDivergedError } from '../errors.ts';
 import { Guard } from '../exchange/guard.ts';
 import { Participant } from '../exchange/participant.ts';
 import { createStrategy, guardTermsOf, isDrifting, outliersOf, packingOf } from '../exchange/strategies.ts';
@@ -27,7 +27,7 @@ import type { Backend } from '../model/backend.ts';
 import { checkTokens } from '../model/check-tokens.ts';
 import { Network } from '../model/network.ts';
 import { type Start, startOf } from '../model/start-model.ts';
-import { fromTensors, toTensors } from '../model/weight-layout.ts';
+import { allFinite, fromTensors, toTensors } from '../model/weight-layout.ts';
 import { seeded, seedOf } from '../random.ts';
 import type {
   BlendTerms,
@@ -42,6 +42,7 @@ import type {
   Snapshot,
   StartModel,
 } from '../types.ts';
+import { divergedMessage } from './diverged-message.ts';
 import { Evaluator } from './evaluator.ts';
 import { TrainingRows } from './training-rows.ts';
 
@@ -182,7 +183,7 @@ export class Engine {
     };
   }
 
-  /** See Learner.update. @throws ModelError when training diverged; weights and age are then as before the call */
+  /** See Learner.update. @throws TrainingDivergedError; weights and age are then as before the call */
   update(): { readonly age: number; readonly loss: number } {
     this.#evaluation = undefined;
     return this.#participant.update();
@@ -234,12 +235,20 @@ export class Engine {
     return this.#evaluator.evaluate(weights, this.#probe);
   }
 
+  /** @throws BadInputError if an instance is wrong or overflows; TrainingDivergedError if the model's own data overflow too */
   predict(instances: readonly Instance[]): number[][] {
     const { columns, schema } = this.#tables.shared;
     const shape = { model: this.#model.name, columns, vocabulary: this.#vocabulary, schema };
     const features = featuresOf(instances, shape);
     applyScaling(features, this.#scaling);
-    return this.#evaluator.predict(this.#participant.average, features, instances.length);
+    return this.#evaluator.predict(this.#participant.average, features, instances.length).map((probabilities, i) => {
+      // The features are checked too, since an activation can turn infinity into a finite number.
+      if (!allFinite(features.subarray(i * columns, (i + 1) * columns)))
+        throw new BadInputError(overflowMessage(i, shape));
+      if (probabilities !== undefined) return probabilities;
+      if (Number.isFinite(this.score().loss)) throw new BadInputError(overflowMessage(i, shape));
+      throw new TrainingDivergedError(divergedMessage(this.#model, this.age));
+    });
   }
 
   repartition(slot: PartitionSlot): void {
@@ -257,7 +266,7 @@ export class Engine {
   }
 
   #train(weights: Float32Array, age: number): { readonly steps: number; readonly loss: number } {
-    const { localSteps, optimizer } = this.#model.spec.learning;
+    const { localSteps } = this.#model.spec.learning;
     this.#network.write(weights);
     let sum = 0;
     for (let step = 0; step < localSteps; step++) {
@@ -265,10 +274,7 @@ export class Engine {
       sum += this.#network.step(features, labels, age + step + 1);
     }
     if (!Number.isFinite(sum) || !this.#network.read(weights)) {
-      throw new ModelError(
-        `Training of model ${this.#model.name} diverged at age ${age}: the loss is no longer a number. ` +
-          `Set learning.optimizer.learningRate below ${optimizer.learningRate}.`,
-      );
+      throw new TrainingDivergedError(divergedMessage(this.#model, age));
     }
     return { steps: localSteps, loss: sum / localSteps };
   }

@@ -1,6 +1,7 @@
 import type { Sample } from '../data/sample.ts';
 import { crossEntropy, greatest, hinge, softmax } from '../model/logits.ts';
 import type { Network } from '../model/network.ts';
+import { allFinite } from '../model/weight-layout.ts';
 import type { Evaluation, ModelInit } from '../types.ts';
 
 /** Rows that are evaluated at once. */
@@ -50,11 +51,14 @@ export class Evaluator {
     return { loss: loss / sample.size, accuracy: right / sample.size };
   }
 
-  /** Class probabilities of so many rows of scaled features. */
-  predict(weights: Float32Array, features: Float32Array, rows: number): number[][] {
+  /** Class probabilities of so many rows of scaled features; undefined for a row whose logits are not finite. */
+  predict(weights: Float32Array, features: Float32Array, rows: number): (number[] | undefined)[] {
     this.#network.write(weights);
     const logits = this.#network.logits(features);
-    return Array.from({ length: rows }, (_, i) => softmax(this.#row(logits, i)));
+    return Array.from({ length: rows }, (_, i) => {
+      const row = this.#row(logits, i);
+      return allFinite(row) ? softmax(row) : undefined;
+    });
   }
 
   #row(logits: Float32Array, row: number): Float32Array {

@@ -6,6 +6,7 @@ import {
   type DataReason,
   LearnerStoppedError,
   ModelError,
+  TrainingDivergedError,
 } from '../errors.ts';
 import type { BackendName, Learner, LearnerInit, LearnerLog, ModelInput, Snapshot } from '../types.ts';
 
@@ -83,6 +84,8 @@ export function fromWire({ name, reason, message }: WireError): Error {
       return new DataError(reason as DataReason, message);
     case 'ModelError':
       return new ModelError(message);
+    case 'TrainingDivergedError':
+      return new TrainingDivergedError(message);
     case 'BadInputError':
       return new BadInputError(message);
     case 'BackendUnavailableError':

@@ -1,6 +1,6 @@
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import { z } from 'zod';
-import { BadInputError, type Instance, LearnerStoppedError } from '../../learning/index.ts';
+import { BadInputError, type Instance, LearnerStoppedError, TrainingDivergedError } from '../../learning/index.ts';
 import { refuse } from './json-server.ts';
 import { flattened } from './tensors.ts';
 
@@ -11,7 +11,7 @@ export interface ServedModel {
   readonly age: number;
   /** Why it cannot answer yet; absent: it can. */
   readonly unavailable?: string;
-  /** Class probabilities, one row an instance. @throws BadInputError */
+  /** Class probabilities, one row an instance. @throws BadInputError, TrainingDivergedError */
   predict(instances: readonly Instance[]): Promise<number[][]>;
   /** Shape of an instance that is not a flat row, such as `[28, 28, 1]`. */
   readonly shape?: readonly number[] | undefined;
@@ -26,8 +26,10 @@ const Request = z.object({
   signature_name: z.string().max(128).optional(),
   instances: z.array(z.unknown()).min(1).max(4096),
 });
-const Numbers = z.array(z.array(z.number()).max(1_000_000));
-const cell = z.union([z.number(), z.string().max(10_000), z.boolean(), z.null()]);
+/** JSON such as 1e999 is read as Infinity. The model refuses it, with a message that names the instance and the column. */
+const number = z.custom<number>((value) => typeof value === 'number', 'Invalid input: expected number');
+const Numbers = z.array(z.array(number).max(1_000_000));
+const cell = z.union([number, z.string().max(10_000), z.boolean(), z.null()]);
 /** For tables with more than numbers: values in their order, or by the names of columns. */
 const Values = z.array(z.union([z.array(cell).max(1_000_000), z.record(z.string().max(10_000), cell)]));
 
@@ -109,6 +111,7 @@ async function answerCall(reply: FastifyReply, find: Find, { name, version, verb
     return model.classes === undefined ? { predictions } : { predictions, classes: model.classes };
   } catch (error) {
     if (error instanceof BadInputError) return refuse(reply, 400, error.message);
+    if (error instanceof TrainingDivergedError) return refuse(reply, 503, error.message);
     if (error instanceof LearnerStoppedError) {
       return refuse(reply, 503, 'The training worker is restarting. Try again in a few seconds.');
     }

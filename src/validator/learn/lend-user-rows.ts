@@ -1,5 +1,11 @@
 import type { Logger } from 'pino';
-import { BadInputError, type Learner, LearnerStoppedError, type LentRows, ModelError } from '../../learning/index.ts';
+import {
+  BadInputError,
+  type Learner,
+  LearnerStoppedError,
+  type LentRows,
+  TrainingDivergedError,
+} from '../../learning/index.ts';
 
 /** Rows that users have sent for a model. */
 export interface UserRowsSource {
@@ -38,7 +44,7 @@ export class UserRowsLender {
 
   /** Training that diverges while users' rows are in it may do so because of them: the next attempt goes without. */
   async deleteIfDiverged(error: unknown): Promise<void> {
-    if (!(error instanceof ModelError) || !this.hasRows) return;
+    if (!(error instanceof TrainingDivergedError) || !this.hasRows) return;
     this.#log.warn({ err: error }, 'training diverged with rows of users, which are deleted');
     await this.#source?.spoiled(this.#uid);
   }

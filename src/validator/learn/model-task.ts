@@ -1,6 +1,8 @@
 import type { Logger } from 'pino';
+import { REASONS } from '../../api/index.ts';
 import {
   type BackendName,
+  BackendUnavailableError,
   type CheckpointStore,
   DataError,
   type DataProgress,
@@ -10,6 +12,7 @@ import {
   type OnDataProgress,
   type PartitionSlot,
   type Snapshot,
+  TrainingDivergedError,
 } from '../../learning/index.ts';
 import type { CharterModel, ModelReport, ProblemReport } from '../../overlay/index.ts';
 import type { Problems } from '../problems.ts';
@@ -19,6 +22,7 @@ import type { ExchangeLoop } from './exchange-loop.ts';
 import { exchangeLoopOf, type NeighbourParts } from './exchange-model.ts';
 import { UserRowsLender, type UserRowsSource } from './lend-user-rows.ts';
 import { progressLogger } from './log-progress.ts';
+import { movedDivergence, reportedLoss } from './measurements.ts';
 import { SameData } from './same-data.ts';
 import { CheckpointSaver } from './save-checkpoints.ts';
 import { chooseStart, type LoadedData, type Origin, type StartLearnerParts, startLearner } from './start-learner.ts';
@@ -33,8 +37,6 @@ const RETRY_MILLISECONDS = 2 * second;
 const RETRY_MAX_MILLISECONDS = 15 * second;
 /** How soon a checkpoint that could not be written is written again, if that is sooner than the next. */
 const SAVE_AGAIN_MILLISECONDS = 15 * second;
-/** Weight of the newest distance in the moving mean that is reported as divergence. */
-const DIVERGENCE_WEIGHT = 0.1;
 
 /** What a model task needs; shared by all tasks of a validator. */
 export interface ModelTaskParts
@@ -90,6 +92,8 @@ export class ModelTask {
   #progress: ModelProgress = { age: 0 };
   /** Learners in a row that failed. */
   #failures = 0;
+  /** The age at which training has diverged. The problem is shown until another attempt gets further, or needs no more training. */
+  #divergedAt: number | undefined;
   #running: Promise<void> = Promise.resolve();
 
   constructor(model: CharterModel, partition: PartitionSlot, parts: ModelTaskParts) {
@@ -199,7 +203,8 @@ export class ModelTask {
     try {
       const from = { age: resumed ?? 0, backend: learner.backend, part: `${slot.index + 1} of ${slot.of}` };
       const { age, backend } = from;
-      this.#progress = { ...this.#progress, problem: undefined, data: undefined, age, backend };
+      this.#progress = { ...this.#progress, data: undefined, age, backend };
+      if (this.#divergedAt === undefined) this.#clearProblem();
       this.#log.info(from, resumed === undefined ? 'starts to learn' : 'resumes learning from its checkpoint');
       this.#origin = await chooseStart(learner, resumed, await parts.catchUp(model, age, end), this.#log);
       this.#progress = { ...this.#progress, age: this.#origin.age };
@@ -207,7 +212,7 @@ export class ModelTask {
       const loop = this.#exchangeLoop(learner);
       this.#learner = learner;
       this.#loop = loop;
-      this.#failures = 0;
+      if (this.#divergedAt === undefined) this.#failures = 0;
       if (this.#userRows.hasRows) await this.#lend(learner);
       if (!isSame(slot, this.#partition)) await this.#takePart(learner); // the fleet changed while it was loaded
       await this.#work(learner, loop, end);
@@ -255,12 +260,12 @@ export class ModelTask {
       deliveries: this.#deliveries,
       log: this.#log,
       merged: ({ age, distance }) => {
-        const before = this.#progress.divergence ?? distance;
-        const divergence = before + DIVERGENCE_WEIGHT * (distance - before);
+        const divergence = movedDivergence(this.#progress.divergence, distance);
         this.#progress = { ...this.#progress, age, divergence };
       },
       updated: (age) => {
         this.#progress = { ...this.#progress, age };
+        if (this.#divergedAt !== undefined && age > this.#divergedAt) this.#clearProblem();
         this.#parts.aged(this);
       },
     });
@@ -278,7 +283,8 @@ export class ModelTask {
   async #evaluate(learner: Learner): Promise<number> {
     this.sameData.check();
     const { loss, accuracy, milliseconds } = await learner.evaluate();
-    this.#progress = { ...this.#progress, loss, accuracy };
+    this.#progress = { ...this.#progress, loss: reportedLoss(loss), accuracy };
+    if (this.#divergedAt !== undefined && this.#parts.isPaused?.(this.model.uid) === true) this.#clearProblem();
     return Math.max(EVALUATE_MILLISECONDS, milliseconds / EVALUATE_SHARE - milliseconds);
   }
 
@@ -286,7 +292,12 @@ export class ModelTask {
     if (error instanceof DataError) {
       this.#setProblem({ reason: error.reason, message: error.message });
     } else if (error instanceof ModelError) {
-      this.#setProblem({ reason: 'ArchitectureInvalid', message: error.message });
+      this.#setProblem({ reason: REASONS.ArchitectureInvalid, message: error.message });
+    } else if (error instanceof TrainingDivergedError) {
+      this.#setProblem({ reason: REASONS.TrainingDiverged, message: error.message });
+      this.#divergedAt = this.#progress.age;
+    } else if (error instanceof BackendUnavailableError) {
+      this.#setProblem({ reason: REASONS.Stuck, message: error.message });
     } else if (error instanceof LearnerStoppedError) {
       this.#log.error({ err: error }, 'the training worker ended; restarting it from the last checkpoint');
     } else {
@@ -294,7 +305,13 @@ export class ModelTask {
     }
   }
 
+  #clearProblem(): void {
+    this.#divergedAt = undefined;
+    this.#progress = { ...this.#progress, problem: undefined };
+  }
+
   #setProblem({ reason, message }: ProblemReport): void {
+    this.#divergedAt = undefined;
     if (this.#progress.problem?.message !== message) this.#log.error({ reason }, message);
     this.#progress = { ...this.#progress, data: undefined, problem: { reason, message: message.slice(0, 500) } };
   }

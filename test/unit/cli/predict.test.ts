@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { Listed } from '../../../src/cli/fleet/listed.ts';
 import { askValidator, type Question } from '../../../src/cli/predict/ask.ts';
 import { chooseValidators } from '../../../src/cli/predict/choose.ts';
-import { readInstances } from '../../../src/cli/predict/instances.ts';
+import { correctionOf, readInstances } from '../../../src/cli/predict/instances.ts';
 import { answerText } from '../../../src/cli/render/answer.ts';
 import type { TransportAnswer, TransportRequest } from '../../../src/kube/index.ts';
 import { condition, model, node, readyNode } from './fleet/objects.ts';
@@ -36,10 +36,19 @@ describe('rows to ask about', () => {
     ['words', '"seven"', 'holds no rows of numbers'],
     ['rows without a value', '[[1, 2], [3, 4], [5, null]]', 'row 3 has null in column 2'],
     ['objects without a value', '[{"a": 1, "b": null}]', 'row 1 has null in column "b"'],
+    ['too large for JSON to send', '[[1, 2], [3, -1e999]]', 'row 2 has a number in column 2 that is outside the range'],
     ['nothing', '{"instances": []}', 'holds no rows of numbers'],
     ['ragged rows', '[[1, 2], [3]]', 'row 2 has 1 numbers, row 1 has 2'],
   ])('are refused where they are %s', (_what, text, says) => expect(() => readInstances(text, 'f')).toThrow(says));
 });
+
+it.each([
+  ['Instance 0 has 2 numbers', 'rows.json', 'Correct row 1 of rows.json.'],
+  ['Instance 4 has 2 numbers', '-', 'Correct row 5.'],
+  ['5000 instances are too many', 'rows.json', 'Correct rows.json.'],
+])('names the row to correct after the refusal "%s"', (refusal, file, fix) =>
+  expect(correctionOf(refusal, file)).toBe(fix),
+);
 
 describe('whom to ask', () => {
   const there = { namespace: 'default', where: '-n default --context garden' };
@@ -116,6 +125,13 @@ describe('one validator, asked through the API server', () => {
       400,
       '{"error": "64 numbers are wanted"}',
       '64 numbers are wanted',
+      'request',
+    ],
+    [
+      'null for a row that overflows, as older validators answer, blames the request',
+      200,
+      '{"predictions": [[0.5, 0.5], [null, null]]}',
+      'Instance 1 has values so large that model digits overflows float32.',
       'request',
     ],
     ['a model still being loaded lets the next be asked', 503, '{"error": "loading"}', '503 loading', 'validator'],

@@ -10,6 +10,7 @@ import {
   type LearnerInit,
   readTable,
   type TableSchema,
+  TrainingDivergedError,
 } from '../../../src/learning/index.ts';
 import { type CharterModel, generateIdentity, Refusal, RequestError } from '../../../src/overlay/index.ts';
 import { decodeRows, type Opener, openerOf, User, type UserInit, userQuestion } from '../../../src/user/index.ts';
@@ -157,6 +158,22 @@ describe("a user's table with names", () => {
     await (await open(mine, { share: 'model', createLearner })).round(signal);
     const { shared } = await prepareData(given!, { limits: DEFAULT_DATA_LIMITS, scratch: tmpdir() });
     expect(rowsOf(shared)).toEqual(rowsOf(table, 2));
+  });
+
+  it('is named in a UserError if training on it diverges', async () => {
+    const { open } = await stage(pets);
+    const learner = {
+      ready: async () => undefined,
+      adopt: async () => undefined,
+      update: () => Promise.reject(new TrainingDivergedError('diverged')),
+      close: async () => undefined,
+    } as unknown as Learner;
+    const user = await open(mine, { share: 'model', createLearner: () => learner });
+    await expect(user.round(signal)).rejects.toMatchObject({
+      name: 'UserError',
+      reason: 'data',
+      message: expect.stringContaining('Training of model pets on mine.csv diverged'),
+    });
   });
 
   it.each([

@@ -306,7 +306,12 @@ describe('an engine', () => {
       spec: digitsSpec({ learning: { optimizer: { learningRate: '100000000000' } }, data: { scale: '0.000001' } }),
     });
     const before = one.message();
-    expect(() => one.update()).toThrow(/learningRate below 100000000000/);
+    expect(() => one.update()).toThrow(
+      expect.objectContaining({
+        reason: 'TrainingDiverged',
+        message: expect.stringContaining('learningRate below 100000000000, or raise data.scale above 0.000001'),
+      }),
+    );
     expect(one.message()).toEqual(before);
   });
 

@@ -126,6 +126,11 @@ describe('a learner, in its worker', () => {
     await expect(learner({}, spec).ready()).rejects.toMatchObject({ name: 'ModelError' });
   });
 
+  it('rejects an update with TrainingDivergedError when the loss is no longer finite', async () => {
+    const spec = digitsSpec({ learning: { optimizer: { learningRate: '100000000000' } }, data: { scale: '0.000001' } });
+    await expect(learner({}, spec).update()).rejects.toMatchObject({ name: 'TrainingDivergedError' });
+  });
+
   it('says which backend is missing when one is demanded', async () => {
     await expect(learner({ backend: 'tensorflow-gpu' }).ready()).rejects.toMatchObject({
       name: 'BackendUnavailableError',

@@ -1,6 +1,7 @@
 import { Counter, Registry } from 'prom-client';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { BadInputError, LearnerStoppedError } from '../../../../src/learning/index.ts';
+import { featuresOf } from '../../../../src/learning/data/instances.ts';
+import { BadInputError, LearnerStoppedError, TrainingDivergedError } from '../../../../src/learning/index.ts';
 import type { ServedModel } from '../../../../src/validator/http/predictions.ts';
 import { createHttp, type HttpParts } from '../../../../src/validator/http/server.ts';
 
@@ -53,6 +54,20 @@ describe('serving, as TensorFlow Serving does', () => {
       expect(answer.json()).toEqual({ predictions: [[0.25, 0.75]] });
     },
   );
+
+  it.each([false, true])('names the instance and the position of 1e999; with named columns: %s', async (hasColumns) => {
+    const shape = { model: 'digits', columns: 2, vocabulary: undefined };
+    const { predict } = http({}, { hasColumns, predict: async (rows) => [[...featuresOf(rows, shape)]] });
+    const answer = await predict('{"instances": [[1, 2], [1e999, 2]]}');
+    expect(answer.statusCode).toBe(400);
+    expect(answer.json().error).toMatch(/^Instance 1 has a value at position 0 .* range of float32/);
+  });
+
+  it('answers 503 if the model has diverged, so that clients ask another validator', async () => {
+    const { predict } = http({}, { predict: () => Promise.reject(new TrainingDivergedError('diverged')) });
+    const answer = await predict({ instances: [[1]] });
+    expect([answer.statusCode, answer.json()]).toEqual([503, { error: 'diverged' }]);
+  });
 
   it('shows the version and whether it is available', async () => {
     const status = (await http().get('/v1/models/digits')).json();

@@ -1,6 +1,7 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type Disk, realDisk } from '../../../../src/disk/index.ts';
 import {
+  BackendUnavailableError,
   CheckpointStore,
   CheckpointsUnusableError,
   DataError,
@@ -10,6 +11,7 @@ import {
   ModelError,
   type PartitionSlot,
   type Snapshot,
+  TrainingDivergedError,
 } from '../../../../src/learning/index.ts';
 import type { ModelReport } from '../../../../src/overlay/index.ts';
 import { DataWatch, LOOK_MILLISECONDS } from '../../../../src/validator/learn/data-watch.ts';
@@ -238,6 +240,8 @@ describe('a model that cannot be trained', () => {
   it.each([
     [new DataError('DataDigestMismatch', 'set sha256'), 'DataDigestMismatch'],
     [new ModelError('16 outputs for 10 classes'), 'ArchitectureInvalid'],
+    [new TrainingDivergedError('lower the learning rate'), 'TrainingDiverged'],
+    [new BackendUnavailableError('JIT compilation failed'), 'Stuck'],
   ])('shows why, and is tried again after growing waits: %s', async (error, reason) => {
     const waits: number[] = [];
     const enough = gate();
@@ -257,6 +261,43 @@ describe('a model that cannot be trained', () => {
     expect(waits).toEqual([2000, 4000, 8000, 15_000, 15_000, 15_000]);
     expect(failing.progress.problem).toEqual({ reason, message: error.message });
     expect(failing.learner).toBeUndefined();
+  });
+
+  it('shows TrainingDiverged until another attempt gets further, and deletes the rows of users', async () => {
+    let now = 0;
+    let attempts = 0;
+    let deleted = 0;
+    const shown: string[] = [];
+    const further = gate();
+    const rows = { features: new Float32Array(1), labels: new Int32Array(1) };
+    const { task: diverging } = task({
+      users: { rows: () => (deleted === 0 ? rows : undefined), spoiled: async () => deleted++ },
+      createLearner: (init) => {
+        attempts += 1;
+        const learner = fakeLearner(init, 4, []);
+        const update = async () => {
+          const updated = await learner.update();
+          if (attempts === 1 && updated.age === 3) throw new TrainingDivergedError('lower the learning rate');
+          return updated;
+        };
+        return { ...learner, update };
+      },
+      aged: ({ progress }) => {
+        shown.push(`${progress.age} ${progress.problem?.reason ?? 'trains'}`);
+        if (progress.age === 3) further.open();
+      },
+      monotonic: () => now,
+      sleep: async (milliseconds, signal) => {
+        // The waits of exchanges and of the retry end at once, those of evaluations and checkpoints never.
+        const isRetry = diverging.learner === undefined;
+        if (shown.length < 5 && (isRetry || milliseconds < 2000)) now += milliseconds;
+        else await new Promise((_resolve, reject) => signal.addEventListener('abort', () => reject(signal.reason)));
+      },
+    });
+    diverging.start();
+    await further.passed;
+    expect(shown).toEqual(['1 trains', '2 trains', '1 TrainingDiverged', '2 TrainingDiverged', '3 trains']);
+    expect(deleted).toBe(1);
   });
 
   it('continues from its checkpoint when the worker crashes', async () => {
