@@ -3,6 +3,7 @@
 # and chart go, such as registry.example/team.
 #   release.sh check                 succeeds if the tag fits the versions in the sources, and there is a registry
 #   release.sh image IMAGE ARCH      builds an image on a machine of this architecture, and pushes it with the tag VERSION-ARCH
+#   release.sh free-disk             deletes toolchains of a runner hosted by GitHub, to make room for a large image
 #   release.sh join IMAGE 'ARCH...'  gives these images one tag, VERSION, and prints the name and the digest
 #   release.sh files FOLDER          writes the chart, the npm package and its SBOM
 #   release.sh chart FOLDER          pushes the chart in this folder
@@ -31,7 +32,24 @@ log_in() { "$@" "${REGISTRY%%/*}" --username "$REGISTRY_USER" --password-stdin <
 image() {
   log_in docker login
   docker buildx create --use > /dev/null
+  if [[ $1 == murmuration-gpu ]]; then check_gpu_image; fi
   docker buildx build --target "$1" --tag "$REGISTRY/$1:$version-$2" --provenance mode=max --sbom true --push .
+}
+
+# The build that pushes the image takes the same layers from the cache.
+check_gpu_image() {
+  docker buildx build --target murmuration-gpu --tag murmuration-gpu:check --load .
+  docker run --rm -i --network none --entrypoint node murmuration-gpu:check --input-type=module - < "$TOOLS/check-gpu-image.mjs"
+  docker image rm murmuration-gpu:check
+}
+
+# Such a runner guarantees 14 GB. The stages of the GPU image and its compressed layers need more.
+free-disk() {
+  [[ ${RUNNER_ENVIRONMENT:-} == github-hosted ]] ||
+    die "free-disk deletes installed software, so it runs only on a runner that GitHub hosts." "On other machines, leave this step out."
+  sudo rm -rf /usr/local/lib/android /usr/local/.ghcup /usr/share/dotnet /usr/share/swift /opt/hostedtoolcache/CodeQL
+  docker image prune --all --force
+  df -h /
 }
 
 join() {
@@ -69,6 +87,6 @@ chart() {
 }
 
 case ${1:-} in
-  check | image | join | files | chart) "$@" ;;
-  *) die "usage: tools/release.sh check | image IMAGE ARCH | join IMAGE ARCHS | files FOLDER | chart FOLDER" ;;
+  check | image | free-disk | join | files | chart) "$@" ;;
+  *) die "usage: tools/release.sh check | image IMAGE ARCH | free-disk | join IMAGE ARCHS | files FOLDER | chart FOLDER" ;;
 esac

@@ -32,17 +32,14 @@ jobs:
       - name: Check the versions and the registry
         run: tools/release.sh check
 
-  # Each image is built on a machine of its own architecture, since emulation is slow.
+  # Each architecture is built on a machine of its own kind, since emulation is slow.
   build:
     needs: [test, check]
     strategy:
       matrix:
         include:
-          - { image: murmuration, arch: amd64, runner: ubuntu-24.04 }
-          - { image: murmuration, arch: arm64, runner: ubuntu-24.04-arm }
-          # TensorFlow and CUDA are built for amd64 only.
-          - { image: murmuration-tensorflow, arch: amd64, runner: ubuntu-24.04 }
-          - { image: murmuration-gpu, arch: amd64, runner: ubuntu-24.04 }
+          - { arch: amd64, runner: ubuntu-24.04 }
+          - { arch: arm64, runner: ubuntu-24.04-arm }
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 90
     permissions:
@@ -53,20 +50,13 @@ jobs:
         with:
           persist-credentials: false
       - name: Build and push the image
-        run: tools/release.sh image "$IMAGE" "$ARCH"
+        run: tools/release.sh image murmuration "$ARCH"
         env:
-          IMAGE: ${{ matrix.image }}
           ARCH: ${{ matrix.arch }}
           REGISTRY_PASSWORD: ${{ secrets.REGISTRY_PASSWORD || github.token }}
 
-  images:
+  image:
     needs: build
-    strategy:
-      matrix:
-        include:
-          - { image: murmuration, archs: amd64 arm64 }
-          - { image: murmuration-tensorflow, archs: amd64 }
-          - { image: murmuration-gpu, archs: amd64 }
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:
@@ -80,10 +70,8 @@ jobs:
           persist-credentials: false
       - name: Join the architectures under one tag
         id: joined
-        run: tools/release.sh join "$IMAGE" "$ARCHS" >> "$GITHUB_OUTPUT"
+        run: tools/release.sh join murmuration 'amd64 arm64' >> "$GITHUB_OUTPUT"
         env:
-          IMAGE: ${{ matrix.image }}
-          ARCHS: ${{ matrix.archs }}
           REGISTRY_PASSWORD: ${{ secrets.REGISTRY_PASSWORD || github.token }}
       - uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
         if: ${{ !github.event.repository.private }}
@@ -91,9 +79,46 @@ jobs:
           subject-name: ${{ steps.joined.outputs.name }}
           subject-digest: ${{ steps.joined.outputs.digest }}
 
-  # The last job, so that a release only appears once all its parts are there.
+  # No job waits for these images, and each can be run again by itself. TensorFlow and CUDA are built for amd64 only.
+  large-image:
+    needs: [test, check]
+    strategy:
+      fail-fast: false
+      matrix:
+        image: [murmuration-tensorflow, murmuration-gpu]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    permissions:
+      contents: read
+      packages: write
+      id-token: write
+      attestations: write
+    env:
+      IMAGE: ${{ matrix.image }}
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - name: Free disk space
+        run: tools/release.sh free-disk
+      - name: Build and push the image
+        run: tools/release.sh image "$IMAGE" amd64
+        env:
+          REGISTRY_PASSWORD: ${{ secrets.REGISTRY_PASSWORD || github.token }}
+      - name: Give it the tag of the release
+        id: joined
+        run: tools/release.sh join "$IMAGE" amd64 >> "$GITHUB_OUTPUT"
+        env:
+          REGISTRY_PASSWORD: ${{ secrets.REGISTRY_PASSWORD || github.token }}
+      - uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
+        if: ${{ !github.event.repository.private }}
+        with:
+          subject-name: ${{ steps.joined.outputs.name }}
+          subject-digest: ${{ steps.joined.outputs.digest }}
+
+  # A release only appears once the image that its chart installs is there.
   publish:
-    needs: images
+    needs: image
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     permissions:

@@ -11,10 +11,15 @@ beforeEach(async () => {
 });
 afterEach(() => rm(folder, { recursive: true, force: true }));
 
-/** Runs a step of the release with a `docker` that only notes how it was called. */
+/** Runs a step of the release with a `docker` and a `sudo` that only note their calls. A file `fail-run` makes `docker run` fail. */
 async function release(tag: string, ...step: readonly string[]): Promise<{ said: string; docker: readonly string[] }> {
   const calls = join(folder, 'calls');
-  await writeFile(join(folder, 'docker'), `#!/bin/sh\necho "$@" >> ${calls}\necho sha256:1\n`, { mode: 0o755 });
+  await writeFile(
+    join(folder, 'docker'),
+    `#!/bin/sh\necho "$@" >> ${calls}\necho sha256:1\n[ ! -e ${folder}/fail-$1 ]\n`,
+    { mode: 0o755 },
+  );
+  await writeFile(join(folder, 'sudo'), `#!/bin/sh\necho sudo >> ${calls}\n`, { mode: 0o755 });
   const env = {
     HOME: folder,
     PATH: `${folder}:${process.env.PATH}`,
@@ -40,6 +45,23 @@ it('pushes an image for each architecture with SBOM and provenance', async () =>
   expect(docker.at(-1)).toBe(
     'buildx build --target murmuration --tag registry.example/team/murmuration:1.2.3-arm64 --provenance mode=max --sbom true --push .',
   );
+});
+
+it('pushes the GPU image only if it passes its check', async () => {
+  const { docker } = await release('v1.2.3', 'image', 'murmuration-gpu', 'amd64');
+  expect(docker.filter((call) => /^run |--push/.test(call))).toEqual([
+    expect.stringMatching(/^run .* murmuration-gpu:check /),
+    expect.stringContaining('--push'),
+  ]);
+  await rm(join(folder, 'calls'));
+  await writeFile(join(folder, 'fail-run'), '');
+  await expect(release('v1.2.3', 'image', 'murmuration-gpu', 'amd64')).rejects.toThrow();
+  expect(await readFile(join(folder, 'calls'), 'utf8')).not.toContain('--push');
+});
+
+it('frees disk space only on a runner that GitHub hosts', async () => {
+  await expect(release('v1.2.3', 'free-disk')).rejects.toThrow(/runs only on a runner that GitHub hosts/);
+  await expect(readFile(join(folder, 'calls'))).rejects.toThrow('ENOENT');
 });
 
 it('joins them under one tag, and prints what has to be signed', async () => {

@@ -5,7 +5,9 @@ import { parse } from 'yaml';
 interface Job {
   readonly permissions?: Readonly<Record<string, string>>;
   readonly uses?: string;
-  readonly steps?: readonly { readonly uses?: string }[];
+  readonly needs?: string | readonly string[];
+  readonly strategy?: object;
+  readonly steps?: readonly { readonly uses?: string; readonly run?: string }[];
 }
 interface Workflow {
   readonly permissions: Readonly<Record<string, string>>;
@@ -27,5 +29,24 @@ describe.each(readdirSync(folder))('the workflow %s', (file) => {
 
   it('lets no job write that does not ask for it', () => {
     expect(Object.values(workflow.permissions)).not.toContain('write');
+  });
+});
+
+describe.each(['murmuration-tensorflow', 'murmuration-gpu'])('the release of the large image %s', (image) => {
+  const { jobs } = parse(readFileSync(`${folder}/release.yml`, 'utf8')) as Workflow;
+  const building = Object.entries(jobs).filter(([, job]) => JSON.stringify(job).includes(image));
+
+  it('blocks no other job', () => {
+    const needed = Object.values(jobs).flatMap(({ needs = [] }) => needs);
+    expect(building).toHaveLength(1);
+    for (const [name, { strategy }] of building) {
+      expect(needed).not.toContain(name);
+      expect(strategy).toMatchObject({ 'fail-fast': false });
+    }
+  });
+
+  it('frees disk space first', () => {
+    const first = building.map(([, { steps = [] }]) => steps.find(({ run }) => run !== undefined)?.run);
+    expect(first).toEqual(['tools/release.sh free-disk']);
   });
 });
