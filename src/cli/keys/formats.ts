@@ -86,22 +86,15 @@ export async function readKey(
   try {
     if (looksLikeKeystore(text)) {
       const { secret, key } = await openKeystore(text, await ask());
-      if (secret.byteLength !== 32) throw new KeystoreError(`its key has ${secret.byteLength} bytes instead of 32`);
-      return await keyOf(
-        agreed(
-          keyKinds.find((one) => one === key),
-          kind,
-          where,
-        ) ?? 'stake',
-        secret,
-        where,
-      );
+      const named = keyKinds.find((one) => one === key);
+      const found = agreed(named, kind, where) ?? 'stake';
+      const whole = fullLength(found, secret);
+      if (whole === undefined) throw new KeystoreError(`its key has ${secret.byteLength} bytes instead of 32`);
+      return await keyOf(found, whole, where);
     }
     if (text.includes('-----BEGIN')) return await fromPem(text, where, kind, ask);
-    const trimmed = text.trim();
-    if (/^(0x)?[0-9a-fA-F]{64}$/.test(trimmed)) {
-      return await keyOf(kind ?? 'stake', Buffer.from(trimmed.replace(/^0x/, ''), 'hex'), where);
-    }
+    const fromHex = hexKey(kind ?? 'stake', text);
+    if (fromHex !== undefined) return await keyOf(kind ?? 'stake', fromHex, where);
     return storedKey(kind ?? (bytes.byteLength === 32 ? 'stake' : 'identity'), bytes, where);
   } catch (error) {
     if (error instanceof KeystoreError) {
@@ -120,6 +113,29 @@ export async function readKey(
     }
     throw error;
   }
+}
+
+/** One random key in 2^40 is shorter than this without its leading zeros. A shorter value is something else. bytes */
+const SHORTEST_KEY = 28;
+
+/**
+ * The 32 bytes of a key. A stake key is a number, so some programs drop its leading zeros, as early releases of geth did, and Java adds one for the
+ * sign. The seed of an identity key is no number, and must be complete.
+ */
+function fullLength(kind: KeyKind, secret: Uint8Array): Uint8Array | undefined {
+  const { byteLength } = secret;
+  if (byteLength === 32) return secret;
+  if (kind !== 'stake') return undefined;
+  if (byteLength === 33 && secret[0] === 0) return secret.subarray(1);
+  if (byteLength < SHORTEST_KEY || byteLength > 32) return undefined;
+  return Buffer.concat([Buffer.alloc(32 - byteLength), secret]);
+}
+
+function hexKey(kind: KeyKind, text: string): Uint8Array | undefined {
+  const [, digits] = /^(?:0x)?([0-9a-f]+)$/i.exec(text.trim()) ?? [];
+  if (digits === undefined) return undefined;
+  if (digits.length % 2 === 0) return fullLength(kind, Buffer.from(digits, 'hex'));
+  return kind === 'stake' ? fullLength(kind, Buffer.from(`0${digits}`, 'hex')) : undefined;
 }
 
 async function fromPem(text: string, where: string, kind: KeyKind | undefined, ask: AskPassword): Promise<OwnKey> {

@@ -38,7 +38,7 @@ export function generateStakeKey(): Uint8Array {
 }
 
 /**
- * Parses a stake key: 32 raw bytes, or 64 hex digits with or without a line end.
+ * Parses a stake key: 32 raw bytes, or 64 hex digits with or without `0x` and a line end.
  * @param where named in the error, for example the path
  * @throws MalformedKeyError with the reason
  */
@@ -75,7 +75,7 @@ export function verifySignature(digest: Uint8Array, signature: Uint8Array, publi
 
 function fromHex(bytes: Uint8Array, where: string): Uint8Array {
   if (bytes.byteLength === 0) throw new MalformedKeyError(where, 'it is empty');
-  const text = bytes.byteLength <= 80 ? Buffer.from(bytes).toString('latin1').trim() : '';
+  const text = bytes.byteLength <= 80 ? Buffer.from(bytes).toString('latin1').trim().replace(/^0x/i, '') : '';
   if (!/^[0-9a-fA-F]{64}$/.test(text))
     throw new MalformedKeyError(
       where,

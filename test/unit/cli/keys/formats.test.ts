@@ -8,6 +8,7 @@ import {
   storedKey,
   writeKey,
 } from '../../../../src/cli/keys/formats.ts';
+import { sealKeystore } from '../../../../src/cli/keys/keystore.ts';
 import { generateIdentity } from '../../../../src/overlay/index.ts';
 import { generateStakeKey } from '../../../../src/trust/index.ts';
 
@@ -72,5 +73,39 @@ describe('a key file', () => {
     expect(await refused('my secret words', 'stake')).not.toContain('words');
     expect(await refused('0'.repeat(64))).toContain('does not contain a valid key');
     expect(await refused('-----BEGIN NONSENSE-----')).toContain('cannot be opened');
+  });
+});
+
+describe('a stake key that is written as a number', () => {
+  const stored = async (text: string, kind?: KeyKind): Promise<string> =>
+    Buffer.from((await readKey(bytes(text), 'file', kind, async () => 'password')).stored).toString('hex');
+  const keystore = (hex: string, key = 'stake') => sealKeystore(Buffer.from(hex, 'hex'), 'password', { key, cost: 2 });
+
+  it.each([31, 30, 28])('is read from a keystore, hex or PEM with %i bytes', async (length) => {
+    const short = 'fa'.repeat(length);
+    const byte = (value: number): string => value.toString(16);
+    const der = Buffer.from(`30${byte(length + 14)}02010104${byte(length)}${short}a00706052b8104000a`, 'hex');
+    const pem = `-----BEGIN EC PRIVATE KEY-----\n${der.toString('base64')}\n-----END EC PRIVATE KEY-----\n`;
+    for (const text of [await keystore(short), short, `0x${short}\n`, `0X${short.toUpperCase()}`, pem])
+      expect(await stored(text)).toBe(short.padStart(64, '0'));
+  });
+
+  it('is read from an odd number of hex digits', async () => {
+    expect(await stored(`0x${'a'.repeat(63)}`)).toBe(`0${'a'.repeat(63)}`);
+  });
+
+  it('is read with a zero for the sign before it', async () => {
+    const key = 'fa'.repeat(32);
+    for (const text of [await keystore(`00${key}`), `00${key}`]) expect(await stored(text)).toBe(key);
+  });
+
+  it.each(['fa'.repeat(16), `02${'fa'.repeat(32)}`])('is not %s', async (hex) => {
+    await expect(stored(await keystore(hex))).rejects.toThrow(/bytes instead of 32/);
+    await expect(stored(`0x${hex}`, 'stake')).rejects.toThrow(/does not contain a valid key/);
+  });
+
+  it('is not confused with an identity key that is cut off', async () => {
+    await expect(stored(await keystore('fa'.repeat(31), 'identity'))).rejects.toThrow(/31 bytes instead of 32/);
+    await expect(stored('a'.repeat(63), 'identity')).rejects.toThrow(/does not contain a valid key/);
   });
 });

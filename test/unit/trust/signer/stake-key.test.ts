@@ -24,6 +24,7 @@ describe('a stake key', () => {
     const hex = Buffer.from(secret).toString('hex');
     expect(parseStakeKey(secret)).toEqual(secret);
     expect(parseStakeKey(text(hex))).toEqual(secret);
+    expect(parseStakeKey(text(`0x${hex}`))).toEqual(secret);
     expect(parseStakeKey(text(`${hex.toUpperCase()}\n`))).toEqual(secret);
   });
 
