@@ -1,9 +1,13 @@
 import { z } from 'zod';
-import { publicKeySchema } from '../shapes.ts';
+import { canonicalPublicKey } from './public-key.ts';
 import { MalformedKeyError } from './stake-key.ts';
 
 const pem = z.string().max(64 * 1024);
 const name = z.string().min(1).max(256);
+const publicKeySchema = z
+  .string()
+  .transform(canonicalPublicKey)
+  .pipe(z.string('must be a secp256k1 public key in hex, compressed or not; an address is not enough'));
 
 const web3SignerSchema = z.strictObject({
   /** Address of a Web3Signer, such as `https://signer.example:9000`. */

@@ -1,9 +1,14 @@
 import { Client } from 'undici';
+import { errorCode } from '../../disk/index.ts';
 import { type Vote, verifyVote, votePreimage } from '../votes/vote.ts';
 import type { Web3SignerDescription } from './key-description.ts';
 import { RemoteSignerError } from './remote-signer-error.ts';
 import { uncompressedKey } from './stake-key.ts';
 import type { VoteSigner } from './vote-signer.ts';
+
+/** Bytes of an answer that are read, and characters of it that an error shows. */
+const MOST_BYTES = 4096;
+const MOST_SHOWN = 160;
 
 /**
  * Signs with a key that a Web3Signer has, by its interface for arbitrary data: `POST /api/v1/eth1/sign/<key>` with `{data}`. It hashes the data with
@@ -11,9 +16,9 @@ import type { VoteSigner } from './vote-signer.ts';
  */
 export function web3Signer(description: Web3SignerDescription, timeoutMs = 4_000): VoteSigner {
   const { web3signer, publicKey, ca, cert, key } = description;
-  const { origin, pathname } = new URL(web3signer);
+  const { origin, hostname, pathname } = new URL(web3signer);
   const tls = Object.fromEntries(Object.entries({ ca, cert, key }).filter(([, value]) => value !== undefined));
-  const client = new Client(origin, { connect: { timeout: timeoutMs, ...tls }, maxResponseSize: 4096 });
+  const client = new Client(origin, { connect: { timeout: timeoutMs, ...tls } });
   const path = `${pathname.replace(/\/$/, '')}/api/v1/eth1/sign/0x${uncompressedKey(publicKey)}`;
 
   const ask = async (data: Uint8Array): Promise<{ readonly status: number; readonly text: string }> => {
@@ -25,16 +30,21 @@ export function web3Signer(description: Web3SignerDescription, timeoutMs = 4_000
         body: JSON.stringify({ data: `0x${Buffer.from(data).toString('hex')}` }),
         signal: AbortSignal.timeout(timeoutMs),
       });
-      return { status: answer.statusCode, text: await answer.body.text() };
+      return { status: answer.statusCode, text: await beginningOf(answer.body) };
     } catch (cause) {
-      const why = cause instanceof Error ? cause.message : String(cause);
-      throw new RemoteSignerError(
-        `no answer from the Web3Signer at ${origin}: ${why}; check that it runs and can be reached`,
-        {
-          cause,
-        },
-      );
+      const why = plainText(cause instanceof Error ? cause.message : String(cause));
+      const fix = /CERT|SSL|TLS|SIGNATURE/.test(errorCode(cause) ?? '')
+        ? 'check ca, cert and key in the Secret, and its --tls-known-clients-file'
+        : 'check that it runs and can be reached; it listens only on localhost without --http-listen-host';
+      throw new RemoteSignerError(`no answer from the Web3Signer at ${origin}: ${why}; ${fix}`, { cause });
     }
+  };
+
+  const fixFor = (status: number): string => {
+    if (status === 403) return `add ${hostname} to its --http-host-allowlist, which has only localhost by default`;
+    if (status === 404)
+      return `it does not have the key ${publicKey}, or does not run in mode eth1; load the key there`;
+    return 'see its log';
   };
 
   return {
@@ -43,14 +53,15 @@ export function web3Signer(description: Web3SignerDescription, timeoutMs = 4_000
     sign: async (vote: Vote) => {
       if (vote.v !== 2) throw new RemoteSignerError('a Web3Signer can only sign votes of version 2');
       const { status, text } = await ask(votePreimage(vote));
-      if (status === 404)
-        throw new RemoteSignerError(`the Web3Signer at ${origin} does not have the key ${publicKey}; load it there`);
       // r, s and a recovery byte, which votes do not have.
-      const [, hex] = /^\s*"?0x([0-9a-fA-F]{128})[0-9a-fA-F]{2}"?\s*$/.exec(text) ?? [];
-      if (status !== 200 || hex === undefined)
+      const [, hex] = /^"?0x([0-9a-fA-F]{128})[0-9a-fA-F]{2}"?$/.exec(text.trim()) ?? [];
+      if (status !== 200 || hex === undefined) {
+        const shown = plainText(text);
+        const body = shown === '' ? '' : ` (${shown})`;
         throw new RemoteSignerError(
-          `the Web3Signer at ${origin} answered with status ${status} and no signature; see its log`,
+          `the Web3Signer at ${origin} answered with status ${status}${body} and no signature; ${fixFor(status)}`,
         );
+      }
       const signature = new Uint8Array(Buffer.from(hex, 'hex'));
       if (!verifyVote({ vote, signature }))
         throw new RemoteSignerError(`the signature of the Web3Signer at ${origin} is not from the key ${publicKey}`);
@@ -58,4 +69,20 @@ export function web3Signer(description: Web3SignerDescription, timeoutMs = 4_000
     },
     close: () => client.destroy(),
   };
+}
+
+/** Stops reading at the limit instead of failing, so that a long error page of a proxy does not hide its status. */
+async function beginningOf(body: AsyncIterable<Uint8Array>): Promise<string> {
+  let read = Buffer.alloc(0);
+  for await (const part of body) {
+    read = Buffer.concat([read, part.subarray(0, MOST_BYTES - read.byteLength)]);
+    if (read.byteLength === MOST_BYTES) break;
+  }
+  return read.toString('utf8');
+}
+
+/** One short line of printable ASCII: the text ends up in logs, conditions and terminals. */
+function plainText(text: string): string {
+  const line = text.replace(/[^!-~]+/g, ' ').trim();
+  return line.length > MOST_SHOWN ? `${line.slice(0, MOST_SHOWN)}...` : line;
 }
