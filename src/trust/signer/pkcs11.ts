@@ -1,6 +1,8 @@
 import { secp256k1 } from '@noble/curves/secp256k1.js';
+import { oneAtATime } from '../../disk/index.ts';
 import { type Vote, verifyVote, voteDigest } from '../votes/vote.ts';
 import type { Pkcs11Description } from './key-description.ts';
+import type { PinGuard } from './pin-guard.ts';
 import { RemoteSignerError } from './remote-signer-error.ts';
 import type { VoteSigner } from './vote-signer.ts';
 
@@ -15,7 +17,7 @@ export interface Cryptoki {
   load(path: string): void;
   C_Initialize(): void;
   C_GetSlotList(tokenPresent: boolean): Handle[];
-  C_GetTokenInfo(slot: Handle): { readonly label: string };
+  C_GetTokenInfo(slot: Handle): { readonly label: string; readonly flags: number };
   C_OpenSession(slot: Handle, flags: number): Handle;
   C_CloseSession(session: Handle): void;
   C_Login(session: Handle, user: number, pin: string): void;
@@ -29,6 +31,7 @@ export interface Cryptoki {
 /** Numbers of the standard. */
 const CK = {
   sessionFlags: 0x4, // CKF_SERIAL_SESSION
+  finalTry: 0x20000, // CKF_USER_PIN_FINAL_TRY
   user: 1, // CKU_USER
   class: 0, // CKA_CLASS
   privateKey: 3, // CKO_PRIVATE_KEY
@@ -62,15 +65,20 @@ interface Session {
 
 /**
  * Signs with a key on a PKCS #11 device, such as a hardware security module. The device is opened for the first vote, and again after an error.
+ * @param guard decides whether the PIN may be tried
  * @param load makes the interface to the device. Default: by the package `pkcs11js`
  */
 export function pkcs11Signer(
   { pkcs11, publicKey }: Pkcs11Description,
+  guard: PinGuard,
   load: () => Promise<Cryptoki> = loadPackage,
 ): VoteSigner {
   const { module, token, key } = pkcs11;
   let cryptoki: Promise<Cryptoki> | undefined;
   let open: Session | undefined;
+  let isClosed = false;
+  // A session does one operation at a time, and a login must have ended before the next one is allowed.
+  const inTurn = oneAtATime();
 
   const start = async (): Promise<Cryptoki> => {
     const made = await load();
@@ -84,8 +92,9 @@ export function pkcs11Signer(
     last?.cryptoki.C_CloseSession(last.session);
   };
   const sign = async (digest: Uint8Array): Promise<Uint8Array> => {
+    await guard.check();
     cryptoki ??= start();
-    open ??= openKey(await cryptoki, pkcs11);
+    open ??= await openKey(await cryptoki, pkcs11, guard);
     open.cryptoki.C_SignInit(open.session, { mechanism: CK.ecdsa }, open.key);
     return open.cryptoki.C_SignAsync(open.session, Buffer.from(digest), Buffer.alloc(64));
   };
@@ -93,38 +102,55 @@ export function pkcs11Signer(
   return {
     publicKey,
     formats: [1, 2],
-    sign: async (vote: Vote) => {
-      let signature: Uint8Array;
-      try {
-        signature = withLowS(await sign(voteDigest(vote)));
-      } catch (cause) {
-        // The next vote starts anew: the device may be back by then.
-        cryptoki = undefined;
+    sign: (vote: Vote) =>
+      inTurn(async () => {
+        if (isClosed) throw new RemoteSignerError('the key file has changed, or the signer is stopping; try again');
+        let signature: Uint8Array;
         try {
-          close();
-        } catch {
-          // The session is gone with the device.
+          signature = withLowS(await sign(voteDigest(vote)));
+        } catch (cause) {
+          // The next vote starts anew: the device may be back by then.
+          cryptoki = undefined;
+          try {
+            close();
+          } catch {
+            // The session is gone with the device.
+          }
+          if (cause instanceof RemoteSignerError) throw cause;
+          await guard.stopIfRefused(cause);
+          throw new RemoteSignerError(
+            `key "${key}" on token "${token}" of ${module} did not sign: ${textOf(cause)}; check the device and the labels`,
+            { cause },
+          );
         }
-        if (cause instanceof RemoteSignerError) throw cause;
-        throw new RemoteSignerError(
-          `key "${key}" on token "${token}" of ${module} did not sign: ${textOf(cause)}; check the device, the labels and the PIN`,
-          { cause },
-        );
-      }
-      if (!verifyVote({ vote, signature }))
-        throw new RemoteSignerError(`key "${key}" on token "${token}" is not the private key of ${publicKey}`);
-      return signature;
-    },
-    close: async () => close(),
+        if (!verifyVote({ vote, signature }))
+          throw new RemoteSignerError(`key "${key}" on token "${token}" is not the private key of ${publicKey}`);
+        return signature;
+      }),
+    close: () =>
+      inTurn(async () => {
+        isClosed = true;
+        close();
+      }),
   };
 }
 
-function openKey(cryptoki: Cryptoki, { token, key, pin }: Pkcs11Description['pkcs11']): Session {
+async function openKey(
+  cryptoki: Cryptoki,
+  { token, key, pin }: Pkcs11Description['pkcs11'],
+  guard: PinGuard,
+): Promise<Session> {
   const slot = cryptoki.C_GetSlotList(true).find((one) => cryptoki.C_GetTokenInfo(one).label.trim() === token);
   if (slot === undefined) throw new Error('there is no such token');
+  // The device counts the failures of all its users, such as other validators with the same wrong PIN.
+  if ((cryptoki.C_GetTokenInfo(slot).flags & CK.finalTry) !== 0)
+    throw new RemoteSignerError(
+      `one more wrong PIN would lock the token "${token}", so the signer does not log in; check the PIN in the Secret of the stake key, ` +
+        'then log in once with the tools of the device, which resets its count of failures',
+    );
   const session = cryptoki.C_OpenSession(slot, CK.sessionFlags);
   try {
-    unless(CK.alreadyLoggedIn, () => cryptoki.C_Login(session, CK.user, pin));
+    await guard.attempt(() => unless(CK.alreadyLoggedIn, () => cryptoki.C_Login(session, CK.user, pin)));
     cryptoki.C_FindObjectsInit(session, [
       { type: CK.class, value: CK.privateKey },
       { type: CK.label, value: key },

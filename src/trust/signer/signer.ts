@@ -1,4 +1,4 @@
-import { mkdir, readFile } from 'node:fs/promises';
+import { mkdir, open } from 'node:fs/promises';
 import { createConnection } from 'node:net';
 import { dirname } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
@@ -94,9 +94,9 @@ export async function startSigner(options: SignerOptions): Promise<Signer> {
 
   /** Uses the key in the file, if it is new. */
   const readKey = async (): Promise<void> => {
-    const bytes = await readFile(keyFile);
+    const { bytes, stamp } = await readStamped(keyFile);
     if (seen !== undefined && Buffer.compare(bytes, seen) === 0) return;
-    const key = openVoteSigner(bytes, keyFile);
+    const key = openVoteSigner(bytes, keyFile, { dir: protectionDir, stamp, hasChanged: seen !== undefined });
     const { publicKey } = key;
     if (options.only !== undefined && publicKey !== options.only)
       throw new OtherKeyError(keyFile, publicKey, options.only);
@@ -158,6 +158,19 @@ export async function startSigner(options: SignerOptions): Promise<Signer> {
   options.signal?.addEventListener('abort', () => void close(), { once: true });
   if (options.signal?.aborted === true) await close();
   return { ready: started.promise, closed: stopped.promise, close };
+}
+
+/**
+ * The content of a file, and its time of modification. The kubelet writes the files of a Secret for a new pod and when the Secret changes, but not
+ * when a container restarts.
+ */
+async function readStamped(path: string): Promise<{ readonly bytes: Uint8Array; readonly stamp: string }> {
+  const file = await open(path, 'r');
+  try {
+    return { bytes: await file.readFile(), stamp: String((await file.stat({ bigint: true })).mtimeNs) };
+  } finally {
+    await file.close();
+  }
 }
 
 function explain(error: unknown, keyFile: string): string {

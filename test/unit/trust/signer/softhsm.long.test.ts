@@ -4,9 +4,12 @@ import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { expect, it, onTestFinished } from 'vitest';
-import { type Vote, verifyVote } from '../../../../src/trust/index.ts';
+import { pino } from 'pino';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { SignerClient, startSigner, type Vote, verifyVote } from '../../../../src/trust/index.ts';
+import { PinGuard } from '../../../../src/trust/signer/pin-guard.ts';
 import { type Cryptoki, pkcs11Signer } from '../../../../src/trust/signer/pkcs11.ts';
+import { patient } from '../../../pace.ts';
 import { versionCid } from '../fixtures.ts';
 
 const module = '/usr/lib/softhsm/libsofthsm2.so';
@@ -63,7 +66,7 @@ it.runIf('addon' in found)('signs votes with keys that SoftHSM has made, until t
 
   const pkcs11 = { module, token: 'flock', key: 'flock-0', pin: '1234' };
   const load = async () => new PKCS11();
-  const signer = pkcs11Signer({ pkcs11, publicKey }, load);
+  const signer = pkcs11Signer({ pkcs11, publicKey }, new PinGuard(), load);
   const vote = (age: number): Vote => ({
     ...{ v: 2, network: 'n', model: 'm', version: versionCid(1), set: 'ab'.repeat(32) },
     ...{ age, voter: publicKey },
@@ -73,6 +76,40 @@ it.runIf('addon' in found)('signs votes with keys that SoftHSM has made, until t
     expect(verifyVote({ vote: vote(age), signature: await signer.sign(vote(age)) })).toBe(true);
   }
   await signer.close?.();
-  const other = pkcs11Signer({ pkcs11: { ...pkcs11, pin: '0000' }, publicKey }, load);
-  await expect(other.sign(vote(17))).rejects.toThrow(/CKR_PIN_INCORRECT/);
+
+  // The whole signer, with a wrong PIN and the public key as the device shows it.
+  let logins = 0;
+  class Counting extends PKCS11 {
+    constructor() {
+      super();
+      // The package puts its methods on the instance.
+      const login = this.C_Login.bind(this);
+      this.C_Login = (...given) => {
+        logins++;
+        login(...given);
+      };
+    }
+  }
+  vi.doMock('pkcs11js', () => ({ default: { PKCS11: Counting } }));
+  const [keyFile, socket] = [join(folder, 'stake.key'), join(folder, 'signer.sock')];
+  const shown = Buffer.from(point?.value ?? []).toString('hex');
+  const setPin = (pin: string) => writeFile(keyFile, JSON.stringify({ pkcs11: { ...pkcs11, pin }, publicKey: shown }));
+  const start = async () => {
+    const log = pino({ level: 'silent' });
+    const running = await startSigner({ keyFile, socket, protectionDir: join(folder, 'state'), log, recheckMs: 20 });
+    const client = new SignerClient({ socket, timeoutMs: 60_000 });
+    await running.ready;
+    const stop = () => client.close().then(running.close);
+    return { sign: (age: number) => client.sign(vote(age)), [Symbol.asyncDispose]: stop };
+  };
+  await setPin('0000');
+  for (let age = 17; age < 20; age++) {
+    await using running = await start();
+    await expect(running.sign(age)).rejects.toThrow(/CKR_PIN_INCORRECT.*until the Secret/);
+  }
+  expect(logins).toBe(1);
+  await using running = await start();
+  await setPin('1234');
+  await vi.waitFor(() => running.sign(20), patient(10_000));
+  expect(logins).toBe(2);
 });
