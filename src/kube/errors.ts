@@ -87,6 +87,8 @@ export class ServiceUnavailable extends KubeError {}
 export class ServerTimeout extends KubeError {}
 /** There was no response: the connection was refused or reset, or TLS failed. A write may have been done. */
 export class ConnectionFailed extends KubeError {}
+/** The request was not sent, since its credentials could not be read or a credential plugin failed. */
+export class CredentialsUnavailable extends KubeError {}
 /** The request's own deadline has passed. A write may have been done. */
 export class DeadlineExceeded extends KubeError {}
 /**

@@ -2,16 +2,18 @@
 import {
   Client,
   ConnectionFailed,
+  CredentialsUnavailable,
   DeadlineExceeded,
   Forbidden,
   HttpTransport,
   Invalid,
   NotFound,
+  proxyText,
   systemClock,
   type Transport,
   Unauthorized,
 } from '../../kube/index.ts';
-import { failed } from '../errors.ts';
+import { CommandError, failed } from '../errors.ts';
 import type { ClusterFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { Tunnels } from '../pod/tunnels.ts';
@@ -28,6 +30,8 @@ export interface Connection {
   readonly tunnels: Tunnels;
   /** URL of the API server. */
   readonly server: string;
+  /** Address of the proxy through which it is reached, without credentials. */
+  readonly proxy?: string | undefined;
   /** Name of the cluster if it is an embedded one, else undefined. */
   readonly embedded?: string | undefined;
   readonly namespace: string;
@@ -43,6 +47,8 @@ export async function withConnection<T>(
   act: (connection: Connection) => Promise<T>,
 ): Promise<T> {
   const config = await loadKubeConfig(flags, io);
+  // Before any time limit of the command starts, and before it draws on the terminal.
+  await config.signIn(io.signal);
   const namespace = namespaceOf(config, flags);
   const connection = { ...connect(config, namespace, io.signal), where: whereText(flags, namespace) };
   try {
@@ -57,19 +63,44 @@ export async function withConnection<T>(
 /** Opens a connection for a kubeconfig. The caller closes it. */
 export function connect(config: Reached, namespace: string, signal: AbortSignal): Connection {
   const transport = new HttpTransport({ config, clock: systemClock });
-  const client = new Client({ transport, userAgent: 'murmur', attempts: 3, signal });
+  const client = new Client({
+    transport,
+    userAgent: 'murmur',
+    attempts: 3,
+    signal,
+    signIn: () => config.signIn(signal),
+  });
   const tunnels = new Tunnels(config.whole, namespace);
   const close = async (): Promise<void> => {
     await tunnels.close();
     await transport.close();
   };
-  const server = config.getCurrentCluster()?.server ?? '';
+  const { server, proxyUrl } = config.getCurrentCluster();
+  const proxy = proxyUrl === undefined ? undefined : proxyText(new URL(proxyUrl));
   const embedded = embeddedName(config.getCurrentContext());
-  return { client, transport, tunnels, server, embedded, namespace, where: whereText({}, namespace), close };
+  return { client, transport, tunnels, server, proxy, embedded, namespace, where: whereText({}, namespace), close };
 }
 
 /** Turns errors of the API server into messages with a fix. Returns other errors unchanged. */
-export function inWords(error: unknown, { server, embedded }: Pick<Connection, 'server' | 'embedded'>): unknown {
+export function inWords(
+  error: unknown,
+  { server, proxy, embedded }: Pick<Connection, 'server' | 'proxy' | 'embedded'>,
+): unknown {
+  if (error instanceof CredentialsUnavailable) {
+    if (error.cause instanceof CommandError) return error.cause;
+    return failed(
+      `There are no credentials for the API server ${server}.`,
+      'Sign in, and run the command again.',
+      error,
+    );
+  }
+  if ((error instanceof ConnectionFailed || error instanceof DeadlineExceeded) && proxy !== undefined) {
+    return failed(
+      `The API server ${server} does not answer through the proxy ${proxy}.`,
+      'Check the proxy, which comes from proxy-url in the kubeconfig, or else from HTTPS_PROXY or HTTP_PROXY. NO_PROXY lists the servers that these variables do not apply to.',
+      error,
+    );
+  }
   if (error instanceof ConnectionFailed && embedded !== undefined) {
     const named = embedded === 'murmuration' ? '' : ` --name ${embedded}`;
     return failed(

@@ -2,35 +2,25 @@
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
-import type { KubeConfig } from '@kubernetes/client-node';
 import { failed, misused } from '../errors.ts';
 import type { ClusterFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { cacheFolder } from './cache-folder.ts';
-import type { Reached } from './reached.ts';
-import { readPlain } from './simple-kubeconfig.ts';
+import type { Surroundings } from './exec-plugin.ts';
+import { type Reached, reach } from './reached.ts';
+import { podContext, readContext } from './read-kubeconfig.ts';
 
-const inPod = '/var/run/secrets/kubernetes.io/serviceaccount/token';
+const account = '/var/run/secrets/kubernetes.io/serviceaccount';
+const inPod = join(account, 'token');
 
 /** Path of the kubeconfig that `murmur up` writes for a cluster, embedded or kind. */
 export const kubeconfigOf = (name: string, env: Io['env']): string => join(cacheFolder(env), `kubeconfig-${name}`);
 
 /** Reads the kubeconfig that applies. Never falls back to a default address such as localhost:8080. */
-export async function loadKubeConfig(flags: ClusterFlags, io: Pick<Io, 'env' | 'folder'>): Promise<Reached> {
+export async function loadKubeConfig(flags: ClusterFlags, io: Surroundings): Promise<Reached> {
   const files = candidates(flags, io);
   if (files.length === 0 && !existsSync(inPod)) throw noCluster();
-  const whole = async (): Promise<KubeConfig> =>
-    (await import('./library-kubeconfig.ts')).loadWhole(files, flags.context);
-  const plain = files.length === 1 ? readPlain(files[0] ?? '', flags.context) : undefined;
-  if (plain !== undefined) return { ...plain, whole };
-  const config = await whole();
-  return {
-    getCurrentCluster: () => config.getCurrentCluster(),
-    getCurrentContext: () => config.getCurrentContext(),
-    applyToHTTPSOptions: (options) => config.applyToHTTPSOptions(options),
-    namespace: config.getContextObject(config.getCurrentContext())?.namespace,
-    whole: async () => config,
-  };
+  return reach(files.length === 0 ? podContext(io.env, account, flags.context) : readContext(files, flags.context), io);
 }
 
 /** The namespace given with --namespace, else that of the context, else `default`. */
@@ -46,7 +36,7 @@ function candidates(flags: ClusterFlags, { env, folder }: Pick<Io, 'env' | 'fold
   }
   const named = (env.KUBECONFIG ?? '').split(delimiter).filter((file) => file !== '');
   if (named.length > 0) {
-    const present = named.filter((file) => existsSync(file));
+    const present = named.map((file) => resolve(folder, file)).filter((file) => existsSync(file));
     if (present.length > 0) return present;
     throw failed(`KUBECONFIG is set to ${named.join(', ')}, which does not exist.`, 'Correct KUBECONFIG, or unset it.');
   }

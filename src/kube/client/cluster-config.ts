@@ -9,6 +9,10 @@ export interface ClusterConfig {
   getCurrentContext(): string;
   /** Adds headers and TLS options. Called again from time to time, since tokens are rotated. */
   applyToHTTPSOptions(options: RequestOptions): Promise<void>;
+  /** When the credentials in these options expire, if that is known. They are read again then. Unix ms. */
+  expiresAt?(options: RequestOptions): number | undefined;
+  /** Called when the server answered 401 to these options. @returns whether cached credentials were dropped */
+  rejected?(options: RequestOptions): boolean;
 }
 
 /** Folder in which the kubelet mounts a pod's credentials. */
@@ -16,7 +20,8 @@ export const SERVICE_ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
 
 /**
  * The cluster that this pod runs in, with the credentials of its service account. It does the same as
- * `KubeConfig.loadFromCluster`, without loading `@kubernetes/client-node`, which takes 60 MB.
+ * `KubeConfig.loadFromCluster`, without loading `@kubernetes/client-node`, which takes 60 MB. It never uses
+ * HTTPS_PROXY: a proxy outside of the cluster cannot reach the address of a Service.
  */
 export class InCluster implements ClusterConfig {
   readonly #server: string;

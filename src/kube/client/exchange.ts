@@ -1,6 +1,7 @@
 import {
   BadAnswer,
   ConnectionFailed,
+  CredentialsUnavailable,
   DeadlineExceeded,
   errorFor,
   FencedOff,
@@ -36,6 +37,8 @@ export interface ExchangeInit {
   readonly fence?: Fence | undefined;
   /** Aborts every call. */
   readonly signal?: AbortSignal | undefined;
+  /** Awaited before the deadline of each call starts, so that a person has time to sign in. */
+  readonly signIn?: (() => Promise<void>) | undefined;
   /** Most attempts of one call. Default 5. */
   readonly attempts?: number | undefined;
   /** Longest response, except for watches. bytes, default 256 MiB. */
@@ -81,6 +84,7 @@ export class Exchange {
 
   /** Opens a stream of JSON lines; see {@link Client.watch}. It fails if nothing is received for `idleMs`. */
   async stream(call: Call, idleMs: number, signal: AbortSignal): Promise<AsyncIterable<readonly RawWatchEvent[]>> {
+    if (this.#init.signIn !== undefined) await this.#signIn();
     const { attempt } = call;
     const silence = () =>
       new ConnectionFailed(
@@ -107,7 +111,7 @@ export class Exchange {
       alive();
     } catch (error) {
       finish();
-      throw guard.signal.aborted ? guard.signal.reason : error;
+      throw guard.signal.aborted && !(error instanceof CredentialsUnavailable) ? guard.signal.reason : error;
     }
     const lines = jsonLines(answer.body, this.#init.maxEventBytes ?? 16 * 2 ** 20);
     const generator = (async function* () {
@@ -137,6 +141,7 @@ export class Exchange {
   }
 
   async #call(call: Call, fence: Fence): Promise<unknown> {
+    if (this.#init.signIn !== undefined) await this.#signIn();
     const { attempt } = call;
     const gate = () => {
       if (fence.remainingMs() > 0) return;
@@ -162,6 +167,7 @@ export class Exchange {
         try {
           return await this.#once(call, guard.signal, fence === open ? undefined : gate);
         } catch (error) {
+          if (error instanceof CredentialsUnavailable) throw error;
           if (guard.signal.aborted) throw guard.signal.reason;
           if (!(error instanceof KubeError) || tries >= (this.#init.attempts ?? 5) || !this.#mayRetry(call, error))
             throw error;
@@ -172,6 +178,15 @@ export class Exchange {
       }
     } finally {
       guard.done();
+    }
+  }
+
+  async #signIn(): Promise<void> {
+    try {
+      await this.#init.signIn?.();
+    } catch (cause) {
+      this.#init.signal?.throwIfAborted();
+      throw new CredentialsUnavailable({ attempt: 'get credentials', code: 0, cause }, messageOf(cause));
     }
   }
 

@@ -1,7 +1,9 @@
 import type { RequestOptions } from 'node:https';
-import { type Dispatcher, Pool, ProxyAgent } from 'undici';
+import { type buildConnector, type Dispatcher, Pool, ProxyAgent } from 'undici';
+import { CredentialsUnavailable, DeadlineExceeded, messageOf } from '../errors.ts';
 import type { Clock } from '../time.ts';
 import type { ClusterConfig } from './cluster-config.ts';
+import { connectorTo, type TlsOptions } from './connector.ts';
 
 /** One HTTP request, without any knowledge of Kubernetes. */
 export interface TransportRequest {
@@ -49,11 +51,15 @@ export interface HttpTransportInit {
 }
 
 interface Credentials {
-  readonly headers: Readonly<Record<string, string>>;
+  /** What the ClusterConfig gave. */
+  readonly options: RequestOptions;
+  readonly headers: Readonly<Record<string, string | string[]>>;
   readonly dispatchers: { readonly short: Dispatcher; readonly streams: Dispatcher };
   /** TLS options of the connections. When they change, new connections are opened. */
   readonly material: string;
   readonly readAt: number;
+  /** Unix ms. */
+  readonly expiresAt: number | undefined;
 }
 
 /**
@@ -83,7 +89,7 @@ export class HttpTransport implements Transport {
   }
 
   async request(request: TransportRequest): Promise<TransportAnswer> {
-    const { headers, dispatchers } = await this.#fresh();
+    const { options, headers, dispatchers } = await this.#credentialsFor(request);
     request.signal.throwIfAborted();
     const asking = (request.streaming ? dispatchers.streams : dispatchers.short).request({
       origin: this.#origin,
@@ -100,6 +106,7 @@ export class HttpTransport implements Transport {
       gate: request.gate,
     } as Dispatcher.RequestOptions);
     const answer = await unlessAborted(asking, request.signal);
+    if (answer.statusCode === 401 && this.#init.config.rejected?.(options) === true) this.refreshCredentials();
     const retryAfter = answer.headers['retry-after'];
     const { date } = answer.headers;
     return {
@@ -121,16 +128,35 @@ export class HttpTransport implements Transport {
     await Promise.all([current?.dispatchers.short.destroy(), current?.dispatchers.streams.destroy()]);
   }
 
+  /** A request can end while the credentials are still being read. The next request then gets them. */
+  async #credentialsFor({ signal }: TransportRequest): Promise<Credentials> {
+    signal.throwIfAborted();
+    try {
+      return await unlessAborted(this.#fresh(), signal);
+    } catch (cause) {
+      if (!signal.aborted)
+        throw new CredentialsUnavailable({ attempt: 'get credentials', code: 0, cause }, messageOf(cause));
+      if (!(signal.reason instanceof DeadlineExceeded)) throw signal.reason;
+      throw new CredentialsUnavailable(
+        { attempt: signal.reason.attempt, code: 0 },
+        'not sent, since the credentials were not ready in time. A credential plugin may be waiting for a sign-in',
+      );
+    }
+  }
+
   #fresh(): Promise<Credentials> {
-    const age = this.#current === undefined ? 0 : this.#init.clock.monotonic() - this.#current.readAt;
-    if (this.#credentials === undefined || age > (this.#init.credentialsMs ?? 60_000)) {
+    const { clock, credentialsMs = 60_000 } = this.#init;
+    const age = this.#current === undefined ? 0 : clock.monotonic() - this.#current.readAt;
+    const expired = clock.now() >= (this.#current?.expiresAt ?? Number.POSITIVE_INFINITY);
+    if (this.#credentials === undefined || age > credentialsMs || expired) {
       const reading = this.#read();
       this.#credentials = reading;
       reading.catch(() => {
         if (this.#credentials === reading) this.#credentials = undefined;
       });
       // Reading twice at the same time would open two sets of connections.
-      if (this.#current !== undefined) this.#current = { ...this.#current, readAt: this.#init.clock.monotonic() };
+      if (this.#current !== undefined)
+        this.#current = { ...this.#current, readAt: clock.monotonic(), expiresAt: undefined };
     }
     return this.#credentials;
   }
@@ -139,8 +165,10 @@ export class HttpTransport implements Transport {
     const { config, clock } = this.#init;
     const options: RequestOptions = {};
     await config.applyToHTTPSOptions(options);
-    const headers: Record<string, string> = {};
-    for (const [name, value] of Object.entries(options.headers ?? {})) headers[name] = String(value);
+    const headers: Record<string, string | string[]> = {};
+    for (const [name, value] of Object.entries(options.headers ?? {})) {
+      headers[name] = Array.isArray(value) ? value : String(value);
+    }
     if (typeof options.auth === 'string') {
       headers.Authorization = `Basic ${Buffer.from(options.auth).toString('base64')}`;
     }
@@ -161,26 +189,36 @@ export class HttpTransport implements Transport {
       void before.dispatchers.short.close();
       void before.dispatchers.streams.close();
     }
-    this.#current = { headers, dispatchers, material, readAt: clock.monotonic() };
+    this.#current = {
+      options,
+      headers,
+      dispatchers,
+      material,
+      readAt: clock.monotonic(),
+      expiresAt: config.expiresAt?.(options),
+    };
     return this.#current;
   }
 
-  #connect(
-    tls: Pick<RequestOptions, 'ca' | 'cert' | 'key' | 'rejectUnauthorized' | 'servername'>,
-  ): Credentials['dispatchers'] {
-    const known = Object.fromEntries(Object.entries(tls).filter(([, value]) => value !== undefined));
-    const connect = { ...known, keepAlive: true, keepAliveInitialDelay: 30_000, timeout: 10_000 };
-    const proxy = this.#init.config.getCurrentCluster()?.proxyUrl;
-    if (proxy !== undefined) {
-      if (!proxy.startsWith('http')) {
-        throw new Error(`proxy-url ${proxy} of the kubeconfig: only http and https proxies are supported`);
-      }
-      const agent = new ProxyAgent({ uri: proxy, requestTls: known, allowH2: false });
+  #connect(tls: TlsOptions): Credentials['dispatchers'] {
+    const { config, connections = 32 } = this.#init;
+    const server = new URL(this.#origin);
+    const proxyUrl = config.getCurrentCluster()?.proxyUrl;
+    const proxy = proxyUrl === undefined ? undefined : new URL(proxyUrl);
+    if (server.protocol === 'http:' && proxy?.protocol.startsWith('http')) {
+      // HTTP proxies forward plain requests, and often refuse a tunnel for them.
+      const agent = new ProxyAgent({ uri: proxy.href, allowH2: false });
       return { short: agent.compose(gated), streams: agent };
     }
+    const open = connectorTo(server, proxy, tls);
+    const connect: buildConnector.connector = (_target, done) =>
+      void open().then(
+        (socket) => done(null, socket),
+        (error: Error) => done(error, null),
+      );
     const keep = { keepAliveTimeout: 60_000, pipelining: 1, allowH2: false, connect };
     return {
-      short: new Pool(this.#origin, { ...keep, connections: this.#init.connections ?? 32 }).compose(gated),
+      short: new Pool(this.#origin, { ...keep, connections }).compose(gated),
       streams: new Pool(this.#origin, { ...keep, connections: null }),
     };
   }
