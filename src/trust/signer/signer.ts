@@ -6,6 +6,7 @@ import type { FastifyBaseLogger } from 'fastify';
 import { errorCode, realDisk, removeIfThere } from '../../disk/index.ts';
 import type { Vote } from '../votes/vote.ts';
 import { LastVotes } from './last-votes.ts';
+import type { Cryptoki } from './pkcs11.ts';
 import { ProtectionStore } from './protection.ts';
 import { protectionFolder } from './protection-folder.ts';
 import { type Signing, signerServer } from './signer-server.ts';
@@ -31,6 +32,8 @@ export interface SignerOptions {
   readonly retryMs?: number;
   /** How often the key file is read again, in case it has another key now. Default 10 s. */
   readonly recheckMs?: number;
+  /** Makes the interface to a PKCS #11 device. Default: by the package `pkcs11js`. */
+  readonly loadCryptoki?: () => Promise<Cryptoki>;
 }
 
 export interface Signer {
@@ -96,7 +99,8 @@ export async function startSigner(options: SignerOptions): Promise<Signer> {
   const readKey = async (): Promise<void> => {
     const { bytes, stamp } = await readStamped(keyFile);
     if (seen !== undefined && Buffer.compare(bytes, seen) === 0) return;
-    const key = openVoteSigner(bytes, keyFile, { dir: protectionDir, stamp, hasChanged: seen !== undefined });
+    const source = { dir: protectionDir, stamp, hasChanged: seen !== undefined };
+    const key = openVoteSigner(bytes, keyFile, source, options.loadCryptoki);
     const { publicKey } = key;
     if (options.only !== undefined && publicKey !== options.only)
       throw new OtherKeyError(keyFile, publicKey, options.only);

@@ -1,7 +1,7 @@
 import { type Vote, voteDigest } from '../votes/vote.ts';
 import { parseKeyDescription } from './key-description.ts';
 import { PinGuard, type PinSource } from './pin-guard.ts';
-import { pkcs11Signer } from './pkcs11.ts';
+import { type Cryptoki, pkcs11Signer } from './pkcs11.ts';
 import { parseStakeKey, publicKeyOf, StakeKey } from './stake-key.ts';
 import { web3Signer } from './web3signer.ts';
 
@@ -20,12 +20,18 @@ export interface VoteSigner {
  * Opens what a key file contains: a private key, or the description of a Web3Signer or PKCS #11 device that has it.
  * @param where named in errors
  * @param source lets the refusal of a PIN last beyond this process
+ * @param load see {@link pkcs11Signer}
  * @throws MalformedKeyError
  */
-export function openVoteSigner(bytes: Uint8Array, where: string, source?: PinSource): VoteSigner {
+export function openVoteSigner(
+  bytes: Uint8Array,
+  where: string,
+  source?: PinSource,
+  load?: () => Promise<Cryptoki>,
+): VoteSigner {
   const description = parseKeyDescription(bytes, where);
   if (description !== undefined)
-    return 'pkcs11' in description ? pkcs11Signer(description, new PinGuard(source)) : web3Signer(description);
+    return 'pkcs11' in description ? pkcs11Signer(description, new PinGuard(source), load) : web3Signer(description);
   const key = new StakeKey(parseStakeKey(bytes, where));
   return { publicKey: key.publicKey, formats: [1, 2], sign: async (vote) => key.sign(voteDigest(vote)) };
 }

@@ -79,24 +79,22 @@ it.runIf('addon' in found)('signs votes with keys that SoftHSM has made, until t
 
   // The whole signer, with a wrong PIN and the public key as the device shows it.
   let logins = 0;
-  class Counting extends PKCS11 {
-    constructor() {
-      super();
-      // The package puts its methods on the instance.
-      const login = this.C_Login.bind(this);
-      this.C_Login = (...given) => {
-        logins++;
-        login(...given);
-      };
-    }
-  }
-  vi.doMock('pkcs11js', () => ({ default: { PKCS11: Counting } }));
+  const loadCryptoki = async (): Promise<Cryptoki> => {
+    const made = await load();
+    const login = made.C_Login.bind(made);
+    made.C_Login = (...given) => {
+      logins++;
+      login(...given);
+    };
+    return made;
+  };
   const [keyFile, socket] = [join(folder, 'stake.key'), join(folder, 'signer.sock')];
   const shown = Buffer.from(point?.value ?? []).toString('hex');
   const setPin = (pin: string) => writeFile(keyFile, JSON.stringify({ pkcs11: { ...pkcs11, pin }, publicKey: shown }));
   const start = async () => {
     const log = pino({ level: 'silent' });
-    const running = await startSigner({ keyFile, socket, protectionDir: join(folder, 'state'), log, recheckMs: 20 });
+    const protectionDir = join(folder, 'state');
+    const running = await startSigner({ keyFile, socket, protectionDir, log, recheckMs: 20, loadCryptoki });
     const client = new SignerClient({ socket, timeoutMs: 60_000 });
     await running.ready;
     const stop = () => client.close().then(running.close);
