@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # get.sh kind|helm|kubectl: prints the path of the program. Uses the one on PATH if it is
 # recent enough, else builds it from Go modules.
+# get.sh installed: succeeds if all three are on PATH and recent enough. Builds nothing.
 # get.sh envtest: prints a folder with kube-apiserver, etcd and kubectl, or
 # KUBEBUILDER_ASSETS if that is set.
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -11,7 +12,11 @@ on_path() {
   shift 2
   path=$(command -v "$name") || return 1
   version=$("$path" "$@" 2> /dev/null | grep -oE 'v[0-9]+\.[0-9]+\.[0-9]+' | head -1) || return 1
-  at_least "$minimum" "$version" && printf '%s\n' "$path"
+  if ! at_least "$minimum" "$version"; then
+    command -v go > /dev/null || say "$path is $version, but $name $minimum or newer is needed."
+    return 1
+  fi
+  printf '%s\n' "$path"
 }
 
 # as NAME FILE: links FILE under NAME, by which the combined binary selects its program
@@ -52,6 +57,10 @@ case ${1:-} in
   kind) on_path kind "$KIND_MINIMUM" version || as kind "$(built kind)" ;;
   helm) on_path helm "$HELM_MINIMUM" version || as helm "$(built helm)" ;;
   kubectl) on_path kubectl "$KUBECTL_MINIMUM" version --client || as kubectl "$(kube kubectl)" ;;
+  installed)
+    on_path kind "$KIND_MINIMUM" version && on_path helm "$HELM_MINIMUM" version &&
+      on_path kubectl "$KUBECTL_MINIMUM" version --client
+    ;;
   envtest)
     if [[ -x ${KUBEBUILDER_ASSETS:-}/kube-apiserver && -x $KUBEBUILDER_ASSETS/etcd ]]; then
       printf '%s\n' "$KUBEBUILDER_ASSETS"
@@ -62,5 +71,5 @@ case ${1:-} in
     for name in kube-apiserver etcd kubectl; do ln -sfn "$program" "$CACHE/bin/envtest/$name"; done
     printf '%s\n' "$CACHE/bin/envtest"
     ;;
-  *) die "usage: tools/get.sh kind|helm|kubectl|envtest" ;;
+  *) die "usage: tools/get.sh kind|helm|kubectl|installed|envtest" ;;
 esac

@@ -50,13 +50,14 @@ export async function presentCluster(name: string, env: Io['env']): Promise<'emb
 }
 
 /**
- * The kind of a new cluster. kind needs Docker, an image registry, and the programs kind, helm and kubectl or Go to
- * build them.
+ * The kind of a new cluster. kind needs Docker, an image registry, and recent versions of kind, helm and kubectl
+ * or Go to build them.
  */
 async function newCluster(env: Io['env'], options: ToolOptions): Promise<'embedded' | 'kind'> {
   if (!isCheckout()) return 'embedded';
   const onPath = (program: string): boolean => findProgram(program, env) !== undefined;
-  if (!onPath('docker') || !(onPath('go') || ['kind', 'helm', 'kubectl'].every(onPath))) return 'embedded';
+  if (!onPath('docker')) return 'embedded';
+  if (!onPath('go') && (await tryTool(['tools/get.sh', 'installed'], options)).code !== 0) return 'embedded';
   return (await tryTool(['tools/registry.sh', 'answers'], options)).code === 0 ? 'kind' : 'embedded';
 }
 

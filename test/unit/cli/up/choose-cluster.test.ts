@@ -35,7 +35,7 @@ const kubeconfig = (context: string) => writeFile(join(cache, 'kubeconfig-birds'
 const withRegistry = {
   docker: 'case $1 in info) echo "Server Version: 29" ;; *) echo "Pulling from somewhere" ;; esac',
 };
-const tools = { kind: '', helm: '', kubectl: '' };
+const tools = { kind: 'echo kind v0.32.0', helm: 'echo v4.1.3', kubectl: 'echo Client Version: v1.35.4' };
 
 describe('the cluster of `up`, where nobody says which', () => {
   it('is the embedded one where there is no Docker', async () => {
@@ -52,6 +52,10 @@ describe('the cluster of `up`, where nobody says which', () => {
 
   it('is the embedded one where programs for kind are missing, and Go to build them', async () => {
     expect(await chosen({}, withRegistry)).toBe('embedded');
+  });
+
+  it('is the embedded one where kind is too old for the node image, and Go is missing', async () => {
+    expect(await chosen({}, { ...tools, ...withRegistry, kind: 'echo kind v0.31.0' })).toBe('embedded');
   });
 
   it('is the one that an earlier `up` made', async () => {
