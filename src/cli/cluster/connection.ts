@@ -16,6 +16,7 @@ import {
 import { CommandError, failed } from '../errors.ts';
 import type { ClusterFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
+import { ForwardFallback } from '../pod/forward-fallback.ts';
 import { Tunnels } from '../pod/tunnels.ts';
 import { whereText } from '../repeated-flags.ts';
 import { embeddedName } from './embedded-paths.ts';
@@ -62,15 +63,16 @@ export async function withConnection<T>(
 
 /** Opens a connection for a kubeconfig. The caller closes it. */
 export function connect(config: Reached, namespace: string, signal: AbortSignal): Connection {
-  const transport = new HttpTransport({ config, clock: systemClock });
+  const direct = new HttpTransport({ config, clock: systemClock });
   const client = new Client({
-    transport,
+    transport: direct,
     userAgent: 'murmur',
     attempts: 3,
     signal,
     signIn: () => config.signIn(signal),
   });
   const tunnels = new Tunnels(config.whole, namespace);
+  const transport = new ForwardFallback({ transport: direct, tunnels, namespace, clock: systemClock });
   const close = async (): Promise<void> => {
     await tunnels.close();
     await transport.close();
