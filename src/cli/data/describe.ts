@@ -113,7 +113,7 @@ export const storedName = (file: string): string => file.replace(/[^\w.-]+/g, '-
 const objectName = (file: string): string =>
   file
     .toLowerCase()
-    .replace(/(\.(csv|tsv|txt|data|gz|zip|npz|npy|tar|tgz))+$/, '')
+    .replace(/(\.(csv|tsv|txt|data|gz|zip|npz|npy|tar|tgz)){1,4}$/, '')
     .replace(/[^a-z0-9]+/g, '-')
     .replace(/^-|-$/g, '')
     .slice(0, 50) || 'data';

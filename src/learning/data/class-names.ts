@@ -51,6 +51,8 @@ export class ClassNames {
   readonly #rows: number[] = [];
   /** Classes by name, in any letter case if that is unambiguous. */
   readonly #known: ReadonlyMap<string, number> | undefined;
+  /** The different labels: 1 and 1.0 are one. */
+  readonly #distinct = new Set<string | number>();
   #count = 0;
 
   constructor(terms: ClassTerms) {
@@ -81,16 +83,11 @@ export class ClassNames {
       };
     }
     const numbers = texts.map(numberIn);
-    const given = classes ?? countOf(numbers, this.#distinct);
+    const given = classes ?? countOf(numbers, this.#distinct.size);
     if (areNumbers === true || numbers.every((value) => Number.isInteger(value) && value >= 0 && value < given)) {
       return { classes: given, relabelled: numbers.map((value, i) => this.#checked(value, i, given)), notes: [] };
     }
     return this.#named(texts, numbers, given);
-  }
-
-  /** 1 and 1.0 are one label. */
-  get #distinct(): number {
-    return new Set([...this.#ids.keys()].map((text) => (Number.isNaN(numberIn(text)) ? text : numberIn(text)))).size;
   }
 
   #meet(text: string, row: number): number {
@@ -115,11 +112,12 @@ export class ClassNames {
     }
     // Copied, because a part of a long line would keep the whole line in memory.
     const id = this.#ids.size;
-    this.#ids.set(Buffer.from(text).toString(), id);
+    const copy = Buffer.from(text).toString();
+    this.#ids.set(copy, id);
+    this.#distinct.add(Number.isNaN(numberIn(copy)) ? copy : numberIn(copy));
     this.#rows.push(row);
     if (this.#known !== undefined) this.#classOf(text);
-    else if (this.#ids.size > (this.#terms.classes ?? MOST) && this.#distinct > (this.#terms.classes ?? MOST))
-      throw this.#tooMany(text, row);
+    else if (this.#distinct.size > (this.#terms.classes ?? MOST)) throw this.#tooMany(text, row);
     return id;
   }
 
@@ -170,7 +168,7 @@ export class ClassNames {
   /** Whether numbers are labels, not measurements: they are consecutive, or the spec says so, or they occur often. */
   #areLabels(numbers: readonly number[], classes: number): boolean {
     if (!numbers.every(Number.isInteger)) return false;
-    const isRun = Math.max(...numbers) - Math.min(...numbers) === classes - 1;
+    const isRun = largest(numbers) - smallest(numbers) === classes - 1;
     const isSigned = classes === 2 && numbers.includes(-1) && numbers.includes(1);
     return isRun || isSigned || this.#terms.isNamed === true || this.#count >= ROWS_PER_CLASS * classes;
   }
@@ -209,7 +207,7 @@ export class ClassNames {
 
 /** The number of classes if the spec does not say it. Labels that are numbers from 0 on may lack some classes. */
 function countOf(numbers: readonly number[], distinct: number): number {
-  const most = Math.max(...numbers);
+  const most = largest(numbers);
   const isFromZero = numbers.includes(0) && numbers.every((value) => Number.isInteger(value) && value >= 0);
   return Math.max(2, isFromZero && most < 2 * distinct ? most + 1 : distinct);
 }
@@ -222,6 +220,9 @@ function plainLabel(text: string, decimal: Decimal = 'point'): string {
   return Number.isInteger(value) ? String(value) : plain;
 }
 
+// Math.max(...numbers) overflows the stack if labels have very many spellings.
+const largest = (numbers: readonly number[]): number => numbers.reduce((a, b) => Math.max(a, b), -Infinity);
+const smallest = (numbers: readonly number[]): number => numbers.reduce((a, b) => Math.min(a, b), Infinity);
 const numberIn = (text: string): number => (text === '' ? Number.NaN : Number(text));
 /** 1 and 1.0 are one label. */
 const foldedLabel = (name: string): string => {

@@ -3,18 +3,24 @@
 /** Characters that are not shown, such as marks of the writing direction. Those that join letters are not among them. */
 const INVISIBLE = /[\u00ad\u200b\u200e\u200f\u202a-\u202e\u2060\u2066-\u2069\ufeff]/g;
 
+/** More combining marks in a row than any language has (Unicode's Stream-Safe Text Format). */
+const MANY_MARKS = /[\p{M}\uff9e\uff9f]{31}/u;
+
+/** A text in a normal form of Unicode. Long runs of combining marks prevent it, because sorting them takes quadratic time. */
+export const normalized = (text: string, form: 'NFC' | 'NFKC'): string =>
+  MANY_MARKS.test(text) ? text : text.normalize(form);
+
 /** A text without invisible characters, with plain blanks, and with accents in their usual encoding. */
 export const plainText = (text: string): string =>
   /^[ -~]*$/.test(text)
     ? text
-    : text
-        .normalize('NFC')
+    : normalized(text, 'NFC')
         .replace(INVISIBLE, '')
         .replace(/\p{Zs}/gu, ' ')
         .trim();
 
 /** A name in a form that is equal for all letter cases and equivalent Unicode characters. */
-export const folded = (name: string): string => plainText(name).normalize('NFKC').toLowerCase();
+export const folded = (name: string): string => normalized(plainText(name), 'NFKC').toLowerCase();
 
 /** The first names of a list, for a message. */
 export const listed = (names: readonly string[]): string =>

@@ -1,11 +1,14 @@
 import path from 'node:path/posix';
 import { DataError } from '../../errors.ts';
+import { sizeOf } from './limits.ts';
 
 /** Highest number of links in a chain of links to a file. */
 const MAX_STEPS = 8;
 /** Highest number of paths to one file. */
-const MAX_PATHS = 1000;
+export const MAX_PATHS = 1000;
 const MAX_LINKS = 200_000;
+/** What a path counts as, besides its name and content: the size of a header in a tar. */
+const HEADER_BYTES = 512;
 
 /** Path of a link's target in an archive; empty if it is outside. */
 export function linkedPath(link: string, target: string): string {
@@ -18,11 +21,17 @@ export function linkedPath(link: string, target: string): string {
 export class ArchiveLinks {
   readonly #file: string;
   readonly #byTarget = new Map<string, string[]>();
+  readonly #limit: number;
   #size = 0;
+  #spent = 0;
 
-  /** @param file for messages */
-  constructor(file: string) {
+  /**
+   * @param file for messages
+   * @param limit bytes that links may add to the archive, as if they were copies. Names that are looked up count too.
+   */
+  constructor(file: string, limit: number) {
     this.#file = file;
+    this.#limit = limit;
   }
 
   get size(): number {
@@ -40,8 +49,8 @@ export class ArchiveLinks {
     else links.push(from);
   }
 
-  /** All paths that lead to a file through links. @throws DataError if there are too many */
-  pathsTo(file: string): readonly string[] {
+  /** All paths that lead to a file of `bytes` bytes through links. @throws DataError if there are too many */
+  pathsTo(file: string, bytes: number): readonly string[] {
     const found = new Set<string>();
     let last: readonly string[] = [path.normalize(file)];
     for (let step = 0; step < MAX_STEPS && last.length > 0; step++) {
@@ -49,6 +58,7 @@ export class ArchiveLinks {
       for (const each of last) found.add(each);
       if (found.size > MAX_PATHS) throw this.#tooMany(MAX_PATHS);
     }
+    this.#spend(found.size * bytes);
     return [...found];
   }
 
@@ -56,9 +66,22 @@ export class ArchiveLinks {
   #linksTo(file: string): string[] {
     const found: string[] = [];
     for (let end = file.length; end > 0; end = file.lastIndexOf('/', end - 1)) {
-      for (const link of this.#byTarget.get(file.slice(0, end)) ?? []) found.push(link + file.slice(end));
+      this.#spend(end);
+      for (const link of this.#byTarget.get(file.slice(0, end)) ?? []) {
+        this.#spend(HEADER_BYTES + link.length + file.length - end);
+        found.push(link + file.slice(end));
+      }
     }
     return found;
+  }
+
+  #spend(bytes: number): void {
+    this.#spent += bytes;
+    if (this.#spent <= this.#limit) return;
+    throw new DataError(
+      'DataTooLarge',
+      `The links in ${this.#file} stand for more than ${sizeOf(this.#limit)}, the limit for a file of its size. Use fewer links.`,
+    );
   }
 
   #tooMany(limit: number): DataError {

@@ -59,7 +59,7 @@ async function inArchive<T>(
     if (entry.path !== path) continue;
     const file = await unpackedFile(`${path} in ${source.name}`, entry.bytes(), room);
     try {
-      return await use(file.source);
+      return await use({ ...file.source, archiveSize: source.size });
     } finally {
       file.close();
     }

@@ -12,6 +12,8 @@ export interface ByteSource {
   /** Name of the file, for messages. */
   readonly name: string;
   readonly size: number;
+  /** Size of the archive, if the file was unpacked from one. */
+  readonly archiveSize?: number;
   /** Descriptor of the open file, if the bytes are on disk. */
   readonly descriptor?: number;
   /** The whole content, if it is in memory. */
@@ -72,6 +74,9 @@ export function readFully(descriptor: number, into: Uint8Array, position: number
   return filled;
 }
 
+/** The size from which limits are computed. Packing a file twice does not raise them. */
+export const storedSize = ({ size, archiveSize = size }: ByteSource): number => Math.min(size, archiveSize);
+
 export function isGzip(source: ByteSource): boolean {
   const [first, second] = source.read(0, 2);
   return first === 0x1f && second === 0x8b;
@@ -90,7 +95,7 @@ export async function* unpacked(source: ByteSource, limits: DataLimits): AsyncGe
     yield* chunksOf(source);
     return;
   }
-  const limit = unpackedLimit(source.size, limits);
+  const limit = unpackedLimit(storedSize(source), limits);
   let total = 0;
   const gunzip = createGunzip({ chunkSize: CHUNK_BYTES });
   // The loop below throws errors; the callback prevents that pipeline throws them again.

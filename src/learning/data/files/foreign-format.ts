@@ -41,7 +41,11 @@ const TEXT: readonly (readonly [RegExp, string, string])[] = [
   [/^<(!doctype html|html)/i, 'a web page', 'Download the file itself: the address may need a login.'],
   [/^<\?xml/, 'an XML file', SAVE],
   [/^(\{\s*"|\[\s*[{[])/, 'a JSON file', withPandas('read_json')],
-  [/^(%.*\s+)*@relation\s/i, 'an ARFF file', 'Replace the lines up to @data by a line with the column names.'],
+  [
+    /^(%[^\r\n]*[\r\n]\s*)*@relation\s/i,
+    'an ARFF file',
+    'Replace the lines up to @data by a line with the column names.',
+  ],
 ];
 
 /** A line of LIBSVM's format: a label, and pairs of column and value. */

@@ -39,6 +39,12 @@ export function unpackedLimit(stored: number, limits: DataLimits): number {
   return Math.min(limits.unpackedBytes, Math.max(limits.freelyUnpackedBytes, stored * limits.unpackedRatio));
 }
 
+/**
+ * Highest number of lines in a table of `stored` bytes, including blank ones: two for each row that is allowed, or one for each byte.
+ * Only packed files can have more. A line takes about as long to read if it is empty, but then it packs to nearly nothing.
+ */
+export const lineLimit = (stored: number, limits: DataLimits): number => Math.max(2 * limits.rows, stored);
+
 /** A size with its unit. */
 export function sizeOf(bytes: number): string {
   if (bytes >= gibibyte) return `${Math.round(bytes / gibibyte)} GiB`;

@@ -17,11 +17,13 @@ const CLASSES = /^(activity[-_ ]labels|class[-_ ](labels|names)|classes|label[-_
 
 /** The training table whose records are in `X_train` and whose labels are in `y_train`; undefined if there is none, or several. */
 export function splitTableIn(paths: readonly string[]): SplitTable | undefined {
+  const inLowerCase = (folder: string, name: string): string => `${folder}/${name.toLowerCase()}`;
+  // Reversed, so that the first of several spellings is found.
+  const byName = new Map(paths.toReversed().map((path) => [inLowerCase(...placeOf(path)), path]));
   const found = paths.flatMap((records) => {
     const [folder, name] = placeOf(records);
     if (!RECORDS.test(name)) return [];
-    const wanted = name.replace(/^x/i, 'y').toLowerCase();
-    const labels = paths.find((path) => placeOf(path)[0] === folder && placeOf(path)[1].toLowerCase() === wanted);
+    const labels = byName.get(inLowerCase(folder, name.replace(/^x/i, 'y')));
     return labels === undefined ? [] : [{ records, labels, folder }];
   });
   const [first, second] = found;
@@ -60,6 +62,6 @@ export function columnNamesIn(lines: readonly string[]): readonly string[] {
 
 /** Names of classes by their labels, from lines such as `1 WALKING`. Empty if a line is written otherwise. */
 export function classNamesIn(lines: readonly string[]): ReadonlyMap<string, string> {
-  const pairs = lines.map((line) => /^\s*([^\s,;]+)[\s,;]+(.+?)\s*$/.exec(line));
+  const pairs = lines.map((line) => /^([^\s,;]+)[\s,;]+([^\s,;].*)$/.exec(line.trim()));
   return new Map(pairs.every((pair) => pair !== null) ? pairs.map(([, label = '', name = '']) => [label, name]) : []);
 }

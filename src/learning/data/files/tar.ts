@@ -101,7 +101,7 @@ interface LongNames {
 }
 
 function gnuName(said: Buffer, type: string): LongNames {
-  const name = said.toString('utf8').replace(/\0.*$/s, '');
+  const name = text(said, 0, said.length);
   return type === 'L' ? { path: name } : { linkpath: name };
 }
 

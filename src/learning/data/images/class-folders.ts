@@ -94,11 +94,13 @@ export class ClassFolders {
       );
     }
     const names = areNumbers ? named.toSorted((a, b) => Number(a) - Number(b)) : named.toSorted();
-    return { classes, names, relabelled: this.#labels((name) => names.indexOf(name)) };
+    const order = new Map(names.map((name, label) => [name, label]));
+    return { classes, names, relabelled: this.#labels((name) => order.get(name) ?? -1) };
   }
 
   #byName(names: readonly string[]): FolderClasses {
-    const labelOf = (name: string): number => categoryOf(name, names);
+    const exact = new Map(names.map((name, label) => [name, label]));
+    const labelOf = (name: string): number => exact.get(name) ?? categoryOf(name, names);
     const unknown = [...this.#used].find((name) => labelOf(name) < 0);
     if (unknown !== undefined) {
       throw this.#wrong(

@@ -3,8 +3,9 @@ import path from 'node:path';
 import { DataError } from '../../errors.ts';
 import type { TableRoom } from '../dataset.ts';
 import { archived } from '../files/archive.ts';
-import { ArchiveLinks } from '../files/archive-links.ts';
+import { ArchiveLinks, MAX_PATHS } from '../files/archive-links.ts';
 import { type ByteSource, diskSource, gathered } from '../files/byte-source.ts';
+import { unpackedLimit } from '../files/limits.ts';
 import type { ArchivedFile } from '../files/zip.ts';
 
 const MAX_DEPTH = 8;
@@ -25,10 +26,10 @@ export async function* filesIn(
 ): AsyncGenerator<ArchivedFile> {
   if ('folder' in source) {
     const root = realpathSync(source.folder);
-    yield* filesBelow({ root, name: source.name }, root, '', []);
+    yield* filesBelow({ root, name: source.name, visits: new Map() }, root, '', []);
     return;
   }
-  const links = new ArchiveLinks(source.name);
+  const links = new ArchiveLinks(source.name, unpackedLimit(source.size, room.limits));
   for await (const entry of archived(source, room)) {
     if (entry.linkTo) links.add(entry.path, entry.linkTo);
     else yield entry;
@@ -37,7 +38,7 @@ export async function* filesIn(
   // A second pass, since the target of a link may come before the link.
   for await (const entry of archived(source, room)) {
     if (entry.linkTo !== undefined || !(entry.isFolder || isWanted(entry.path))) continue;
-    const paths = links.pathsTo(entry.path).map((each) => (entry.isFolder ? `${each}/` : each));
+    const paths = links.pathsTo(entry.path, entry.size).map((each) => (entry.isFolder ? `${each}/` : each));
     if (paths.length > 0) yield* underOtherNames(entry, paths);
   }
 }
@@ -59,7 +60,7 @@ async function* underOtherNames(entry: ArchivedFile, paths: readonly string[]): 
  * @param around real paths of the folders that contain it. Links back to them are skipped, since they would never end.
  */
 function* filesBelow(
-  place: { readonly root: string; readonly name: string },
+  place: { readonly root: string; readonly name: string; readonly visits: Map<string, number> },
   folder: string,
   within: string,
   around: readonly string[],
@@ -68,6 +69,14 @@ function* filesBelow(
     throw new DataError(
       'DataMalformed',
       `${place.name} has folders nested deeper than ${MAX_DEPTH} levels. Move the images up.`,
+    );
+  }
+  const visits = (place.visits.get(folder) ?? 0) + 1;
+  place.visits.set(folder, visits);
+  if (visits > MAX_PATHS) {
+    throw new DataError(
+      'DataTooLarge',
+      `${place.name} has links that lead to one folder by more than ${MAX_PATHS} paths, such as ${within.slice(0, 200)}. Remove these links.`,
     );
   }
   const entries = readdirSync(folder, { withFileTypes: true });

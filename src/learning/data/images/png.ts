@@ -76,6 +76,8 @@ function chunksOf(bytes: Buffer): Chunks {
   for (let at = SIGNATURE.length; at + AROUND_CHUNK <= bytes.length; ) {
     const end = at + AROUND_CHUNK + bytes.readUInt32BE(at);
     const kind = bytes.toString('latin1', at + 4, at + 8);
+    // The decoder would use the size in the last header, which was not checked.
+    if (kind === 'IHDR' && at > SIGNATURE.length) throw new Error('it has a second header');
     if (kind === 'IDAT') packed.push(bytes.subarray(at + 8, end - 4));
     if (kind === 'tRNS' && !hasPalette && transparent === undefined) {
       transparent = bytes.subarray(at + 8, end - 4);

@@ -84,9 +84,9 @@ export class RecordReader {
   #goOn(open: { readonly lines: string[]; readonly row: number; length: number }, line: string) {
     open.lines.push(line);
     open.length += line.length + 1;
-    // Only a line with a quote can close a quoted cell.
-    const cells = line.includes(QUOTE) ? cellsOf(open.lines.join('\n'), this.#separator) : undefined;
-    if (cells === undefined) return undefined;
+    // The line starts inside quotes. It is tried alone, since splitting the whole record for each line would take quadratic time.
+    if (!line.includes(QUOTE) || cellsOf(QUOTE + line, this.#separator) === undefined) return undefined;
+    const cells = cellsOf(open.lines.join('\n'), this.#separator) ?? [];
     this.#open = undefined;
     const hasRecords = open.lines.slice(1, -1).some((inner) => isAlike(cellsOf(inner, this.#separator) ?? [], cells));
     return { cells, row: open.row, ...(hasRecords ? { hasRecords } : {}) };
@@ -95,10 +95,7 @@ export class RecordReader {
 
 /** Whether two lists of cells have the same length, and numbers in the same places. */
 function isAlike(some: readonly string[], others: readonly string[]): boolean {
+  if (some.length !== others.length) return false;
   const numbers = others.flatMap((cell, i) => (Number.isNaN(plainNumber(cell)) ? [] : [i]));
-  return (
-    some.length === others.length &&
-    numbers.length > 0 &&
-    numbers.every((i) => !Number.isNaN(plainNumber(some[i] ?? '')))
-  );
+  return numbers.length > 0 && numbers.every((i) => !Number.isNaN(plainNumber(some[i] ?? '')));
 }

@@ -38,6 +38,30 @@ export function distinctNames(names: readonly string[]): readonly string[] {
 /** Index of the column with a name, in any letter case if that is unambiguous; -1 if there is none. */
 export const named = (names: readonly string[], wanted: string): number => placeOf(names, wanted, trimmed);
 
+/** Finds columns by name as `named` does, but each only once, and without a search through all names for each. */
+export class UnusedColumns {
+  /** Indexes in descending order. */
+  readonly #exact: ReadonlyMap<string, number[]>;
+  readonly #folded: ReadonlyMap<string, Set<number>>;
+
+  /** @param indexes of the columns that can be taken */
+  constructor(names: readonly string[], indexes: readonly number[]) {
+    this.#exact = Map.groupBy(indexes.toReversed(), (at) => names[at] ?? '');
+    const alike = Map.groupBy(indexes, (at) => trimmed(names[at] ?? ''));
+    this.#folded = new Map([...alike].map(([name, group]) => [name, new Set(group)]));
+  }
+
+  /** Index of the column with this name; undefined if none is left. */
+  take(name: string): number | undefined {
+    const alike = this.#folded.get(trimmed(name));
+    if (alike === undefined || alike.size === 0) return undefined;
+    const [only] = alike.size === 1 ? alike : [];
+    const at = only ?? this.#exact.get(name)?.pop();
+    if (at !== undefined) alike.delete(at);
+    return at;
+  }
+}
+
 /** The columns of a table. */
 export interface Columns {
   readonly file: string;

@@ -11,8 +11,8 @@ import type { TextForm } from './encoding.ts';
 import type { LabelsBeside } from './labels-beside.ts';
 import { type Layout, layoutOf } from './layout.ts';
 import { type Head, headOf, recordsOf } from './records.ts';
-import { RowWriter } from './row-writer.ts';
-import { ColumnSurvey } from './survey.ts';
+import { hasAllColumns, RowWriter } from './row-writer.ts';
+import { ColumnSurvey, checkCategories } from './survey.ts';
 import { unitNotes } from './units.ts';
 import { type DateOrder, type Decimal, kindOf } from './values.ts';
 
@@ -135,9 +135,11 @@ function notesOn({ encoding, isAssumed }: TextForm, { separator, decimal }: Dial
 /** Whether all features of the first records are numbers. Then the table need not be read an additional time to find its column kinds. */
 function isOfNumbers({ layout, wanted, dialect }: Opened): boolean {
   if (wanted.missing === 'fill' || wanted.categories !== undefined) return false;
+  // Shorter records are reported later, with their row.
+  const whole = layout.sample.filter(({ cells }) => cells.length >= layout.width);
   return layout.features.every((at) => {
     let hasNumber = false;
-    for (const { cells } of layout.sample) {
+    for (const { cells } of whole) {
       const kind = kindOf(cells[at] ?? '', dialect.decimal);
       if (kind === 'number') hasNumber = true;
       // A word among numbers is reported later, as an error in its row.
@@ -167,7 +169,11 @@ async function surveyOf(
   );
   const surveys = features.map((at) => new ColumnSurvey(at, names?.[at] || undefined, forced.has(at), terms));
   for await (const records of recordsOf(source, form, dialect.separator, room)) {
-    for (const record of records) if (record.row > above) for (const survey of surveys) survey.add(record);
+    for (const record of records) {
+      if (record.row <= above || !hasAllColumns(record, layout, source.name)) continue;
+      for (const survey of surveys) survey.add(record);
+      checkCategories(surveys, source.name, room.limits.columns);
+    }
   }
   const found = surveys.map((survey) => survey.finish());
   const empty = features.filter((_, i) => found[i] === undefined).map((at) => names?.[at] || String(at + 1));

@@ -26,6 +26,19 @@ const WORDS = 0.2;
 /** Lines that are examined. */
 const LOOKED_AT = 200;
 
+/** A comment as MATLAB, R or NumPy write it. %5 is a number in Turkish. */
+const COMMENT = /^(%(?!\d)|#([ #\r]|$))/;
+
+/**
+ * The lines or records that tell the form of a table: not its comments, which may outnumber its rows. The last comment above the table
+ * stays, because it can be the header.
+ */
+export function withoutComments<T>(lines: readonly T[], textOf: (line: T) => string): readonly T[] {
+  const isComment = (line: T): boolean => COMMENT.test(textOf(line));
+  const start = lines.findIndex((line) => !isComment(line));
+  return start < 0 ? lines : lines.filter((line, i) => i === start - 1 || !isComment(line));
+}
+
 /** The records in some lines. A last record that is incomplete is left out. */
 export function recordsIn(lines: Lines, separator: Separator): readonly TableRecord[] {
   const reader = new RecordReader(separator);
@@ -43,7 +56,10 @@ export function declaredSeparator(line: string | undefined): Separator | undefin
  * @throws DataError if numbers such as 1,234 are ambiguous
  */
 export function dialectOf(lines: Lines, file: string, hints: DialectHints = {}): Dialect {
-  const separator = hints.separator ?? declaredSeparator(lines[0]?.text) ?? separatorOf(lines.slice(0, LOOKED_AT));
+  const separator =
+    hints.separator ??
+    declaredSeparator(lines[0]?.text) ??
+    separatorOf(withoutComments(lines, ({ text }) => text).slice(0, LOOKED_AT));
   const decimal = hints.decimal ?? decimalOf(recordsIn(lines, separator), separator, file);
   return { separator, decimal };
 }

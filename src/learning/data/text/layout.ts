@@ -3,8 +3,8 @@ import { DataError } from '../../errors.ts';
 import { listed } from '../names.ts';
 import type { TableSchema } from '../schema.ts';
 import type { TableRecord } from './cells.ts';
-import { type Columns, columnFor, distinctNames, named } from './column-names.ts';
-import { type Dialect, usualWidth } from './dialect.ts';
+import { type Columns, columnFor, distinctNames, named, UnusedColumns } from './column-names.ts';
+import { type Dialect, usualWidth, withoutComments } from './dialect.ts';
 import { headed } from './header.ts';
 import { defaultLabel } from './label-column.ts';
 import { plainNumber } from './values.ts';
@@ -54,7 +54,7 @@ const COUNTED_ROWS = 5;
 export function layoutOf(records: readonly TableRecord[], dialect: Dialect, file: string, terms: ColumnTerms): Layout {
   const { schema, header, classes } = terms;
   const filled = records.filter(({ cells }) => cells.some((cell) => cell !== ''));
-  const usual = usualWidth(filled);
+  const usual = usualWidth(withoutComments(filled, ({ cells }) => cells[0] ?? ''));
   const known = schema?.columns.flatMap(({ name }) => name ?? []);
   const found = headed(filled, usual, {
     dialect,
@@ -89,7 +89,9 @@ export function layoutOf(records: readonly TableRecord[], dialect: Dialect, file
   const features = candidates.filter((at) => at !== labelAt);
   const standard = names === undefined ? `row ${below[0]?.row ?? 1}` : 'the header';
   if (schema === undefined || schema.columns.length === 0) {
-    notes.push(...features.flatMap((at) => countingNote(at, names, below)));
+    // A short record ends every count, so only the columns that all records have are examined.
+    const shortest = below.reduce((least, { cells }) => Math.min(least, cells.length), width);
+    notes.push(...features.flatMap((at) => (at < shortest ? countingNote(at, names, below) : [])));
     return { above, width, standard, names, features, labelAt, notes, sample: below };
   }
   const matched = matchedColumns(schema, columns, features);
@@ -146,7 +148,7 @@ const isCount = (cells: readonly string[]): boolean =>
 
 function countingNote(at: number, names: readonly string[] | undefined, below: readonly TableRecord[]): string[] {
   if (below.length < COUNTED_ROWS || (below[1]?.cells[at] ?? '') !== String(Number(below[0]?.cells[at]) + 1)) return [];
-  if (!isCount(below.map((record) => record.cells[at] ?? ''))) return [];
+  if (!isCount(below.map(({ cells }) => cells[at] ?? ''))) return [];
   const name = names?.[at] || String(at + 1);
   return [`Column ${name} numbers the rows, but is used as a feature. To leave it out, add it to data.ignore.`];
 }
@@ -205,19 +207,17 @@ function matchedColumns(
       `The rows of ${file} have ${features.length} feature columns, but the model's data have ${wanted.length}. Use the same columns.`,
     );
   }
-  const left = [...features];
+  const left = new UnusedColumns(names, features);
   const places = wanted.map(({ name = '' }) => {
-    const place = named(
-      left.map((at) => names[at] ?? ''),
-      name,
-    );
-    if (place >= 0) return left.splice(place, 1)[0] as number;
+    const at = left.take(name);
+    if (at !== undefined) return at;
     throw new DataError(
       'DataMalformed',
       `There is no column "${name}" in ${file}, but the model needs it. The columns are ${listed(names)}.`,
     );
   });
-  const [unknown] = left;
+  const taken = new Set(places);
+  const unknown = features.find((at) => !taken.has(at));
   if (unknown === undefined) return places;
   throw new DataError(
     'DataMalformed',

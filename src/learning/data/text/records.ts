@@ -1,6 +1,7 @@
 import { DataError } from '../../errors.ts';
 import type { TableRoom } from '../dataset.ts';
-import { ByteReader, type ByteSource, unpacked } from '../files/byte-source.ts';
+import { ByteReader, type ByteSource, storedSize, unpacked } from '../files/byte-source.ts';
+import { lineLimit } from '../files/limits.ts';
 import { RecordReader, type Separator, type TableRecord } from './cells.ts';
 import { type Lines, SEPARATORS } from './dialect.ts';
 import { asUtf8, formOf, type TextForm } from './encoding.ts';
@@ -69,21 +70,29 @@ async function* linesOf(source: ByteSource, form: TextForm, room: TableRoom): As
   let row = 0;
   let begun: Buffer[] = [];
   let begunBytes = 0;
-  const line = (end: Buffer): Line => {
-    const bytes = begun.length === 0 ? end : Buffer.concat([...begun, end]);
+  const most = lineLimit(storedSize(source), room.limits);
+  const line = (part: Buffer, from: number, to: number): Line => {
+    row++;
+    if (begun.length === 0) return { text: part.toString('utf8', from, to), row };
+    const bytes = Buffer.concat([...begun, part.subarray(from, to)]);
     begun = [];
     begunBytes = 0;
-    row++;
     return { text: bytes.toString('utf8'), row };
   };
   for await (const part of asUtf8(unpacked(source, room.limits), form)) {
     let from = 0;
     const lines: Line[] = [];
     for (let at = part.indexOf(NEWLINE); at >= 0; at = part.indexOf(NEWLINE, from)) {
-      lines.push(line(part.subarray(from, at)));
+      lines.push(line(part, from, at));
       from = at + 1;
     }
     if (lines.length > 0) yield lines;
+    if (row > most) {
+      throw new DataError(
+        'DataTooLarge',
+        `${source.name} unpacks to more than ${most} lines, the limit for a file of its size. Remove empty lines, or use fewer rows.`,
+      );
+    }
     begun.push(part.subarray(from));
     begunBytes += part.length - from;
     if (begunBytes > MAX_LINE_BYTES) {
@@ -94,13 +103,13 @@ async function* linesOf(source: ByteSource, form: TextForm, room: TableRoom): As
     }
   }
   if (begunBytes === 0) return;
-  const last = line(Buffer.alloc(0));
+  const last = line(Buffer.alloc(0), 0, 0);
   yield [{ ...last, text: last.text.endsWith(DOS_END) ? last.text.slice(0, -1) : last.text }];
 }
 
 /**
  * The records of a table, in groups as they are read. Blank lines are skipped.
- * @throws DataError if a record has too many cells, or a quote is not closed
+ * @throws DataError if there are too many lines, if a record has too many cells, or a quote is not closed
  */
 export async function* recordsOf(
   source: ByteSource,

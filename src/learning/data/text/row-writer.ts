@@ -54,9 +54,9 @@ export class RowWriter {
 
   /** Adds a record. @throws DataError that names the row and the fix */
   add(record: TableRecord): void {
-    const { layout, builder, names, beside } = this.#terms;
+    const { layout, builder, names, beside, file } = this.#terms;
     const { cells, row } = record;
-    if (cells.length !== layout.width && !this.#fits(cells, row)) return;
+    if (!hasAllColumns(record, layout, file)) return;
     const number = this.#records++;
     const { features, labelAt } = layout;
     const into = builder.next;
@@ -112,18 +112,6 @@ export class RowWriter {
     this.#terms.builder.discard();
   }
 
-  /** Checks a record with an unusual number of cells. Additional empty cells are allowed. @returns false for an empty record */
-  #fits(cells: readonly string[], row: number): boolean {
-    const { layout, file } = this.#terms;
-    const { width, standard } = layout;
-    if (cells.every((cell) => cell === '')) return false;
-    if (cells.length > width && cells.slice(width).every((cell) => cell === '')) return true;
-    throw new DataError(
-      'DataMalformed',
-      `Row ${row} of ${file} has ${cells.length} columns, but ${standard} has ${width}. Fix or remove the row.`,
-    );
-  }
-
   /** Writes a cell that is not a plain number. @returns false if the row is left out */
   #write(record: TableRecord, i: number, into: Float32Array | Uint8Array): boolean {
     const { layout, columns, decimal, missing, file } = this.#terms;
@@ -176,6 +164,21 @@ export class RowWriter {
       `Row ${row} of ${file} has ${shown} in column ${at + 1}, which must be ${wanted}. Fix or remove the row, or set data.missing ${fix}.`,
     );
   }
+}
+
+/**
+ * Whether a record has a cell for each column. Additional empty cells are allowed.
+ * @returns false for an empty record of another width
+ * @throws DataError for other records that are too short or too long
+ */
+export function hasAllColumns({ cells, row }: TableRecord, { width, standard }: Layout, file: string): boolean {
+  if (cells.length === width) return true;
+  if (cells.every((cell) => cell === '')) return false;
+  if (cells.length > width && cells.slice(width).every((cell) => cell === '')) return true;
+  throw new DataError(
+    'DataMalformed',
+    `Row ${row} of ${file} has ${cells.length} columns, but ${standard} has ${width}. Fix or remove the row.`,
+  );
 }
 
 /** An additional fix, if the cell may be a number with another decimal mark. */

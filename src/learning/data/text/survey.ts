@@ -19,6 +19,16 @@ export interface SurveyTerms {
   readonly isFilled: boolean;
 }
 
+/** Ends a survey before the categories of very many columns fill the memory. @throws DataError if they are more than `limit` */
+export function checkCategories(surveys: readonly ColumnSurvey[], file: string, limit: number): void {
+  if (surveys.length * MAX_CATEGORIES <= limit) return;
+  if (surveys.reduce((sum, { leastFeatures }) => sum + leastFeatures, 0) <= limit) return;
+  throw new DataError(
+    'DataTooLarge',
+    `The columns of ${file} have more than ${limit} categories in all, the limit. Use fewer columns with text.`,
+  );
+}
+
 /** Examines the cells of one column. */
 export class ColumnSurvey {
   readonly #at: number;
@@ -123,6 +133,12 @@ export class ColumnSurvey {
     }
     const [fill = ''] = categories.toSorted((a, b) => (this.#texts.get(b) ?? 0) - (this.#texts.get(a) ?? 0));
     return { ...named, kind: 'category', categories, ...(isFilled ? { fill } : {}) };
+  }
+
+  /** The column will have at least so many features. */
+  get leastFeatures(): number {
+    const hasOnlyOthers = this.#numbers + this.#truths + this.#dates + this.#withUnit === this.#filled;
+    return hasOnlyOthers ? 0 : this.#texts.size;
   }
 
   /** Whether all cells are true or false, which may also be written 1 and 0. */

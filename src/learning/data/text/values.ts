@@ -1,6 +1,6 @@
 /** Parses the cells of a table: numbers, true and false, dates, and missing values. Pure. */
 
-import { plainText } from '../names.ts';
+import { normalized, plainText } from '../names.ts';
 
 /** The decimal mark: 5.1 or 5,1. */
 export type Decimal = 'point' | 'comma';
@@ -12,6 +12,8 @@ const MISSING = new Set(['', '?', 'na', 'n/a', 'nan', 'null', '#n/a', '<na>', '-
 const MISSING_LENGTH = 4;
 /** What spreadsheets show in place of a value that cannot be computed. */
 const SPREADSHEET_ERROR = /^#(div\/0!|value!|ref!|name\?|num!|null!)$/i;
+/** Longer than a float64 with all its digits and thousands separators. */
+const MAX_SPELLED_LENGTH = 2048;
 const HASH = 0x23;
 const ZERO = 0x30;
 const NINE = 0x39;
@@ -25,13 +27,13 @@ const GROUPED: Readonly<Record<Decimal, RegExp>> = {
 const YES = new Set(['true', 'yes']);
 const NO = new Set(['false', 'no']);
 const DAY_SECONDS = 86_400;
-const ISO = /^(\d{4})([-/.])(\d{1,2})\2(\d{1,2})(?:[T ]+(.+))?$/;
-const YEAR_LAST = /^(\d{1,2})([-/.])(\d{1,2})\2(\d{4})(?:[ ,]+(.+))?$/;
+const ISO = /^(\d{4})([-/.])(\d{1,2})\2(\d{1,2})(?:[T ]+(\d.*))?$/;
+const YEAR_LAST = /^(\d{1,2})([-/.])(\d{1,2})\2(\d{4})(?:[ ,]+(\d.*))?$/;
 /** 31 Jan 2024 and 31-January-2024, or Jan 31, 2024. */
-const MONTH_SECOND = /^(\d{1,2})[- ]([a-z]{3,9})\.?[- ,]+(\d{4})(?:[ ,]+(.+))?$/i;
-const MONTH_FIRST = /^([a-z]{3,9})\.? (\d{1,2}),? (\d{4})(?:[ ,]+(.+))?$/i;
+const MONTH_SECOND = /^(\d{1,2})[- ]([a-z]{3,9})\.?[- ,]+(\d{4})(?:[ ,]+(\d.*))?$/i;
+const MONTH_FIRST = /^([a-z]{3,9})\.? (\d{1,2}),? (\d{4})(?:[ ,]+(\d.*))?$/i;
 const MONTHS = 'january february march april may june july august september october november december'.split(' ');
-const TIME = /^(\d{1,2}):(\d{2})(?::(\d{2}(?:\.\d{1,9})?))?\s*(?:([ap])\.?m\.?)?\s*(Z|[+-]\d{2}:?\d{2})?$/i;
+const TIME = /^(\d{1,2}):(\d{2})(?::(\d{2}(?:\.\d{1,9})?))?\s*(?:([ap])\.?m\.?\s*)?(Z|[+-]\d{2}:?\d{2})?$/i;
 
 /** Whether a trimmed cell is a missing value. */
 export const isMissing = (cell: string): boolean =>
@@ -61,7 +63,7 @@ export function numberOf(cell: string, decimal: Decimal): number {
 function spelledNumber(cell: string, decimal: Decimal): number {
   // A quick check for words, which most of these cells are.
   const first = cell.charCodeAt(0);
-  if (first > NINE && first < 0x80) return Number.NaN;
+  if ((first > NINE && first < 0x80) || cell.length > MAX_SPELLED_LENGTH) return Number.NaN;
   const text = first < 0x80 && !/[^ -~]/.test(cell) ? cell : inAscii(cell, decimal);
   const digits = GROUPED[decimal].test(text) ? text.replace(decimal === 'point' ? /[,'’ ]/g : /[.'’ ]/g, '') : text;
   if (decimal === 'point') return plainNumber(digits);
@@ -70,8 +72,7 @@ function spelledNumber(cell: string, decimal: Decimal): number {
 
 /** A number with full-width or Arabic digits, non-breaking spaces or a typographic minus, in plain characters. */
 const inAscii = (cell: string, decimal: Decimal): string =>
-  plainText(cell)
-    .normalize('NFKC')
+  normalized(plainText(cell), 'NFKC')
     .replace(/^\u2212/, '-')
     .replace(/\u066c/g, '')
     .replace('\u066b', decimal === 'point' ? '.' : ',')
