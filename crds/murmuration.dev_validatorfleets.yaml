@@ -69,7 +69,7 @@ spec:
               properties:
                 replicas:
                   default: 1
-                  description: Desired number of validators.
+                  description: Desired number of validators. Scaling down deletes validators. 0 only stops them, and keeps their volumes and keys.
                   type: integer
                   minimum: 0
                   maximum: 1000
@@ -528,7 +528,7 @@ spec:
                   type: string
                   maxLength: 128
                 replicas:
-                  description: Number of ValidatorNodes.
+                  description: Number of ValidatorNodes, without those that are stopped because replicas is 0.
                   type: integer
                   minimum: 0
                   format: int64

@@ -52,7 +52,11 @@ export const fleetObjectTransitions: readonly Transition[] = [storageGrows('temp
 /** Spec of a fleet. */
 export const ValidatorFleetSpec = ruled(
   z.object({
-    replicas: whole(0, 1000).default(1).describe('Desired number of validators.'),
+    replicas: whole(0, 1000)
+      .default(1)
+      .describe(
+        'Desired number of validators. Scaling down deletes validators. 0 only stops them, and keeps their volumes and keys.',
+      ),
     template: z
       .object({
         metadata: z
@@ -140,7 +144,9 @@ const upgrade = z.object({
 const fleetStatus = z.object({
   ...statusBase,
   ready,
-  replicas: count.optional().describe('Number of ValidatorNodes.'),
+  replicas: count
+    .optional()
+    .describe('Number of ValidatorNodes, without those that are stopped because replicas is 0.'),
   readyReplicas: count.optional().describe('Number of ValidatorNodes that are Ready.'),
   updatedReplicas: count.optional().describe('Number of validators that run the current template.'),
   selector: z.string().max(1024).optional().describe('Label selector of the pods, for kubectl scale and autoscalers.'),

@@ -1,5 +1,6 @@
 # Alerts of Murmuration, as a rule file of Prometheus. With the Prometheus operator, set metrics.prometheusRule.enabled of the Helm chart.
 # Series of objects are aggregated by max, since another operator may have led a moment ago.
+# Alerts about models and shards are silent while their network is scaled to zero, and for five minutes more, in which the validators start.
 groups:
   - name: murmuration-operator
     rules:
@@ -158,7 +159,7 @@ groups:
           runbook: docs/runbooks.md#murmurationsignerrefuses
       - alert: MurmurationQuorumLost
         expr: >-
-          max by (namespace, network, model) (murmuration_model_quorum_bool) == 0
+          max by (namespace, network, model) (murmuration_model_quorum_bool) == 0 unless on (namespace, network) max_over_time(murmuration_network_scaled_to_zero_bool[5m]) == 1
         for: 5m
         labels:
           severity: critical
@@ -168,7 +169,7 @@ groups:
           runbook: docs/runbooks.md#murmurationquorumlost
       - alert: MurmurationNoNewVersion
         expr: >-
-          time() - max by (namespace, network, model) (murmuration_version_timestamp_seconds) > 3600 and max by (namespace, network, model) (delta(murmuration_model_updates[1h])) > 0
+          time() - max by (namespace, network, model) (murmuration_version_timestamp_seconds) > 3600 and max by (namespace, network, model) (delta(murmuration_model_updates[1h])) > 0 unless on (namespace, network) max_over_time(murmuration_network_scaled_to_zero_bool[5m]) == 1
         for: 5m
         labels:
           severity: warning
@@ -200,7 +201,7 @@ groups:
     rules:
       - alert: MurmurationModelNotLearning
         expr: >-
-          max by (namespace, network, model) (delta(murmuration_model_updates[15m])) <= 0 unless max by (namespace, network, model) (murmuration_model_converged_bool) == 1
+          max by (namespace, network, model) (delta(murmuration_model_updates[15m])) <= 0 unless max by (namespace, network, model) (murmuration_model_converged_bool) == 1 unless on (namespace, network) max_over_time(murmuration_network_scaled_to_zero_bool[5m]) == 1
         for: 15m
         labels:
           severity: warning
@@ -210,7 +211,7 @@ groups:
           runbook: docs/runbooks.md#murmurationmodelnotlearning
       - alert: MurmurationAccuracyFell
         expr: >-
-          max by (namespace, network, model) (max_over_time(murmuration_model_accuracy_ratio{network!=""}[1d])) - max by (namespace, network, model) (murmuration_model_accuracy_ratio{network!=""}) > 0.05
+          max by (namespace, network, model) (max_over_time(murmuration_model_accuracy_ratio{network!=""}[1d])) - max by (namespace, network, model) (murmuration_model_accuracy_ratio{network!=""}) > 0.05 unless on (namespace, network) max_over_time(murmuration_network_scaled_to_zero_bool[5m]) == 1
         for: 15m
         labels:
           severity: warning
@@ -220,7 +221,7 @@ groups:
           runbook: docs/runbooks.md#murmurationaccuracyfell
       - alert: MurmurationModelsDrift
         expr: >-
-          max by (namespace, network, model) (murmuration_model_divergence_ratio{network!=""}) > 0.5
+          max by (namespace, network, model) (murmuration_model_divergence_ratio{network!=""}) > 0.5 unless on (namespace, network) max_over_time(murmuration_network_scaled_to_zero_bool[5m]) == 1
         for: 30m
         labels:
           severity: warning
@@ -230,7 +231,7 @@ groups:
           runbook: docs/runbooks.md#murmurationmodelsdrift
       - alert: MurmurationShardLost
         expr: >-
-          max by (namespace, shard) (murmuration_shard_replicas{state="available"}) == 0 and max by (namespace, shard) (murmuration_shard_chunks{state="wanted"}) > 0
+          max by (namespace, shard) (murmuration_shard_replicas{state="available"}) == 0 and max by (namespace, shard) (murmuration_shard_chunks{state="wanted"}) > 0 unless on (namespace, shard) max_over_time(murmuration_shard_scaled_to_zero_bool[5m]) == 1
         for: 1m
         labels:
           severity: critical
@@ -240,7 +241,7 @@ groups:
           runbook: docs/runbooks.md#murmurationshardlost
       - alert: MurmurationShardUnderReplicated
         expr: >-
-          max by (namespace, shard) (murmuration_shard_replicas{state="available"}) < max by (namespace, shard) (murmuration_shard_replicas{state="wanted"})
+          max by (namespace, shard) (murmuration_shard_replicas{state="available"}) < max by (namespace, shard) (murmuration_shard_replicas{state="wanted"}) unless on (namespace, shard) max_over_time(murmuration_shard_scaled_to_zero_bool[5m]) == 1
         for: 15m
         labels:
           severity: warning

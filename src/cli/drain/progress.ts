@@ -26,6 +26,7 @@ export function drainState(node: ValidatorNode): DrainState {
     return { namespace, name, phase: 'waiting', message: 'Waiting for the operator.' };
   }
   const { status, reason, message } = condition;
-  const phase = status === 'True' ? 'drained' : unplaceable.has(reason) ? 'stuck' : 'waiting';
+  const isStopped = findCondition(node, NODE_CONDITIONS.PodReady)?.reason === REASONS.ScaledToZero;
+  const phase = status === 'True' ? 'drained' : isStopped || unplaceable.has(reason) ? 'stuck' : 'waiting';
   return { namespace, name, phase, message };
 }

@@ -144,7 +144,9 @@ async function reconcileFleet(
     context.events.record(after.fleet, { type: 'Warning', reason, action: 'Apply', note: message });
     return { requeueAfterMs: RETRY_MS };
   }
-  const waits = [afterMs, isInProgress(status) ? LOOK_MS : undefined].filter((wait) => wait !== undefined);
+  const waits = [afterMs, after.fleet.spec.replicas > 0 && isInProgress(status) ? LOOK_MS : undefined].filter(
+    (wait) => wait !== undefined,
+  );
   return waits.length === 0 ? {} : { requeueAfterMs: Math.min(...waits) };
 }
 

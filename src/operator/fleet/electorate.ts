@@ -5,6 +5,7 @@ import { REPLACE_POD } from '../labels.ts';
 import { isConvicted, minimumVotersOf, trustedVoters } from '../network/weights.ts';
 import { podHashOf } from '../node/children/pod.ts';
 import { isPodReady } from '../node/pod-state.ts';
+import { isStopped } from '../node/stopped.ts';
 import type { Action } from '../reconcile/action.ts';
 import { lookup } from '../watch/watched.ts';
 import type { Electorate, Voter } from './votes.ts';
@@ -66,7 +67,10 @@ function isSilent({ status }: ValidatorNode, now: number): boolean {
 
 /** Whether the charter gives it a vote: see membersOf in network/plan.ts. */
 const hasVote = ({ metadata, status }: ValidatorNode): boolean =>
-  metadata.deletionTimestamp === undefined && status?.peerId !== undefined && status.stake?.reserved === true;
+  metadata.deletionTimestamp === undefined &&
+  status?.peerId !== undefined &&
+  status.stake?.reserved === true &&
+  !isStopped({ metadata, status });
 
 function voterOf(
   stores: Stores,

@@ -1,5 +1,6 @@
 import type { EventNote } from '../../kube/index.ts';
 import { ValidatorNode } from '../kinds.ts';
+import { mustStop } from '../node/stopped.ts';
 import type { Action } from '../reconcile/action.ts';
 import type { FleetWorld } from './world.ts';
 
@@ -14,7 +15,10 @@ export function eventOf(action: Action, { members }: Pick<FleetWorld, 'members'>
   if (action.do !== 'apply') return undefined;
   const { metadata, spec } = action.object as ValidatorNode;
   const { name } = metadata;
-  if (!members.some(({ node }) => node.metadata.name === name)) return event('ValidatorCreated', `Created ${name}.`);
+  const before = members.find(({ node }) => node.metadata.name === name)?.node;
+  if (before === undefined) return event('ValidatorCreated', `Created ${name}.`);
+  if (mustStop({ metadata })) return event('ValidatorStopped', `Stopping ${name}. Its volume and keys are kept.`);
+  if (mustStop(before) && !spec.cordon) return event('ValidatorStarted', `Starting ${name} again.`);
   if (spec.cordon)
     return event(
       'ValidatorCordoned',

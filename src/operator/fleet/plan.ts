@@ -1,7 +1,8 @@
 import { isTrue, LABELS, maxUnavailableOf, NODE_CONDITIONS, nodeName, ordinalOf } from '../../api/index.ts';
 import { type Existing, keyOf, mergePatchOf } from '../../kube/index.ts';
 import { type ValidatorFleet, ValidatorNode } from '../kinds.ts';
-import { CORDONED_BY_FLEET } from '../labels.ts';
+import { CORDONED_BY_FLEET, SCALED_TO_ZERO } from '../labels.ts';
+import { mustStop } from '../node/stopped.ts';
 import type { Action } from '../reconcile/action.ts';
 import { planAdoption } from './adoption.ts';
 import { buildNode } from './children/node.ts';
@@ -14,7 +15,7 @@ import type { FleetMember, FleetWorld } from './world.ts';
 /**
  * The next actions for one fleet. Missing validators are created up to {@link MOST_NEW} at a time. Surplus ones are deleted
  * one by one, from the highest ordinal, after they were drained. Others are updated as maxUnavailable allows, broken ones
- * first.
+ * first. A fleet that is scaled to zero deletes none: it stops them, since no validator would be left to hold what they have learned.
  *
  * Invariants (test/unit/operator/fleet/plan.test.ts): an update replaces a running pod only while fewer than maxUnavailable
  * validators are unavailable, and two thirds of the voting weight and a copy of each chunk stay online; a validator is deleted
@@ -106,13 +107,15 @@ export function surplus({ fleet, members }: FleetWorld): readonly FleetMember[] 
   return members.filter(({ node }) => !isWanted(fleet, node)).sort((a, b) => ordinal(b) - ordinal(a));
 }
 
+/** After a time at zero, surplus validators are started too: they may hold the only copies of chunks, and still have a vote. */
 function planShrink(world: FleetWorld): readonly Action[] {
   const leaving = surplus(world).filter(({ node }) => node.metadata.deletionTimestamp === undefined);
+  const isZero = world.fleet.spec.replicas === 0;
   const actions: Action[] = leaving
-    .filter(({ node }) => !node.spec.cordon)
+    .filter(({ node }) => !node.spec.cordon || mustStop(node) !== isZero)
     .map(({ node }) => ({ do: 'apply', kind: ValidatorNode, object: cordoned(world, node) }));
   const [highest] = leaving;
-  if (highest?.node.spec.cordon && isDrained(highest.node)) {
+  if (!isZero && highest?.node.spec.cordon && !mustStop(highest.node) && isDrained(highest.node)) {
     actions.push({ do: 'delete', kind: ValidatorNode, key: keyOf(highest.node), uid: highest.node.metadata.uid });
   }
   return actions;
@@ -122,10 +125,12 @@ function planShrink(world: FleetWorld): readonly Action[] {
 const isDrained = (node: ValidatorNode): boolean =>
   isTrue(node, NODE_CONDITIONS.Drained) && node.status?.observedGeneration === node.metadata.generation;
 
-/** The validator with `cordon` set and everything else unchanged, so that its pod is not replaced. */
+/** The validator with `cordon` set, and stopped if the fleet is at zero. All else is unchanged, so that its pod is not replaced. */
 function cordoned({ fleet }: FleetWorld, node: Existing<ValidatorNode>): ValidatorNode {
   const built = buildNode(fleet, ordinalOf(fleet.metadata.name, node.metadata.name) ?? 0);
-  const { labels, annotations } = node.metadata;
+  const { labels } = node.metadata;
+  const { [SCALED_TO_ZERO]: _, ...others } = node.metadata.annotations ?? {};
+  const annotations = fleet.spec.replicas === 0 ? { ...others, [SCALED_TO_ZERO]: 'true' } : others;
   const { paused, ...spec } = node.spec;
   return annotated(
     {
@@ -134,7 +139,7 @@ function cordoned({ fleet }: FleetWorld, node: Existing<ValidatorNode>): Validat
         ...built.metadata,
         name: node.metadata.name,
         ...(labels === undefined ? {} : { labels }),
-        ...(annotations === undefined ? {} : { annotations }),
+        annotations,
       },
       spec: { ...spec, cordon: true } as ValidatorNode['spec'],
     },

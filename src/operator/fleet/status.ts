@@ -10,6 +10,8 @@ import {
   type ValidatorFleetStatus,
 } from '../../api/index.ts';
 import type { ValidatorFleet, ValidatorNode } from '../kinds.ts';
+import { DELETION_WARNING } from '../node/drain.ts';
+import { isStopped } from '../node/stopped.ts';
 import { type Judgement, judged, kstatusOf, no, yes } from '../reconcile/conditions.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import { templateHash } from './children/node.ts';
@@ -21,6 +23,9 @@ import type { FleetWorld } from './world.ts';
 /** Reasons why a validator cannot be drained. */
 const CANNOT_DRAIN = [REASONS.UnderReplicated, REASONS.CapacityExceeded] as const;
 
+/** Reasons of a validator that is about to start. */
+const STARTING: ReadonlySet<string> = new Set([REASONS.Pending, REASONS.InProgress, REASONS.ScaledToZero]);
+
 /** The status of a ValidatorFleet. */
 export function fleetStatus(world: FleetWorld, refused: readonly Refusal[] = []): ValidatorFleetStatus {
   const { fleet, members, now } = world;
@@ -29,12 +34,13 @@ export function fleetStatus(world: FleetWorld, refused: readonly Refusal[] = [])
   const conditions = judged(fleet.status?.conditions, judgements, fleet.metadata.generation, now);
   const target = templateHash(fleet);
   const converged = judgements.some(({ type, status }) => type === 'Converged' && status === 'True');
-  const current = converged ? target : fleet.status?.currentVersion;
+  const present = members.filter(({ node }) => !isStopped(node));
+  const current = converged && present.length === members.length ? target : fleet.status?.currentVersion;
   return {
     ...(fleet.metadata.generation === undefined ? {} : { observedGeneration: fleet.metadata.generation }),
     ready: readyText(conditions.find(({ type }) => type === 'Ready')),
     conditions,
-    replicas: members.length,
+    replicas: present.length,
     readyReplicas: members.filter(({ node }) => isTrue(node, NODE_CONDITIONS.Ready)).length,
     updatedReplicas: updatedOf(world),
     ...largestVolume(members.map(({ node }) => node)),
@@ -54,11 +60,15 @@ function largestVolume(nodes: readonly ValidatorNode[]): Pick<ValidatorFleetStat
   return volumeSize === undefined ? {} : { volumeSize };
 }
 
-/** Number of validators that run what the spec asks for. */
+/** Number of validators that run what the spec asks for, and whose status is about that spec. */
 function updatedOf(world: FleetWorld): number {
   const { states, target } = rolloutOf(world);
-  return states.filter(({ revision, current, settled }) => revision === target && current && settled).length;
+  return states.filter(
+    ({ node, revision, current, settled }) => revision === target && current && settled && isObserved(node),
+  ).length;
 }
+
+const isObserved = ({ metadata, status }: ValidatorNode): boolean => status?.observedGeneration === metadata.generation;
 
 /** Every condition of a ValidatorFleet, Ready first. */
 function judgeFleet(
@@ -67,9 +77,12 @@ function judgeFleet(
   refused: readonly Refusal[] = [],
 ): readonly Judgement[] {
   const { fleet } = world;
-  const converged = judgeConverged(world, all);
+  const converged = fleet.spec.replicas === 0 ? judgeZero('Converged', world) : judgeConverged(world, all);
   const ready = judgeReady(world, all, refused);
-  return [ready, judgeProgressing(fleet, ready, converged), converged, ...kstatusOf(ready)];
+  const progressing = judgeProgressing(fleet, ready, converged);
+  // Validators that are ready with the earlier spec must not tell Helm or Flux that the new one is rolled out.
+  const isRolling = ready.status === 'True' && progressing.status === 'True';
+  return [ready, progressing, converged, ...kstatusOf(isRolling ? converged : ready)];
 }
 
 function judgeProgressing(fleet: ValidatorFleet, ready: Judgement, converged: Judgement): Judgement {
@@ -93,10 +106,11 @@ function judgeReady(world: FleetWorld, all: readonly MemberState[], [refusal]: r
     return no(
       'Ready',
       REASONS.NameTaken,
-      `ValidatorNode ${clash} exists, but does not belong to this fleet. Delete it, or create a new fleet with another name or ordinals.start.`,
+      `ValidatorNode ${clash} exists, but does not belong to this fleet. Create a new fleet with another name or ordinals.start, or delete that ValidatorNode. ${DELETION_WARNING}`,
     );
   }
   if (refusal !== undefined) return no('Ready', refusal.reason, refusal.message);
+  if (replicas === 0) return judgeZero('Ready', world);
   if (all.length < replicas) return no('Ready', REASONS.InProgress, `${all.length} of ${replicas} validators exist.`);
   const leaving = surplus(world);
   const down = all.filter(({ node }) => !isTrue(node, NODE_CONDITIONS.Ready));
@@ -107,7 +121,7 @@ function judgeReady(world: FleetWorld, all: readonly MemberState[], [refusal]: r
     const reason = down
       .map(({ node }) => findCondition(node, NODE_CONDITIONS.Ready))
       .map((condition) => Object.values(REASONS).find((one) => one === condition?.reason))
-      .find((one) => one !== undefined && one !== REASONS.Pending && one !== REASONS.InProgress);
+      .find((one) => one !== undefined && !STARTING.has(one));
     return no(
       'Ready',
       reason ?? REASONS.ValidatorsNotReady,
@@ -124,6 +138,26 @@ function judgeReady(world: FleetWorld, all: readonly MemberState[], [refusal]: r
   const stopped = judgeStopped('Ready', world);
   if (stopped !== undefined) return stopped;
   return yes('Ready', REASONS.Reconciled, `${replicas} of ${replicas} validators are ready.`);
+}
+
+/** A fleet without replicas is as its spec says once all its pods have stopped. */
+function judgeZero(type: 'Ready' | 'Converged', { members }: FleetWorld): Judgement {
+  const running = members.map(({ node }) => node).filter((node) => !isStopped(node));
+  if (running.length === 0) {
+    if (members.length === 0) return yes(type, REASONS.Reconciled, 'The fleet has no validators.');
+    return yes(type, REASONS.ScaledToZero, 'All validators are stopped. Their volumes and keys are kept.');
+  }
+  const count = `${running.length} of ${members.length} validators have not stopped yet.`;
+  const paused = running.find(({ spec }) => spec.paused);
+  if (paused !== undefined)
+    return no(type, REASONS.Paused, `${count} ${paused.metadata.name} is paused: set its spec.paused to false.`);
+  for (const node of running) {
+    const why = [NODE_CONDITIONS.PodReady, NODE_CONDITIONS.Drained]
+      .map((one) => findCondition(node, one))
+      .find((one) => one?.reason === REASONS.NodeLost || one?.reason === REASONS.Draining);
+    if (why !== undefined) return no(type, REASONS.InProgress, `${count} ${node.metadata.name}: ${why.message}`);
+  }
+  return no(type, REASONS.InProgress, count);
 }
 
 /** What has stopped the update, and how to go on; undefined if nothing has. */

@@ -34,6 +34,19 @@ export function fleetMetrics(gauges: Gauges) {
     help: 'Number of members in the current charter.',
     labels: ['namespace', 'network'],
   });
+  const atZero = gauges.add({
+    name: 'murmuration_network_scaled_to_zero_bool',
+    help: '1 if all validators of the network are stopped because their fleets are scaled to zero, else 0.',
+    labels: ['namespace', 'network'],
+  });
+  const shardsAtZero = gauges.facts(
+    {
+      name: 'murmuration_shard_scaled_to_zero_bool',
+      help: '1 for each shard of a network that is scaled to zero. Absent for other shards.',
+    },
+    ['namespace', 'network'],
+    ['shard'],
+  );
   return {
     /** Called after each reconcile of a ValidatorFleet. */
     observeFleet({ metadata, spec }: ValidatorFleet, status: ValidatorFleetStatus): void {
@@ -61,10 +74,20 @@ export function fleetMetrics(gauges: Gauges) {
       charterSeq.set({ namespace, network }, seq);
       members.set({ namespace, network }, count);
     },
+    /** Called after each reconcile of a network. @param shards names of its shards if it is scaled to zero, else undefined */
+    observeScaledToZero(namespace: string, network: string, shards: readonly string[] | undefined): void {
+      atZero.set({ namespace, network }, shards === undefined ? 0 : 1);
+      shardsAtZero.set(
+        { namespace, network },
+        (shards ?? []).map((shard) => ({ shard })),
+      );
+    },
     /** Removes the series of a network without validators and models. */
     forgetNetwork(namespace: string, network: string): void {
       charterSeq.remove({ namespace, network });
       members.remove({ namespace, network });
+      atZero.remove({ namespace, network });
+      shardsAtZero.set({ namespace, network }, []);
     },
   };
 }

@@ -1,6 +1,7 @@
 import { isTrue, type ValidatorNodeStatus } from '../../api/index.ts';
 import type { ValidatorNode } from '../kinds.ts';
 import { type Heard, isFresh } from '../network/heard.ts';
+import { isStopped } from '../node/stopped.ts';
 import { type Gauges, set } from './gauges.ts';
 import { UNMET_HELP, unmetConditions } from './unmet-conditions.ts';
 
@@ -63,7 +64,7 @@ export function nodeMetrics(gauges: Gauges) {
     labels: ofNode,
   });
 
-  /** Removes the series of a deleted validator. */
+  /** Removes the series of a validator that is deleted, or stopped because its fleet is scaled to zero. */
   const forgetNode = (namespace: string, network: string, validator: string): void => {
     const labels = { namespace, network, validator };
     for (const one of [ready, doubleVote, peers, reportedAt]) one.remove(labels);
@@ -77,7 +78,7 @@ export function nodeMetrics(gauges: Gauges) {
     /** Called after each reconcile of a ValidatorNode. */
     observeNode({ metadata, spec }: ValidatorNode, status: ValidatorNodeStatus): void {
       const { namespace = '', name, deletionTimestamp } = metadata;
-      if (deletionTimestamp !== undefined) {
+      if (deletionTimestamp !== undefined || isStopped({ metadata, status })) {
         forgetNode(namespace, spec.network, name);
         return;
       }
@@ -90,8 +91,8 @@ export function nodeMetrics(gauges: Gauges) {
       for (const state of CHUNKS) set(chunks, { ...labels, state }, status.chunks?.[state]);
     },
     /** Called for each validator that has reported, before the metrics are returned. @param now unix ms */
-    observeHeard({ metadata, spec }: ValidatorNode, heard: Heard, now: number): void {
-      if (metadata.deletionTimestamp !== undefined) return;
+    observeHeard({ metadata, spec, status }: ValidatorNode, heard: Heard, now: number): void {
+      if (metadata.deletionTimestamp !== undefined || isStopped({ metadata, status })) return;
       const labels = { namespace: metadata.namespace ?? '', network: spec.network, validator: metadata.name };
       peers.set(labels, isFresh(heard, now) ? heard.report.peers : 0);
       reportedAt.set(labels, heard.at / 1000);

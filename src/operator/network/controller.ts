@@ -16,6 +16,7 @@ import type { Authority } from '../authority/keeper.ts';
 import type { Dependencies } from '../dependencies.ts';
 import { Model, ModelShard, StakeKeyReservation, ValidatorNode } from '../kinds.ts';
 import { isOwnKey, keySecretName } from '../node/children/key-secret.ts';
+import { areAllStopped } from '../node/stopped.ts';
 import { throttled } from '../reconcile/throttle.ts';
 import { lookup, relevant, watched } from '../watch/watched.ts';
 import { buildRecord, type CharterRecord, isCharterRecord, readRecord } from './charter-record.ts';
@@ -109,6 +110,8 @@ async function reconcileNetwork(context: ReconcileContext, deps: Dependencies): 
   wakeNewMembers(deps, namespace, network, charter);
   await deps.overlays.publish(network, current, authority);
   deps.metrics.observeNetwork(namespace, name, charter.seq, charter.members.length);
+  const shards = world.shards.map(({ metadata }) => metadata.name);
+  deps.metrics.observeScaledToZero(namespace, name, areAllStopped(nodes) ? shards : undefined);
   const isConnected = deps.overlays.dial(network, dialable(world));
   if (!isConnected || current.isVotingChanging) return { requeueAfterMs: DIAL_MS };
   const now = deps.now();

@@ -4,6 +4,7 @@ import type { ConfigMap, Pod } from '../../kube/index.ts';
 import { type Charter, type CharterModel, type Member, maxModelLabels, type Placement } from '../../overlay/index.ts';
 import type { Model, ModelShard, ValidatorNode } from '../kinds.ts';
 import { isPodReady } from '../node/pod-state.ts';
+import { withdrawn } from '../node/stopped.ts';
 import { digestOf } from '../reconcile/digest.ts';
 import { isOutdated, type RecordedCharter } from './renewal.ts';
 import { MAX_USERS, usersOf } from './users.ts';
@@ -80,16 +81,19 @@ export function planCharter(world: NetworkWorld): CharterPlan {
 /** Adds the voting sets of each model to a charter. */
 function withVoting(
   content: CharterContent,
-  { recorded, voters }: Pick<NetworkWorld, 'recorded' | 'voters'>,
+  { recorded, voters, nodes }: Pick<NetworkWorld, 'recorded' | 'voters' | 'nodes'>,
 ): { readonly content: CharterContent; readonly sets: VotingPlan['sets']; readonly isVotingChanging: boolean } {
   const { models, members } = content;
   const validators = members.filter(({ role }) => role === 'validator');
-  const { voting, sets, isChanging } = planVoting({ models, validators, recorded, ...voters });
+  // Their keys stay reserved, but they get no pod before a later charter, which has the new voting sets.
+  const resting = new Set([...withdrawn(nodes)].map(({ status }) => status?.stake?.publicKey));
+  const isStopped = (stakeKey: string): boolean => resting.has(stakeKey) || voters.isStopped(stakeKey);
+  const { voting, sets, isChanging } = planVoting({ models, validators, recorded, ...voters, isStopped });
   const withEntries = models.map((model) => {
     const entries = voting.get(model.uid);
     return entries === undefined ? model : { ...model, voting: entries };
   });
-  return { content: { ...content, models: withEntries }, sets, isVotingChanging: isChanging };
+  return { content: { ...content, models: withEntries }, sets, isVotingChanging: isChanging && validators.length > 0 };
 }
 
 /** The content of the charter. Everything is sorted, so that equal input gives equal bytes. */
@@ -130,11 +134,12 @@ const MOST_MEMBERS = 2000;
 function membersOf({ nodes, users, nowSeconds, operator }: NetworkWorld): readonly Member[] {
   const seen = new Set<string>([operator]);
   const validators: Member[] = [];
+  const stopped = withdrawn(nodes);
   for (const { node, pod, hasOwnKey } of [...nodes].sort((a, b) => byAge(a.node, b.node))) {
     const { peerId, stake } = node.status ?? {};
     // A validator becomes a member before its pod is created, and stops being one when its pod is finally deleted.
     if (peerId === undefined || stake?.publicKey === undefined || !stake.reserved || isLeaving(node, pod)) continue;
-    if (seen.has(peerId)) continue;
+    if (seen.has(peerId) || stopped.has(node)) continue;
     seen.add(peerId);
     validators.push(memberOf(node, peerId, stake.publicKey, hasOwnKey));
   }

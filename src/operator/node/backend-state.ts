@@ -1,4 +1,4 @@
-import { NODE_CONDITIONS, REASONS } from '../../api/index.ts';
+import { findCondition, NODE_CONDITIONS, REASONS } from '../../api/index.ts';
 import { type Judgement, no, unknown, yes } from '../reconcile/conditions.ts';
 import { gpuAskedBy } from './gpu.ts';
 import type { NodeWorld } from './world.ts';
@@ -19,7 +19,11 @@ export function judgeBackend({ node, pod, heard }: Pick<NodeWorld, 'node' | 'pod
       `The pod gets a GPU (${askedBy}) that it does not use, because spec.backend is cpu. Remove one of the two.`,
     );
   }
-  const backend = heard?.report.backend ?? node.status?.backend ?? 'none';
+  // The recorded backend may be that of an earlier pod, with another image or without a GPU.
+  const isRecorded =
+    pod?.metadata.uid === node.status?.podUid &&
+    findCondition(node, NODE_CONDITIONS.Connected)?.reason !== REASONS.NoReports;
+  const backend = heard?.report.backend ?? (isRecorded ? node.status?.backend : undefined) ?? 'none';
   if (backend === 'none') return unknown(TYPE, REASONS.Pending, 'The validator has not started to train yet.');
   if (backend === 'tensorflow-gpu') return yes(TYPE, REASONS.Reconciled, 'The validator trains on a GPU.');
   const problem = `A GPU was asked for (${askedBy}), but the validator trains on the CPU (backend ${backend})`;

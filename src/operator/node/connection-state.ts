@@ -2,13 +2,31 @@ import { findCondition, NODE_CONDITIONS, REASONS } from '../../api/index.ts';
 import { clockAhead, type Heard, isFresh } from '../network/heard.ts';
 import { type Judgement, no, yes } from '../reconcile/conditions.ts';
 import { kept } from '../reconcile/reported-conditions.ts';
+import { mustStop } from './stopped.ts';
 import type { NodeWorld } from './world.ts';
 
 /** A validator that has just started has this long to connect to others. ms */
 const CONNECTING_MS = 10_000;
 
+const NOT_YET = 'The validator has not reported to the operator yet. If this lasts, see the logs of its pod.';
+
+/** Whether the pod that has reported last is gone. What it has said may be about an earlier spec. */
+export function isReporterGone({ node, pod, heard, now }: NodeWorld): boolean {
+  if (pod === undefined && mustStop(node)) return true;
+  const recorded = node.status?.podUid;
+  if (pod !== undefined && recorded !== undefined && recorded !== pod.metadata.uid) return true;
+  // The condition became False when the new pod was first seen. Both times are on the operator's clock, unlike those of pods.
+  const connected = findCondition(node, NODE_CONDITIONS.Connected);
+  if (heard === undefined || connected?.reason !== REASONS.NoReports) return false;
+  const since = Date.parse(connected.lastTransitionTime);
+  return heard.at < since && since <= now && isFresh(heard, now);
+}
+
 /** Condition Connected: whether the validator reports, and is connected to others. */
-export function judgeConnected({ node, heard, now, listening, others }: NodeWorld): Judgement {
+export function judgeConnected(world: NodeWorld): Judgement {
+  const { node, pod, heard, now, listening, others } = world;
+  if (pod === undefined && mustStop(node)) return no('Connected', REASONS.NoReports, 'The validator is stopped.');
+  if (isReporterGone(world)) return no('Connected', REASONS.NoReports, NOT_YET);
   if (isFresh(heard, now)) {
     const { peers } = heard.report;
     if (peers > 0 || others === 0)
@@ -26,9 +44,7 @@ export function judgeConnected({ node, heard, now, listening, others }: NodeWorl
   return no(
     'Connected',
     REASONS.NoReports,
-    ever
-      ? 'The validator has stopped reporting. See the logs of its pod.'
-      : 'The validator has not reported to the operator yet. If this lasts, see the logs of its pod.',
+    ever ? 'The validator has stopped reporting. See the logs of its pod.' : NOT_YET,
   );
 }
 

@@ -34,6 +34,7 @@ import { observeNode } from './observe.ts';
 import { isOurs } from './ownership.ts';
 import { planNode, whyUpdateWaits } from './plan.ts';
 import { nodeStatus } from './status.ts';
+import { mustStop } from './stopped.ts';
 import { STRAY_EVERY_MS } from './stray-pod.ts';
 import type { NodeWorld } from './world.ts';
 
@@ -193,7 +194,7 @@ async function reasonToReplace(
   actions: readonly Action[],
 ): Promise<string> {
   const isReplaced = actions.some((action) => action.do === 'delete' && action.kind === Pod);
-  if (!isReplaced || node.metadata.deletionTimestamp !== undefined) return '';
+  if (!isReplaced || node.metadata.deletionTimestamp !== undefined || mustStop(node)) return '';
   if (pod?.status?.phase === 'Failed') return `which has failed. ${pod.status.message ?? ''}`.trim();
   if (reservation !== undefined && !isReservedFor(reservation, node))
     return 'because it may no longer use its stake key.';
@@ -219,9 +220,10 @@ function recordEvent({ events }: ReconcileContext, { node }: NodeWorld, action: 
   } else if (action.do === 'create' && action.kind === Pod) {
     say('PodCreated', 'CreatePod', `Created pod ${action.object.metadata.name}.`);
   } else if (action.do === 'delete' && action.kind === Pod) {
-    if (node.metadata.deletionTimestamp === undefined)
-      say('PodReplaced', 'DeletePod', `Replacing the pod ${whyReplaced}`);
-    else say('PodStopped', 'DeletePod', 'Stopped the pod because the ValidatorNode is being deleted.');
+    if (node.metadata.deletionTimestamp !== undefined)
+      say('PodStopped', 'DeletePod', 'Stopped the pod because the ValidatorNode is being deleted.');
+    else if (mustStop(node)) say('PodStopped', 'DeletePod', 'Stopped the pod because the fleet is scaled to zero.');
+    else say('PodReplaced', 'DeletePod', `Replacing the pod ${whyReplaced}`);
   }
 }
 

@@ -2,11 +2,16 @@ import { ANNOTATIONS, findCondition, REASONS } from '../../api/index.ts';
 import type { ModelShard } from '../kinds.ts';
 import { type Judgement, no, yes } from '../reconcile/conditions.ts';
 import { isCertified, isWanted } from '../shard/holders.ts';
+import { mustStop } from './stopped.ts';
 import type { NodeWorld } from './world.ts';
+
+/** Follows every advice to delete a ValidatorNode. */
+export const DELETION_WARNING =
+  'Deleting a ValidatorNode deletes its keys and its volume, with all that only it holds, unless its storage.retain is Retain.';
 
 /** Whether other validators hold everything that a validator holds. */
 export interface Drain {
-  /** Its pod may be deleted. Meaningful only while the ValidatorNode is being deleted. */
+  /** Its pod may be deleted. Meaningful only while the ValidatorNode is being deleted, or its fleet is scaled to zero. */
   readonly mayGo: boolean;
   readonly condition: Judgement;
 }
@@ -14,7 +19,8 @@ export interface Drain {
 /**
  * A validator is drained once every shard that it holds has all its replicas on others. A cordoned validator waits for that
  * without limit, and stays if there is no other place. One that is being deleted can also go when every other validator that
- * can hold its shards does, even if these are too few, or when a user sets the skip-drain annotation.
+ * can hold its shards does, even if these are too few, or when a user sets the skip-drain annotation. The same holds for
+ * one that is stopped, whose copies stay on its volume.
  */
 export function drainOf(world: NodeWorld): Drain {
   const { node, holding, namespaceTerminating } = world;
@@ -35,7 +41,13 @@ export function drainOf(world: NodeWorld): Drain {
   const open = all.filter(({ isDone }) => !isDone);
   const mayGo = open.length === 0 || annotations?.[ANNOTATIONS.skipDrain] === uid;
   const unplaceable = all.filter(({ isShort }) => isShort).map(({ shard }) => shard);
-  if (unplaceable.length > 0 && (open.length === 0 || !isDeleted)) {
+  const isStopping = mustStop(node) && !isDeleted;
+  if (isStopping && (mayGo || world.pod === undefined)) {
+    const message =
+      'The fleet is scaled to zero. The chunks stay on the volume, and others cannot fetch them until it is scaled up.';
+    return { mayGo, condition: no('Drained', REASONS.Reconciled, message) };
+  }
+  if (unplaceable.length > 0 && (open.length === 0 || !(isDeleted || isStopping))) {
     return { mayGo, condition: no('Drained', ...whyUnplaceable(unplaceable)) };
   }
   const waiting = open.length === 0 ? all.map(({ shard }) => shard.metadata.name) : open.map(progressText);
@@ -78,6 +90,8 @@ function handoverOf(shard: ModelShard, name: string): Handover {
 const progressText = ({ shard, whole, others }: Handover): string =>
   `${shard.metadata.name} (${whole} of ${Math.max(others, shard.spec.replicas)} hold it)`;
 
+const BY_DELETION = `To continue with fewer replicas, delete this ValidatorNode. ${DELETION_WARNING}`;
+
 function whyUnplaceable(shards: readonly ModelShard[]): readonly ['UnderReplicated' | 'CapacityExceeded', string] {
   const names = shards.map((shard) => shard.metadata.name).join(', ');
   const full = shards.find((shard) => findCondition(shard, 'Ready')?.reason === REASONS.CapacityExceeded);
@@ -85,12 +99,12 @@ function whyUnplaceable(shards: readonly ModelShard[]): readonly ['UnderReplicat
     return [
       REASONS.CapacityExceeded,
       `Other validators have no room for ${names}. Enlarge their storage.size, add validators, or lower shards.replicas or ` +
-        `versions.keep of the Model. To continue with fewer replicas, delete this ValidatorNode.`,
+        `versions.keep of the Model. ${BY_DELETION}`,
     ];
   }
   return [
     REASONS.UnderReplicated,
     `There are too few other validators to hold the replicas of ${names}. Add validators, or lower shards.replicas of the ` +
-      `Model. To continue with fewer replicas, delete this ValidatorNode.`,
+      `Model. ${BY_DELETION}`,
   ];
 }

@@ -2,6 +2,7 @@ import { findCondition, REASONS } from '../../api/index.ts';
 import { isFresh } from '../network/heard.ts';
 import { type Judgement, no, yes } from '../reconcile/conditions.ts';
 import { isReservedFor, revokedAt } from './children/reservation.ts';
+import { DELETION_WARNING } from './drain.ts';
 import { judgeKey } from './keys.ts';
 import type { NodeWorld } from './world.ts';
 
@@ -20,7 +21,7 @@ export function judgeKeys(world: NodeWorld): Judgement {
       'KeysReady',
       REASONS.KeyInUse,
       `ValidatorNode ${twin} already uses this identity key. Delete one of the two, or create a new ValidatorNode with ` +
-        `another Secret in spec.identity.secretRef.`,
+        `another Secret in spec.identity.secretRef. ${DELETION_WARNING}`,
     );
   }
   const taken = refused.find(({ reason, kind }) => reason === 'NameTaken' && kind === 'Secret');

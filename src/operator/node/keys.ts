@@ -2,6 +2,7 @@ import { KEY_FILE } from '../../api/index.ts';
 import type { ValidatorNode } from '../kinds.ts';
 import type { KeyKind } from '../reconcile/action.ts';
 import { isBroughtKey, keySecretName } from './children/key-secret.ts';
+import { DELETION_WARNING } from './drain.ts';
 
 /** What is known about the Secret of a key. It never contains the key itself. */
 export type KeySecret =
@@ -51,7 +52,7 @@ export function judgeKey(
       return wrong(
         'KeyMissing',
         `Secret ${name} with the ${what} of ${recorded} is missing. The operator never replaces a key that was in use. ` +
-          `Restore the Secret from a backup, or delete this ValidatorNode and create it again to start with new keys.`,
+          `Restore the Secret from a backup, or delete this ValidatorNode and create it again to start with new keys. ${DELETION_WARNING}`,
       );
     }
     if (!brought) return { is: 'toMake' };
@@ -79,7 +80,7 @@ export function judgeKey(
     return wrong(
       'KeyMalformed',
       `Secret ${name} contains another ${what} (${secret.name}) than the one in use (${recorded}). ` +
-        `Restore the Secret from a backup, or delete this ValidatorNode and create it again to use the new key.`,
+        `Restore the Secret from a backup, or delete this ValidatorNode and create it again to use the new key. ${DELETION_WARNING}`,
     );
   }
   return { is: 'ready', name: secret.name };

@@ -23,6 +23,7 @@ import { lookup } from '../watch/watched.ts';
 import { isBroughtKey, keySecretName } from './children/key-secret.ts';
 import { keyHolder } from './key-holder.ts';
 import type { KeySecret } from './keys.ts';
+import { mustStop } from './stopped.ts';
 import { confirmedBy, strayPod } from './stray-pod.ts';
 import type { NodeWorld } from './world.ts';
 
@@ -73,7 +74,7 @@ export async function observeNode(
     chartered: node.status?.peerId !== undefined && deps.chartered.has(network, node.status.peerId),
     charterTaken: deps.chartered.isNameTaken(network) ? names.charter(node.spec.network) : undefined,
     holding: lookup.heldBy(stores, namespace, name),
-    others: lookup.nodeCount(stores, namespace, node.spec.network) - 1,
+    others: lookup.runningCount(stores, namespace, node.spec.network) - (mustStop(node) ? 0 : 1),
     heard: deps.reports.heard(network, name),
     evidence: publicKey === undefined ? undefined : deps.reports.evidenceAgainst(network, publicKey),
     whyMustStay: () =>

@@ -25,6 +25,7 @@ import { drainOf } from './drain.ts';
 import { judgeKey, type KeySecret } from './keys.ts';
 import { isFromPredecessor, isLabelled, isOurs } from './ownership.ts';
 import { hasEnded, isPodReady } from './pod-state.ts';
+import { mustStop } from './stopped.ts';
 import { isVolumeTaken } from './taken-names.ts';
 import { sizeOf } from './volume-state.ts';
 import type { NodeWorld } from './world.ts';
@@ -33,6 +34,7 @@ import type { NodeWorld } from './world.ts';
  * The next actions for one validator. Order, and what each step waits for:
  *
  *     finalizer -> keys, volume, service -> reservation -> status records them -> charter contains it -> pod
+ *     fleet scaled to zero -> chunks handed over to validators that keep running -> pod gone
  *     drained -> pod gone -> volume and keys (unless retained), reservation -> finalizer
  *
  * Invariants (test/unit/operator/node/plan.test.ts): no key is created if one was recorded before; no pod exists before its
@@ -122,7 +124,7 @@ function mayRun(world: NodeWorld): boolean {
 function planPod(world: NodeWorld): readonly Action[] {
   const { node, pod, setting } = world;
   if (pod === undefined) {
-    if (setting === undefined || !mayRun(world) || !world.chartered) return [];
+    if (mustStop(node) || setting === undefined || !mayRun(world) || !world.chartered) return [];
     if (world.volume?.metadata.deletionTimestamp !== undefined || isVolumeTaken(world)) return [];
     if (world.stray !== undefined && !isProtected(world)) return [];
     return [{ do: 'create', kind: Pod, object: buildPod(node, setting) }];
@@ -130,6 +132,7 @@ function planPod(world: NodeWorld): readonly Action[] {
   // This holds on a lost node too: the pod is not replaced until it is gone, or a user confirms that it has stopped.
   if (pod.metadata.deletionTimestamp !== undefined) return confirmedGone(node, pod);
   if (!isOurs(pod, node)) return isFromPredecessor(pod, node) ? [deletion(Pod, pod)] : [];
+  if (mustStop(node) && drainOf(world).mayGo) return [deletion(Pod, pod)];
   if (hasEnded(pod)) return isPausing(world, pod) ? [] : [deletion(Pod, pod)];
   if (lostItsKey(world, pod)) return [deletion(Pod, pod)];
   if (setting === undefined || !mayRun(world)) return [];

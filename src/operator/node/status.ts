@@ -15,7 +15,7 @@ import { kept, knownReason } from '../reconcile/reported-conditions.ts';
 import { heldOf } from '../shard/held-chunks.ts';
 import { judgeBackend } from './backend-state.ts';
 import { isReservedFor } from './children/reservation.ts';
-import { judgeConnected } from './connection-state.ts';
+import { isReporterGone, judgeConnected } from './connection-state.ts';
 import { drainOf } from './drain.ts';
 import { evidenceOf, judgeTrusted } from './evidence.ts';
 import { judgeKey } from './keys.ts';
@@ -23,6 +23,7 @@ import { judgeKeys } from './keys-state.ts';
 import { whyUpdateWaits } from './plan.ts';
 import { judgeFailed } from './pod-failures.ts';
 import { judgePod } from './pod-state.ts';
+import { mustStop } from './stopped.ts';
 import { judgeStray } from './stray-pod.ts';
 import { takenName } from './taken-names.ts';
 import { isAboutSize, judgeVolume, sizeOf } from './volume-state.ts';
@@ -73,6 +74,7 @@ export function nodeStatus(
     ...(world.volume === undefined ? {} : { volumeSize: sizeOf(world.volume) }),
     // Numbers of the last report stay until there is a new one, also when the operator restarts.
     ...(report === undefined ? heardBefore(before) : heardNow(world, heard as Heard, models)),
+    ...(pod === undefined && mustStop(node) ? { peers: 0 } : {}),
     ...(chunks === undefined ? {} : { chunks }),
     ...(evidence === undefined ? {} : { evidence }),
   };
@@ -157,13 +159,14 @@ function chunksOf({ node, holding, heard }: NodeWorld): ValidatorNodeStatus['chu
 }
 
 /** Every condition of a ValidatorNode, Ready first. */
-export function judgeNode(world: NodeWorld, resting: ReadonlySet<string>): readonly Judgement[] {
+export function judgeNode(observed: NodeWorld, resting: ReadonlySet<string>): readonly Judgement[] {
+  const world = isReporterGone(observed) ? { ...observed, heard: undefined, listening: true } : observed;
   const keys = judgeKeys(world);
   const pod =
     world.stray === undefined
       ? judgeOwnPod(world)
       : judgeStray(world.node.metadata.name, world.stray, `vn ${world.node.metadata.name}`);
-  const connected = judgeConnected(world);
+  const connected = judgeConnected(observed);
   const ready = judgeReady(world, [keys, pod, connected]);
   return [
     ready,
@@ -176,11 +179,14 @@ export function judgeNode(world: NodeWorld, resting: ReadonlySet<string>): reado
     judgeVolume(world),
     judgeBackend(world),
     drainOf(world).condition,
-    ...kstatusOf(ready),
+    // Nothing is left to do for a stopped validator.
+    ...kstatusOf(ready.reason === REASONS.ScaledToZero ? { ...ready, status: 'True' } : ready),
   ];
 }
 
-function judgeOwnPod({ pod, machine, failed, now }: NodeWorld): Judgement {
+function judgeOwnPod({ node, pod, machine, failed, now }: NodeWorld): Judgement {
+  if (pod === undefined && mustStop(node))
+    return no('PodReady', REASONS.ScaledToZero, 'The fleet is scaled to zero. The volume and the keys are kept.');
   const isPausing = pod?.metadata.deletionTimestamp === undefined && failed !== undefined && failed.replaceAt > now;
   return pod !== undefined && isPausing ? judgeFailed(pod, failed) : judgePod(pod, machine);
 }

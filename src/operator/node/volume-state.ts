@@ -33,7 +33,7 @@ export function judgeVolume(world: Pick<NodeWorld, 'node' | 'volume' | 'refused'
     );
   }
   const before = findCondition(node, TYPE);
-  return before?.status === 'False'
+  return before?.status === 'False' && before.observedGeneration === node.metadata.generation
     ? no(TYPE, REASONS.VolumeNotResized, before.message)
     : unknown(TYPE, REASONS.InProgress, `The volume grows from ${has} to ${wants}.`);
 }

@@ -43,7 +43,7 @@ export interface NodeWorld {
   readonly charterTaken?: string | undefined;
   /** Shards whose status lists this validator as a holder. */
   readonly holding: readonly ModelShard[];
-  /** Number of other validators in the network. */
+  /** Number of other validators in the network, without those of fleets that are scaled to zero. */
   readonly others: number;
   /** Its last report, and how others rate it; undefined if it has not reported. */
   readonly heard: Heard | undefined;

@@ -17,6 +17,7 @@ import { Model, ModelShard, type StakeKeyReservation, type ValidatorFleet, Valid
 import { managed, STAKE_KEY } from '../labels.ts';
 import { charterLabels } from '../network/charter-record.ts';
 import { isPodReady } from '../node/pod-state.ts';
+import { mustStop } from '../node/stopped.ts';
 import { isWanted } from '../shard/holders.ts';
 import {
   trimBudget,
@@ -40,6 +41,7 @@ export const watched = {
     trim: trimNode,
     indexes: {
       network: (node) => [networkIndex(node.metadata.namespace, node.spec.network)],
+      running: (node) => (mustStop(node) ? [] : [networkIndex(node.metadata.namespace, node.spec.network)]),
       peerId: (node) =>
         node.status?.peerId === undefined ? [] : [`${node.metadata.namespace ?? ''}/${node.status.peerId}`],
       publicKey: (node) => (node.status?.stake?.publicKey === undefined ? [] : [node.status.stake.publicKey]),
@@ -94,8 +96,18 @@ export const relevant = {
   node: ({ metadata: { resourceVersion: _, ...metadata }, spec, status }: ValidatorNode) => {
     return [metadata, spec, Object.entries(status ?? {}).filter(([field]) => !NUMBERS.has(field))];
   },
-  member: ({ metadata: { deletionTimestamp }, spec: { network, stake }, status }: ValidatorNode) => {
-    return [deletionTimestamp, network, stake.amount, status?.peerId, status?.stake, status?.evidence];
+  member: (node: ValidatorNode) => {
+    const { metadata, spec, status } = node;
+    const stop = mustStop(node) && [spec.paused, findCondition(node, 'PodReady')?.reason];
+    return [
+      metadata.deletionTimestamp,
+      spec.network,
+      spec.stake.amount,
+      status?.peerId,
+      status?.stake,
+      status?.evidence,
+      stop,
+    ];
   },
   machine: (pod: Pod) => pod.spec?.nodeName,
   /** Labels of a Node, and whether it is cordoned or not responding. */
@@ -124,8 +136,9 @@ const objectIndex = networkIndex;
 export const lookup = {
   nodesOf: (stores: Stores, namespace: string, network: string) =>
     stores.of(ValidatorNode).byIndex('network', networkIndex(namespace, network)),
-  nodeCount: (stores: Stores, namespace: string, network: string) =>
-    stores.of(ValidatorNode).countByIndex('network', networkIndex(namespace, network)),
+  /** Number of validators of a network, without those of fleets that are scaled to zero. */
+  runningCount: (stores: Stores, namespace: string, network: string) =>
+    stores.of(ValidatorNode).countByIndex('running', networkIndex(namespace, network)),
   modelsOf: (stores: Stores, namespace: string, network: string) =>
     stores.of(Model).byIndex('network', networkIndex(namespace, network)),
   usersOf: (stores: Stores, namespace: string, network: string) =>

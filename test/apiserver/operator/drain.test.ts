@@ -1,7 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { FLEET_CONDITIONS, MODEL_CONDITIONS, NODE_CONDITIONS } from '../../../src/api/index.ts';
+import { PersistentVolumeClaim, Pod, Secret } from '../../../src/kube/index.ts';
 import { Model, ModelShard, ValidatorFleet, ValidatorNode } from '../../../src/operator/kinds.ts';
-import { fleet, has, model, type Stage, setStage, untilSettled } from './stage.ts';
+import { fleet, has, model, type Stage, setStage, untilSettled, versions } from './stage.ts';
 
 let stage: Stage;
 beforeEach(async () => {
@@ -94,5 +95,70 @@ describe('scale-down', () => {
     await stage.client.scale(ValidatorFleet, stage.key('flock'), 2);
     await untilSettled(stage, 'flock', 2);
     expect((await stage.get(ValidatorNode, 'flock-1'))?.spec.cordon).toBe(false);
+  });
+});
+
+describe('scaling to zero', () => {
+  const pods = async () => (await stage.client.list(Pod, { namespace: stage.namespace })).items;
+  const members = () => overlay()?.charter?.members.flatMap(({ name, role }) => (role === 'validator' ? [name] : []));
+  const scale = async (replicas: number) => {
+    await stage.client.scale(ValidatorFleet, stage.key('flock'), replicas);
+    await untilSettled(stage, 'flock', replicas);
+  };
+
+  it('stops the pods, and continues with the same keys and volumes, also after a restart of the operator', async () => {
+    await replicated(2, 2);
+    const kept = await versions(stage, [Secret, PersistentVolumeClaim]);
+    await scale(0);
+    expect(await pods()).toEqual([]);
+    await stage.restart();
+    await stage.until('the charter has no validators', async () => members()?.length === 0);
+    expect((await holders()).map(({ node }) => node)).toEqual(['flock-0', 'flock-1']);
+    await scale(2);
+    expect(await versions(stage, [Secret, PersistentVolumeClaim])).toEqual(kept);
+  });
+
+  it('starts a surplus validator with the only copy before it removes it (invariant 4)', async () => {
+    await stage.apply(fleet('flock', 2));
+    await stage.apply(model('digits', { shards: { count: 1, replicas: 1 } }));
+    await untilSettled(stage, 'flock', 2);
+    const { uid } = (await stage.get(Model, 'digits'))!.metadata;
+    const held = async (text: string) =>
+      stage.until(text, async () => (await holders()).map((one) => `${one.node} ${one.state}`).join(', ') === text);
+    await stage.client.patch(ValidatorNode, stage.key('flock-0'), { spec: { cordon: true } });
+    await versionHeldBy(uid, new Set(['flock-1']));
+    await held('flock-1 Verified');
+    await scale(0);
+    await stage.client.patch(ValidatorNode, stage.key('flock-0'), { spec: { cordon: null } });
+    await stage.client.scale(ValidatorFleet, stage.key('flock'), 1);
+    await held('flock-0 Assigned, flock-1 Draining');
+    await stage.until('both run', async () => (await pods()).length === 2);
+    await versionHeldBy(uid, new Set(['flock-0', 'flock-1']));
+    await untilSettled(stage, 'flock', 1);
+    await held('flock-0 Verified');
+  });
+
+  it('leaves the vote to another fleet of the network', async () => {
+    await stage.apply(model('digits'));
+    await stage.apply(fleet('flock', 2));
+    await stage.apply(fleet('other', 1));
+    await untilSettled(stage, 'flock', 2);
+    await untilSettled(stage, 'other', 1);
+    const { uid } = (await stage.get(Model, 'digits'))!.metadata;
+    stage.kubelet.onRunning = ({ metadata }) => {
+      const from = overlay()?.charter?.models[0]?.voting?.find(({ set }) => set === '')?.from;
+      const models = [{ uid, age: 10, loss: 0.1, accuracy: 0.9, divergence: 0.01 }];
+      overlay()?.report(metadata.name, { votes: 2, models, closed: from === undefined ? [] : [{ uid, from }] });
+    };
+    const lastSet = () => overlay()?.charter?.models[0]?.voting?.at(-1)?.set || undefined;
+    const before = await stage.until('all three vote', async () => lastSet());
+    // One change of the voting set follows another only after the heights of the first were reached.
+    stage.kubelet.onRunning = ({ metadata }) => {
+      const models = [{ uid, age: 10_000, loss: 0.1, accuracy: 0.9, divergence: 0.01 }];
+      overlay()?.report(metadata.name, { votes: 2, models });
+    };
+    await scale(0);
+    await stage.until('the other fleet votes alone', async () => (lastSet() ?? before) !== before);
+    expect(members()).toEqual(['other-0']);
   });
 });

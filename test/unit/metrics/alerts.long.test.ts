@@ -11,6 +11,23 @@ if ('why' in programs) test.skip(`the alerts (no promtool: ${programs.why})`);
 
 const AT = '100m';
 
+/** The network and the shard of the cases are scaled to zero. */
+const AT_ZERO = {
+  'murmuration_network_scaled_to_zero_bool{namespace="d",network="n"}': '1x120',
+  'murmuration_shard_scaled_to_zero_bool{namespace="d",network="n",shard="s"}': '1x120',
+};
+const SILENT_AT_ZERO = new Set(
+  [
+    'QuorumLost',
+    'NoNewVersion',
+    'ModelNotLearning',
+    'AccuracyFell',
+    'ModelsDrift',
+    'ShardLost',
+    'ShardUnderReplicated',
+  ].map((name) => `Murmuration${name}`),
+);
+
 /** A test of one alert, in the format of `promtool test rules`. */
 function ruleTest(name: string, series: AlertCase['fires'], expected: readonly object[]): object {
   return {
@@ -37,6 +54,7 @@ describe.runIf('folder' in programs)('the alerts', () => {
       const tests = [
         ruleTest(alert, fires, [{ exp_labels: { ...labels, severity: given.severity } }]),
         ruleTest(alert, silent, []),
+        ...(SILENT_AT_ZERO.has(alert) ? [ruleTest(alert, { ...fires, ...AT_ZERO }, [])] : []),
       ];
       writeFileSync(join(folder, `${alert}.json`), JSON.stringify({ groups: [{ name: alert, rules: [rule] }] }));
       const file = join(folder, `${alert}.test.json`);

@@ -50,6 +50,12 @@ export function nextPhase(
     if (phase === 'Paused' || phase === 'Canary') return begin('Rolling', { before: measurementsOf(models) });
   }
   if (phase === 'RolledBack') return upgrade;
+  if (fleet.spec.replicas === 0) {
+    // No validator runs, so the time neither proves the new revision nor counts against it.
+    if (phase === 'Paused') return upgrade;
+    const { regression: _seen, healthySince: _since, ...waiting } = upgrade;
+    return phase === 'Watching' ? begin('Rolling') : waiting;
+  }
   const allReady = updated.every(isReady);
   if (phase === 'Paused') {
     const isOver = allReady && upgrade.regression !== undefined && ABOUT_PODS.has(upgrade.regression.reason);

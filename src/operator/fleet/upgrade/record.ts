@@ -29,7 +29,9 @@ export function recordOf(world: FleetWorld, staying: readonly FleetMember[]): Re
     return { revisions: [...recorded.slice(0, -1), last], upgrade: fleet.status?.upgrade };
   const target: Revision = { number: (last?.number ?? 0) + 1, ...wanted, since: timeText(now) };
   const earlier = recorded.filter(({ hash }) => hash !== wanted.hash);
-  if (last === undefined || staying.length === 0) return { revisions: [...kept(earlier), target], upgrade: undefined };
+  // A fleet at zero has validators that ran the earlier revision. Their upgrade begins when they are started again.
+  if (last === undefined || world.members.length === 0)
+    return { revisions: [...kept(earlier), target], upgrade: undefined };
   const number = lastGood(fleet.status, last, staying);
   const { upgrade } = fleet.status ?? {};
   const isUndone =

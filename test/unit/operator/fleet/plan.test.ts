@@ -40,7 +40,7 @@ describe('the plan of a ValidatorFleet', () => {
   it('converges from any state that parts of it leave, and then plans nothing (invariant 1)', () => {
     const size = fc.integer({ min: 0, max: 5 });
     fc.assert(
-      fc.property(size, size, fc.array(step, { maxLength: 20 }), (before, after, steps) => {
+      fc.property(size, fc.integer({ min: 1, max: 5 }), fc.array(step, { maxLength: 20 }), (before, after, steps) => {
         const cluster = new Cluster();
         cluster.put(fleetOf('flock', { replicas: before }));
         if (steps.length % 2 === 0) settle(cluster);

@@ -55,6 +55,30 @@ const world = (change: Partial<NetworkWorld> = {}): NetworkWorld => ({
   ...change,
 });
 
+describe('the members of a charter', () => {
+  /** @param reason of PodReady, if the fleet is scaled to zero */
+  const inFleet = (name: string, reason?: string) =>
+    validator(
+      name,
+      { conditions: [{ type: 'PodReady', status: 'False', reason }] },
+      {
+        labels: { 'murmuration.dev/fleet': name.split('-')[0] },
+        annotations: reason === undefined ? {} : { 'murmuration.dev/scaled-to-zero': 'true' },
+      },
+    );
+
+  it.each([
+    ['lack a fleet that has stopped', 'ScaledToZero', 'b-0'],
+    ['include all of a fleet that is still stopping', 'InProgress', 'a-0 a-1 b-0'],
+    ['include all of a fleet that begins to start again', undefined, 'a-0 a-1 b-0'],
+    ['lack the stopped ones of a fleet that waits for a lost node', 'NodeLost', 'a-1 b-0'],
+  ])('%s', (_, reason, names) => {
+    const nodes = [inFleet('a-0', 'ScaledToZero'), inFleet('a-1', reason), inFleet('b-0')];
+    const { members } = charterContent(world({ nodes }));
+    expect(members.map(({ name }) => name).join(' ')).toBe(`operator ${names}`);
+  });
+});
+
 describe('the plan of a charter', () => {
   it('plans nothing if the content is unchanged, in whatever order', () => {
     const recordedContent = contentDigest(charterContent(world()));

@@ -49,6 +49,10 @@ describe('the drain of a ValidatorNode', () => {
     expect(deleted(shardOn('a Verified, b Verified, c Verified, me Draining')).mayGo).toBe(true);
   });
 
+  it('says what is lost by the deletion that it advises', () => {
+    expect(cordoned(shardOn('me Draining')).message).toMatch(/delete this ValidatorNode\. .*its keys and its volume/);
+  });
+
   it('waits until the shard controller has chosen other validators', () => {
     expect(deleted(shardOn('a Verified, b Verified, me Verified')).mayGo).toBe(false);
     expect(deleted(shardOn('me Verified')).mayGo).toBe(false);

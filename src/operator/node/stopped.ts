@@ -1,0 +1,37 @@
+import { findCondition, LABELS, NODE_CONDITIONS, REASONS } from '../../api/index.ts';
+import type { Pod } from '../../kube/index.ts';
+import type { ValidatorNode } from '../kinds.ts';
+import { SCALED_TO_ZERO } from '../labels.ts';
+
+/** Whether its fleet is scaled to zero. Its pod stops once it has handed its chunks over to validators that keep running. */
+export const mustStop = ({ metadata }: Pick<ValidatorNode, 'metadata'>): boolean =>
+  metadata.annotations?.[SCALED_TO_ZERO] !== undefined;
+
+/** Whether its fleet is scaled to zero, and its status says that the pod has certainly stopped. */
+export const isStopped = (node: Pick<ValidatorNode, 'metadata' | 'status'>): boolean =>
+  mustStop(node) && findCondition(node, NODE_CONDITIONS.PodReady)?.reason === REASONS.ScaledToZero;
+
+/** Whether a network has validators, and all of them are stopped. */
+export const areAllStopped = (nodes: readonly ValidatorNode[]): boolean => nodes.length > 0 && nodes.every(isStopped);
+
+/**
+ * The stopped validators that are left out of the charter, so that the others can form a quorum without them. None of them gets a
+ * pod before a charter contains it again, so it cannot vote by an earlier one.
+ *
+ * The validators of a fleet leave and return together. Otherwise the last one to stop, or the first one to start, would become the
+ * only voter. They do not wait for one that cannot be stopped without a user.
+ */
+export function withdrawn(
+  validators: readonly { readonly node: ValidatorNode; readonly pod: Pod | undefined }[],
+): ReadonlySet<ValidatorNode> {
+  const stopped = new Set(validators.flatMap(({ node, pod }) => (pod === undefined && isStopped(node) ? [node] : [])));
+  if (stopped.size === 0) return stopped;
+  const active = new Set(validators.flatMap(({ node }) => (stopped.has(node) || isStuck(node) ? [] : [fleetOf(node)])));
+  return new Set([...stopped].filter((node) => !active.has(fleetOf(node))));
+}
+
+const fleetOf = ({ metadata }: ValidatorNode): string | undefined => metadata.labels?.[LABELS.fleet];
+
+/** Whether it should stop, but is paused or runs on a node that does not respond. */
+const isStuck = (node: ValidatorNode): boolean =>
+  mustStop(node) && (node.spec.paused || findCondition(node, NODE_CONDITIONS.PodReady)?.reason === REASONS.NodeLost);
