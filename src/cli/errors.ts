@@ -38,7 +38,7 @@ export function reasonOf(error: unknown): string {
     if (text !== '' && !said.some((earlier) => earlier.includes(text))) said.push(text);
     at = at instanceof AggregateError ? at.errors[0] : at instanceof Error ? at.cause : undefined;
   }
-  return said.join(': ').replace(/\s*\n\s*/g, ' ');
+  return said.join(': ').replace(/\s+/g, (blanks) => (blanks.includes('\n') ? ' ' : blanks));
 }
 
 /** Why a file cannot be read or written, such as `no such file or directory`, for a sentence that names the file. */

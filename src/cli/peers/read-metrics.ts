@@ -18,7 +18,7 @@ const escaped: Readonly<Record<string, string>> = { n: '\n', '\\': '\\', '"': '"
 
 const labelsOf = (text: string): Sample['labels'] =>
   Object.fromEntries(
-    [...text.matchAll(/(\w+)="((?:[^"\\]|\\.)*)"/g)].map(([, name = '', value = '']) => [
+    [...text.matchAll(/\b(\w+)="((?:[^"\\]|\\.)*)"/g)].map(([, name = '', value = '']) => [
       name,
       value.replace(/\\(.)/g, (_, character: string) => escaped[character] ?? character),
     ]),
