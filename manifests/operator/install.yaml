@@ -2271,6 +2271,68 @@ spec:
                     - certifiedAt
                     - bytes
                     - chunks
+                lostVersion:
+                  description: A certified version that no validator has any more. Absent once a version with as many updates is certified.
+                  type: object
+                  properties:
+                    cid:
+                      type: string
+                      maxLength: 128
+                      description: CID of the version.
+                    short:
+                      type: string
+                      maxLength: 16
+                      description: The CID, shortened.
+                    age:
+                      type: integer
+                      minimum: 0
+                      description: Number of training updates in it.
+                      format: int64
+                    certifiedAt:
+                      type: string
+                      format: date-time
+                      description: When it was certified.
+                    lostAt:
+                      type: string
+                      format: date-time
+                      description: When the loss was detected.
+                  required:
+                    - cid
+                    - short
+                    - age
+                    - certifiedAt
+                    - lostAt
+                faultTolerance:
+                  description: How many faulty validators the network tolerates, by the weights that count in certificates. Absent without validators.
+                  type: object
+                  properties:
+                    byzantine:
+                      type: integer
+                      minimum: 0
+                      description: How many validators, whichever they are, may vote twice without two versions being certified for one height.
+                      format: int64
+                    offline:
+                      type: integer
+                      minimum: 0
+                      description: How many validators, whichever they are, may be down while versions are still certified.
+                      format: int64
+                  required:
+                    - byzantine
+                    - offline
+                observedData:
+                  description: The data that accuracy, loss and target were measured on. These start again when the data change.
+                  type: object
+                  properties:
+                    specDigest:
+                      type: string
+                      maxLength: 64
+                      description: Digest of spec.data.
+                    contentDigest:
+                      description: Digest of the files that most validators have read, if these can change.
+                      type: string
+                      maxLength: 64
+                  required:
+                    - specDigest
                 updates:
                   description: Largest number of training updates on any validator.
                   type: integer
@@ -2302,7 +2364,7 @@ spec:
                   required:
                     - notes
                 startedAt:
-                  description: When training began.
+                  description: When training on the current data began.
                   type: string
                   format: date-time
                 target:

@@ -88,6 +88,42 @@ const modelStatus = z.object({
     })
     .optional()
     .describe('The newest certified version.'),
+  lostVersion: z
+    .object({
+      cid: z.string().max(128).describe('CID of the version.'),
+      short: z.string().max(16).describe('The CID, shortened.'),
+      age: count.describe('Number of training updates in it.'),
+      certifiedAt: z.string().max(64).meta({ format: 'date-time' }).describe('When it was certified.'),
+      lostAt: z.string().max(64).meta({ format: 'date-time' }).describe('When the loss was detected.'),
+    })
+    .optional()
+    .describe(
+      'A certified version that no validator has any more. Absent once a version with as many updates is certified.',
+    ),
+  faultTolerance: z
+    .object({
+      byzantine: count.describe(
+        'How many validators, whichever they are, may vote twice without two versions being certified for one height.',
+      ),
+      offline: count.describe(
+        'How many validators, whichever they are, may be down while versions are still certified.',
+      ),
+    })
+    .optional()
+    .describe(
+      'How many faulty validators the network tolerates, by the weights that count in certificates. Absent without validators.',
+    ),
+  observedData: z
+    .object({
+      specDigest: z.string().max(64).describe('Digest of spec.data.'),
+      contentDigest: z
+        .string()
+        .max(64)
+        .optional()
+        .describe('Digest of the files that most validators have read, if these can change.'),
+    })
+    .optional()
+    .describe('The data that accuracy, loss and target were measured on. These start again when the data change.'),
   updates: count.optional().describe('Largest number of training updates on any validator.'),
   accuracy: measured.optional().describe('Accuracy on the held-out rows, from 0 to 1: the lowest of all validators.'),
   loss: measured.optional().describe('Loss on the held-out rows: the mean of all validators.'),
@@ -103,7 +139,12 @@ const modelStatus = z.object({
     })
     .optional()
     .describe('How the data were read. Absent if nothing had to be assumed.'),
-  startedAt: z.string().max(64).meta({ format: 'date-time' }).optional().describe('When training began.'),
+  startedAt: z
+    .string()
+    .max(64)
+    .meta({ format: 'date-time' })
+    .optional()
+    .describe('When training on the current data began.'),
   target: z
     .object({
       metric: z.string().max(16).describe('accuracy or loss.'),

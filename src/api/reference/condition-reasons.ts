@@ -110,7 +110,9 @@ const model: Readonly<Record<ModelConditionType, ConditionReasons>> = {
   Ready: {
     reasons: [
       REASONS.Pending,
+      REASONS.InProgress,
       REASONS.Deleting,
+      REASONS.ScaledToZero,
       REASONS.TooFewValidators,
       REASONS.NoReports,
       REASONS.QuorumLost,
@@ -119,21 +121,49 @@ const model: Readonly<Record<ModelConditionType, ConditionReasons>> = {
     ],
   },
   ...kstatus,
-  Learning: { reasons: [REASONS.Pending, REASONS.NoReports, REASONS.TargetReached, REASONS.Stuck] },
-  Converged: { reasons: [REASONS.Pending, REASONS.BelowTarget] },
-  Replicated: { reasons: [REASONS.NoVersion, REASONS.VersionLost, REASONS.UnderReplicated, REASONS.CapacityExceeded] },
+  Learning: {
+    reasons: [REASONS.Pending, REASONS.NoReports, REASONS.ScaledToZero, REASONS.TargetReached, REASONS.Stuck],
+  },
+  Converged: { reasons: [REASONS.Pending, REASONS.BelowTarget, REASONS.TooFewValidators, REASONS.ScaledToZero] },
+  Replicated: {
+    reasons: [
+      REASONS.NoVersion,
+      REASONS.VersionLost,
+      REASONS.ScaledToZero,
+      REASONS.UnderReplicated,
+      REASONS.CapacityExceeded,
+    ],
+  },
 };
 
 const shard: Readonly<Record<ShardConditionType, ConditionReasons>> = {
   Ready: {
-    reasons: [REASONS.SpecInvalid, REASONS.InProgress, REASONS.UnderReplicated, REASONS.CapacityExceeded],
+    reasons: [
+      REASONS.SpecInvalid,
+      REASONS.InProgress,
+      REASONS.NoVersion,
+      REASONS.VersionLost,
+      REASONS.ScaledToZero,
+      REASONS.UnderReplicated,
+      REASONS.CapacityExceeded,
+    ],
   },
   ...kstatus,
-  Available: { reasons: [REASONS.SpecInvalid, REASONS.NoVersion, REASONS.UnderReplicated] },
+  Available: {
+    reasons: [
+      REASONS.SpecInvalid,
+      REASONS.NoVersion,
+      REASONS.VersionLost,
+      REASONS.ScaledToZero,
+      REASONS.UnderReplicated,
+    ],
+  },
   FullyReplicated: {
     reasons: [
       REASONS.SpecInvalid,
       REASONS.NoVersion,
+      REASONS.VersionLost,
+      REASONS.ScaledToZero,
       REASONS.UnderReplicated,
       REASONS.Repairing,
       REASONS.CapacityExceeded,

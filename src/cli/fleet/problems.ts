@@ -4,6 +4,7 @@ import {
   type Condition,
   type Conditioned,
   findCondition,
+  MODEL_CONDITIONS,
   NODE_CONDITIONS,
   REASONS,
   UNTRAINABLE,
@@ -29,6 +30,7 @@ const ordinary: ReadonlySet<string> = new Set<string>([
   REASONS.Pending,
   REASONS.InProgress,
   REASONS.Paused,
+  REASONS.ScaledToZero,
   REASONS.Deleting,
   REASONS.Draining,
   REASONS.Drained,
@@ -51,7 +53,7 @@ const passing: ReadonlySet<string> = new Set<string>([
 ]);
 
 /** Reasons that are caused by a Model, though its validators report them too. */
-const ofModels: ReadonlySet<string> = new Set<string>(UNTRAINABLE);
+const ofModels: ReadonlySet<string> = new Set<string>([...UNTRAINABLE, REASONS.VersionLost]);
 
 /** How long a state of `passing` may last before it is a problem, milliseconds. */
 export const patience = 60_000;
@@ -68,7 +70,9 @@ interface Judged extends Conditioned {
  */
 export function problemsOf(listed: Listed, now: number): readonly Problem[] {
   const objects: readonly Judged[] = [...listed.models, ...listed.fleets, ...listed.nodes, ...listed.shards];
-  const all = objects.flatMap((object) => [problemOf(object, now), doubtOf(object)].filter((one) => one !== undefined));
+  const all = objects.flatMap((object) =>
+    [problemOf(object, now), doubtOf(object), lossOf(object)].filter((one) => one !== undefined),
+  );
   return all.filter((problem) => {
     const origin = ofModels.has(problem.reason) ? 'Model' : 'ValidatorNode';
     const begins = all.some(
@@ -96,6 +100,12 @@ function problemOf(object: Judged, now: number): Problem | undefined {
 function doubtOf(object: Judged): Problem | undefined {
   const trusted = findCondition(object, NODE_CONDITIONS.Trusted);
   return trusted?.status === 'False' ? shown(object, trusted) : undefined;
+}
+
+/** A lost version: a problem of its own, also while new validators make the Model ready. */
+function lossOf(object: Judged): Problem | undefined {
+  const replicated = findCondition(object, MODEL_CONDITIONS.Replicated);
+  return replicated?.reason === REASONS.VersionLost ? shown(object, replicated) : undefined;
 }
 
 const shown = ({ kind, metadata }: Judged, { reason, message, lastTransitionTime }: Condition): Problem => ({

@@ -1,7 +1,8 @@
 import { isTrue, type ModelStatus } from '../../api/index.ts';
 import type { Model } from '../kinds.ts';
 import { reportingVotes } from '../model/reporting-votes.ts';
-import { convergence, freshReports, type ModelWorld } from '../model/status.ts';
+import { convergence } from '../model/status.ts';
+import { isCurrent, type ModelWorld, recentReports } from '../model/world.ts';
 import { isFresh, modelReport } from '../network/heard.ts';
 import { type Gauges, set } from './gauges.ts';
 import { UNMET_HELP, unmetConditions } from './unmet-conditions.ts';
@@ -85,7 +86,7 @@ export function modelMetrics(gauges: Gauges) {
       const labels = { namespace, network: model.spec.network, model: name };
       const reports = learners.flatMap(({ node, heard }) => {
         const report = isFresh(heard, now) ? modelReport(heard, uid) : undefined;
-        return report === undefined ? [] : [{ node, report }];
+        return report === undefined || !isCurrent(model, report) ? [] : [{ node, report }];
       });
       const all = convergence(reports.map(({ report }) => report));
       set(accuracy, labels, all.accuracy);
@@ -97,7 +98,7 @@ export function modelMetrics(gauges: Gauges) {
         new Map(reports.flatMap(({ node, report }) => (report.accuracy == null ? [] : [[node, report.accuracy]]))),
       );
       unmet.set(labels, unmetConditions(status.conditions));
-      const votes = reportingVotes(world, freshReports(world));
+      const votes = reportingVotes(world, recentReports(world));
       const hasQuorum = votes.voters >= votes.neededVoters && votes.reporting > 0 && votes.isEnough;
       // Shortly after the operator has started, missing reports do not mean anything.
       const isKnown = world.listening || hasQuorum;

@@ -8,6 +8,8 @@ import {
 } from '../../kube/index.ts';
 import type { Dependencies } from '../dependencies.ts';
 import { Model, ModelShard, ValidatorNode } from '../kinds.ts';
+import { networkKey } from '../network/network-key.ts';
+import { isStopped } from '../node/stopped.ts';
 import { checkUnchanged } from '../reconcile/check-unchanged.ts';
 import { conditionEvents } from '../reconcile/condition-events.ts';
 import { perform } from '../reconcile/perform.ts';
@@ -21,10 +23,19 @@ import { type ModelWorld, modelStatus, worstValue } from './status.ts';
 /** A Model is reconciled at most this often. ms */
 const PACE_MS = 500;
 
+/** For this long after the loss of a version, each reconcile of the Model also wakes its network. ms */
+const NEW_LOSS_MS = 60_000;
+
 /** Reconciles Models: their ModelShards. No other controller writes their status. */
 export function modelController(deps: Dependencies): Controller<Model> {
   const writer = new StatusWriter<Model, ModelStatus>(
-    ({ version, shards, startedAt, target }) => [version?.cid, shards, startedAt, target?.reachedAt],
+    ({ version, shards, startedAt, target, observedData }) => [
+      version?.cid,
+      shards,
+      startedAt,
+      target?.reachedAt,
+      observedData,
+    ],
     (_, before, next) => [
       ...conditionEvents(['Ready', 'Learning', 'Converged', 'Replicated'], before?.conditions, next.conditions),
       ...certified(before, next),
@@ -40,7 +51,7 @@ export function modelController(deps: Dependencies): Controller<Model> {
     .watches(
       ValidatorNode,
       ({ metadata, spec }, stores) => keysOf(lookup.modelsOf(stores, metadata.namespace ?? '', spec.network)),
-      { ...watched.nodes, on: 'spec' },
+      { ...watched.nodes, on: (node) => [node.metadata.deletionTimestamp, node.spec, isStopped(node)] },
     )
     .reads(Namespace)
     .on(deps.reports.models)
@@ -82,19 +93,26 @@ async function reconcileModel(
       node: node.metadata.name,
       weight: node.spec.stake.amount,
       leaving: node.metadata.deletionTimestamp !== undefined,
+      stopped: isStopped(node),
       heard: deps.reports.heard(overlay, node.metadata.name),
     })),
   };
   const { target } = model.spec.learning;
+  // Training starts again with other data, and after the weights were lost.
+  const run = `${model.metadata.uid} ${model.status?.startedAt}`;
   const world: ModelWorld = {
     ...heard,
-    curve: target === undefined ? [] : curves.note(model.metadata.uid, target, worstValue(heard)),
+    curve: target === undefined ? [] : curves.note(run, target, worstValue(heard)),
     shards: shards().filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => uid === model.metadata.uid)),
     version: deps.reports.version(overlay, model.metadata.uid),
+    voters: deps.reports.voters(overlay, model.metadata.uid),
     listening: deps.reports.isListening(overlay),
   };
   const status = modelStatus(world, refused);
   const afterMs = await writer.write(context, model, status, deps.now());
+  // The charter must stop naming a lost version.
+  const isLossNew = deps.now() - Date.parse(model.status?.lostVersion?.lostAt ?? '') < NEW_LOSS_MS;
+  if (isLossNew) deps.reports.networks.wake(networkKey(namespace, model.spec.network));
   deps.metrics.observeModel(world, status);
   const [refusal] = refused;
   if (refusal !== undefined) {

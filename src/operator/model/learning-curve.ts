@@ -40,9 +40,9 @@ class Curve {
 export class Curves {
   readonly #curves = new Map<string, Curve>();
 
-  /** Adds a point, if there is one. @param uid of the Model @returns all points */
-  note(uid: string, { metric, value }: Target, point: Point | undefined): readonly Point[] {
-    const key = `${uid} ${metric} ${value}`;
+  /** Adds a point, if there is one. @param run names the Model and the start of its training @returns all points */
+  note(run: string, { metric, value }: Target, point: Point | undefined): readonly Point[] {
+    const key = `${run} ${metric} ${value}`;
     const curve = this.#curves.get(key) ?? new Curve();
     this.#curves.delete(key);
     this.#curves.set(key, curve);

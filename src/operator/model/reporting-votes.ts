@@ -27,10 +27,13 @@ export function reportingVotes(
   {
     model,
     learners,
-  }: { readonly model: Model; readonly learners: readonly (Weighted & { readonly leaving: boolean })[] },
+  }: {
+    readonly model: Model;
+    readonly learners: readonly (Weighted & { readonly leaving: boolean; readonly stopped?: boolean })[];
+  },
   reports: readonly Weighted[],
 ): ReportingVotes {
-  const staying = learners.filter(({ leaving }) => !leaving);
+  const staying = learners.filter(({ leaving, stopped }) => !leaving && stopped !== true);
   const { minimumVoters, quorum } = model.spec.versions;
   const { over, under } = parseQuorum(quorum);
   const [total, reporting] = [sum(staying), sum(reports)];

@@ -67,6 +67,14 @@ export class CertifiedVersions {
     return model;
   }
 
+  /** Forgets the certificates of models that start again after their version was lost. They would hide the new ones. */
+  forgetLost(before: Charter, next: Charter): void {
+    for (const { uid, certified } of next.models) {
+      const named = before.models.find((model) => model.uid === uid)?.certified;
+      if ((certified?.age ?? 0) < (named?.age ?? 0)) this.#certificates.delete(uid);
+    }
+  }
+
   /**
    * The newest certified version of a model.
    * @param sets the voting sets that the charter names, by digest

@@ -5,6 +5,7 @@ import { numbersEveryMs } from '../reconcile/numbers.ts';
 import { type CertifiedVersion, CertifiedVersions } from './certified-versions.ts';
 import { type Heard, type Reputation, STALE_MS } from './heard.ts';
 import { type DoubleVote, ProvenEvidence } from './proven-evidence.ts';
+import { ReportGenerations, type SpecSince, specsOf } from './report-generations.ts';
 import { Reputations } from './reputations.ts';
 
 /** How long a model counts that a validator does not name again. With 256 models, each has its turn about every minute. ms */
@@ -14,6 +15,7 @@ const KEPT_MS = 120_000;
 interface LastReport {
   readonly report: FullReport;
   readonly models: ModelsInTurn;
+  readonly generations: ReportGenerations;
   readonly receivedAt: number;
   /** When the first of these reports came that say that it has no peers; undefined if it has some. */
   readonly aloneSince: number | undefined;
@@ -70,9 +72,11 @@ export class NetworkReports {
   /** By peer id. */
   readonly #last = new Map<string, LastReport>();
   #members: Members;
+  #specs: ReadonlyMap<string, SpecSince>;
 
   constructor(charter: Charter) {
     this.#members = membersOf(charter);
+    this.#specs = specsOf(charter);
     this.#reputations = new Reputations(this.#members.validators);
   }
 
@@ -86,6 +90,8 @@ export class NetworkReports {
 
   /** Applies a new charter, and forgets the reports of validators that are not in it. */
   adopt(charter: Charter): void {
+    this.versions.forgetLost(this.charter, charter);
+    this.#specs = specsOf(charter, this.#specs);
     this.#members = membersOf(charter);
     this.#reputations.adopt(this.#members.validators);
     this.#evidence.adopt(charter);
@@ -106,7 +112,8 @@ export class NetworkReports {
     if (from === undefined) return undefined;
     const before = this.#last.get(peerId);
     const models = before?.models ?? new ModelsInTurn(KEPT_MS);
-    const report = models.complete(sent, now.monotonic);
+    const generations = before?.generations ?? new ReportGenerations();
+    const report = generations.complete(models.complete(sent, now.monotonic), this.#specs, now.monotonic);
     this.#reputations.hear(peerId, report.reputation);
     const guilty = new Set(this.#evidence.hear(report.evidence ?? [], this.charter));
     const isNews =
@@ -117,6 +124,7 @@ export class NetworkReports {
     this.#last.set(peerId, {
       report,
       models,
+      generations,
       receivedAt: now.monotonic,
       aloneSince: report.peers > 0 ? undefined : (before?.aloneSince ?? now.monotonic),
       grewAt: growth(report, before, now.monotonic),

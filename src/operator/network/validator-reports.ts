@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Clock, ObjectKey } from '../../kube/index.ts';
 import { Wakeups } from '../../kube/index.ts';
 import type { Charter, Report } from '../../overlay/index.ts';
-import { decodeVotesMessage, type VotingSet } from '../../trust/index.ts';
+import { decodeVotesMessage, type VotingMember, type VotingSet } from '../../trust/index.ts';
 import { BatchedWakeups } from './batched-wakeups.ts';
 import type { CertifiedVersion } from './certified-versions.ts';
 import type { Heard } from './heard.ts';
@@ -59,7 +59,11 @@ export class ValidatorReports {
     const present = this.#networks.get(network);
     if (present !== undefined) {
       present.sets = sets;
+      const isNew = present.reports.charter.seq !== charter.seq;
       present.reports.adopt(charter);
+      // The fault tolerance of models depends on the voting sets.
+      if (isNew)
+        for (const { name } of charter.models) this.#wakeups.add(this.models, { namespace: present.namespace, name });
       return;
     }
     const slash = network.indexOf('/');
@@ -146,6 +150,19 @@ export class ValidatorReports {
     return here?.reports.version(uid, here.sets, this.#now());
   }
 
+  /**
+   * Who votes on the newest heights of a model, with the weights that count in certificates; undefined if that is not known.
+   * @param uid of the Model
+   */
+  voters(network: string, uid: string): readonly VotingMember[] | undefined {
+    const here = this.#networks.get(network);
+    const model = here?.reports.charter.models.find((one) => one.uid === uid);
+    if (here === undefined || model === undefined) return undefined;
+    // While the next set is not decided, the last one counts.
+    const digest = model.voting?.findLast(({ set }) => set !== '')?.set;
+    return digest === undefined ? [...here.reports.validators] : here.sets.get(digest)?.voters;
+  }
+
   #now(): Moment {
     return { wall: this.#clock.now(), monotonic: this.#clock.monotonic() };
   }
@@ -176,10 +193,11 @@ export class ValidatorReports {
     const silent = reports.newlySilent(this.#now());
     for (const { name } of isFirst ? reports.validators : silent) this.#wakeups.add(this.nodes, { namespace, name });
     // The copies of a silent validator do not count.
-    if (isFirst || silent.length > 0) this.#wakeups.add(this.shards, key);
+    if (!isFirst && silent.length === 0) return;
+    this.#wakeups.add(this.shards, key);
+    for (const { name } of reports.charter.models) this.#wakeups.add(this.models, { namespace, name });
     if (!isFirst) return;
     here.isSettled = true;
     this.#wakeups.add(this.networks, key);
-    for (const { name } of reports.charter.models) this.#wakeups.add(this.models, { namespace, name });
   }
 }

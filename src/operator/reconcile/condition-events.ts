@@ -19,6 +19,7 @@ const ASKED_FOR: ReadonlySet<string> = new Set<Reason>([
   'Deleting',
   'Draining',
   'Paused',
+  'ScaledToZero',
   'TargetReached',
 ]);
 

@@ -68,7 +68,7 @@ const STALLED: ReadonlySet<string> = new Set<Reason>([
  */
 export function kstatusOf(ready: Judgement): readonly Judgement[] {
   const stalled = ready.status !== 'True' && STALLED.has(ready.reason);
-  const reconciling = ready.status !== 'True' && !stalled;
+  const reconciling = ready.status !== 'True' && !stalled && ready.reason !== REASONS.ScaledToZero;
   return [
     reconciling
       ? yes('Reconciling', ready.reason, ready.message)

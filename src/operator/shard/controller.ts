@@ -53,7 +53,7 @@ export function shardController(deps: Dependencies): Controller<ConfigMap> {
         networkKey(metadata.namespace, spec.network),
         networkKey(metadata.namespace, NO_NETWORK),
       ],
-      { ...watched.models, on: relevant.version },
+      { ...watched.models, on: (model) => [relevant.version(model), model.status?.lostVersion] },
     )
     .watches(ValidatorNode, ({ metadata, spec }) => [networkKey(metadata.namespace, spec.network)], {
       ...watched.nodes,

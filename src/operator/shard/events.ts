@@ -26,7 +26,7 @@ const isShort = (status: ModelShardStatus | undefined): boolean =>
   findCondition({ status }, SHARD_CONDITIONS.Ready)?.reason === REASONS.UnderReplicated;
 
 function repaired(before: ModelShardStatus | undefined, next: ModelShardStatus): readonly EventNote[] {
-  if (before?.repair === undefined || next.repair !== undefined) return [];
+  if (before?.repair === undefined || next.repair !== undefined || next.versionCid === undefined) return [];
   const note = `${next.availableReplicas} validators hold every chunk again after the loss of ${before.repair.lost.join(', ')}.`;
   return [{ type: 'Normal', reason: 'Repaired', action: 'Observe', note }];
 }

@@ -1,6 +1,7 @@
-import { type ModelShardStatus, parseQuantity } from '../../api/index.ts';
+import { findCondition, type ModelShardStatus, parseQuantity, REASONS } from '../../api/index.ts';
 import type { Model, ModelShard, ValidatorNode } from '../kinds.ts';
 import { type Heard, isFresh } from '../network/heard.ts';
+import { areAllStopped } from '../node/stopped.ts';
 import { type Eligibility, eligibilityOf, type Reception } from './candidates.ts';
 import { heldOf } from './held-chunks.ts';
 import { type Copy, isWanted, type Location } from './holders.ts';
@@ -83,6 +84,7 @@ export function judgeShards<S extends ModelShard>(network: NetworkShards<S>, pla
     if (is === 'lost') failed.set(node, 'Lost');
     if (is === 'corrupt') failed.set(node, 'Corrupt');
   }
+  const isScaledToZero = areAllStopped(nodes);
   const judged = scenes.map(({ shard, model, version, live }) => {
     const placing = placings.get(shard.metadata.name) ?? NOWHERE;
     const copies = new Map<string, Copy>();
@@ -92,7 +94,8 @@ export function judgeShards<S extends ModelShard>(network: NetworkShards<S>, pla
     }
     const listening = reception.since !== undefined;
     const world: ShardWorld = {
-      ...{ shard, now, model, version, placing, failed, copies, locations, listening },
+      ...{ shard, now, model, version, placing, failed, copies, locations, listening, isScaledToZero },
+      isLost: version === undefined && isLost(network, shard, model),
       existing: model === undefined ? new Set() : existing,
     };
     return { shard, live, status: shardStatus(world) };
@@ -182,6 +185,18 @@ function versionOf({ nodes, heard }: NetworkShards, shard: ModelShard, model: Mo
   if (chunks === undefined) return undefined;
   const bytes = newest?.chunks === chunks ? newest.bytes : chunks * model.spec.shards.chunkBytes;
   return { cid: pinned, chunks, bytes, certifiedAt: 0 };
+}
+
+/** Whether the version of a shard, which is not known now, is gone for good. A pinned one is not while a validator is silent. */
+function isLost({ nodes, heard, now }: NetworkShards, shard: ModelShard, model: Model | undefined): boolean {
+  const hasLoss = model?.status?.lostVersion !== undefined;
+  const pinned = shard.spec.versionCid;
+  if (pinned === undefined) return hasLoss;
+  const before = findCondition(shard, 'Available');
+  if (before?.reason === REASONS.VersionLost) return before.observedGeneration === shard.metadata.generation;
+  return (
+    hasLoss && shard.status?.versionCid === pinned && nodes.every(({ metadata }) => isFresh(heard(metadata.name), now))
+  );
 }
 
 function copyOf(

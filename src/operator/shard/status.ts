@@ -37,6 +37,10 @@ export interface ShardWorld {
   readonly locations: ReadonlyMap<string, Location>;
   /** The operator has listened for long enough to call a validator silent. */
   readonly listening: boolean;
+  /** No validator has the shard's version any more. */
+  readonly isLost?: boolean;
+  /** All validators of the network are stopped, and keep their volumes. */
+  readonly isScaledToZero?: boolean;
 }
 
 /** The range of the version's chunks that the shard consists of; `to` is exclusive. */
@@ -48,9 +52,9 @@ export const chunksOfShard = ({ spec }: ModelShard, version: ShardVersion): read
  * that of ModelShards, or if nobody has reported a pinned version yet. The status must not change then: the shard would lose
  * its version, and copies could be deleted too early.
  */
-function isVersionForgotten({ shard, model, version }: ShardWorld): boolean {
+function isVersionForgotten({ shard, model, version, isLost }: ShardWorld): boolean {
   const { versionCid: recorded } = shard.status ?? {};
-  if (model === undefined || version !== undefined || recorded === undefined) return false;
+  if (model === undefined || version !== undefined || recorded === undefined || isLost === true) return false;
   const pinned = shard.spec.versionCid;
   return pinned === undefined ? model.status?.version === undefined : pinned === recorded;
 }
@@ -66,9 +70,11 @@ export function shardStatus(world: ShardWorld): ModelShardStatus {
   const holders = nextHolders(input);
   // Shortly after the operator has started, it does not know all live copies yet, so the recorded number stays.
   const live = availableReplicas(holders, input);
-  const available = world.listening ? live : Math.max(live, before?.availableReplicas ?? 0);
+  const isRepinned = shard.spec.versionCid !== undefined && shard.spec.versionCid !== before?.versionCid;
+  const isKnown = world.listening || world.isLost === true || world.isScaledToZero === true || isRepinned;
+  const available = isKnown ? live : Math.max(live, before?.availableReplicas ?? 0);
   const isWhole = chunks !== undefined && placing.isPlaced && live >= replicas;
-  const replicatedCid = isWhole ? version?.cid : before?.replicatedCid;
+  const replicatedCid = isWhole ? version?.cid : world.isLost === true ? undefined : before?.replicatedCid;
   const repair = nextRepair({
     ...{ now, replicas, available },
     before: input.before,
@@ -136,6 +142,19 @@ function judgeShard(world: Judged): readonly Judgement[] {
     );
     return [gone, ...both(unknown, REASONS.SpecInvalid, gone.message), ...kstatusOf(gone)];
   }
+  const pinned = shard.spec.versionCid;
+  if (world.isLost === true) {
+    const then =
+      pinned === undefined
+        ? 'The shard will hold the next certified version.'
+        : 'Pin another version, or delete this ModelShard.';
+    return unavailable(REASONS.VersionLost, `No validator has the chunks of the version any more. ${then}`);
+  }
+  if (world.isScaledToZero === true)
+    return unavailable(
+      REASONS.ScaledToZero,
+      'The validators are scaled to zero. Their copies are kept on their volumes.',
+    );
   if (placing.shortage !== undefined) {
     const { reason, message } = judgeShortage(world, placing.shortage);
     const ready = no('Ready', reason, message);
@@ -145,6 +164,8 @@ function judgeShard(world: Judged): readonly Judgement[] {
     return [ready, judgeAvailable(available, chunks), replicated, ...kstatusOf(ready)];
   }
   if (chunks === undefined) {
+    if (pinned !== undefined)
+      return unavailable(REASONS.NoVersion, `No validator reports version ${pinned}. Check spec.versionCid.`);
     const message = 'No version of the model has been certified yet.';
     const ready = yes('Ready', REASONS.NoVersion, message);
     return [ready, ...both(unknown, REASONS.NoVersion, message), ...kstatusOf(ready)];
@@ -154,6 +175,11 @@ function judgeShard(world: Judged): readonly Judgement[] {
   // Copying needs no help from users.
   const working = replicated.status === 'True' ? ready : { ...ready, reason: REASONS.InProgress };
   return [working, judgeAvailable(available, chunks), replicated, ...kstatusOf(working)];
+}
+
+function unavailable(reason: Judgement['reason'], message: string): readonly Judgement[] {
+  const ready = no('Ready', reason, message);
+  return [ready, ...both(no, reason, message), ...kstatusOf(ready)];
 }
 
 function judgeShortage(
@@ -194,7 +220,10 @@ function judgeReplicated({ shard, version, now, available, repair, copied, placi
     return yes('FullyReplicated', REASONS.Reconciled, `${available} validators hold every chunk.`);
   }
   const isNew = version !== undefined && now - version.certifiedAt < FETCH_GRACE_MS;
-  if (isNew && repair === undefined && findCondition(shard, 'FullyReplicated')?.status === 'True') {
+  const before = findCondition(shard, 'FullyReplicated');
+  // Copies that were enough for an earlier spec may be too few for this one.
+  const wasReplicated = before?.status === 'True' && before.observedGeneration === shard.metadata.generation;
+  if (isNew && repair === undefined && wasReplicated) {
     return yes('FullyReplicated', REASONS.Reconciled, 'The newest version is being copied to validators.');
   }
   const counted = `${available} of ${replicas} validators hold every chunk`;

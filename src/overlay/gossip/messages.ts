@@ -23,6 +23,8 @@ export interface ProblemReport {
 /** State of one model on one validator. Numbers that are not known yet are null, because DAG-CBOR has no NaN. */
 export interface ModelReport {
   readonly uid: string;
+  /** Generation of the spec that the validator runs. Releases up to 0.2.0 do not send it. */
+  readonly generation?: number;
   readonly age: number;
   readonly loss: number | null;
   /** 0..1 */
@@ -132,6 +134,7 @@ const report = z.object({
     .array(
       z.object({
         uid: uidText,
+        generation: count.exactOptional(),
         age: count,
         loss: z.number().min(-1e12).max(1e12).nullable(),
         accuracy: unit.nullable(),

@@ -104,6 +104,7 @@ function modelReport(
   const manifest = holdings.list().find(({ cid }) => cid.toString() === certificate?.version)?.manifest;
   return {
     uid: model.uid,
+    generation: model.generation,
     age: progress.age,
     loss: known(progress.loss),
     accuracy: known(progress.accuracy),

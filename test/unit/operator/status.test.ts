@@ -199,9 +199,8 @@ describe('the status of a Model', () => {
     const again = { ...version, at: NOW, voters: 2 };
     const older = { ...version, cid: 'bafyreiold', age: 500 };
     for (const heardOf of [again, older, undefined]) {
-      expect(judgeModel(three([0.9, 0.9, 0.9]), { model: model(first), version: heardOf }).status.version).toEqual(
-        first.version,
-      );
+      const trained = ['a', 'b', 'c'].map((node) => learner(node, said(0.9, { age: 1100 })));
+      expect(judgeModel(trained, { model: model(first), version: heardOf }).status.version).toEqual(first.version);
     }
   });
 

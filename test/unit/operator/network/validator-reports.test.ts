@@ -172,15 +172,15 @@ describe('the reports of validators', () => {
     expect(aloneSince()).toBeUndefined();
   });
 
-  it('wake a validator that has become silent, and the shards', () => {
+  it('wake a validator that has become silent, the shards and the models', () => {
     const { clock, woken, report } = scene();
     report(1);
     clock.passAtOnce(2_000);
     woken.length = 0;
     clock.passAtOnce(15_500);
-    expect(woken).toEqual(['nodes garden/flock-1', 'shards garden/default-charter']);
+    expect(woken).toEqual(['nodes garden/flock-1', 'shards garden/default-charter', 'models garden/digits']);
     clock.passAtOnce(6_000);
-    expect(woken).toHaveLength(2);
+    expect(woken).toHaveLength(3);
   });
 
   it.each([-3_600_000, 3_600_000])('are not affected by a jump of the wall clock by %i ms', (ms) => {

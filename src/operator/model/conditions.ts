@@ -1,0 +1,186 @@
+import { findCondition, meets, REASONS } from '../../api/index.ts';
+import type { ModelShard } from '../kinds.ts';
+import { type Judgement, kstatusOf, no, unknown, yes } from '../reconcile/conditions.ts';
+import type { Refusal } from '../reconcile/refusal.ts';
+import { kept, knownReason } from '../reconcile/reported-conditions.ts';
+import { differingData } from './data-status.ts';
+import { reportingVotes } from './reporting-votes.ts';
+import { isTrainingStopped, reachedOf, type TargetProgress } from './target-progress.ts';
+import type { VersionStatus } from './version-status.ts';
+import { counts, currentReports, isScaledToZero, type ModelWorld, type RecentReport, recentReports } from './world.ts';
+
+/** A validator whose model has got no update for this long is not training. ms */
+const STUCK_MS = 60_000;
+
+/** The world, and the parts of the new status that the conditions follow from. */
+export interface Findings extends ModelWorld {
+  /** The reports that are about the current spec and data. */
+  readonly reports: readonly RecentReport[];
+  readonly goal: TargetProgress;
+  readonly versions: VersionStatus;
+  /** The operator has just started and the last status still applies, so missing reports change nothing. */
+  readonly isWaiting: boolean;
+}
+
+/** Every condition of a Model, Ready first. */
+export function judgeModel(found: Findings, refused: readonly Refusal[]): readonly Judgement[] {
+  const ready = judgeReady(found, refused);
+  return [ready, judgeLearning(found), judgeConverged(found), judgeReplicated(found), ...kstatusOf(ready)];
+}
+
+const stopped = (type: string, { model }: ModelWorld): Judgement =>
+  no(
+    type,
+    REASONS.ScaledToZero,
+    `The validators of network ${model.spec.network} are scaled to zero. The model is kept on their volumes, and continues when they are scaled up.`,
+  );
+
+function judgeReady(found: Findings, [refusal]: readonly Refusal[]): Judgement {
+  const { model, isWaiting } = found;
+  if (model.metadata.deletionTimestamp !== undefined)
+    return no('Ready', REASONS.Deleting, 'The Model is being deleted.');
+  if (refusal !== undefined) return no('Ready', refusal.reason, refusal.message);
+  if (isScaledToZero(found)) return stopped('Ready', found);
+  const reports = currentReports(found);
+  const problem = reports.find(({ report }) => report.problem !== undefined);
+  if (problem?.report.problem !== undefined) {
+    const { reason, message } = problem.report.problem;
+    return no('Ready', knownReason(reason, REASONS.SpecInvalid), `${problem.node}: ${message}`);
+  }
+  const differing = differingData(model, reports);
+  if (differing !== undefined) return no('Ready', REASONS.DataChanged, differing);
+  const { voters, neededVoters, total, reporting, isEnough } = reportingVotes(found, recentReports(found));
+  if (voters < neededVoters) {
+    return no(
+      'Ready',
+      REASONS.TooFewValidators,
+      `Network ${model.spec.network} has ${voters} validators, but ${neededVoters} are needed to certify a version. ` +
+        `Create a ValidatorFleet with template.spec.network: ${model.spec.network}, or scale up the present one.`,
+    );
+  }
+  if (reports.length > 0 && reportingVotes(found, reports).isEnough)
+    return yes('Ready', REASONS.Reconciled, `${reports.length} of ${voters} validators are reporting on this model.`);
+  if (isWaiting) return kept(model, 'Ready');
+  const isHeard = recentReports(found).length > 0;
+  if (!found.listening || (isHeard && isEnough))
+    return no('Ready', REASONS.InProgress, `${reports.length} of ${voters} validators have loaded the current spec.`);
+  if (!isHeard) {
+    return no(
+      'Ready',
+      REASONS.NoReports,
+      `None of the ${voters} validators in network ${model.spec.network} is reporting on this model. See kubectl get vn.`,
+    );
+  }
+  return no(
+    'Ready',
+    REASONS.QuorumLost,
+    `No version can be certified: the validators that are reporting have ${reporting} of ${total} votes, and ` +
+      `${model.spec.versions.quorum} are needed. ` +
+      `Repair those that are not ready (see kubectl get vn), or delete them.`,
+  );
+}
+
+function judgeLearning(found: Findings): Judgement {
+  const { model, now, reports, goal, isWaiting } = found;
+  if (isScaledToZero(found)) return stopped('Learning', found);
+  if (reports.length === 0) {
+    if (isWaiting) return kept(model, 'Learning');
+    return recentReports(found).length > 0
+      ? unknown('Learning', REASONS.Pending, 'No validator has loaded the current spec yet.')
+      : unknown('Learning', REASONS.NoReports, 'No validator is reporting on this model.');
+  }
+  const growing = reports.filter(({ grewAt }) => grewAt !== undefined && now - grewAt < STUCK_MS).length;
+  if (growing > 0)
+    return yes('Learning', REASONS.Reconciled, `${growing} of ${reports.length} validators are training this model.`);
+  if (isTrainingStopped(model, goal))
+    return no(
+      'Learning',
+      REASONS.TargetReached,
+      'Training has stopped because the target is reached and learning.stopAtTarget is true.',
+    );
+  const began = reports.some(({ grewAt }) => grewAt !== undefined);
+  return began
+    ? no(
+        'Learning',
+        REASONS.Stuck,
+        'No validator has trained this model for a minute. See kubectl get vn and the logs of the pods.',
+      )
+    : no('Learning', REASONS.Pending, 'No validator has trained this model yet.');
+}
+
+function judgeConverged(found: Findings): Judgement {
+  const { model, learners, reports, goal, isWaiting } = found;
+  const { target } = model.spec.learning;
+  if (target === undefined) return unknown('Converged', REASONS.Pending, 'learning.target is not set.');
+  const wanted = `${target.metric} ${target.value}`;
+  const isReached = reachedOf(goal.target);
+  if (isScaledToZero(found)) {
+    return isReached
+      ? yes('Converged', REASONS.TargetReached, `All validators had reached ${wanted} before they were scaled to zero.`)
+      : stopped('Converged', found);
+  }
+  const staying = learners.filter(counts).length;
+  if (staying === 0)
+    return no(
+      'Converged',
+      REASONS.TooFewValidators,
+      `Network ${model.spec.network} has no validators to reach ${wanted}.`,
+    );
+  if (isWaiting && reports.length < staying) return kept(model, 'Converged');
+  const values = reports.flatMap(({ report }) => report[target.metric] ?? []);
+  const count = values.filter((value) => meets(target, value)).length;
+  if (!isReached)
+    return no('Converged', REASONS.BelowTarget, `${count} of ${staying} validators have reached ${wanted}.`);
+  if (count === staying)
+    return yes('Converged', REASONS.TargetReached, `All ${staying} validators have reached ${wanted}.`);
+  const others =
+    values.length < staying
+      ? `${staying - values.length} have reported no current ${target.metric}`
+      : goal.target?.shortSince === undefined
+        ? 'the others are close to it'
+        : 'the others have fallen below it';
+  const message = `All validators had reached ${wanted}. Now ${count} of ${staying} are there, and ${others}.`;
+  return yes('Converged', REASONS.TargetReached, message);
+}
+
+/** Whether a shard is fully replicated as the current spec of its model asks. */
+export function isReplicated({ model }: Pick<ModelWorld, 'model'>, shard: ModelShard): boolean {
+  return isUpToDate(model, shard) && findCondition(shard, 'FullyReplicated')?.status === 'True';
+}
+
+const isUpToDate = ({ spec: { shards } }: ModelWorld['model'], { metadata, spec, status }: ModelShard): boolean =>
+  spec.of === shards.count && spec.replicas === shards.replicas && status?.observedGeneration === metadata.generation;
+
+function judgeReplicated(found: Findings): Judgement {
+  const { model, shards, versions } = found;
+  const { version, lostVersion } = versions;
+  if (version === undefined) {
+    if (lostVersion === undefined)
+      return unknown('Replicated', REASONS.NoVersion, 'No version has been certified yet.');
+    return no(
+      'Replicated',
+      REASONS.VersionLost,
+      `Version ${lostVersion.short} with ${lostVersion.age} updates is lost: no validator of network ${model.spec.network} has its chunks. ` +
+        'New validators train the model from the start. If one of their stake keys may have voted before, no version with fewer updates ' +
+        'is certified: then delete the Model and create it again.',
+    );
+  }
+  if (isScaledToZero(found)) return stopped('Replicated', found);
+  const { count } = model.spec.shards;
+  const short = shards.filter((shard) => !isReplicated(found, shard));
+  const ready = shards.length - short.length;
+  if (short.length === 0 && ready >= count)
+    return yes('Replicated', REASONS.Reconciled, `All ${ready} shards are fully replicated.`);
+  const [first] = short;
+  const why = first !== undefined && isUpToDate(model, first) ? findCondition(first, 'FullyReplicated') : undefined;
+  // Volumes that are too small need a user's help, so this reason goes first.
+  const full = short.some(
+    (shard) => isUpToDate(model, shard) && findCondition(shard, 'FullyReplicated')?.reason === REASONS.CapacityExceeded,
+  );
+  return no(
+    'Replicated',
+    full ? REASONS.CapacityExceeded : REASONS.UnderReplicated,
+    `${ready} of ${count} shards are fully replicated.` +
+      (first === undefined ? '' : ` ${first.metadata.name}: ${why?.message ?? 'It was just created or changed.'}`),
+  );
+}

@@ -1,0 +1,72 @@
+import { type ModelStatus, shortCid } from '../../api/index.ts';
+import type { ModelReport } from '../../overlay/index.ts';
+import type { CertifiedVersion } from '../network/certified-versions.ts';
+import { isFresh, modelReport } from '../network/heard.ts';
+import { timeText } from '../reconcile/time-text.ts';
+import { type Learner, type ModelWorld, recentReports } from './world.ts';
+
+/** The part of a Model's status that is about its versions. */
+export type VersionStatus = Pick<ModelStatus, 'version' | 'lostVersion'>;
+
+type Version = NonNullable<ModelStatus['version']>;
+
+/**
+ * The newest certified version, and the one that was lost. A model goes back to an older version only after its newest one is lost. The loss is
+ * recorded until a version with as many updates is certified, or the lost one is reported again.
+ */
+export function versionStatus(world: ModelWorld): VersionStatus {
+  const before = world.model.status;
+  const isLost = before?.version !== undefined && world.learners.every(lacks(world, before.version));
+  const lost = isLost && before.version !== undefined ? lossOf(before.version, world.now) : before?.lostVersion;
+  // Reports of deleted validators are remembered until the next charter.
+  const reported = lost === undefined || isReportedNow(world) ? world.version : undefined;
+  const version = newest(world, isLost ? undefined : before?.version, reported);
+  return {
+    ...(version === undefined ? {} : { version }),
+    ...(lost === undefined || (version !== undefined && version.age >= lost.age) ? {} : { lostVersion: lost }),
+  };
+}
+
+const lossOf = ({ cid, short, age, certifiedAt }: Version, now: number): NonNullable<ModelStatus['lostVersion']> => ({
+  ...{ cid, short, age, certifiedAt },
+  lostAt: timeText(now),
+});
+
+/**
+ * Whether a validator says itself that it has nothing of a version: it has looked for the version and then trained from fewer updates. A validator
+ * that is silent, stopped or still starting may have it on its volume.
+ */
+const lacks =
+  ({ model, now }: ModelWorld, { cid, age }: Version) =>
+  ({ heard }: Learner): boolean => {
+    if (!isFresh(heard, now)) return false;
+    const report = modelReport(heard, model.metadata.uid ?? '');
+    if (report === undefined || report.loss === null) return false;
+    return report.age < age && (report.certified?.age ?? 0) < age && !heard.report.held.some((one) => one.cid === cid);
+  };
+
+const isReportedNow = ({ model, learners, version }: ModelWorld): boolean =>
+  learners.some(({ heard }) => heard && modelReport(heard, model.metadata.uid ?? '')?.certified?.cid === version?.cid);
+
+function newest(
+  world: ModelWorld,
+  before: Version | undefined,
+  version: CertifiedVersion | undefined,
+): Version | undefined {
+  if (version === undefined || (before !== undefined && version.age < before.age)) return before;
+  const voters = Math.max(version.voters, ...recentReports(world).map(({ report }) => votersFor(report, version.cid)));
+  const members = world.learners.filter(({ leaving }) => !leaving).length;
+  // The time and the voters of a certificate are recorded only once.
+  const same = before?.cid === version.cid ? before : undefined;
+  return {
+    cid: version.cid,
+    short: shortCid(version.cid),
+    age: version.age,
+    certifiedAt: same?.certifiedAt ?? timeText(version.at),
+    certifiedBy: same?.certifiedBy ?? `${voters} of ${Math.max(version.electorate ?? members, voters)}`,
+    bytes: version.bytes,
+    chunks: version.chunks,
+  };
+}
+
+const votersFor = ({ certified }: ModelReport, cid: string): number => (certified?.cid === cid ? certified.voters : 0);

@@ -1,0 +1,72 @@
+import type { ModelReport } from '../../overlay/index.ts';
+import type { VotingMember } from '../../trust/index.ts';
+import type { Model, ModelShard } from '../kinds.ts';
+import type { CertifiedVersion } from '../network/certified-versions.ts';
+import { type Heard, isDistrusted, isFresh, modelReport } from '../network/heard.ts';
+import type { Point } from './learning-curve.ts';
+
+/** One validator of the model's network. */
+export interface Learner {
+  readonly node: string;
+  /** Its stake. */
+  readonly weight: number;
+  /** It is being deleted, so its measurements no longer count. */
+  readonly leaving: boolean;
+  /** Its fleet is scaled to zero. It has no pod, but keeps its volume. */
+  readonly stopped?: boolean;
+  readonly heard: Heard | undefined;
+}
+
+/** Everything known about one model at one moment. Its status depends on nothing else. */
+export interface ModelWorld {
+  readonly model: Model;
+  /** Unix ms. */
+  readonly now: number;
+  readonly learners: readonly Learner[];
+  readonly shards: readonly ModelShard[];
+  /** The newest certified version that validators report. */
+  readonly version: CertifiedVersion | undefined;
+  /** Who votes on the next version, with the weights that count in its certificate; undefined while that is not known. */
+  readonly voters?: readonly VotingMember[] | undefined;
+  readonly listening: boolean;
+  /** How the value of the worst validator has changed. */
+  readonly curve: readonly Point[];
+}
+
+/** The part of the world that says what validators report. */
+export type Reported = Pick<ModelWorld, 'model' | 'learners' | 'now'>;
+
+/** A recent report about the model by one validator. */
+export interface RecentReport {
+  readonly node: string;
+  readonly weight: number;
+  readonly grewAt: number | undefined;
+  readonly report: ModelReport;
+}
+
+/** Whether its measurements count. They do not if it is being deleted, is stopped, or is distrusted by others. */
+export const counts = ({ leaving, stopped, heard }: Learner): boolean =>
+  !leaving && stopped !== true && !isDistrusted(heard);
+
+/** Whether the network has validators, and all of them are stopped. */
+export function isScaledToZero({ learners }: Pick<ModelWorld, 'learners'>): boolean {
+  const staying = learners.filter(({ leaving }) => !leaving);
+  return staying.length > 0 && staying.every(({ stopped }) => stopped === true);
+}
+
+/** Whether a report is about the current spec. One about a later spec counts, since the cache of Models can be behind. */
+export const isCurrent = ({ metadata }: Model, { generation }: ModelReport): boolean =>
+  generation === undefined || generation >= (metadata.generation ?? 0);
+
+/** The recent reports of the validators that count, whichever spec they are about. */
+export function recentReports({ model, learners, now }: Reported): readonly RecentReport[] {
+  return learners.filter(counts).flatMap(({ node, weight, heard }) => {
+    if (!isFresh(heard, now)) return [];
+    const report = modelReport(heard, model.metadata.uid ?? '');
+    return report === undefined ? [] : [{ node, weight, grewAt: heard.grewAt.get(report.uid), report }];
+  });
+}
+
+/** The recent reports that are about the current spec. */
+export const currentReports = (world: Reported): readonly RecentReport[] =>
+  recentReports(world).filter(({ report }) => isCurrent(world.model, report));

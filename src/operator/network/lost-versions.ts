@@ -1,0 +1,42 @@
+import type { CharterModel, Member } from '../../overlay/index.ts';
+import type { Model } from '../kinds.ts';
+import type { RecordedCharter } from './renewal.ts';
+
+type Certified = CharterModel['certified'];
+
+/**
+ * The certified version that a charter names. A validator without a record of its votes does not vote up to the height of this version. So a lost
+ * version stays in the charter unless all stake keys were created after it: any other key could vote twice for one height.
+ */
+export function certifiedOf({ status }: Model, members: readonly Member[]): Certified {
+  const { version, lostVersion } = status ?? {};
+  const isEmpty = members.every(({ role }) => role !== 'validator');
+  const isOver =
+    lostVersion === undefined || (isEmpty ? version !== undefined : areAllNewer(members, lostVersion.certifiedAt));
+  const named = isOver ? version : lostVersion;
+  return named && { version: named.cid, age: named.age };
+}
+
+function areAllNewer(members: readonly Member[], certifiedAt: string): boolean {
+  const validators = members.filter(({ role }) => role === 'validator');
+  return validators.length > 0 && validators.every(({ since = 0 }) => since * 1000 > Date.parse(certifiedAt));
+}
+
+/**
+ * The uids of the models whose heights start again with the next charter: the recorded one is about the lost version or its time, and the next one
+ * is not. Their voting sets must be dropped, since these give the low heights to validators that are gone.
+ */
+export function startingAgain(
+  models: readonly Model[],
+  members: readonly Member[],
+  recorded: RecordedCharter | undefined,
+): ReadonlySet<string> {
+  const isStartingAgain = ({ metadata, status }: Model): boolean => {
+    const lost = status?.lostVersion;
+    const named = recorded?.models.find(({ uid }) => uid === metadata.uid)?.certified;
+    if (recorded === undefined || lost === undefined || named === undefined) return false;
+    const isOfBefore = named.version === lost.cid || recorded.issuedAt * 1000 < Date.parse(lost.lostAt);
+    return isOfBefore && areAllNewer(members, lost.certifiedAt);
+  };
+  return new Set(models.filter(isStartingAgain).map(({ metadata }) => metadata.uid ?? ''));
+}
