@@ -6,6 +6,7 @@ import type { Model, ModelShard, ValidatorNode } from '../kinds.ts';
 import { isPodReady } from '../node/pod-state.ts';
 import { withdrawn } from '../node/stopped.ts';
 import { digestOf } from '../reconcile/digest.ts';
+import { certifiedOf, startingAgain } from './lost-versions.ts';
 import { isOutdated, type RecordedCharter } from './renewal.ts';
 import { MAX_USERS, usersOf } from './users.ts';
 import { planVoting, type RecordedVoting, type VotersHeard, type VotingPlan } from './voting-sets.ts';
@@ -69,9 +70,15 @@ export type CharterPlan = { readonly isVotingChanging: boolean } & (
  */
 export function planCharter(world: NetworkWorld): CharterPlan {
   const { recorded, nowSeconds } = world;
-  const { content, sets, isVotingChanging } = withVoting(charterContent(world), world);
+  const next = charterContent(world);
+  const again = startingAgain(world.models, next.members, recorded);
+  const last = recorded && {
+    ...recorded,
+    models: recorded.models.map((model) => (again.has(model.uid) ? { uid: model.uid } : model)),
+  };
+  const { content, sets, isVotingChanging } = withVoting(next, { ...world, recorded: last });
   const overtaken = world.heardSeq > world.recordedSeq;
-  const isSame = world.recordedContent === contentDigest(content);
+  const isSame = again.size === 0 && world.recordedContent === contentDigest(content);
   const isCurrent = recorded === undefined || !isOutdated(recorded, content.models, nowSeconds);
   if (isSame && isCurrent && !overtaken) return { say: 'nothing', isVotingChanging };
   const seq = Math.max(world.recordedSeq, world.heardSeq) + 1;
@@ -103,7 +110,11 @@ export function charterContent(world: NetworkWorld): CharterContent {
   const validators = members.filter(({ role }) => role === 'validator');
   const peers = new Map(validators.map(({ name, peerId }) => [name, peerId]));
   const models = fittingModels(world.models).toSorted(byName);
-  return { members, models: models.map(charterModel), placements: placementsOf({ ...world, models }, peers) };
+  return {
+    members,
+    models: models.map((model) => charterModel(model, members)),
+    placements: placementsOf({ ...world, models }, peers),
+  };
 }
 
 const madeAt = ({ metadata }: Model): string => `${metadata.creationTimestamp ?? ''} ${metadata.name}`;
@@ -184,10 +195,10 @@ function memberOf(node: ValidatorNode, peerId: string, stakeKey: string, hasOwnK
   };
 }
 
-function charterModel(model: Model): CharterModel {
+function charterModel(model: Model, members: readonly Member[]): CharterModel {
   const { uid = '', name, generation = 0 } = model.metadata;
   const labels = labelsOf(model);
-  const { version } = model.status ?? {};
+  const certified = certifiedOf(model, members);
   return {
     uid,
     name,
@@ -195,7 +206,7 @@ function charterModel(model: Model): CharterModel {
     spec: model.spec,
     probeSeed: probeSeed(uid),
     ...(Object.keys(labels).length === 0 ? {} : { labels }),
-    ...(version === undefined ? {} : { certified: { version: version.cid, age: version.age } }),
+    ...(certified === undefined ? {} : { certified }),
   };
 }
 

@@ -293,3 +293,37 @@ describe('users', () => {
     expect(letIn.map(({ peerId }) => peerId)).toContain(peer(0));
   });
 });
+
+describe('the charter of a model whose version is lost', () => {
+  const lostVersion = {
+    cid: 'bafyold',
+    short: 'x',
+    age: 5000,
+    certifiedAt: '2026-11-01T00:00:00Z',
+    lostAt: '2026-11-02T00:00:00Z',
+  };
+  const certified = { version: 'bafyold', age: 5000 };
+  const voting = [{ from: 0, set: 'a'.repeat(64) }];
+  const fresh = validator('a', {}, { creationTimestamp: '2026-11-03T00:00:00Z' });
+  const planned = (nodes: NetworkWorld['nodes'], named: object = { certified }) => {
+    const recorded = {
+      seq: 4,
+      issuedAt: NOW / 1000,
+      sets: new Map(),
+      models: [{ uid: model.metadata.uid ?? '', voting, ...named }],
+    };
+    const plan = planCharter(world({ nodes, models: [{ ...model, status: { lostVersion } }], recorded }));
+    const [first] = plan.say === 'charter' ? plan.content.models : [];
+    return [first?.certified, first?.voting];
+  };
+
+  it('lets validators with new keys start at the first height, once', () => {
+    expect(planned([fresh])).toEqual([undefined, undefined]);
+    expect(planned([fresh], {})).toEqual([undefined, voting]);
+  });
+
+  it('names the lost version while a key may have voted before (invariant 9)', () => {
+    expect(planned([])).toEqual([certified, voting]);
+    expect(planned([fresh, { ...validator('b'), hasOwnKey: false }])).toEqual([certified, voting]);
+  });
+});
