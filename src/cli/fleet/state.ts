@@ -58,6 +58,8 @@ export interface ModelLine {
     readonly bytes: number;
     readonly chunks: number;
   };
+  /** How many validators may vote twice, and how many may be down. */
+  readonly faultTolerance?: { readonly byzantine: number; readonly offline: number };
   readonly shards: { readonly total: number; readonly replicated: number };
 }
 
@@ -128,13 +130,15 @@ function fleetLine(fleet: ValidatorFleet): FleetLine {
 }
 
 function modelLine(model: Model, shards: readonly ModelShard[]): ModelLine {
+  // Until the operator has seen a changed spec, the status is about the earlier one.
+  const isCurrent = (model.status?.observedGeneration ?? Number.POSITIVE_INFINITY) >= (model.metadata.generation ?? 0);
   const { status } = model;
   const target = model.spec.learning.target;
-  const converged = findCondition(model, MODEL_CONDITIONS.Converged);
+  const converged = isCurrent ? findCondition(model, MODEL_CONDITIONS.Converged) : undefined;
   return {
     ...placeOf(model),
     network: model.spec.network,
-    ready: isReady(model),
+    ready: isCurrent && isReady(model),
     converged: converged?.status === 'True',
     ...known('convergedAfter', convergedAfter(model, converged)),
     ...known('timeToTarget', milliseconds(status?.target?.secondsTaken)),
@@ -145,6 +149,7 @@ function modelLine(model: Model, shards: readonly ModelShard[]): ModelLine {
     ...known('divergence', number(status?.divergence)),
     ...known('updates', status?.updates),
     ...known('version', versionOf(model)),
+    ...known('faultTolerance', status?.faultTolerance),
     shards: shardsOf(model, shards),
   };
 }

@@ -33,6 +33,7 @@ export function fleetText(state: FleetState, width: number): readonly string[] {
   return [
     ...state.models.map((model) => cut(modelText(model), width)),
     ...table(columns, state.validators, width),
+    ...toleranceText(state.models).map((line) => cut(line, width)),
     ...problemsText(state.problems),
   ];
 }
@@ -41,6 +42,17 @@ export function fleetText(state: FleetState, width: number): readonly string[] {
 function modelText(model: ModelLine): string {
   const drawn = model.target === undefined ? '' : `${bar(progress(model), barWidth)}  `;
   return `${model.name}   ${targetText(model)}  ${drawn}${versionText(model)}   ${progressText(model)}`;
+}
+
+/** `Fault tolerance of digits: 1 validator offline, 1 dishonest`. Models with the same tolerance share a line. */
+function toleranceText(models: readonly ModelLine[]): readonly string[] {
+  const groups = Map.groupBy(
+    models,
+    ({ faultTolerance: of }) => of && `${plural(of.offline, 'validator')} offline, ${count(of.byzantine)} dishonest`,
+  );
+  return [...groups].flatMap(([text, group]) =>
+    text === undefined ? [] : [`Fault tolerance of ${group.map(({ name }) => name).join(', ')}: ${text}`],
+  );
 }
 
 /** `▕████    ▏ 12/24`: 12 of 24 assigned chunks are stored. */
