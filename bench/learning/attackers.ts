@@ -1,16 +1,16 @@
 import { encodeFrame } from '../../src/learning/exchange/frame.ts';
 import { packingOf } from '../../src/learning/exchange/strategies.ts';
 import type { Random } from '../../src/learning/random.ts';
-import { type Driven, driven, type Peer } from './simulator.ts';
+import { learnerOf, type Peer, type SimulatedLearner } from './simulator.ts';
 
 /** A malicious validator, which takes part like others and knows all honest models. */
-export type Attack = (self: Peer, fleet: readonly Peer[], random: Random) => Driven;
+export type Attack = (self: Peer, fleet: readonly Peer[], random: Random) => SimulatedLearner;
 
 /** An attacker that sends manipulated weights with its real age. */
 const sending =
   (craft: (own: Float32Array, honest: () => readonly Float32Array[], random: Random) => Float32Array): Attack =>
   (self, fleet, random) => ({
-    ...driven(self.participant),
+    ...learnerOf(self.participant),
     message: async () => {
       const { flat, age } = self.participant.own;
       const honest = () => fleet.filter(({ isHonest }) => isHonest).map(({ participant }) => participant.own.flat);
@@ -36,40 +36,40 @@ export const ATTACKS = {
   /** Inner product manipulation (Xie et al. 2020): the negated honest mean, times one half. */
   IPM: sending((_, honest) => moments(honest()).mean.map((m) => -0.5 * m)),
   /** Trains on wrong labels, which are set in its data. */
-  'label roll': (self) => driven(self.participant),
+  'label roll': (self) => learnerOf(self.participant),
   /** Sends its model of the fifth update as if it were new. */
   replay: (self) => {
     let old: Float32Array | undefined;
     let updates = 0;
     return {
-      ...driven(self.participant),
+      ...learnerOf(self.participant),
       update: async () => {
         if (updates++ === 5) old = self.participant.own.flat.slice();
         return self.participant.update();
       },
       message: async () => {
         const { flat, age } = self.participant.own;
-        const parcel = { way: 'peer', age, weights: old ?? flat } as const;
-        return encodeFrame('simulated', parcel, self.layout, packingOf({ bits: 32 }));
+        const message = { way: 'peer', age, weights: old ?? flat } as const;
+        return encodeFrame('simulated', message, self.layout, packingOf({ bits: 32 }));
       },
     };
   },
   /** Sends the last received model as its own. */
   copy: (self) => {
-    let heard: Uint8Array | undefined;
-    const own = driven(self.participant);
+    let received: Uint8Array | undefined;
+    const own = learnerOf(self.participant);
     return {
       ...own,
       merge: (bytes, sender) => {
-        heard = bytes;
+        received = bytes;
         return own.merge(bytes, sender);
       },
-      message: async (way) => heard ?? own.message(way),
+      message: async (way) => received ?? own.message(way),
     };
   },
   /** Never trains. */
   'free rider': (self) => ({
-    ...driven(self.participant),
+    ...learnerOf(self.participant),
     update: async () => ({ age: self.participant.own.age, loss: 0 }),
   }),
 } as const satisfies Readonly<Record<string, Attack>>;
@@ -87,7 +87,7 @@ export const honestAtFirst =
         done++;
         return attacking.update();
       },
-      message: (way) => (done > updates ? attacking : driven(self.participant)).message(way),
+      message: (way) => (done > updates ? attacking : learnerOf(self.participant)).message(way),
     };
   };
 

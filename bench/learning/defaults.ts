@@ -7,7 +7,7 @@ import { Fleet } from './simulator.ts';
 import { TASKS } from './tasks.ts';
 
 /** Learning rates and momentum to compare. The first is the default. */
-const PACES = [
+const HYPERPARAMETERS = [
   [Number(DEFAULT_OPTIMIZER.learningRate), Number(DEFAULT_OPTIMIZER.momentum)],
   [0.3, 0],
   [0.1, 0.9],
@@ -27,17 +27,18 @@ const RUNS = {
 const VALIDATORS = 4;
 
 /** Compares the default optimizer with others on several models, where everything else has its default. */
-export async function defaults({ nodes, seed, tell }: Settings): Promise<readonly []> {
+export async function defaults({ nodes, seed, log }: Settings): Promise<readonly []> {
   const of = Math.min(VALIDATORS, nodes);
   const cells: string[][] = [];
   for (const [name, exchanges] of Object.entries(RUNS)) {
-    const run = runOf(name, { localSteps: 10 });
+    const run = runOf(name);
     const { partition } = run;
-    const task = await NetworkTask.load(modelOf(run).spec, TASKS[run.task].read());
+    const { spec } = modelOf(run);
+    const task = await NetworkTask.load(spec, TASKS[run.task].read());
     const line = [name, String(exchanges)];
-    for (const [learningRate, momentum] of PACES) {
-      const terms = { learningRate, momentum, localSteps: run.localSteps, partition, seed };
-      const { trainees, start, error, dispose } = await task.trainees(of, terms);
+    for (const [learningRate, momentum] of HYPERPARAMETERS) {
+      const options = { learningRate, momentum, localSteps: spec.learning.localSteps, partition, seed };
+      const { trainees, start, error, dispose } = await task.trainees(of, options);
       const fleet = new Fleet({ learning: {}, partition, trainees, start, seed });
       await fleet.run(exchanges);
       fleet.stop();
@@ -45,10 +46,10 @@ export async function defaults({ nodes, seed, tell }: Settings): Promise<readonl
       line.push((errors.reduce((sum, one) => sum + one, 0) / of).toFixed(3));
       dispose();
     }
-    tell(`  ${line.join('  ')}`);
+    log(`  ${line.join('  ')}`);
     cells.push(line);
   }
-  const heads = PACES.map(([learningRate, momentum]) => `rate ${learningRate}, momentum ${momentum}`);
-  tell(grid(['mean error', 'exchanges', ...heads], cells));
+  const heads = HYPERPARAMETERS.map(([learningRate, momentum]) => `rate ${learningRate}, momentum ${momentum}`);
+  log(grid(['mean error', 'exchanges', ...heads], cells));
   return [];
 }

@@ -2,11 +2,6 @@ import * as shared from '../figures.ts';
 
 /** Goals for the figures. */
 const GOALS = {
-  speedup_8: { least: 3 },
-  cnn_speedup_8: { least: 3 },
-  mnist_speedup_8: { least: 3 },
-  mnist_cnn_speedup_8: { least: 3 },
-  flights_speedup_8: { least: 3 },
   mu_err_10: { most: 0.173 },
   mu_err_50: { most: 0.094 },
   mu_err_100: { most: 0.089 },
@@ -29,7 +24,7 @@ const GOALS = {
   digits_mlp_mb: {},
 } as const satisfies Readonly<Record<string, shared.Goal>>;
 
-export type FigureName = keyof typeof GOALS | `${string}speedup_${string}`;
+export type FigureName = keyof typeof GOALS;
 export type Row = shared.Row<FigureName>;
 
 const COLUMNS: shared.Columns<Row> = {

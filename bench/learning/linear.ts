@@ -21,10 +21,10 @@ export interface ScaledTable {
   readonly classes: number;
 }
 
-/** A scaled table with the rows for checking models. */
+/** A scaled table with its validation set. */
 export interface Task {
   readonly table: ScaledTable;
-  readonly probe: Rows;
+  readonly validation: Rows;
 }
 
 export interface StepOptions {
@@ -97,13 +97,13 @@ export class Softmax implements Trainee {
   }
 
   probe(weights: Float32Array): number {
-    const { table, probe } = this.#task;
+    const { table, validation } = this.#task;
     let loss = 0;
-    for (const row of probe) {
+    for (const row of validation) {
       const logits = logitsOf(weights, table, row);
       loss += logSum(logits) - (logits[table.labels[row] as number] as number);
     }
-    return loss / probe.length;
+    return loss / validation.length;
   }
 
   #batch(): Rows {
@@ -192,7 +192,7 @@ export class Pegasos implements Trainee {
   }
 
   probe(weights: Float32Array): number {
-    return pegasosError(weights, this.#task.table, this.#task.probe);
+    return pegasosError(weights, this.#task.table, this.#task.validation);
   }
 }
 

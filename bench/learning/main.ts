@@ -2,31 +2,25 @@ import { parseArgs } from 'node:util';
 import { writeFigures } from '../figures.ts';
 import { listed, type PartFigures, Parts, wholeNumber } from '../parts.ts';
 import { defaults } from './defaults.ts';
+import { faults } from './faults.ts';
 import { type FigureName, type Row, table } from './figures.ts';
-import { hardships } from './hardships.ts';
 import { byz33, byzantine, compression, cycles, fedavg, int8, type Settings } from './measures.ts';
 import { newcomers } from './newcomers.ts';
-import { PROCESS_FLAGS, PROCESS_HELP, processFlags } from './processes/flags.ts';
-import { processes } from './processes/measures.ts';
+import { compare } from './processes/compare.ts';
+import { DEFAULT_VALIDATORS, PROCESS_FLAGS, PROCESS_HELP, processFlags } from './processes/flags.ts';
 import { ownTable } from './processes/own-table.ts';
-import { figuresOf, type RaceName } from './speedup/races.ts';
-import { speedup } from './speedup/speedup.ts';
-import { tune } from './speedup/tune.ts';
+import { markdownOf, rowsOf } from './processes/report.ts';
+import { utilisation } from './processes/utilisation.ts';
 import { stragglers } from './stragglers.ts';
 
 const PARTS = {
-  speedup: figuresOf('speedup'),
-  cnn_speedup: figuresOf('cnn_speedup'),
-  mnist_speedup: figuresOf('mnist_speedup'),
-  mnist_cnn_speedup: figuresOf('mnist_cnn_speedup'),
-  flights_speedup: figuresOf('flights_speedup'),
   cycles: ['mu_err_10', 'mu_err_50', 'mu_err_100', 'mu_err_200', 'mu_af_err_200', 'mu_af_cost_200'],
   fedavg: ['fedavg_gap_iid_100', 'fedavg_gap_single_100'],
   int8: ['int8_cost'],
   byz33: ['byz33_cost_iid'],
   stragglers: ['straggler_steps_lost', 'straggler_error_cost'],
+  utilisation: ['utilisation_pct'],
   processes: [
-    'utilisation_pct',
     'mnist_cnn_gap_to_central',
     'mnist_mlp_gap_to_central',
     'digits_cnn_gap_to_central',
@@ -37,7 +31,7 @@ const PARTS = {
   ],
   // Parts that print tables only, and run only if they are named.
   defaults: [],
-  hardships: [],
+  faults: [],
   compression: [],
   byzantine: [],
   newcomers: [],
@@ -52,28 +46,25 @@ processes.
 
   --json FILE     also write the figures to a file, as a JSON array
   --only NAMES    run only these comma-separated parts or figures (default: all that have figures)
-  --nodes N       largest number of validators
-  --seed N        seed for random numbers (default 1)
+  --nodes N       largest number of validators; for part processes, their number
+  --seed N        seed for random numbers, or the first of several (default 1)
   --data FILE     use your own table; a tenth of its rows is held out
   --label COLUMN  name or number of its label column (default: last)
   --fields YAML   for part table: the section data of a Model, without its source
-  --real          for speed-ups: also with validators in separate processes, and with Flower
-  --tune          for speed-ups: search the best learning rates and momenta instead, and write them to speedup/paces.json
   --help          show this help
 
 ${PROCESS_HELP}
 
 Part table trains the table in --data with four validators, and with scikit-learn's logistic regression.
 
-Parts and their figures (those without figures print tables only; byzantine and mnist_cnn_speedup take long):
+Parts and their figures (those without figures print tables only; byzantine takes long; hardships is another name for faults):
 ${listed(PARTS)}
 
 Examples:
   npm run bench:learning -- --json figures.json
-  npm run bench:learning -- --only speedup
+  npm run bench:learning -- --only processes --seed 77 --seeds 3
   npm run bench:learning -- --only mu_err_10,int8
   npm run bench:learning -- --nodes 20              a small test run
-  npm run bench:learning -- --only processes --json figures.json
   npm run bench:learning -- --only table --data wine.data --fields '{label: first, classes: 3, split: {testRows: 36}}'
   npm run bench:learning -- --only processes --runs digits/mlp/iid --updates 20 --nodes 2 --flower none`;
 
@@ -86,8 +77,6 @@ const { values } = parseArgs({
     data: { type: 'string' },
     label: { type: 'string' },
     fields: { type: 'string' },
-    real: { type: 'boolean', default: false },
-    tune: { type: 'boolean', default: false },
     ...PROCESS_FLAGS,
     help: { type: 'boolean', default: false },
   },
@@ -97,42 +86,42 @@ if (values.help) {
   process.exit(0);
 }
 
-const tell = (line: string): void => console.error(line);
-const usual = Object.entries(PARTS).flatMap(([part, figures]) => (figures.length > 0 ? [part] : []));
-const parts = new Parts<PartName, Row>(PARTS, values.only ?? usual.join(','), tell);
+const log = (line: string): void => console.error(line);
+const selected = values.only?.split(',').map((name) => (name === 'hardships' ? 'faults' : name));
+const withFigures = Object.entries(PARTS).flatMap(([part, figures]) => (figures.length > 0 ? [part] : []));
+const parts = new Parts<PartName, Row>(PARTS, (selected ?? withFigures).join(','), log);
 const settings: Settings = {
   nodes: wholeNumber('nodes', values.nodes ?? '1000000'),
   seed: wholeNumber('seed', values.seed),
-  tell,
+  log,
   ...(values.data === undefined ? {} : { data: values.data }),
   ...(values.label === undefined ? {} : { label: values.label }),
 };
 
-const only = new Set(values.only?.split(','));
-const race = (name: RaceName): Promise<readonly Row[]> =>
-  values.tune
-    ? tune(name, only, tell)
-    : speedup(name, { ...settings, only, real: values.real ? processFlags(values) : undefined });
+const flags = processFlags(values);
+/** Tables that are printed at the end. */
+const reports: string[] = [];
 const runs: Readonly<Record<PartName, () => Promise<readonly Row[]>>> = {
-  speedup: () => race('speedup'),
-  cnn_speedup: () => race('cnn_speedup'),
-  mnist_speedup: () => race('mnist_speedup'),
-  mnist_cnn_speedup: () => race('mnist_cnn_speedup'),
-  flights_speedup: () => race('flights_speedup'),
   cycles: () => cycles(settings),
   fedavg: () => fedavg(settings),
   int8: () => int8(settings),
   byz33: () => byz33(settings),
   stragglers: () => stragglers(settings),
-  processes: () => processes({ ...settings, only, ...processFlags(values) }),
+  utilisation: () => utilisation({ ...settings, ...flags }),
+  processes: async () => {
+    const validators = values.nodes === undefined ? DEFAULT_VALIDATORS : settings.nodes;
+    const comparisons = await compare({ ...settings, ...flags, validators, only: new Set(selected) });
+    reports.push(markdownOf(comparisons));
+    return comparisons.flatMap(rowsOf);
+  },
   defaults: () => defaults(settings),
-  hardships: () => hardships(settings),
+  faults: () => faults(settings),
   compression: () => compression(settings),
   byzantine: () => byzantine(settings),
   newcomers: () => newcomers(settings),
   table: async () => {
-    const { changed, minutes } = processFlags(values);
-    await ownTable({ data: values.data, fields: values.fields, updates: changed.updates, minutes, tell });
+    const { overrides, minutes } = flags;
+    await ownTable({ data: values.data, fields: values.fields, updates: overrides.updates, minutes, log });
     return [];
   },
 };
@@ -140,5 +129,6 @@ for (const part of Object.keys(PARTS) as PartName[]) await parts.run(part, runs[
 
 console.log(table(parts.rows));
 if (values.nodes !== undefined)
-  console.log(`\nThe number of validators was limited to ${values.nodes}, so the figures are not comparable.`);
+  console.log(`\nWith --nodes ${values.nodes}, the figures are not comparable with the published ones.`);
+for (const report of reports) console.log(`\n${report}`);
 if (values.json !== undefined) await writeFigures(values.json, parts.rows);

@@ -4,7 +4,7 @@ import { grid, row } from '../figures.ts';
 import { ATTACKS, type AttackName } from './attackers.ts';
 import type { Row } from './figures.ts';
 import { Pegasos, pegasosError, pegasosLayout, type StepOptions, softmaxError } from './linear.ts';
-import { EXTREME, FAIR, Fleet, type FleetOptions, type Peer, type Weather } from './simulator.ts';
+import { Fleet, type FleetOptions, type NetworkConditions, type Peer, RELIABLE, UNRELIABLE } from './simulator.ts';
 import { bundled, fromFile, type Partition, type Prepared, softmaxes } from './tables.ts';
 
 export interface Settings {
@@ -14,7 +14,7 @@ export interface Settings {
   /** A table to use instead of the bundled one, and its label column. */
   readonly data?: string;
   readonly label?: string;
-  readonly tell: (line: string) => void;
+  readonly log: (line: string) => void;
 }
 
 const dataOf = ({ data, label }: Settings, name: 'digits' | 'spambase'): Promise<Prepared> =>
@@ -32,16 +32,16 @@ const MERGE_UPDATE = [0.462, 0.266, 0.163, 0.084, 0.079, 0.077] as const;
 const EXTREME_FAILURES = [0.607, 0.539, 0.412, 0.206, 0.119, 0.096] as const;
 
 /** Mean error of Pegasos with one row per validator, after each of CYCLES. */
-async function curve(settings: Settings, weather: Weather): Promise<readonly number[]> {
+async function curve(settings: Settings, conditions: NetworkConditions): Promise<readonly number[]> {
   const all = await dataOf(settings, 'spambase');
-  const data = { ...all, probe: judgedRows(all.probe, 'iid') };
+  const data = { ...all, validation: judgedRows(all.validation, 'iid') };
   const rows = [...data.train].slice(0, settings.nodes);
   const fleet = new Fleet({
     learning: { localSteps: 1, clip: 'none' },
     trainees: rows.map((row) => new Pegasos(data, Int32Array.of(row), 1e-4)),
     start: new Float32Array(pegasosLayout(data.table.columns).size),
     seed: settings.seed,
-    weather,
+    conditions,
   });
   const errors: number[] = [];
   let passed = 0;
@@ -49,7 +49,7 @@ async function curve(settings: Settings, weather: Weather): Promise<readonly num
     await fleet.run(cycles - passed);
     passed = cycles;
     errors.push(meanOver(fleet.peers, (weights) => pegasosError(weights, data.table, data.test)));
-    settings.tell(`  after ${cycles} cycles: ${digits(errors.at(-1) ?? Number.NaN)}`);
+    settings.log(`  after ${cycles} cycles: ${digits(errors.at(-1) ?? Number.NaN)}`);
   }
   fleet.stop();
   return errors;
@@ -57,13 +57,13 @@ async function curve(settings: Settings, weather: Weather): Promise<readonly num
 
 /** One row per validator. */
 export async function cycles(settings: Settings): Promise<readonly Row[]> {
-  const fair = await curve(settings, FAIR);
-  const extreme = await curve(settings, EXTREME);
+  const reliable = await curve(settings, RELIABLE);
+  const extreme = await curve(settings, UNRELIABLE);
   const cells = [
-    ['merge+update', fair, MERGE_UPDATE],
+    ['merge+update', reliable, MERGE_UPDATE],
     ['the same, extreme failures', extreme, EXTREME_FAILURES],
   ] as const;
-  settings.tell(
+  settings.log(
     grid(
       ['mean error after cycles', ...CYCLES.map(String)],
       cells.flatMap(([name, ours, design]) => [
@@ -75,7 +75,7 @@ export async function cycles(settings: Settings): Promise<readonly Row[]> {
   const at = (of: readonly number[], cycle: (typeof CYCLES)[number]): number => of[CYCLES.indexOf(cycle)] ?? Number.NaN;
   return [
     ...([10, 50, 100, 200] as const).map((cycle) =>
-      row(`mu_err_${cycle}`, at(fair, cycle), ERROR, 'Pegasos, one record a validator', {
+      row(`mu_err_${cycle}`, at(reliable, cycle), ERROR, 'Pegasos, one record a validator', {
         name: 'design',
         value: at(MERGE_UPDATE, cycle),
       }),
@@ -84,7 +84,7 @@ export async function cycles(settings: Settings): Promise<readonly Row[]> {
       name: 'design',
       value: 0.096,
     }),
-    row('mu_af_cost_200', at(extreme, 200) - at(fair, 200), ERROR, 'extreme failures less fault-free'),
+    row('mu_af_cost_200', at(extreme, 200) - at(reliable, 200), ERROR, 'extreme failures less fault-free'),
   ];
 }
 
@@ -92,7 +92,7 @@ export async function cycles(settings: Settings): Promise<readonly Row[]> {
 type Defence = Pick<FleetOptions, 'guard' | 'reputation'>;
 
 /** No checks: all received models are merged. */
-const TRUSTING: Defence = {
+const NO_DEFENCE: Defence = {
   reputation: false,
   guard: () => ({ judge: () => ({ distance: 0, gain: Number.NaN, force: 1 }) }),
 };
@@ -142,7 +142,7 @@ async function best(
   const curves: (readonly number[])[] = [];
   for (const rate of RATES) {
     curves.push(await transfers(settings, partition, learning, rate, defence));
-    settings.tell(
+    settings.log(
       `  ${partition} ${JSON.stringify(learning)} at ${JSON.stringify(rate)}: ${curves.at(-1)?.map(digits).join(' ')}`,
     );
   }
@@ -155,13 +155,13 @@ export async function fedavg(settings: Settings): Promise<readonly Row[]> {
   const cells: string[][] = [];
   const rows: Row[] = [];
   for (const partition of ['iid', 'byLabel'] as const) {
-    const central = await best(settings, partition, { strategy: 'federated' }, TRUSTING);
+    const central = await best(settings, partition, { strategy: 'federated' }, NO_DEFENCE);
     const gossip = await best(settings, partition, { strategy: 'gossip' });
     cells.push(['FedAvg', partition, ...central.map(digits)], ['age merge, int8', partition, ...gossip.map(digits)]);
     const gap = (gossip[AT_100] ?? Number.NaN) - (central[AT_100] ?? Number.NaN);
     rows.push(row(names[partition], gap, ERROR, `${digits(gossip[AT_100] ?? 0)} less ${digits(central[AT_100] ?? 0)}`));
   }
-  settings.tell(grid(['mean error after transfers', 'partition', ...TRANSFERS.map(String)], cells));
+  settings.log(grid(['mean error after transfers', 'partition', ...TRANSFERS.map(String)], cells));
   return rows;
 }
 
@@ -181,14 +181,14 @@ const DIGITS_STEPS = { localSteps: 2, batchSize: 32, learningRate: 0.3 } as cons
 const DEFENCES: Readonly<Record<string, Defence & { readonly learning: object }>> = {
   'mean, no guard': {
     learning: { merge: 'mean' },
-    ...TRUSTING,
+    ...NO_DEFENCE,
   },
-  'ball alone': {
+  'norm clipping alone': {
     learning: {},
     reputation: false,
     guard: () => new Guard({ guessing: 1, probe: () => 0 }, { clips: true, alike: false }),
   },
-  'probe, ball, reputation': { learning: {} },
+  'validation loss, norm clipping, reputation': { learning: {} },
 };
 
 /** Mean error of the honest validators during one attack. */
@@ -230,19 +230,19 @@ async function worst(
   let found = { error: 0, by: '' };
   for (const attack of ALL_ATTACKS) {
     const error = await attacked(settings, partition, share, attack, defence);
-    settings.tell(`  ${partition}, ${share * 100} % ${attack}: ${digits(error)}`);
+    settings.log(`  ${partition}, ${share * 100} % ${attack}: ${digits(error)}`);
     if (error > found.error) found = { error, by: attack };
   }
   return found;
 }
 
-const FULL = 'probe, ball, reputation';
+const FULL = 'validation loss, norm clipping, reputation';
 
 /** All attacks, with a third of attackers. */
 export async function byz33(settings: Settings): Promise<readonly Row[]> {
   const defence = DEFENCES[FULL] ?? { learning: {} };
   const clean = await attacked(settings, 'iid', 0, undefined, defence);
-  settings.tell(`  iid, no attacker: ${digits(clean)}`);
+  settings.log(`  iid, no attacker: ${digits(clean)}`);
   const { error, by } = await worst(settings, 'iid', 0.33, defence);
   return [row('byz33_cost_iid', error - clean, ERROR, `${digits(error)} by ${by}, ${digits(clean)} without attackers`)];
 }
@@ -267,14 +267,14 @@ export async function byzantine(settings: Settings): Promise<readonly Row[]> {
       }
     }
     cells.push(line);
-    settings.tell(line.join('  '));
+    settings.log(line.join('  '));
   }
-  settings.tell(grid(['mean error of the honest, worst attack', ...head], cells));
+  settings.log(grid(['mean error of the honest, worst attack', ...head], cells));
   return [];
 }
 
 /** Compression settings by strategy. */
-const PACKINGS = [
+const COMPRESSIONS = [
   ['gossip', { bits: 32 }],
   ['gossip', {}],
   ['gossip', { partitions: 4 }],
@@ -296,22 +296,22 @@ export async function compression(settings: Settings): Promise<readonly Row[]> {
   const data = await dataOf(settings, 'digits');
   const of = Math.min(10, settings.nodes);
   const cells: string[][] = [];
-  for (const [strategy, packing] of PACKINGS) {
+  for (const [strategy, setting] of COMPRESSIONS) {
     const trainees = softmaxes(data, of, 'iid', { localSteps: 10, batchSize: 32, learningRate: 0.3 });
     const start = new Float32Array(trainees[0]?.layout.size ?? 0);
-    const fleet = new Fleet({ learning: { strategy, compression: packing }, trainees, start, seed: settings.seed });
+    const fleet = new Fleet({ learning: { strategy, compression: setting }, trainees, start, seed: settings.seed });
     await fleet.run(WAITS);
     fleet.stop();
     const error = meanOver(fleet.peers, (weights) => softmaxError(weights, data.table, data.test));
     const each = fleet.bytes / fleet.messages;
     cells.push([
       strategy,
-      JSON.stringify(packing),
+      JSON.stringify(setting),
       digits(1 - error),
       each.toFixed(0),
       (fleet.bytes / 1000).toFixed(0),
     ]);
   }
-  settings.tell(grid(['strategy', 'compression', 'accuracy', 'bytes a message', 'kB in all'], cells));
+  settings.log(grid(['strategy', 'compression', 'accuracy', 'bytes a message', 'kB in all'], cells));
   return [];
 }

@@ -22,10 +22,10 @@ import { Evaluator } from '../../src/learning/worker/evaluator.ts';
 import { uidOf } from './processes/runs.ts';
 import type { Partition } from './tables.ts';
 
-const PROBE_SEED = 7;
-const ROOM = { limits: DEFAULT_DATA_LIMITS, scratch: tmpdir() };
+const VALIDATION_SEED = 7;
+const DATA_OPTIONS = { limits: DEFAULT_DATA_LIMITS, scratch: tmpdir() };
 
-export interface NetworkTerms {
+export interface TraineeOptions {
   readonly learningRate: number;
   readonly momentum: number;
   /** Mini-batches between two exchanges. */
@@ -68,11 +68,11 @@ export class NetworkTask {
 
   static async load(spec: LearnableModelSpec, data: DataFile): Promise<NetworkTask> {
     const backend = await loadBackend('wasm', () => undefined);
-    return new NetworkTask(backend, spec, await prepareData({ model: { spec }, data }, ROOM));
+    return new NetworkTask(backend, spec, await prepareData({ model: { spec }, data }, DATA_OPTIONS));
   }
 
-  async trainees(of: number, terms: NetworkTerms): Promise<NetworkTrainees> {
-    const { learningRate, momentum, localSteps, partition = 'iid', parts = of, seed, rolled = 0 } = terms;
+  async trainees(of: number, options: TraineeOptions): Promise<NetworkTrainees> {
+    const { learningRate, momentum, localSteps, partition = 'iid', parts = of, seed, rolled = 0 } = options;
     const { shared } = this.#tables;
     const { columns, classes, labels } = shared;
     const { train, test } = this.#split;
@@ -90,10 +90,13 @@ export class NetworkTask {
       uid: 'simulated',
       name: 'simulated',
       spec,
-      probeSeed: PROBE_SEED,
+      probeSeed: VALIDATION_SEED,
     });
-    const judged = judgedRows(probeRows(train, PROBE_SEED), partition, network.isConvolutional);
-    const [probe, held] = [judged, test].map((rows) => new Sample(shared, rows, this.#scaling)) as [Sample, Sample];
+    const validationRows = judgedRows(probeRows(train, VALIDATION_SEED), partition, network.isConvolutional);
+    const [validation, held] = [validationRows, test].map((rows) => new Sample(shared, rows, this.#scaling)) as [
+      Sample,
+      Sample,
+    ];
     const trainees = trained.map((own, index): Trainee => {
       const rows = partitionRows(train, labels, partition, { index: index % parts, of: parts });
       const random = seeded(seedOf(`${seed}/${index}`));
@@ -102,7 +105,7 @@ export class NetworkTask {
       return {
         layout: network.layout,
         guessing: evaluator.guessing,
-        probe: (weights) => evaluator.evaluate(weights, probe).loss,
+        probe: (weights) => evaluator.evaluate(weights, validation).loss,
         followMerge: (...merge) => own.followMerge(...merge),
         train: trainerOf(own, batches, localSteps),
       };

@@ -19,7 +19,7 @@ const byRating: Trust = (book, peer) => Math.min(1, book.of(peer).learning / NEU
 export interface NewcomerOptions {
   readonly seed: number;
   readonly trust: Trust;
-  /** Waits until newcomers join. */
+  /** Exchanges before the newcomer joins. */
   readonly before: number;
 }
 
@@ -52,11 +52,11 @@ const meanError = (data: Prepared, peers: Fleet['peers']): number =>
   peers.reduce((sum, { participant }) => sum + softmaxError(participant.average, data.table, data.test), 0) /
   peers.length;
 
-/** Waits before somebody joins: by then the others know each other well. */
+/** Exchanges before the newcomer joins, by which the others have rated each other. */
 const BEFORE = 120;
 
 /** Measures how much later a fleet learns what only a newcomer knows, because its models count little at first. */
-export async function newcomers({ seed, tell }: Settings): Promise<readonly Row[]> {
+export async function newcomers({ seed, log }: Settings): Promise<readonly Row[]> {
   const data = await bundled('digits');
   const cells: string[][] = [];
   for (const [name, trust] of [
@@ -66,6 +66,6 @@ export async function newcomers({ seed, tell }: Settings): Promise<readonly Row[
     const errors = await joinedLate(data, { seed, trust, before: BEFORE });
     cells.push([name, ...errors.map((error) => error.toFixed(3))]);
   }
-  tell(grid(['mean error after exchanges', ...AFTER.map(String)], cells));
+  log(grid(['mean error after exchanges', ...AFTER.map(String)], cells));
   return [];
 }

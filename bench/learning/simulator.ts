@@ -21,19 +21,19 @@ import { VirtualClock } from './clock.ts';
 import type { Partition } from './tables.ts';
 
 /** Network conditions. The unit of time is the wait between two exchanges. */
-export interface Weather {
+export interface NetworkConditions {
   /** Share of lost messages. */
   readonly drop: number;
   /** Range of the random delay of messages. */
-  readonly delay: readonly [least: number, most: number];
+  readonly delay: readonly [min: number, max: number];
   /** Share of time that a validator is online. */
   readonly online: number;
   /** Mean time that it is offline. */
   readonly away: number;
 }
-export const FAIR: Weather = { drop: 0, delay: [0.01, 0.1], online: 1, away: 10 };
+export const RELIABLE: NetworkConditions = { drop: 0, delay: [0.01, 0.1], online: 1, away: 10 };
 /** The extreme failures of Ormandi, Hegedus and Jelasity 2013. */
-export const EXTREME: Weather = { drop: 0.5, delay: [1, 10], online: 0.9, away: 10 };
+export const UNRELIABLE: NetworkConditions = { drop: 0.5, delay: [1, 10], online: 0.9, away: 10 };
 
 /** How a validator is slow. */
 export interface Straggler {
@@ -44,7 +44,7 @@ export interface Straggler {
 }
 
 /** The functions that the exchange loop calls. */
-export type Driven = Pick<Learner, 'message' | 'merge' | 'update'>;
+export type SimulatedLearner = Pick<Learner, 'message' | 'merge' | 'update'>;
 
 export interface Peer {
   readonly id: string;
@@ -62,14 +62,14 @@ export interface FleetOptions {
   readonly trainees: readonly Trainee[];
   readonly start: Float32Array;
   readonly seed: number;
-  readonly weather?: Weather;
+  readonly conditions?: NetworkConditions;
   /** Duration of an update. Default: 0. */
   readonly work?: number;
   /** Slow validators by index. */
   readonly stragglers?: Readonly<Record<number, Straggler>>;
   /** Number of malicious validators, which are the last ones. */
   readonly attackers?: number;
-  readonly attack?: (self: Peer, fleet: readonly Peer[], random: Random) => Driven;
+  readonly attack?: (self: Peer, fleet: readonly Peer[], random: Random) => SimulatedLearner;
   /** Checks before merging. Default: those of validators. */
   readonly guard?: (trainee: Trainee) => Pick<Guard, 'judge'>;
   /** Whether the sender's reputation affects merging. Default: true. */
@@ -95,7 +95,7 @@ export class Fleet {
   readonly steps: number[];
   readonly #clock = new VirtualClock();
   readonly #random: Random;
-  readonly #weather: Weather;
+  readonly #conditions: NetworkConditions;
   readonly #loops: ExchangeLoop[] = [];
   readonly #numbers = new Map<string, number>();
   readonly #isOnline: boolean[];
@@ -106,12 +106,12 @@ export class Fleet {
   readonly #stops: AbortController[] = [];
 
   constructor(options: FleetOptions) {
-    const { trainees, start, seed, weather = FAIR, attackers = 0, partition = 'iid' } = options;
+    const { trainees, start, seed, conditions = RELIABLE, attackers = 0, partition = 'iid' } = options;
     const learning = learningOf(options.learning);
-    const terms = { data: { partition }, learning };
+    const spec = { data: { partition }, learning };
     this.waitMilliseconds = learning.waitMilliseconds;
     this.#random = seeded(seed);
-    this.#weather = weather;
+    this.#conditions = conditions;
     this.#isOnline = trainees.map(() => true);
     this.#isCutOff = trainees.map(() => false);
     this.#stragglers = options.stragglers ?? {};
@@ -126,8 +126,8 @@ export class Fleet {
         start,
         strategy: createStrategy(learning, start.length),
         packing: packingOf(learning.compression),
-        guard: options.guard?.(trainee) ?? new Guard(trainee, guardTermsOf(terms)),
-        outliers: options.guard === undefined ? outliersOf(terms, trainee) : undefined,
+        guard: options.guard?.(trainee) ?? new Guard(trainee, guardTermsOf(spec)),
+        outliers: options.guard === undefined ? outliersOf(spec, trainee) : undefined,
         isDrifting: () => isDrifting(partition, trainees.length),
       }),
     }));
@@ -178,15 +178,15 @@ export class Fleet {
 
   #begin(): void {
     this.#loops.forEach((loop, i) => {
-      if (this.#weather.online < 1) this.#comeAndGo(i);
+      if (this.#conditions.online < 1) this.#churn(i);
       const stop = new AbortController();
       this.#stops.push(stop);
       loop.run(stop.signal).catch((error: unknown) => void this.#failures.push(error));
     });
   }
 
-  #comeAndGo(i: number): void {
-    const { online, away } = this.#weather;
+  #churn(i: number): void {
+    const { online, away } = this.#conditions;
     this.#isOnline[i] = this.#random() < online;
     const turn = (): void => {
       const mean = this.#isOnline[i] ? (away * online) / (1 - online) : away;
@@ -216,18 +216,18 @@ export class Fleet {
     const compared = (from: string): readonly string[] =>
       all > 500 ? [from] : neighbours.filter((id) => this.#isOnline[this.#numbers.get(id) ?? -1]);
     const { participant } = peer;
-    const driver: Driven =
-      peer.isHonest || attack === undefined ? driven(participant) : attack(peer, this.peers, random);
+    const learner: SimulatedLearner =
+      peer.isHonest || attack === undefined ? learnerOf(participant) : attack(peer, this.peers, random);
     const takes = work * (this.#stragglers[i]?.slower ?? 1) * waitMilliseconds;
     const inTurn = oneAtATime();
     /** Runs the calls one after another, as the training worker does. */
-    const slow: Driven = {
-      message: (way) => inTurn(() => driver.message(way)),
-      merge: (message, sender) => inTurn(() => driver.merge(message, sender)),
-      update: () => inTurn(() => this.#after(takes).then(driver.update)),
+    const slow: SimulatedLearner = {
+      message: (way) => inTurn(() => learner.message(way)),
+      merge: (message, sender) => inTurn(() => learner.merge(message, sender)),
+      update: () => inTurn(() => this.#after(takes).then(learner.update)),
     };
     return new ExchangeLoop({
-      learner: takes === 0 ? driver : slow,
+      learner: takes === 0 ? learner : slow,
       routing: createRouting(learning, { self: peer.id, uid: 'simulated', random, waitMilliseconds }),
       pace: tokens === undefined ? STEADY : new TokenAccount(tokens, random),
       waitMilliseconds,
@@ -259,11 +259,11 @@ export class Fleet {
   async #send(from: string, to: string, message: Uint8Array): Promise<void> {
     this.messages++;
     this.bytes += message.byteLength;
-    const { drop, delay } = this.#weather;
-    const [least, most] = delay;
+    const { drop, delay } = this.#conditions;
+    const [min, max] = delay;
     const [sender, number] = [this.#numbers.get(from) ?? -1, this.#numbers.get(to) ?? -1];
     const more = (this.#stragglers[sender]?.delay ?? 0) + (this.#stragglers[number]?.delay ?? 0);
-    const takes = (least + this.#random() * (most - least) + more) * this.waitMilliseconds;
+    const takes = (min + this.#random() * (max - min) + more) * this.waitMilliseconds;
     if (this.#random() < drop) return;
     if (this.#isCutOff[sender] === true || this.#isCutOff[number] === true) return;
     this.#clock.at(this.#clock.now + takes, () => {
@@ -279,7 +279,7 @@ export class Fleet {
 }
 
 /** Adapts a participant for the exchange loop. */
-export function driven(participant: Participant): Driven {
+export function learnerOf(participant: Participant): SimulatedLearner {
   return {
     message: async (way) => participant.message(way),
     merge: async (bytes, sender) => participant.merge(bytes, sender),

@@ -60,7 +60,7 @@ const STRATEGIES: Readonly<Record<string, object>> = {
 };
 
 /** Measures how slow validators affect the others. */
-export async function stragglers({ seed, nodes, tell }: Settings): Promise<readonly Row[]> {
+export async function stragglers({ seed, nodes, log }: Settings): Promise<readonly Row[]> {
   const data = await bundled('spambase');
   const cells: string[][] = [];
   const rows: Row[] = [];
@@ -77,7 +77,7 @@ export async function stragglers({ seed, nodes, tell }: Settings): Promise<reado
       without.error.toFixed(3),
       beside.error.toFixed(3),
     ]);
-    tell(`  ${cells.at(-1)?.join('  ')}`);
+    log(`  ${cells.at(-1)?.join('  ')}`);
     if (name !== 'gossip') continue;
     const detail = `${beside.stepsPerSecond.toFixed(2)} steps a second beside stragglers, ${without.stepsPerSecond.toFixed(2)} without`;
     rows.push(row('straggler_steps_lost', lost, 'share', detail));
@@ -85,6 +85,6 @@ export async function stragglers({ seed, nodes, tell }: Settings): Promise<reado
     rows.push(row('straggler_error_cost', beside.error - without.error, 'error', errors));
   }
   const head = ['the others', 'steps a second', 'beside stragglers', 'lost', 'error', 'beside stragglers'];
-  tell(grid(head, cells));
+  log(grid(head, cells));
   return rows;
 }

@@ -18,7 +18,7 @@ export interface Prepared {
   readonly table: ScaledTable;
   readonly train: Rows;
   readonly test: Rows;
-  readonly probe: Rows;
+  readonly validation: Rows;
 }
 
 const FILES = {
@@ -46,7 +46,7 @@ function prepare(read: Dataset, classes: number, testRows: number, scale: number
   const { test, train } = splitRows(rows, { seed: 42, testRows });
   const features = read.read(Int32Array.from({ length: rows }, (_, row) => row));
   applyScaling(features, scalingOf(read, train, scale));
-  return { table: { features, labels, rows, columns, classes }, train, test, probe: probeRows(train, 7) };
+  return { table: { features, labels, rows, columns, classes }, train, test, validation: probeRows(train, 7) };
 }
 
 export type Partition = 'iid' | 'byLabel';
@@ -63,13 +63,13 @@ export function softmaxes(
   rolled = 0,
 ): readonly Softmax[] {
   const { labels, classes } = data.table;
-  const judging = { ...data, probe: judgedRows(data.probe, partition) };
-  const wrong = { ...judging, table: { ...data.table, labels: labels.map((label) => (label + 1) % classes) } };
+  const task = { ...data, validation: judgedRows(data.validation, partition) };
+  const wrong = { ...task, table: { ...data.table, labels: labels.map((label) => (label + 1) % classes) } };
   // The last ones may be attackers. Shuffle the parts, so that the honest validators have data of all labels.
   const parts = Int32Array.from({ length: of }, (_, index) => index);
   if (partition !== 'iid') shuffle(parts, seeded(42));
   return Array.from(parts, (part, index) => {
     const rows = partitionRows(data.train, labels, partition, { index: part, of });
-    return new Softmax(index < of - rolled ? judging : wrong, rows, options, seeded(1000 + index));
+    return new Softmax(index < of - rolled ? task : wrong, rows, options, seeded(1000 + index));
   });
 }

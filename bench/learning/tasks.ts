@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs';
 import type { DataFile } from '../../src/learning/types.ts';
-import { flightsFile } from './flights.ts';
 import { MNIST_FILES, mnistFiles } from './processes/mnist.ts';
 
 /** A table that neural networks learn. */
@@ -13,9 +12,7 @@ interface Task {
   readonly files: () => Readonly<Record<string, Uint8Array>>;
 }
 
-export type TaskName = 'digits' | 'mnist' | 'flights';
-
-const FLIGHTS_FILE = 'flights.csv.zip';
+export type TaskName = 'digits' | 'mnist';
 
 export const TASKS: Readonly<Record<TaskName, Task>> = {
   digits: {
@@ -37,19 +34,5 @@ export const TASKS: Readonly<Record<TaskName, Task>> = {
       const { records, labels } = mnistFiles();
       return { [MNIST_FILES.records]: records, [MNIST_FILES.labels]: labels };
     },
-  },
-  // From which of New York's three airports a flight left, by its times, delays, airline and destination.
-  flights: {
-    data: {
-      source: { claim: { claimName: 'flights', path: FLIGHTS_FILE } },
-      label: 'origin',
-      classes: 3,
-      missing: 'drop',
-      // The distance gives the airport away, and the others are names or repetitions.
-      ignore: ['distance', 'air_time', 'flight', 'tailnum', 'year', 'time_hour'],
-    },
-    testRows: 5000,
-    read: flightsFile,
-    files: () => ({ [FLIGHTS_FILE]: flightsFile() }),
   },
 };

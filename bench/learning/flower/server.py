@@ -1,6 +1,7 @@
 """The server of a run of Flower, federated averaging over all clients in each round: server.py CONFIG
 
-Prints one line of JSON: [{"round", "accuracy", "seconds", "bytes"}]. Seconds count from the start of the first round;
+Prints "started" when the first round begins, and at the end one line of JSON: [{"round", "accuracy", "seconds", "bytes"}].
+Seconds count from the start of the first round;
 bytes are those of models as they are serialised, both ways, without what gRPC wraps around them.
 """
 
@@ -19,17 +20,18 @@ def size(parameters):
 
 
 class Counting(FedAvg):
-    def __init__(self, looks, **options):
+    def __init__(self, evaluated_rounds, **options):
         super().__init__(**options)
         self.bytes = 0
         self.started = 0.0
-        self.looks = looks
-        self.seen = []
+        self.evaluated_rounds = evaluated_rounds
+        self.history = []
 
     def configure_fit(self, server_round, parameters, client_manager):
         asked = super().configure_fit(server_round, parameters, client_manager)
         if server_round == 1:
             self.started = time.monotonic()  # from here on all clients are there
+            print("started", flush=True)
         self.bytes += sum(size(instruction.parameters) for _, instruction in asked)
         return asked
 
@@ -38,9 +40,9 @@ class Counting(FedAvg):
             raise RuntimeError(f"{len(failures)} clients failed in round {server_round}: {failures[0]}")
         self.bytes += sum(size(result.parameters) for _, result in results)
         merged = super().aggregate_fit(server_round, results, failures)
-        if server_round in self.looks:
+        if server_round in self.evaluated_rounds:
             seconds = time.monotonic() - self.started
-            self.seen.append({"round": server_round, "parameters": merged[0], "seconds": seconds, "bytes": self.bytes})
+            self.history.append({"round": server_round, "parameters": merged[0], "seconds": seconds, "bytes": self.bytes})
         return merged
 
 
@@ -49,7 +51,7 @@ if __name__ == "__main__":
     given = tasks.read(sys.argv[1])
     clients = len(given.parts)
     strategy = Counting(
-        given.looks,
+        given.evaluated_rounds,
         fraction_fit=1,
         fraction_evaluate=0,
         min_fit_clients=clients,
@@ -58,9 +60,9 @@ if __name__ == "__main__":
     )
     flwr.server.start_server(
         server_address=given.address,
-        config=flwr.server.ServerConfig(num_rounds=given.looks[-1]),
+        config=flwr.server.ServerConfig(num_rounds=given.evaluated_rounds[-1]),
         strategy=strategy,
     )
-    for look in strategy.seen:
-        look["accuracy"] = tasks.accuracy(flwr.common.parameters_to_ndarrays(look.pop("parameters")), given)
-    print(json.dumps(strategy.seen))
+    for result in strategy.history:
+        result["accuracy"] = tasks.accuracy(flwr.common.parameters_to_ndarrays(result.pop("parameters")), given)
+    print(json.dumps(strategy.history))

@@ -1,4 +1,4 @@
-"""Data and model for a run of Flower: the same rows, layers and first weights as in our fleet."""
+"""Data and model for a run of Flower: the same rows, layers and initial weights as in our fleet."""
 
 import json
 import os
@@ -14,7 +14,7 @@ class Task:
     """What processes/flower.ts writes."""
 
     address: str
-    looks: list
+    evaluated_rounds: list
     local_steps: int
     batch_size: int
     learning_rate: float
@@ -33,7 +33,7 @@ def read(path):
     labels = np.fromfile(given["labels"], dtype="<i4")
     return Task(
         address=given["address"],
-        looks=given["looks"],
+        evaluated_rounds=given["evaluatedRounds"],
         local_steps=given["localSteps"],
         batch_size=given["batchSize"],
         learning_rate=given["learningRate"],

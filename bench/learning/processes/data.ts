@@ -8,7 +8,7 @@ import type { CharterModel } from '../../../src/overlay/index.ts';
 import { loadFiles } from '../../../src/validator/learn/load-files.ts';
 
 /** Evaluates weights on the held-out rows. */
-export function judge(
+export function evaluate(
   model: CharterModel,
   snapshots: readonly Snapshot[],
   mounts: string,
@@ -25,10 +25,11 @@ export function judge(
 }
 
 /** The weights that validators start from. */
-export const firstWeights = (model: CharterModel, mounts: string, signal: AbortSignal): Promise<Snapshot> =>
+export const initialWeights = (model: CharterModel, mounts: string, signal: AbortSignal): Promise<Snapshot> =>
   withLearner(model, mounts, signal, (learner) => learner.snapshot());
 
-async function withLearner<T>(
+/** Calls `use` with a learner that has all training rows. */
+export async function withLearner<T>(
   model: CharterModel,
   mounts: string,
   signal: AbortSignal,
@@ -46,7 +47,7 @@ async function withLearner<T>(
 }
 
 /** A model's data, partitioned as in a fleet, in files that NumPy can read. */
-export interface Dealt {
+export interface ExportedData {
   /** Scaled features, row after row: float32, little-endian. */
   readonly features: string;
   /** int32, little-endian. */
@@ -58,13 +59,13 @@ export interface Dealt {
 }
 
 /** Writes the partitioned data of a model to a folder. */
-export async function deal(
+export async function exportData(
   model: CharterModel,
   of: number,
   mounts: string,
   folder: string,
   signal: AbortSignal,
-): Promise<Dealt> {
+): Promise<ExportedData> {
   const { data, release } = await loadFiles(model, { mounts }, signal);
   const { shared, scale } = await prepareData({ model, data }, { limits: DEFAULT_DATA_LIMITS, scratch: folder });
   await release?.();

@@ -1,10 +1,12 @@
 import { refuse, wholeNumber } from '../../parts.ts';
-import { BATCH_SIZE, runOf, USUAL_RUNS } from './runs.ts';
+import { DEFAULT_RUNS, runOf } from './runs.ts';
 
-/** Flags of part `processes`, for parseArgs. */
+export const DEFAULT_VALIDATORS = 4;
+
+/** Flags of the parts with real processes, for parseArgs. */
 export const PROCESS_FLAGS = {
-  runs: { type: 'string', default: USUAL_RUNS.join(',') },
-  seeds: { type: 'string' },
+  runs: { type: 'string', default: DEFAULT_RUNS.join(',') },
+  seeds: { type: 'string', default: '1' },
   updates: { type: 'string' },
   'local-steps': { type: 'string' },
   seconds: { type: 'string', default: '60' },
@@ -13,22 +15,23 @@ export const PROCESS_FLAGS = {
   folder: { type: 'string' },
 } as const;
 
-export const PROCESS_HELP = `Of part processes, in which real validators learn on this machine, each in a process of its own (--nodes, default 8):
-  --runs NAMES     what they learn, with commas: digits or mnist, mlp or cnn, iid or byLabel
-                   (default ${USUAL_RUNS.join(',')})
-  --updates N      of each validator, instead of those that the run has (part table: default 200)
-  --local-steps N  mini-batches (of ${BATCH_SIZE}) of an update, between two exchanges, instead of those that the run has
-  --seeds N        how many seeds are run (default 1; with --real 3)
-  --seconds N      how long utilisation_pct is measured, with and without gossip (default 60)
-  --minutes N      what is not done by then is not done (default 30)
+export const PROCESS_HELP = `Part processes compares one trainer, Flower, and ${DEFAULT_VALIDATORS} validators in separate processes, with default settings. It repeats
+mnist/mlp/iid with one slow participant. Its flags, which parts utilisation and table share:
+  --runs NAMES     comma-separated runs: digits or mnist, mlp or cnn, iid or byLabel
+                   (default ${DEFAULT_RUNS.join(',')})
+  --updates N      updates per validator (default 40, byLabel 60, part table 200)
+  --local-steps N  mini-batches per update (default: that of a Model)
+  --seeds N        number of seeds, beginning with --seed (default 1)
+  --seconds N      how long utilisation is measured, with and without gossip (default 60)
+  --minutes N      time limit; the results until then are printed (default 30)
   --flower none    do not install and run Flower
   --folder FOLDER  where the processes keep their files (default: the folder for temporary files)`;
 
 export interface ProcessFlags {
   /** Names of runs. */
   readonly runs: readonly string[];
-  readonly changed: { readonly updates?: number; readonly localSteps?: number };
-  readonly seeds?: number;
+  readonly overrides: { readonly updates?: number; readonly localSteps?: number };
+  readonly seeds: number;
   readonly seconds: number;
   readonly minutes: number;
   readonly isWithFlower: boolean;
@@ -52,11 +55,11 @@ export function processFlags(
   if (values.flower !== 'flwr' && values.flower !== 'none') refuse(`--flower ${values.flower}: give flwr or none.`);
   return {
     runs,
-    changed: {
+    overrides: {
       ...(values.updates === undefined ? {} : { updates: number('updates') }),
       ...(values['local-steps'] === undefined ? {} : { localSteps: number('local-steps') }),
     },
-    ...(values.seeds === undefined ? {} : { seeds: number('seeds') }),
+    seeds: number('seeds'),
     seconds: number('seconds'),
     minutes: number('minutes'),
     isWithFlower: values.flower === 'flwr',

@@ -11,20 +11,20 @@ import {
 } from '../../../src/overlay/index.ts';
 import { generateStakeKey, publicKeyOf } from '../../../src/trust/index.ts';
 import { samplesOf, sum } from '../../operator/parse-metrics.ts';
-import type { Count, ValidatorConfig } from './messages.ts';
-import type { CpuTime } from './outcome.ts';
+import type { ValidatorConfig } from './messages.ts';
 import { ValidatorProcess } from './process.ts';
 import { type Recording, readRecording } from './recording.ts';
+import { throttle } from './throttle.ts';
 
-const LOOK_MILLISECONDS = 500;
+const POLL_MS = 100;
 /** Time for pending messages after the last validator has finished. */
-const LAST_SENDS_MILLISECONDS = 1000;
+const LAST_SENDS_MS = 250;
 
 export interface FleetOptions {
   readonly validators: number;
   readonly model: CharterModel;
   /** Whether each validator has its own network, with all the data and without peers. */
-  readonly isLone?: boolean;
+  readonly isIsolated?: boolean;
   /** The updates after which the weights of a validator are recorded. */
   readonly recorded?: (validator: number) => readonly number[];
   /** Folder for this fleet only. */
@@ -34,7 +34,14 @@ export interface FleetOptions {
   readonly signal: AbortSignal;
 }
 
-interface Bird {
+/** Total CPU time of a fleet so far, in seconds. */
+export interface CpuTime {
+  readonly all: number;
+  /** CPU time spent on training. */
+  readonly training: number;
+}
+
+interface RunningValidator {
   readonly process: ValidatorProcess;
   readonly folder: string;
   readonly url: string;
@@ -44,7 +51,7 @@ interface Bird {
 export class Fleet implements AsyncDisposable {
   readonly #options: FleetOptions;
   readonly #processes: ValidatorProcess[] = [];
-  #birds: readonly Bird[] = [];
+  #validators: readonly RunningValidator[] = [];
 
   private constructor(options: FleetOptions) {
     this.#options = options;
@@ -64,24 +71,24 @@ export class Fleet implements AsyncDisposable {
 
   /** Lets all train until this total number of updates. */
   go(updates?: number): void {
-    for (const { process } of this.#birds) process.tell(updates === undefined ? { do: 'go' } : { do: 'go', updates });
+    for (const { process } of this.#validators)
+      process.tell(updates === undefined ? { do: 'go' } : { do: 'go', updates });
   }
 
-  /** Resolves when all have finished their updates. */
-  held(): Promise<readonly Count[]> {
-    return this.#each(({ process }) => process.next('held'));
+  /** Resolves when the first `count` validators have finished their updates. Default: all. */
+  async finished(count = this.#validators.length): Promise<void> {
+    await this.#within(Promise.all(this.#validators.slice(0, count).map(({ process }) => process.next('paused'))));
   }
 
-  counts(): Promise<readonly Count[]> {
-    return this.#each(async ({ process }) => {
-      process.tell({ do: 'count' });
-      return process.next('counted');
-    });
+  /** Makes the last validator slow, until the result is disposed. */
+  throttleLast(): Disposable | undefined {
+    const last = this.#processes.at(-1);
+    return last && throttle(last);
   }
 
   /** Total bytes of models sent so far. */
   async sentBytes(): Promise<number> {
-    await sleep(LAST_SENDS_MILLISECONDS, undefined, { signal: this.#options.signal });
+    await sleep(LAST_SENDS_MS, undefined, { signal: this.#options.signal });
     const each = await this.#each(async ({ url }) => {
       const sent = samplesOf(await read(`${url}/metrics`), 'murmuration_exchange_bytes_total');
       return sum(sent.filter(({ labels }) => labels.direction === 'out'));
@@ -108,7 +115,7 @@ export class Fleet implements AsyncDisposable {
   snapshots(): Promise<readonly Snapshot[]> {
     const { uid } = this.#options.model;
     return Promise.all(
-      this.#birds.map(async ({ folder, process }) => {
+      this.#validators.map(async ({ folder, process }) => {
         const saved = await new CheckpointStore(join(folder, 'state', 'models', uid)).load();
         if (saved === undefined) throw new Error(`${process.name} left no checkpoint in ${folder}`);
         return saved;
@@ -118,7 +125,7 @@ export class Fleet implements AsyncDisposable {
 
   /** What the validators recorded until they were stopped. */
   recordings(): readonly Recording[] {
-    return this.#birds.map(({ folder }) => readRecording(folder));
+    return this.#validators.map(({ folder }) => readRecording(folder));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -126,11 +133,11 @@ export class Fleet implements AsyncDisposable {
   }
 
   async #start(): Promise<void> {
-    const { validators, model, isLone = false, folder, mounts } = this.#options;
+    const { validators, model, isIsolated = false, folder, mounts } = this.#options;
     const authority = await generateIdentity();
-    const hatched = await Promise.all(
+    const prepared = await Promise.all(
       Array.from({ length: validators }, async (_, at) => {
-        const name = `flock-${at}`;
+        const name = `validator-${at}`;
         const home = join(folder, name);
         const [identity, stake] = [await generateIdentity(), generateStakeKey()];
         mkdirSync(home, { recursive: true });
@@ -138,10 +145,10 @@ export class Fleet implements AsyncDisposable {
         writeFileSync(join(home, 'stake.key'), stake);
         const config: ValidatorConfig = {
           name,
-          network: isLone ? `bench/lone-${at}` : 'bench/flock',
+          network: isIsolated ? `bench/isolated-${at}` : 'bench/fleet',
           authority: authority.peerId,
           folder: home,
-          charter: join(isLone ? home : folder, 'charter.bin'),
+          charter: join(isIsolated ? home : folder, 'charter.bin'),
           mounts,
           recorded: this.#options.recorded?.(at),
         };
@@ -149,17 +156,17 @@ export class Fleet implements AsyncDisposable {
         return { config, member: { ...member, role: 'validator' as const } };
       }),
     );
-    this.#processes.push(...hatched.map(({ config }) => new ValidatorProcess(config)));
+    this.#processes.push(...prepared.map(({ config }) => new ValidatorProcess(config)));
     const up = await this.#within(Promise.all(this.#processes.map((process) => process.next('up'))));
-    this.#birds = up.map(({ url }, at) => {
-      const [process, one] = [this.#processes[at], hatched[at]];
+    this.#validators = up.map(({ url }, at) => {
+      const [process, one] = [this.#processes[at], prepared[at]];
       if (process === undefined || one === undefined) throw new RangeError(`there is no validator ${at}`);
       return { process, folder: one.config.folder, url };
     });
-    const members = hatched.map(({ member }, at): Member => ({ ...member, addresses: up[at]?.addresses ?? [] }));
-    for (const [at, { config }] of (isLone ? hatched : hatched.slice(0, 1)).entries()) {
+    const members = prepared.map(({ member }, at): Member => ({ ...member, addresses: up[at]?.addresses ?? [] }));
+    for (const [at, { config }] of (isIsolated ? prepared : prepared.slice(0, 1)).entries()) {
       const { network, charter } = config;
-      const of = isLone ? members.slice(at, at + 1) : members;
+      const of = isIsolated ? members.slice(at, at + 1) : members;
       const issuedAt = Math.floor(Date.now() / 1000);
       const signed = await signCharter(
         { network, seq: 1, issuedAt, members: of, models: [model], placements: [] },
@@ -167,16 +174,16 @@ export class Fleet implements AsyncDisposable {
       );
       writeFileSync(charter, encodeSignedCharter(signed));
     }
-    await this.held();
-    const others = isLone ? 0 : validators - 1;
+    await this.finished();
+    const others = isIsolated ? 0 : validators - 1;
     await this.#each(async ({ url }) => {
       while (sum(samplesOf(await read(`${url}/metrics`), 'murmuration_peers_count')) < others)
-        await sleep(LOOK_MILLISECONDS, undefined, { signal: this.#options.signal });
+        await sleep(POLL_MS, undefined, { signal: this.#options.signal });
     });
   }
 
-  #each<T>(ask: (bird: Bird) => Promise<T>): Promise<readonly T[]> {
-    return this.#within(Promise.all(this.#birds.map(ask)));
+  #each<T>(ask: (validator: RunningValidator) => Promise<T>): Promise<readonly T[]> {
+    return this.#within(Promise.all(this.#validators.map(ask)));
   }
 
   /** Rejects if the signal is aborted before. */

@@ -1,12 +1,14 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { stepSizeOf } from '../../../src/api/index.ts';
 import { freePort } from '../../../test/free-port.ts';
-import { looksUntil } from '../curve.ts';
-import { deal, firstWeights } from './data.ts';
+import { evaluationPoints } from './curve.ts';
+import { exportData, initialWeights } from './data.ts';
 import { installPython } from './install-python.ts';
-import type { Trained, TrainOptions } from './train.ts';
+import { throttle } from './throttle.ts';
+import { resultOf, type TrainOptions, type TrainResult } from './train.ts';
 
 const FLOWER = { name: 'flwr', version: '1.41.0', modules: 'flwr.server, flwr.client, numpy' } as const;
 const PYTHON = join(import.meta.dirname, '..', 'flower');
@@ -20,9 +22,11 @@ const ENVIRONMENT = {
   MKL_NUM_THREADS: '1',
 };
 
-/** Where a run of Flower is after a round. */
+/** Path of the interpreter, once it is installed. */
+let python: string | undefined;
+
+/** The state of a run of Flower after a round. */
 interface Round {
-  readonly round: number;
   /** Accuracy of the averaged model on the held-out rows. */
   readonly accuracy: number;
   /** From the first round to the end of this one. */
@@ -32,16 +36,17 @@ interface Round {
 }
 
 /** Runs federated averaging with Flower: a server and several clients in separate processes, one round per update. */
-export async function flower(options: TrainOptions): Promise<Trained> {
-  const { updates, model, validators, folder, mounts, signal } = options;
-  const python = installPython(FLOWER);
+export async function trainFlower(options: TrainOptions): Promise<TrainResult> {
+  const { updates, model, validators, hasStraggler, folder, mounts, signal } = options;
+  python ??= installPython(FLOWER);
+  const interpreter = python;
   const { localSteps, batchSize, optimizer } = model.spec.learning;
-  const { tensors } = await firstWeights(model, mounts, signal);
+  const { tensors } = await initialWeights(model, mounts, signal);
   const config = join(folder, 'config.json');
   const given = {
-    ...(await deal(model, validators, mounts, folder, signal)),
+    ...(await exportData(model, validators, mounts, folder, signal)),
     address: `127.0.0.1:${await freePort()}`,
-    looks: looksUntil(updates),
+    evaluatedRounds: evaluationPoints(updates),
     localSteps,
     batchSize,
     ...stepSizeOf(optimizer),
@@ -53,7 +58,7 @@ export async function flower(options: TrainOptions): Promise<Trained> {
   const children: ChildProcess[] = [];
   const start = (script: string, log: string, ...more: string[]): ChildProcess => {
     const file = openSync(log, 'w');
-    const child = spawn(python, [join(PYTHON, script), config, ...more], {
+    const child = spawn(interpreter, [join(PYTHON, script), config, ...more], {
       env: { ...process.env, ...ENVIRONMENT },
       stdio: ['pipe', 'pipe', file], // it ends when its stdin closes
       signal,
@@ -63,34 +68,38 @@ export async function flower(options: TrainOptions): Promise<Trained> {
     children.push(child);
     return child;
   };
+  let throttled: Disposable | undefined;
   try {
     const server = start('server.py', ofServer);
-    let blamed = ofServer;
+    let failedLog = ofServer;
     ofClients.forEach((log, at) => {
       const client = start('client.py', log, String(at));
       client.stdout?.resume();
       client.once('exit', (code) => {
         if (code === 0) return;
-        blamed = log;
+        failedLog = log;
         server.kill();
       });
     });
-    let said = '';
-    for await (const text of server.stdout?.setEncoding('utf8') ?? []) said += text;
-    const line = said.trim().split('\n').at(-1) ?? '';
-    if (!line.startsWith('[')) throw new Error(`Flower ended without a result:\n${endOf(blamed)}`);
-    const rounds = JSON.parse(line) as Round[];
-    const curve = rounds.map(({ round, seconds, accuracy }) => ({
-      batches: round * localSteps,
-      seconds,
-      error: 1 - accuracy,
-    }));
-    const { accuracy, seconds, bytes } = rounds.at(-1) as Round;
-    return { accuracies: [accuracy], seconds, bytes, curve };
+    let result: string | undefined;
+    for await (const line of server.stdout ? createInterface(server.stdout) : []) {
+      const last = children.at(-1);
+      if (line === 'started' && hasStraggler && last !== undefined) throttled = throttle(last);
+      if (line.startsWith('[')) result = line;
+    }
+    if (result === undefined) throw new Error(`Flower ended without a result:\n${endOf(failedLog)}`);
+    const rounds = JSON.parse(result) as Round[];
+    return resultOf(rounds, rounds.at(-1)?.bytes ?? 0);
   } finally {
-    for (const child of children) child.kill();
+    throttled?.[Symbol.dispose]();
+    // The next run must not share the CPUs with these processes.
+    await Promise.all(children.map(kill));
     signal.throwIfAborted();
   }
+}
+
+async function kill(child: ChildProcess): Promise<void> {
+  if (child.kill('SIGKILL')) await new Promise((resolve) => child.once('exit', resolve));
 }
 
 const endOf = (file: string): string => readFileSync(file, 'utf8').trim().split('\n').slice(-10).join('\n');

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { TASKS, type TaskName } from '../tasks.ts';
 
 /** Where the processes of a run keep their files, and where they find their volumes. */
-export interface Place {
+export interface RunFolders {
   readonly folder: string;
   readonly mounts: string;
 }
@@ -18,7 +18,7 @@ export class Folders implements Disposable {
   }
 
   /** An empty folder, and the volume of a task. */
-  next(task: TaskName): Place {
+  next(task: TaskName): RunFolders {
     const mounts = join(this.#root, 'mounts');
     const volume = join(mounts, 'claim', task);
     if (!existsSync(volume)) {

@@ -2,7 +2,7 @@
  * Messages between the benchmark and a validator process, sent over Node's channel to child processes. The process gets a
  * ValidatorConfig (JSON) as its only argument, and ends when the channel closes, also if the benchmark was killed.
  *
- *     up -> held -> go -> held        count and leave at any time
+ *     up -> paused -> go -> paused        leave at any time
  */
 
 /** Configuration of a validator. All files and folders exist, except the charter. */
@@ -25,7 +25,6 @@ export interface ValidatorConfig {
 export type Command =
   /** Train until this total number of updates. Default: without end. */
   | { readonly do: 'go'; readonly updates?: number }
-  | { readonly do: 'count' }
   /** Save a checkpoint and end, as a pod does. */
   | { readonly do: 'leave' };
 
@@ -33,16 +32,8 @@ export type Event =
   /** It is listening and waits for its charter. */
   | { readonly event: 'up'; readonly addresses: readonly string[]; readonly url: string }
   /** It has done all requested updates, and waits. */
-  | ({ readonly event: 'held' } & Count)
-  | ({ readonly event: 'counted' } & Count)
+  | { readonly event: 'paused' }
   | { readonly event: 'failed'; readonly why: string };
 
-/** Updates (each of `localSteps` mini-batches) since the start. */
-export interface Count {
-  readonly updates: number;
-  /** Time of the last one, in milliseconds of CLOCK_MONOTONIC, which all processes share. */
-  readonly at: number;
-}
-
-/** Milliseconds of CLOCK_MONOTONIC. */
+/** Milliseconds of CLOCK_MONOTONIC, which all processes share. */
 export const monotonicMs = (): number => Number(process.hrtime.bigint()) / 1e6;

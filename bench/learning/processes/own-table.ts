@@ -8,17 +8,17 @@ import { ModelSpec } from '../../../src/api/index.ts';
 import type { CharterModel } from '../../../src/overlay/index.ts';
 import { grid } from '../../figures.ts';
 import { refuse } from '../../parts.ts';
-import { deal, judge } from './data.ts';
+import { evaluate, exportData } from './data.ts';
 import { Fleet } from './fleet.ts';
 import { installPython } from './install-python.ts';
-import { NEVER, WAIT_MILLISECONDS } from './runs.ts';
+import { MIN_WAIT_MS, NEVER } from './runs.ts';
 
 const VALIDATORS = 4;
 const CLAIM = 'table';
 const UPDATES = 200;
 const SCIKIT_LEARN = { name: 'scikit-learn', version: '1.9.1', modules: 'sklearn.linear_model' } as const;
 
-export interface OwnTable {
+export interface OwnTableOptions {
   /** Path of the data file. */
   readonly data: string | undefined;
   /** The section `data` of a Model without `source`, as YAML. */
@@ -26,11 +26,11 @@ export interface OwnTable {
   /** Updates per validator. */
   readonly updates: number | undefined;
   readonly minutes: number;
-  readonly tell: (line: string) => void;
+  readonly log: (line: string) => void;
 }
 
 /** Trains a table with validators in separate processes, and with scikit-learn's logistic regression on the same rows. */
-export async function ownTable({ data, fields, updates = UPDATES, minutes, tell }: OwnTable): Promise<void> {
+export async function ownTable({ data, fields, updates = UPDATES, minutes, log }: OwnTableOptions): Promise<void> {
   if (data === undefined || !existsSync(data)) return refuse('Part table needs --data with the path of a file.');
   const model = modelOf(basename(data), fields);
   const signal = AbortSignal.timeout(minutes * 60_000);
@@ -42,12 +42,12 @@ export async function ownTable({ data, fields, updates = UPDATES, minutes, tell 
     for (const file of [basename(data), ...(labels === undefined ? [] : [labels.file])])
       cpSync(join(dirname(data), file), join(place, file));
     const accuracies = await learn(model, { folder: join(folder, 'fleet'), mounts, updates, signal });
-    const dealt = await deal(model, 1, mounts, folder, signal);
-    const rows = dealt.test.length + (dealt.parts[0]?.length ?? 0);
-    const other = logisticRegression(dealt, join(folder, 'logistic.json'));
+    const exported = await exportData(model, 1, mounts, folder, signal);
+    const rows = exported.test.length + (exported.parts[0]?.length ?? 0);
+    const other = logisticRegression(exported, join(folder, 'logistic.json'));
     const head = ['table', 'rows', 'held out', `${VALIDATORS} validators, lowest`, 'logistic regression'];
     const numbers = [Math.min(...accuracies), other].map((accuracy) => accuracy.toFixed(3));
-    tell(grid(head, [[basename(data), String(rows), String(dealt.test.length), ...numbers]]));
+    log(grid(head, [[basename(data), String(rows), String(exported.test.length), ...numbers]]));
   } finally {
     rmSync(folder, { recursive: true, force: true, maxRetries: 10, retryDelay: 200 });
   }
@@ -58,7 +58,7 @@ function modelOf(path: string, fields: string | undefined): CharterModel {
   const found = ModelSpec.safeParse({
     network: 'bench',
     data: { source: { claim: { claimName: CLAIM, path } }, ...(given as object) },
-    learning: { waitMilliseconds: WAIT_MILLISECONDS },
+    learning: { waitMilliseconds: MIN_WAIT_MS },
     versions: { everyAge: NEVER },
   });
   if (!found.success) {
@@ -69,7 +69,7 @@ function modelOf(path: string, fields: string | undefined): CharterModel {
   return { uid, name: 'table', generation: 1, probeSeed: 7, spec: found.data };
 }
 
-interface Terms {
+interface LearnOptions {
   readonly folder: string;
   readonly mounts: string;
   readonly updates: number;
@@ -77,13 +77,13 @@ interface Terms {
 }
 
 /** The accuracy of each validator on the held-out rows. */
-async function learn(model: CharterModel, { updates, ...where }: Terms): Promise<readonly number[]> {
+async function learn(model: CharterModel, { updates, ...where }: LearnOptions): Promise<readonly number[]> {
   mkdirSync(where.folder);
   await using fleet = await Fleet.start({ validators: VALIDATORS, model, ...where });
   fleet.go(updates);
-  await fleet.held();
+  await fleet.finished();
   await fleet.stop();
-  const found = await judge(model, await fleet.snapshots(), where.mounts, where.signal);
+  const found = await evaluate(model, await fleet.snapshots(), where.mounts, where.signal);
   return found.map(({ accuracy }) => accuracy);
 }
 

@@ -19,4 +19,8 @@ export class ValidatorProcess extends BenchProcess<Command, Event> {
     });
     this.child.on('message', (event: Event) => this.hear(event));
   }
+
+  kill(signal: NodeJS.Signals): void {
+    this.child.kill(signal);
+  }
 }

@@ -1,54 +1,72 @@
-import { EVALUATED, looksUntil, type Point } from '../curve.ts';
-import { judge } from './data.ts';
+import { mean } from '../mean.ts';
+import { evaluationPoints, type Point } from './curve.ts';
+import { evaluate, withLearner } from './data.ts';
 import { Fleet, type FleetOptions } from './fleet.ts';
 import { monotonicMs } from './messages.ts';
-import { mean, type Outcome } from './outcome.ts';
 
-const TOLD_EVERY_MILLISECONDS = 20_000;
-
-/** A training in separate processes, by validators or by Flower. */
+/** A training by one trainer, by Flower or by a fleet. */
 export interface TrainOptions extends Pick<FleetOptions, 'validators' | 'model' | 'folder' | 'mounts' | 'signal'> {
-  /** Of each validator. */
+  /** Of each participant. */
   readonly updates: number;
-  readonly tell: (line: string) => void;
+  /** Whether the last participant is throttled. The result is then that of the others. */
+  readonly hasStraggler: boolean;
 }
 
-/** How a training ended, and the way there. */
-export interface Trained extends Omit<Outcome, 'secondsToTarget' | 'steps'> {
+export interface TrainResult {
+  /** Final accuracy on the test set, 0..1. Of a fleet: the mean of its validators. */
+  readonly accuracy: number;
+  /** From the start of training to the last update. */
+  readonly seconds: number;
+  /** Size of all sent models. */
+  readonly bytes: number;
   readonly curve: readonly Point[];
 }
 
-/** Trains a model with validators in separate processes. */
-export async function train(options: TrainOptions): Promise<Trained> {
-  const { model, updates, mounts, signal, tell } = options;
-  const looks = looksUntil(updates);
-  await using fleet = await Fleet.start({ ...options, recorded: (validator) => (validator < EVALUATED ? looks : []) });
+/** Trains with validators in separate processes. */
+export async function trainFleet(options: TrainOptions): Promise<TrainResult> {
+  const { model, validators, updates, hasStraggler, mounts, signal } = options;
+  const points = evaluationPoints(updates);
+  const measured = hasStraggler ? validators - 1 : validators;
+  await using fleet = await Fleet.start({ ...options, recorded: (validator) => (validator < measured ? points : []) });
   const started = monotonicMs();
   fleet.go(updates);
-  const progress = setInterval(async () => {
-    // If a process has failed, `held` says why.
-    const counts = await fleet.counts().catch(() => undefined);
-    if (counts !== undefined)
-      tell(`    ${mean(counts.map((count) => count.updates)).toFixed(0)} of ${updates} updates`);
-  }, TOLD_EVERY_MILLISECONDS);
-  const held = await fleet.held().finally(() => clearInterval(progress));
+  {
+    using _ = hasStraggler ? fleet.throttleLast() : undefined;
+    await fleet.finished(measured);
+  }
   const bytes = await fleet.sentBytes();
   await fleet.stop();
 
-  const all = fleet.recordings();
-  const evaluated = all.slice(0, EVALUATED);
-  const snapshots = [...(await fleet.snapshots()), ...evaluated.flatMap((recording) => recording.snapshots)];
-  const found = (await judge(model, snapshots, mounts, signal)).map(({ accuracy }) => accuracy);
-  const [accuracies, earlier] = [found.slice(0, all.length), found.slice(all.length)];
-  const curve = looks.map((update, nth) => {
-    const time = mean(evaluated.map(({ times }) => times[update - 1] ?? Number.NaN));
-    // Validators differ in speed, so the updates of all are counted.
-    const done = mean(all.map(({ times }) => times.filter((end) => end <= time).length));
-    return {
-      batches: done * model.spec.learning.localSteps,
-      seconds: (time - started) / 1000,
-      error: 1 - mean(earlier.filter((_, at) => at % looks.length === nth)),
-    };
+  const recordings = fleet.recordings().slice(0, measured);
+  const snapshots = recordings.flatMap((recording) => recording.snapshots);
+  const accuracies = (await evaluate(model, snapshots, mounts, signal)).map(({ accuracy }) => accuracy);
+  // A point counts when the last of the validators has reached it, as a round of Flower does.
+  const curve = points.map((update, nth) => ({
+    seconds: (Math.max(...recordings.map(({ times }) => times[update - 1] ?? Number.NaN)) - started) / 1000,
+    accuracy: mean(accuracies.filter((_, at) => at % points.length === nth)),
+  }));
+  return resultOf(curve, bytes);
+}
+
+/** Trains on all rows without pauses, for as many mini-batches as a whole fleet. The time of evaluations is not counted. */
+export function trainAlone({ model, validators, updates, mounts, signal }: TrainOptions): Promise<TrainResult> {
+  return withLearner(model, mounts, signal, async (learner) => {
+    const curve: Point[] = [];
+    let [done, seconds] = [0, 0];
+    for (const point of evaluationPoints(validators * updates)) {
+      signal.throwIfAborted();
+      const started = monotonicMs();
+      for (; done < point; done++) await learner.update();
+      seconds += (monotonicMs() - started) / 1000;
+      curve.push({ seconds, accuracy: (await learner.evaluate()).accuracy });
+    }
+    return resultOf(curve, 0);
   });
-  return { accuracies, seconds: (Math.max(...held.map(({ at }) => at)) - started) / 1000, bytes, curve };
+}
+
+/** The result of a training that ends with the last point of its curve. */
+export function resultOf(curve: readonly Point[], bytes: number): TrainResult {
+  const last = curve.at(-1);
+  if (last === undefined) throw new RangeError('The learning curve has no points.');
+  return { accuracy: last.accuracy, seconds: last.seconds, bytes, curve };
 }

@@ -8,31 +8,30 @@ import { pino } from 'pino';
 import { startSigner } from '../../../src/trust/index.ts';
 import { startValidator } from '../../../src/validator/index.ts';
 import { realWorld, type World } from '../../../src/validator/world.ts';
-import { Gate } from './count-updates.ts';
 import { type Command, type Event, monotonicMs, type ValidatorConfig } from './messages.ts';
 import { Recorder } from './recording.ts';
+import { UpdateLimiter } from './update-limiter.ts';
 
 if (import.meta.main) {
   run(JSON.parse(process.argv[2] ?? '') as ValidatorConfig).catch((error: unknown) => {
-    tell({ event: 'failed', why: error instanceof Error ? (error.stack ?? error.message) : String(error) });
+    send({ event: 'failed', why: error instanceof Error ? (error.stack ?? error.message) : String(error) });
   });
 }
 
 async function run({ name, network, authority, folder, charter, mounts, recorded }: ValidatorConfig): Promise<void> {
   const log = pino({ level: process.env.LOG_LEVEL ?? 'warn' }, pino.destination(2));
   const stop = new AbortController();
-  const gate = new Gate(monotonicMs, (count) => tell({ event: 'held', ...count }));
+  const limiter = new UpdateLimiter(() => send({ event: 'paused' }));
   const recorder = recorded && new Recorder(recorded, monotonicMs);
   const createLearner: World['createLearner'] = (init) => {
     const learner = realWorld.createLearner(init);
     recorder?.watch(learner);
-    gate.watch(learner);
+    limiter.watch(learner);
     return learner;
   };
   process.once('disconnect', () => process.exit(0));
   process.on('message', (command: Command) => {
-    if (command.do === 'go') gate.open(command.updates ?? Number.POSITIVE_INFINITY);
-    else if (command.do === 'count') tell({ event: 'counted', ...gate.count });
+    if (command.do === 'go') limiter.allow(command.updates ?? Number.POSITIVE_INFINITY);
     else stop.abort();
   });
 
@@ -61,12 +60,12 @@ async function run({ name, network, authority, folder, charter, mounts, recorded
     world: { createLearner },
     signal: stop.signal,
   });
-  tell({ event: 'up', addresses: running.addresses, url: running.url });
+  send({ event: 'up', addresses: running.addresses, url: running.url });
   await running.stopped;
   await recorder?.save(folder);
   process.exit(0);
 }
 
-function tell(event: Event): void {
+function send(event: Event): void {
   process.send?.(event);
 }

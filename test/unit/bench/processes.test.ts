@@ -1,52 +1,42 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { table } from '../../../bench/learning/figures.ts';
-import { Gate } from '../../../bench/learning/processes/count-updates.ts';
+import { evaluationPoints, secondsToReach } from '../../../bench/learning/processes/curve.ts';
 import { PROCESS_FLAGS, processFlags } from '../../../bench/learning/processes/flags.ts';
 import { idxFile, mnistImages } from '../../../bench/learning/processes/mnist.ts';
 import {
   type Comparison,
   FLOWER,
   figuresOf,
-  inWords,
-  type Outcome,
+  markdownOf,
+  type Result,
   rowsOf,
-  tableOf,
-  trainingShare,
-  utilisationRow,
-} from '../../../bench/learning/processes/outcome.ts';
-import { modelOf, nameOf, runOf, stepsOf, USUAL_RUNS } from '../../../bench/learning/processes/runs.ts';
+} from '../../../bench/learning/processes/report.ts';
+import { DEFAULT_RUNS, modelOf, nameOf, runOf } from '../../../bench/learning/processes/runs.ts';
+import { throttle } from '../../../bench/learning/processes/throttle.ts';
+import { UpdateLimiter } from '../../../bench/learning/processes/update-limiter.ts';
+import { trainingShare, utilisationRow } from '../../../bench/learning/processes/utilisation.ts';
+import { ModelSpec } from '../../../src/api/index.ts';
 import { readTable } from '../../../src/learning/data/tables.ts';
 
-describe('a gate before updates', () => {
+describe('an update limiter', () => {
   const turn = () => new Promise((resolve) => setImmediate(resolve));
 
-  it('holds the first until it is opened, and the one after the last', async () => {
-    let now = 100;
-    const held: unknown[] = [];
-    const gate = new Gate(
-      () => now,
-      (count) => held.push(count),
-    );
-    let passed = 0;
-    const update = async () => {
-      now += 10;
-      return { age: ++passed, loss: 0 };
-    };
-    const learner = { update, message: async () => undefined };
-    gate.watch(learner);
+  it('pauses before the first update, and after each limit', async () => {
+    let updates = 0;
+    const pausedAt: number[] = [];
+    const limiter = new UpdateLimiter(() => pausedAt.push(updates));
+    const learner = { update: async () => ({ age: ++updates, loss: 0 }), message: async () => undefined };
+    limiter.watch(learner);
     const loop = async () => {
       for (;;) await learner.update();
     };
     void loop();
+    for (const limit of [3, 4]) {
+      await turn();
+      limiter.allow(limit);
+    }
     await turn();
-    expect([passed, held]).toEqual([0, [{ updates: 0, at: 0 }]]);
-    gate.open(3);
-    await turn();
-    const at3 = { updates: 3, at: 130 };
-    expect([passed, held.at(-1), gate.count]).toEqual([3, at3, at3]);
-    gate.open(4);
-    await turn();
-    expect([passed, held.at(-1)]).toEqual([4, { updates: 4, at: 140 }]);
+    expect([updates, pausedAt]).toEqual([4, [0, 3, 4]]);
   });
 
   it('keeps a message behind the update that it holds', async () => {
@@ -55,26 +45,50 @@ describe('a gate before updates', () => {
       update: async () => ({ age: calls.push('update'), loss: 0 }),
       message: async () => void calls.push('message'),
     };
-    const gate = new Gate(
-      () => 0,
-      () => undefined,
-    );
-    gate.watch(learner);
+    const limiter = new UpdateLimiter(() => undefined);
+    limiter.watch(learner);
     const both = Promise.all([learner.update(), learner.message()]);
     await turn();
     expect(calls).toEqual([]);
-    gate.open(1);
+    limiter.allow(1);
     await both;
     expect(calls).toEqual(['update', 'message']);
   });
 });
 
+describe('a throttled process', () => {
+  afterEach(() => void vi.useRealTimers());
+
+  it('runs for a tenth of the time, and is left running', () => {
+    vi.useFakeTimers({ now: 0 });
+    const signals: string[] = [];
+    const throttled = throttle({ kill: (signal) => signals.push(`${Date.now()} ${signal}`) });
+    vi.advanceTimersByTime(1500);
+    throttled[Symbol.dispose]();
+    vi.advanceTimersByTime(5000);
+    expect(signals).toEqual(['100 SIGSTOP', '1000 SIGCONT', '1100 SIGSTOP', '1500 SIGCONT']);
+  });
+});
+
+describe('a learning curve', () => {
+  const curve = [0.5, 0.75, 0.25, 0.875].map((accuracy, nth) => ({ seconds: nth + 1, accuracy }));
+
+  it('reaches a target at its first point with that accuracy, or never', () => {
+    expect([0.75, 0.8, 0.9].map((target) => secondsToReach(target, curve))).toEqual([2, 4, Number.POSITIVE_INFINITY]);
+  });
+
+  it('has a point for each of the first updates, fewer later, and one for the last', () => {
+    expect(evaluationPoints(3)).toEqual([1, 2, 3]);
+    expect(evaluationPoints(26).slice(-4)).toEqual([21, 23, 25, 26]);
+  });
+});
+
 describe('a run', () => {
-  it('is read from its name, and its terms may be changed', () => {
-    expect(runOf('mnist/cnn')).toMatchObject({ task: 'mnist', preset: 'cnn', partition: 'iid', localSteps: 10 });
-    expect(runOf('digits/mlp/byLabel')).toMatchObject({ partition: 'byLabel', localSteps: 2, learningRate: 0.1 });
-    expect(runOf('digits/mlp/iid', { updates: 7 })).toMatchObject({ updates: 7, localSteps: 10 });
-    expect(USUAL_RUNS.map((name) => nameOf(runOf(name)))).toEqual(USUAL_RUNS);
+  it('is read from its name, and its length may be changed', () => {
+    expect(runOf('mnist/cnn')).toMatchObject({ task: 'mnist', preset: 'cnn', partition: 'iid', updates: 40 });
+    expect(runOf('digits/mlp/byLabel')).toMatchObject({ partition: 'byLabel', updates: 60, target: 0.9 });
+    expect(runOf('digits/mlp/iid', { updates: 7 })).toMatchObject({ updates: 7, target: 0.95 });
+    expect(DEFAULT_RUNS.map((name) => nameOf(runOf(name)))).toEqual(DEFAULT_RUNS);
   });
 
   it.each([
@@ -86,10 +100,10 @@ describe('a run', () => {
     expect(() => runOf(text)).toThrow(why);
   });
 
-  it('is a model as an operator would write it, of which no version comes due', () => {
+  it('is a Model with the default settings and without certification', () => {
     const { spec } = modelOf(runOf('mnist/cnn/byLabel'));
     expect(spec.data).toMatchObject({ format: 'idx', classes: 10, partition: 'byLabel', split: { testRows: 1000 } });
-    expect(spec.learning).toMatchObject({ waitMilliseconds: 10, localSteps: 2, batchSize: 32, strategy: 'gossip' });
+    expect(spec.learning).toEqual(ModelSpec.parse({ data: { source: { builtin: 'digits' }, classes: 10 } }).learning);
     expect(spec.versions.everyAge).toBe(1_000_000_000);
   });
 });
@@ -103,20 +117,21 @@ describe('flags', () => {
 
   it('have defaults', () => {
     expect(processFlags(usual)).toEqual({
-      runs: USUAL_RUNS,
-      changed: {},
+      runs: DEFAULT_RUNS,
+      overrides: {},
+      seeds: 1,
       seconds: 60,
       minutes: 30,
       isWithFlower: true,
     });
     expect(processFlags({ ...usual, updates: '5', flower: 'none' })).toMatchObject({
-      changed: { updates: 5 },
+      overrides: { updates: 5 },
       isWithFlower: false,
     });
   });
 
   it.each([
-    [{ runs: 'digits/tree' }, '--runs: "digits/tree" is no run: "tree" can be mlp or cnn.'],
+    [{ runs: 'digits/tree' }, '--runs: "digits/tree" is not a run: "tree" can be mlp or cnn.'],
     [{ flower: 'rose' }, '--flower rose: give flwr or none.'],
     [{ minutes: '0' }, '--minutes 0: give a whole number above 0.'],
   ])('are refused: %o', (wrong, why) => {
@@ -145,57 +160,46 @@ describe('MNIST', () => {
   });
 });
 
-describe('figures of a comparison', () => {
-  const run = runOf('digits/mlp/iid', { updates: 100 });
-  const outcome = (accuracies: number[], seconds: number, bytes = 0): Outcome => {
-    return { accuracies, seconds, secondsToTarget: seconds / 2, bytes, steps: stepsOf(run, 2) };
-  };
-  const compared: Comparison = {
-    run,
+describe('a comparison', () => {
+  const result = (accuracy: number, secondsToTarget: number, seconds: number, bytes = 0): Result => ({
+    accuracy,
+    secondsToTarget,
+    seconds,
+    bytes,
+  });
+  const comparison: Comparison = {
+    run: runOf('digits/mlp/iid', { updates: 100 }),
     validators: 2,
-    fleet: outcome([0.9, 0.94], 10, 4e6),
-    central: outcome([0.95], 20),
-    short: outcome([0.91], 10),
-    flower: outcome([0.96], 40, 16e6),
+    results: {
+      alone: [result(0.95, 0.02, 0.5)],
+      flower: [result(0.96, 0.4, 40, 16e6)],
+      fleet: [result(0.94, 3, 10, 4e6), result(0.9, Number.POSITIVE_INFINITY, 10, 4e6), result(0.92, 2, 10, 4e6)],
+    },
+    withStraggler: { alone: [], flower: [], fleet: [result(0.91, 4, 11)] },
   };
 
-  it('are the gap to one process with as much in all, and what Flower came to', () => {
-    expect(rowsOf(compared)).toEqual([
-      expect.objectContaining({
-        name: 'digits_mlp_gap_to_central',
-        value: 0.03,
-        unit: 'accuracy',
-        peer: 'centralized',
-        peerValue: 0.95,
-        detail: 'mean 0.92, worst 0.9, 2000 mini-batches on 2 processes',
-      }),
-      expect.objectContaining({ name: 'digits_mlp_accuracy', value: 0.92, peer: FLOWER, peerValue: 0.96 }),
-      expect.objectContaining({ name: 'digits_mlp_seconds', value: 10, unit: 's', peerValue: 40, ratio: 0.25 }),
-      expect.objectContaining({ name: 'digits_mlp_mb', value: 4, unit: 'MB', peerValue: 16, ratio: 0.25 }),
+  it('has tables with the median and the range over the seeds', () => {
+    const markdown = markdownOf([comparison]).replaceAll(/ +/g, ' ');
+    expect(markdown).toContain('| digits, MLP | 2000 | .950 | .960 | .920 (.900–.940) | 16.0 | 4.0 |');
+    expect(markdown).toContain('| digits, MLP | .950 | 0.02 | 0.40 | 3.0 (2.0–never) |');
+    expect(markdown).toContain('| fleet, one is slow | 4.0 | 11.0 | .910 |');
+    expect(markdown).not.toContain('Flower, one is slow');
+  });
+
+  it('has figures for the gap to one trainer, and beside Flower', () => {
+    expect(rowsOf(comparison)).toMatchObject([
+      { name: 'digits_mlp_gap_to_central', value: 0.03, peer: 'centralized', peerValue: 0.95 },
+      { name: 'digits_mlp_accuracy', value: 0.92, peer: FLOWER, peerValue: 0.96 },
+      { name: 'digits_mlp_seconds', value: 10, unit: 's', peerValue: 40, ratio: 0.25 },
+      { name: 'digits_mlp_mb', value: 4, unit: 'MB', peerValue: 16, ratio: 0.25 },
     ]);
   });
 
-  it('stand alone where Flower did not run, and are none for parts by label', () => {
-    const { flower: _, ...alone } = compared;
-    expect(rowsOf(alone).map(({ peer }) => peer)).toEqual(['centralized', undefined, undefined, undefined]);
+  it('has figures without Flower too, and none for parts by label', () => {
+    const rows = rowsOf({ ...comparison, results: { ...comparison.results, flower: [] } });
+    expect(rows.map(({ peer }) => peer)).toEqual(['centralized', undefined, undefined, undefined]);
     expect(figuresOf(runOf('mnist/cnn/iid'))).toEqual(['mnist_cnn_gap_to_central']);
     expect(figuresOf(runOf('mnist/cnn/byLabel'))).toEqual([]);
-  });
-
-  it('are told as soon as they are known', () => {
-    expect(inWords('digits', compared.fleet)).toBe(
-      'digits: 2000 mini-batches in 10.0 s, accuracy 0.920, worst 0.900, 4.0 MB of models sent',
-    );
-  });
-
-  it('have a table with a line for each that learned', () => {
-    const [, lines] = tableOf([compared]);
-    expect(lines).toEqual([
-      ['digits/mlp/iid', '2 validators', '0.920', '0.900', '2000', '10.0', '200', '4.0', '5.0'],
-      ['', 'one process, all mini-batches', '0.950', '0.950', '2000', '20.0', '100', '0.0', '10.0'],
-      ['', 'one process, mini-batches of one validator', '0.910', '0.910', '2000', '10.0', '200', '0.0', '5.0'],
-      ['', FLOWER, '0.960', '0.960', '2000', '40.0', '50', '16.0', '20.0'],
-    ]);
   });
 });
 
@@ -208,7 +212,7 @@ describe('utilisation', () => {
     ].map((later) => trainingShare(begun, later));
     const row = utilisationRow(gossip!, lone!, '2 cores');
     expect(row).toMatchObject({ name: 'utilisation_pct', value: 90, unit: '%' });
-    expect(row.detail).toBe("72.0 % of all CPU time trains, 80.0 % of a lone trainer's; 2 cores");
+    expect(row.detail).toBe('72.0 % of CPU time is training, 80.0 % without peers; 2 cores');
     expect(table([row])).toContain('| >= 95 | NO      |');
     expect(table([{ ...row, value: 95 }])).toContain('| >= 95 | yes     |');
     expect(() => trainingShare(begun, { ...begun, all: 101 })).toThrow('increase --seconds');

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { ATTACKS } from '../../../bench/learning/attackers.ts';
-import { errorUnder, lateAttack, loadDigits } from '../../../bench/learning/hardships.ts';
+import { errorUnder, lateAttack, loadDigits } from '../../../bench/learning/faults.ts';
 
 const digits = await loadDigits();
 
@@ -16,7 +16,7 @@ describe('a simulated fleet of neural networks with default settings', () => {
     expect(await errorUnder(digits, { attack }, 1)).toBeLessThan(0.06);
   });
 
-  // The probe cannot tell an old honest model from a new one, so this attack costs more.
+  // The validation set cannot tell an old honest model from a new one, so this attack costs more.
   it('reaches 0.93 beside a third that replay an old model', async () => {
     expect(await errorUnder(digits, { attack: replay }, 1)).toBeLessThan(0.07);
   });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { ATTACKS, type AttackName } from '../../../bench/learning/attackers.ts';
 import { Pegasos, pegasosError, Softmax, type StepOptions, softmaxError } from '../../../bench/learning/linear.ts';
-import { EXTREME, Fleet, type FleetOptions, type Peer } from '../../../bench/learning/simulator.ts';
+import { Fleet, type FleetOptions, type Peer, UNRELIABLE } from '../../../bench/learning/simulator.ts';
 import { besideStragglers } from '../../../bench/learning/stragglers.ts';
 import { bundled, type Partition, softmaxes } from '../../../bench/learning/tables.ts';
 import { ModelSpec } from '../../../src/api/index.ts';
@@ -60,7 +60,7 @@ describe('the plain learner', () => {
 
   it('makes the step of Pegasos', () => {
     const table = { rows: 1, columns: 2, classes: 2, features: Float32Array.of(3, -1), labels: Int32Array.of(1) };
-    const one = new Pegasos({ table, probe: Int32Array.of(0) }, Int32Array.of(0), 0.5);
+    const one = new Pegasos({ table, validation: Int32Array.of(0) }, Int32Array.of(0), 0.5);
     const weights = Float32Array.of(0, 0, 0);
     expect(one.train(weights, 0)).toEqual({ steps: 1, loss: 1 });
     expect([...weights]).toEqual([6, -2, 2]); // rate 1 / (0.5 * 1)
@@ -73,7 +73,7 @@ describe('the plain learner', () => {
 describe('a simulated fleet', () => {
   it('is reproducible with the same seed, and differs with another', async () => {
     const run = async (seed: number) => {
-      const one = fleet({}, { seed, weather: EXTREME });
+      const one = fleet({}, { seed, conditions: UNRELIABLE });
       await one.run(15);
       one.stop();
       return [one.messages, ...one.peers.map(({ participant }) => participant.own.flat[3])];
@@ -103,14 +103,14 @@ describe('a simulated fleet', () => {
   });
 
   it('has validators that know only one class without the others', async () => {
-    const one = fleet({}, { partition: 'byLabel', weather: { drop: 1, delay: [0, 0], online: 1, away: 1 } });
+    const one = fleet({}, { partition: 'byLabel', conditions: { drop: 1, delay: [0, 0], online: 1, away: 1 } });
     await one.run(60);
     one.stop();
     expect(worst(one.peers)).toBeGreaterThan(0.3);
   });
 
   it('learns by gossip with half of the messages lost, delays and absent validators', async () => {
-    const one = fleet({}, { weather: EXTREME });
+    const one = fleet({}, { conditions: UNRELIABLE });
     await one.run(120);
     one.stop();
     expect(worst(one.peers)).toBeLessThan(0.12);

@@ -1,30 +1,30 @@
 import { stepSizeOf } from '../../src/api/index.ts';
 import { grid } from '../figures.ts';
 import { ATTACKS, type Attack, honestAtFirst } from './attackers.ts';
+import { mean } from './mean.ts';
 import type { Settings } from './measures.ts';
 import { NetworkTask } from './networks.ts';
-import { mean } from './processes/outcome.ts';
 import { modelOf } from './processes/runs.ts';
-import { EXTREME, FAIR, Fleet, type FleetOptions } from './simulator.ts';
+import { Fleet, type FleetOptions, RELIABLE, UNRELIABLE } from './simulator.ts';
 import { TASKS } from './tasks.ts';
 
 const EXCHANGES = 60;
 const SEEDS = 3;
 const { spec } = modelOf({ task: 'digits', preset: 'mlp', partition: 'iid' });
 
-/** What makes learning hard for a fleet. With an attack, a third of the validators take part in it. */
-export interface Hardship extends Pick<FleetOptions, 'partition' | 'weather' | 'work' | 'stragglers' | 'attack'> {
+/** The conditions under which a fleet trains. With an attack, a third of the validators take part in it. */
+export interface Fault extends Pick<FleetOptions, 'partition' | 'conditions' | 'work' | 'stragglers' | 'attack'> {
   /** Default: 12. */
   readonly validators?: number;
   /** Into how many parts the rows are cut. Default: one for each validator. */
   readonly parts?: number;
   readonly exchanges?: number;
-  /** Afterwards all train for so many exchanges without a network. */
+  /** Afterwards all train for this many exchanges without a network. */
   readonly cutOff?: number;
 }
 
 /** Ten honest validators with one class each, and five that are honest for the first half of the time. */
-export const lateAttack = (attack: Attack): Hardship => ({
+export const lateAttack = (attack: Attack): Fault => ({
   partition: 'byLabel',
   validators: 15,
   parts: 10,
@@ -35,15 +35,15 @@ export const lateAttack = (attack: Attack): Hardship => ({
 /** Wrong labels are in the rows, so that attack cannot begin later. */
 const { 'label roll': _, ...LATE_ATTACKS } = ATTACKS;
 
-const HARDSHIPS: Readonly<Record<string, Hardship>> = {
+const FAULTS: Readonly<Record<string, Fault>> = {
   none: {},
   '4 validators': { validators: 4 },
   '100 validators': { validators: 100 },
   '1000 validators': { validators: 1000 },
   'one class each': { partition: 'byLabel' },
   'one class each, then all are cut off for as long': { partition: 'byLabel', cutOff: EXCHANGES },
-  'each is away a third of the time': { weather: { ...FAIR, online: 2 / 3 } },
-  'half of the messages are lost, the others late': { weather: EXTREME },
+  'each is away a third of the time': { conditions: { ...RELIABLE, online: 2 / 3 } },
+  'half of the messages are lost, the others late': { conditions: UNRELIABLE },
   'no pause between exchanges': { work: 1 },
   'one is 30 times slower': { work: 0.2, stragglers: { 0: { slower: 30 } } },
   ...Object.fromEntries(Object.entries(ATTACKS).map(([name, attack]) => [`attack: ${name}`, { attack }])),
@@ -55,26 +55,14 @@ const HARDSHIPS: Readonly<Record<string, Hardship>> = {
 export const loadDigits = (): Promise<NetworkTask> => NetworkTask.load(spec, TASKS.digits.read());
 
 /** Mean error of the honest validators of a fleet with default settings. @param isFollowing whether momentum follows merges, as in validators */
-export async function errorUnder(
-  task: NetworkTask,
-  hardship: Hardship,
-  seed: number,
-  isFollowing = true,
-): Promise<number> {
-  const {
-    validators = 12,
-    parts = validators,
-    partition = 'iid',
-    exchanges = EXCHANGES,
-    cutOff = 0,
-    attack,
-  } = hardship;
+export async function errorUnder(task: NetworkTask, fault: Fault, seed: number, isFollowing = true): Promise<number> {
+  const { validators = 12, parts = validators, partition = 'iid', exchanges = EXCHANGES, cutOff = 0, attack } = fault;
   const attackers = attack === undefined ? 0 : Math.floor(validators / 3);
   const rolled = attack === ATTACKS['label roll'] ? attackers : 0;
   const { optimizer, localSteps } = spec.learning;
   const all = await task.trainees(validators, { ...stepSizeOf(optimizer), localSteps, partition, parts, rolled, seed });
   const trainees = isFollowing ? all.trainees : all.trainees.map(({ followMerge: _, ...trainee }) => trainee);
-  const fleet = new Fleet({ ...hardship, learning: {}, trainees, start: all.start, attackers, seed });
+  const fleet = new Fleet({ ...fault, learning: {}, trainees, start: all.start, attackers, seed });
   try {
     await fleet.run(exchanges);
     for (const { id } of fleet.peers) fleet.cutOff(id, true);
@@ -86,21 +74,21 @@ export async function errorUnder(
   }
 }
 
-/** Trains the digits under each hardship, with momentum that follows merges and with momentum that does not. */
-export async function hardships({ nodes, seed, tell }: Settings): Promise<readonly []> {
+/** Trains the digits under each fault, with momentum that follows merges and with momentum that does not. */
+export async function faults({ nodes, seed, log }: Settings): Promise<readonly []> {
   const task = await loadDigits();
   const cells: string[][] = [];
-  for (const [name, hardship] of Object.entries(HARDSHIPS)) {
-    if ((hardship.validators ?? 0) > nodes) continue;
+  for (const [name, fault] of Object.entries(FAULTS)) {
+    if ((fault.validators ?? 0) > nodes) continue;
     const line = [name];
     for (const isFollowing of [true, false]) {
       const errors: number[] = [];
-      for (let nth = 0; nth < SEEDS; nth++) errors.push(await errorUnder(task, hardship, seed + nth, isFollowing));
+      for (let nth = 0; nth < SEEDS; nth++) errors.push(await errorUnder(task, fault, seed + nth, isFollowing));
       line.push(mean(errors).toFixed(3));
     }
-    tell(`  ${line.join('  ')}`);
+    log(`  ${line.join('  ')}`);
     cells.push(line);
   }
-  tell(grid(['hardship', 'mean error', 'if momentum ignored merges'], cells));
+  log(grid(['fault', 'mean error', 'if momentum ignored merges'], cells));
   return [];
 }
