@@ -1,5 +1,5 @@
 /** Why the API server gives no answer to a request of the page, in words, with what to do. Pure. */
-import { Forbidden, KubeError, messageOf, NotFound, Unauthorized } from '../kube/index.ts';
+import { CredentialsUnavailable, Forbidden, KubeError, messageOf, NotFound, Unauthorized } from '../kube/index.ts';
 import type { Trouble } from './page-state.ts';
 
 export function troubleOf(error: unknown, namespace: string): Trouble {
@@ -22,6 +22,9 @@ export function troubleOf(error: unknown, namespace: string): Trouble {
       title: 'The cluster rejects your credentials.',
       text: 'Renew the credentials of this context, and start murmur ui again.',
     };
+  }
+  if (error instanceof CredentialsUnavailable) {
+    return { title: 'There are no credentials for the cluster.', text: `Sign in again. The reason: ${saidBy(error)}` };
   }
   return {
     title: 'The cluster does not answer.',

@@ -25,6 +25,9 @@ export function verdictOf(networks: readonly ShownNetwork[], problems: readonly 
       problems.length === 1 ? 'One problem needs attention.' : `${problems.length} problems need attention.`;
     return { mood: 'bad', title, text: readyText };
   }
+  if (ready === 0 && fleets.length > 0 && fleets.every((fleet) => fleet.wanted === 0)) {
+    return { mood: 'good', title: 'The validators are scaled to zero.', text: 'Their volumes and keys are kept.' };
+  }
   const [only] = models;
   const text = [...(models.length === 1 && only !== undefined ? [progressOf(only)] : []), readyText].join(' ').trim();
   if (only === undefined) {

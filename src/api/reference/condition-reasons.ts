@@ -116,6 +116,7 @@ const model: Readonly<Record<ModelConditionType, ConditionReasons>> = {
       REASONS.TooFewValidators,
       REASONS.NoReports,
       REASONS.QuorumLost,
+      REASONS.Stuck,
       ...REFUSALS,
       ...UNTRAINABLE,
     ],

@@ -10,6 +10,7 @@ import {
   type Model,
   type ModelShard,
   NODE_CONDITIONS,
+  REASONS,
   readyText,
   type ValidatorFleet,
   type ValidatorNode,
@@ -35,6 +36,8 @@ export interface ModelLine {
   readonly network: string;
   readonly ready: boolean;
   readonly converged: boolean;
+  /** Set while its validators are scaled to zero. */
+  readonly scaledToZero?: true;
   /** From the creation of the Model until it converged, milliseconds. */
   readonly convergedAfter?: number;
   /** From the first update of the model until it first reached its target, milliseconds. */
@@ -140,6 +143,10 @@ function modelLine(model: Model, shards: readonly ModelShard[]): ModelLine {
     network: model.spec.network,
     ready: isCurrent && isReady(model),
     converged: converged?.status === 'True',
+    ...known(
+      'scaledToZero',
+      findCondition(model, MODEL_CONDITIONS.Ready)?.reason === REASONS.ScaledToZero || undefined,
+    ),
     ...known('convergedAfter', convergedAfter(model, converged)),
     ...known('timeToTarget', milliseconds(status?.target?.secondsTaken)),
     ...known('timeLeft', milliseconds(status?.target?.secondsLeft)),

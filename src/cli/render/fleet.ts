@@ -109,6 +109,7 @@ function progressText(model: ModelLine): string {
     const after = model.timeToTarget ?? model.convergedAfter;
     return after === undefined ? 'converged' : `converged after ${duration(after)}`;
   }
+  if (model.scaledToZero) return 'scaled to zero';
   if ((model.updates ?? 0) === 0) return 'starting';
   return model.timeLeft === undefined ? 'learning' : `learning, about ${duration(model.timeLeft)} left`;
 }

@@ -18,7 +18,10 @@ import { type Asked, findProgram, type Setting } from './settings.ts';
 export async function choose(asked: Asked, flags: ClusterFlags, io: Io, options: ToolOptions): Promise<Setting> {
   const { env } = io;
   if (asked.cluster === 'current') {
-    const name = embeddedName((await loadKubeConfig(flags, io)).getCurrentContext());
+    const config = await loadKubeConfig(flags, io);
+    // Before the spinner starts, which would draw over the prompt of a credential plugin.
+    await config.signIn(io.signal);
+    const name = embeddedName(config.getCurrentContext());
     if (name !== undefined) return { ...asked, cluster: 'embedded', name };
     if (asked.image !== undefined || isCheckout()) return { ...asked, cluster: 'current' };
     throw misused(

@@ -71,7 +71,7 @@ export class Participant {
     this.#parts.strategy.reset(this.own);
   }
 
-  /** See Learner.update. @throws ModelError when training diverged; weights and age are then as before */
+  /** See Learner.update. @throws TrainingDivergedError; weights and age are then as before */
   update(): { readonly age: number; readonly loss: number } {
     const { strategy, trainee } = this.#parts;
     if (strategy.prepare(this.own)) {

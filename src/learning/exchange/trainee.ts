@@ -12,7 +12,7 @@ export interface Trainee {
    * Trains `weights` in place.
    * @param age updates so far
    * @returns number of new updates, and their mean loss
-   * @throws ModelError when training diverged; the weights are then as before
+   * @throws TrainingDivergedError; the weights are then as before
    */
   train(weights: Float32Array, age: number): { readonly steps: number; readonly loss: number };
   /** Called before `received` is merged into `weights` with this share, so that the momentum can follow. Absent where there is none. */

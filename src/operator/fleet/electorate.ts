@@ -1,5 +1,6 @@
 import { findCondition, LABELS, maxUnavailableOf, NODE_CONDITIONS } from '../../api/index.ts';
 import { type Existing, Node, Pod, type Stores } from '../../kube/index.ts';
+import { cappedWeights } from '../../trust/index.ts';
 import { ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { REPLACE_POD } from '../labels.ts';
 import { isConvicted, minimumVotersOf, trustedVoters } from '../network/weights.ts';
@@ -41,10 +42,12 @@ export function electorateOf(
   const minimumVoters = minimumVotersOf(lookup.modelsOf(stores, namespace, network));
   const trusted = new Set(trustedVoters(weighted, ({ node }) => isConvicted(node), minimumVoters));
   return {
-    voters: weighted.map((one) => ({
-      ...voterOf(stores, one.node, leaving, now),
-      weight: trusted.has(one) ? one.weight : 0,
-    })),
+    voters: cappedWeights(
+      weighted.map((one) => ({
+        ...voterOf(stores, one.node, leaving, now),
+        weight: trusted.has(one) ? one.weight : 0,
+      })),
+    ),
     limits: new Map(
       stores
         .of(ValidatorFleet)

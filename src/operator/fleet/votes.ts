@@ -3,7 +3,7 @@ export interface Voter {
   readonly name: string;
   /** Name of its fleet, if it has one. */
   readonly fleet: string | undefined;
-  /** Its stake; 0 if its votes do not count, because there is proof against it. */
+  /** Its stake, capped as in a voting set; 0 if its votes do not count, because there is proof against it. */
   readonly weight: number;
   /** Its pod is ready, and is not about to be replaced. */
   readonly online: boolean;

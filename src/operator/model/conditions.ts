@@ -1,5 +1,6 @@
 import { findCondition, meets, REASONS } from '../../api/index.ts';
 import type { ModelShard } from '../kinds.ts';
+import { DELETION_WARNING } from '../node/drain.ts';
 import { type Judgement, kstatusOf, no, unknown, yes } from '../reconcile/conditions.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import { kept, knownReason } from '../reconcile/reported-conditions.ts';
@@ -75,8 +76,8 @@ function judgeReady(found: Findings, [refusal]: readonly Refusal[]): Judgement {
     'Ready',
     REASONS.QuorumLost,
     `No version can be certified: the validators that are reporting have ${reporting} of ${total} votes, and ` +
-      `${model.spec.versions.quorum} are needed. ` +
-      `Repair those that are not ready (see kubectl get vn), or delete them.`,
+      `${model.spec.versions.quorum} are needed. Where four or more vote, each counts for less than a third. ` +
+      `Repair those that are not ready (see kubectl get vn), or delete them. ${DELETION_WARNING}`,
   );
 }
 

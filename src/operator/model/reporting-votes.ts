@@ -1,4 +1,5 @@
 import { parseQuorum } from '../../api/index.ts';
+import { cappedWeights } from '../../trust/index.ts';
 import type { Model } from '../kinds.ts';
 
 /** The votes on versions of a model. */
@@ -6,8 +7,9 @@ export interface ReportingVotes {
   readonly voters: number;
   /** Number of voters that are needed to certify a version. */
   readonly neededVoters: number;
+  /** Stake of all voters. */
   readonly total: number;
-  /** Votes of the validators that are reporting on the model. */
+  /** Stake of the validators that are reporting on the model. */
   readonly reporting: number;
   /** Whether these are enough to certify a version, if there are enough voters. */
   readonly isEnough: boolean;
@@ -37,11 +39,15 @@ export function reportingVotes(
   const { minimumVoters, quorum } = model.spec.versions;
   const { over, under } = parseQuorum(quorum);
   const [total, reporting] = [sum(staying), sum(reports)];
+  // Certificates count capped weights.
+  const capped = cappedWeights(staying);
+  const cap = capped.reduce((most, { weight }) => Math.max(most, weight), 0);
+  const reportingWeight = sum(reports.map(({ weight }) => ({ weight: Math.min(weight, cap) })));
   return {
     voters: staying.length,
     neededVoters: Math.max(1, minimumVoters),
     total,
     reporting,
-    isEnough: reporting * under >= total * over,
+    isEnough: reportingWeight * under >= sum(capped) * over,
   };
 }

@@ -6,7 +6,15 @@ import {
   type Report,
   votingRuleAt,
 } from '../../overlay/index.ts';
-import { type Certificate, median, reaches, type VotingSet, verifyCertificate, weightOf } from '../../trust/index.ts';
+import {
+  type Certificate,
+  cappedWeights,
+  median,
+  reaches,
+  type VotingSet,
+  verifyCertificate,
+  weightOf,
+} from '../../trust/index.ts';
 
 /** A version of a model that a quorum of the stake has certified. */
 export interface CertifiedVersion {
@@ -82,13 +90,14 @@ export class CertifiedVersions {
    */
   newest(
     uid: string,
-    { models, members }: Charter,
+    charter: Charter,
     sets: ReadonlyMap<string, VotingSet>,
     heard: (peerId: string) => Received | undefined,
   ): CertifiedVersion | undefined {
-    const model = models.find((one) => one.uid === uid);
+    const model = charter.models.find((one) => one.uid === uid);
     if (model === undefined) return undefined;
     const candidates = new Map<string, Candidate>();
+    const members = cappedWeights(charter.members);
     for (const { peerId, stakeKey, weight } of members) {
       const last = heard(peerId);
       const version = last?.report.models.find((one) => one.uid === uid)?.certified;

@@ -32,7 +32,8 @@ export function judgeBackend({ node, pod, heard }: Pick<NodeWorld, 'node' | 'pod
     return no(
       TYPE,
       REASONS.GpuNotUsed,
-      `${problem}: TensorFlow for GPUs is not in ${image}, or cannot be loaded. Set spec.image to murmuration-gpu of the same release.`,
+      `${problem}: TensorFlow for GPUs is not in ${image}, or cannot train. Set spec.image to murmuration-gpu of the same release. ` +
+        `The log has the cause: kubectl logs ${node.metadata.name} -c validator`,
     );
   }
   const fix =

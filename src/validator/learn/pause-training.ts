@@ -1,7 +1,8 @@
 import type { Logger } from 'pino';
 import { judgeTarget, type Standing } from '../../api/index.ts';
-import type { CharterModel, Report } from '../../overlay/index.ts';
+import type { CharterModel, ModelReport, Report } from '../../overlay/index.ts';
 import type { ModelTask } from './model-task.ts';
+import type { SameData } from './same-data.ts';
 
 export interface TrainingPauseParts {
   /** Own peer id. */
@@ -10,7 +11,9 @@ export interface TrainingPauseParts {
   readonly members: () => readonly string[];
   /** The last report of another validator. */
   readonly report: (peer: string) => Pick<Report, 'models'> | undefined;
-  readonly tasks: () => readonly Pick<ModelTask, 'model' | 'progress'>[];
+  readonly tasks: () => readonly (Pick<ModelTask, 'model' | 'progress'> & {
+    readonly sameData?: Pick<SameData, 'digest'>;
+  })[];
   /** Age of the newest certified version of a model. */
   readonly certifiedAge: (uid: string) => number | undefined;
   /** Milliseconds, never going back. */
@@ -19,6 +22,8 @@ export interface TrainingPauseParts {
 }
 
 interface Judged {
+  /** The data that were measured on. */
+  readonly data: string;
   readonly target: string;
   readonly standing: Standing;
   /** Age of the model when the target was reached. */
@@ -54,7 +59,7 @@ export class TrainingPause {
     const all = tasks();
     const uids = new Set(all.map(({ model }) => model.uid));
     for (const uid of this.#standings.keys()) if (!uids.has(uid)) this.#standings.delete(uid);
-    for (const { model, progress } of all) {
+    for (const { model, progress, sameData } of all) {
       const { target, stopAtTarget } = model.spec.learning;
       if (target === undefined || stopAtTarget !== true) {
         this.#standings.delete(model.uid);
@@ -62,7 +67,9 @@ export class TrainingPause {
       }
       const named = `${target.metric} ${target.value}`;
       const last = this.#standings.get(model.uid);
-      const before = last?.target === named ? last : undefined;
+      const data = JSON.stringify([model.spec.data, sameData?.digest]);
+      const onSameData = last?.data === data ? last : undefined;
+      const before = onSameData?.target === named ? onSameData : undefined;
       const standing = judgeTarget(
         target,
         before?.standing,
@@ -74,8 +81,8 @@ export class TrainingPause {
       const reachedAge = standing.reached ? (before?.reachedAge ?? progress.age) : undefined;
       const isFetchable = (since: number): boolean =>
         certified !== undefined && (youngest < certified + model.spec.versions.everyAge || certified >= since);
-      const isPaused = reachedAge !== undefined && (last?.isPaused === true || isFetchable(reachedAge));
-      this.#standings.set(model.uid, { target: named, standing, reachedAge, isPaused });
+      const isPaused = reachedAge !== undefined && (onSameData?.isPaused === true || isFetchable(reachedAge));
+      this.#standings.set(model.uid, { data, target: named, standing, reachedAge, isPaused });
       if (isPaused === (last?.isPaused ?? false)) continue;
       log.info(
         { model: model.name, target: named, age: progress.age },
@@ -93,13 +100,13 @@ export class TrainingPause {
   }
 
   #values(
-    { uid }: CharterModel,
+    { uid, generation }: CharterModel,
     own: number | undefined,
     metric: 'accuracy' | 'loss',
   ): readonly (number | null | undefined)[] {
     const { self, members, report } = this.#parts;
-    return members().map((peer) =>
-      peer === self ? own : report(peer)?.models.find((model) => model.uid === uid)?.[metric],
-    );
+    const isCurrent = (model: ModelReport): boolean =>
+      model.uid === uid && (model.generation ?? generation) >= generation;
+    return members().map((peer) => (peer === self ? own : report(peer)?.models.find(isCurrent)?.[metric]));
   }
 }

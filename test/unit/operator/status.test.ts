@@ -102,6 +102,15 @@ describe('the status of a Model', () => {
     expect(judgeModel(one)).toMatchObject({ Ready: 'False QuorumLost' });
   });
 
+  it('counts capped weights for the quorum, as certificates do', () => {
+    const withLargeStake = (isReporting: boolean) => [
+      { ...learner('large', isReporting ? said(0.9) : undefined), weight: 9 },
+      ...['a', 'b', 'c'].map((name) => learner(name, isReporting ? undefined : said(0.9))),
+    ];
+    expect(judgeModel(withLargeStake(true))).toMatchObject({ Ready: 'False QuorumLost' });
+    expect(judgeModel(withLargeStake(false))).toMatchObject({ Ready: 'True Reconciled' });
+  });
+
   it('takes the reason of a problem from the validator, and is Stalled', () => {
     const problem = { reason: 'DataDigestMismatch', message: 'sha256 of rows.csv is another one.' };
     const judged = judgeModel([...three([0.9]), learner('flock-1', said(null, { problem }))]);

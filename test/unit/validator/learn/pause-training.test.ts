@@ -20,6 +20,8 @@ function resting(learning: object = { target, stopAtTarget: true }) {
     age: 600,
     /** How far the other one is behind. */
     behind: 0,
+    /** Of the content of the data. */
+    digest: 'a',
   };
   const pause = new TrainingPause({
     self: 'me',
@@ -32,7 +34,7 @@ function resting(learning: object = { target, stopAtTarget: true }) {
               { uid: model.uid, age: world.age - world.behind, loss: null, accuracy: world.other, divergence: null },
             ],
           },
-    tasks: () => [{ model, progress: { age: world.age, accuracy: world.own } }],
+    tasks: () => [{ model, progress: { age: world.age, accuracy: world.own }, sameData: { digest: world.digest } }],
     certifiedAge: () => world.certified,
     monotonic: () => world.now,
     log: silent,
@@ -53,6 +55,13 @@ it('pauses when all validators have reached the target, and resumes when one sta
   expect(look({ now: 20_000, other: 0.5 })).toBe(true);
   expect(look({ now: 49_000 })).toBe(true);
   expect(look({ now: 50_000 })).toBe(false);
+});
+
+it('resumes at once when the target is missed on new data', () => {
+  const { look } = resting();
+  expect(look()).toBe(true);
+  expect(look({ own: 0.895 })).toBe(true);
+  expect(look({ digest: 'b' })).toBe(false);
 });
 
 it('uses its own measurement for its own accuracy, not its report', () => {
