@@ -44,7 +44,8 @@ export function reasonOf(error: unknown): string {
 /** Why a file cannot be read or written, such as `no such file or directory`, for a sentence that names the file. */
 export function fileReason(error: unknown): string {
   // Node's messages are `CODE: reason, call 'path'`.
-  const [, reason] = /^E[A-Z]+: (.+?), [a-z]+(?: '.*')?$/s.exec(error instanceof Error ? error.message : '') ?? [];
+  const [, reason] =
+    /^E[A-Z]+: (.{1,200}?), [a-z]+(?: '.*')?$/s.exec(error instanceof Error ? error.message : '') ?? [];
   return reason ?? reasonOf(error);
 }
 

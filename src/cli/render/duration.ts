@@ -19,7 +19,7 @@ export function parseDuration(text: string): number | undefined {
   if (/^\d+(\.\d+)?$/.test(trimmed)) return Number(trimmed) * second;
   if (!/^(\d+(\.\d+)?\s*(ms|min|s|m|h|d)\s*)+$/.test(trimmed)) return undefined;
   let total = 0;
-  for (const match of trimmed.matchAll(/(\d+(?:\.\d+)?)\s*(ms|min|s|m|h|d)/g)) {
+  for (const match of trimmed.matchAll(/(?<!\d)(\d+(?:\.\d+)?)\s*(ms|min|s|m|h|d)/g)) {
     total += Number(match[1]) * (units[match[2] ?? ''] ?? 0);
   }
   return total;

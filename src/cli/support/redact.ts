@@ -5,33 +5,36 @@ const removed = '(removed)';
 
 /** Names of settings whose values are secret. `secretName` and the like only say where a secret is. */
 const secretNames =
-  'pass(?:word|wd|phrase)?|pwd|secret|(?:\\w*[-_.])?token|credentials?|authorization|api[-_]?key|access[-_]?key|(?:private|secret|client|stake|identity)[-_.]?key';
+  'pass(?:word|wd|phrase)?|pwd|secret|token|credentials?|authorization|api[-_]?key|access[-_]?key|(?:private|secret|client|stake|identity)[-_.]?key';
 
-type Rule = readonly [pattern: RegExp, by: string | ((found: string) => string)];
+type Rule = readonly [pattern: RegExp, by: string | ((found: string, ...groups: string[]) => string)];
 
-/** In this order: later rules see what earlier ones have left. */
+/**
+ * In this order: later rules see what earlier ones have left. A rule whose last group is optional also matches harmless text, and keeps
+ * it. Failing instead would scan that text again from each later position, which takes quadratic time.
+ */
 const rules: readonly Rule[] = [
-  [/-----BEGIN [^-]*PRIVATE KEY[^-]*-----[\s\S]*?(?:-----END [^-]*-----|$)/g, removed],
+  [/-----BEGIN [^-]{0,64}PRIVATE KEY[^-]{0,64}-----[\s\S]*?(?:-----END [^-]{0,160}-----|$)/g, removed],
   // User and password of an address. The second form is for a password with a slash; a port is none.
   [/(\w:\/\/)[^\s/@"'\\]*@/g, `$1${removed}@`],
-  [/(\w:\/\/)[^\s/:@"']+:(?!\d+\/)[^\s@"']*@/g, `$1${removed}@`],
+  [/(\w:\/\/)[^\s/:@"']+:(?!\d+\/)[^\s@"']*(@)?/g, (found, scheme, at) => (at ? `${scheme}${removed}@` : found)],
   // Addresses of downloads can contain their permission.
-  [/(\w:\/\/[^\s"'?\\]+\?)[^\s"'\\]+/g, `$1${removed}`],
+  [/(\w:\/\/[^\s"'?\\]+)(\?[^\s"'\\]+)?/g, (found, address, query) => (query ? `${address}?${removed}` : found)],
   [/\b(Bearer|Basic)\s+[\w.~+/=-]{6,}/gi, `$1 ${removed}`],
-  [/\beyJ[\w-]{8,}\.[\w-]+(?:\.[\w-]*)?/g, removed],
+  [/\beyJ[\w-]{8,}(\.[\w-]+(?:\.[\w-]*)?)?/g, (found, claims) => (claims ? removed : found)],
   // name="value", also within a string that has escaped quotes, then name=value and --name value.
   [
     new RegExp(
-      `(\\b(?:\\w+[-_.])?(?:${secretNames})(?:\\\\*["'])?\\s*[:=]\\s*(\\\\*["']))(?:\\\\.|[^\\\\])*?(?=\\2|$)`,
+      `(\\b(?:\\w*_)?(?:${secretNames})(?:\\\\*["'])?\\s*[:=]\\s*(\\\\{0,31}["']))(?:\\\\[^]?|[^\\\\])*?(?=\\2|$)`,
       'gi',
     ),
     `$1${removed}`,
   ],
   [
-    new RegExp(`(\\b(?:\\w+[-_.])?(?:${secretNames})\\s*[:=]\\s*)(?!\\(removed|\\\\*["'])[^\\s"',;&}\\\\]+`, 'gi'),
+    new RegExp(`(\\b(?:\\w*_)?(?:${secretNames})\\s*[:=]\\s*)(?!\\(removed|\\\\*["'])[^\\s"',;&}\\\\]+`, 'gi'),
     `$1${removed}`,
   ],
-  [new RegExp(`(--(?:\\w+-)*(?:${secretNames})\\s+)(?!\\(removed)[^\\s"']+`, 'gi'), `$1${removed}`],
+  [new RegExp(`(--(?:\\w+-)*(?:\\w*[_.])?(?:${secretNames})\\s+)(?!\\(removed)[^\\s"']+`, 'gi'), `$1${removed}`],
   // Keys as libp2p writes them, and 32 bytes in base64.
   [/\bCA[A-Z]S[A-Za-z0-9+/]{40,}={0,2}/g, removed],
   [/(?<![A-Za-z0-9+/=])[A-Za-z0-9+/]{43}=(?!=)/g, removed],
@@ -82,4 +85,4 @@ const redactList = (list: readonly unknown[]): readonly unknown[] =>
     const isSecret = typeof item === 'string' && typeof before === 'string' && secretFlag.test(before);
     return isSecret ? removed : redactObject(item);
   });
-const secretFlag = new RegExp(`^--?(?:\\w+-)*(?:${secretNames})$`, 'i');
+const secretFlag = new RegExp(`^--?(?:\\w+-)*(?:\\w*[_.])?(?:${secretNames})$`, 'i');

@@ -17,7 +17,9 @@ const PRESENT = new RegExp(String.raw`^(!?)\s*(${NAME})$`);
 export function labelSelector(text: string | undefined): Matches {
   if (text === undefined || text.trim() === '') return EVERYTHING;
   // Split at commas, except inside parentheses.
-  const tests = text.split(/,(?![^()]*\))/).map((part) => requirement(part.trim(), text));
+  const tests = [...`,${text}`.matchAll(/,((?:[^,(]|\([^)]*\)?)*)/g)].map(([, part = '']) =>
+    requirement(part.trim(), text),
+  );
   return ({ metadata: { labels = {} } }) => tests.every((test) => test(labels));
 }
 

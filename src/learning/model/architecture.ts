@@ -222,7 +222,7 @@ function tryOnce({ core }: Backend, model: LayersModel, columns: number): void {
 }
 
 function misfit(error: unknown): ModelError {
-  const why = (error instanceof Error ? error.message : String(error)).replace(/[.\s]*$/, '.');
+  const why = (error instanceof Error ? error.message : String(error)).replace(/(?<![.\s])[.\s]*$/, '.');
   return new ModelError(`architecture.layers cannot be built: ${why} Fix the layers.`, { cause: error });
 }
 

@@ -11,7 +11,7 @@ const items: Step = (value) => (Array.isArray(value) ? value : isFields(value) ?
 
 /** The syntax of steps, tried in this order. */
 const SYNTAX: readonly (readonly [RegExp, (...groups: readonly string[]) => Step])[] = [
-  [/^\.?\[\?\(@\.([\w.-]+)\s*==\s*(?:"([^"]*)"|'([^']*)'|([^)]*))\)\]/, equals],
+  [/^\.?\[\?\(@\.([\w.-]+)\s*==\s*(?!\s)(?:"([^"]*)"|'([^']*)'|([^)]*))\)\]/, equals],
   [/^(?:\.|\.?\[)\*\]?/, () => items],
   [
     /^\.?\[(-?\d+)\]/,

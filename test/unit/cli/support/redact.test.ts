@@ -65,3 +65,14 @@ describe('an object of a support bundle', () => {
     });
   });
 });
+
+it.each([
+  ['', 'a://b:'],
+  ['', 'a://b'],
+  ['', 'eyJ-'],
+  ['', 'a_'],
+  ['-----BEGIN ', 'PRIVATE KEY '],
+])('finds a secret after a megabyte of %j and repeated %j', (start, piece) => {
+  const harmless = start + piece.repeat(1_000_000 / piece.length);
+  expect(redactText(`${harmless} db_password=${secret}`) === `${harmless} db_password=(removed)`).toBe(true);
+});
