@@ -1,4 +1,4 @@
-import { judgedRows } from '../../src/learning/data/split.ts';
+import { judgedRows } from '../../src/data/split.ts';
 import { Guard } from '../../src/learning/exchange/guard.ts';
 import { grid, row } from '../figures.ts';
 import { ATTACKS, type AttackName } from './attackers.ts';

@@ -1,23 +1,16 @@
 import { tmpdir } from 'node:os';
-import { DEFAULT_DATA_LIMITS } from '../../src/learning/data/files/limits.ts';
-import { Batches, Sample } from '../../src/learning/data/sample.ts';
-import {
-  judgedRows,
-  partitionRows,
-  probeRows,
-  type Scaling,
-  scalingOf,
-  splitRows,
-} from '../../src/learning/data/split.ts';
-import { prepareData, type Tables } from '../../src/learning/data/tables.ts';
-import { ModelError } from '../../src/learning/errors.ts';
+import { seeded, seedOf } from '../../src/base/random.ts';
+import { ModelError } from '../../src/data/errors.ts';
+import type { DataFile } from '../../src/data/files/data-file.ts';
+import { DEFAULT_DATA_LIMITS } from '../../src/data/files/limits.ts';
+import { Batches, Sample } from '../../src/data/sample.ts';
+import { judgedRows, partitionRows, probeRows, type Scaling, scalingOf, splitRows } from '../../src/data/split.ts';
+import { prepareData, type Tables } from '../../src/data/tables.ts';
 import type { Trainee } from '../../src/learning/exchange/trainee.ts';
 import { buildModel } from '../../src/learning/model/architecture.ts';
 import { type Backend, loadBackend } from '../../src/learning/model/backend.ts';
 import { Network } from '../../src/learning/model/network.ts';
-import { seeded, seedOf } from '../../src/learning/random.ts';
 import type { LearnableModelSpec } from '../../src/learning/spec.ts';
-import type { DataFile } from '../../src/learning/types.ts';
 import { Evaluator } from '../../src/learning/worker/evaluator.ts';
 import { uidOf } from './processes/runs.ts';
 import type { Partition } from './tables.ts';

@@ -1,5 +1,6 @@
 import { type Learning, ModelSpec } from '../../src/api/index.ts';
-import { oneAtATime } from '../../src/disk/index.ts';
+import { oneAtATime } from '../../src/base/index.ts';
+import { type Random, seeded } from '../../src/base/random.ts';
 import { Guard } from '../../src/learning/exchange/guard.ts';
 import { Participant } from '../../src/learning/exchange/participant.ts';
 import {
@@ -14,7 +15,6 @@ import type { Trainee } from '../../src/learning/exchange/trainee.ts';
 import type { Learner } from '../../src/learning/index.ts';
 import { STEADY, TokenAccount } from '../../src/learning/index.ts';
 import type { Layout } from '../../src/learning/model/weight-layout.ts';
-import { type Random, seeded } from '../../src/learning/random.ts';
 import { ReputationBook, trustInModels } from '../../src/trust/index.ts';
 import { ExchangeLoop } from '../../src/validator/learn/exchange-loop.ts';
 import { VirtualClock } from './clock.ts';

@@ -7,18 +7,16 @@
  * It reports the number of running pods by namespace to its parent process.
  */
 import { KubeConfig } from '@kubernetes/client-node';
+import { errorMessage, silent, systemClock } from '../../src/base/index.ts';
 import {
   Client,
   type Existing,
   type Feed,
   type KubeObject,
-  messageOf,
   Node,
   NotFound,
   PersistentVolumeClaim,
   Pod,
-  silent,
-  systemClock,
   Watcher,
 } from '../../src/kube/index.ts';
 
@@ -54,7 +52,7 @@ async function run(kubeconfig: string): Promise<void> {
     void (async () => {
       for (let next = work.shift(); next !== undefined; next = work.shift()) {
         await next().catch((error: unknown) => {
-          if (!(error instanceof NotFound) && !stop.signal.aborted) console.error('kubelet:', messageOf(error));
+          if (!(error instanceof NotFound) && !stop.signal.aborted) console.error('kubelet:', errorMessage(error));
         });
       }
       workers -= 1;

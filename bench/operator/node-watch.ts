@@ -1,5 +1,6 @@
 import { findCondition, NODE_CONDITIONS } from '../../src/api/index.ts';
-import { type Client, type Existing, type Feed, silent, systemClock, Watcher } from '../../src/kube/index.ts';
+import { silent, systemClock } from '../../src/base/index.ts';
+import { type Client, type Existing, type Feed, Watcher } from '../../src/kube/index.ts';
 import { ValidatorNode } from '../../src/operator/kinds.ts';
 
 /** Watches the ValidatorNodes of a namespace. */

@@ -5,6 +5,7 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pino } from 'pino';
+import { seeded } from '../../src/base/random.ts';
 import {
   answerBlock,
   BLOCK_PROTOCOL,
@@ -21,18 +22,15 @@ import {
   realClock,
   Swarm,
 } from '../../src/chunks/index.ts';
-import { seeded } from '../../src/learning/random.ts';
 import {
-  createOverlay,
   decodeSignedCharter,
-  encodeReport,
   encodeSignedCharter,
   generateIdentity,
   type Member,
   memoryCharterStore,
-  type Report,
   signCharter,
-} from '../../src/overlay/index.ts';
+} from '../../src/membership/index.ts';
+import { createOverlay, encodeReport, type Report } from '../../src/overlay/index.ts';
 import { Reporter, reportChunks } from '../../src/validator/report/reporter.ts';
 import type { BlockStats, FileConfig, PeerConfig } from './messages.ts';
 

@@ -3,7 +3,6 @@
 // Every room may import this one. It imports no other. generate.ts writes crds/ and is not exported.
 export * from './conditions.ts';
 export { type CustomResourceDefinition, customResourceDefinition } from './crd.ts';
-export { durationText } from './duration.ts';
 export { KINDS, type Kind, type KindName } from './kinds.ts';
 export { type ListenAddress, listenHost, parseListenAddress } from './listen-address.ts';
 export { FILE_PATH, ObjectMeta, OwnerReference } from './metadata.ts';
@@ -26,7 +25,6 @@ export {
   SET_FILE,
   STAKE_KEY_VARIABLE,
 } from './pod-layout.ts';
-export { isQuantity, parseQuantity } from './quantity.ts';
 export * from './stake-key-reservation.ts';
 export * from './user-entry.ts';
 export * from './validator-fleet.ts';

@@ -1,44 +1,6 @@
 import { z } from 'zod';
+import { isQuantity, parseQuantity } from '../base/index.ts';
 import { ruled } from './rules.ts';
-
-const FACTORS: Readonly<Record<string, number>> = {
-  n: 1e-9,
-  u: 1e-6,
-  m: 1e-3,
-  '': 1,
-  k: 1e3,
-  M: 1e6,
-  G: 1e9,
-  T: 1e12,
-  P: 1e15,
-  E: 1e18,
-  Ki: 2 ** 10,
-  Mi: 2 ** 20,
-  Gi: 2 ** 30,
-  Ti: 2 ** 40,
-  Pi: 2 ** 50,
-  Ei: 2 ** 60,
-};
-const GRAMMAR = /^([+-]?(?:[0-9]+(?:\.[0-9]*)?|\.[0-9]+))(?:([KMGTPE]i|[numkMGTPE]?)|[eE]([+-]?[0-9]{1,3}))$/;
-
-/** True for what Kubernetes reads as a quantity: `50m`, `256Mi`, `1e3`, `0.5`. */
-export const isQuantity = (value: string): boolean => GRAMMAR.test(value);
-
-/**
- * A Kubernetes quantity as a number in its base unit: bytes for memory and storage, cores for cpu. Exact up to 2^53.
- * Source: apimachinery's resource.Quantity.
- * @throws RangeError if the text is not a quantity
- */
-export function parseQuantity(value: string | number): number {
-  if (typeof value === 'number') return value;
-  const match = GRAMMAR.exec(value);
-  if (match === null) {
-    throw new RangeError(`"${value}" is not a quantity. Write a number and a unit such as 500m, 256Mi or 1Gi.`);
-  }
-  const [, digits = '', unit, exponent] = match;
-  if (exponent !== undefined) return Number(`${digits}e${exponent}`);
-  return Number(digits) * (FACTORS[unit ?? ''] ?? 1);
-}
 
 /**
  * Size of a volume, as text. The bounds exclude sizes that Kubernetes would round: `1n` becomes `1m`, and `9Ei` becomes

@@ -1,8 +1,9 @@
 import { z } from 'zod';
+import { isQuantity, parseQuantity } from '../base/index.ts';
 import { ready, statusBase } from './conditions.ts';
 import { annotations, filePath, label, labels, localRef, object, objectName, plainName } from './metadata.ts';
 import { DEFAULT_NETWORK, NAME_MAX } from './names.ts';
-import { amounts, isQuantity, parseQuantity, size } from './quantity.ts';
+import { amounts, size } from './quantity.ts';
 import { atMostOne, exactlyOne, immutable, pick, ruled, type Transition, text, whole } from './rules.ts';
 
 const imageName = text(

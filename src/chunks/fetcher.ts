@@ -1,4 +1,5 @@
 import type { CID } from 'multiformats/cid';
+import { errorMessage } from '../base/index.ts';
 import { MalformedError } from '../codec/index.ts';
 import { BLOCK_PROTOCOL, decodeBlockReply, encodeBlockRequest, MAX_BLOCK_REPLY_BYTES } from './block-protocol.ts';
 import { DAG_CBOR } from './cid.ts';
@@ -190,7 +191,7 @@ export class ChunkFetcher {
       const options = { timeoutMs, maxReplyBytes: MAX_BLOCK_REPLY_BYTES, signal };
       answer = await network.request(peer, BLOCK_PROTOCOL, encodeBlockRequest(cid), options);
     } catch (error) {
-      const detail = error instanceof Error ? error.message : String(error);
+      const detail = errorMessage(error);
       if (!signal.aborted && isOversize(error)) report('oversize', detail);
       return; // the network has reported the outcome already
     }

@@ -1,7 +1,7 @@
 /** Flags that several commands share, and the parsers of flag values. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { parseListenAddress } from '../api/listen-address.ts';
-import { parseDuration } from './render/duration.ts';
+import { parseDuration } from '../base/index.ts';
 
 /** Which cluster and namespace a command talks to. */
 export interface ClusterFlags {

@@ -1,5 +1,6 @@
 import * as dagCbor from '@ipld/dag-cbor';
 import { z } from 'zod';
+import { errorMessage } from '../base/index.ts';
 import { MalformedError } from './malformed.ts';
 
 /** Multicodec of DAG-CBOR. */
@@ -22,7 +23,7 @@ export function decodeChecked<S extends z.ZodType>(bytes: Uint8Array, schema: S,
     value = dagCbor.decode(plain(bytes));
   } catch (cause) {
     // This includes the RangeError that the decoder throws for very deep nesting.
-    const why = cause instanceof Error ? cause.message : String(cause);
+    const why = errorMessage(cause);
     throw new MalformedError(limit.what, `not DAG-CBOR (${why.slice(0, 200)})`, { cause });
   }
   return checked(value, schema, limit.what);

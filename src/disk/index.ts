@@ -3,6 +3,5 @@
 export { type Disk, type DiskFile, errorCode, realDisk, type Space } from './disk.ts';
 export { GroupSync } from './group-sync.ts';
 export { Headroom } from './headroom.ts';
-export { oneAtATime } from './one-at-a-time.ts';
 export * from './replace-file.ts';
 export { isVolumeFull, VolumeFullError } from './volume-full.ts';

@@ -51,6 +51,3 @@ export interface KubeObject {
   readonly metadata: Metadata;
   readonly [field: string]: unknown;
 }
-
-export const isFields = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);

@@ -137,8 +137,3 @@ export function errorFor(init: KubeErrorInit): KubeError {
     byReason[init.status?.reason ?? ''] ?? byCode[init.code] ?? (init.code >= 500 ? InternalError : KubeError);
   return new found(init);
 }
-
-/** The message of any thrown value. */
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}

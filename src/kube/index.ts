@@ -52,7 +52,6 @@ export type { RequestMeter } from './client/exchange.ts';
 export { type Fence, LeaseFence, open } from './client/fence.ts';
 export { HttpTransport, type Transport, type TransportAnswer, type TransportRequest } from './client/transport.ts';
 export * from './errors.ts';
-export { type Log, silent } from './log.ts';
 export { Applier, type ApplyChildOptions, ApplyMemory, KindTable, shapeOf } from './manager/apply.ts';
 export {
   Controller,
@@ -69,7 +68,7 @@ export { type EventNote, type EventRecorder, EventSeriesRecorder, microTime } fr
 export { type ElectionOptions, type Health, type LeaderTask, Manager, type ManagerInit } from './manager/manager.ts';
 export { type RuntimeMetrics, runtimeMetrics } from './manager/metrics.ts';
 export { type AddOptions, type Priority, WorkQueue } from './manager/queue.ts';
-export { deepEqual, difference, mergePatchOf } from './objects/difference.ts';
+export { difference, mergePatchOf } from './objects/difference.ts';
 export * from './objects/kinds.ts';
 export {
   compareVersions,
@@ -86,5 +85,3 @@ export {
   type Selector,
   selects,
 } from './objects/objects.ts';
-export { nanos, sameQuantity } from './objects/quantity.ts';
-export { type Clock, type Random, sleep, systemClock } from './time.ts';

@@ -4,23 +4,10 @@
  * api, codec and disk. Other rooms import only this file. TensorFlow.js is used only in the worker.
  */
 
-export type { Dataset } from './data/dataset.ts';
-export type { FetchLike } from './data/files/download.ts';
-export { dataMark } from './data/files/file-mark.ts';
-export type { DataProgress, OnDataProgress } from './data/files/progress.ts';
-export { type LoadedFile, loadData, type SourceContext } from './data/files/source.ts';
-export type { Cell, Instance } from './data/instances.ts';
-export type { SourceColumn, TableSchema } from './data/schema.ts';
-export { tableSchema } from './data/schema-shape.ts';
-export { readTable, type TableSpec } from './data/tables.ts';
 export {
   BackendUnavailableError,
-  BadInputError,
   CheckpointsUnusableError,
-  DataError,
-  type DataReason,
   LearnerStoppedError,
-  ModelError,
   TrainingDivergedError,
 } from './errors.ts';
 export { type Pace, STEADY, TokenAccount } from './exchange/pace.ts';
@@ -33,8 +20,6 @@ export type { LearnableModelSpec } from './spec.ts';
 export type {
   BackendName,
   BlendTerms,
-  DataBytes,
-  DataFile,
   Evaluation,
   Learner,
   LearnerInit,
@@ -44,7 +29,6 @@ export type {
   ModelInit,
   ModelInput,
   NamedTensor,
-  PartitionSlot,
   Sender,
   Snapshot,
   StartModel,

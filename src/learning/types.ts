@@ -1,8 +1,6 @@
 import type { Architecture } from '../api/index.ts';
 import type { NamedTensor } from '../codec/index.ts';
-import type { OnDataProgress } from './data/files/progress.ts';
-import type { Instance } from './data/instances.ts';
-import type { TableSchema } from './data/schema.ts';
+import type { DataFile, InputScaling, Instance, OnDataProgress, PartitionSlot, TableSchema } from '../data/index.ts';
 import type { Relation, Way } from './exchange/strategy.ts';
 import type { LearnableModelSpec } from './spec.ts';
 
@@ -53,12 +51,6 @@ export interface Sender {
   readonly ages?: readonly number[];
 }
 
-/** Part `index` of `of` equal parts of the training rows. */
-export interface PartitionSlot {
-  readonly index: number;
-  readonly of: number;
-}
-
 /** The input of a model: rows of `columns` numbers, each scaled as `(x - offset) * factor` before the first layer. */
 export interface ModelInput {
   /** Names and kinds of the table's columns, and names of the classes; absent if all are numbers without names. */
@@ -72,10 +64,7 @@ export interface ModelInput {
   readonly shape?: readonly number[] | undefined;
   /** The layers, if the spec's architecture is `from`. */
   readonly layers?: Architecture['layers'];
-  /** One factor for all columns and no offset, or both for each column. */
-  readonly scaling:
-    | { readonly factor: number; readonly offset?: undefined }
-    | { readonly factor: readonly number[]; readonly offset: readonly number[] };
+  readonly scaling: InputScaling;
 }
 
 /** Additional rows to train on, such as those of users. Not scaled, as in the data file. */
@@ -109,14 +98,6 @@ export interface ModelInit {
   /** Seed of the shared probe. */
   readonly probeSeed: number;
 }
-
-/** A file in memory, an open file on disk, or a folder. */
-export type DataBytes =
-  | Uint8Array
-  | { readonly descriptor: number; readonly size: number }
-  | { readonly folder: string };
-/** Data as stored: one file, or one for records and one for labels. */
-export type DataFile = DataBytes | { readonly records: DataBytes; readonly labels: DataBytes };
 
 /** A layers model of TensorFlow.js: model.json, and the content of all files with weights, in order. */
 export interface StartModel {

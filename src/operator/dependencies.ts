@@ -1,6 +1,6 @@
-import type { AuthorityKeeper } from './authority/keeper.ts';
 import type { Leaving } from './fleet/electorate.ts';
 import type { OperatorMetrics } from './metrics.ts';
+import type { AuthorityKeeper } from './network/authority-keeper.ts';
 import type { CharteredPeers } from './network/chartered-peers.ts';
 import type { Overlays } from './network/overlays.ts';
 import type { StoppedSigners } from './network/stopped-signers.ts';

@@ -1,28 +1,17 @@
 import { randomBytes } from 'node:crypto';
 import type { Logger } from 'pino';
 import { FIELD_MANAGER } from '../api/index.ts';
-import {
-  type Caches,
-  Client,
-  type Clock,
-  type ClusterConfig,
-  type Health,
-  Manager,
-  type ManagerInit,
-  messageOf,
-  Pod,
-  sleep,
-  systemClock,
-} from '../kube/index.ts';
-import { generateIdentity } from '../overlay/index.ts';
+import { type Clock, errorMessage, sleep, systemClock } from '../base/index.ts';
+import { type Caches, Client, type ClusterConfig, type Health, Manager, type ManagerInit, Pod } from '../kube/index.ts';
+import { generateIdentity } from '../membership/index.ts';
 import { generateStakeKey } from '../trust/index.ts';
-import { AuthorityKeeper } from './authority/keeper.ts';
 import type { Dependencies } from './dependencies.ts';
 import { fleetController } from './fleet/controller.ts';
 import { serveHttp } from './http.ts';
 import { StakeKeyReservation, ValidatorNode } from './kinds.ts';
 import { operatorMetrics } from './metrics.ts';
 import { modelController } from './model/controller.ts';
+import { AuthorityKeeper } from './network/authority-keeper.ts';
 import { CharteredPeers } from './network/chartered-peers.ts';
 import { networkController } from './network/controller.ts';
 import { type CreateOverlay, Overlays } from './network/overlays.ts';
@@ -208,7 +197,7 @@ export async function startOperator(options: OperatorOptions): Promise<RunningOp
     log.info({ namespace, image: options.image, metrics: http.metrics, health: http.health }, 'the operator starts');
     // Read the key before the first reconcile. Only the leader may create it.
     await authority.look(false).catch((error: unknown) => {
-      log.warn({ err: messageOf(error) }, 'the authority key cannot be read yet');
+      log.warn({ err: errorMessage(error) }, 'the authority key cannot be read yet');
     });
     await manager.start();
     keeping = keepAuthority(authority, manager, clock, log, ending.signal);
@@ -243,7 +232,7 @@ async function keepAuthority(
 ): Promise<void> {
   while (!signal.aborted) {
     await authority.look(manager.leading).catch((error: unknown) => {
-      log.warn({ err: messageOf(error) }, 'the authority key cannot be read, trying again');
+      log.warn({ err: errorMessage(error) }, 'the authority key cannot be read, trying again');
     });
     const isKnown = authority.current !== undefined || authority.problem !== undefined;
     await sleep(clock, isKnown ? AUTHORITY_EVERY_MS : AUTHORITY_SOON_MS, signal).catch(() => undefined);
@@ -292,6 +281,6 @@ async function recordAuthorityProblem(
     const pod = await manager.client.find(Pod, { namespace, name: podName });
     if (pod !== undefined) manager.events.record(pod, { type: 'Warning', reason, action: 'ReadKey', note });
   } catch (error) {
-    log.debug({ err: messageOf(error) }, 'cannot record an event on the own pod');
+    log.debug({ err: errorMessage(error) }, 'cannot record an event on the own pod');
   }
 }

@@ -1,14 +1,10 @@
 /** Limits for everything that a peer sends. */
 
 const kib = 1024;
-const mib = 1024 * kib;
 const second = 1000;
 
 /** Size of a gossip message must be below this. Weights are never sent by gossip. */
 export const maxGossipBytes = 16 * kib;
-
-/** A signed charter as one file. It has to fit into one ConfigMap of 1 MiB, with its metadata. */
-export const maxCharterBytes = mib - 16 * kib;
 
 export const maxHelloBytes = 4 * kib;
 

@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import { wordsOf } from './error-text.ts';
+import { shortErrorMessage } from '../base/index.ts';
 
 /** Listeners for one kind of event. An error in one is logged, and the others are still called. */
 export class Listeners<A extends readonly unknown[]> {
@@ -25,7 +25,7 @@ export class Listeners<A extends readonly unknown[]> {
       try {
         f(...args);
       } catch (error) {
-        this.#log.error({ event: this.#what, reason: wordsOf(error) }, 'a listener failed');
+        this.#log.error({ event: this.#what, reason: shortErrorMessage(error) }, 'a listener failed');
       }
     }
   }

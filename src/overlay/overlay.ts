@@ -1,18 +1,16 @@
 import { multiaddr } from '@multiformats/multiaddr';
-import type { Charter } from './charter/charter.ts';
-import { CharterKeeper, type Obeyed } from './charter/charter-keeper.ts';
-import { CharterSync, charterProtocol } from './charter/charter-sync.ts';
-import type { SignedCharter } from './charter/signed-charter.ts';
+import { shortErrorMessage } from '../base/index.ts';
+import type { Charter, SignedCharter } from '../membership/index.ts';
+import { CharterKeeper, type Obeyed, parseIdentity } from '../membership/index.ts';
 import { Providers } from './dht/providers.ts';
-import { wordsOf } from './error-text.ts';
 import { Gossip, topicName, topics } from './gossip/gossip.ts';
 import { Reports, reportChannel, reportProtocol } from './gossip/reports.ts';
 import { charterTimeoutMs, helloTimeoutMs, maxHelloBytes } from './limits.ts';
 import { Listeners } from './listeners.ts';
 import { Messaging } from './messaging.ts';
+import { CharterSync, charterProtocol } from './peers/charter-sync.ts';
 import { Connections } from './peers/connections.ts';
 import { helloProtocol } from './peers/greeter.ts';
-import { parseIdentity } from './peers/identity.ts';
 import { createNode, type OverlayNode } from './peers/libp2p-node.ts';
 import { Membership } from './peers/membership.ts';
 import type {
@@ -158,7 +156,7 @@ class Peer implements Overlay {
       if (own !== undefined) await this.#messaging.listen(multiaddr(own), linesPort);
     } catch (error) {
       await this.stop();
-      throw new Error(`overlay cannot start on ${listen.join(', ') || 'no address'}: ${wordsOf(error)}`, {
+      throw new Error(`overlay cannot start on ${listen.join(', ') || 'no address'}: ${shortErrorMessage(error)}`, {
         cause: error,
       });
     }

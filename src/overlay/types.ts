@@ -1,8 +1,6 @@
 import type { Logger } from 'pino';
 import type { Registry } from 'prom-client';
-import type { Charter } from './charter/charter.ts';
-import type { CharterStore } from './charter/charter-store.ts';
-import type { SignedCharter } from './charter/signed-charter.ts';
+import type { Charter, CharterStore, SignedCharter } from '../membership/index.ts';
 import type { Report } from './gossip/messages.ts';
 
 /** Gossip topics: reports of validators, and votes on versions. */

@@ -1,6 +1,6 @@
 /** Reads learning curves from time to time while somebody looks at the page. */
 import type { Model } from '../api/index.ts';
-import { type Clock, sleep } from '../kube/index.ts';
+import { type Clock, sleep } from '../base/index.ts';
 import type { Broadcast } from './broadcast.ts';
 import type { CurvePoint, ModelCurves } from './page-state.ts';
 import type { Listed } from './view.ts';

@@ -1,19 +1,16 @@
 /** Watches a namespace and keeps what the page shows up to date, as JSON. */
 import { KINDS, type Model, type ModelShard, type ValidatorFleet, type ValidatorNode } from '../api/index.ts';
+import { type Clock, type Random, silent, sleep } from '../base/index.ts';
 import {
   type AnyKind,
   Caches,
   type Client,
-  type Clock,
   defineKind,
   type Existing,
   Forbidden,
   type Kind,
   type KubeObject,
-  type Random,
   type ReadStore,
-  silent,
-  sleep,
   Unauthorized,
 } from '../kube/index.ts';
 import { Broadcast } from './broadcast.ts';

@@ -7,7 +7,8 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { ListenAddress } from '../api/index.ts';
-import { Client, type ClusterConfig, HttpTransport, type Log, type Transport, Unauthorized } from '../kube/index.ts';
+import type { Log } from '../base/index.ts';
+import { Client, type ClusterConfig, HttpTransport, type Transport, Unauthorized } from '../kube/index.ts';
 import { asViewer, withoutCredentials } from './as-viewer.ts';
 import type { ReadCurves } from './curve-reader.ts';
 import { checkDeadline, Feed, type FeedInit, kinds, type Pace } from './feed.ts';

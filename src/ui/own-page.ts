@@ -3,7 +3,7 @@
  * nor other web pages can read it. The Host header must name this machine, so that no foreign name can be pointed to it.
  */
 import { timingSafeEqual } from 'node:crypto';
-import type { Clock } from '../kube/index.ts';
+import type { Clock } from '../base/index.ts';
 import { type Feeds, pageServer, sendEvents } from './server.ts';
 
 export interface OwnPageInit {

@@ -1,6 +1,6 @@
 /** What every server of the page does: its headers, its files, and the stream of events that keeps it up to date. */
 import Fastify, { type FastifyInstance, type FastifyReply } from 'fastify';
-import type { Clock } from '../kube/index.ts';
+import type { Clock } from '../base/index.ts';
 import type { Broadcast } from './broadcast.ts';
 import { documentText } from './document.ts';
 import { icon } from './icon.ts';

@@ -7,7 +7,7 @@
  */
 import { isIP } from 'node:net';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import type { Clock } from '../kube/index.ts';
+import type { Clock } from '../base/index.ts';
 import { Broadcast } from './broadcast.ts';
 import { pageServer, sendEvents } from './server.ts';
 import type { Sessions } from './sessions.ts';

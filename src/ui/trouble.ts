@@ -1,5 +1,7 @@
 /** Why the API server gives no answer to a request of the page, in words, with what to do. Pure. */
-import { CredentialsUnavailable, Forbidden, KubeError, messageOf, NotFound, Unauthorized } from '../kube/index.ts';
+
+import { errorMessage } from '../base/index.ts';
+import { CredentialsUnavailable, Forbidden, KubeError, NotFound, Unauthorized } from '../kube/index.ts';
 import type { Trouble } from './page-state.ts';
 
 export function troubleOf(error: unknown, namespace: string): Trouble {
@@ -33,4 +35,4 @@ export function troubleOf(error: unknown, namespace: string): Trouble {
 }
 
 const saidBy = (error: unknown): string =>
-  error instanceof KubeError ? (error.status?.message ?? error.message) : messageOf(error);
+  error instanceof KubeError ? (error.status?.message ?? error.message) : errorMessage(error);

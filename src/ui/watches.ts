@@ -1,5 +1,5 @@
 /** What is being watched for viewers: one feed for each token and namespace, as long as somebody looks, and not too many. */
-import { type Clock, type Log, messageOf, sleep } from '../kube/index.ts';
+import { type Clock, errorMessage, type Log, sleep } from '../base/index.ts';
 import type { Feed } from './feed.ts';
 
 type Watched = Pick<Feed, 'run' | 'size' | 'states' | 'curves'>;
@@ -82,7 +82,7 @@ export class Watches {
     const feed = this.#init.makeFeed(token, namespace, ending.signal, () => this.end(token));
     const running = feed.run().catch((error: unknown) => {
       // One page must not end the process, which others need.
-      this.#init.log.warn({ namespace, err: messageOf(error) }, 'the web page cannot show this namespace');
+      this.#init.log.warn({ namespace, err: errorMessage(error) }, 'the web page cannot show this namespace');
       this.#end(key, watch);
     });
     const watch: Watch = { token, feed, ending, running, viewers: 0 };

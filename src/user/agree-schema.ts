@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { TableSchema } from '../learning/index.ts';
-import { type CharterModel, RequestError } from '../overlay/index.ts';
+import type { TableSchema } from '../data/index.ts';
+import type { CharterModel } from '../membership/index.ts';
+import { RequestError } from '../overlay/index.ts';
 import { askValidator, type Way, whyNot } from './ask-validator.ts';
 import { UserError } from './errors.ts';
 import type { FoundValidator } from './find-validators.ts';

@@ -1,4 +1,6 @@
-import { type Charter, currentMembers, type Member, type Overlay, RequestError } from '../overlay/index.ts';
+import { errorMessage } from '../base/index.ts';
+import { type Charter, currentMembers, type Member } from '../membership/index.ts';
+import { type Overlay, RequestError } from '../overlay/index.ts';
 import { MAX_USER_REPLY_BYTES, USER_PROTOCOL, type UserQuestion, userQuestion } from './protocol.ts';
 
 const ASK_MILLISECONDS = 20_000;
@@ -36,7 +38,7 @@ export function askValidator(
 
 /** Why a validator did not do what it was asked, for a terminal: without control characters, at most 300 characters. */
 export function whyNot(error: unknown): string {
-  const message = error instanceof Error ? error.message : String(error);
+  const message = errorMessage(error);
   const isRefusal = error instanceof RequestError && error.kind === 'refused';
   return (isRefusal ? message.replace(/^\S+ to \S+ ?: refused: /, '') : message).replace(/\p{Cc}/gu, ' ').slice(0, 300);
 }

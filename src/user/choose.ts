@@ -1,4 +1,5 @@
-import { isRater, type Member, type Report } from '../overlay/index.ts';
+import type { Member } from '../membership/index.ts';
+import { isRater, type Report } from '../overlay/index.ts';
 import { aggregate, NEUTRAL, type Rating } from '../trust/reputation/reputation.ts';
 
 /** A validator that takes users of a model. */

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { LearnerLog } from '../learning/index.ts';
-import { type CharterModel, type Member, type Overlay, providerKey, type Report } from '../overlay/index.ts';
+import type { CharterModel, Member } from '../membership/index.ts';
+import { type Overlay, providerKey, type Report } from '../overlay/index.ts';
 import { askValidator, connectTo, validatorsOf, type Way, whyNot } from './ask-validator.ts';
 import { type Candidate, neutralReputation, reputationsOf } from './choose.ts';
 import { UserError } from './errors.ts';

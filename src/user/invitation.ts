@@ -1,12 +1,15 @@
 import { z } from 'zod';
 import {
+  addressText,
   decodeSignedCharter,
   encodeSignedCharter,
+  nameText,
+  networkText,
   openCharter,
   parseIdentity,
+  peerIdText,
   type SignedCharter,
-} from '../overlay/index.ts';
-import { addressText, nameText, networkText, peerIdText } from '../overlay/shapes.ts';
+} from '../membership/index.ts';
 import { UserError } from './errors.ts';
 import { startPeer, type UserPeer } from './peer.ts';
 

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import { DataError, type DataFile, type Dataset, readTable, type TableSchema } from '../learning/index.ts';
-import type { CharterModel } from '../overlay/index.ts';
+import { DataError, type DataFile, type Dataset, readTable, type TableSchema } from '../data/index.ts';
+import type { CharterModel } from '../membership/index.ts';
 import { UserError } from './errors.ts';
 
 /** The user's file, and what is to be done with it. */

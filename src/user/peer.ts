@@ -1,5 +1,6 @@
 import { type Logger, pino } from 'pino';
-import { createOverlay, type Member, memoryCharterStore, type Overlay, type SignedCharter } from '../overlay/index.ts';
+import { type Member, memoryCharterStore, type SignedCharter } from '../membership/index.ts';
+import { createOverlay, type Overlay } from '../overlay/index.ts';
 
 /** How a user's peer is started. */
 export interface PeerInit {

@@ -1,8 +1,8 @@
 import { z } from 'zod';
 import { Layers } from '../api/index.ts';
 import { bytesUpTo, decodeChecked, encodeChecked } from '../codec/index.ts';
-import { tableSchema } from '../learning/index.ts';
-import { count, uidText } from '../overlay/shapes.ts';
+import { tableSchema } from '../data/index.ts';
+import { count, uidText } from '../membership/index.ts';
 
 /** The protocol between users and validators: one question, one answer. */
 export const USER_PROTOCOL = '/murmuration/user/1.0.0';

@@ -1,7 +1,7 @@
 import { hkdfSync } from 'node:crypto';
 import { Aes256Gcm, CipherSuite, DhkemX25519HkdfSha256, HkdfSha256 } from '@hpke/core';
 import { peerIdFromString } from '@libp2p/peer-id';
-import { parseIdentity } from '../overlay/index.ts';
+import { parseIdentity } from '../membership/index.ts';
 import { UserError } from './errors.ts';
 import { SEAL_KEY_BYTES, type Sealed, type UserOffer } from './protocol.ts';
 

@@ -1,4 +1,4 @@
-import type { Dataset } from '../learning/index.ts';
+import type { Dataset } from '../data/index.ts';
 import type { Overlay } from '../overlay/index.ts';
 import { askValidator, type Way } from './ask-validator.ts';
 import { type DataTaken, type UserOffer, userAnswer } from './protocol.ts';

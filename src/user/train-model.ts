@@ -1,13 +1,13 @@
+import type { DataFile } from '../data/index.ts';
 import {
   type BackendName,
   createLearner as createRealLearner,
-  type DataFile,
   type Learner,
   type LearnerInit,
   type LearnerLog,
   TrainingDivergedError,
 } from '../learning/index.ts';
-import type { CharterModel } from '../overlay/index.ts';
+import type { CharterModel } from '../membership/index.ts';
 import { askValidator, type Way, whyNot } from './ask-validator.ts';
 import { UserError } from './errors.ts';
 import type { OwnRows } from './own-table.ts';

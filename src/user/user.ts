@@ -1,12 +1,7 @@
-import {
-  type BackendName,
-  DataError,
-  type DataFile,
-  type Learner,
-  type LearnerInit,
-  type LearnerLog,
-} from '../learning/index.ts';
-import type { CharterModel, Member, Overlay } from '../overlay/index.ts';
+import { DataError, type DataFile } from '../data/index.ts';
+import type { BackendName, Learner, LearnerInit, LearnerLog } from '../learning/index.ts';
+import type { CharterModel, Member } from '../membership/index.ts';
+import type { Overlay } from '../overlay/index.ts';
 import { agreedSchema } from './agree-schema.ts';
 import { askValidator, connectTo, validatorsOf, whyNot } from './ask-validator.ts';
 import { rankValidators } from './choose.ts';

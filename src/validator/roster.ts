@@ -1,5 +1,6 @@
-import type { PartitionSlot } from '../learning/index.ts';
-import { type Charter, isCurrent, type Member, type Overlay } from '../overlay/index.ts';
+import type { PartitionSlot } from '../data/index.ts';
+import { type Charter, isCurrent, type Member } from '../membership/index.ts';
+import type { Overlay } from '../overlay/index.ts';
 
 /** Compares numbers within names as numbers. */
 const byName = new Intl.Collator('en', { numeric: true });

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { afterAll, describe, expect, inject, test } from 'vitest';
-import { generateIdentity } from '../../src/overlay/index.ts';
+import { generateIdentity } from '../../src/membership/index.ts';
 import { patient } from '../pace.ts';
 import { Cluster, eventually } from './cluster.ts';
 

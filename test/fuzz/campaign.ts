@@ -21,8 +21,8 @@ import {
   encodeBlockRequest,
 } from '../../src/chunks/index.ts';
 import { encodeMessages as encodeWords, type Message } from '../../src/chunks/swarm/messages.ts';
+import { decodeSignedCharter, type Member, openCharter } from '../../src/membership/index.ts';
 import { reportProtocol } from '../../src/overlay/gossip/reports.ts';
-import { decodeSignedCharter, type Member, openCharter } from '../../src/overlay/index.ts';
 import { Lines, lineProtocol } from '../../src/overlay/lines/lines.ts';
 import { encodeHello } from '../../src/overlay/peers/hello.ts';
 import { createNode, type OverlayNode } from '../../src/overlay/peers/libp2p-node.ts';

@@ -5,37 +5,34 @@ import { dirname, join, normalize, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 
-/**
- * The shape of the house, held by reading imports: arrows between rooms go one way.
- * cli -> {operator, validator, embedded, ui} -> user -> {overlay, chunks, learning, trust, kube} -> {api, codec, disk, metrics}
- */
-const floors = [
+/** The layers of src, lowest first. A module imports only modules of lower layers. */
+const layers = [
+  ['base'],
   ['api', 'codec', 'disk', 'metrics'],
-  ['overlay', 'chunks', 'learning', 'trust', 'kube'],
+  ['chunks', 'data', 'kube', 'membership', 'trust'],
+  ['learning', 'overlay'],
   ['user'],
   ['operator', 'validator', 'embedded', 'ui'],
   ['cli'],
 ] as const;
-/** Folders of rooms that have some: each may import those before it, and files beside them. */
+/** Folders of modules that have some: each may import those before it, and files beside them. */
 const folders: Readonly<Record<string, readonly string[]>> = {
   kube: ['objects', 'client', 'cache', 'manager'],
-  learning: ['data', 'model', 'exchange', 'worker'],
+  learning: ['task', 'model', 'runtime', 'exchange', 'worker'],
 };
-/** Rooms that could be published on their own. */
-const alone = ['api', 'kube', 'codec', 'disk'];
-/** Rooms that could be published with the two for bytes and files. */
-const nearlyAlone = ['chunks', 'trust'];
-/** What the users' library may be made of: it is for programs outside of a cluster. */
-const ofUser = ['api', 'codec', 'learning', 'overlay'];
-/** Of the room of signers and votes it takes how reputation is computed, and nothing else. */
+/** Modules that may import fewer modules than their layer allows, besides `base`. */
+const allowedImports: Readonly<Record<string, readonly string[]>> = {
+  kube: [],
+  chunks: ['codec', 'disk'],
+  trust: ['codec', 'disk'],
+  embedded: ['api'],
+  // A library for programs outside of a cluster.
+  user: ['api', 'codec', 'data', 'learning', 'membership', 'overlay'],
+};
+/** The users' library computes reputation, but must not load signers and votes. */
 const reputation = 'src/trust/reputation/reputation.ts';
-/** What the embedded cluster may know of the product: its kinds. */
-const ofEmbedded = ['api'];
-/**
- * Doors beside a room's index.ts: what names and counts look like, for the rooms that define messages of their own; and a
- * pod's paths and ports, for the command line, which answers --help without loading the kinds; and reputation, for the users' library.
- */
-const sideDoors = ['src/overlay/shapes.ts', 'src/api/pod-layout.ts', 'src/api/listen-address.ts', reputation];
+/** Entries besides a module's index.ts. The command line uses the first two to answer --help without loading the kinds. */
+const otherEntries = ['src/api/pod-layout.ts', 'src/api/listen-address.ts', reputation];
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 const files = execFileSync('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], {
@@ -56,8 +53,9 @@ function read(file: string): string {
   }
 }
 
-const roomOf = (file: string): string => file.split('/')[1] ?? '';
-const floorOf = (room: string): number => floors.findIndex((rooms) => (rooms as readonly string[]).includes(room));
+const moduleOf = (file: string): string => file.split('/')[1] ?? '';
+const layerOf = (module: string): number =>
+  layers.findIndex((modules) => (modules as readonly string[]).includes(module));
 
 interface Import {
   readonly from: string;
@@ -76,57 +74,46 @@ function importsOf(file: string, text: string): readonly Import[] {
 }
 
 const imports = sources.flatMap((file) => importsOf(file, read(file)));
-const between = imports.filter(({ from, to }) => to.startsWith('src/') && roomOf(from) !== roomOf(to));
+const between = imports.filter(({ from, to }) => to.startsWith('src/') && moduleOf(from) !== moduleOf(to));
 const text = ({ from, to }: Import): string => `${from} imports ${to}`;
 
 describe('the architecture', () => {
-  it('has no room that this test does not know', () => {
-    expect([...new Set(sources.map(roomOf))].filter((room) => floorOf(room) < 0)).toEqual([]);
+  it('has no module that this test does not know', () => {
+    expect([...new Set(sources.map(moduleOf))].filter((module) => layerOf(module) < 0)).toEqual([]);
   });
 
-  it('lets a room import rooms below it, and none beside or above it', () => {
-    expect(between.filter(({ from, to }) => floorOf(roomOf(to)) >= floorOf(roomOf(from))).map(text)).toEqual([]);
+  it('lets a module import modules below it, and none beside or above it', () => {
+    expect(between.filter(({ from, to }) => layerOf(moduleOf(to)) >= layerOf(moduleOf(from))).map(text)).toEqual([]);
   });
 
-  it.each(Object.keys(folders))('lets a folder of %s import those before it only', (room) => {
-    const order = folders[room] ?? [];
+  it.each(Object.keys(folders))('lets a folder of %s import those before it only', (module) => {
+    const order = folders[module] ?? [];
     const place = (file: string): number => {
       const [, , folder = '', ...rest] = file.split('/');
       return rest.length === 0 ? -1 : order.indexOf(folder);
     };
-    const inside = imports.filter(({ from, to }) => roomOf(from) === room && to.startsWith(`src/${room}/`));
+    const inside = imports.filter(({ from, to }) => moduleOf(from) === module && to.startsWith(`src/${module}/`));
     const folderOf = (file: string): string => file.split('/').slice(0, -1).join('/');
-    expect(sources.filter((file) => roomOf(file) === room && place(file) < 0 && file.split('/').length > 3)).toEqual(
-      [],
-    );
+    expect(
+      sources.filter((file) => moduleOf(file) === module && place(file) < 0 && file.split('/').length > 3),
+    ).toEqual([]);
     const backwards = inside.filter(({ from, to }) => place(from) >= 0 && place(to) > place(from));
     expect(backwards.filter(({ from, to }) => folderOf(from) !== folderOf(to)).map(text)).toEqual([]);
   });
 
-  it.each(alone)('keeps %s free of anything else of ours', (room) => {
-    expect(between.filter(({ from }) => roomOf(from) === room).map(text)).toEqual([]);
-  });
-
-  it.each(nearlyAlone)('keeps %s free of anything else of ours but codec and disk', (room) => {
-    const more = between.filter(({ from, to }) => roomOf(from) === room && !['codec', 'disk'].includes(roomOf(to)));
-    expect(more.map(text)).toEqual([]);
-  });
-
-  it("keeps the users' library free of what runs in a cluster", () => {
+  it.each(Object.entries(allowedImports))('lets %s import only base and %j', (module, allowed) => {
     const more = between.filter(
-      ({ from, to }) => roomOf(from) === 'user' && !ofUser.includes(roomOf(to)) && to !== reputation,
+      ({ from, to }) =>
+        moduleOf(from) === module &&
+        !['base', ...allowed].includes(moduleOf(to)) &&
+        !(module === 'user' && to === reputation),
     );
     expect(more.map(text)).toEqual([]);
   });
 
-  it('keeps the embedded cluster free of anything of ours but the kinds', () => {
-    const more = between.filter(({ from, to }) => roomOf(from) === 'embedded' && !ofEmbedded.includes(roomOf(to)));
-    expect(more.map(text)).toEqual([]);
-  });
-
-  it('reads and writes CBOR in one room', () => {
+  it('reads and writes CBOR in one module', () => {
     const others = sources.filter(
-      (file) => roomOf(file) !== 'codec' && /['"](@ipld\/dag-cbor|cborg)\b/.test(read(file)),
+      (file) => moduleOf(file) !== 'codec' && /['"](@ipld\/dag-cbor|cborg)\b/.test(read(file)),
     );
     expect(others).toEqual([]);
   });
@@ -146,13 +133,13 @@ describe('the architecture', () => {
     expect(imports.filter(({ to }) => !to.startsWith('src/')).map(text)).toEqual([]);
   });
 
-  it('enters a room by its index.ts', () => {
-    const climbed = between.filter(({ to }) => to !== `src/${roomOf(to)}/index.ts` && !sideDoors.includes(to));
+  it('enters a module by its index.ts', () => {
+    const climbed = between.filter(({ to }) => to !== `src/${moduleOf(to)}/index.ts` && !otherEntries.includes(to));
     expect(climbed.map(text)).toEqual([]);
   });
 
-  it('says in the index.ts of each room what lives there', () => {
-    const mute = floors.flat().filter((room) => !/^(\/\/|\/\*\*)/.test(read(`src/${room}/index.ts`)));
+  it('says in the index.ts of each module what lives there', () => {
+    const mute = layers.flat().filter((module) => !/^(\/\/|\/\*\*)/.test(read(`src/${module}/index.ts`)));
     expect(mute).toEqual([]);
   });
 
@@ -167,7 +154,7 @@ describe('the architecture', () => {
     );
   });
 
-  it('has no drawer for odds and ends', () => {
+  it('has no file named utils, helpers, common or misc', () => {
     expect(sources.filter((file) => /(^|\/)(utils?|helpers?|common|misc)(\/|\.ts$)/.test(file))).toEqual([]);
   });
 });

@@ -1,10 +1,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { DEFAULT_DATA_LIMITS } from '../../../src/learning/data/files/limits.ts';
-import { applyScaling, partitionRows, scalingOf, splitRows } from '../../../src/learning/data/split.ts';
-import { prepareData } from '../../../src/learning/data/tables.ts';
+import { DEFAULT_DATA_LIMITS } from '../../../src/data/files/limits.ts';
+import { applyScaling, partitionRows, scalingOf, splitRows } from '../../../src/data/split.ts';
+import { prepareData } from '../../../src/data/tables.ts';
 import { createLearner, type Evaluation, type Learner, type Snapshot } from '../../../src/learning/index.ts';
-import type { CharterModel } from '../../../src/overlay/index.ts';
+import type { CharterModel } from '../../../src/membership/index.ts';
 import { loadFiles } from '../../../src/validator/learn/load-files.ts';
 
 /** Evaluates weights on the held-out rows. */

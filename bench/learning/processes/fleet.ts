@@ -8,7 +8,7 @@ import {
   generateIdentity,
   type Member,
   signCharter,
-} from '../../../src/overlay/index.ts';
+} from '../../../src/membership/index.ts';
 import { generateStakeKey, publicKeyOf } from '../../../src/trust/index.ts';
 import { samplesOf, sum } from '../../operator/parse-metrics.ts';
 import type { ValidatorConfig } from './messages.ts';

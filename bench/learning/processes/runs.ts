@@ -1,5 +1,5 @@
 import { ModelSpec } from '../../../src/api/index.ts';
-import type { CharterModel } from '../../../src/overlay/index.ts';
+import type { CharterModel } from '../../../src/membership/index.ts';
 import { TASKS, type TaskName } from '../tasks.ts';
 
 /** The shortest allowed time from one exchange to the next, which keeps the CPUs busy. */

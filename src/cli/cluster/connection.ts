@@ -1,4 +1,6 @@
 /** The connection of a command to its cluster, and messages for the errors of the API server. */
+
+import { systemClock } from '../../base/index.ts';
 import {
   Client,
   ConnectionFailed,
@@ -9,7 +11,6 @@ import {
   Invalid,
   NotFound,
   proxyText,
-  systemClock,
   type Transport,
   Unauthorized,
 } from '../../kube/index.ts';

@@ -2,7 +2,7 @@ import { type FileHandle, open, stat } from 'node:fs/promises';
 import { basename, resolve } from 'node:path';
 import { stringify } from 'yaml';
 import { ModelSpec } from '../../api/index.ts';
-import { DataError, type DataFile, type Dataset, readTable, type TableSpec } from '../../learning/index.ts';
+import { DataError, type DataFile, type Dataset, readTable, type TableSpec } from '../../data/index.ts';
 import { described, type Reading, specFor, storedName } from '../data/describe.ts';
 import { failed, fileReason, misused } from '../errors.ts';
 import type { OutputFlags } from '../flags.ts';

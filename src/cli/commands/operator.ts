@@ -1,5 +1,6 @@
 import type { Logger } from 'pino';
 import { parseListenAddress } from '../../api/listen-address.ts';
+import { systemClock } from '../../base/index.ts';
 import type { ClusterConfig } from '../../kube/index.ts';
 import type { RunningPage } from '../../ui/index.ts';
 import { misused } from '../errors.ts';
@@ -67,11 +68,10 @@ async function servePage(
 ): Promise<RunningPage | undefined> {
   const listen = parseListenAddress(uiAddress);
   if (listen === undefined) return undefined;
-  const [{ startSharedPage }, { curvesFor }, { problemsOf }, { systemClock }] = await Promise.all([
+  const [{ startSharedPage }, { curvesFor }, { problemsOf }] = await Promise.all([
     import('../../ui/index.ts'),
     import('../plot/curves-for-page.ts'),
     import('../fleet/problems.ts'),
-    import('../../kube/index.ts'),
   ]);
   const page = await startSharedPage({
     cluster,

@@ -1,4 +1,4 @@
-import { systemClock } from '../../kube/index.ts';
+import { systemClock } from '../../base/index.ts';
 import { startPage } from '../../ui/index.ts';
 import { withConnection } from '../cluster/connection.ts';
 import { failed, misused, reasonOf } from '../errors.ts';

@@ -1,6 +1,6 @@
 import { readFile, stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { DataError, type DataFile } from '../../learning/index.ts';
+import { DataError, type DataFile } from '../../data/index.ts';
 import { forgetAt, type Round, type Share, User, UserError } from '../../user/index.ts';
 import { failed, fileReason, misused } from '../errors.ts';
 import type { OutputFlags } from '../flags.ts';

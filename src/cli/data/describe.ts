@@ -1,5 +1,5 @@
 /** What a table was read as, in a form for people and programs. */
-import type { Dataset, SourceColumn, TableSpec } from '../../learning/index.ts';
+import type { Dataset, SourceColumn, TableSpec } from '../../data/index.ts';
 
 /** A table as `murmur data` shows it. */
 export interface Reading {

@@ -1,5 +1,5 @@
 /** Checks GPUs, the cluster's DNS and clocks. Pure. */
-import { parseQuantity } from '../../api/index.ts';
+import { parseQuantity } from '../../base/index.ts';
 import type { Lease } from '../../kube/index.ts';
 import { duration } from '../render/duration.ts';
 import { plural } from '../render/numbers.ts';

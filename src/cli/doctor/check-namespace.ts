@@ -1,5 +1,5 @@
 /** Checks what a namespace demands of pods: PodSecurity and quotas. Pure. */
-import { parseQuantity } from '../../api/index.ts';
+import { parseQuantity } from '../../base/index.ts';
 import { plural } from '../render/numbers.ts';
 import type { Facts, ResourceQuota } from './facts.ts';
 import { type Finding, findingsOf } from './finding.ts';

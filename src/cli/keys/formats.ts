@@ -2,7 +2,7 @@
 import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { generateKeyPairFromSeed, privateKeyToProtobuf } from '@libp2p/crypto/keys';
 import { secp256k1 } from '@noble/curves/secp256k1.js';
-import { parseIdentity } from '../../overlay/index.ts';
+import { parseIdentity } from '../../membership/index.ts';
 import { addressOf as addressBytes, parseStakeKey, publicKeyOf } from '../../trust/index.ts';
 import { failed, misused, reasonOf } from '../errors.ts';
 import { KeystoreError, looksLikeKeystore, openKeystore, sealKeystore } from './keystore.ts';

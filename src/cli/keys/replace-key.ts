@@ -1,6 +1,6 @@
 import { KEY_FILE, ROTATION_FILE, type ValidatorNode } from '../../api/index.ts';
 import { Conflict, type Existing, Secret } from '../../kube/index.ts';
-import { announceIdentity, generateIdentity } from '../../overlay/index.ts';
+import { announceIdentity, generateIdentity } from '../../membership/index.ts';
 import { announceKey, generateStakeKey } from '../../trust/index.ts';
 import { failed } from '../errors.ts';
 import { type KeyKind, type OwnKey, storedKey } from './formats.ts';

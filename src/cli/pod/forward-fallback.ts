@@ -7,7 +7,8 @@
 import { Readable } from 'node:stream';
 import { Agent } from 'undici';
 import { PORTS } from '../../api/index.ts';
-import type { Clock, Transport, TransportAnswer, TransportRequest } from '../../kube/index.ts';
+import type { Clock } from '../../base/index.ts';
+import type { Transport, TransportAnswer, TransportRequest } from '../../kube/index.ts';
 import { reasonOf } from '../errors.ts';
 import { maxJsonBytes, parseJson, readBytes, refusalOf, unproxied } from './exchange.ts';
 import type { Tunnels } from './tunnels.ts';

@@ -1,5 +1,5 @@
 /** One question to one validator, through the API server's proxy to its pod. */
-import type { Instance } from '../../learning/index.ts';
+import type { Instance } from '../../data/index.ts';
 import { reasonOf } from '../errors.ts';
 import { errorIn, exchange, maxJsonBytes, type Pod, parseJson, printable } from '../pod/exchange.ts';
 import { type Answer, overflowIn, readPredictions } from './instances.ts';

@@ -1,6 +1,6 @@
 /** Rows to ask about, and answers about them: TensorFlow Serving's REST format. Pure. */
 import { z } from 'zod';
-import type { Cell, Instance } from '../../learning/index.ts';
+import type { Cell, Instance } from '../../data/index.ts';
 import { misused, reasonOf } from '../errors.ts';
 import { printable } from '../pod/exchange.ts';
 

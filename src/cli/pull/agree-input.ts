@@ -1,8 +1,8 @@
 /** Finds out what the input of a model is, which is not part of its signed version, from the answers of validators. Pure. */
 import { z } from 'zod';
 import { Layers } from '../../api/index.ts';
-import { type TableSchema, tableSchema } from '../../learning/index.ts';
-import type { CharterModel } from '../../overlay/index.ts';
+import { type TableSchema, tableSchema } from '../../data/index.ts';
+import type { CharterModel } from '../../membership/index.ts';
 
 const finite = z.number();
 /** Number of columns of the input, with the limit for data files. */

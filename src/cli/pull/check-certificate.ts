@@ -1,6 +1,6 @@
 /** Checks certificates from validators against the charter. Pure. */
 import { z } from 'zod';
-import { type Charter, type CharterModel, currentMembers, isVouchedFor, votingRuleAt } from '../../overlay/index.ts';
+import { type Charter, type CharterModel, currentMembers, isVouchedFor, votingRuleAt } from '../../membership/index.ts';
 import {
   type Certificate,
   MAX_SIGNATURES,

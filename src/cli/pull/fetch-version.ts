@@ -3,7 +3,7 @@ import type { CID } from 'multiformats/cid';
 import { PORTS, shortCid } from '../../api/index.ts';
 import { chunkLength, decodeManifest, MAX_MANIFEST_BYTES, type Manifest, parseBlockCid } from '../../chunks/index.ts';
 import { MalformedError } from '../../codec/index.ts';
-import type { Charter, CharterModel } from '../../overlay/index.ts';
+import type { Charter, CharterModel } from '../../membership/index.ts';
 import type { Connection } from '../cluster/connection.ts';
 import { CommandError, failed, misused, reasonOf } from '../errors.ts';
 import type { Io } from '../io.ts';

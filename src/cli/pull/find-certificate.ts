@@ -1,5 +1,5 @@
 /** Finds the newest certified version of a model by asking validators. */
-import type { Charter, CharterModel } from '../../overlay/index.ts';
+import type { Charter, CharterModel } from '../../membership/index.ts';
 import type { Certificate, VotingSet } from '../../trust/index.ts';
 import { failed, saidBy } from '../errors.ts';
 import { askFor, type Pod } from '../pod/exchange.ts';

@@ -1,7 +1,7 @@
 /** The files beside a version's weights: model.json for TensorFlow.js, and a record of what was verified. Pure. */
 import type { Manifest } from '../../chunks/index.ts';
 import { layersModelOf } from '../../learning/index.ts';
-import type { CharterModel } from '../../overlay/index.ts';
+import type { CharterModel } from '../../membership/index.ts';
 import { type Certificate, showCertificate, type VotingSet } from '../../trust/index.ts';
 import type { Input } from './agree-input.ts';
 import type { Signer } from './check-certificate.ts';

@@ -6,9 +6,9 @@ import {
   decodeSignedCharter,
   InvalidCharterError,
   openCharter,
+  peerIdText,
   type SignedCharter,
-} from '../../overlay/index.ts';
-import { peerIdText } from '../../overlay/shapes.ts';
+} from '../../membership/index.ts';
 import { failed, misused, reasonOf } from '../errors.ts';
 import { systemNamespace } from '../up/helm-release.ts';
 

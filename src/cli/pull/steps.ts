@@ -4,7 +4,7 @@
  */
 import { shortCid } from '../../api/index.ts';
 import type { Manifest } from '../../chunks/index.ts';
-import type { CharterModel } from '../../overlay/index.ts';
+import type { CharterModel } from '../../membership/index.ts';
 import type { Connection } from '../cluster/connection.ts';
 import { failed } from '../errors.ts';
 import { listFleets } from '../fleet/read.ts';

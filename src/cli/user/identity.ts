@@ -2,7 +2,7 @@
 import { mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { generateIdentity, MalformedKeyError, parseIdentity } from '../../overlay/index.ts';
+import { generateIdentity, MalformedKeyError, parseIdentity } from '../../membership/index.ts';
 import { failed, fileReason } from '../errors.ts';
 import type { Io } from '../io.ts';
 

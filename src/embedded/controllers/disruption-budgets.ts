@@ -1,6 +1,6 @@
+import { deepEqual, isRecord } from '../../base/index.ts';
 import type { Clock } from '../clock-and-log.ts';
-import { equal } from '../fields/index.ts';
-import { type Fields, isFields, type KubeObject } from '../json.ts';
+import type { Fields, KubeObject } from '../json.ts';
 import type { Change, Objects } from '../objects.ts';
 import { type Resource, type Resources, resourceText } from '../resource.ts';
 import { refOf } from './owner-graph.ts';
@@ -39,14 +39,14 @@ export class Budgets {
     this.#queue.add(`budget ${ref.namespace}/${ref.name}`, () => {
       this.#objects.amend(budgets, ref, (present) => {
         const status = this.#statusOf(present);
-        return equal(status, present.status) ? present : { ...present, status };
+        return deepEqual(status, present.status) ? present : { ...present, status };
       });
     });
   }
 
   #statusOf(budget: KubeObject): Fields {
-    const spec = isFields(budget.spec) ? budget.spec : {};
-    const old = isFields(budget.status) ? budget.status : {};
+    const spec = isRecord(budget.spec) ? budget.spec : {};
+    const old = isRecord(budget.status) ? budget.status : {};
     const { generation: observedGeneration } = budget.metadata;
     const { namespace } = refOf(budget);
     const podKind = this.#resources.find('', 'v1', 'pods');
@@ -74,7 +74,7 @@ export class Budgets {
   #condition(old: Fields, said: Fields): Fields {
     const type = 'DisruptionAllowed';
     const present = Array.isArray(old.conditions)
-      ? old.conditions.filter(isFields).find((one) => one.type === type)
+      ? old.conditions.filter(isRecord).find((one) => one.type === type)
       : {};
     const isSame = present?.status === said.status;
     const since = `${new Date(this.#clock.now()).toISOString().slice(0, 19)}Z`;
@@ -107,7 +107,7 @@ export class Budgets {
         throw new UncountedError(`found no controllers for pod "${pod.metadata.name}"`);
       }
       const { spec } = this.#objects.get(resource, ref, 'scale');
-      scales.set(owner.uid, isFields(spec) ? Number(spec.replicas) : 0);
+      scales.set(owner.uid, isRecord(spec) ? Number(spec.replicas) : 0);
     }
     return [...scales.values()].reduce((sum, count) => sum + count, 0);
   }
@@ -115,6 +115,6 @@ export class Budgets {
 
 function isWell({ metadata, status }: KubeObject): boolean {
   if (metadata.deletionTimestamp !== undefined) return false;
-  const conditions = isFields(status) && Array.isArray(status.conditions) ? status.conditions.filter(isFields) : [];
+  const conditions = isRecord(status) && Array.isArray(status.conditions) ? status.conditions.filter(isRecord) : [];
   return conditions.some(({ type, status: is }) => type === 'Ready' && is === 'True');
 }

@@ -1,4 +1,4 @@
-import { isFields } from '../json.ts';
+import { isRecord } from '../../base/index.ts';
 
 const SIGNS: Readonly<Record<string, (key: string, values: string) => string>> = {
   In: (key, values) => `${key} in (${values})`,
@@ -9,10 +9,10 @@ const SIGNS: Readonly<Record<string, (key: string, values: string) => string>> =
 
 /** Converts a selector with `matchLabels` and `matchExpressions` to the text form. Undefined if it selects nothing. */
 export function selectorText(selector: unknown): string | undefined {
-  if (!isFields(selector)) return undefined;
+  if (!isRecord(selector)) return undefined;
   const { matchLabels = {}, matchExpressions = [] } = selector;
-  const labels = isFields(matchLabels) ? Object.entries(matchLabels).map(([key, value]) => `${key}=${value}`) : [];
-  const expressions = Array.isArray(matchExpressions) ? matchExpressions.filter(isFields) : [];
+  const labels = isRecord(matchLabels) ? Object.entries(matchLabels).map(([key, value]) => `${key}=${value}`) : [];
+  const expressions = Array.isArray(matchExpressions) ? matchExpressions.filter(isRecord) : [];
   const written = expressions.map(({ key, operator, values }) =>
     SIGNS[String(operator)]?.(String(key), Array.isArray(values) ? values.join(',') : ''),
   );

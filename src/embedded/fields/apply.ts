@@ -1,9 +1,9 @@
+import { deepEqual } from '../../base/index.ts';
 import type { Applied, Writer } from '../field-functions.ts';
 import type { KubeObject } from '../json.ts';
 import { badRequest } from '../refusal.ts';
 import type { Schema } from '../resource.ts';
 import { compare } from './compare.ts';
-import { equal } from './equal.ts';
 import { merge } from './merge.ts';
 import { type Conflict, conflictCauses } from './owners/conflicts.ts';
 import { difference, type FieldSet, intersection, isEmpty, outside, union } from './owners/field-set.ts';
@@ -94,7 +94,7 @@ function laid(
     if (!isEmpty(taken)) conflicts.push({ owner, fields: taken });
     result.set(other, { ...owner, fields: difference(difference(owner.fields, taken), gone) });
   }
-  const time = equal(live, object) ? last?.time : writer.time;
+  const time = deepEqual(live, object) ? last?.time : writer.time;
   result.set(id, { ...given, time, fields: ownable(given.fields) });
   return { object: object as KubeObject, owners: result, conflicts: force ? [] : conflicts };
 }

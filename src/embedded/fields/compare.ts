@@ -1,6 +1,6 @@
-import { type Fields, isFields } from '../json.ts';
+import { deepEqual, isRecord } from '../../base/index.ts';
+import type { Fields } from '../json.ts';
 import type { Schema } from '../resource.ts';
-import { equal } from './equal.ts';
 import { itemsByStep } from './list-items.ts';
 import { type FieldSet, fieldSet, type Path } from './owners/field-set.ts';
 import { fieldStep } from './owners/fields-v1.ts';
@@ -45,14 +45,14 @@ function partsOrLeaf(shape: Shape, schema: Schema, before: unknown, after: unkno
   if (shape.type === 'leaf' || (sizeOf(shape, before) === 0 && sizeOf(shape, after) === 0)) {
     if (before === undefined) found.added.push(path);
     else if (after === undefined) found.removed.push(path);
-    else if (!equal(before, after)) found.modified.push(path);
+    else if (!deepEqual(before, after)) found.modified.push(path);
     return true;
   }
   if (shape.type === 'list') {
     compareItems(shape, before, after, path, found);
     return false;
   }
-  const [old, now]: readonly Fields[] = [isFields(before) ? before : {}, isFields(after) ? after : {}];
+  const [old, now]: readonly Fields[] = [isRecord(before) ? before : {}, isRecord(after) ? after : {}];
   for (const name of new Set([...Object.keys(old ?? {}), ...Object.keys(now ?? {})])) {
     compareAt(fieldSchema(schema, name) ?? {}, old?.[name], now?.[name], [...path, fieldStep(name)], found);
   }
@@ -61,7 +61,7 @@ function partsOrLeaf(shape: Shape, schema: Schema, before: unknown, after: unkno
 
 function sizeOf(shape: Shape, value: unknown): number {
   if (shape.type === 'list') return Array.isArray(value) ? value.length : 0;
-  return isFields(value) ? Object.keys(value).length : 0;
+  return isRecord(value) ? Object.keys(value).length : 0;
 }
 
 function compareItems(
@@ -75,7 +75,7 @@ function compareItems(
   for (const step of new Set([...old.keys(), ...now.keys()])) {
     const [was, is, at] = [old.get(step) ?? [], now.get(step) ?? [], [...path, step]];
     if (was.length > 1 && is.length > 1) {
-      if (!equal(was, is)) found.modified.push(at);
+      if (!deepEqual(was, is)) found.modified.push(at);
       continue;
     }
     // duplicate items are not compared field by field

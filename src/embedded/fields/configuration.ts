@@ -1,4 +1,4 @@
-import { isFields } from '../json.ts';
+import { isRecord } from '../../base/index.ts';
 import { Refusal } from '../refusal.ts';
 import type { Schema } from '../resource.ts';
 import { itemKey } from './item-key.ts';
@@ -22,8 +22,8 @@ const WANTED: Readonly<Record<string, string>> = {
 export function checkConfiguration(schema: Schema, config: unknown): void {
   const problems = [...problemsOf(schema, config)];
   if (problems.length === 0) return;
-  const { apiVersion = '', kind = '', metadata = {} } = isFields(config) ? config : {};
-  const { namespace = '', name = '' } = isFields(metadata) ? metadata : {};
+  const { apiVersion = '', kind = '', metadata = {} } = isRecord(config) ? config : {};
+  const { namespace = '', name = '' } = isRecord(metadata) ? metadata : {};
   const version = String(apiVersion).includes('/') ? apiVersion : `/${apiVersion}`;
   const [first = '', ...more] = problems;
   const said = more.length === 0 ? first : ['errors:', ...problems.map((problem) => `  ${problem}`)].join('\n');
@@ -41,7 +41,7 @@ function* problemsOf(schema: Schema, value: unknown, path = ''): Generator<strin
     return;
   }
   if (Array.isArray(value)) yield* itemProblems(schema, value, path);
-  if (!isFields(value)) return;
+  if (!isRecord(value)) return;
   for (const [name, field] of Object.entries(value)) {
     const at = path + stepText(fieldStep(name));
     const known = fieldSchema(schema, name);
@@ -59,7 +59,7 @@ function* itemProblems(schema: Schema, value: readonly unknown[], path: string):
       continue;
     }
     const key = itemKey(item, shape.keys, shape.items);
-    if (shape.keys !== undefined && isFields(key) && Object.keys(key).length === 0) {
+    if (shape.keys !== undefined && isRecord(key) && Object.keys(key).length === 0) {
       const keys = shape.keys.map((name) => JSON.stringify(name)).join(' ');
       const why = `omits all key fields [${keys}] (and doesn't have default values for any key fields)`;
       yield `${path}: element ${index}: associative list with keys has an element that ${why}`;

@@ -1,8 +1,9 @@
 // Functions on objects and their schemas: defaults, pruning, validation, patches, server-side apply and field ownership. All are
 // pure. The type Schema is in resource.ts. Error messages are those of the Kubernetes API server.
+
+export { deepEqual as equal } from '../../base/index.ts';
 export { apply } from './apply.ts';
 export { checkConfiguration } from './configuration.ts';
-export { equal } from './equal.ts';
 export { conflictRefusal } from './owners/conflicts.ts';
 export { keepTimes, track } from './owners/track.ts';
 export { jsonPatch } from './patches/json-patch.ts';

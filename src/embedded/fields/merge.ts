@@ -1,4 +1,5 @@
-import { type Fields, isFields } from '../json.ts';
+import { isRecord } from '../../base/index.ts';
+import type { Fields } from '../json.ts';
 import type { Schema } from '../resource.ts';
 import { type ItemNames, itemsByStep, stepOf } from './list-items.ts';
 import { fieldSchema, shapeOf } from './schema/shape.ts';
@@ -12,8 +13,8 @@ export function merge(schema: Schema, live: unknown, config: unknown): unknown {
   if (live === undefined || live === null) return config;
   const shape = shapeOf(schema, config);
   if (shape.type !== shapeOf(schema, live).type || shape.type === 'leaf') return config;
-  if (shape.type === 'map' && isFields(live))
-    return isFields(config) ? mergeMap(schema, live, config) : heldBy(live, config);
+  if (shape.type === 'map' && isRecord(live))
+    return isRecord(config) ? mergeMap(schema, live, config) : heldBy(live, config);
   if (shape.type === 'list' && Array.isArray(live)) {
     return Array.isArray(config) ? mergeList(shape, live, config) : heldBy(live, config);
   }

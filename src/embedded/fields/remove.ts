@@ -1,4 +1,4 @@
-import { isFields } from '../json.ts';
+import { isRecord } from '../../base/index.ts';
 import type { Schema } from '../resource.ts';
 import { stepOf } from './list-items.ts';
 import { below, type FieldSet, has, isEmpty } from './owners/field-set.ts';
@@ -9,7 +9,7 @@ import { fieldSchema, isNamed, shapeOf } from './schema/shape.ts';
 export function remove(schema: Schema, value: unknown, gone: FieldSet): unknown {
   if (isEmpty(gone)) return value;
   const shape = shapeOf(schema, value);
-  if (shape.type === 'map' && isFields(value)) {
+  if (shape.type === 'map' && isRecord(value)) {
     const kept = Object.entries(value).filter(([name]) => !has(gone, fieldStep(name)));
     return Object.fromEntries(
       kept.map(([name, field]) => [name, remove(fieldSchema(schema, name) ?? {}, field, below(gone, fieldStep(name)))]),

@@ -1,7 +1,7 @@
 /** Defaults, validation and columns of Secrets and ConfigMaps. */
 
+import { deepEqual } from '../../base/index.ts';
 import type { Cause } from '../cause.ts';
-import { equal } from '../fields/index.ts';
 import { forbiddenChange, invalidValue, required, tooLong } from '../fields/schema/causes.ts';
 import type { KubeObject } from '../json.ts';
 import type { Column } from '../resource.ts';
@@ -79,7 +79,7 @@ const keyCauses = (field: string, values: Values): readonly Cause[] =>
 function immutableCauses(object: KubeObject, before: KubeObject | undefined): readonly Cause[] {
   if (before === undefined || as<Data>(before).immutable !== true) return [];
   const [now, old] = [as<Data>(object), as<Data>(before)];
-  const fields = (['immutable', 'data', 'binaryData'] as const).filter((field) => !equal(now[field], old[field]));
+  const fields = (['immutable', 'data', 'binaryData'] as const).filter((field) => !deepEqual(now[field], old[field]));
   return fields.map((field) => forbiddenChange(field, 'field is immutable when `immutable` is set'));
 }
 

@@ -1,5 +1,5 @@
+import { deepEqual } from '../../base/index.ts';
 import type { Cause } from '../cause.ts';
-import { equal } from '../fields/index.ts';
 import { duplicate, invalidValue, required, unsupported } from '../fields/schema/causes.ts';
 import type { Fields, KubeObject } from '../json.ts';
 import type { Column } from '../resource.ts';
@@ -74,7 +74,7 @@ export function checkService(object: KubeObject, before: KubeObject | undefined)
     causes.push(...portCauses(port, `spec.ports[${index}]`, ports.slice(0, index), ports.length > 1));
   });
   const was = before === undefined ? undefined : as<Service>(before).spec;
-  if (was?.clusterIP !== undefined && spec.type !== 'ExternalName' && !equal(was.clusterIP, spec.clusterIP)) {
+  if (was?.clusterIP !== undefined && spec.type !== 'ExternalName' && !deepEqual(was.clusterIP, spec.clusterIP)) {
     causes.push(invalidValue('spec.clusterIPs[0]', spec.clusterIP, 'may not change once set'));
   }
   return causes;

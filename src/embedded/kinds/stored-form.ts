@@ -1,6 +1,6 @@
-import { type Fields, isFields } from '../json.ts';
+import { canonicalQuantity, isRecord } from '../../base/index.ts';
+import type { Fields } from '../json.ts';
 import type { Schema } from '../resource.ts';
-import { canonicalQuantity } from './quantity.ts';
 
 /**
  * Converts a value of a built-in kind to the form in which the API server stores it: without empty lists and maps and
@@ -15,7 +15,7 @@ function stored(schema: Schema, value: unknown): unknown {
     const { items } = schema;
     return items === undefined ? value : value.map((item) => stored(items, item));
   }
-  if (isFields(value)) return storedFields(schema, value);
+  if (isRecord(value)) return storedFields(schema, value);
   if (schema.format === 'quantity' && (typeof value === 'string' || typeof value === 'number')) {
     return canonicalQuantity(value) ?? value;
   }
@@ -49,7 +49,7 @@ function isNothing(schema: Schema, value: unknown): boolean {
   // a value without a schema, such as the default in a CustomResourceDefinition, is kept as it is
   if (Array.isArray(value)) return schema.type === 'array' && value.length === 0;
   // an empty map is removed, but an empty object such as `subresources.status: {}` has a meaning
-  if (isFields(value)) return schema.additionalProperties !== undefined && Object.keys(value).length === 0;
+  if (isRecord(value)) return schema.additionalProperties !== undefined && Object.keys(value).length === 0;
   return schema.omitsZero === true && (value === '' || value === 0 || value === false);
 }
 

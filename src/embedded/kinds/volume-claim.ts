@@ -1,10 +1,9 @@
+import { compareQuantities, deepEqual } from '../../base/index.ts';
 import type { Cause } from '../cause.ts';
-import { equal } from '../fields/index.ts';
 import { forbiddenChange, required, unsupported } from '../fields/schema/causes.ts';
 import type { KubeObject } from '../json.ts';
 import type { Column } from '../resource.ts';
 import { AGE, as, NAME, text, wide } from './columns.ts';
-import { compareQuantities } from './quantity.ts';
 
 interface Claim {
   readonly spec: {
@@ -57,7 +56,7 @@ function changeCauses({ spec }: Claim, { spec: before, status = {} }: Claim): re
     ...(isBound ? {} : { resources }),
     volumeName: before.volumeName === undefined ? undefined : volumeName,
   });
-  if (!equal(fixed(spec), fixed(before))) {
+  if (!deepEqual(fixed(spec), fixed(before))) {
     const why =
       'spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims';
     causes.push(forbiddenChange('spec', why));

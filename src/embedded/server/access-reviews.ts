@@ -1,5 +1,7 @@
 /** Answers access and identity reviews, such as those of `kubectl auth can-i`. They are not stored. */
-import { type Fields, isFields } from '../json.ts';
+
+import { isRecord } from '../../base/index.ts';
+import type { Fields } from '../json.ts';
 import { apiVersionOf, type Resource } from '../resource.ts';
 import type { User } from './credentials.ts';
 
@@ -53,6 +55,6 @@ export const reviewOf = (asked: Pick<Resource, 'group' | 'version' | 'plural'>):
   );
 
 export function answerReview({ resource, status }: Review, body: unknown, user: User): Fields {
-  const spec = isFields(body) && isFields(body.spec) ? { spec: body.spec } : {};
+  const spec = isRecord(body) && isRecord(body.spec) ? { spec: body.spec } : {};
   return { kind: resource.kind, apiVersion: apiVersionOf(resource), metadata: {}, ...spec, status: status(user) };
 }

@@ -1,5 +1,5 @@
 /** Parses options from the query and body of requests. */
-import { isFields } from '../json.ts';
+import { isRecord } from '../../base/index.ts';
 import type { DeleteOptions, ListOptions, Selection, WatchOptions, WriteOptions } from '../objects.ts';
 import { badRequest } from '../refusal.ts';
 
@@ -100,10 +100,10 @@ export function deleteOptions(query: URLSearchParams, body: unknown): DeleteOpti
         (flagOf(query, 'orphanDependents') === true ? ('Orphan' as const) : undefined),
     });
   }
-  if (!isFields(body) || (body.kind !== undefined && body.kind !== 'DeleteOptions'))
+  if (!isRecord(body) || (body.kind !== undefined && body.kind !== 'DeleteOptions'))
     throw badRequest('the body of a deletion must be a DeleteOptions');
   const { dryRun, gracePeriodSeconds, propagationPolicy, preconditions, orphanDependents } = body;
-  const wanted = isFields(preconditions) ? preconditions : {};
+  const wanted = isRecord(preconditions) ? preconditions : {};
   return given({
     dryRun: dryRunOf([...(Array.isArray(dryRun) ? dryRun.map(String) : []), ...query.getAll('dryRun')]),
     gracePeriodSeconds: graceOf(gracePeriodSeconds ?? undefined),
@@ -113,7 +113,7 @@ export function deleteOptions(query: URLSearchParams, body: unknown): DeleteOpti
         'propagationPolicy',
         POLICIES,
       ) ?? (orphanDependents === true ? ('Orphan' as const) : undefined),
-    preconditions: isFields(preconditions)
+    preconditions: isRecord(preconditions)
       ? given({
           uid: stringOf(wanted.uid, 'uid'),
           resourceVersion: stringOf(wanted.resourceVersion, 'resourceVersion'),

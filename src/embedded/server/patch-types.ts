@@ -1,5 +1,5 @@
 /** Parses patches by content type. */
-import { isFields } from '../json.ts';
+import { isRecord } from '../../base/index.ts';
 import type { Patch } from '../objects.ts';
 import { badRequest } from '../refusal.ts';
 import type { Resource } from '../resource.ts';
@@ -29,7 +29,7 @@ export function patchOf(resource: Resource, contentType: string | undefined, byt
   if (!accepted.includes(type)) throw unsupported(accepted);
   const body = parseText(bytes, type === APPLY ? 'yaml' : 'json');
   if (type === JSON_PATCH) return { type: 'json', operations: body };
-  if (!isFields(body)) throw badRequest('a patch of this type must be an object');
+  if (!isRecord(body)) throw badRequest('a patch of this type must be an object');
   if (type === APPLY) return { type: 'apply', body, force };
   return { type: type === MERGE ? 'merge' : 'strategic', body };
 }

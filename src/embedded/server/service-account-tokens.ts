@@ -1,5 +1,7 @@
 /** `serviceaccounts/NAME/token`: issues tokens for a service account, for `kubectl create token`. */
-import { type Fields, isFields } from '../json.ts';
+
+import { isRecord } from '../../base/index.ts';
+import type { Fields } from '../json.ts';
 import { answer, missingResource, type ObjectCall, objectIn } from './request.ts';
 
 /** Reported lifetime of tokens, after which clients request a new one. s */
@@ -9,7 +11,7 @@ export async function issueToken(call: ObjectCall): Promise<void> {
   const { cluster, reply, resource, ref } = call;
   if (cluster.tokenOf === undefined) throw missingResource();
   const body = await objectIn(call);
-  const spec: Fields = isFields(body) && isFields(body.spec) ? body.spec : {};
+  const spec: Fields = isRecord(body) && isRecord(body.spec) ? body.spec : {};
   cluster.objects.get(resource, ref);
   const seconds = Number(spec.expirationSeconds ?? HOUR) || HOUR;
   const until = new Date(cluster.clock.now() + seconds * 1000).toISOString().replace(/\.\d+Z$/, 'Z');

@@ -1,4 +1,5 @@
-import { complete, equal } from '../fields/index.ts';
+import { deepEqual } from '../../base/index.ts';
+import { complete } from '../fields/index.ts';
 import type { KubeObject } from '../json.ts';
 import type { Core } from './core.ts';
 import { DEFINITIONS } from './serve-definitions.ts';
@@ -29,6 +30,6 @@ export function begin(core: Core, { namespaces, definitions }: Beginning): void 
       continue;
     }
     const { spec } = complete(definition.schema, wanted);
-    if (!equal(present.spec, spec)) state.put(DEFINITIONS, { ...present, spec });
+    if (!deepEqual(present.spec, spec)) state.put(DEFINITIONS, { ...present, spec });
   }
 }

@@ -1,5 +1,6 @@
 import { closeSync, ftruncateSync, openSync, renameSync, rmSync, writeSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { errorMessage } from '../../base/index.ts';
 import type { Log } from '../clock-and-log.ts';
 import { Refusal } from '../refusal.ts';
 import type { Entry } from './history.ts';
@@ -92,7 +93,7 @@ export class Journal implements Keeper {
       writeWhole(this.#file, bytes);
     } catch (error) {
       ftruncateSync(this.#file, this.#bytes); // remove a partial line, which would corrupt the next one
-      const why = error instanceof Error ? error.message : String(error);
+      const why = errorMessage(error);
       throw new Refusal(500, 'InternalError', `Internal error occurred: could not write ${this.#init.file}: ${why}`);
     }
     this.#bytes += bytes.byteLength;

@@ -1,5 +1,5 @@
+import { deepEqual } from '../../base/index.ts';
 import type { Surroundings } from '../clock-and-log.ts';
-import { equal } from '../fields/index.ts';
 import type { KubeObject, Ref } from '../json.ts';
 import type { Change, Objects } from '../objects.ts';
 import type { Resource, Resources } from '../resource.ts';
@@ -72,7 +72,7 @@ const insideVerbs = ({ state }: Core): Pick<Objects, 'find' | 'amend' | 'follow'
   amend(resource, ref, change) {
     const before = find(state, resource, ref);
     const after = before === undefined ? undefined : change(before);
-    if (before === undefined || after === undefined || equal(before, after)) return after && before;
+    if (before === undefined || after === undefined || deepEqual(before, after)) return after && before;
     const { table, show, store } = formOf(resource);
     const goes = before.metadata.deletionTimestamp !== undefined && isOver(after);
     return show(goes ? state.remove(table, store(after)) : state.put(table, store(after)));

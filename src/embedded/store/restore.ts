@@ -1,7 +1,8 @@
 import { mkdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { errorMessage, isRecord } from '../../base/index.ts';
 import type { Log } from '../clock-and-log.ts';
-import { isFields, type KubeObject } from '../json.ts';
+import type { KubeObject } from '../json.ts';
 import { claim } from './folder-lock.ts';
 import { FORMAT, type Head, Journal, type Line } from './journal.ts';
 import { State } from './state.ts';
@@ -70,7 +71,7 @@ function replay(bytes: Buffer, file: string, historyLimit: number, log: Log): St
     try {
       redo(state, JSON.parse(lineAt(bytes, at)) as Line, head.revision);
     } catch (error) {
-      const why = error instanceof Error ? error.message : String(error);
+      const why = errorMessage(error);
       throw new Error(
         `line ${number} of ${file} is damaged (${why}). Restore the file from a copy, or delete it to start with an empty cluster`,
         { cause: error },
@@ -89,7 +90,7 @@ function headOf(line: string, file: string): Head {
   } catch {
     head = undefined;
   }
-  if (!isFields(head) || typeof head.format !== 'number' || typeof head.revision !== 'number') {
+  if (!isRecord(head) || typeof head.format !== 'number' || typeof head.revision !== 'number') {
     throw new Error(`${file} is not a file of an embedded cluster. Choose another folder, or delete the file`);
   }
   if (head.format > FORMAT) {

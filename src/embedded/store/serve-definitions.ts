@@ -1,5 +1,5 @@
-import { equal } from '../fields/index.ts';
-import { type Fields, isFields, type KubeObject } from '../json.ts';
+import { deepEqual, isRecord } from '../../base/index.ts';
+import type { Fields, KubeObject } from '../json.ts';
 import type { Resource } from '../resource.ts';
 import { type Core, timeText } from './core.ts';
 import { removeAll } from './delete/delete.ts';
@@ -41,11 +41,11 @@ export function serveDefinitions(core: Core, resourcesOf: ResourcesOf): void {
 
 /** Sets the conditions of a served definition. */
 function accept({ state, clock }: Core, definition: KubeObject): void {
-  const spec = isFields(definition.spec) ? definition.spec : {};
-  const status = isFields(definition.status) ? definition.status : {};
-  const versions = (Array.isArray(spec.versions) ? spec.versions : []).filter(isFields);
+  const spec = isRecord(definition.spec) ? definition.spec : {};
+  const status = isRecord(definition.status) ? definition.status : {};
+  const versions = (Array.isArray(spec.versions) ? spec.versions : []).filter(isRecord);
   const storage = versions.filter((version) => version.storage === true).map((version) => version.name);
-  const present = (Array.isArray(status.conditions) ? status.conditions : []).filter(isFields);
+  const present = (Array.isArray(status.conditions) ? status.conditions : []).filter(isRecord);
   const condition = (type: string, reason: string, message: string): Fields =>
     present.find((one) => one.type === type && one.status === 'True') ?? {
       type,
@@ -62,7 +62,7 @@ function accept({ state, clock }: Core, definition: KubeObject): void {
     acceptedNames: spec.names,
     storedVersions: [...new Set([...(Array.isArray(status.storedVersions) ? status.storedVersions : []), ...storage])],
   };
-  if (!equal(accepted, status)) state.put(DEFINITIONS, { ...definition, status: accepted });
+  if (!deepEqual(accepted, status)) state.put(DEFINITIONS, { ...definition, status: accepted });
 }
 
 /** Deletes all objects of a kind, then its definition. */

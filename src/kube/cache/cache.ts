@@ -1,9 +1,8 @@
+import type { Clock, Log, Random } from '../../base/index.ts';
 import type { Written } from '../client/calls.ts';
 import type { Client } from '../client/client.ts';
-import type { Log } from '../log.ts';
 import { type AnyKind, apiVersionOf, type Kind, kindText } from '../objects/kinds.ts';
 import { type Existing, type KubeObject, type Selector, selects } from '../objects/objects.ts';
-import type { Clock, Random } from '../time.ts';
 import type { IndexFunction } from './indexes.ts';
 import { type ReadStore, Store } from './store.ts';
 import { Watcher } from './watcher.ts';

@@ -1,19 +1,10 @@
+import type { Log } from '../../base/index.ts';
+import { Backoff, type Clock, errorMessage, type Random, sleep } from '../../base/index.ts';
 import type { RawWatchEvent } from '../client/calls.ts';
 import type { Client } from '../client/client.ts';
-import {
-  BadRequest,
-  errorFor,
-  Gone,
-  Invalid,
-  KubeError,
-  messageOf,
-  ServerTimeout,
-  type StatusBody,
-} from '../errors.ts';
-import type { Log } from '../log.ts';
+import { BadRequest, errorFor, Gone, Invalid, KubeError, ServerTimeout, type StatusBody } from '../errors.ts';
 import { apiVersionOf, type Kind, kindText } from '../objects/kinds.ts';
 import { compareVersions, type Existing, type KubeObject, type Selector } from '../objects/objects.ts';
-import { Backoff, type Clock, type Random, sleep } from '../time.ts';
 import type { Feed } from './store.ts';
 
 /** State of a watcher. Each step of `run` leads from one state to the next. */
@@ -147,11 +138,11 @@ export class Watcher<T extends KubeObject> {
         this.#state = await this.#recovered(this.#state, error);
         const { retryAfterMs } = error as Partial<KubeError>;
         if (from !== 'listing' && this.state === 'listing' && retryAfterMs === undefined) {
-          const fields = { kind: kindText(kind), namespace, err: messageOf(error) };
+          const fields = { kind: kindText(kind), namespace, err: errorMessage(error) };
           log.info(fields, 'the server does not stream the list, so a plain list is read');
           continue;
         }
-        this.#problem = messageOf(error);
+        this.#problem = errorMessage(error);
         const delayMs = Math.max(this.#backoff.next(), retryAfterMs ?? 0);
         log.warn(
           {
@@ -160,7 +151,7 @@ export class Watcher<T extends KubeObject> {
             from,
             to: this.#state.state,
             delayMs: Math.round(delayMs),
-            err: messageOf(error),
+            err: errorMessage(error),
           },
           'the watch was interrupted and will continue after a delay',
         );
@@ -223,7 +214,7 @@ export class Watcher<T extends KubeObject> {
     try {
       await state.events.return?.();
     } catch (error) {
-      this.#init.log.debug({ err: messageOf(error) }, 'closing a broken watch');
+      this.#init.log.debug({ err: errorMessage(error) }, 'closing a broken watch');
     }
   }
 

@@ -1,7 +1,7 @@
+import { systemClock } from '../../base/index.ts';
 import { AlreadyExists, Gone, NotFound } from '../errors.ts';
 import { type AnyKind, apiVersionOf, type Kind } from '../objects/kinds.ts';
 import { type Existing, type KubeObject, keyOf, keyText, type ObjectKey } from '../objects/objects.ts';
-import { systemClock } from '../time.ts';
 import type {
   ApplyOptions,
   CallOptions,

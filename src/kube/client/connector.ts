@@ -3,7 +3,7 @@ import type { RequestOptions } from 'node:https';
 import { isIP, type Socket } from 'node:net';
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import { buildConnector, Client, Socks5ProxyAgent } from 'undici';
-import { messageOf } from '../errors.ts';
+import { errorMessage } from '../../base/index.ts';
 
 /** The TLS options that a kubeconfig can set. */
 export type TlsOptions = Pick<RequestOptions, 'ca' | 'cert' | 'key' | 'rejectUnauthorized' | 'servername'>;
@@ -51,7 +51,7 @@ async function tunnelThrough(proxy: URL, hostname: string, port: string): Promis
   try {
     return await (proxy.protocol.startsWith('socks') ? socksTunnel : httpTunnel)(proxy, hostname, port);
   } catch (cause) {
-    throw new Error(`the proxy ${proxyText(proxy)} did not open a connection: ${messageOf(cause)}`, { cause });
+    throw new Error(`the proxy ${proxyText(proxy)} did not open a connection: ${errorMessage(cause)}`, { cause });
   }
 }
 

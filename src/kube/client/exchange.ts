@@ -1,4 +1,14 @@
 import {
+  type Clock,
+  deadline,
+  errorMessage,
+  type Log,
+  type Random,
+  silent,
+  sleep,
+  systemClock,
+} from '../../base/index.ts';
+import {
   BadAnswer,
   ConnectionFailed,
   CredentialsUnavailable,
@@ -6,11 +16,8 @@ import {
   errorFor,
   FencedOff,
   KubeError,
-  messageOf,
   type StatusBody,
 } from '../errors.ts';
-import { type Log, silent } from '../log.ts';
-import { type Clock, deadline, type Random, sleep, systemClock } from '../time.ts';
 import type { CallOptions, RawWatchEvent } from './calls.ts';
 import { type Fence, open } from './fence.ts';
 import { jsonLines, readAll } from './lines.ts';
@@ -124,7 +131,7 @@ export class Exchange {
         if (guard.signal.aborted) throw guard.signal.reason;
         throw error instanceof KubeError
           ? error
-          : new ConnectionFailed({ attempt, code: 0, cause: error }, messageOf(error));
+          : new ConnectionFailed({ attempt, code: 0, cause: error }, errorMessage(error));
       } finally {
         finish();
         guard.abort(new Error('the watch is no longer read'));
@@ -172,7 +179,7 @@ export class Exchange {
           if (!(error instanceof KubeError) || tries >= (this.#init.attempts ?? 5) || !this.#mayRetry(call, error))
             throw error;
           const delay = error.retryAfterMs ?? Math.min(5000, 100 * 2 ** (tries - 1));
-          this.#log.debug({ attempt, tries, delay, err: messageOf(error) }, 'the request failed, retrying');
+          this.#log.debug({ attempt, tries, delay, err: errorMessage(error) }, 'the request failed, retrying');
           await sleep(this.#clock, delay * (1 + 0.5 * this.#random()), guard.signal);
         }
       }
@@ -186,7 +193,7 @@ export class Exchange {
       await this.#init.signIn?.();
     } catch (cause) {
       this.#init.signal?.throwIfAborted();
-      throw new CredentialsUnavailable({ attempt: 'get credentials', code: 0, cause }, messageOf(cause));
+      throw new CredentialsUnavailable({ attempt: 'get credentials', code: 0, cause }, errorMessage(cause));
     }
   }
 
@@ -250,7 +257,7 @@ export class Exchange {
       if (signal.aborted || cause instanceof KubeError) throw cause;
       throw new ConnectionFailed(
         { attempt: call.attempt, code: 0, cause },
-        `no response from ${transport.host}: ${messageOf(cause)}`,
+        `no response from ${transport.host}: ${errorMessage(cause)}`,
       );
     } finally {
       const seconds = (this.#clock.monotonic() - started) / 1000;
@@ -263,7 +270,7 @@ export class Exchange {
       return await readAll(answer.body, this.#init.maxAnswerBytes ?? 256 * 2 ** 20);
     } catch (cause) {
       if (cause instanceof RangeError) throw new BadAnswer({ attempt, code: answer.status, cause }, cause.message);
-      throw new ConnectionFailed({ attempt, code: 0, cause }, `the response was interrupted: ${messageOf(cause)}`);
+      throw new ConnectionFailed({ attempt, code: 0, cause }, `the response was interrupted: ${errorMessage(cause)}`);
     }
   }
 

@@ -1,4 +1,4 @@
-import type { Clock } from '../time.ts';
+import type { Clock } from '../../base/index.ts';
 
 /**
  * Whether this process may write. The client checks before each write, and again right before the first byte is sent, since

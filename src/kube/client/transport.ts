@@ -1,7 +1,8 @@
 import type { RequestOptions } from 'node:https';
 import { type buildConnector, type Dispatcher, Pool, ProxyAgent } from 'undici';
-import { CredentialsUnavailable, DeadlineExceeded, messageOf } from '../errors.ts';
-import type { Clock } from '../time.ts';
+import type { Clock } from '../../base/index.ts';
+import { errorMessage } from '../../base/index.ts';
+import { CredentialsUnavailable, DeadlineExceeded } from '../errors.ts';
 import type { ClusterConfig } from './cluster-config.ts';
 import { connectorTo, type TlsOptions } from './connector.ts';
 
@@ -135,7 +136,7 @@ export class HttpTransport implements Transport {
       return await unlessAborted(this.#fresh(), signal);
     } catch (cause) {
       if (!signal.aborted)
-        throw new CredentialsUnavailable({ attempt: 'get credentials', code: 0, cause }, messageOf(cause));
+        throw new CredentialsUnavailable({ attempt: 'get credentials', code: 0, cause }, errorMessage(cause));
       if (!(signal.reason instanceof DeadlineExceeded)) throw signal.reason;
       throw new CredentialsUnavailable(
         { attempt: signal.reason.attempt, code: 0 },

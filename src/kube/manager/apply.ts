@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
+import type { Log } from '../../base/index.ts';
 import type { Caches } from '../cache/cache.ts';
 import type { Client } from '../client/client.ts';
 import { Conflict } from '../errors.ts';
-import type { Log } from '../log.ts';
 import { difference } from '../objects/difference.ts';
 import { type AnyKind, apiVersionOf, type Kind } from '../objects/kinds.ts';
 import { controllerOf, type Existing, type KubeObject, keyOf, keyText, ownerReference } from '../objects/objects.ts';

@@ -1,8 +1,8 @@
+import type { Log } from '../../base/index.ts';
+import { deepEqual } from '../../base/index.ts';
 import type { Caches, Stores, WatchDeclaration } from '../cache/cache.ts';
 import type { Change } from '../cache/store.ts';
 import type { Client } from '../client/client.ts';
-import type { Log } from '../log.ts';
-import { deepEqual } from '../objects/difference.ts';
 import { type AnyKind, type Kind, kindText } from '../objects/kinds.ts';
 import { controllerOf, type Existing, type KubeObject, keyOf, keyText, type ObjectKey } from '../objects/objects.ts';
 import type { ApplyChildOptions } from './apply.ts';

@@ -1,10 +1,10 @@
+import type { Log } from '../../base/index.ts';
+import { type Clock, errorMessage, type Random, sleep } from '../../base/index.ts';
 import type { Client } from '../client/client.ts';
 import type { LeaseFence } from '../client/fence.ts';
-import { AlreadyExists, Conflict, messageOf } from '../errors.ts';
-import type { Log } from '../log.ts';
+import { AlreadyExists, Conflict } from '../errors.ts';
 import { Lease } from '../objects/kinds.ts';
 import type { Existing, ObjectKey } from '../objects/objects.ts';
-import { type Clock, type Random, sleep } from '../time.ts';
 import { microTime } from './events.ts';
 
 export interface ElectorInit {
@@ -113,7 +113,7 @@ export class Elector {
     this.#leading = true;
     onChange?.(true);
     const work = lead(term.signal)
-      .catch((error: unknown) => log.error({ err: messageOf(error) }, 'the work of the leader failed'))
+      .catch((error: unknown) => log.error({ err: errorMessage(error) }, 'the work of the leader failed'))
       .finally(() => {
         over = true;
       });
@@ -184,7 +184,7 @@ export class Elector {
           () => undefined,
         );
       }
-      this.#problem = messageOf(error);
+      this.#problem = errorMessage(error);
       log.debug({ lease: `${key.namespace}/${key.name}`, err: this.#problem }, 'cannot take or renew the lease');
       return false;
     }
@@ -211,7 +211,7 @@ export class Elector {
         // An earlier attempt that was aborted may arrive in between.
         this.#lease = undefined;
         if (error instanceof Conflict && tries < 3) continue;
-        log.warn({ err: messageOf(error) }, 'cannot release the lease; it will expire');
+        log.warn({ err: errorMessage(error) }, 'cannot release the lease; it will expire');
         return;
       }
     }

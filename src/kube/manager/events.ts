@@ -1,9 +1,9 @@
+import type { Clock, Log, Random } from '../../base/index.ts';
+import { errorMessage } from '../../base/index.ts';
 import type { Client } from '../client/client.ts';
-import { messageOf, NotFound } from '../errors.ts';
-import type { Log } from '../log.ts';
+import { NotFound } from '../errors.ts';
 import { Event } from '../objects/kinds.ts';
 import { type KubeObject, keyOf, keyText } from '../objects/objects.ts';
-import type { Clock, Random } from '../time.ts';
 
 /** An event to record on an object. */
 export interface EventNote {
@@ -179,7 +179,7 @@ export class EventSeriesRecorder implements EventRecorder {
         if (series.count > count && !this.#stopped) this.#schedule(series);
       } catch (error) {
         log.warn(
-          { reason: series.note.reason, object: keyText(keyOf(series.regarding)), err: messageOf(error) },
+          { reason: series.note.reason, object: keyText(keyOf(series.regarding)), err: errorMessage(error) },
           'event not written',
         );
       }

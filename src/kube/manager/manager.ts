@@ -1,17 +1,17 @@
 import type { Registry } from 'prom-client';
+import { type Clock, type Log, type Random, silent, systemClock } from '../../base/index.ts';
 import { Caches } from '../cache/cache.ts';
 import type { Client } from '../client/client.ts';
 import { type Fence, LeaseFence, open } from '../client/fence.ts';
-import { type Log, silent } from '../log.ts';
 import { coreKinds, kindText } from '../objects/kinds.ts';
 import type { KubeObject, ObjectKey } from '../objects/objects.ts';
-import { type Clock, type Random, systemClock, Turns } from '../time.ts';
 import { ApplyMemory, KindTable } from './apply.ts';
 import type { Controller } from './controller.ts';
 import { Elector } from './elector.ts';
 import { type EventRecorder, EventSeriesRecorder } from './events.ts';
 import { type ControllerMeter, type RuntimeMetrics, runtimeMetrics } from './metrics.ts';
 import { Term } from './term.ts';
+import { Turns } from './turns.ts';
 
 export interface ElectionOptions {
   readonly lease: ObjectKey;

@@ -1,4 +1,4 @@
-import type { Clock, Random } from '../time.ts';
+import type { Clock, Random } from '../../base/index.ts';
 
 /** `high`: after a change. `low`: for the reconcile of all objects at the start, which must not delay changes by users. */
 export type Priority = 'high' | 'low';

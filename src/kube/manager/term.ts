@@ -1,15 +1,16 @@
+import type { Log } from '../../base/index.ts';
+import { type Clock, deadline, errorMessage, type Random } from '../../base/index.ts';
 import type { Caches } from '../cache/cache.ts';
 import type { Client } from '../client/client.ts';
-import { Conflict, FencedOff, messageOf } from '../errors.ts';
-import type { Log } from '../log.ts';
+import { Conflict, FencedOff } from '../errors.ts';
 import { mergePatchOf } from '../objects/difference.ts';
 import { type Existing, type KubeObject, keyOf, keyText, parseKey } from '../objects/objects.ts';
-import { type Clock, deadline, type Random, type Turns } from '../time.ts';
 import { Applier, type ApplyMemory, type KindTable } from './apply.ts';
 import type { Controller, ReconcileContext } from './controller.ts';
 import type { EventRecorder } from './events.ts';
 import type { ControllerMeter, Outcome } from './metrics.ts';
 import { WorkQueue } from './queue.ts';
+import type { Turns } from './turns.ts';
 
 /** Longest delay of a key after a Conflict, before jitter. ms */
 const CONFLICT_MAX_MS = 1_000;
@@ -120,7 +121,7 @@ export class Term<T extends KubeObject> {
 
   /** Logs a failed reconcile. Conflicts and a lost lease are normal, so they are not logged as errors. */
   #report(log: Log, error: unknown, delayMs: number): void {
-    const fields = { err: error instanceof Error ? error : messageOf(error), delayMs };
+    const fields = { err: error instanceof Error ? error : errorMessage(error), delayMs };
     if (error instanceof Conflict || error instanceof FencedOff || this.#kill.signal.aborted) {
       log.debug(fields, 'the reconcile was interrupted and will be retried');
     } else {

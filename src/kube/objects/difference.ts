@@ -1,4 +1,4 @@
-import { sameQuantity } from './quantity.ts';
+import { deepEqual, isRecord, sameQuantity } from '../../base/index.ts';
 
 /**
  * Whether a server-side apply of `desired` would change `live`, found without asking the server.
@@ -43,8 +43,8 @@ function compare(desired: unknown, live: unknown, path: string, quantity: boolea
   if (desired === undefined || desired === live) return undefined;
   if (isEmpty(desired) && (live === undefined || live === null || isEmpty(live))) return undefined;
   if (Array.isArray(desired)) return Array.isArray(live) ? compareLists(desired, live, path) : name(path);
-  if (isMap(desired)) {
-    if (!isMap(live)) return name(path);
+  if (isRecord(desired)) {
+    if (!isRecord(live)) return name(path);
     const parent = path.slice(path.lastIndexOf('.') + 1);
     for (const [field, value] of Object.entries(desired)) {
       const below = path === '' ? field : `${path}.${field}`;
@@ -59,7 +59,7 @@ function compare(desired: unknown, live: unknown, path: string, quantity: boolea
 }
 
 function compareLists(desired: readonly unknown[], live: readonly unknown[], path: string): string | undefined {
-  if (!desired.some(isMap)) {
+  if (!desired.some(isRecord)) {
     if (scalarSets.has(path)) return desired.every((item) => live.includes(item)) ? undefined : name(path);
     const same =
       desired.length === live.length && desired.every((item, at) => compare(item, live[at], path, false) === undefined);
@@ -85,21 +85,17 @@ function name(path: string): string {
   return path === '' ? root : path;
 }
 
-function isMap(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
-
 function isEmpty(value: unknown): boolean {
   if (value === null) return true;
   if (Array.isArray(value)) return value.length === 0;
-  if (!isMap(value)) return false;
+  if (!isRecord(value)) return false;
   for (const field in value) if (value[field] !== undefined) return false;
   return true;
 }
 
 /** The RFC 7386 merge patch from `from` to `to`; `undefined` if they are equal. Lists are replaced as a whole. */
 export function mergePatchOf(from: unknown, to: unknown): unknown {
-  if (!isMap(from) || !isMap(to)) return deepEqual(from, to) ? undefined : (to ?? null);
+  if (!isRecord(from) || !isRecord(to)) return deepEqual(from, to) ? undefined : (to ?? null);
   const patch: Record<string, unknown> = {};
   for (const [field, value] of Object.entries(to)) {
     if (value === undefined) continue;
@@ -110,18 +106,4 @@ export function mergePatchOf(from: unknown, to: unknown): unknown {
     if (value !== undefined && to[field] === undefined) patch[field] = null;
   }
   return Object.keys(patch).length === 0 ? undefined : patch;
-}
-
-/** Whether two JSON values are equal. A field that is `undefined` equals a missing one. */
-export function deepEqual(a: unknown, b: unknown): boolean {
-  if (a === b) return true;
-  if (Array.isArray(a) || Array.isArray(b)) {
-    return (
-      Array.isArray(a) && Array.isArray(b) && a.length === b.length && a.every((item, at) => deepEqual(item, b[at]))
-    );
-  }
-  if (!isMap(a) || !isMap(b)) return false;
-  for (const field in a) if (!deepEqual(a[field], b[field])) return false;
-  for (const field in b) if (b[field] !== undefined && a[field] === undefined) return false;
-  return true;
 }

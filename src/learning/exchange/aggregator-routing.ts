@@ -1,5 +1,5 @@
 import type { Learning } from '../../api/index.ts';
-import { seedOf } from '../random.ts';
+import { seedOf } from '../../base/index.ts';
 import type { Dispatch, Routing, RoutingInit, View } from './routing.ts';
 import type { Relation } from './strategy.ts';
 

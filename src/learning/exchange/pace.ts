@@ -1,4 +1,4 @@
-import type { Random } from '../random.ts';
+import type { Random } from '../../base/index.ts';
 
 /** How often to send. */
 export interface Pace {

@@ -1,4 +1,4 @@
-import { ModelError } from '../errors.ts';
+import { ModelError } from '../../data/index.ts';
 import { mergeInto } from '../model/weight-layout.ts';
 import type { BlendTerms, MergeOutcome, Sender } from '../types.ts';
 import { believableAge } from './believable-age.ts';

@@ -1,6 +1,7 @@
 import type { LayersModel } from '@tensorflow/tfjs-layers';
 import { type Architecture, LAYERS } from '../../api/index.ts';
-import { ModelError } from '../errors.ts';
+import { errorMessage } from '../../base/index.ts';
+import { ModelError } from '../../data/index.ts';
 import { type Backend, outsideWasm } from './backend.ts';
 import type { Json, JsonObject, LayerJson, Topology } from './layer-json.ts';
 import { checkSizes } from './layer-sizes.ts';
@@ -222,7 +223,7 @@ function tryOnce({ core }: Backend, model: LayersModel, columns: number): void {
 }
 
 function misfit(error: unknown): ModelError {
-  const why = (error instanceof Error ? error.message : String(error)).replace(/(?<![.\s])[.\s]*$/, '.');
+  const why = errorMessage(error).replace(/(?<![.\s])[.\s]*$/, '.');
   return new ModelError(`architecture.layers cannot be built: ${why} Fix the layers.`, { cause: error });
 }
 

@@ -4,6 +4,7 @@ import util from 'node:util';
 import { setFlagsFromString } from 'node:v8';
 import type * as Core from '@tensorflow/tfjs-core';
 import type * as Layers from '@tensorflow/tfjs-layers';
+import { errorMessage } from '../../base/index.ts';
 import { BackendUnavailableError } from '../errors.ts';
 import type { BackendName, LearnerLog } from '../types.ts';
 import { runTrialStep } from './trial-step.ts';
@@ -45,7 +46,7 @@ export async function loadBackend(wanted: BackendName | undefined, log: LearnerL
       if (name === 'tensorflow-gpu' && found !== name) log('info', 'TensorFlow finds no GPU, so it trains on the CPU');
       return { name: found, core, layers };
     } catch (error) {
-      const why = messageOf(error).split('\n')[0] ?? '';
+      const why = errorMessage(error).split('\n')[0] ?? '';
       causes.push(`${name}: ${why}`);
       // A package that is installed should load. Most images do not have the first two.
       const isInstalled = (error as { code?: unknown }).code !== 'ERR_MODULE_NOT_FOUND';
@@ -64,12 +65,10 @@ function checkTraining(core: typeof Core): void {
     runTrialStep(core);
   } catch (error) {
     // Native TensorFlow has the cause in the second line.
-    const why = messageOf(error).replaceAll('\n', ' ').replace(/\.$/, '');
+    const why = errorMessage(error).replaceAll('\n', ' ').replace(/\.$/, '');
     throw new Error(`it loads, but a training step fails: ${why}`, { cause: error });
   }
 }
-
-const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
 const LOADERS: Readonly<Record<BackendName, (core: typeof Core) => Promise<BackendName>>> = {
   'tensorflow-gpu': (core) => loadNative('@tensorflow/tfjs-node-gpu', core),

@@ -1,7 +1,5 @@
-import type { Dataset } from '../data/dataset.ts';
-import { isToken } from '../data/instances.ts';
-import type { Tables } from '../data/tables.ts';
-import { DataError, ModelError } from '../errors.ts';
+import type { Dataset, Tables } from '../../data/index.ts';
+import { DataError, isToken, ModelError } from '../../data/index.ts';
 import type { LearnableModelSpec } from '../spec.ts';
 import { vocabularyOf } from './architecture.ts';
 

@@ -1,4 +1,4 @@
-import { ModelError } from '../errors.ts';
+import { ModelError } from '../../data/index.ts';
 import type { LayerJson } from './layer-json.ts';
 
 /** Highest number of weights in a model: 192 MiB as float32. */

@@ -1,5 +1,5 @@
 import type { Architecture } from '../../api/index.ts';
-import { ModelError } from '../errors.ts';
+import { ModelError } from '../../data/index.ts';
 import type { ModelInput, NamedTensor } from '../types.ts';
 import { topologyOf } from './architecture.ts';
 import type { LayerJson, Topology } from './layer-json.ts';

@@ -2,9 +2,16 @@ import { createHash } from 'node:crypto';
 import path from 'node:path';
 import { z } from 'zod';
 import { type ArchitectureSource, FILE_PATH } from '../../api/index.ts';
-import { shownAddress } from '../data/files/shown-address.ts';
-import { inside, loadWhole, type Place, type SourceContext } from '../data/files/source.ts';
-import { DataError, ModelError } from '../errors.ts';
+import { errorMessage } from '../../base/index.ts';
+import {
+  DataError,
+  inside,
+  loadWhole,
+  ModelError,
+  type Place,
+  type SourceContext,
+  shownAddress,
+} from '../../data/index.ts';
 import type { StartModel } from '../types.ts';
 import { MAX_WEIGHTS } from './layer-sizes.ts';
 
@@ -69,7 +76,7 @@ export function jsonOf(bytes: Uint8Array): unknown {
   try {
     return JSON.parse(Buffer.from(bytes).toString('utf8'));
   } catch (error) {
-    const why = error instanceof Error ? error.message.slice(0, 120) : String(error);
+    const why = errorMessage(error).slice(0, 120);
     throw new ModelError(`The model.json of architecture.from is not valid JSON (${why}). Save the model again.`, {
       cause: error,
     });

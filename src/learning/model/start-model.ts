@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { Architecture } from '../../api/index.ts';
-import { ModelError } from '../errors.ts';
+import { ModelError } from '../../data/index.ts';
 import type { NamedTensor, StartModel } from '../types.ts';
 import { plainLayer } from './architecture.ts';
 import type { LayerJson } from './layer-json.ts';

@@ -1,4 +1,4 @@
-import { ModelError } from '../errors.ts';
+import { ModelError } from '../../data/index.ts';
 import type { NamedTensor } from '../types.ts';
 
 /** Position of a tensor in a model's flat weights. */

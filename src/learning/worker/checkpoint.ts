@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto';
 import path from 'node:path';
 import { z } from 'zod';
+import { errorMessage, oneAtATime } from '../../base/index.ts';
 import { decodeChecked, encodeInParts } from '../../codec/index.ts';
-import { type Disk, namesIn, oneAtATime, realDisk, removeIfThere, replaceFile } from '../../disk/index.ts';
+import { type Disk, namesIn, realDisk, removeIfThere, replaceFile } from '../../disk/index.ts';
 import { CheckpointsUnusableError } from '../errors.ts';
 import { unpackFloat32 } from '../exchange/compression.ts';
 import type { LearnerLog, Snapshot } from '../types.ts';
@@ -71,7 +72,9 @@ export class CheckpointStore {
 
   async #load(): Promise<Snapshot | undefined> {
     const numbers = await this.#numbers().catch((cause: unknown) => {
-      throw new CheckpointsUnusableError(`The folder of checkpoints cannot be read: ${messageOf(cause)}.`, { cause });
+      throw new CheckpointsUnusableError(`The folder of checkpoints cannot be read: ${errorMessage(cause)}.`, {
+        cause,
+      });
     });
     for (const number of numbers.toReversed()) {
       const file = this.#file(number);
@@ -81,7 +84,7 @@ export class CheckpointStore {
         garbageCollector(memoryOf(snapshot)[0]?.byteLength ?? 0)?.();
         return snapshot;
       } catch (error) {
-        const why = messageOf(error);
+        const why = errorMessage(error);
         const isLast = number === numbers[0];
         const then = isLast ? 'and there is none before it' : 'trying the one before it';
         this.#log('warn', `checkpoint not usable, ${then}`, { file, why });
@@ -116,7 +119,7 @@ export class CheckpointStore {
       if (kept.includes(number)) continue;
       const file = this.#file(number);
       await removeIfThere(this.#fs, file).catch((error: unknown) =>
-        this.#log('warn', 'an old checkpoint cannot be removed', { file, why: messageOf(error) }),
+        this.#log('warn', 'an old checkpoint cannot be removed', { file, why: errorMessage(error) }),
       );
     }
   }
@@ -139,8 +142,6 @@ export class CheckpointStore {
     return path.join(this.#directory, PREFIX + String(number).padStart(12, '0'));
   }
 }
-
-const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
 function read(bytes: Uint8Array): Snapshot {
   const body = bytes.subarray(DIGEST_BYTES);

@@ -1,22 +1,28 @@
 import { tmpdir } from 'node:os';
-import type { Dataset } from '../data/dataset.ts';
-import { originsOf } from '../data/features.ts';
-import { type DataLimits, DEFAULT_DATA_LIMITS } from '../data/files/limits.ts';
-import type { OnDataProgress } from '../data/files/progress.ts';
-import { featuresOf, type Instance, overflowMessage } from '../data/instances.ts';
-import { Sample } from '../data/sample.ts';
-import type { TableSchema } from '../data/schema.ts';
+import { seeded, seedOf } from '../../base/index.ts';
+import type { DataFile, Dataset, OnDataProgress, PartitionSlot, TableSchema } from '../../data/index.ts';
 import {
   applyScaling,
+  BadInputError,
+  type DataLimits,
+  DEFAULT_DATA_LIMITS,
+  featuresOf,
+  fileNameOf,
   givenScaling,
+  type Instance,
   judgedRows,
+  ModelError,
+  originsOf,
+  overflowMessage,
+  prepareData,
   probeRows,
+  Sample,
   type Scaling,
   scalingOf,
   splitRows,
-} from '../data/split.ts';
-import { fileNameOf, prepareData, type Tables } from '../data/tables.ts';
-import { BadInputError, ModelError, TrainingDivergedError } from '../errors.ts';
+  type Tables,
+} from '../../data/index.ts';
+import { TrainingDivergedError } from '../errors.ts';
 import { Guard } from '../exchange/guard.ts';
 import { Participant } from '../exchange/participant.ts';
 import { createStrategy, guardTermsOf, isDrifting, outliersOf, packingOf } from '../exchange/strategies.ts';
@@ -28,16 +34,13 @@ import { checkTokens } from '../model/check-tokens.ts';
 import { Network } from '../model/network.ts';
 import { type Start, startOf } from '../model/start-model.ts';
 import { allFinite, fromTensors, toTensors } from '../model/weight-layout.ts';
-import { seeded, seedOf } from '../random.ts';
 import type {
   BlendTerms,
-  DataFile,
   Evaluation,
   LentRows,
   MergeOutcome,
   ModelInit,
   ModelInput,
-  PartitionSlot,
   Sender,
   Snapshot,
   StartModel,

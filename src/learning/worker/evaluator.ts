@@ -1,4 +1,4 @@
-import type { Sample } from '../data/sample.ts';
+import type { Sample } from '../../data/index.ts';
 import { crossEntropy, greatest, hinge, softmax } from '../model/logits.ts';
 import type { Network } from '../model/network.ts';
 import { allFinite } from '../model/weight-layout.ts';

@@ -1,7 +1,8 @@
 import type { EventEmitter } from 'node:events';
 import { Worker } from 'node:worker_threads';
-import type { DataProgress } from '../data/files/progress.ts';
-import { StallTimer } from '../data/files/stall-timer.ts';
+import { toError } from '../../base/index.ts';
+import type { DataProgress } from '../../data/index.ts';
+import { StallTimer } from '../../data/index.ts';
 import { LearnerStoppedError } from '../errors.ts';
 import type { BackendName, Learner, LearnerInit, LearnerLog, ModelInput } from '../types.ts';
 import {
@@ -200,9 +201,7 @@ class WorkerLearner implements Learner {
     } catch (error) {
       // A value cannot be cloned, such as a function: only the call with it fails.
       if (requests.length > 1) for (const request of requests) this.#post([request]);
-      else
-        for (const { id } of requests)
-          this.#settle(id)?.reject(error instanceof Error ? error : new Error(String(error)));
+      else for (const { id } of requests) this.#settle(id)?.reject(toError(error));
     }
   }
 

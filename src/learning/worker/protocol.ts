@@ -1,13 +1,6 @@
-import type { DataProgress } from '../data/files/progress.ts';
-import {
-  BackendUnavailableError,
-  BadInputError,
-  DataError,
-  type DataReason,
-  LearnerStoppedError,
-  ModelError,
-  TrainingDivergedError,
-} from '../errors.ts';
+import type { DataProgress } from '../../data/index.ts';
+import { BadInputError, DataError, type DataReason, ModelError } from '../../data/index.ts';
+import { BackendUnavailableError, LearnerStoppedError, TrainingDivergedError } from '../errors.ts';
 import type { BackendName, Learner, LearnerInit, LearnerLog, ModelInput, Snapshot } from '../types.ts';
 
 /** The learner's methods that the worker carries out, by name. */

@@ -1,10 +1,8 @@
-import type { Dataset } from '../data/dataset.ts';
-import { joined } from '../data/joined-tables.ts';
-import { Batches, type Examples } from '../data/sample.ts';
-import { partitionRows, type Rows, type Scaling } from '../data/split.ts';
-import { Lending } from '../data/user-rows.ts';
-import type { Random } from '../random.ts';
-import type { LentRows, ModelInit, PartitionSlot } from '../types.ts';
+import type { Random } from '../../base/index.ts';
+import type { Dataset, PartitionSlot } from '../../data/index.ts';
+import { Batches, type Examples, joined, partitionRows, type Rows, type Scaling } from '../../data/index.ts';
+import type { LentRows, ModelInit } from '../types.ts';
+import { Lending } from './user-rows.ts';
 
 export interface TrainingRowsInit {
   readonly model: ModelInit;

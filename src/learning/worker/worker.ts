@@ -1,5 +1,5 @@
 import { parentPort, workerData } from 'node:worker_threads';
-import type { DataProgress, OnDataProgress } from '../data/files/progress.ts';
+import type { DataProgress, OnDataProgress } from '../../data/index.ts';
 import { loadBackend } from '../model/backend.ts';
 import type { Evaluation, LearnerLog, TimedEvaluation } from '../types.ts';
 import { Engine } from './engine.ts';

@@ -4,11 +4,11 @@ import {
   LABELS,
   NODE_CONDITIONS,
   nodeName,
-  parseQuantity,
   REASONS,
   readyText,
   type ValidatorFleetStatus,
 } from '../../api/index.ts';
+import { parseQuantity } from '../../base/index.ts';
 import type { ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { DELETION_WARNING } from '../node/drain.ts';
 import { isStopped } from '../node/stopped.ts';

@@ -1,5 +1,5 @@
 import type { Target } from '../../api/index.ts';
-import { dropOldest } from '../../codec/index.ts';
+import { dropOldest } from '../../base/index.ts';
 
 /** A measured value and its time. */
 export interface Point {

@@ -1,4 +1,5 @@
-import { durationText, judgeTarget, type ModelStatus, type Standing, type Target } from '../../api/index.ts';
+import { judgeTarget, type ModelStatus, type Standing, type Target } from '../../api/index.ts';
+import { durationText } from '../../base/index.ts';
 import type { Model } from '../kinds.ts';
 import { timeText } from '../reconcile/time-text.ts';
 import { type Point, timeLeft } from './learning-curve.ts';

@@ -1,11 +1,5 @@
-import {
-  type CertifiedReport,
-  type Charter,
-  type CharterModel,
-  type Member,
-  type Report,
-  votingRuleAt,
-} from '../../overlay/index.ts';
+import { type Charter, type CharterModel, type Member, votingRuleAt } from '../../membership/index.ts';
+import type { CertifiedReport, Report } from '../../overlay/index.ts';
 import {
   type Certificate,
   cappedWeights,

@@ -7,7 +7,7 @@ import {
   encodeSignedCharter,
   openCharter,
   type SignedCharter,
-} from '../../overlay/index.ts';
+} from '../../membership/index.ts';
 import { encodeVotingSet, type VotingSet, votingSetWith } from '../../trust/index.ts';
 import { managed, names } from '../labels.ts';
 import type { PublishedCharter } from './overlays.ts';

@@ -1,4 +1,4 @@
-import type { Charter } from '../../overlay/index.ts';
+import type { Charter } from '../../membership/index.ts';
 
 /**
  * Peer ids in the charter of each network, as last recorded in its ConfigMap. A validator gets a pod only once it is among

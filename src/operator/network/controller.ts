@@ -11,19 +11,18 @@ import {
   type ReconcileResult,
   Secret,
 } from '../../kube/index.ts';
-import { type Charter, signCharter } from '../../overlay/index.ts';
-import type { Authority } from '../authority/keeper.ts';
+import { type Charter, signCharter, untilRenewal } from '../../membership/index.ts';
 import type { Dependencies } from '../dependencies.ts';
 import { Model, ModelShard, StakeKeyReservation, ValidatorNode } from '../kinds.ts';
 import { isOwnKey, keySecretName } from '../node/children/key-secret.ts';
 import { areAllStopped } from '../node/stopped.ts';
 import { throttled } from '../reconcile/throttle.ts';
 import { lookup, relevant, watched } from '../watch/watched.ts';
+import type { Authority } from './authority-keeper.ts';
 import { buildRecord, type CharterRecord, isCharterRecord, readRecord } from './charter-record.ts';
 import { labelledNetwork, networkKey, networkOfKey } from './network-key.ts';
 import { DIAL_MS, type PublishedCharter } from './overlays.ts';
 import { dialable, type NetworkWorld, planCharter } from './plan.ts';
-import { untilRenewal } from './renewal.ts';
 import { HOUR_MS, untilNextEnd } from './users.ts';
 import { votersHeard } from './voters-heard.ts';
 

@@ -1,6 +1,5 @@
-import type { CharterModel, Member } from '../../overlay/index.ts';
+import type { CharterModel, Member, RecordedCharter } from '../../membership/index.ts';
 import type { Model } from '../kinds.ts';
-import type { RecordedCharter } from './renewal.ts';
 
 type Certified = CharterModel['certified'];
 

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import { type Charter, type FullReport, type Member, ModelsInTurn, type Report } from '../../overlay/index.ts';
+import type { Charter, Member } from '../../membership/index.ts';
+import { type FullReport, ModelsInTurn, type Report } from '../../overlay/index.ts';
 import { convicted, NEUTRAL, type VotingSet } from '../../trust/index.ts';
 import { numbersEveryMs } from '../reconcile/numbers.ts';
 import { type CertifiedVersion, CertifiedVersions } from './certified-versions.ts';

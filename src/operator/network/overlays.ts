@@ -1,15 +1,9 @@
 import type { Logger } from 'pino';
-import { messageOf } from '../../kube/index.ts';
-import {
-  type Charter,
-  createOverlay as createRealOverlay,
-  memoryCharterStore,
-  type Overlay,
-  type OverlayInit,
-  type SignedCharter,
-} from '../../overlay/index.ts';
+import { errorMessage } from '../../base/index.ts';
+import { type Charter, memoryCharterStore, type SignedCharter } from '../../membership/index.ts';
+import { createOverlay as createRealOverlay, type Overlay, type OverlayInit } from '../../overlay/index.ts';
 import { answerVotingSet, VOTING_SET_LIMITS, VOTING_SET_PROTOCOL, type VotingSet } from '../../trust/index.ts';
-import type { Authority } from '../authority/keeper.ts';
+import type { Authority } from './authority-keeper.ts';
 import type { ValidatorReports } from './validator-reports.ts';
 
 /** Time between two attempts to connect to validators. ms */
@@ -117,7 +111,10 @@ export class Overlays {
       joined.overlay
         .dial(address)
         .catch((error: unknown) => {
-          this.#init.log.debug({ network, peer, address, err: messageOf(error) }, 'a validator cannot be reached yet');
+          this.#init.log.debug(
+            { network, peer, address, err: errorMessage(error) },
+            'a validator cannot be reached yet',
+          );
         })
         .finally(() => joined.dialing.delete(peer));
     }
@@ -133,7 +130,7 @@ export class Overlays {
     const left = joined.overlay
       .stop()
       .catch((error: unknown) =>
-        this.#init.log.warn({ network, err: messageOf(error) }, 'an overlay did not stop cleanly'),
+        this.#init.log.warn({ network, err: errorMessage(error) }, 'an overlay did not stop cleanly'),
       )
       .finally(() => this.#leaving.delete(left));
     this.#leaving.add(left);
@@ -164,7 +161,7 @@ export class Overlays {
       try {
         reports.hearVotes(network, bytes);
       } catch (error) {
-        log.debug({ network, peer: from, err: messageOf(error) }, 'a message of topic votes is not well formed');
+        log.debug({ network, peer: from, err: errorMessage(error) }, 'a message of topic votes is not well formed');
       }
     });
     const joined: Joined = {

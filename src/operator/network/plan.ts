@@ -1,13 +1,21 @@
 import { createHash } from 'node:crypto';
-import { PORTS, parseQuantity } from '../../api/index.ts';
+import { PORTS } from '../../api/index.ts';
+import { parseQuantity } from '../../base/index.ts';
 import type { ConfigMap, Pod } from '../../kube/index.ts';
-import { type Charter, type CharterModel, type Member, maxModelLabels, type Placement } from '../../overlay/index.ts';
+import {
+  type Charter,
+  type CharterModel,
+  isOutdated,
+  type Member,
+  maxModelLabels,
+  type Placement,
+  type RecordedCharter,
+} from '../../membership/index.ts';
 import type { Model, ModelShard, ValidatorNode } from '../kinds.ts';
 import { isPodReady } from '../node/pod-state.ts';
 import { withdrawn } from '../node/stopped.ts';
 import { digestOf } from '../reconcile/digest.ts';
 import { certifiedOf, startingAgain } from './lost-versions.ts';
-import { isOutdated, type RecordedCharter } from './renewal.ts';
 import { MAX_USERS, usersOf } from './users.ts';
 import { planVoting, type RecordedVoting, type VotersHeard, type VotingPlan } from './voting-sets.ts';
 
@@ -139,7 +147,7 @@ export function fittingModels(models: readonly Model[]): readonly Model[] {
 const byName = (a: { metadata: { name: string } }, b: { metadata: { name: string } }): number =>
   a.metadata.name < b.metadata.name ? -1 : 1;
 
-/** The most that the schema of charters allows, see overlay/charter/charter-shapes.ts. */
+/** The most that the schema of charters allows, see membership/charter-shapes.ts. */
 const MOST_MEMBERS = 2000;
 
 function membersOf({ nodes, users, nowSeconds, operator }: NetworkWorld): readonly Member[] {

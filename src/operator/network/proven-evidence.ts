@@ -1,4 +1,4 @@
-import type { Charter } from '../../overlay/index.ts';
+import type { Charter } from '../../membership/index.ts';
 import { type Evidence, EvidenceInbox, evidenceId, isAgainstMember } from '../../trust/index.ts';
 
 /** A double vote that is proven, as the status of a ValidatorNode shows it. */

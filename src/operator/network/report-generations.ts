@@ -1,4 +1,5 @@
-import type { Charter, FullReport } from '../../overlay/index.ts';
+import type { Charter } from '../../membership/index.ts';
+import type { FullReport } from '../../overlay/index.ts';
 
 /** Time that a validator is given to stop training by the earlier spec, after it has got a new one. ms */
 const RESTART_MS = 10_000;

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import { isRater, type Member, type ReputationReport } from '../../overlay/index.ts';
+import type { Member } from '../../membership/index.ts';
+import { isRater, type ReputationReport } from '../../overlay/index.ts';
 import { aggregate } from '../../trust/index.ts';
 import type { Reputation } from './heard.ts';
 

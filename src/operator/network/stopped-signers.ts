@@ -1,4 +1,4 @@
-import { dropOldest } from '../../codec/index.ts';
+import { dropOldest } from '../../base/index.ts';
 import type { Change, Pod } from '../../kube/index.ts';
 import { readLastVotes } from '../../trust/index.ts';
 import { stakeKeyOf } from '../node/children/pod.ts';

@@ -1,8 +1,8 @@
 import { z } from 'zod';
 import { USER_ENTRY_FIELDS, USER_NAME } from '../../api/index.ts';
 import type { ConfigMap } from '../../kube/index.ts';
-import type { Member } from '../../overlay/index.ts';
-import { peerIdText } from '../../overlay/shapes.ts';
+import type { Member } from '../../membership/index.ts';
+import { peerIdText } from '../../membership/index.ts';
 
 /** Most users of a network, since the size of a charter is limited. */
 export const MAX_USERS = 256;

@@ -1,7 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Clock, ObjectKey } from '../../kube/index.ts';
+import type { Clock } from '../../base/index.ts';
+import type { ObjectKey } from '../../kube/index.ts';
 import { Wakeups } from '../../kube/index.ts';
-import type { Charter, Report } from '../../overlay/index.ts';
+import type { Charter } from '../../membership/index.ts';
+import type { Report } from '../../overlay/index.ts';
 import { decodeVotesMessage, type VotingMember, type VotingSet } from '../../trust/index.ts';
 import { BatchedWakeups } from './batched-wakeups.ts';
 import type { CertifiedVersion } from './certified-versions.ts';

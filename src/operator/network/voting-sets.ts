@@ -1,11 +1,6 @@
-import { dropOldest } from '../../codec/index.ts';
-import {
-  type CharterModel,
-  type FullReport,
-  maxVotingEntries,
-  type Report,
-  type VotingEntry,
-} from '../../overlay/index.ts';
+import { dropOldest } from '../../base/index.ts';
+import { type CharterModel, maxVotingEntries, type VotingEntry } from '../../membership/index.ts';
+import type { FullReport, Report } from '../../overlay/index.ts';
 import { believable, type VotingMember, type VotingSet, votingSetOf, weightOf } from '../../trust/index.ts';
 import { isQuorum, minimumVotersOf, trustedVoters, type Weighted, weighted } from './weights.ts';
 

@@ -1,7 +1,7 @@
 import { KEY_FILE, LABELS, ROTATION_FILE, reservationName } from '../../api/index.ts';
+import { errorMessage } from '../../base/index.ts';
 import {
   type Existing,
-  messageOf,
   Node,
   PersistentVolumeClaim,
   Pod,
@@ -9,7 +9,7 @@ import {
   Secret,
   Service,
 } from '../../kube/index.ts';
-import { identityAnnouncedBy, parseIdentity } from '../../overlay/index.ts';
+import { identityAnnouncedBy, parseIdentity } from '../../membership/index.ts';
 import { announcedBy, stakePublicKey } from '../../trust/index.ts';
 import type { Dependencies } from '../dependencies.ts';
 import { electorateOf } from '../fleet/electorate.ts';
@@ -129,7 +129,7 @@ async function keyIn(secret: Existing<Secret>, which: KeyKind): Promise<KeySecre
     const replaces = await (which === 'identity' ? identityAnnouncedBy : announcedBy)(statement, name);
     return { is: 'key', name, uid, node, replaces };
   } catch (error) {
-    const why = error instanceof Error && 'reason' in error ? String(error.reason) : messageOf(error);
+    const why = error instanceof Error && 'reason' in error ? String(error.reason) : errorMessage(error);
     return { is: 'malformed', why, uid, node };
   }
 }

@@ -1,4 +1,5 @@
-import { ANNOTATIONS, FINALIZER, parseQuantity } from '../../api/index.ts';
+import { ANNOTATIONS, FINALIZER } from '../../api/index.ts';
+import { parseQuantity, sameQuantity } from '../../base/index.ts';
 import {
   type AnyKind,
   controllerOf,
@@ -10,7 +11,6 @@ import {
   Pod,
   Secret,
   Service,
-  sameQuantity,
 } from '../../kube/index.ts';
 import { StakeKeyReservation, ValidatorNode } from '../kinds.ts';
 import { INSTANCE, REPLACE_POD } from '../labels.ts';

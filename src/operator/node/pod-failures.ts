@@ -1,5 +1,5 @@
 import { REASONS } from '../../api/index.ts';
-import { dropOldest } from '../../codec/index.ts';
+import { dropOldest } from '../../base/index.ts';
 import type { Existing, Pod } from '../../kube/index.ts';
 import { type Judgement, no } from '../reconcile/conditions.ts';
 

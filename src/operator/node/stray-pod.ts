@@ -1,5 +1,5 @@
 import { ANNOTATIONS, REASONS } from '../../api/index.ts';
-import { dropOldest } from '../../codec/index.ts';
+import { dropOldest } from '../../base/index.ts';
 import type { Change, Existing, Node, Pod } from '../../kube/index.ts';
 import type { ValidatorNode } from '../kinds.ts';
 import { type Judgement, no } from '../reconcile/conditions.ts';

@@ -1,4 +1,5 @@
-import { findCondition, NODE_CONDITIONS, parseQuantity, REASONS } from '../../api/index.ts';
+import { findCondition, NODE_CONDITIONS, REASONS } from '../../api/index.ts';
+import { parseQuantity } from '../../base/index.ts';
 import type { PersistentVolumeClaim } from '../../kube/index.ts';
 import { type Judgement, no, unknown, yes } from '../reconcile/conditions.ts';
 import type { Refusal } from '../reconcile/refusal.ts';

@@ -1,6 +1,6 @@
 import type { Condition } from '../../api/index.ts';
-import { dropOldest } from '../../codec/index.ts';
-import { deepEqual, type EventNote, type Existing, type KubeObject, type ReconcileContext } from '../../kube/index.ts';
+import { deepEqual, dropOldest } from '../../base/index.ts';
+import type { EventNote, Existing, KubeObject, ReconcileContext } from '../../kube/index.ts';
 import { numbersEveryMs } from './numbers.ts';
 
 /** The fields that the status of every kind has. */

@@ -1,4 +1,4 @@
-import { dropOldest } from '../../codec/index.ts';
+import { dropOldest } from '../../base/index.ts';
 import { keyText, type Reconcile } from '../../kube/index.ts';
 
 /** More keys than are reconciled within one interval; the oldest are forgotten. */

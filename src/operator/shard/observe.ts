@@ -1,4 +1,5 @@
-import { findCondition, type ModelShardStatus, parseQuantity, REASONS } from '../../api/index.ts';
+import { findCondition, type ModelShardStatus, REASONS } from '../../api/index.ts';
+import { parseQuantity } from '../../base/index.ts';
 import type { Model, ModelShard, ValidatorNode } from '../kinds.ts';
 import { type Heard, isFresh } from '../network/heard.ts';
 import { areAllStopped } from '../node/stopped.ts';

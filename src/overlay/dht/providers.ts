@@ -3,7 +3,7 @@ import { CID } from 'multiformats/cid';
 import * as raw from 'multiformats/codecs/raw';
 import { sha256 } from 'multiformats/hashes/sha2';
 import type { Logger } from 'pino';
-import { wordsOf } from '../error-text.ts';
+import { shortErrorMessage } from '../../base/index.ts';
 import { providerValidityMs } from '../peers/libp2p-node.ts';
 import { maxProvidedKeys } from './provider-keys.ts';
 
@@ -93,7 +93,7 @@ export class Providers {
       }
     } catch (error) {
       // The query may fail after some providers were found. They are returned.
-      this.#init.log.debug({ key, found: found.size, reason: wordsOf(error) }, 'provider query ended early');
+      this.#init.log.debug({ key, found: found.size, reason: shortErrorMessage(error) }, 'provider query ended early');
     }
     return [...found];
   }
@@ -131,7 +131,10 @@ export class Providers {
       for await (const _ of dht.provide(cid, { signal }));
     } catch (error) {
       if (announced.signal.aborted) return;
-      this.#init.log.debug({ key, reason: wordsOf(error) }, 'could not announce a key in the DHT, trying again later');
+      this.#init.log.debug(
+        { key, reason: shortErrorMessage(error) },
+        'could not announce a key in the DHT, trying again later',
+      );
     }
   }
 
@@ -140,7 +143,7 @@ export class Providers {
     try {
       await this.#dht?.cancelReprovide(await cidOfKey(this.#init.network, key));
     } catch (error) {
-      this.#init.log.debug({ key, reason: wordsOf(error) }, 'could not remove an own provider record');
+      this.#init.log.debug({ key, reason: shortErrorMessage(error) }, 'could not remove an own provider record');
     }
   }
 }

@@ -1,9 +1,9 @@
 import { type GossipSub, type Message, TopicValidatorResult } from '@libp2p/gossipsub';
 import type { PeerId } from '@libp2p/interface';
 import type { Logger } from 'pino';
+import { shortErrorMessage } from '../../base/index.ts';
 import { plain } from '../../codec/index.ts';
-import type { Member } from '../charter/charter.ts';
-import { wordsOf } from '../error-text.ts';
+import type { Member } from '../../membership/index.ts';
 import { maxGossipBytes } from '../limits.ts';
 import type { Interaction, Spoken, Topic } from '../types.ts';
 import { decodeReport, type Report } from './messages.ts';
@@ -99,7 +99,10 @@ export class Gossip {
       try {
         this.#decoded.set(message, decodeReport(message.data));
       } catch (error) {
-        log.debug({ peer: from, relay: relay.toString(), reason: wordsOf(error) }, 'dropped a malformed report');
+        log.debug(
+          { peer: from, relay: relay.toString(), reason: shortErrorMessage(error) },
+          'dropped a malformed report',
+        );
         onInteraction(from, 'malformed');
         return TopicValidatorResult.Reject;
       }
@@ -117,7 +120,7 @@ export class Gossip {
       try {
         f(said, from);
       } catch (error) {
-        this.#init.log.error({ topic, peer: from, reason: wordsOf(error) }, 'a subscriber of a topic failed');
+        this.#init.log.error({ topic, peer: from, reason: shortErrorMessage(error) }, 'a subscriber of a topic failed');
       }
     }
   }

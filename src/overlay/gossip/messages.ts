@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { bytesUpTo, decodeChecked, encodeChecked } from '../../codec/index.ts';
+import { cidText, count, nameText, peerIdText, uidText } from '../../membership/index.ts';
 import { maxGossipBytes } from '../limits.ts';
-import { cidText, count, nameText, peerIdText, uidText } from '../shapes.ts';
 
 /** The newest certified version of a model on one validator. */
 export interface CertifiedReport {

@@ -1,4 +1,4 @@
-import { dropOldest } from '../../codec/index.ts';
+import { dropOldest } from '../../base/index.ts';
 import type { Report } from './messages.ts';
 
 /** Most senders that are remembered: more than a charter can have members. */

@@ -1,4 +1,4 @@
-import type { Member } from '../charter/charter.ts';
+import type { Member } from '../../membership/index.ts';
 import { maxGossipBytes } from '../limits.ts';
 import { connectAllUpTo } from '../peers/choose-neighbours.ts';
 import type { ChannelEvents, ChannelOptions, Channels } from '../types.ts';

@@ -1,7 +1,7 @@
 import type { TLSSocket } from 'node:tls';
 import type { Logger } from 'pino';
+import { shortErrorMessage, toError } from '../../base/index.ts';
 import { plain } from '../../codec/index.ts';
-import { errorOf, wordsOf } from '../error-text.ts';
 import { deadline } from '../requests/deadline.ts';
 import { FrameReader, FrameTooLargeError, lengthPrefix } from '../requests/frame-reader.ts';
 import type { ChannelEvents, ChannelOptions, Channels, Interaction } from '../types.ts';
@@ -193,9 +193,9 @@ class Channel {
     try {
       this.add(await open(this.#peer, limit.signal));
     } catch (error) {
-      log.debug({ peer: this.#peer, protocol, reason: wordsOf(error) }, 'could not open a channel');
+      log.debug({ peer: this.#peer, protocol, reason: shortErrorMessage(error) }, 'could not open a channel');
       // The peer may have opened one meanwhile.
-      if (this.#lines.length === 0) this.close(errorOf(error));
+      if (this.#lines.length === 0) this.close(toError(error));
     } finally {
       limit.clear();
     }
@@ -239,7 +239,7 @@ class Incoming {
       if (frames > 0 || isPaused) this.#inTime();
       if (this.#reader.isWithin && !isPaused) this.#late ??= setTimeout(() => this.#tooLate(), this.#frameTimeoutMs);
     } catch (error) {
-      this.#fail(errorOf(error), error instanceof FrameTooLargeError ? 'oversize' : 'malformed');
+      this.#fail(toError(error), error instanceof FrameTooLargeError ? 'oversize' : 'malformed');
     }
   }
 

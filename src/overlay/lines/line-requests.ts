@@ -1,5 +1,5 @@
+import { toError } from '../../base/index.ts';
 import { MalformedError } from '../../codec/index.ts';
-import { errorOf } from '../error-text.ts';
 import type { Answers } from '../requests/answer.ts';
 import type { Way } from '../requests/ask.ts';
 import { replyOverheadBytes } from '../requests/reply.ts';
@@ -73,7 +73,7 @@ export class LineRequests {
     const waiting = Promise.withResolvers<Uint8Array>();
     const asked = this.#asked.get(peer) ?? new Map<number, typeof waiting>();
     this.#asked.set(peer, asked.set(number, waiting));
-    const giveUp = () => waiting.reject(errorOf(signal.reason));
+    const giveUp = () => waiting.reject(toError(signal.reason));
     signal.addEventListener('abort', giveUp, { once: true });
     try {
       void this.#send(peer, [headOf(request, number), bytes], signal);

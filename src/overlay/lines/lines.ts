@@ -6,9 +6,9 @@ import type { Multiaddr } from '@multiformats/multiaddr';
 import type { Logger } from 'pino';
 import { z } from 'zod';
 import { listenHost } from '../../api/index.ts';
+import { shortErrorMessage, toError } from '../../base/index.ts';
 import { bytesUpTo, decodeChecked, encodeChecked } from '../../codec/index.ts';
 import { errorCode } from '../../disk/index.ts';
-import { errorOf, wordsOf } from '../error-text.ts';
 import { lineTimeoutMs, maxLineMessageBytes } from '../limits.ts';
 import { hostOf } from '../peers/membership.ts';
 import { Refusal } from '../requests/request-error.ts';
@@ -92,7 +92,10 @@ export class Lines {
     server.maxConnections = maxSockets;
     server.on('secureConnection', (line) => this.#arrived(line));
     server.on('tlsClientError', (error, socket) => {
-      this.#init.log.debug({ from: socket.remoteAddress, reason: wordsOf(error) }, 'handshake of a line failed');
+      this.#init.log.debug(
+        { from: socket.remoteAddress, reason: shortErrorMessage(error) },
+        'handshake of a line failed',
+      );
       socket.destroy();
     });
     const listen = async (on: number): Promise<void> => {
@@ -106,7 +109,7 @@ export class Lines {
       const { port: taken } = server.address() as AddressInfo;
       this.#init.log.warn({ wanted, taken }, 'the port for lines is in use, using another one');
     });
-    server.on('error', (error) => this.#init.log.warn({ reason: wordsOf(error) }, 'could not accept a line'));
+    server.on('error', (error) => this.#init.log.warn({ reason: shortErrorMessage(error) }, 'could not accept a line'));
     this.#server = server;
   }
 
@@ -151,7 +154,7 @@ export class Lines {
         this.#closed.delete(peer);
         return line;
       } catch (error) {
-        failures.push(`${host}:${port} (${wordsOf(error)})`);
+        failures.push(`${host}:${port} (${shortErrorMessage(error)})`);
       }
     }
     const reason = `could not open a line to ${failures.join(', ')}; check that validators can reach each other on this port`;
@@ -191,7 +194,7 @@ async function dial(
     // There is no certificate. Only the peer that issued the key knows it.
     checkServerIdentity: () => undefined,
   });
-  const giveUp = (): void => void line.destroy(errorOf(signal.reason));
+  const giveUp = (): void => void line.destroy(toError(signal.reason));
   signal.addEventListener('abort', giveUp, { once: true });
   try {
     await once(line, 'secureConnect');

@@ -1,10 +1,9 @@
 import type { Connection, Libp2pEvents } from '@libp2p/interface';
 import type { Logger } from 'pino';
-import type { Member } from '../charter/charter.ts';
+import type { Head, Member } from '../../membership/index.ts';
 import type { Interaction } from '../types.ts';
 import { MemberDialer } from './dial-members.ts';
 import { Greeter } from './greeter.ts';
-import type { Head } from './hello.ts';
 import type { OverlayNode } from './libp2p-node.ts';
 import { Liveness } from './liveness.ts';
 import { hostOf, type Membership } from './membership.ts';

@@ -2,8 +2,8 @@ import type { Connection } from '@libp2p/interface';
 import { peerIdFromString } from '@libp2p/peer-id';
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr';
 import type { Logger } from 'pino';
-import type { Member } from '../charter/charter.ts';
-import { wordsOf } from '../error-text.ts';
+import { shortErrorMessage } from '../../base/index.ts';
+import type { Member } from '../../membership/index.ts';
 import type { Greeter } from './greeter.ts';
 import type { OverlayNode } from './libp2p-node.ts';
 import { type Membership, peerOf } from './membership.ts';
@@ -71,7 +71,7 @@ export class MemberDialer {
         await node().peerStore.patch(peerIdFromString(peerId), { multiaddrs });
       } catch (error) {
         this.#remembered.delete(peerId);
-        log.debug({ peer: peerId, reason: wordsOf(error) }, 'could not update the address book');
+        log.debug({ peer: peerId, reason: shortErrorMessage(error) }, 'could not update the address book');
       }
     }
     if (this.#remembered.size <= members.length) return;

@@ -1,11 +1,12 @@
 import type { Connection } from '@libp2p/interface';
 import type { Logger } from 'pino';
-import { errorOf, wordsOf } from '../error-text.ts';
+import { shortErrorMessage, toError } from '../../base/index.ts';
+import { type Head, replaces } from '../../membership/index.ts';
 import { clockSkewWarningMs, helloTimeoutMs, maxHelloBytes } from '../limits.ts';
 import { ask, byStream } from '../requests/ask.ts';
 import { Refusal, RequestError } from '../requests/request-error.ts';
 import type { Interaction } from '../types.ts';
-import { decodeHello, encodeHello, type Head, type Hello, mismatch, replaces, wireVersions } from './hello.ts';
+import { decodeHello, encodeHello, type Hello, mismatch, wireVersions } from './hello.ts';
 
 export const helloProtocol = '/murmuration/hello/1.0.0';
 
@@ -78,9 +79,9 @@ export class Greeter {
     if (connection.direction === 'outbound') {
       this.#sayHello(connection).catch((error: unknown) => {
         const peer = connection.remotePeer.toString();
-        this.#init.log.debug({ peer, reason: wordsOf(error) }, 'hello failed, closing the connection');
+        this.#init.log.debug({ peer, reason: shortErrorMessage(error) }, 'hello failed, closing the connection');
         greeting.greeted.reject(error);
-        connection.abort(errorOf(error));
+        connection.abort(toError(error));
       });
     }
   }
@@ -113,7 +114,7 @@ export class Greeter {
       const connection = this.connectionTo(peer);
       if (connection === undefined) continue;
       this.#sayHello(connection).catch((error: unknown) => {
-        this.#init.log.debug({ peer, reason: wordsOf(error) }, 'could not announce the charter to a peer');
+        this.#init.log.debug({ peer, reason: shortErrorMessage(error) }, 'could not announce the charter to a peer');
       });
     }
   }
@@ -132,8 +133,11 @@ export class Greeter {
       (error: unknown) => {
         this.#probed.delete(connection);
         if (error instanceof RequestError && error.kind === 'refused') return;
-        this.#init.log.info({ peer, reason: wordsOf(error) }, 'a peer does not answer, closing the connection');
-        connection.abort(errorOf(error));
+        this.#init.log.info(
+          { peer, reason: shortErrorMessage(error) },
+          'a peer does not answer, closing the connection',
+        );
+        connection.abort(toError(error));
       },
     );
   }
@@ -155,7 +159,7 @@ export class Greeter {
     } catch (error) {
       this.#init.onInteraction(peer, 'malformed');
       this.#closeSoon(connection);
-      throw new Refusal('malformed', wordsOf(error));
+      throw new Refusal('malformed', shortErrorMessage(error));
     }
     const why = mismatch(mine, theirs);
     if (why !== undefined) {

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { decodeChecked, encodeChecked } from '../../codec/index.ts';
+import { cidText, count } from '../../membership/index.ts';
 import { maxHelloBytes } from '../limits.ts';
-import { cidText, count } from '../shapes.ts';
 
 /** The first message on a connection, and its reply. Sent again when the charter has changed. */
 export interface Hello {
@@ -47,19 +47,4 @@ export function mismatch(mine: Hello, theirs: Hello): { readonly code: string; r
     return { code: 'no-common-version', message: `this peer supports protocol versions ${mine.versions.join(', ')}` };
   }
   return undefined;
-}
-
-/** Identifies the charter that a peer obeys. */
-export interface Head {
-  readonly seq: number;
-  /** CID of the root, as text. */
-  readonly charter: string;
-}
-
-/**
- * Whether charter `a` replaces `b`: the higher number wins. An authority that was restored from a backup may sign two charters with the same
- * number. Then the greater CID wins, so that all peers choose the same one.
- */
-export function replaces(a: Head, b: Head | undefined): boolean {
-  return b === undefined || a.seq > b.seq || (a.seq === b.seq && a.charter > b.charter);
 }

@@ -1,6 +1,6 @@
 import type { ConnectionGater, PeerId } from '@libp2p/interface';
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr';
-import { type Charter, isCurrent, type Member } from '../charter/charter.ts';
+import { type Charter, isCurrent, type Member } from '../../membership/index.ts';
 
 /**
  * Decides which peers may connect: the members of the charter whose membership has not ended. Without a charter, nobody may.

@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
-import type { Member } from '../charter/charter.ts';
-import { wordsOf } from '../error-text.ts';
+import { shortErrorMessage } from '../../base/index.ts';
+import type { Member } from '../../membership/index.ts';
 import { backoffMs, type DialState, planDials, rankNeighbours, secondDialerDelayMs } from './choose-neighbours.ts';
 
 export interface PeerKeeperInit {
@@ -136,7 +136,12 @@ export class PeerKeeper {
       this.#failedInARow += 1;
       if (this.#failedInARow >= failuresToPause) this.#pausedUntil = now() + pauseMs;
       const wait = backoffMs(failures, random);
-      const about = { peer: member.peerId, name: member.name, addresses: member.addresses, reason: wordsOf(error) };
+      const about = {
+        peer: member.peerId,
+        name: member.name,
+        addresses: member.addresses,
+        reason: shortErrorMessage(error),
+      };
       if (failures + 1 === failuresToReport) log.info(about, 'cannot connect to a member, will keep trying');
       else log.debug({ ...about, waitMs: Math.round(wait) }, 'could not connect to a member, trying again');
       this.#states.set(member.peerId, { notBefore: now() + wait, dialing: false, failures: failures + 1 });

@@ -1,6 +1,6 @@
 import type { Connection, StreamHandler } from '@libp2p/interface';
 import type { Logger } from 'pino';
-import { errorOf, wordsOf } from '../error-text.ts';
+import { shortErrorMessage, toError } from '../../base/index.ts';
 import type { HandleOptions, Interaction } from '../types.ts';
 import { deadline } from './deadline.ts';
 import { readFrame, writeFrame } from './frame.ts';
@@ -54,7 +54,7 @@ export class Answers {
       await say(encodeReply(reply), limit.signal);
     } catch (error) {
       if (limit.expired) onInteraction(peer, 'timeout');
-      log.debug({ peer, protocol, reason: wordsOf(error) }, 'request not answered');
+      log.debug({ peer, protocol, reason: shortErrorMessage(error) }, 'request not answered');
       throw error;
     } finally {
       limit.clear();
@@ -80,7 +80,7 @@ export class Answers {
       if (signal.aborted) throw error;
       if (error instanceof Refusal) return refused(error.code, error.message);
       // The details go to our log. The peer learns only that the request failed.
-      log.warn({ peer, protocol, reason: wordsOf(error) }, 'request handler failed');
+      log.warn({ peer, protocol, reason: shortErrorMessage(error) }, 'request handler failed');
       return { kind: 'failed', message: 'the handler failed' };
     }
   }
@@ -110,7 +110,7 @@ export function answerStreams(
         say: (reply, signal) => writeFrame(stream, reply, signal),
       });
     } catch (error) {
-      stream.abort(errorOf(error));
+      stream.abort(toError(error));
     } finally {
       stream.removeEventListener('close', onClose);
     }

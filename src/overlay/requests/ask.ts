@@ -1,5 +1,5 @@
 import type { Connection, Stream } from '@libp2p/interface';
-import { errorOf, wordsOf } from '../error-text.ts';
+import { shortErrorMessage, toError } from '../../base/index.ts';
 import type { Interaction, RequestOptions } from '../types.ts';
 import { deadline } from './deadline.ts';
 import { readFrame, writeFrame } from './frame.ts';
@@ -49,9 +49,9 @@ export async function ask(question: Question): Promise<Uint8Array> {
     if (limit.signal.aborted) {
       // If the caller gave up, it is not the fault of the peer.
       if (limit.expired) onInteraction('timeout');
-      throw new RequestError('timeout', at, wordsOf(limit.signal.reason), error);
+      throw new RequestError('timeout', at, shortErrorMessage(limit.signal.reason), error);
     }
-    throw new RequestError('unreachable', at, wordsOf(error), error);
+    throw new RequestError('unreachable', at, shortErrorMessage(error), error);
   } finally {
     limit.clear();
   }
@@ -65,7 +65,7 @@ async function exchange(question: Question, signal: AbortSignal): Promise<Reply>
   } catch (error) {
     if (!(error instanceof FrameTooLargeError)) throw error;
     onInteraction('oversize');
-    throw new RequestError('too-large', { peer, protocol }, wordsOf(error), error);
+    throw new RequestError('too-large', { peer, protocol }, shortErrorMessage(error), error);
   }
   const reply = readReply(frame, question);
   if (reply.kind === 'ok' && reply.bytes.byteLength > options.maxReplyBytes) {
@@ -80,7 +80,7 @@ function readReply(frame: Uint8Array, { peer, protocol, onInteraction }: Questio
     return decodeReply(frame);
   } catch (error) {
     onInteraction('malformed');
-    throw new RequestError('remote', { peer, protocol }, `the reply is malformed: ${wordsOf(error)}`, error);
+    throw new RequestError('remote', { peer, protocol }, `the reply is malformed: ${shortErrorMessage(error)}`, error);
   }
 }
 
@@ -95,7 +95,7 @@ export function byStream(protocol: string, connection: (signal: AbortSignal) => 
       writeFrame(stream, bytes, signal).catch(() => undefined);
       return await reading;
     } catch (error) {
-      stream?.abort(errorOf(error));
+      stream?.abort(toError(error));
       throw error;
     }
   };

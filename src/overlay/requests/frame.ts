@@ -1,7 +1,7 @@
 import type { Stream, StreamCloseEvent, StreamMessageEvent } from '@libp2p/interface';
 import { Uint8ArrayList } from 'uint8arraylist';
+import { toError } from '../../base/index.ts';
 import { plain } from '../../codec/index.ts';
-import { errorOf } from '../error-text.ts';
 import { bodyOf, lengthPrefix } from './frame-reader.ts';
 
 /** The stream ended before the frame was complete, or it contained more than one frame. */
@@ -41,7 +41,7 @@ export function readFrame(stream: Stream, maxBytes: number, signal: AbortSignal)
         else if (kept.byteLength > body.to) fail(new FrameBrokenError('there is more data after the frame'));
         else settle(() => resolve(plain(kept.slice(body.from, body.to))));
       } catch (error) {
-        fail(errorOf(error));
+        fail(toError(error));
       }
     };
     // 'end' may have been emitted during protocol negotiation, before we listened.

@@ -1,6 +1,6 @@
 import type { Connection } from '@libp2p/interface';
 import type { Logger } from 'pino';
-import { wordsOf } from '../error-text.ts';
+import { shortErrorMessage } from '../../base/index.ts';
 import type { OverlayNode } from '../peers/libp2p-node.ts';
 import type { HandleOptions, Interaction } from '../types.ts';
 import { Answers, answerStreams, maxStreams } from './answer.ts';
@@ -39,7 +39,7 @@ export class Protocols {
     this.#served.set(protocol, served);
     if (this.#node !== undefined) {
       this.#register(this.#node, protocol, served).catch((error: unknown) => {
-        this.#init.log.error({ protocol, reason: wordsOf(error) }, 'could not register a protocol');
+        this.#init.log.error({ protocol, reason: shortErrorMessage(error) }, 'could not register a protocol');
       });
     }
     return served.answers;

@@ -1,6 +1,7 @@
 import { open } from 'node:fs/promises';
 import { z } from 'zod';
-import { errorCode, oneAtATime } from '../../disk/index.ts';
+import { oneAtATime } from '../../base/index.ts';
+import { errorCode } from '../../disk/index.ts';
 
 /** Kubernetes keeps 4096 bytes of what a container leaves behind. Of more models, those voted on last are named. */
 const MOST_MODELS = 50;

@@ -1,5 +1,5 @@
 import { secp256k1 } from '@noble/curves/secp256k1.js';
-import { oneAtATime } from '../../disk/index.ts';
+import { errorMessage, oneAtATime } from '../../base/index.ts';
 import { type Vote, verifyVote, voteDigest } from '../votes/vote.ts';
 import type { Pkcs11Description } from './key-description.ts';
 import type { PinGuard } from './pin-guard.ts';
@@ -184,5 +184,4 @@ function withLowS(bytes: Uint8Array): Uint8Array {
   return new secp256k1.Signature(r, secp256k1.Point.Fn.neg(s)).toBytes('compact');
 }
 
-const textOf = (error: unknown): string =>
-  (error instanceof Error ? error.message.split('\n')[0] : String(error)) ?? '';
+const textOf = (error: unknown): string => errorMessage(error).split('\n')[0] ?? '';

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
-import { type Disk, errorCode, oneAtATime, realDisk, syncFolder, writeSynced } from '../../disk/index.ts';
+import { oneAtATime } from '../../base/index.ts';
+import { type Disk, errorCode, realDisk, syncFolder, writeSynced } from '../../disk/index.ts';
 import {
   DoubleVoteError,
   type Intent,

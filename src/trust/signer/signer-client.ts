@@ -1,5 +1,6 @@
 import { Client } from 'undici';
 import type { z } from 'zod';
+import { errorMessage } from '../../base/index.ts';
 import { type Vote, verifyVote } from '../votes/vote.ts';
 import {
   historyReplySchema,
@@ -114,7 +115,7 @@ export class SignerClient {
       json = await answer.body.json();
     } catch (cause) {
       signal?.throwIfAborted();
-      throw new SignerUnavailableError(this.#socket, cause instanceof Error ? cause.message : String(cause), { cause });
+      throw new SignerUnavailableError(this.#socket, errorMessage(cause), { cause });
     }
     if (status === 200) {
       const reply = schema.safeParse(json);

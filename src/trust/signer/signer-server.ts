@@ -1,4 +1,5 @@
 import Fastify, { type FastifyBaseLogger, type FastifyInstance, type FastifyReply, LogController } from 'fastify';
+import { errorMessage } from '../../base/index.ts';
 import type { Vote } from '../votes/vote.ts';
 import type { ProtectionStore } from './protection.ts';
 import { DoubleVoteError, ProtectionTakenError, TooFarError } from './protection-errors.ts';
@@ -112,7 +113,7 @@ export function signerServer({ signing, log, onVote }: SignerServerOptions): Fas
       }
       log.error({ err: error, model: vote.model, age: vote.age }, 'could not record a vote, so it was not signed');
       if (error instanceof ProtectionTakenError) return refuse(reply, 'ProtectionTaken', error.message);
-      const message = error instanceof Error ? error.message : String(error);
+      const message = errorMessage(error);
       return refuse(reply, 'ProtectionFailed', `the vote could not be recorded, so it was not signed: ${message}`);
     }
   });

@@ -3,6 +3,7 @@ import { createConnection } from 'node:net';
 import { dirname } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import type { FastifyBaseLogger } from 'fastify';
+import { errorMessage } from '../../base/index.ts';
 import { errorCode, realDisk, removeIfThere } from '../../disk/index.ts';
 import type { Vote } from '../votes/vote.ts';
 import { LastVotes } from './last-votes.ts';
@@ -181,7 +182,7 @@ function explain(error: unknown, keyFile: string): string {
   if (error instanceof MalformedKeyError) return error.message;
   if (errorCode(error) === 'ENOENT' && error instanceof Error && 'path' in error && error.path === keyFile)
     return `there is no stake key file ${keyFile}; mount the Secret that holds it`;
-  return error instanceof Error ? error.message : String(error);
+  return errorMessage(error);
 }
 
 /** Removes a socket file that a crash left behind. Throws when another signer answers on it. */

@@ -1,4 +1,5 @@
 import { Client } from 'undici';
+import { errorMessage } from '../../base/index.ts';
 import { errorCode } from '../../disk/index.ts';
 import { type Vote, verifyVote, votePreimage } from '../votes/vote.ts';
 import type { Web3SignerDescription } from './key-description.ts';
@@ -32,7 +33,7 @@ export function web3Signer(description: Web3SignerDescription, timeoutMs = 4_000
       });
       return { status: answer.statusCode, text: await beginningOf(answer.body) };
     } catch (cause) {
-      const why = plainText(cause instanceof Error ? cause.message : String(cause));
+      const why = plainText(errorMessage(cause));
       const fix = /CERT|SSL|TLS|SIGNATURE/.test(errorCode(cause) ?? '')
         ? 'check ca, cert and key in the Secret, and its --tls-known-clients-file'
         : 'check that it runs and can be reached; it listens only on localhost without --http-listen-host';

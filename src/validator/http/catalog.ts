@@ -1,6 +1,7 @@
 import type { BufferMap, Holding, Holdings } from '../../chunks/index.ts';
 import type { ModelInput } from '../../learning/index.ts';
-import type { CertifiedReport, Charter, CharterModel, Member } from '../../overlay/index.ts';
+import type { Charter, CharterModel, Member } from '../../membership/index.ts';
+import type { CertifiedReport } from '../../overlay/index.ts';
 import { type Certificate, type ShownCertificate, showCertificate, type VotingSet } from '../../trust/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import type { Neighbours } from '../neighbours.ts';

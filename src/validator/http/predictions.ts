@@ -1,6 +1,7 @@
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import { z } from 'zod';
-import { BadInputError, type Instance, LearnerStoppedError, TrainingDivergedError } from '../../learning/index.ts';
+import { BadInputError, type Instance } from '../../data/index.ts';
+import { LearnerStoppedError, TrainingDivergedError } from '../../learning/index.ts';
 import { refuse } from './json-server.ts';
 import { flattened } from './tensors.ts';
 

@@ -1,4 +1,4 @@
-import type { DataProgress } from '../../learning/index.ts';
+import type { DataProgress } from '../../data/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import type { ServedModel } from './predictions.ts';
 

@@ -1,4 +1,4 @@
-import { BadInputError } from '../../learning/index.ts';
+import { BadInputError } from '../../data/index.ts';
 
 /** Dimensions of the largest tensor that is accepted. */
 const MAX_DIMENSIONS = 6;

@@ -1,4 +1,4 @@
-import { DataError } from '../../learning/index.ts';
+import { DataError } from '../../data/index.ts';
 
 const second = 1000;
 /** How often the files are looked at, */

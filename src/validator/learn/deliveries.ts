@@ -1,4 +1,5 @@
 import { REASONS } from '../../api/index.ts';
+import { errorMessage } from '../../base/index.ts';
 import type { Problems } from '../problems.ts';
 
 /** After how long without an accepted model this is reported. Neighbours restart faster than that. */
@@ -42,7 +43,7 @@ export class Deliveries {
     this.#since ??= monotonic();
     const seconds = Math.round((monotonic() - this.#since) / 1000);
     if (seconds * 1000 < ALONE_MS) return;
-    const why = error instanceof Error ? error.message : String(error);
+    const why = errorMessage(error);
     const message = `No other validator has accepted model ${model.name} from this one for ${seconds} s, so it learns alone: ${why}`;
     problems.set(this.#place, { reason: REASONS.LearnsAlone, message });
   }

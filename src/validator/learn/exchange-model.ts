@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
 import { createRouting, type Learner, type MergeOutcome, STEADY, TokenAccount } from '../../learning/index.ts';
-import type { CharterModel } from '../../overlay/index.ts';
+import type { CharterModel } from '../../membership/index.ts';
 import type { ValidatorMetrics } from '../report/metrics.ts';
 import type { Deliveries } from './deliveries.ts';
 import { ExchangeLoop } from './exchange-loop.ts';

@@ -1,5 +1,5 @@
 import { EnvHttpProxyAgent, interceptors, request } from 'undici';
-import type { FetchLike } from '../../learning/index.ts';
+import type { FetchLike } from '../../data/index.ts';
 
 const MAX_REDIRECTS = 10;
 

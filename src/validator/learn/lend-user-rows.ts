@@ -1,11 +1,6 @@
 import type { Logger } from 'pino';
-import {
-  BadInputError,
-  type Learner,
-  LearnerStoppedError,
-  type LentRows,
-  TrainingDivergedError,
-} from '../../learning/index.ts';
+import { BadInputError } from '../../data/index.ts';
+import { type Learner, LearnerStoppedError, type LentRows, TrainingDivergedError } from '../../learning/index.ts';
 
 /** Rows that users have sent for a model. */
 export interface UserRowsSource {

@@ -1,14 +1,9 @@
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import {
-  DataError,
-  dataMark,
-  loadData,
-  loadStart,
-  type OnDataProgress,
-  type SourceContext,
-} from '../../learning/index.ts';
-import type { CharterModel } from '../../overlay/index.ts';
+import { errorMessage } from '../../base/index.ts';
+import { DataError, dataMark, loadData, type OnDataProgress, type SourceContext } from '../../data/index.ts';
+import { loadStart } from '../../learning/index.ts';
+import type { CharterModel } from '../../membership/index.ts';
 import type { ValidatorOptions } from '../start/options.ts';
 import { DataWatch } from './data-watch.ts';
 import { type Environment, type FileFetcher, fileFetcher } from './fetch-file.ts';
@@ -69,7 +64,7 @@ function openFetcher(env: Environment | undefined): FileFetcher {
   try {
     return fileFetcher(env);
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
+    const why = errorMessage(error);
     throw new DataError('DataUnreachable', `Data cannot be downloaded: ${why}. Fix it in podTemplate.`);
   }
 }

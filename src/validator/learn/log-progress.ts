@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import type { DataProgress, OnDataProgress } from '../../learning/index.ts';
+import type { DataProgress, OnDataProgress } from '../../data/index.ts';
 
 const EVERY_MILLISECONDS = 10_000;
 

@@ -1,20 +1,17 @@
 import type { Logger } from 'pino';
 import { REASONS } from '../../api/index.ts';
+import { DataError, type DataProgress, ModelError, type OnDataProgress, type PartitionSlot } from '../../data/index.ts';
 import {
   type BackendName,
   BackendUnavailableError,
   type CheckpointStore,
-  DataError,
-  type DataProgress,
   type Learner,
   LearnerStoppedError,
-  ModelError,
-  type OnDataProgress,
-  type PartitionSlot,
   type Snapshot,
   TrainingDivergedError,
 } from '../../learning/index.ts';
-import type { CharterModel, ModelReport, ProblemReport } from '../../overlay/index.ts';
+import type { CharterModel } from '../../membership/index.ts';
+import type { ModelReport, ProblemReport } from '../../overlay/index.ts';
 import type { Problems } from '../problems.ts';
 import { type DataWatch, LOOK_MILLISECONDS } from './data-watch.ts';
 import { Deliveries } from './deliveries.ts';

@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
-import type { PartitionSlot } from '../../learning/index.ts';
-import type { CharterModel } from '../../overlay/index.ts';
+import type { PartitionSlot } from '../../data/index.ts';
+import type { CharterModel } from '../../membership/index.ts';
 import type { ModelTask } from './model-task.ts';
 
 /** The part of a task that is used here. */

@@ -1,6 +1,7 @@
 import type { Logger } from 'pino';
 import { judgeTarget, type Standing } from '../../api/index.ts';
-import type { CharterModel, ModelReport, Report } from '../../overlay/index.ts';
+import type { CharterModel } from '../../membership/index.ts';
+import type { ModelReport, Report } from '../../overlay/index.ts';
 import type { ModelTask } from './model-task.ts';
 import type { SameData } from './same-data.ts';
 

@@ -1,6 +1,7 @@
 import { LABELS } from '../../api/index.ts';
-import { DataError } from '../../learning/index.ts';
-import type { CharterModel, ModelReport } from '../../overlay/index.ts';
+import { DataError } from '../../data/index.ts';
+import type { CharterModel } from '../../membership/index.ts';
+import type { ModelReport } from '../../overlay/index.ts';
 import { type DataWatch, LOOK_MILLISECONDS } from './data-watch.ts';
 import type { LoadedData } from './start-learner.ts';
 

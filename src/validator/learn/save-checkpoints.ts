@@ -1,5 +1,6 @@
 import type { Logger } from 'pino';
 import { REASONS } from '../../api/index.ts';
+import { errorMessage } from '../../base/index.ts';
 import { isVolumeFull } from '../../disk/index.ts';
 import {
   type CheckpointStore,
@@ -8,7 +9,7 @@ import {
   type Learner,
   type Snapshot,
 } from '../../learning/index.ts';
-import type { CharterModel } from '../../overlay/index.ts';
+import type { CharterModel } from '../../membership/index.ts';
 import type { Problems } from '../problems.ts';
 import type { ValidatorMetrics } from '../report/metrics.ts';
 
@@ -79,7 +80,7 @@ export class CheckpointSaver {
     const { log, problems } = this.#parts;
     if (this.#failed === 0) log.error({ age, err: error }, 'could not save a checkpoint; learning goes on');
     this.#failed += 1;
-    const why = error instanceof Error ? error.message : String(error);
+    const why = errorMessage(error);
     const isFull = isVolumeFull(error);
     problems.set(this.#place, {
       reason: isFull ? REASONS.VolumeFull : REASONS.CheckpointFailed,

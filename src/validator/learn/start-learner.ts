@@ -1,17 +1,14 @@
 import type { Logger } from 'pino';
+import { type DataFile, ModelError, type OnDataProgress, type PartitionSlot } from '../../data/index.ts';
 import {
   type BackendName,
   CheckpointsUnusableError,
-  type DataFile,
   type Learner,
   type LearnerInit,
-  ModelError,
-  type OnDataProgress,
-  type PartitionSlot,
   type Snapshot,
   type StartModel,
 } from '../../learning/index.ts';
-import type { CharterModel } from '../../overlay/index.ts';
+import type { CharterModel } from '../../membership/index.ts';
 
 /** The data files of a model, as stored. */
 export interface LoadedData {

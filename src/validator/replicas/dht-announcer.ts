@@ -1,5 +1,6 @@
 import { type ChunkStore, type Holding, type Holdings, shardRange } from '../../chunks/index.ts';
-import { type Member, maxProvidedKeys, type Overlay, type Placement, providerKey } from '../../overlay/index.ts';
+import type { Member, Placement } from '../../membership/index.ts';
+import { maxProvidedKeys, type Overlay, providerKey } from '../../overlay/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import type { Versions } from '../versions/versions.ts';
 import { pinnedVersions } from './placement.ts';

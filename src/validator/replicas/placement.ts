@@ -1,5 +1,5 @@
 import { type BufferMap, shardRange } from '../../chunks/index.ts';
-import type { Charter, Placement } from '../../overlay/index.ts';
+import type { Charter, Placement } from '../../membership/index.ts';
 
 /** A version whose chunks may be placed. */
 export interface PlacedVersion {

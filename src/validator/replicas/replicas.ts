@@ -10,7 +10,7 @@ import {
   parseBlockCid,
   planRetention,
 } from '../../chunks/index.ts';
-import type { Charter } from '../../overlay/index.ts';
+import type { Charter } from '../../membership/index.ts';
 import type { Neighbours } from '../neighbours.ts';
 import type { Problems } from '../problems.ts';
 import { assignedChunks, notYetElsewhere, pinnedVersions } from './placement.ts';

@@ -1,4 +1,5 @@
-import { type Charter, reportLimits } from '../../overlay/index.ts';
+import type { Charter } from '../../membership/index.ts';
+import { reportLimits } from '../../overlay/index.ts';
 import {
   EvidenceInbox,
   type EvidenceStore,

@@ -1,5 +1,5 @@
 import type { ChunkStore, Swarm } from '../../chunks/index.ts';
-import type { Member } from '../../overlay/index.ts';
+import type { Member } from '../../membership/index.ts';
 import type { Replicas } from '../replicas/replicas.ts';
 import type { UserRows } from '../users/index.ts';
 import type { ValidatorMetrics } from './metrics.ts';

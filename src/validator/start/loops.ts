@@ -1,4 +1,4 @@
-import { decodeSignedCharter } from '../../overlay/index.ts';
+import { decodeSignedCharter } from '../../membership/index.ts';
 import type { Learning } from '../learn/build-learning.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
 import type { DhtAnnouncer } from '../replicas/dht-announcer.ts';

@@ -1,3 +1,5 @@
+import { errorMessage } from '../../base/index.ts';
+
 /** A validator could not start. The message says what was tried, why it failed and what to do. */
 export class StartError extends Error {
   override readonly name = 'StartError';
@@ -23,5 +25,5 @@ function reasonOf(error: unknown): string {
     const line = at.message.split('\n').find((words) => /\bE[A-Z]{3,}\b/.test(words));
     if (line !== undefined) return line.trim();
   }
-  return error instanceof Error ? error.message : String(error);
+  return errorMessage(error);
 }

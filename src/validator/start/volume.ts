@@ -1,7 +1,7 @@
 import { mkdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { ChunkStore } from '../../chunks/index.ts';
-import { type CharterStore, fileCharterStore } from '../../overlay/index.ts';
+import { type CharterStore, fileCharterStore } from '../../membership/index.ts';
 import { EvidenceStore, type ReputationBook } from '../../trust/index.ts';
 import { loadReputation } from '../report/reputation-file.ts';
 import { CertificateStore } from '../versions/certificates.ts';

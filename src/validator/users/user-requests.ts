@@ -2,7 +2,8 @@ import type { Logger } from 'pino';
 import type { ModelUsers } from '../../api/index.ts';
 import { MalformedError } from '../../codec/index.ts';
 import type { Learner, ModelInput } from '../../learning/index.ts';
-import { type CharterModel, isCurrent, type Member, type Overlay, Refusal } from '../../overlay/index.ts';
+import { type CharterModel, isCurrent, type Member } from '../../membership/index.ts';
+import { type Overlay, Refusal } from '../../overlay/index.ts';
 import {
   MAX_USER_PAYLOAD_BYTES,
   MAX_USER_REQUEST_BYTES,

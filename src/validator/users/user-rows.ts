@@ -3,11 +3,13 @@ import path from 'node:path';
 import type { Logger } from 'pino';
 import { z } from 'zod';
 import type { ModelUsers } from '../../api/index.ts';
+import { oneAtATime } from '../../base/index.ts';
 import { decodeChecked, encode } from '../../codec/index.ts';
-import { type Disk, isVolumeFull, namesIn, oneAtATime, removeIfThere, replaceFile } from '../../disk/index.ts';
-import { BadInputError, type LentRows } from '../../learning/index.ts';
-import { type Charter, type CharterModel, currentMembers, Refusal } from '../../overlay/index.ts';
-import { count, peerIdText, uidText } from '../../overlay/shapes.ts';
+import { BadInputError } from '../../data/index.ts';
+import { type Disk, isVolumeFull, namesIn, removeIfThere, replaceFile } from '../../disk/index.ts';
+import type { LentRows } from '../../learning/index.ts';
+import { type Charter, type CharterModel, count, currentMembers, peerIdText, uidText } from '../../membership/index.ts';
+import { Refusal } from '../../overlay/index.ts';
 import {
   type DataTaken,
   decodeRows,

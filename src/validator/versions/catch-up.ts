@@ -1,7 +1,8 @@
 import type { Logger } from 'pino';
 import { FetchStalledError } from '../../chunks/index.ts';
 import type { Snapshot } from '../../learning/index.ts';
-import { type CharterModel, isVouchedFor, type Overlay } from '../../overlay/index.ts';
+import { type CharterModel, isVouchedFor } from '../../membership/index.ts';
+import type { Overlay } from '../../overlay/index.ts';
 import {
   type Certificate,
   type CertifyingMember,

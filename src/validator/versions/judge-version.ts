@@ -1,8 +1,9 @@
 import type { Logger } from 'pino';
 import { FetchStalledError, type Manifest, WrongBytesError } from '../../chunks/index.ts';
 import { MalformedError } from '../../codec/index.ts';
-import { type Learner, ModelError, type Snapshot } from '../../learning/index.ts';
-import type { CharterModel } from '../../overlay/index.ts';
+import { ModelError } from '../../data/index.ts';
+import type { Learner, Snapshot } from '../../learning/index.ts';
+import type { CharterModel } from '../../membership/index.ts';
 import type { Proposal, Verdict } from '../../trust/index.ts';
 
 /**

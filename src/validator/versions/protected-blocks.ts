@@ -1,4 +1,4 @@
-import { dropOldest } from '../../codec/index.ts';
+import { dropOldest } from '../../base/index.ts';
 
 /**
  * Ages of a model whose blocks are protected at a time, more than there are open votes. Nothing reports that a vote was given

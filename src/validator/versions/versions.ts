@@ -11,7 +11,8 @@ import {
 } from '../../chunks/index.ts';
 import { MalformedError } from '../../codec/index.ts';
 import type { Snapshot } from '../../learning/index.ts';
-import type { CharterModel, Overlay } from '../../overlay/index.ts';
+import type { CharterModel } from '../../membership/index.ts';
+import type { Overlay } from '../../overlay/index.ts';
 import {
   type Certificate,
   Certifier,

@@ -1,4 +1,5 @@
-import type { Member, Report } from '../../overlay/index.ts';
+import type { Member } from '../../membership/index.ts';
+import type { Report } from '../../overlay/index.ts';
 import { believable, cappedWeights, weightOf } from '../../trust/index.ts';
 
 export interface VoteFloorParts {

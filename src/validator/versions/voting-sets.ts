@@ -3,7 +3,8 @@ import type { Logger } from 'pino';
 import { SET_FILE } from '../../api/index.ts';
 import { MalformedError } from '../../codec/index.ts';
 import { type Disk, namesIn, readIfThere, removeIfThere, replaceFile } from '../../disk/index.ts';
-import { type Charter, type Overlay, votingRuleAt } from '../../overlay/index.ts';
+import { type Charter, votingRuleAt } from '../../membership/index.ts';
+import type { Overlay } from '../../overlay/index.ts';
 import {
   answerVotingSet,
   decodeVotingSetReply,

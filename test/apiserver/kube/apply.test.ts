@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { silent, systemClock } from '../../../src/base/index.ts';
 import {
   Applier,
   ApplyMemory,
@@ -16,8 +17,6 @@ import {
   Secret,
   Service,
   Store,
-  silent,
-  systemClock,
 } from '../../../src/kube/index.ts';
 import { patient } from '../../pace.ts';
 import { apiServer } from '../harness.ts';

@@ -1,5 +1,6 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { Caches, Client, ConfigMap, silent, systemClock } from '../../../src/kube/index.ts';
+import { silent, systemClock } from '../../../src/base/index.ts';
+import { Caches, Client, ConfigMap } from '../../../src/kube/index.ts';
 import { patient } from '../../pace.ts';
 import { apiServer } from '../harness.ts';
 import { eventually } from './eventually.ts';

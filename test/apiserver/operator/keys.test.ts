@@ -10,8 +10,8 @@ import {
   Secret,
   Service,
 } from '../../../src/kube/index.ts';
+import { generateIdentity } from '../../../src/membership/index.ts';
 import { StakeKeyReservation, ValidatorFleet, ValidatorNode } from '../../../src/operator/kinds.ts';
-import { generateIdentity } from '../../../src/overlay/index.ts';
 import { generateStakeKey } from '../../../src/trust/index.ts';
 import { fleet, has, node, type Stage, setStage, untilSettled } from './stage.ts';
 

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { MODEL_CONDITIONS, SHARD_CONDITIONS } from '../../../src/api/index.ts';
 import { ConfigMap, Event, Secret } from '../../../src/kube/index.ts';
+import { type Charter, decodeSignedCharter, openCharter } from '../../../src/membership/index.ts';
 import { Model, ModelShard, ValidatorFleet, ValidatorNode } from '../../../src/operator/kinds.ts';
-import { type Charter, decodeSignedCharter, openCharter } from '../../../src/overlay/index.ts';
 import type { Said } from './overlay.ts';
 import { fleet, has, model, type Stage, setStage, untilSettled } from './stage.ts';
 

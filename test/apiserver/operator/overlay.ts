@@ -1,13 +1,5 @@
-import {
-  type Channels,
-  type Charter,
-  type Overlay,
-  type OverlayInit,
-  openCharter,
-  type Report,
-  type Spoken,
-  type Topic,
-} from '../../../src/overlay/index.ts';
+import { type Charter, openCharter } from '../../../src/membership/index.ts';
+import type { Channels, Overlay, OverlayInit, Report, Spoken, Topic } from '../../../src/overlay/index.ts';
 
 /** The report of a simulated validator. Missing fields get defaults. */
 export type Said = Partial<Omit<Report, 'v' | 'node' | 'at'>>;

@@ -1,7 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, describe, expect, it } from 'vitest';
 import { findCondition, MODEL_CONDITIONS } from '../../../src/api/index.ts';
-import { type Clock, Event, Node, Pod, PodDisruptionBudget } from '../../../src/kube/index.ts';
+import type { Clock } from '../../../src/base/index.ts';
+import { Event, Node, Pod, PodDisruptionBudget } from '../../../src/kube/index.ts';
 import { Model, ModelShard, ValidatorNode } from '../../../src/operator/kinds.ts';
 import { LISTEN_MS } from '../../../src/operator/network/validator-reports.ts';
 import { isPodReady } from '../../../src/operator/node/pod-state.ts';

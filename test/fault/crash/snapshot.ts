@@ -1,8 +1,8 @@
 import { AUTHORITY_RECORD, CHARTER_FILE, RECORD_FIELDS } from '../../../src/api/index.ts';
 import { type Client, ConfigMap, type Existing, type KubeObject, Secret } from '../../../src/kube/index.ts';
+import { type Charter, decodeSignedCharter, openCharter } from '../../../src/membership/index.ts';
 import { StakeKeyReservation } from '../../../src/operator/kinds.ts';
 import { canonical } from '../../../src/operator/reconcile/digest.ts';
-import { type Charter, decodeSignedCharter, openCharter } from '../../../src/overlay/index.ts';
 import { NAMESPACED } from '../operator-kinds.ts';
 
 /** The objects that the operator creates or changes, by kind and name, without values that differ between runs. */

@@ -1,5 +1,5 @@
-import { parseQuantity, REASONS, ValidatorFleetSpec } from '../../../src/api/index.ts';
-import { sameQuantity } from '../../../src/kube/index.ts';
+import { REASONS, ValidatorFleetSpec } from '../../../src/api/index.ts';
+import { parseQuantity, sameQuantity } from '../../../src/base/index.ts';
 import type { Any } from './cluster.ts';
 import type { Snapshot } from './snapshot.ts';
 

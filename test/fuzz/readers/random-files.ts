@@ -1,8 +1,8 @@
 /** Small valid files of all formats, with random changes. */
 import { createHash } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
-import { idx, npy, npyOfTexts, png, rarePng, tar, zip } from '../../unit/learning/data/data-files.ts';
-import { jpeg } from '../../unit/learning/data/images/jpeg-files.ts';
+import { idx, npy, npyOfTexts, png, rarePng, tar, zip } from '../../unit/data/data-files.ts';
+import { jpeg } from '../../unit/data/images/jpeg-files.ts';
 import { type Draw, mutated, mutatedPng, mutatedTar, oneOf } from './mutations.ts';
 import type { Input } from './timed-reader.ts';
 

@@ -1,6 +1,6 @@
 import { type ChildProcess, fork } from 'node:child_process';
-import type { DataLimits } from '../../../src/learning/data/files/limits.ts';
-import type { TableSpec } from '../../../src/learning/data/tables.ts';
+import type { DataLimits } from '../../../src/data/files/limits.ts';
+import type { TableSpec } from '../../../src/data/tables.ts';
 
 /** A data file, and how to read it. */
 export interface Input {

@@ -2,6 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
+import { seeded } from '../../../src/base/random.ts';
 import {
   type BuiltVersion,
   buildVersion,
@@ -9,7 +10,6 @@ import {
   type ChunkStore,
   type Clock,
 } from '../../../src/chunks/index.ts';
-import { seeded } from '../../../src/learning/random.ts';
 
 export { seeded };
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { oneAtATime } from '../../../src/disk/index.ts';
+import { oneAtATime } from '../../../src/base/index.ts';
 
 describe('one at a time', () => {
   it('starts a task when all earlier ones have ended, and reports an error only to its caller', async () => {

@@ -1,4 +1,4 @@
-import type { Clock } from '../../../src/kube/index.ts';
+import type { Clock } from '../../../src/base/index.ts';
 
 /** A clock that stands still until it is moved. */
 export class StillClock implements Clock {

@@ -1,21 +1,16 @@
 import { readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { ModelSpec } from '../../../src/api/index.ts';
-import type { Dataset } from '../../../src/learning/data/dataset.ts';
-import { memorySource } from '../../../src/learning/data/files/byte-source.ts';
-import { DEFAULT_DATA_LIMITS } from '../../../src/learning/data/files/limits.ts';
-import { readCsv } from '../../../src/learning/data/text/csv.ts';
+import { seeded } from '../../../src/base/random.ts';
+import type { Dataset } from '../../../src/data/dataset.ts';
+import { memorySource } from '../../../src/data/files/byte-source.ts';
+import type { DataFile } from '../../../src/data/files/data-file.ts';
+import { DEFAULT_DATA_LIMITS } from '../../../src/data/files/limits.ts';
+import type { PartitionSlot } from '../../../src/data/split.ts';
+import { readCsv } from '../../../src/data/text/csv.ts';
 import { type Backend, loadBackend } from '../../../src/learning/model/backend.ts';
-import { seeded } from '../../../src/learning/random.ts';
 import type { LearnableModelSpec } from '../../../src/learning/spec.ts';
-import type {
-  BackendName,
-  DataFile,
-  ModelInput,
-  PartitionSlot,
-  Snapshot,
-  StartModel,
-} from '../../../src/learning/types.ts';
+import type { BackendName, ModelInput, Snapshot, StartModel } from '../../../src/learning/types.ts';
 import { Engine } from '../../../src/learning/worker/engine.ts';
 
 /** Bundled data sets, as stored. */

@@ -6,10 +6,10 @@ import {
   ValidatorFleet,
   ValidatorNode,
 } from '../../../src/api/index.ts';
+import { deepEqual } from '../../../src/base/index.ts';
 import {
   type AnyKind,
   controllerOf,
-  deepEqual,
   type Existing,
   type KubeObject,
   type Node,

@@ -3,15 +3,13 @@ import { vi } from 'vitest';
 import {
   type Charter,
   type CharterStore,
-  createOverlay,
   generateIdentity,
   type Member,
   memoryCharterStore,
-  type Overlay,
-  type Report,
   type SignedCharter,
   signCharter,
-} from '../../../src/overlay/index.ts';
+} from '../../../src/membership/index.ts';
+import { createOverlay, type Overlay, type Report } from '../../../src/overlay/index.ts';
 import { patient } from '../../pace.ts';
 
 /** Real peers over real TCP on loopback, in this process, and an authority that signs their charters. */

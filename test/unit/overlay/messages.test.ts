@@ -2,8 +2,10 @@ import * as dagCbor from '@ipld/dag-cbor';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MalformedError } from '../../../src/codec/index.ts';
-import { decodeReport, encodeReport, generateIdentity, type Report, reportLimits } from '../../../src/overlay/index.ts';
-import { decodeHello, encodeHello, mismatch, replaces } from '../../../src/overlay/peers/hello.ts';
+import { replaces } from '../../../src/membership/charter.ts';
+import { generateIdentity } from '../../../src/membership/index.ts';
+import { decodeReport, encodeReport, type Report, reportLimits } from '../../../src/overlay/index.ts';
+import { decodeHello, encodeHello, mismatch } from '../../../src/overlay/peers/hello.ts';
 import { decodeReply, encodeReply } from '../../../src/overlay/requests/reply.ts';
 import { report } from './fleet.ts';
 

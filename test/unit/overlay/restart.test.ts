@@ -2,14 +2,8 @@ import { mkdtemp, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import {
-  createOverlay,
-  encodeReport,
-  fileCharterStore,
-  generateIdentity,
-  memoryCharterStore,
-  type Overlay,
-} from '../../../src/overlay/index.ts';
+import { fileCharterStore, generateIdentity, memoryCharterStore } from '../../../src/membership/index.ts';
+import { createOverlay, encodeReport, type Overlay } from '../../../src/overlay/index.ts';
 import { allConnected, eventually, Fleet, log, network, report } from './fleet.ts';
 
 let fleet: Fleet;

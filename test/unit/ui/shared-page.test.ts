@@ -1,7 +1,7 @@
 import type { FastifyInstance } from 'fastify';
 import { request } from 'undici';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { silent, systemClock } from '../../../src/kube/index.ts';
+import { silent, systemClock } from '../../../src/base/index.ts';
 import { Broadcast } from '../../../src/ui/broadcast.ts';
 import { Sessions } from '../../../src/ui/sessions.ts';
 import { sharedPage } from '../../../src/ui/shared-page.ts';

@@ -1,5 +1,5 @@
 import { beforeEach, expect, it } from 'vitest';
-import { silent } from '../../../src/kube/index.ts';
+import { silent } from '../../../src/base/index.ts';
 import { Broadcast } from '../../../src/ui/broadcast.ts';
 import { type Seat, Watches } from '../../../src/ui/watches.ts';
 import { StillClock } from '../kube/clock.ts';

@@ -2,20 +2,15 @@ import { tmpdir } from 'node:os';
 import { pino } from 'pino';
 import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { ModelSpec } from '../../../src/api/index.ts';
-import { DEFAULT_DATA_LIMITS } from '../../../src/learning/data/files/limits.ts';
-import { prepareData } from '../../../src/learning/data/tables.ts';
-import {
-  type Dataset,
-  type Learner,
-  type LearnerInit,
-  readTable,
-  type TableSchema,
-  TrainingDivergedError,
-} from '../../../src/learning/index.ts';
-import { type CharterModel, generateIdentity, Refusal, RequestError } from '../../../src/overlay/index.ts';
+import { DEFAULT_DATA_LIMITS } from '../../../src/data/files/limits.ts';
+import { type Dataset, readTable, type TableSchema } from '../../../src/data/index.ts';
+import { prepareData } from '../../../src/data/tables.ts';
+import { type Learner, type LearnerInit, TrainingDivergedError } from '../../../src/learning/index.ts';
+import { type CharterModel, generateIdentity } from '../../../src/membership/index.ts';
+import { Refusal, RequestError } from '../../../src/overlay/index.ts';
 import { decodeRows, type Opener, openerOf, User, type UserInit, userQuestion } from '../../../src/user/index.ts';
 import { UserRequests, type UserRequestsParts } from '../../../src/validator/users/index.ts';
-import { png, zip } from '../learning/data/data-files.ts';
+import { png, zip } from '../data/data-files.ts';
 
 const network = 'test/default';
 const signal = new AbortController().signal;

@@ -4,7 +4,8 @@ import path from 'node:path';
 import { type Logger, pino } from 'pino';
 import { onTestFinished } from 'vitest';
 import { BufferMap, type BuiltVersion, buildVersion } from '../../../src/chunks/index.ts';
-import type { Charter, HeldReport, Member, Placement, Report } from '../../../src/overlay/index.ts';
+import type { Charter, Member, Placement } from '../../../src/membership/index.ts';
+import type { HeldReport, Report } from '../../../src/overlay/index.ts';
 import {
   type CertifyingMember,
   certify as certifyVotes,

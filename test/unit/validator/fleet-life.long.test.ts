@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Disk, realDisk } from '../../../src/disk/index.ts';
-import type { CharterModel, Member } from '../../../src/overlay/index.ts';
+import type { CharterModel, Member } from '../../../src/membership/index.ts';
 import { digits, eventually, Flock } from './flock.ts';
 
 /** A disk that has no room while it is told so. */

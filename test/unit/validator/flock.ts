@@ -13,7 +13,7 @@ import {
   type Member,
   type Placement,
   signCharter,
-} from '../../../src/overlay/index.ts';
+} from '../../../src/membership/index.ts';
 import { generateStakeKey, publicKeyOf, type Signer, startSigner } from '../../../src/trust/index.ts';
 import { type RunningValidator, startValidator } from '../../../src/validator/index.ts';
 import type { World } from '../../../src/validator/world.ts';

@@ -1,4 +1,5 @@
-import { type Fields, isFields } from '../../json.ts';
+import { isRecord } from '../../../base/index.ts';
+import type { Fields } from '../../json.ts';
 import { type FieldSet, fieldSet, type Path } from './field-set.ts';
 
 /** The step to a field of an object. */
@@ -22,12 +23,12 @@ export function toFieldsV1(set: FieldSet): Fields {
 }
 
 /** Reads the format of `managedFields`. Ignores unknown kinds of steps. */
-export const fromFieldsV1 = (fields: unknown): FieldSet => fieldSet(pathsIn(isFields(fields) ? fields : {}, []));
+export const fromFieldsV1 = (fields: unknown): FieldSet => fieldSet(pathsIn(isRecord(fields) ? fields : {}, []));
 
 function* pathsIn(fields: Fields, above: Path): Generator<Path> {
   for (const [name, below] of Object.entries(fields)) {
     const step = canonical(name);
-    if (step === undefined || !isFields(below)) continue;
+    if (step === undefined || !isRecord(below)) continue;
     const path = [...above, step];
     if (Object.keys(below).length === 0 || below['.'] !== undefined) yield path;
     yield* pathsIn(below, path);
@@ -41,7 +42,7 @@ function canonical(step: string): string | undefined {
   if (type !== 'k:' && type !== 'v:') return undefined;
   try {
     const value: unknown = JSON.parse(text);
-    return type + JSON.stringify(isFields(value) ? sorted(value) : value);
+    return type + JSON.stringify(isRecord(value) ? sorted(value) : value);
   } catch {
     return undefined;
   }

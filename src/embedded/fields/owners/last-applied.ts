@@ -1,4 +1,5 @@
-import { type Fields, isFields, type KubeObject } from '../../json.ts';
+import { isRecord } from '../../../base/index.ts';
+import type { Fields, KubeObject } from '../../json.ts';
 import type { Schema } from '../../resource.ts';
 import { compare } from '../compare.ts';
 import { difference, type FieldSet } from './field-set.ts';
@@ -39,7 +40,7 @@ export function withLastApplied(object: KubeObject, config: KubeObject, manager:
 function parsed(text: string): Fields | undefined {
   try {
     const value: unknown = JSON.parse(text);
-    return isFields(value) ? value : undefined;
+    return isRecord(value) ? value : undefined;
   } catch {
     return undefined;
   }
@@ -48,7 +49,7 @@ function parsed(text: string): Fields | undefined {
 /** Sorts fields by name, as Go does. */
 function sorted(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(sorted);
-  if (!isFields(value)) return value;
+  if (!isRecord(value)) return value;
   const fields = Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1));
   return Object.fromEntries(fields.map(([name, field]) => [name, sorted(field)]));
 }

@@ -1,4 +1,4 @@
-import { isFields } from '../../json.ts';
+import { isRecord } from '../../../base/index.ts';
 import type { Schema } from '../../resource.ts';
 import { itemsByStep } from '../list-items.ts';
 import { fieldSchema, isNamed, shapeOf } from '../schema/shape.ts';
@@ -14,7 +14,7 @@ export const fieldsOf = (schema: Schema, value: unknown): FieldSet => fieldSet(p
 function* pathsTo(schema: Schema, value: unknown, path: Path): Generator<Path> {
   const shape = shapeOf(schema, value);
   if (shape.type === 'leaf') yield path;
-  if (shape.type === 'map' && isFields(value)) {
+  if (shape.type === 'map' && isRecord(value)) {
     for (const [name, field] of Object.entries(value)) {
       if (field === undefined) continue;
       const at = [...path, fieldStep(name)];
@@ -31,4 +31,4 @@ function* pathsTo(schema: Schema, value: unknown, path: Path): Generator<Path> {
   }
 }
 
-const isEmptyObject = (value: unknown): boolean => isFields(value) && Object.keys(value).length === 0;
+const isEmptyObject = (value: unknown): boolean => isRecord(value) && Object.keys(value).length === 0;

@@ -1,5 +1,6 @@
+import { isRecord } from '../../../base/index.ts';
 import type { Writer } from '../../field-functions.ts';
-import { isFields, type ManagedFields } from '../../json.ts';
+import type { ManagedFields } from '../../json.ts';
 import { type FieldSet, isEmpty } from './field-set.ts';
 import { fromFieldsV1, toFieldsV1 } from './fields-v1.ts';
 
@@ -41,7 +42,7 @@ export function readOwners(entries: unknown): Owners | undefined {
 const textOr = <T>(value: unknown, other: T): string | T => (typeof value === 'string' ? value : other);
 
 function readOwner(entry: unknown): Owner | undefined {
-  if (!isFields(entry) || entry.fieldsType !== 'FieldsV1') return undefined;
+  if (!isRecord(entry) || entry.fieldsType !== 'FieldsV1') return undefined;
   const { operation, apiVersion } = entry;
   if (operation !== 'Apply' && operation !== 'Update') return undefined;
   if (typeof apiVersion !== 'string' || apiVersion === '') return undefined;

@@ -1,8 +1,8 @@
+import { deepEqual } from '../../../base/index.ts';
 import type { Writer } from '../../field-functions.ts';
 import type { KubeObject, ManagedFields } from '../../json.ts';
 import type { Schema } from '../../resource.ts';
 import { compare } from '../compare.ts';
-import { equal } from '../equal.ts';
 import { difference, EMPTY, fieldSet, isEmpty, outside, union } from './field-set.ts';
 import { fieldStep } from './fields-v1.ts';
 import { blankOf, ownable, withoutOwners } from './metadata.ts';
@@ -32,7 +32,7 @@ function ownersAtFirst(before: KubeObject | undefined, after: KubeObject, writer
   const stored = (): Owners => readOwners(before?.metadata.managedFields) ?? new Map();
   const given: unknown = after.metadata.managedFields;
   if (writer.subresource !== undefined || !Array.isArray(given)) return stored();
-  if (given.length === 0 || equal(given, [{}])) return new Map();
+  if (given.length === 0 || deepEqual(given, [{}])) return new Map();
   const read = readOwners(given);
   return read === undefined || read.size === 0 ? stored() : read;
 }
@@ -87,6 +87,6 @@ export function keepTimes(before: KubeObject, after: KubeObject): KubeObject {
   const [old, now] = [before.metadata.managedFields ?? [], after.metadata.managedFields ?? []];
   const timeless = (entries: readonly ManagedFields[]): readonly unknown[] =>
     entries.map(({ time: _, ...rest }) => rest);
-  if (old.length !== now.length || !equal(timeless(old), timeless(now))) return after;
-  return equal(withoutOwners(before), withoutOwners(after)) ? before : after;
+  if (old.length !== now.length || !deepEqual(timeless(old), timeless(now))) return after;
+  return deepEqual(withoutOwners(before), withoutOwners(after)) ? before : after;
 }

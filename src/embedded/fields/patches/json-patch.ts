@@ -1,6 +1,6 @@
-import { type Fields, isFields } from '../../json.ts';
+import { deepEqual, isRecord } from '../../../base/index.ts';
+import type { Fields } from '../../json.ts';
 import { badRequest, Refusal } from '../../refusal.ts';
-import { equal } from '../equal.ts';
 
 const MAX_OPERATIONS = 10_000;
 
@@ -35,7 +35,7 @@ function operated(value: unknown, { op, path, from, value: given }: Operation): 
     case 'copy':
       return added(value, path, valueAt(value, from, op));
     case 'test':
-      if (equal(valueAt(value, path, op) ?? null, given ?? null)) return value;
+      if (deepEqual(valueAt(value, path, op) ?? null, given ?? null)) return value;
       throw misfit(`testing value ${text(path)} failed: test failed`);
     default:
       throw misfit(`Unexpected kind: ${op}`);
@@ -43,7 +43,7 @@ function operated(value: unknown, { op, path, from, value: given }: Operation): 
 }
 
 function operationOf(operation: unknown): Operation {
-  if (!isFields(operation) || typeof operation.op !== 'string' || typeof operation.path !== 'string') {
+  if (!isRecord(operation) || typeof operation.op !== 'string' || typeof operation.path !== 'string') {
     throw badRequest('error decoding patch: an operation needs the strings "op" and "path"');
   }
   const { op, path, from, value } = operation;
@@ -75,7 +75,7 @@ const missing = (op: string, path: readonly string[]): Refusal =>
 
 function valueAt(value: unknown, path: readonly string[], op: string): unknown {
   return path.reduce((at, step) => {
-    const next = Array.isArray(at) ? at[indexOf(step, at.length - 1)] : isFields(at) ? own(at, step) : undefined;
+    const next = Array.isArray(at) ? at[indexOf(step, at.length - 1)] : isRecord(at) ? own(at, step) : undefined;
     if (next === undefined) throw missing(op, path);
     return next;
   }, value);
@@ -100,7 +100,7 @@ function changedAt(
   change: (at: Container, key: string) => Container,
 ): unknown {
   const [step, ...rest] = path;
-  if (step === undefined || !(Array.isArray(value) || isFields(value))) throw missing(op, path);
+  if (step === undefined || !(Array.isArray(value) || isRecord(value))) throw missing(op, path);
   if (rest.length === 0) return change(value, step);
   return put(value, step, changedAt(valueAt(value, [step], op), rest, op, change));
 }

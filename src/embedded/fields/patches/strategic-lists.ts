@@ -1,6 +1,6 @@
-import { type Fields, isFields } from '../../json.ts';
+import { deepEqual, isRecord } from '../../../base/index.ts';
+import type { Fields } from '../../json.ts';
 import { badRequest } from '../../refusal.ts';
-import { equal } from '../equal.ts';
 
 /** How to merge the items of a list. */
 export interface Merging {
@@ -17,7 +17,9 @@ type List = readonly unknown[];
 export function mergeList(merging: Merging, live: List, patch: List, order: List | undefined): List {
   const { key } = merging;
   if (key === undefined) {
-    const merged = [...live, ...patch].filter((item, index, all) => all.findIndex((one) => equal(one, item)) === index);
+    const merged = [...live, ...patch].filter(
+      (item, index, all) => all.findIndex((one) => deepEqual(one, item)) === index,
+    );
     return inOrder(merged, order ?? patch, live, key);
   }
   const items = patch.map(asItem);
@@ -33,7 +35,7 @@ export function mergeList(merging: Merging, live: List, patch: List, order: List
   for (const change of changes) {
     const index = merged.findIndex((item) => isSame(item, change, key));
     const present = merged[index];
-    merged = isFields(present)
+    merged = isRecord(present)
       ? merged.with(index, merging.merge(present, change))
       : [...merged, merging.plain(change)];
   }
@@ -41,7 +43,7 @@ export function mergeList(merging: Merging, live: List, patch: List, order: List
 }
 
 function asItem(item: unknown): Fields {
-  if (isFields(item)) return item;
+  if (isRecord(item)) return item;
   throw badRequest(`expected a map in a list that has a merge key, but received ${JSON.stringify(item)}`);
 }
 
@@ -78,7 +80,7 @@ export function inOrder(items: List, order: List, live: List, key: string | unde
 const placeOrLast = (place: number): number => (place < 0 ? Number.MAX_SAFE_INTEGER : place);
 
 const isSame = (a: unknown, b: unknown, key: string | undefined): boolean =>
-  key === undefined ? equal(a, b) : isFields(a) && isFields(b) && a[key] === b[key];
+  key === undefined ? deepEqual(a, b) : isRecord(a) && isRecord(b) && a[key] === b[key];
 
 export const withoutItems = (list: List, gone: List): List =>
-  list.filter((item) => !gone.some((one) => equal(one, item)));
+  list.filter((item) => !gone.some((one) => deepEqual(one, item)));

@@ -1,4 +1,5 @@
-import { type Fields, isFields } from '../../json.ts';
+import { isRecord } from '../../../base/index.ts';
+import type { Fields } from '../../json.ts';
 import { badRequest } from '../../refusal.ts';
 import type { Schema } from '../../resource.ts';
 import { fieldSchema } from '../schema/shape.ts';
@@ -16,8 +17,8 @@ const DELETE = '$deleteFromPrimitiveList/';
  * @throws Refusal if the patch is malformed
  */
 export function strategicPatch(schema: Schema, value: unknown, patch: unknown): unknown {
-  if (!isFields(patch)) throw badRequest('error decoding patch: a strategic merge patch must be an object');
-  return mergeObject(schema, isFields(value) ? value : {}, patch);
+  if (!isRecord(patch)) throw badRequest('error decoding patch: a strategic merge patch must be an object');
+  return mergeObject(schema, isRecord(value) ? value : {}, patch);
 }
 
 function mergeObject(schema: Schema, value: Fields, patch: Fields): Fields {
@@ -56,7 +57,7 @@ function mergeObject(schema: Schema, value: Fields, patch: Fields): Fields {
 
 function mergeField(schema: Schema, present: unknown, change: unknown, order: unknown): unknown {
   const strategy = schema['x-kubernetes-patch-strategy']?.split(',') ?? [];
-  if (isFields(change) && isFields(present) && !strategy.includes('replace')) {
+  if (isRecord(change) && isRecord(present) && !strategy.includes('replace')) {
     return mergeObject(schema, present, change);
   }
   if (Array.isArray(change) && (Array.isArray(present) || order !== undefined) && strategy.includes('merge')) {
@@ -99,7 +100,7 @@ const withoutField = (value: Fields, name: string): Fields =>
 /** A new value without nulls and directives. Undefined if the value itself is a directive. */
 function plain(change: unknown): unknown {
   if (Array.isArray(change)) return change.map(plain).filter((item) => item !== undefined);
-  if (!isFields(change)) return change;
+  if (!isRecord(change)) return change;
   if (PATCH in change) return undefined;
   const fields = Object.entries(change).filter(([name, value]) => value !== null && !name.startsWith('$'));
   return Object.fromEntries(

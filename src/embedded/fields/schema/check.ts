@@ -1,7 +1,7 @@
+import { deepEqual, isRecord } from '../../../base/index.ts';
 import type { Cause } from '../../cause.ts';
-import { type Fields, isFields } from '../../json.ts';
+import type { Fields } from '../../json.ts';
 import type { Schema } from '../../resource.ts';
-import { equal } from '../equal.ts';
 import { invalidValue, required, tooLong, tooMany, unsupported, wrongType } from './causes.ts';
 import { hasFormat } from './formats.ts';
 
@@ -21,7 +21,7 @@ function causesOf(schema: Schema, value: unknown, path: string): readonly Cause[
   if (typeof value === 'string') return [...common, ...textCauses(schema, value, path)];
   if (typeof value === 'number') return [...common, ...numberCauses(schema, value, path)];
   if (Array.isArray(value)) return [...common, ...listCauses(schema, value, path)];
-  return isFields(value) ? [...common, ...objectCauses(schema, value, path)] : common;
+  return isRecord(value) ? [...common, ...objectCauses(schema, value, path)] : common;
 }
 
 const inBody = (path: string, says: string): string => `${path} in body ${says}`;
@@ -41,7 +41,7 @@ function typeName(value: unknown): string {
 }
 
 function enumCauses(schema: Schema, value: unknown, path: string): readonly Cause[] {
-  if (schema.enum === undefined || schema.enum.some((one) => equal(one, value))) return [];
+  if (schema.enum === undefined || schema.enum.some((one) => deepEqual(one, value))) return [];
   return [unsupported(path, value, schema.enum)];
 }
 
@@ -64,8 +64,8 @@ function textCauses(schema: Schema, value: string, path: string): readonly Cause
 function numberCauses(schema: Schema, value: number, path: string): readonly Cause[] {
   const { minimum, maximum } = schema;
   const says = (text: string): readonly Cause[] => [invalidValue(path, value, inBody(path, text))];
-  if (minimum !== undefined && value < minimum) return says(`should be greater than or equal to ${minimum}`);
-  if (maximum !== undefined && value > maximum) return says(`should be less than or equal to ${maximum}`);
+  if (minimum !== undefined && value < minimum) return says(`should be greater than or deepEqual to ${minimum}`);
+  if (maximum !== undefined && value > maximum) return says(`should be less than or deepEqual to ${maximum}`);
   return [];
 }
 

@@ -1,4 +1,4 @@
-import { isFields } from '../../json.ts';
+import { isRecord } from '../../../base/index.ts';
 import type { Schema } from '../../resource.ts';
 import { fieldSchema } from './shape.ts';
 
@@ -15,7 +15,7 @@ function completed(schema: Schema, value: unknown): unknown {
     const { items } = schema;
     return items === undefined ? value : changed(value, (item) => completed(items, item ?? defaultOf(items) ?? null));
   }
-  if (!isFields(value)) return value;
+  if (!isRecord(value)) return value;
   const result: Record<string, unknown> = {};
   let isSame = true;
   for (const [name, given] of Object.entries(value)) {

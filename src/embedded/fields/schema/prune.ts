@@ -1,4 +1,5 @@
-import { type Fields, isFields } from '../../json.ts';
+import { isRecord } from '../../../base/index.ts';
+import type { Fields } from '../../json.ts';
 import type { Schema } from '../../resource.ts';
 import { fieldSchema } from './shape.ts';
 
@@ -18,7 +19,7 @@ function pruned(schema: Schema, value: unknown, path: string, unknown: string[])
     const result = value.map((item, index) => pruned(items, item, `${path}[${index}]`, unknown));
     return result.every((item, index) => item === value[index]) ? value : result;
   }
-  return isFields(value) ? prunedObject(schema, value, path, unknown) : value;
+  return isRecord(value) ? prunedObject(schema, value, path, unknown) : value;
 }
 
 function prunedObject(schema: Schema, value: Fields, path: string, unknown: string[]): Fields {

@@ -1,5 +1,5 @@
+import { isRecord } from '../../../base/index.ts';
 import type { Cause } from '../../cause.ts';
-import { isFields } from '../../json.ts';
 import type { Schema } from '../../resource.ts';
 import { itemKey } from '../item-key.ts';
 import { duplicate } from './causes.ts';
@@ -11,11 +11,11 @@ export function repeated(schema: Schema, value: unknown, path = ''): readonly Ca
     const inner = items === undefined ? [] : value.flatMap((item, at) => repeated(items, item, `${path}[${at}]`));
     return [...repeatedItems(schema, value, path), ...inner];
   }
-  if (!isFields(value)) return [];
+  if (!isRecord(value)) return [];
   return Object.entries(value).flatMap(([name, field]) => {
     const known = Object.hasOwn(properties, name) ? properties[name] : undefined;
     if (known !== undefined) return repeated(known, field, path === '' ? name : `${path}.${name}`);
-    return isFields(others) ? repeated(others, field, `${path}[${name}]`) : [];
+    return isRecord(others) ? repeated(others, field, `${path}[${name}]`) : [];
   });
 }
 

@@ -1,4 +1,4 @@
-import { isFields } from '../../json.ts';
+import { isRecord } from '../../../base/index.ts';
 import type { Schema } from '../../resource.ts';
 
 /** How a value is merged, compared and owned: as one leaf, or by its parts. */
@@ -23,7 +23,7 @@ export function shapeOf(schema: Schema, value: unknown): Shape {
 function typeOf(schema: Schema, value: unknown): 'object' | 'array' | 'leaf' {
   if (schema['x-kubernetes-int-or-string'] === true) return 'leaf';
   if (Array.isArray(value)) return 'array';
-  return isFields(value) || value === null || value === undefined ? 'object' : 'leaf';
+  return isRecord(value) || value === null || value === undefined ? 'object' : 'leaf';
 }
 
 function listShape(schema: Schema): Shape {

@@ -1,7 +1,8 @@
+import { isRecord } from '../../../base/index.ts';
 import type { Cause } from '../../cause.ts';
 import { repeated } from '../../fields/index.ts';
 import { invalidValue } from '../../fields/schema/causes.ts';
-import { type Fields, isFields, type KubeObject } from '../../json.ts';
+import type { Fields, KubeObject } from '../../json.ts';
 import type { Resource, Scale, Schema } from '../../resource.ts';
 import { metadataSchema } from '../schemas/schemas.ts';
 import { customColumns } from './custom-columns.ts';
@@ -92,7 +93,7 @@ function embedded(schema: Schema): Schema {
   const inner = {
     ...schema,
     ...(items === undefined ? {} : { items: embedded(items) }),
-    ...(isFields(others) ? { additionalProperties: embedded(others) } : {}),
+    ...(isRecord(others) ? { additionalProperties: embedded(others) } : {}),
     ...(properties === undefined
       ? {}
       : { properties: Object.fromEntries(Object.entries(properties).map(([name, field]) => [name, embedded(field)])) }),
@@ -116,6 +117,6 @@ export function definitionWarnings(definition: KubeObject): readonly string[] {
 
 function hasRules(schema: Schema): boolean {
   const { properties = {}, items, additionalProperties: others } = schema;
-  const inner = [...Object.values(properties), items, others].filter((one): one is Schema => isFields(one));
+  const inner = [...Object.values(properties), items, others].filter((one): one is Schema => isRecord(one));
   return (schema['x-kubernetes-validations'] ?? []).length > 0 || inner.some(hasRules);
 }

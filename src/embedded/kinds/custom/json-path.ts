@@ -1,4 +1,4 @@
-import { isFields } from '../../json.ts';
+import { isRecord } from '../../../base/index.ts';
 
 /** A step of a path: a field, an item, all items, or items that match a filter. */
 type Step = (value: unknown) => readonly unknown[];
@@ -6,8 +6,8 @@ type Step = (value: unknown) => readonly unknown[];
 const field =
   (name: string): Step =>
   (value) =>
-    isFields(value) && Object.hasOwn(value, name) ? [value[name]] : [];
-const items: Step = (value) => (Array.isArray(value) ? value : isFields(value) ? Object.values(value) : []);
+    isRecord(value) && Object.hasOwn(value, name) ? [value[name]] : [];
+const items: Step = (value) => (Array.isArray(value) ? value : isRecord(value) ? Object.values(value) : []);
 
 /** The syntax of steps, tried in this order. */
 const SYNTAX: readonly (readonly [RegExp, (...groups: readonly string[]) => Step])[] = [

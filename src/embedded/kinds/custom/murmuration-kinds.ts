@@ -1,8 +1,9 @@
 import { customResourceDefinition, GROUP, KINDS, type Kind, type KindName, VERSION } from '../../../api/index.ts';
+import { deepEqual, isRecord } from '../../../base/index.ts';
 import type { Cause } from '../../cause.ts';
-import { check as checkSchema, equal } from '../../fields/index.ts';
+import { check as checkSchema } from '../../fields/index.ts';
 import { invalidPart, invalidValue } from '../../fields/schema/causes.ts';
-import { isFields, type KubeObject } from '../../json.ts';
+import type { KubeObject } from '../../json.ts';
 import type { Resource, Schema } from '../../resource.ts';
 
 /** The CustomResourceDefinitions of Murmuration. */
@@ -27,7 +28,7 @@ export function ownCheck(group: string, version: string, name: string, schema: S
   const kind: Kind = KINDS[name as KindName];
   return (object, before) => {
     // the rules are about name and spec, which a status update does not change
-    if (before !== undefined && equal(before.spec, object.spec)) return [];
+    if (before !== undefined && deepEqual(before.spec, object.spec)) return [];
     const known = checkSchema(schema, object);
     if (known.some(({ reason }) => reason !== 'FieldValueInvalid')) return [UNCHECKED];
     const parsed = kind.schema.safeParse(object);
@@ -41,7 +42,7 @@ export function ownCheck(group: string, version: string, name: string, schema: S
   };
 }
 
-const specOf = (object: unknown): unknown => (isFields(object) ? object.spec : undefined);
+const specOf = (object: unknown): unknown => (isRecord(object) ? object.spec : undefined);
 
 const changeCauses = (kind: Kind, after: unknown, before: unknown, status: unknown): readonly Cause[] =>
   kind.transitions
@@ -64,9 +65,9 @@ function at(schema: Schema, object: unknown, path: readonly string[]) {
     const { properties, items, additionalProperties: others } = inner;
     const named = properties?.[step];
     if (Array.isArray(value)) field += `[${step}]`;
-    else field += named === undefined && isFields(others) ? `[${step}]` : field === '' ? step : `.${step}`;
-    value = Array.isArray(value) ? value[Number(step)] : isFields(value) ? value[step] : undefined;
-    inner = named ?? items ?? (isFields(others) ? (others as Schema) : {});
+    else field += named === undefined && isRecord(others) ? `[${step}]` : field === '' ? step : `.${step}`;
+    value = Array.isArray(value) ? value[Number(step)] : isRecord(value) ? value[step] : undefined;
+    inner = named ?? items ?? (isRecord(others) ? (others as Schema) : {});
   }
   return { field: field === '' ? '<nil>' : field, value, rules: inner['x-kubernetes-validations'] ?? [] };
 }

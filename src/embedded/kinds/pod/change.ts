@@ -1,5 +1,5 @@
+import { deepEqual } from '../../../base/index.ts';
 import type { Cause } from '../../cause.ts';
-import { equal } from '../../fields/index.ts';
 import { forbiddenChange, invalidValue } from '../../fields/schema/causes.ts';
 import type { Container, Pod, PodSpec } from './pod.ts';
 
@@ -15,19 +15,19 @@ const CHANGEABLE = [
 export function changeCauses({ spec }: Pod, { spec: before }: Pod): readonly Cause[] {
   const causes: Cause[] = [];
   const { tolerations = [] } = spec;
-  if (!(before.tolerations ?? []).every((old) => tolerations.some((one) => equal(one, old)))) {
+  if (!(before.tolerations ?? []).every((old) => tolerations.some((one) => deepEqual(one, old)))) {
     causes.push(
       forbiddenChange('spec.tolerations', 'existing toleration can not be modified except its tolerationSeconds'),
     );
   }
   const [deadline, was] = [spec.activeDeadlineSeconds, before.activeDeadlineSeconds];
   if (typeof was === 'number' && (typeof deadline !== 'number' || deadline > was)) {
-    const why = 'must be less than or equal to previous value';
+    const why = 'must be less than or deepEqual to previous value';
     causes.push(invalidValue('spec.activeDeadlineSeconds', deadline ?? null, why));
   }
   const [now, old] = [fixed(spec), fixed(before)];
   const changed = [...new Set([...Object.keys(now), ...Object.keys(old)])].filter(
-    (name) => !equal(now[name], old[name]),
+    (name) => !deepEqual(now[name], old[name]),
   );
   if (changed.length === 0) return causes;
   const names = changed.map((name) => `spec.${name}`).join(', ');

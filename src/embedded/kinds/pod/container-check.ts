@@ -1,8 +1,7 @@
+import { compareQuantities, isRecord } from '../../../base/index.ts';
 import type { Cause } from '../../cause.ts';
 import { duplicate, invalidValue, required, tooLong, unsupported } from '../../fields/schema/causes.ts';
-import { isFields } from '../../json.ts';
 import { labelProblems } from '../../store/write/names.ts';
-import { compareQuantities } from '../quantity.ts';
 import type { Container, EnvVar, Port, Resources, Volume } from './pod.ts';
 
 const PULL_POLICIES = ['Always', 'IfNotPresent', 'Never'];
@@ -96,7 +95,7 @@ function resourceCauses({ requests = {}, limits = {} }: Resources, path: string)
 }
 
 function probeCauses(probe: unknown, path: string): readonly Cause[] {
-  if (!isFields(probe)) return [];
+  if (!isRecord(probe)) return [];
   const actions = PROBE_ACTIONS.filter((action) => probe[action] !== undefined);
   if (actions.length === 0) return [required(path, 'must specify a handler type')];
   const [, second] = actions;

@@ -1,5 +1,5 @@
+import { compareQuantities } from '../../../base/index.ts';
 import type { KubeObject } from '../../json.ts';
-import { compareQuantities } from '../quantity.ts';
 import type { Container, Pod, PodSpec, Resources, Toleration, Volume } from './pod.ts';
 
 /** Fills in defaults of a pod that depend on its other fields. */

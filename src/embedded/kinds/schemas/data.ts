@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
-import { type Fields, isFields } from '../../json.ts';
+import { isRecord } from '../../../base/index.ts';
+import type { Fields } from '../../json.ts';
 
 /** The schemas of built-in kinds, written by generate.ts. See data/README.md. */
 export const DATA = new URL('../../../../data/kubernetes.json.gz', import.meta.url);
@@ -48,7 +49,7 @@ function parse(): KubernetesData {
 /** Names of all schemas that a value refers to. */
 export function refsIn(value: unknown): readonly string[] {
   if (Array.isArray(value)) return value.flatMap(refsIn);
-  if (!isFields(value)) return [];
+  if (!isRecord(value)) return [];
   const name = refName(value);
   return [...(name === undefined ? [] : [name]), ...Object.values(value).flatMap(refsIn)];
 }

@@ -6,7 +6,8 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { type Fields, isFields } from '../../json.ts';
+import { isRecord } from '../../../base/index.ts';
+import type { Fields } from '../../json.ts';
 import { KINDS } from './built-in-kinds.ts';
 import { DATA, type KubernetesData, refsIn } from './data.ts';
 import { omittedFields } from './go-types.ts';
@@ -45,8 +46,8 @@ function omitted(schemas: ReadonlyMap<string, Fields>): Readonly<Record<string, 
     const source = files.map((file) => readFileSync(join(folderOf(module), file), 'utf8')).join('\n');
     for (const [type, fields] of omittedFields(source)) {
       const properties = schemas.get(prefix + type)?.properties;
-      const isScalar = (field: unknown): boolean => isFields(field) && SCALARS.includes(String(field.type));
-      const scalars = isFields(properties) ? fields.filter((name) => isScalar(properties[name])) : [];
+      const isScalar = (field: unknown): boolean => isRecord(field) && SCALARS.includes(String(field.type));
+      const scalars = isRecord(properties) ? fields.filter((name) => isScalar(properties[name])) : [];
       if (scalars.length > 0) result[prefix + type] = scalars;
     }
   }
@@ -61,7 +62,7 @@ function documentOf(apiVersion: string): Document {
 }
 
 const isOf = (kinds: readonly string[], operation: unknown): boolean =>
-  isFields(operation) && isFields(operation[GVK]) && kinds.includes(String(operation[GVK].kind));
+  isRecord(operation) && isRecord(operation[GVK]) && kinds.includes(String(operation[GVK].kind));
 
 /** Keeps the parts of an operation that clients read: its action, kind and parameters. */
 function trimmed(operation: Fields): Fields {

@@ -1,4 +1,5 @@
-import { type Fields, isFields } from '../../json.ts';
+import { isRecord } from '../../../base/index.ts';
+import type { Fields } from '../../json.ts';
 import type { Schema } from '../../resource.ts';
 import { STANDARDS } from './code-defaults.ts';
 import { kubernetesData, refName, refsIn } from './data.ts';
@@ -45,7 +46,7 @@ function named(name: string): Mutable {
   if (name === INT_OR_STRING) return Object.assign(schema, { 'x-kubernetes-int-or-string': true });
   if (name === MICRO_TIME) return Object.assign(schema, { type: 'string', format: 'micro-time' });
   const { properties, ...rest } = source;
-  if (isFields(properties)) {
+  if (isRecord(properties)) {
     // all references share this object, which is filled in below
     const fields: Record<string, Schema> = {};
     schema.properties = fields;
@@ -71,10 +72,10 @@ const namesIn = (list: unknown): readonly unknown[] => (Array.isArray(list) ? li
 
 /** Resolves a nested schema: a reference, with or without a description, or an inline schema. */
 function inline(source: unknown): Schema {
-  if (!isFields(source)) return {};
+  if (!isRecord(source)) return {};
   const { $ref: _, allOf, oneOf: __, items, additionalProperties: others, ...own } = source;
   const [first] = Array.isArray(allOf) ? allOf : [source];
-  const name = isFields(first) ? refName(first) : undefined;
+  const name = isRecord(first) ? refName(first) : undefined;
   return {
     ...(name === undefined ? {} : named(name)),
     ...own,
@@ -103,7 +104,7 @@ function statusSchemas(): ReadonlySet<string> {
   const kinds = Object.values(roots).flatMap((byKind) => Object.values(byKind));
   const wanted = kinds.flatMap((kind) => {
     const properties = schemas[kind]?.properties;
-    const { status: _, ...others } = isFields(properties) ? properties : {};
+    const { status: _, ...others } = isRecord(properties) ? properties : {};
     return refsIn(others);
   });
   const inSpecs = found(wanted);
@@ -114,9 +115,9 @@ function statusSchemas(): ReadonlySet<string> {
  * An empty object of the kind as Go encodes it: empty structs, and zeros and nulls for fields without `omitempty`.
  */
 function blankOf({ properties, required }: Fields): Fields {
-  const fields = Object.entries(isFields(properties) ? properties : {}).flatMap(([name, field]) => {
-    if (!isFields(field)) return [];
-    if (isFields(field.default)) return [[name, blankOf(referred(field))] as const];
+  const fields = Object.entries(isRecord(properties) ? properties : {}).flatMap(([name, field]) => {
+    if (!isRecord(field)) return [];
+    if (isRecord(field.default)) return [[name, blankOf(referred(field))] as const];
     if (field.default !== undefined) return [[name, field.default] as const];
     const isList = field.type === 'array' || (field.type === 'object' && field.properties === undefined);
     return isList && namesIn(required).includes(name) ? [[name, null] as const] : [];
@@ -126,6 +127,6 @@ function blankOf({ properties, required }: Fields): Fields {
 
 function referred({ allOf }: Fields): Fields {
   const [first] = Array.isArray(allOf) ? allOf : [];
-  const name = isFields(first) ? refName(first) : undefined;
+  const name = isRecord(first) ? refName(first) : undefined;
   return name === undefined ? {} : (kubernetesData().schemas[name] ?? {});
 }

@@ -1,5 +1,5 @@
 /** `pods/NAME/binding`: assigns a pod to a node, for external schedulers. */
-import { isFields } from '../../json.ts';
+import { isRecord } from '../../../base/index.ts';
 import { badRequest, conflict, notFound } from '../../refusal.ts';
 import { writeOptions } from '../options.ts';
 import { answer, type ObjectCall, objectIn } from '../request.ts';
@@ -7,19 +7,19 @@ import { answer, type ObjectCall, objectIn } from '../request.ts';
 export async function bind(call: ObjectCall): Promise<void> {
   const { cluster, reply, query, resource, ref } = call;
   const body = await objectIn(call);
-  const node = isFields(body) && isFields(body.target) ? body.target.name : undefined;
+  const node = isRecord(body) && isRecord(body.target) ? body.target.name : undefined;
   if (typeof node !== 'string' || node === '') throw badRequest('target.name: Required value');
   const { dryRun } = writeOptions(query, undefined, undefined);
   const bound = cluster.objects.amend(resource, ref, (pod) => {
-    const spec = isFields(pod.spec) ? pod.spec : {};
+    const spec = isRecord(pod.spec) ? pod.spec : {};
     const refuse = (why: string) => conflict({ group: '', plural: 'pods/binding', kind: 'Binding' }, ref.name, why);
     if (pod.metadata.deletionTimestamp !== undefined)
       throw refuse(`pod ${ref.name} is being deleted, cannot be assigned to a host`);
     if (spec.nodeName !== undefined && spec.nodeName !== '')
       throw refuse(`pod ${ref.name} is already assigned to node "${spec.nodeName}"`);
     if (dryRun === true) return pod;
-    const status = isFields(pod.status) ? pod.status : {};
-    const conditions = Array.isArray(status.conditions) ? status.conditions.filter(isFields) : [];
+    const status = isRecord(pod.status) ? pod.status : {};
+    const conditions = Array.isArray(status.conditions) ? status.conditions.filter(isRecord) : [];
     const scheduled = {
       type: 'PodScheduled',
       status: 'True',

@@ -1,13 +1,15 @@
 /** `pods/NAME/eviction`: deletes a pod if its PodDisruptionBudget allows it. Used by `kubectl drain`. */
+
+import { isRecord } from '../../../base/index.ts';
 import { selectorText } from '../../controllers/selector.ts';
-import { type Fields, isFields, type KubeObject } from '../../json.ts';
+import type { Fields, KubeObject } from '../../json.ts';
 import { Refusal } from '../../refusal.ts';
 import type { Resource } from '../../resource.ts';
 import { deleteOptions } from '../options.ts';
 import { answer, type Cluster, type ObjectCall, objectIn } from '../request.ts';
 import { isReady } from './target.ts';
 
-const fieldsOf = (value: unknown): Fields => (isFields(value) ? value : {});
+const fieldsOf = (value: unknown): Fields => (isRecord(value) ? value : {});
 
 export async function evict(call: ObjectCall): Promise<void> {
   const { cluster, reply, query, resource, ref } = call;

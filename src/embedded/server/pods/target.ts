@@ -1,5 +1,7 @@
 /** Finds the pod and port of a proxied request: `pods/NAME:PORT/proxy` or `services/NAME:PORT/proxy`. */
-import { type Fields, isFields, type KubeObject, type Ref } from '../../json.ts';
+
+import { isRecord } from '../../../base/index.ts';
+import type { Fields, KubeObject, Ref } from '../../json.ts';
 import { badRequest, notFound, Refusal } from '../../refusal.ts';
 import type { Cluster } from '../request.ts';
 
@@ -22,8 +24,8 @@ function partsOf(text: string): { readonly name: string; readonly port: string }
 
 export const isPort = (port: number): boolean => Number.isInteger(port) && port > 0 && port < 65_536;
 
-const listOf = (value: unknown): readonly Fields[] => (Array.isArray(value) ? value.filter(isFields) : []);
-const fieldsOf = (value: unknown): Fields => (isFields(value) ? value : {});
+const listOf = (value: unknown): readonly Fields[] => (Array.isArray(value) ? value.filter(isRecord) : []);
+const fieldsOf = (value: unknown): Fields => (isRecord(value) ? value : {});
 const portsOf = (pod: KubeObject): readonly Fields[] =>
   listOf(fieldsOf(pod.spec).containers).flatMap(({ ports }) => listOf(ports));
 

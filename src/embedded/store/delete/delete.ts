@@ -1,4 +1,4 @@
-import { equal } from '../../fields/index.ts';
+import { deepEqual } from '../../../base/index.ts';
 import type { KubeObject, Ref } from '../../json.ts';
 import type { Deleted, DeleteOptions, Selection } from '../../objects.ts';
 import { conflict, forbidden, Refusal } from '../../refusal.ts';
@@ -25,7 +25,7 @@ export function remove(core: Core, resource: Resource, ref: Ref, options: Delete
   if (fate.outcome === 'gone') {
     return { object: options.dryRun === true ? present : show(core.state.remove(table, store(present))), gone: true };
   }
-  if (options.dryRun === true || equal(fate.object, present)) return { object: fate.object, gone: false };
+  if (options.dryRun === true || deepEqual(fate.object, present)) return { object: fate.object, gone: false };
   return { object: show(core.state.put(table, store(fate.object))), gone: false };
 }
 

@@ -1,4 +1,5 @@
-import { type Fields, isFields, type KubeObject, type Metadata } from '../../json.ts';
+import { isRecord } from '../../../base/index.ts';
+import type { Fields, KubeObject, Metadata } from '../../json.ts';
 import type { DeleteOptions } from '../../objects.ts';
 import { type Resource, resourceText } from '../../resource.ts';
 import { timeText } from '../core.ts';
@@ -24,7 +25,7 @@ export function isOver(object: KubeObject): boolean {
 
 /** Whether this is a namespace that may still contain objects. */
 const isFull = ({ kind, spec }: KubeObject): boolean =>
-  kind === 'Namespace' && isFields(spec) && Array.isArray(spec.finalizers) && spec.finalizers.length > 0;
+  kind === 'Namespace' && isRecord(spec) && Array.isArray(spec.finalizers) && spec.finalizers.length > 0;
 
 /** @param now Unix ms */
 export function fateOf(resource: Resource, object: KubeObject, options: DeleteOptions, now: number): Fate {
@@ -85,7 +86,7 @@ function podGrace({ metadata, spec, status }: KubeObject, options: DeleteOptions
     return until >= now ? { seconds: asked, until } : { seconds: Math.min(asked, 1), until: now };
   }
   if (deletionTimestamp !== undefined) return { seconds: 0, until: now };
-  const of = (value: unknown): Fields => (isFields(value) ? value : {});
+  const of = (value: unknown): Fields => (isRecord(value) ? value : {});
   const { nodeName, terminationGracePeriodSeconds: usual } = of(spec);
   const { phase } = of(status);
   const runsNowhere = !nodeName || phase === 'Succeeded' || phase === 'Failed';
@@ -97,7 +98,7 @@ const atLeastOne = (seconds: number): number => (seconds < 0 ? 1 : seconds);
 
 /** Sets the status of a namespace or definition that is being deleted and still has contents. */
 function termination(resource: Resource, object: KubeObject, now: number): KubeObject | undefined {
-  const status = isFields(object.status) ? object.status : {};
+  const status = isRecord(object.status) ? object.status : {};
   if (resourceText(resource) === 'namespaces') return { ...object, status: { ...status, phase: 'Terminating' } };
   if (resourceText(resource) !== 'customresourcedefinitions.apiextensions.k8s.io') return undefined;
   const { finalizers = [] } = object.metadata;

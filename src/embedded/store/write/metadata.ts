@@ -1,5 +1,5 @@
+import { deepEqual } from '../../../base/index.ts';
 import type { Cause } from '../../cause.ts';
-import { equal } from '../../fields/index.ts';
 import { forbiddenChange, invalidValue, required, tooLong } from '../../fields/schema/causes.ts';
 import type { Metadata, OwnerReference } from '../../json.ts';
 import type { Resource } from '../../resource.ts';
@@ -76,7 +76,7 @@ export function metadataChangeCauses(before: Metadata, after: Metadata): readonl
     if (added.length > 0) causes.push(forbiddenChange('metadata.finalizers', why));
   }
   for (const field of ['name', 'namespace', 'uid', 'deletionTimestamp', 'deletionGracePeriodSeconds'] as const) {
-    if (equal(before[field], after[field])) continue;
+    if (deepEqual(before[field], after[field])) continue;
     causes.push(invalidValue(`metadata.${field}`, after[field], 'field is immutable'));
   }
   return causes;

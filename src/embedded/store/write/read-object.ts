@@ -1,6 +1,7 @@
+import { isRecord } from '../../../base/index.ts';
 import type { Cause } from '../../cause.ts';
 import { prune } from '../../fields/index.ts';
-import { type Fields, isFields, type KubeObject, type Metadata, type Ref } from '../../json.ts';
+import type { Fields, KubeObject, Metadata, Ref } from '../../json.ts';
 import type { WriteOptions } from '../../objects.ts';
 import { badRequest, invalid } from '../../refusal.ts';
 import { apiVersionOf, type Resource } from '../../resource.ts';
@@ -59,7 +60,7 @@ export function refusalOf(
 
 /** Checks that a complete object has a name. @throws Refusal */
 export function requireName(body: unknown, { name }: Ref): void {
-  if (isFields(body) && isFields(body.metadata) && body.metadata.name) return;
+  if (isRecord(body) && isRecord(body.metadata) && body.metadata.name) return;
   throw badRequest(`the name of the object (${name} based on URL) was undeterminable: name must be provided`);
 }
 
@@ -71,7 +72,7 @@ const cannotHandle = (resource: Resource, { version, kind }: Pick<Resource, 'ver
 /** Checks apiVersion, kind and the types in metadata. */
 function typed(resource: Resource, body: unknown): KubeObject {
   const expected = apiVersionOf(resource);
-  if (!isFields(body)) {
+  if (!isRecord(body)) {
     throw badRequest(`the object provided is unrecognized (must be of type ${resource.kind}): it is not a JSON object`);
   }
   const { apiVersion = expected, kind = resource.kind, metadata = {} } = body;
@@ -83,13 +84,13 @@ function typed(resource: Resource, body: unknown): KubeObject {
   if (kind !== resource.kind) {
     throw cannotHandle(resource, { version: resource.version, kind: String(kind) }, 'it is of another kind');
   }
-  const wrong = isFields(metadata) ? misshapen(metadata) : 'metadata';
+  const wrong = isRecord(metadata) ? misshapen(metadata) : 'metadata';
   if (wrong !== undefined) throw cannotHandle(resource, resource, `${wrong} has a value of the wrong type`);
   return { ...body, apiVersion, kind, metadata: lean(metadata as unknown as Metadata) } as KubeObject;
 }
 
 const isText = (value: unknown): boolean => typeof value === 'string';
-const isTexts = (value: unknown): boolean => isFields(value) && Object.values(value).every(isText);
+const isTexts = (value: unknown): boolean => isRecord(value) && Object.values(value).every(isText);
 
 const SHAPES: Readonly<Record<string, (value: unknown) => boolean>> = {
   name: isText,
@@ -100,8 +101,8 @@ const SHAPES: Readonly<Record<string, (value: unknown) => boolean>> = {
   labels: isTexts,
   annotations: isTexts,
   finalizers: (value) => Array.isArray(value) && value.every(isText),
-  ownerReferences: (value) => Array.isArray(value) && value.every(isFields),
-  managedFields: (value) => Array.isArray(value) && value.every(isFields),
+  ownerReferences: (value) => Array.isArray(value) && value.every(isRecord),
+  managedFields: (value) => Array.isArray(value) && value.every(isRecord),
 };
 
 /** The first field of metadata with a wrong type. */

@@ -1,5 +1,6 @@
+import { isRecord } from '../../../base/index.ts';
 import { invalidValue } from '../../fields/schema/causes.ts';
-import { type Fields, isFields, type KubeObject, type Ref } from '../../json.ts';
+import type { Fields, KubeObject, Ref } from '../../json.ts';
 import type { Patch, WriteOptions, Written } from '../../objects.ts';
 import { badRequest, invalid, notFound } from '../../refusal.ts';
 import type { Resource } from '../../resource.ts';
@@ -31,9 +32,9 @@ export function scaleOf(resource: Resource, object: KubeObject): KubeObject {
 /** Sets the number of replicas. @throws Refusal */
 export function replaceScale(core: Core, resource: Resource, ref: Ref, body: unknown, options: WriteOptions): Written {
   const before = existing(core, resource, ref);
-  if (!isFields(body)) throw badRequest('the object provided is unrecognized (must be of type Scale)');
-  const metadata = isFields(body.metadata) ? body.metadata : {};
-  const replicas = isFields(body.spec) ? (body.spec.replicas ?? 0) : 0;
+  if (!isRecord(body)) throw badRequest('the object provided is unrecognized (must be of type Scale)');
+  const metadata = isRecord(body.metadata) ? body.metadata : {};
+  const replicas = isRecord(body.spec) ? (body.spec.replicas ?? 0) : 0;
   if (typeof replicas !== 'number' || !Number.isInteger(replicas) || replicas < 0) {
     const path = resource.scale?.specReplicasPath ?? 'spec.replicas';
     throw invalid(resource, ref.name, [invalidValue(path, replicas, 'should be a non-negative integer')]);
@@ -56,11 +57,11 @@ export function patchScale(core: Core, resource: Resource, ref: Ref, by: Patch, 
 const stepsOf = (path: string): readonly string[] => path.replace(/^\./, '').split('.');
 
 function valueAt(object: unknown, steps: readonly string[]): unknown {
-  return steps.reduce((at, step) => (isFields(at) ? at[step] : undefined), object);
+  return steps.reduce((at, step) => (isRecord(at) ? at[step] : undefined), object);
 }
 
 function withValueAt(object: unknown, [step, ...rest]: readonly string[], value: unknown): unknown {
   if (step === undefined) return value;
-  const fields: Fields = isFields(object) ? object : {};
+  const fields: Fields = isRecord(object) ? object : {};
   return { ...fields, [step]: withValueAt(fields[step], rest, value) };
 }

@@ -1,4 +1,5 @@
-import { check, complete, equal, keepTimes, track } from '../../fields/index.ts';
+import { deepEqual } from '../../../base/index.ts';
+import { check, complete, keepTimes, track } from '../../fields/index.ts';
 import { invalidValue } from '../../fields/schema/causes.ts';
 import type { KubeObject, Metadata, Ref } from '../../json.ts';
 import type { WriteOptions, Written } from '../../objects.ts';
@@ -69,7 +70,7 @@ export function update(
   ];
   if (causes.length > 0) throw refusalOf(core, resource, before.metadata.name, causes, malformed);
   const after = owned(core, resource, before, counted, options, isTracked);
-  if (equal(after, before)) return { object: before, created: false, warnings };
+  if (deepEqual(after, before)) return { object: before, created: false, warnings };
   const said = [...warnings, ...(resource.warn?.(after) ?? [])];
   if (options.dryRun === true) return { object: after, created: false, warnings: said };
   const { table, show, store } = formOf(resource);
@@ -134,7 +135,7 @@ function countGeneration({ resources }: Core, resource: Resource, before: KubeOb
   if (!isCustom && !countsGenerations(resource)) return after;
   const counted = ({ metadata: _, status, ...rest }: KubeObject): unknown =>
     isCustom && !resource.hasStatus ? { ...rest, status } : rest;
-  if (equal(counted(before), counted(after))) return after;
+  if (deepEqual(counted(before), counted(after))) return after;
   return { ...after, metadata: { ...after.metadata, generation: generation + 1 } };
 }
 

@@ -1,12 +1,5 @@
-import {
-  ANNOTATIONS,
-  type DataSource,
-  FILES,
-  MOUNTS,
-  PORTS,
-  parseQuantity,
-  STAKE_KEY_VARIABLE,
-} from '../../../api/index.ts';
+import { ANNOTATIONS, type DataSource, FILES, MOUNTS, PORTS, STAKE_KEY_VARIABLE } from '../../../api/index.ts';
+import { parseQuantity } from '../../../base/index.ts';
 import { ownerReference, type Pod } from '../../../kube/index.ts';
 import type { ValidatorNode } from '../../kinds.ts';
 import { names, PEER_ID, STAKE_KEY, validatorLabels } from '../../labels.ts';

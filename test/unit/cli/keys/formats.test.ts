@@ -9,7 +9,7 @@ import {
   writeKey,
 } from '../../../../src/cli/keys/formats.ts';
 import { sealKeystore } from '../../../../src/cli/keys/keystore.ts';
-import { generateIdentity } from '../../../../src/overlay/index.ts';
+import { generateIdentity } from '../../../../src/membership/index.ts';
 import { generateStakeKey } from '../../../../src/trust/index.ts';
 
 const keys: Readonly<Record<KeyKind, OwnKey>> = {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { answerShape, check, signedText } from '../../../../src/cli/pull/check-certificate.ts';
-import type { Charter, CharterModel } from '../../../../src/overlay/index.ts';
+import type { Charter, CharterModel } from '../../../../src/membership/index.ts';
 import {
   certificateOf,
   exactVotingSet,

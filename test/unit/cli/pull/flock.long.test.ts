@@ -13,14 +13,8 @@ import {
   encodeBlockRequest,
   matches,
 } from '../../../../src/chunks/index.ts';
-import {
-  createOverlay,
-  fileCharterStore,
-  generateIdentity,
-  type Member,
-  type Overlay,
-  providerKey,
-} from '../../../../src/overlay/index.ts';
+import { fileCharterStore, generateIdentity, type Member } from '../../../../src/membership/index.ts';
+import { createOverlay, type Overlay, providerKey } from '../../../../src/overlay/index.ts';
 import { patient } from '../../../pace.ts';
 import { digits, eventually, Flock } from '../../validator/flock.ts';
 import { FakeCluster } from './fake-cluster.ts';

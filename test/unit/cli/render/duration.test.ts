@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { duration, parseDuration } from '../../../../src/cli/render/duration.ts';
+import { parseDuration } from '../../../../src/base/index.ts';
+import { duration } from '../../../../src/cli/render/duration.ts';
 
 const second = 1000;
 const minute = 60 * second;

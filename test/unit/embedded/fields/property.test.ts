@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { apply, complete, equal, mergePatch, prune, strategicPatch } from '../../../../src/embedded/fields/index.ts';
+import { deepEqual } from '../../../../src/base/index.ts';
+import { apply, complete, mergePatch, prune, strategicPatch } from '../../../../src/embedded/fields/index.ts';
 import {
   difference,
   fieldSet,
@@ -122,7 +123,7 @@ const isEmpty = (value: unknown): boolean =>
 describe('patches', () => {
   it('lead from one object to another by what differs', () => {
     fc.assert(
-      fc.property(spec, spec, (from, to) => equal(mergePatch(from, mergePatchOf(from, to) ?? {}), to)),
+      fc.property(spec, spec, (from, to) => deepEqual(mergePatch(from, mergePatchOf(from, to) ?? {}), to)),
       SEED,
     );
   });
@@ -181,7 +182,7 @@ describe('sets of fields', () => {
 
   it('come back from what managedFields holds', () => {
     fc.assert(
-      fc.property(paths, (all) => equal(texts(pathsOf(fromFieldsV1(toFieldsV1(fieldSet(all))))), texts(all))),
+      fc.property(paths, (all) => deepEqual(texts(pathsOf(fromFieldsV1(toFieldsV1(fieldSet(all))))), texts(all))),
       SEED,
     );
   });

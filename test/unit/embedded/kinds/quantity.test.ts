@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { parseQuantity } from '../../../../src/api/index.ts';
-import { canonicalQuantity, compareQuantities } from '../../../../src/embedded/kinds/quantity.ts';
+import { parseQuantity } from '../../../../src/base/index.ts';
+import { canonicalQuantity, compareQuantities } from '../../../../src/base/quantity.ts';
 
 describe('a quantity is written as the API server does', () => {
   it.each([

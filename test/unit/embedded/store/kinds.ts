@@ -1,4 +1,5 @@
-import { isFields, type KubeObject } from '../../../../src/embedded/json.ts';
+import { isRecord } from '../../../../src/base/index.ts';
+import type { KubeObject } from '../../../../src/embedded/json.ts';
 import type { Resource, Schema } from '../../../../src/embedded/resource.ts';
 
 const any: Schema = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
@@ -86,7 +87,7 @@ export const gadgetDefinition = {
 
 /** Every definition is one of gadgets. */
 export const resourcesOf = ({ spec }: KubeObject): readonly Resource[] => {
-  if (!isFields(spec)) return [];
+  if (!isRecord(spec)) return [];
   const scale = { specReplicasPath: '.spec.replicas', statusReplicasPath: '.status.replicas' };
   const replicas: Schema = { type: 'integer', minimum: 0, default: 1 };
   const spec_: Schema = { type: 'object', properties: { replicas, size: { type: 'integer', maximum: 1000 } } };

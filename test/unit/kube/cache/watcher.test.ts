@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { type Client, type Clock, Store, silent, systemClock, Watcher } from '../../../../src/kube/index.ts';
+import { type Clock, silent, systemClock } from '../../../../src/base/index.ts';
+import { type Client, Store, Watcher } from '../../../../src/kube/index.ts';
 import { limit } from '../../../pace.ts';
 import { type Act, hang, json, reset, ScriptedServer, status, stream } from '../client/scripted-server.ts';
 import { Widget, type Widget as WidgetObject, widget } from '../objects/objects.ts';

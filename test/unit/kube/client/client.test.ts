@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { systemClock } from '../../../../src/base/index.ts';
 import {
   AlreadyExists,
   BadAnswer,
@@ -13,7 +14,6 @@ import {
   LeaseFence,
   NotFound,
   Pod,
-  systemClock,
   TooManyRequests,
   type Written,
 } from '../../../../src/kube/index.ts';

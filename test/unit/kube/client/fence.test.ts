@@ -2,7 +2,8 @@ import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { KubeConfig } from '@kubernetes/client-node';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { Client, ConfigMap, FencedOff, LeaseFence, systemClock } from '../../../../src/kube/index.ts';
+import { systemClock } from '../../../../src/base/index.ts';
+import { Client, ConfigMap, FencedOff, LeaseFence } from '../../../../src/kube/index.ts';
 
 describe('a fence', () => {
   const seen: string[] = [];

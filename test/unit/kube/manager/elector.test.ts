@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { Client, Elector, LeaseFence, silent } from '../../../../src/kube/index.ts';
+import { silent } from '../../../../src/base/index.ts';
+import { Client, Elector, LeaseFence } from '../../../../src/kube/index.ts';
 import { StillClock } from '../clock.ts';
 import { LeaseServer } from './lease-server.ts';
 

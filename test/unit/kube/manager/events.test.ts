@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { Client, type EventNote, EventSeriesRecorder, silent, type Transport } from '../../../../src/kube/index.ts';
+import { silent } from '../../../../src/base/index.ts';
+import { Client, type EventNote, EventSeriesRecorder, type Transport } from '../../../../src/kube/index.ts';
 import { StillClock, settle } from '../clock.ts';
 import { widget } from '../objects/objects.ts';
 

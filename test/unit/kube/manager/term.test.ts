@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { type Log, silent } from '../../../../src/base/index.ts';
 import {
   Caches,
   Client,
@@ -6,15 +7,13 @@ import {
   Controller,
   defineKind,
   type KubeObject,
-  type Log,
   type Reconcile,
   type Store,
-  silent,
   Wakeups,
 } from '../../../../src/kube/index.ts';
 import { ApplyMemory, KindTable } from '../../../../src/kube/manager/apply.ts';
 import { Term } from '../../../../src/kube/manager/term.ts';
-import { Turns } from '../../../../src/kube/time.ts';
+import { Turns } from '../../../../src/kube/manager/turns.ts';
 import { StillClock, settle } from '../clock.ts';
 import { Widget, type Widget as WidgetObject, widget } from '../objects/objects.ts';
 import { LeaseServer } from './lease-server.ts';

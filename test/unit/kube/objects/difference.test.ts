@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { deepEqual, difference, mergePatchOf, nanos, sameQuantity, shapeOf } from '../../../../src/kube/index.ts';
+import { deepEqual, nanos, sameQuantity } from '../../../../src/base/index.ts';
+import { difference, mergePatchOf, shapeOf } from '../../../../src/kube/index.ts';
 
 describe('the difference between a desired and a live object', () => {
   it.each([

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { seeded } from '../../../../src/base/random.ts';
 import { STEADY, TokenAccount } from '../../../../src/learning/exchange/pace.ts';
-import { seeded } from '../../../../src/learning/random.ts';
 
 const account = (seed = 1) => new TokenAccount({ capacity: 20, reserve: 10 }, seeded(seed));
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Architecture } from '../../../../src/api/index.ts';
-import { ModelError } from '../../../../src/learning/errors.ts';
+import { ModelError } from '../../../../src/data/errors.ts';
 import { digitsSpec, engine, wasm } from '../fleet.ts';
 
 const layers = (...list: { class_name: string; config?: object }[]) => ({ preset: undefined, layers: list });

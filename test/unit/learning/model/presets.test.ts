@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { ModelSpec } from '../../../../src/api/index.ts';
-import { BadInputError, DataError, ModelError } from '../../../../src/learning/errors.ts';
+import { seeded } from '../../../../src/base/random.ts';
+import { BadInputError, DataError, ModelError } from '../../../../src/data/errors.ts';
 import { decodeFrame } from '../../../../src/learning/exchange/frame.ts';
 import { layoutOf } from '../../../../src/learning/model/weight-layout.ts';
-import { seeded } from '../../../../src/learning/random.ts';
 import type { LearnableModelSpec } from '../../../../src/learning/spec.ts';
 import type { Engine } from '../../../../src/learning/worker/engine.ts';
-import { idx } from '../data/data-files.ts';
+import { idx } from '../../data/data-files.ts';
 import { digits, digitsSpec, engine, featuresOf, fleet, gossip, SPAMBASE } from '../fleet.ts';
 
 const alone = { index: 0, of: 1 };

@@ -1,9 +1,9 @@
 import type * as Core from '@tensorflow/tfjs-core';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { type Architecture, LAYERS } from '../../../../src/api/index.ts';
+import { seeded } from '../../../../src/base/random.ts';
 import { buildModel } from '../../../../src/learning/model/architecture.ts';
 import { patchWasmKernels } from '../../../../src/learning/model/wasm-kernels.ts';
-import { seeded } from '../../../../src/learning/random.ts';
 import { wasm } from '../fleet.ts';
 
 let core: typeof Core;

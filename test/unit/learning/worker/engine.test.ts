@@ -1,7 +1,7 @@
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
-import { splitRows } from '../../../../src/learning/data/split.ts';
-import { DataError, ModelError } from '../../../../src/learning/errors.ts';
+import { DataError, ModelError } from '../../../../src/data/errors.ts';
+import { splitRows } from '../../../../src/data/split.ts';
 import { buildModel } from '../../../../src/learning/model/architecture.ts';
 import { Network } from '../../../../src/learning/model/network.ts';
 import { DIGITS, digits, digitsSpec, engine, fleet, gossip, leastAccuracy, messageOf, wasm } from '../fleet.ts';

@@ -1,12 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { afterEach, describe, expect, it } from 'vitest';
-import {
-  createLearner,
-  type Learner,
-  type LearnerInit,
-  LearnerStoppedError,
-  loadData,
-} from '../../../../src/learning/index.ts';
+import { loadData } from '../../../../src/data/index.ts';
+import { createLearner, type Learner, type LearnerInit, LearnerStoppedError } from '../../../../src/learning/index.ts';
 import { DIGITS, digitsSpec } from '../fleet.ts';
 
 const open: Learner[] = [];

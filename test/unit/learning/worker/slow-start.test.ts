@@ -1,6 +1,6 @@
 import { EventEmitter } from 'node:events';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import type { DataProgress } from '../../../../src/learning/index.ts';
+import type { DataProgress } from '../../../../src/data/index.ts';
 import { createLearner, type TrainingThread } from '../../../../src/learning/worker/learner.ts';
 import type { Report } from '../../../../src/learning/worker/protocol.ts';
 import { DIGITS, digitsSpec } from '../fleet.ts';

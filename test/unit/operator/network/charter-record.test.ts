@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
+import { type Charter, generateIdentity, signCharter } from '../../../../src/membership/index.ts';
 import { buildRecord, readRecord } from '../../../../src/operator/network/charter-record.ts';
-import { type Charter, generateIdentity, signCharter } from '../../../../src/overlay/index.ts';
 import { votingSetOf } from '../../../../src/trust/index.ts';
 import { keys, model } from './voting-fleet.ts';
 

@@ -1,6 +1,6 @@
 import { pino } from 'pino';
 import { expect, it } from 'vitest';
-import type { Authority } from '../../../../src/operator/authority/keeper.ts';
+import type { Authority } from '../../../../src/operator/network/authority-keeper.ts';
 import { Overlays, type PublishedCharter } from '../../../../src/operator/network/overlays.ts';
 import { ValidatorReports } from '../../../../src/operator/network/validator-reports.ts';
 import type { Overlay } from '../../../../src/overlay/index.ts';

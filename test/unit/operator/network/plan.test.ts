@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ModelShard } from '../../../../src/api/index.ts';
 import type { Pod } from '../../../../src/kube/index.ts';
+import { maxModelLabels } from '../../../../src/membership/index.ts';
 import {
   charterContent,
   contentDigest,
@@ -11,7 +12,6 @@ import {
   planCharter,
   probeSeed,
 } from '../../../../src/operator/network/plan.ts';
-import { maxModelLabels } from '../../../../src/overlay/index.ts';
 import { Cluster, NOW, nodeOf } from '../cluster.ts';
 
 const cluster = new Cluster();

@@ -1,6 +1,7 @@
 import { Model } from '../../../../src/api/index.ts';
+import { type CharterModel, votingRuleAt } from '../../../../src/membership/index.ts';
 import { planVoting, type RecordedVoting, type VotingPlan } from '../../../../src/operator/network/voting-sets.ts';
-import { type CharterModel, type FullReport, votingRuleAt } from '../../../../src/overlay/index.ts';
+import type { FullReport } from '../../../../src/overlay/index.ts';
 import { publicKeyOf, type VotingMember, votingSetOf } from '../../../../src/trust/index.ts';
 import { reportOf } from '../cluster.ts';
 

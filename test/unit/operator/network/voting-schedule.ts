@@ -1,7 +1,8 @@
 import { Model } from '../../../../src/api/index.ts';
-import { seeded } from '../../../../src/learning/random.ts';
+import { seeded } from '../../../../src/base/random.ts';
+import { type CharterModel, votingRuleAt } from '../../../../src/membership/index.ts';
 import { planVoting, type RecordedVoting } from '../../../../src/operator/network/voting-sets.ts';
-import { type CharterModel, type Report, votingRuleAt } from '../../../../src/overlay/index.ts';
+import type { Report } from '../../../../src/overlay/index.ts';
 import { isEnough, publicKeyOf, type VotingMember, votingSetOf, weightIn } from '../../../../src/trust/index.ts';
 import { reportOf } from '../cluster.ts';
 

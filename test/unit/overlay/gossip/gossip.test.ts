@@ -6,8 +6,9 @@ import { yamux } from '@libp2p/yamux';
 import { multiaddr } from '@multiformats/multiaddr';
 import { createLibp2p } from 'libp2p';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { generateIdentity, parseIdentity } from '../../../../src/membership/index.ts';
 import { topicName } from '../../../../src/overlay/gossip/gossip.ts';
-import { encodeReport, generateIdentity, type Interaction, parseIdentity } from '../../../../src/overlay/index.ts';
+import { encodeReport, type Interaction } from '../../../../src/overlay/index.ts';
 import { eventually, Fleet, memberOf, network, report, type TestPeer } from '../fleet.ts';
 
 let fleet: Fleet;

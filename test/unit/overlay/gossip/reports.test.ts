@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import type { Member } from '../../../../src/membership/index.ts';
 import { Reports } from '../../../../src/overlay/gossip/reports.ts';
-import { encodeReport, type Member } from '../../../../src/overlay/index.ts';
+import { encodeReport } from '../../../../src/overlay/index.ts';
 import type { ChannelEvents } from '../../../../src/overlay/types.ts';
 import { eventually, Fleet, memberOf, report } from '../fleet.ts';
 

@@ -2,7 +2,7 @@ import type { MultiaddrConnection } from '@libp2p/interface';
 import { peerIdFromString } from '@libp2p/peer-id';
 import { multiaddr } from '@multiformats/multiaddr';
 import { describe, expect, it } from 'vitest';
-import { generateIdentity } from '../../../../src/overlay/index.ts';
+import { generateIdentity } from '../../../../src/membership/index.ts';
 import { Membership } from '../../../../src/overlay/peers/membership.ts';
 import { memberOf, network } from '../fleet.ts';
 

@@ -2,7 +2,7 @@ import type { Connection } from '@libp2p/interface';
 import { peerIdFromString } from '@libp2p/peer-id';
 import { CID } from 'multiformats/cid';
 import { expect, it, vi } from 'vitest';
-import { generateIdentity } from '../../../../src/overlay/index.ts';
+import { generateIdentity } from '../../../../src/membership/index.ts';
 import { Greeter } from '../../../../src/overlay/peers/greeter.ts';
 import { encodeHello } from '../../../../src/overlay/peers/hello.ts';
 import { Liveness } from '../../../../src/overlay/peers/liveness.ts';

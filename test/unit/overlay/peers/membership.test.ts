@@ -6,7 +6,7 @@ import { yamux } from '@libp2p/yamux';
 import { multiaddr } from '@multiformats/multiaddr';
 import { createLibp2p } from 'libp2p';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { InvalidCharterError, parseIdentity } from '../../../../src/overlay/index.ts';
+import { InvalidCharterError, parseIdentity } from '../../../../src/membership/index.ts';
 import { allConnected, eventually, Fleet, memberOf, type TestPeer } from '../fleet.ts';
 
 let fleet: Fleet;

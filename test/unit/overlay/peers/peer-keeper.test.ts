@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import type { Member } from '../../../../src/overlay/index.ts';
+import type { Member } from '../../../../src/membership/index.ts';
 import { PeerKeeper } from '../../../../src/overlay/peers/peer-keeper.ts';
 import { log, memberOf } from '../fleet.ts';
 

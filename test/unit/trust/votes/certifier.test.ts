@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { seeded } from '../../../../src/base/random.ts';
 import { encode } from '../../../../src/codec/index.ts';
-import { seeded } from '../../../../src/learning/random.ts';
 import {
   type Certificate,
   Certifier,

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { BufferMap, type BuiltVersion } from '../../../../src/chunks/index.ts';
-import type { Charter, CharterModel, ModelReport, Report } from '../../../../src/overlay/index.ts';
+import type { Charter, CharterModel } from '../../../../src/membership/index.ts';
+import type { ModelReport, Report } from '../../../../src/overlay/index.ts';
 import {
   type Certificate,
   certificateOf,

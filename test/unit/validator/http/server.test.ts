@@ -1,7 +1,8 @@
 import { Counter, Registry } from 'prom-client';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { featuresOf } from '../../../../src/learning/data/instances.ts';
-import { BadInputError, LearnerStoppedError, TrainingDivergedError } from '../../../../src/learning/index.ts';
+import { BadInputError } from '../../../../src/data/index.ts';
+import { featuresOf } from '../../../../src/data/instances.ts';
+import { LearnerStoppedError, TrainingDivergedError } from '../../../../src/learning/index.ts';
 import type { ServedModel } from '../../../../src/validator/http/predictions.ts';
 import { createHttp, type HttpParts } from '../../../../src/validator/http/server.ts';
 

@@ -3,7 +3,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { AddressInfo } from 'node:net';
 import { gzipSync } from 'node:zlib';
 import { expect, it, onTestFinished } from 'vitest';
-import type { DataFile } from '../../../../src/learning/index.ts';
+import type { DataFile } from '../../../../src/data/index.ts';
 import { type LoadFilesOptions, loadFiles } from '../../../../src/validator/learn/load-files.ts';
 import { digits } from '../flock.ts';
 

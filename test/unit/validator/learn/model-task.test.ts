@@ -1,15 +1,13 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { DataError, ModelError, type PartitionSlot } from '../../../../src/data/index.ts';
 import { type Disk, realDisk } from '../../../../src/disk/index.ts';
 import {
   BackendUnavailableError,
   CheckpointStore,
   CheckpointsUnusableError,
-  DataError,
   type Learner,
   type LearnerInit,
   LearnerStoppedError,
-  ModelError,
-  type PartitionSlot,
   type Snapshot,
   TrainingDivergedError,
 } from '../../../../src/learning/index.ts';

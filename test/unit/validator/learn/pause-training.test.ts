@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { CharterModel } from '../../../../src/overlay/index.ts';
+import type { CharterModel } from '../../../../src/membership/index.ts';
 import { TrainingPause } from '../../../../src/validator/learn/pause-training.ts';
 import { silent } from '../fixtures.ts';
 import { digits } from '../flock.ts';

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { BufferMap, type BuiltVersion, type Holding } from '../../../../src/chunks/index.ts';
-import { maxProvidedKeys, type Placement, providerKey } from '../../../../src/overlay/index.ts';
+import type { Placement } from '../../../../src/membership/index.ts';
+import { maxProvidedKeys, providerKey } from '../../../../src/overlay/index.ts';
 import { DhtAnnouncer, keysOf, type Offer } from '../../../../src/validator/replicas/dht-announcer.ts';
 import { charterOf, member, peer, version } from '../fixtures.ts';
 import { digits } from '../flock.ts';

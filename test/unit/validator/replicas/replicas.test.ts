@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type BuiltVersion, ChunkStore } from '../../../../src/chunks/index.ts';
-import type { Charter, Placement } from '../../../../src/overlay/index.ts';
+import type { Charter, Placement } from '../../../../src/membership/index.ts';
 import { Neighbours } from '../../../../src/validator/neighbours.ts';
 import { Problems } from '../../../../src/validator/problems.ts';
 import { Replicas } from '../../../../src/validator/replicas/replicas.ts';

@@ -2,7 +2,7 @@ import { cp, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { fileCharterStore, openCharter } from '../../../../src/overlay/index.ts';
+import { fileCharterStore, openCharter } from '../../../../src/membership/index.ts';
 import { DoubleVoteError, EvidenceStore, ProtectionStore, verifyCertificate } from '../../../../src/trust/index.ts';
 import { CertificateStore } from '../../../../src/validator/versions/certificates.ts';
 

@@ -2,7 +2,7 @@ import { writeFile } from 'node:fs/promises';
 import { createServer, type Server } from 'node:net';
 import path from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { generateIdentity } from '../../../../src/overlay/index.ts';
+import { generateIdentity } from '../../../../src/membership/index.ts';
 import { startValidator, type ValidatorOptions } from '../../../../src/validator/index.ts';
 import { folder, silent } from '../fixtures.ts';
 

@@ -4,16 +4,15 @@ import path from 'node:path';
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { ModelUsers } from '../../../../src/api/index.ts';
-import { type LentRows, readTable } from '../../../../src/learning/index.ts';
+import { readTable } from '../../../../src/data/index.ts';
+import type { LentRows } from '../../../../src/learning/index.ts';
 import {
-  createOverlay,
   decodeSignedCharter,
   generateIdentity,
   type Member,
   memoryCharterStore,
-  type Overlay,
-  providerKey,
-} from '../../../../src/overlay/index.ts';
+} from '../../../../src/membership/index.ts';
+import { createOverlay, type Overlay, providerKey } from '../../../../src/overlay/index.ts';
 import {
   encodeRows,
   type Share,
@@ -27,7 +26,7 @@ import {
   userQuestion,
 } from '../../../../src/user/index.ts';
 import type { World } from '../../../../src/validator/world.ts';
-import { npy, zip } from '../../learning/data/data-files.ts';
+import { npy, zip } from '../../data/data-files.ts';
 import { digits, eventually, Flock } from '../flock.ts';
 
 const network = 'test/default';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { FetchStalledError, type Manifest, WrongBytesError } from '../../../../src/chunks/index.ts';
 import { MalformedError } from '../../../../src/codec/index.ts';
-import { ModelError } from '../../../../src/learning/index.ts';
+import { ModelError } from '../../../../src/data/index.ts';
 import type { Proposal } from '../../../../src/trust/index.ts';
 import { type JudgeParts, judge } from '../../../../src/validator/versions/judge-version.ts';
 import { keptLog, peer, version } from '../fixtures.ts';

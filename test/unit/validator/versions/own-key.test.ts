@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { seeded } from '../../../../src/base/random.ts';
 import { VolumeFullError } from '../../../../src/disk/index.ts';
-import { seeded } from '../../../../src/learning/random.ts';
 import { ProtectionStore, SignerRefusedError, type Vote } from '../../../../src/trust/index.ts';
 import { Problems } from '../../../../src/validator/problems.ts';
 import type { KeyPast } from '../../../../src/validator/versions/key-past.ts';

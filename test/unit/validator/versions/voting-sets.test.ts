@@ -2,7 +2,8 @@ import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { realDisk } from '../../../../src/disk/index.ts';
-import type { Charter, RequestHandler } from '../../../../src/overlay/index.ts';
+import type { Charter } from '../../../../src/membership/index.ts';
+import type { RequestHandler } from '../../../../src/overlay/index.ts';
 import {
   answerVotingSet,
   encodeVotingSet,

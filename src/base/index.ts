@@ -1,0 +1,12 @@
+// What all modules need: clocks, random numbers, the logger's type, backoff, durations, quantities, error text, small collections.
+// Every module may import this file. It imports no other module and no package.
+export * from './backoff.ts';
+export * from './clock.ts';
+export * from './drop-oldest.ts';
+export * from './duration.ts';
+export * from './errors.ts';
+export * from './json.ts';
+export * from './log.ts';
+export * from './one-at-a-time.ts';
+export * from './quantity.ts';
+export * from './random.ts';

@@ -1,0 +1,95 @@
+/** Finds the arrays of records and labels in a file by their names. Pure. */
+import { DataError } from '../errors.ts';
+
+export interface Pair {
+  readonly label: string;
+  readonly features: string;
+}
+
+/** If there are several of these names, the first one in this list is used. */
+const LABELS = ['y', 'labels', 'label', 'y_train', 'target'];
+const FEATURES = ['x', 'X', 'features', 'images', 'data', 'x_train'];
+/** Further usual names, in any letter case and without a prefix or suffix such as `train`. */
+const MORE_LABELS = new Set(['y', 'labels', 'label', 'target', 'targets', 'class', 'classes']);
+const MORE_FEATURES = new Set(['x', 'features', 'images', 'data', 'image', 'inputs', 'input', 'samples', 'records']);
+/** Parts of a data set, in order of preference for training. */
+const PARTS = ['', 'train', 'val', 'test'] as const;
+type Part = (typeof PARTS)[number];
+const PART_NAMES: Readonly<Record<string, Part>> = {
+  train: 'train',
+  training: 'train',
+  val: 'val',
+  valid: 'val',
+  validation: 'val',
+  dev: 'val',
+  test: 'test',
+  testing: 'test',
+};
+const PREFIXED = /^(train|training|val|valid|validation|dev|test|testing)[-_. ]?(.+)$/;
+const SUFFIXED = /^(.+?)[-_. ]?(train|training|val|valid|validation|dev|test|testing)$/;
+/** The names that numpy.savez gives to arrays without one: records first, labels second. */
+const UNNAMED = ['arr_0', 'arr_1'] as const;
+
+/** Splits a name into its parts: x_train is `x` of `train`. */
+function partsOf(name: string): { readonly base: string; readonly part: Part } {
+  const folded = (name.split('/').at(-1) ?? '').toLowerCase();
+  const [, before = '', after = ''] = PREFIXED.exec(folded) ?? [];
+  if (before !== '') return { base: after, part: PART_NAMES[before] ?? '' };
+  const [, base = folded, part = ''] = SUFFIXED.exec(folded) ?? [];
+  return { base, part: PART_NAMES[part] ?? '' };
+}
+
+/**
+ * @param names names of all arrays in the file
+ * @param wanted name of the array of labels; `last`: one of the usual names
+ * @throws DataError if the names are unusual or ambiguous
+ */
+export function pairOf(names: readonly string[], wanted: string, file: string): Pair {
+  const held = `it has ${names.length === 0 ? 'no arrays' : names.slice(0, 8).join(', ').slice(0, 300)}`;
+  const label = wanted === 'last' ? usualLabel(names) : wanted;
+  if (label === undefined || !names.includes(label)) {
+    const missing = wanted === 'last' ? 'no array with a usual name for labels, such as y' : `no array "${wanted}"`;
+    throw new DataError(
+      'DataMalformed',
+      `${file} has ${missing}; ${held}. Set data.label to the name of the array of labels.`,
+    );
+  }
+  const features = featuresFor(
+    label,
+    names.filter((name) => name !== label),
+  );
+  if (features !== undefined) return { label, features };
+  throw new DataError(
+    'DataMalformed',
+    `${file} has no array with a usual name for records, such as x; ${held}. Save it with numpy.savez(file, x=..., y=...).`,
+  );
+}
+
+function usualLabel(names: readonly string[]): string | undefined {
+  const usual = LABELS.find((name) => names.includes(name));
+  if (usual !== undefined) return usual;
+  const areUnnamed = names.length === UNNAMED.length && UNNAMED.every((name) => names.includes(name));
+  return areUnnamed ? UNNAMED[1] : firstPart(names, MORE_LABELS);
+}
+
+function featuresFor(label: string, others: readonly string[]): string | undefined {
+  const { part } = partsOf(label);
+  const same = others.filter((name) => partsOf(name).part === part);
+  // Records of the same part are preferred, since labels for testing do not belong to records for training.
+  const usual = FEATURES.find((name) => same.includes(name)) ?? firstPart(same, MORE_FEATURES);
+  if (usual !== undefined) return usual;
+  const elsewhere = FEATURES.find((name) => others.includes(name)) ?? firstPart(others, MORE_FEATURES);
+  return elsewhere ?? (others.length === 1 ? others[0] : undefined);
+}
+
+/** The usual name in the first part of the data set that has one; undefined if that part has several. */
+function firstPart(names: readonly string[], kind: ReadonlySet<string>): string | undefined {
+  for (const part of PARTS) {
+    const found = names.filter((name) => {
+      const said = partsOf(name);
+      return said.part === part && kind.has(said.base);
+    });
+    if (found.length > 0) return found.length === 1 ? found[0] : undefined;
+  }
+  return undefined;
+}

@@ -1,0 +1,96 @@
+import type { Dataset, TableRoom } from '../dataset.ts';
+import { DataError } from '../errors.ts';
+import { ByteReader, type ByteSource, unpacked } from '../files/byte-source.ts';
+import { isMeant, zipEntries } from '../files/zip.ts';
+import { pairOf } from './array-names.ts';
+import { readNpyHeader } from './npy.ts';
+import { readLabels } from './read-labels.ts';
+import { type ArrayShape, type OpenArray, readRecords } from './read-records.ts';
+
+export interface NpzShape extends ArrayShape {
+  /** Name of the array of labels; absent or `last`: one of the usual names. */
+  readonly label?: string | undefined;
+}
+
+const MAX_ARRAYS = 1000;
+
+/**
+ * Reads a file from numpy.savez with an array of records and one of labels, or with one array that has the labels in a column.
+ * @throws DataError
+ */
+export async function readNpz(source: ByteSource, wanted: NpzShape, room: TableRoom): Promise<Dataset> {
+  const names = await namesIn(source, room);
+  const [only] = names;
+  if (names.length === 1 && only !== undefined && wanted.label !== only) {
+    return readSingle(arrayIn(source, only, room), `array ${only} of ${source.name}`, wanted, room);
+  }
+  const { label, features } = pairOf(names, wanted.label ?? 'last', source.name);
+  const labels = await arrayIn(source, label, room)((array) => readLabels(array, wanted, room));
+  const table = await readRecords(arrayIn(source, features, room), labels, wanted, room);
+  const left = names.filter((name) => name !== label && name !== features);
+  if (left.length === 0) return table;
+  const note = `The records are in array ${features}, the labels in array ${label}. Not used: ${left.slice(0, 8).join(', ').slice(0, 200)}.`;
+  return { ...table, notes: [note, ...(table.notes ?? [])] };
+}
+
+/**
+ * Reads a file from numpy.save with one array, which has the labels in the column that data.label names.
+ * @throws DataError
+ */
+export function readNpy(source: ByteSource, wanted: NpzShape, room: TableRoom): Promise<Dataset> {
+  const { name } = source;
+  const open: OpenArray = async (use) => {
+    const reader = new ByteReader(unpacked(source, room.limits));
+    try {
+      return await use({ reader, ...(await readNpyHeader(reader, name)), name });
+    } finally {
+      await reader.close();
+    }
+  };
+  return readSingle(open, name, wanted, room);
+}
+
+async function readSingle(open: OpenArray, name: string, wanted: NpzShape, room: TableRoom): Promise<Dataset> {
+  const { label = 'last' } = wanted;
+  const column = await open(async ({ shape }) => {
+    const [, width = 0] = shape;
+    const at = { first: 0, last: width - 1 }[label] ?? Number(label) - 1;
+    if (shape.length === 2 && width >= 2 && Number.isInteger(at) && at >= 0 && at < width) return at;
+    throw new DataError(
+      'DataShapeMismatch',
+      `${name} is a single array of shape (${shape.join(', ')}). Either save records and labels with numpy.savez(file, x=..., y=...), ` +
+        'or save an array with two dimensions and set data.label to the column with the labels: first, last or its number.',
+    );
+  });
+  return readRecords(open, { column }, wanted, room);
+}
+
+async function namesIn(source: ByteSource, room: TableRoom): Promise<string[]> {
+  const names: string[] = [];
+  for await (const { path } of zipEntries(source, room.limits)) {
+    if (path.endsWith('.npy') && isMeant(path)) names.push(path.slice(0, -'.npy'.length));
+    if (names.length > MAX_ARRAYS) {
+      throw new DataError(
+        'DataMalformed',
+        `${source.name} has more than ${MAX_ARRAYS} arrays. Save only the records and the labels.`,
+      );
+    }
+  }
+  return names;
+}
+
+const arrayIn =
+  (source: ByteSource, wanted: string, room: TableRoom): OpenArray =>
+  async (use) => {
+    for await (const entry of zipEntries(source, room.limits)) {
+      if (entry.path !== `${wanted}.npy`) continue;
+      const name = `array ${wanted} of ${source.name}`;
+      const reader = new ByteReader(entry.bytes());
+      try {
+        return await use({ reader, ...(await readNpyHeader(reader, name)), name });
+      } finally {
+        await reader.close();
+      }
+    }
+    throw new DataError('DataMalformed', `${source.name} has no array "${wanted}".`);
+  };

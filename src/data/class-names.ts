@@ -1,0 +1,250 @@
+import { DataError } from './errors.ts';
+import { labelOf } from './labels.ts';
+import { folded, plainText } from './names.ts';
+import { caseNotes } from './text/column-names.ts';
+import { hasControlCharacter, isGarbled, visible } from './text/control-characters.ts';
+import { type Decimal, numberOf } from './text/values.ts';
+
+/** What is known about the classes before the labels are read. */
+export interface ClassTerms {
+  /** Name of the file, for messages. */
+  readonly file: string;
+  /** Number of classes; absent: as many as the labels have. */
+  readonly classes?: number | undefined;
+  /** Names of classes 0, 1, 2 ..., if another table defines them. */
+  readonly names?: readonly string[] | undefined;
+  /** Whether labels must be numbers from 0 on, because they are in the table that defines the classes. */
+  readonly areNumbers?: boolean | undefined;
+  /** Whether a label may also be the number of a class that has a name. For images. */
+  readonly mayBeNumbers?: boolean | undefined;
+  /** Whether the spec says where the labels are. */
+  readonly isNamed?: boolean | undefined;
+  /** Decimal mark of the table; absent: a point. */
+  readonly decimal?: Decimal | undefined;
+}
+
+/** The classes of a table, after all its labels were read. */
+export interface Classes {
+  readonly classes: number;
+  /** Absent if the labels are class numbers. */
+  readonly names?: readonly string[];
+  /** The class for each number that `add` returned. */
+  readonly relabelled: readonly number[];
+  readonly notes: readonly string[];
+}
+
+/** Labels of a Model are 0 to 65535. */
+const MOST = 65_536;
+/** With at least so many rows a class, numbers such as 2 and 4 are taken for labels, not for measurements. */
+const ROWS_PER_CLASS = 5;
+
+/**
+ * Turns labels, which may be numbers or names, into class numbers. Classes are numbered in sorted order after all labels were read,
+ * so that every validator gets the same numbers.
+ */
+export class ClassNames {
+  readonly #terms: ClassTerms;
+  readonly #ids = new Map<string, number>();
+  /** Labels that are spelled otherwise than in `#ids`, for example with other Unicode characters. */
+  readonly #spelled = new Map<string, number>();
+  /** Row in which each label occurs first. */
+  readonly #rows: number[] = [];
+  /** Classes by name, in any letter case if that is unambiguous. */
+  readonly #known: ReadonlyMap<string, number> | undefined;
+  /** The different labels: 1 and 1.0 are one. */
+  readonly #distinct = new Set<string | number>();
+  #count = 0;
+
+  constructor(terms: ClassTerms) {
+    this.#terms = terms;
+    this.#known = terms.names && knownBy(terms.names, terms.mayBeNumbers === true);
+  }
+
+  /**
+   * A preliminary number for a label; `finish` returns its class.
+   * @param text trimmed
+   * @throws DataError if there is no such class, or too many classes
+   */
+  add(text: string, row: number): number {
+    this.#count++;
+    return this.#ids.get(text) ?? this.#spelled.get(text) ?? this.#meet(text, row);
+  }
+
+  /** @throws DataError if the labels do not fit the number of classes */
+  finish(): Classes {
+    const texts = [...this.#ids.keys()];
+    const { names, areNumbers, classes } = this.#terms;
+    if (names !== undefined) {
+      return {
+        classes: classes ?? names.length,
+        names,
+        relabelled: texts.map((text) => this.#classOf(text)),
+        notes: [],
+      };
+    }
+    const numbers = texts.map(numberIn);
+    const given = classes ?? countOf(numbers, this.#distinct.size);
+    if (areNumbers === true || numbers.every((value) => Number.isInteger(value) && value >= 0 && value < given)) {
+      return { classes: given, relabelled: numbers.map((value, i) => this.#checked(value, i, given)), notes: [] };
+    }
+    return this.#named(texts, numbers, given);
+  }
+
+  #meet(text: string, row: number): number {
+    if (isGarbled(text)) {
+      throw new DataError(
+        'DataMalformed',
+        `Row ${row} of ${this.#terms.file} has a label that is not valid UTF-8. Save the file as UTF-8, or set ` +
+          'data.dialect.encoding to its encoding, such as windows-1252.',
+      );
+    }
+    if (hasControlCharacter(text)) {
+      throw new DataError(
+        'DataMalformed',
+        `Row ${row} of ${this.#terms.file} has the label "${visible(text.slice(0, 40))}" with a control character. Remove this character.`,
+      );
+    }
+    const plain = plainLabel(text, this.#terms.decimal);
+    if (plain !== text) {
+      const same = this.#ids.get(plain) ?? this.#meet(plain, row);
+      this.#spelled.set(Buffer.from(text).toString(), same);
+      return same;
+    }
+    // Copied, because a part of a long line would keep the whole line in memory.
+    const id = this.#ids.size;
+    const copy = Buffer.from(text).toString();
+    this.#ids.set(copy, id);
+    this.#distinct.add(Number.isNaN(numberIn(copy)) ? copy : numberIn(copy));
+    this.#rows.push(row);
+    if (this.#known !== undefined) this.#classOf(text);
+    else if (this.#distinct.size > (this.#terms.classes ?? MOST)) throw this.#tooMany(text, row);
+    return id;
+  }
+
+  #classOf(text: string): number {
+    const found = this.#known?.get(text) ?? this.#known?.get(foldedLabel(text)) ?? -1;
+    if (found >= 0) return found;
+    const { file, names = [] } = this.#terms;
+    throw new DataError(
+      'LabelOutOfRange',
+      `Row ${this.#rows[this.#ids.get(text) ?? 0]} of ${file} has class "${text.slice(0, 100)}", but the classes of the model's data ` +
+        `are ${some(names)}. Fix the row, or add the class to the model's data.`,
+    );
+  }
+
+  #checked(value: number, id: number, classes: number): number {
+    if (!Number.isNaN(value)) return labelOf(value, `Row ${this.#rows[id]} of ${this.#terms.file}`, { classes });
+    throw new DataError(
+      'LabelOutOfRange',
+      `Row ${this.#rows[id]} of ${this.#terms.file} has class "${[...this.#ids.keys()][id]?.slice(0, 100)}", but the labels of the ` +
+        `model's data are numbers from 0 to ${classes - 1}. Use these numbers.`,
+    );
+  }
+
+  /** Classes in alphabetical order, or in numerical order if all labels are numbers. */
+  #named(texts: readonly string[], numbers: readonly number[], classes: number): Classes {
+    const areNumbers = !numbers.some(Number.isNaN);
+    const hasNumbers = numbers.some((value) => !Number.isNaN(value));
+    const sorted = areNumbers ? [...new Set(numbers)].sort((a, b) => a - b).map(String) : texts.toSorted();
+    if (!areNumbers && sorted.length === 1 && this.#terms.isNamed !== true) throw this.#onlyOne(texts[0] ?? '');
+    if (hasNumbers && !(sorted.length === classes && (!areNumbers || this.#areLabels(numbers, classes)))) {
+      throw this.#outOfRange(texts, numbers, classes);
+    }
+    const few =
+      sorted.length < classes ? [`The labels have only ${sorted.length} classes, but data.classes is ${classes}.`] : [];
+    const order = new Map(sorted.map((name, i) => [name, i]));
+    return {
+      classes,
+      names: sorted,
+      relabelled: texts.map((text, i) => order.get(areNumbers ? String(numbers[i]) : text) ?? 0),
+      notes: [
+        `Classes are numbered as follows: ${some(sorted.map((name, i) => `${name} is ${i}`))}.`,
+        ...few,
+        ...caseNotes('Classes', sorted),
+      ],
+    };
+  }
+
+  /** Whether numbers are labels, not measurements: they are consecutive, or the spec says so, or they occur often. */
+  #areLabels(numbers: readonly number[], classes: number): boolean {
+    if (!numbers.every(Number.isInteger)) return false;
+    const isRun = largest(numbers) - smallest(numbers) === classes - 1;
+    const isSigned = classes === 2 && numbers.includes(-1) && numbers.includes(1);
+    return isRun || isSigned || this.#terms.isNamed === true || this.#count >= ROWS_PER_CLASS * classes;
+  }
+
+  #onlyOne(text: string): DataError {
+    return new DataError(
+      'LabelOutOfRange',
+      `All rows of ${this.#terms.file} have the label "${text.slice(0, 100)}", so there is nothing to learn. If another column has the ` +
+        'labels, set data.label to its name, its number or first.',
+    );
+  }
+
+  #outOfRange(texts: readonly string[], numbers: readonly number[], classes: number): DataError {
+    const wrong = numbers.findIndex((value) => !(Number.isInteger(value) && value >= 0 && value < classes));
+    return new DataError(
+      'LabelOutOfRange',
+      `Row ${this.#rows[wrong]} of ${this.#terms.file} has label ${texts[wrong]?.slice(0, 100)}, but with data.classes ${classes}, labels ` +
+        `must be whole numbers from 0 to ${classes - 1}, or ${classes} names. Fix the row or data.classes. If another column has the ` +
+        'labels, set data.label to its name, its number or first.',
+    );
+  }
+
+  #tooMany(text: string, row: number): DataError {
+    const { file, classes = MOST } = this.#terms;
+    const texts = [...this.#ids.keys()];
+    const numbers = texts.map(numberIn);
+    if (!numbers.some(Number.isNaN)) return this.#outOfRange(texts, numbers, classes);
+    return new DataError(
+      'LabelOutOfRange',
+      `Row ${row} of ${file} has class "${text.slice(0, 100)}", but data.classes is ${classes}, and the rows above already have ` +
+        `${classes} classes (${some(texts.slice(0, -1))}). Fix the row or data.classes. If another column has the labels, set data.label to its ` +
+        'name, its number or first.',
+    );
+  }
+}
+
+/** The number of classes if the spec does not say it. Labels that are numbers from 0 on may lack some classes. */
+function countOf(numbers: readonly number[], distinct: number): number {
+  const most = largest(numbers);
+  const isFromZero = numbers.includes(0) && numbers.every((value) => Number.isInteger(value) && value >= 0);
+  return Math.max(2, isFromZero && most < 2 * distinct ? most + 1 : distinct);
+}
+
+/** A label in plain characters. Whole numbers may have other digits, or a decimal comma: 1,0 is 1. */
+function plainLabel(text: string, decimal: Decimal = 'point'): string {
+  const plain = plainText(text);
+  if (!/[^ -~]/.test(plain) && !(decimal === 'comma' && /^[+-]?\d+,0*$/.test(plain))) return plain;
+  const value = numberOf(plain, decimal);
+  return Number.isInteger(value) ? String(value) : plain;
+}
+
+// Math.max(...numbers) overflows the stack if labels have very many spellings.
+const largest = (numbers: readonly number[]): number => numbers.reduce((a, b) => Math.max(a, b), -Infinity);
+const smallest = (numbers: readonly number[]): number => numbers.reduce((a, b) => Math.min(a, b), Infinity);
+const numberIn = (text: string): number => (text === '' ? Number.NaN : Number(text));
+/** 1 and 1.0 are one label. */
+const foldedLabel = (name: string): string => {
+  const value = numberIn(name);
+  return Number.isNaN(value) ? folded(name) : String(value);
+};
+const some = (names: readonly string[]): string =>
+  names.slice(0, 8).join(', ').slice(0, 300) + (names.length > 8 ? ', ...' : '');
+
+function knownBy(names: readonly string[], mayBeNumbers: boolean): ReadonlyMap<string, number> {
+  const known = new Map<string, number>();
+  if (mayBeNumbers && names.every((name) => Number.isNaN(numberIn(name)))) {
+    for (const label of names.keys()) known.set(String(label), label);
+  }
+  const twice = new Set<string>();
+  names.forEach((name, i) => {
+    const key = foldedLabel(name);
+    if (known.has(key)) twice.add(key);
+    known.set(key, i);
+  });
+  for (const key of twice) known.delete(key);
+  // An exact match is preferred to one in another letter case.
+  for (const [i, name] of names.entries()) known.set(name, i);
+  return known;
+}

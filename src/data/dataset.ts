@@ -1,0 +1,238 @@
+import { DataError } from './errors.ts';
+import { readFully } from './files/byte-source.ts';
+import type { DataLimits } from './files/limits.ts';
+import type { OnDataProgress } from './files/progress.ts';
+import { ScratchFile } from './files/scratch-file.ts';
+import type { TableSchema } from './schema.ts';
+
+/** A table of labelled rows of numbers, in memory or on the scratch volume. */
+export interface Dataset {
+  readonly rows: number;
+  /** How many numbers a record has. */
+  readonly columns: number;
+  /** Shape of a record: [64], or [28, 28, 1] for an image (height, width, channels). */
+  readonly shape: readonly number[];
+  readonly classes: number;
+  /** One label for each row, from 0 to classes - 1. */
+  readonly labels: Int32Array;
+  /** `uint8`: features are bytes, 0..255. */
+  readonly kind: FeatureKind;
+  /** What features are divided by if the Model does not set `data.scale`. Absent: the default for `kind`. */
+  readonly scale?: number | undefined;
+  /** Names and kinds of columns and labels; absent if they are plain numbers. */
+  readonly schema?: TableSchema | undefined;
+  /** What was assumed because the file does not say it, as sentences for people. */
+  readonly notes?: readonly string[] | undefined;
+  /** Copies the features of these rows, unscaled, one row after another. */
+  read(rows: Int32Array): Float32Array;
+  /** Deletes the scratch file. */
+  close(): void;
+}
+
+export type FeatureKind = 'float32' | 'uint8';
+
+export interface TableShape {
+  /** Name of the file, for messages. */
+  readonly file: string;
+  readonly shape: readonly number[];
+  readonly classes: number;
+  readonly kind: FeatureKind;
+  /** See Dataset. */
+  readonly scale?: number | undefined;
+}
+
+export interface TableRoom {
+  readonly limits: DataLimits;
+  /** Folder for tables beyond `limits.memoryBytes`. */
+  readonly scratch: string;
+  /** Called with the progress of reading. */
+  readonly onProgress?: OnDataProgress | undefined;
+}
+
+/** What is known about a table only after all its rows were read. */
+interface Finish {
+  /** Number of classes, if it was not known before. */
+  readonly classes?: number;
+  /** The final label for each preliminary label that `add` was given. */
+  readonly relabelled?: readonly number[];
+  readonly schema?: TableSchema | undefined;
+  readonly notes?: readonly string[] | undefined;
+}
+
+type Block = Float32Array | Uint8Array;
+const BLOCK_BYTES = 1024 * 1024;
+/** Bytes of consecutive rows that are read from disk at once. */
+const RUN_BYTES = 256 * 1024;
+
+/** Builds a table row by row, in memory or, above the memory limit, on the scratch volume. */
+export class TableBuilder {
+  readonly #table: TableShape;
+  readonly #room: TableRoom;
+  readonly #columns: number;
+  readonly #rowsPerBlock: number;
+  readonly #bytesPerRow: number;
+  readonly #maxRows: number;
+  #blocks: Block[] = [];
+  #open: Block;
+  #inOpen = 0;
+  #rows = 0;
+  #labels = new Int32Array(1024);
+  #scratch: ScratchFile | undefined;
+
+  /** @throws DataError if a record is larger than the limit */
+  constructor(table: TableShape, room: TableRoom) {
+    const { limits } = room;
+    this.#table = table;
+    this.#room = room;
+    this.#columns = columnsOf(table.shape, table.file, limits);
+    this.#bytesPerRow = this.#columns * (table.kind === 'uint8' ? 1 : 4);
+    this.#rowsPerBlock = Math.max(1, Math.floor(BLOCK_BYTES / this.#bytesPerRow));
+    this.#maxRows = Math.min(limits.rows, Math.floor(limits.scratchBytes / this.#bytesPerRow));
+    this.#open = this.#newBlock();
+  }
+
+  get rows(): number {
+    return this.#rows;
+  }
+
+  /** Where to write the features of the next row before calling `add`. */
+  get next(): Block {
+    const start = this.#inOpen * this.#columns;
+    return this.#open.subarray(start, start + this.#columns);
+  }
+
+  /**
+   * Adds the row that was written into `next`, with its label.
+   * @throws DataError if the table is larger than the limit or the scratch volume is full
+   */
+  add(label: number): void {
+    if (this.#rows >= this.#maxRows) {
+      throw new DataError(
+        'DataTooLarge',
+        `${this.#table.file} has more than ${this.#maxRows} rows of ${this.#columns} numbers, the limit. Use fewer rows or columns.`,
+      );
+    }
+    if (this.#rows === this.#labels.length) this.#labels = grown(this.#labels);
+    this.#labels[this.#rows++] = label;
+    if (++this.#inOpen === this.#rowsPerBlock) this.#full();
+  }
+
+  finish({ relabelled, schema, notes, classes: counted }: Finish = {}): Dataset {
+    if (this.#inOpen > 0) this.#keep(this.#open.slice(0, this.#inOpen * this.#columns));
+    const labels = this.#labels.slice(0, this.#rows);
+    if (relabelled !== undefined) for (let i = 0; i < labels.length; i++) labels[i] = relabelled[labels[i] ?? 0] ?? 0;
+    const { shape, classes, kind, scale } = this.#table;
+    const [columns, scratch, blocks, rowsPerBlock] = [this.#columns, this.#scratch, this.#blocks, this.#rowsPerBlock];
+    return {
+      rows: this.#rows,
+      columns,
+      shape,
+      classes: counted ?? classes,
+      labels,
+      kind,
+      ...(scale === undefined ? {} : { scale }),
+      ...(schema === undefined ? {} : { schema }),
+      ...(notes === undefined || notes.length === 0 ? {} : { notes }),
+      read: (rows) =>
+        scratch === undefined
+          ? gathered(blocks, rowsPerBlock, columns, rows)
+          : gatheredFrom(scratch.descriptor, rows, columns, kind, this.#table.file),
+      close: () => scratch?.close(),
+    };
+  }
+
+  /** Frees a table that will not be finished. */
+  discard(): void {
+    this.#scratch?.close();
+    this.#blocks = [];
+  }
+
+  #full(): void {
+    this.#room.onProgress?.({ file: this.#table.file, step: 'reading', rows: this.#rows });
+    this.#keep(this.#open);
+    // A block that was written to disk can be reused.
+    if (this.#scratch === undefined) this.#open = this.#newBlock();
+    this.#inOpen = 0;
+  }
+
+  #keep(block: Block): void {
+    if (this.#scratch === undefined) {
+      this.#blocks.push(block);
+      if (this.#rows * this.#bytesPerRow <= this.#room.limits.memoryBytes) return;
+      this.#scratch = new ScratchFile(this.#room.scratch, this.#table.file);
+      for (const kept of this.#blocks) this.#scratch.append(bytesOf(kept));
+      this.#blocks = [];
+    } else {
+      this.#scratch.append(bytesOf(block));
+    }
+  }
+
+  #newBlock(): Block {
+    const numbers = this.#rowsPerBlock * this.#columns;
+    return this.#table.kind === 'uint8' ? new Uint8Array(numbers) : new Float32Array(numbers);
+  }
+}
+
+/** How many numbers a record of this shape has. @throws DataError if there are none or too many */
+export function columnsOf(shape: readonly number[], file: string, limits: DataLimits): number {
+  const columns = shape.reduce((product, side) => product * side, 1);
+  if (columns >= 1 && columns <= limits.columns) return columns;
+  if (columns < 1) {
+    throw new DataError('DataShapeMismatch', `The records of ${file} are empty: their shape is [${shape}].`);
+  }
+  throw new DataError(
+    'DataTooLarge',
+    `The records of ${file} have ${columns} numbers each, but the limit is ${limits.columns}. Use fewer columns, or smaller images.`,
+  );
+}
+
+function grown(labels: Int32Array<ArrayBuffer>): Int32Array<ArrayBuffer> {
+  const larger = new Int32Array(labels.length * 2);
+  larger.set(labels);
+  return larger;
+}
+
+function gathered(
+  blocks: readonly Block[],
+  rowsPerBlock: number,
+  columns: number,
+  rows: Int32Array,
+): Float32Array<ArrayBuffer> {
+  const features = new Float32Array(rows.length * columns);
+  rows.forEach((row, i) => {
+    const start = (row % rowsPerBlock) * columns;
+    const block = blocks[Math.floor(row / rowsPerBlock)];
+    if (block !== undefined) features.set(block.subarray(start, start + columns), i * columns);
+  });
+  return features;
+}
+
+const bytesOf = (block: Block): Uint8Array => new Uint8Array(block.buffer, block.byteOffset, block.byteLength);
+
+/** Reads rows from the scratch volume, consecutive ones at once. */
+function gatheredFrom(
+  descriptor: number,
+  rows: Int32Array,
+  columns: number,
+  kind: FeatureKind,
+  file: string,
+): Float32Array<ArrayBuffer> {
+  const features = new Float32Array(rows.length * columns);
+  const rowBytes = columns * (kind === 'uint8' ? 1 : 4);
+  const most = Math.max(1, Math.floor(RUN_BYTES / rowBytes));
+  for (let i = 0; i < rows.length; ) {
+    const first = rows[i] as number;
+    let run = 1;
+    while (run < most && i + run < rows.length && rows[i + run] === first + run) run++;
+    const bytes = new Uint8Array(run * rowBytes);
+    if (readFully(descriptor, bytes, first * rowBytes) < bytes.length) {
+      throw new DataError(
+        'DataUnreachable',
+        `The rows of ${file} cannot be read from the scratch volume any more. Restart the pod.`,
+      );
+    }
+    features.set(kind === 'uint8' ? bytes : new Float32Array(bytes.buffer), i * columns);
+    i += run;
+  }
+  return features;
+}

@@ -1,0 +1,34 @@
+/** Why a dataset cannot be used. Part of the API: shown as the reason of a condition. */
+export type DataReason =
+  | 'DataUnreachable'
+  | 'DataDigestMismatch'
+  | 'DataChanged'
+  | 'DataMalformed'
+  | 'DataTruncated'
+  | 'DataShapeMismatch'
+  | 'DataFormatUnknown'
+  | 'LabelOutOfRange'
+  | 'DataTooLarge';
+
+/** The data of a model cannot be used with its spec; `message` says why and what to do. */
+export class DataError extends Error {
+  override readonly name = 'DataError';
+  readonly reason: DataReason;
+
+  constructor(reason: DataReason, message: string, options?: ErrorOptions) {
+    super(message, options);
+    this.reason = reason;
+  }
+}
+
+/** The architecture or learning settings of a model cannot be used; `message` says why and what to do. */
+export class ModelError extends Error {
+  override readonly name = 'ModelError';
+  readonly reason = 'ModelInvalid';
+}
+
+/** The caller gave rows of the wrong shape or kind (HTTP 400, not 500). */
+export class BadInputError extends Error {
+  override readonly name = 'BadInputError';
+  readonly reason = 'BadInput';
+}

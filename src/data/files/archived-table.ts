@@ -1,0 +1,119 @@
+import type { Dataset, TableRoom } from '../dataset.ts';
+import { DataError } from '../errors.ts';
+import { type LabelsBeside, labelsBeside, withClassNames } from '../text/labels-beside.ts';
+import { headOf } from '../text/records.ts';
+import { archived } from './archive.ts';
+import type { ByteSource } from './byte-source.ts';
+import { classNamesIn, columnNamesIn, type SplitTable, splitTableIn } from './table-companions.ts';
+import { unpackedFile } from './unpacked-file.ts';
+import { type ArchivedFile, isMeant } from './zip.ts';
+
+/** File names of tables, the most certain first. */
+const TABLES = [/\.(csv|tsv|tab|psv)(\.gz)?$/i, /\.(data|dat|txt)(\.gz)?$/i] as const;
+/** Files that describe a table. */
+const TEXTS = /(^|\/)(readme|licen[cs]e|about|notes?|changelog|citation|index)[^/]*$/i;
+const TRAINING = /(^|[^a-z])train(ing)?([^a-z]|$)/i;
+const MAX_NAMES = 10_000;
+
+/** Whether a file in an archive may be a table, according to its name. */
+export const mayBeTable = ({ path, isFolder, linkTo }: ArchivedFile): boolean =>
+  !isFolder && linkTo === undefined && isMeant(path) && !TEXTS.test(path) && TABLES.some((name) => name.test(path));
+
+/** What other files of the archive say about its table. */
+export interface Companions {
+  readonly beside?: LabelsBeside;
+  /** Names of the columns, for a table without a header. */
+  readonly columnNames?: readonly string[];
+}
+
+/**
+ * Reads the table in an archive. If there are several, the one with `train` in its name is used, with the labels and names in files
+ * next to it.
+ * @throws DataError if it is not clear which one to use
+ */
+export async function readArchivedTable(
+  source: ByteSource,
+  room: TableRoom,
+  read: (table: ByteSource, companions: Companions) => Promise<Dataset>,
+): Promise<Dataset> {
+  const names = await tablesIn(source, room);
+  const split = splitTableIn(names);
+  const { path, left } =
+    split === undefined ? chosen(names, source.name) : { path: split.records, left: othersIn(names, split) };
+  const companions = split === undefined ? {} : await companionsOf(split, source, room);
+  return inArchive(source, path, room, async (file) => {
+    const table = await read(file, companions);
+    if (left.length === 0) return table;
+    const note = `The table is ${path} in ${source.name}. Not used: ${listed(left)}.`;
+    return { ...table, notes: [note, ...(table.notes ?? [])] };
+  });
+}
+
+async function inArchive<T>(
+  source: ByteSource,
+  path: string,
+  room: TableRoom,
+  use: (file: ByteSource) => Promise<T>,
+): Promise<T> {
+  for await (const entry of archived(source, room)) {
+    if (entry.path !== path) continue;
+    const file = await unpackedFile(`${path} in ${source.name}`, entry.bytes(), room);
+    try {
+      return await use({ ...file.source, archiveSize: source.size });
+    } finally {
+      file.close();
+    }
+  }
+  throw new DataError('DataMalformed', `${source.name} has no file ${path}.`);
+}
+
+const othersIn = (names: readonly string[], split: SplitTable): readonly string[] => {
+  const used = Object.values(split);
+  return names.filter((name) => !used.includes(name));
+};
+
+async function companionsOf(split: SplitTable, source: ByteSource, room: TableRoom): Promise<Companions> {
+  const linesOf = async (path: string | undefined): Promise<readonly string[]> =>
+    path === undefined
+      ? []
+      : inArchive(source, path, room, async (file) => (await headOf(file, room)).lines.map(({ text }) => text));
+  const columnNames = columnNamesIn(await linesOf(split.columns));
+  const classNames = classNamesIn(await linesOf(split.classes));
+  const labels = await inArchive(source, split.labels, room, (file) => labelsBeside(file, room));
+  return {
+    beside: withClassNames(labels, classNames),
+    ...(columnNames.length === 0 ? {} : { columnNames }),
+  };
+}
+
+async function tablesIn(source: ByteSource, room: TableRoom): Promise<string[]> {
+  const names: string[] = [];
+  for await (const entry of archived(source, room)) {
+    if (mayBeTable(entry)) names.push(entry.path);
+    if (names.length > MAX_NAMES) {
+      throw new DataError(
+        'DataMalformed',
+        `${source.name} has more than ${MAX_NAMES} tables. Use an archive with one table.`,
+      );
+    }
+  }
+  return names;
+}
+
+function chosen(names: readonly string[], file: string): { readonly path: string; readonly left: readonly string[] } {
+  const best = TABLES.map((kind) => names.filter((name) => kind.test(name))).find((found) => found.length > 0) ?? [];
+  const named = best.filter((name) => TRAINING.test(name.split('/').at(-1) ?? ''));
+  const training = named.length > 0 ? named : best.filter((name) => TRAINING.test(name.split('/').at(-2) ?? ''));
+  const [path, second] = best.length > 1 && training.length > 0 ? training : best;
+  if (path === undefined) {
+    throw new DataError('DataMalformed', `${file} has no table. Pack a CSV file whose name ends with .csv.`);
+  }
+  if (second === undefined) return { path, left: names.filter((name) => name !== path) };
+  throw new DataError(
+    'DataMalformed',
+    `${file} has ${best.length} tables: ${listed(best)}. Use an archive with only the table to learn from.`,
+  );
+}
+
+const listed = (names: readonly string[]): string =>
+  names.slice(0, 8).join(', ').slice(0, 300) + (names.length > 8 ? ', ...' : '');

@@ -1,0 +1,62 @@
+import { DataError } from '../errors.ts';
+import { diskSource, memorySource, unpacked } from './byte-source.ts';
+import type { DataBytes } from './data-file.ts';
+import { DEFAULT_DATA_LIMITS } from './limits.ts';
+import { shownAddress } from './shown-address.ts';
+import { type ByteRoom, type StoredBytes, storeBytes } from './store-bytes.ts';
+
+/** The part of `fetch` that a download needs. */
+export type FetchLike = (
+  url: string,
+  init: { readonly signal: AbortSignal },
+) => Promise<{
+  readonly ok: boolean;
+  readonly status: number;
+  readonly body: AsyncIterable<Uint8Array> | null;
+  /** Content-Encoding of `body`. Absent if `fetch` has decoded it already. */
+  readonly encoding?: string | undefined;
+  /** Bytes of `body`, if the server says it. */
+  readonly size?: number | undefined;
+}>;
+
+export interface DownloadParts extends ByteRoom {
+  readonly fetch: FetchLike;
+  readonly signal: AbortSignal;
+  readonly onPart: (bytes: number, of?: number) => void;
+}
+
+/**
+ * Downloads one file.
+ *
+ * With `Content-Encoding: gzip`, the file on the server may be a `.csv.gz` or a `.csv` that is compressed for the transfer only.
+ * The digest shows which one it is. Without a digest the content is decoded, as HTTP defines it.
+ * @param expected sha256 of the file on the server
+ * @param mismatch creates the error for a file with another digest
+ */
+export async function download(
+  url: string,
+  expected: string | undefined,
+  mismatch: (found: string) => DataError,
+  parts: DownloadParts,
+): Promise<DataBytes> {
+  const name = shownAddress(url);
+  const { ok, status, body, encoding, size } = await parts.fetch(url, { signal: parts.signal });
+  if (!ok) throw new DataError('DataUnreachable', `${name} answered with status ${status}. Fix data.source.url.`);
+  const sent = await storeBytes(body ?? [], name, parts, (bytes) => parts.onPart(bytes, size));
+  if (sent.sha256 === expected) return sent.bytes;
+  const isCompressed = encoding !== undefined && /^(x-)?gzip$/i.test(encoding.trim());
+  const file = isCompressed ? await decoded(sent, name, parts) : sent;
+  if (expected !== undefined && file.sha256 !== expected) throw mismatch(file.sha256);
+  return file.bytes;
+}
+
+async function decoded({ bytes }: StoredBytes, name: string, parts: DownloadParts): Promise<StoredBytes> {
+  const isInMemory = bytes instanceof Uint8Array;
+  const source = isInMemory ? memorySource(name, bytes) : diskSource(name, bytes.descriptor, bytes.size);
+  const plain = await storeBytes(unpacked(source, DEFAULT_DATA_LIMITS), name, parts, (done) => parts.onPart(done));
+  if (!isInMemory) {
+    const at = parts.opened.findIndex(({ fd }) => fd === bytes.descriptor);
+    for (const handle of parts.opened.splice(at, 1)) await handle.close();
+  }
+  return plain;
+}

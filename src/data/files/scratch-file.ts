@@ -1,0 +1,62 @@
+import { closeSync, openSync, unlinkSync, writeSync } from 'node:fs';
+import path from 'node:path';
+import { errorMessage } from '../../base/index.ts';
+import { DataError } from '../errors.ts';
+
+/** A temporary file that is unlinked while open, so that its space is freed even if the process is killed. */
+export class ScratchFile {
+  readonly descriptor: number;
+  readonly #folder: string;
+  readonly #forFile: string;
+  #size = 0;
+  #isOpen = true;
+
+  /** @throws DataError if no file can be created in the folder */
+  constructor(folder: string, forFile: string) {
+    this.#folder = folder;
+    this.#forFile = forFile;
+    const name = path.join(folder, `table-${process.pid}-${crypto.randomUUID()}`);
+    try {
+      this.descriptor = openSync(name, 'wx+', 0o600);
+      unlinkSync(name);
+    } catch (error) {
+      throw scratchError(error, folder, forFile);
+    }
+  }
+
+  get size(): number {
+    return this.#size;
+  }
+
+  /** @throws DataError if the volume is full */
+  append(bytes: Uint8Array): void {
+    try {
+      for (let done = 0; done < bytes.length; ) {
+        done += writeSync(this.descriptor, bytes, done, bytes.length - done, this.#size + done);
+      }
+      this.#size += bytes.length;
+    } catch (error) {
+      throw scratchError(error, this.#folder, this.#forFile);
+    }
+  }
+
+  close(): void {
+    if (!this.#isOpen) return;
+    this.#isOpen = false;
+    closeSync(this.descriptor);
+  }
+}
+
+function scratchError(error: unknown, folder: string, file: string): DataError {
+  const why = errorMessage(error);
+  const isFull = error instanceof Error && 'code' in error && (error.code === 'ENOSPC' || error.code === 'EDQUOT');
+  return isFull
+    ? new DataError(
+        'DataTooLarge',
+        `${folder} is too small for the rows of ${file}. Use fewer rows, or mount a larger volume there (podTemplate).`,
+        { cause: error },
+      )
+    : new DataError('DataUnreachable', `The rows of ${file} cannot be written to ${folder} (${why}).`, {
+        cause: error,
+      });
+}

@@ -1,0 +1,107 @@
+import { readFile } from 'node:fs/promises';
+import { fileURLToPath } from 'node:url';
+import type { JpegDecoder } from '@jsquash/jpeg/codec/dec/mozjpeg_dec.js';
+import { DataError } from '../errors.ts';
+import type { ImageHeader, Picture } from './picture.ts';
+
+/** Second bytes of markers. The first byte is 0xff. */
+const MARKER = { start: 0xd8, end: 0xd9, scan: 0xda } as const;
+/** Types of frames that can be decoded: baseline, extended and progressive. */
+const FRAMES = new Set([0xc0, 0xc1, 0xc2]);
+/** Other types of frames: lossless, hierarchical, or with arithmetic coding. */
+const OTHER_FRAMES = new Set([0xc3, 0xc5, 0xc6, 0xc7, 0xc9, 0xca, 0xcb, 0xcd, 0xce, 0xcf]);
+/** Progressive images have about ten scans. More are refused, since a scan of few bytes can take as long as decoding the whole image. */
+const MAX_SCANS = 200;
+
+/** Whether a file starts like a JPEG. */
+export const isJpeg = (bytes: Buffer): boolean =>
+  bytes.length >= 3 && bytes[0] === 0xff && bytes[1] === MARKER.start && bytes[2] === 0xff;
+
+/**
+ * Reads size and colours of a JPEG, before it is rotated according to its EXIF data.
+ * @throws DataError if it is incomplete, or of a kind that cannot be decoded
+ */
+export function jpegHeader(bytes: Buffer, name: string): ImageHeader {
+  let header: ImageHeader | undefined;
+  let scans = 0;
+  for (let at = 2; ; ) {
+    at = bytes.indexOf(0xff, at);
+    const marker = bytes[at + 1];
+    if (at < 0 || marker === undefined) throw truncated(name);
+    // Padding, an escaped 0xff in the data, and restart markers inside a scan.
+    if (marker === 0xff) at += 1;
+    else if (marker === 0 || marker === 1 || (marker >= 0xd0 && marker <= 0xd7)) at += 2;
+    else if (marker === MARKER.end) break;
+    else {
+      if (at + 4 > bytes.length) throw truncated(name);
+      if (FRAMES.has(marker)) header ??= frameOf(bytes, at + 4, name);
+      if (OTHER_FRAMES.has(marker)) throw unusual(name, 'of an unusual kind');
+      if (marker === MARKER.scan && ++scans > MAX_SCANS) throw unusual(name, `with more than ${MAX_SCANS} scans`);
+      at += 2 + bytes.readUInt16BE(at + 2);
+    }
+  }
+  if (header === undefined || scans === 0) throw new DataError('DataMalformed', `${name} is a JPEG without an image.`);
+  return header;
+}
+
+function frameOf(bytes: Buffer, at: number, name: string): ImageHeader {
+  if (at + 6 > bytes.length) throw truncated(name);
+  const [bits, colours] = [bytes[at], bytes[at + 5]];
+  if (bits !== 8) throw unusual(name, `with ${bits} bits a colour`);
+  if (colours !== 1 && colours !== 3)
+    throw unusual(name, colours === 4 ? 'with CMYK colours' : `with ${colours} colour channels`);
+  return { height: bytes.readUInt16BE(at + 1), width: bytes.readUInt16BE(at + 3), isGrey: colours === 1 };
+}
+
+const truncated = (name: string): DataError => new DataError('DataTruncated', `${name} is incomplete. Copy it again.`);
+const unusual = (name: string, what: string): DataError =>
+  new DataError(
+    'DataFormatUnknown',
+    `${name} is a JPEG ${what}, which cannot be read. Save it as a baseline JPEG, or as PNG.`,
+  );
+
+/** Warnings of the decoder that are treated as errors: it would replace missing parts by grey. */
+const SERIOUS = /premature end|bad huffman/i;
+let codec: Promise<Codec> | undefined;
+
+/** The decoder and its warnings. It is loaded when the first JPEG is read. */
+interface Codec {
+  readonly decoder: JpegDecoder;
+  readonly said: string[];
+}
+
+async function load(): Promise<Codec> {
+  const { default: start } = await import('@jsquash/jpeg/codec/dec/mozjpeg_dec.js');
+  const file = fileURLToPath(import.meta.resolve('@jsquash/jpeg/codec/dec/mozjpeg_dec.wasm'));
+  const said: string[] = [];
+  const decoder = await start({
+    noInitialRun: true,
+    wasmBinary: await readFile(file),
+    printErr: (line) => said.push(line),
+  });
+  return { decoder, said };
+}
+
+/**
+ * Decodes a JPEG and rotates it according to its EXIF data. Check its size first.
+ * @throws DataError if it is damaged
+ */
+export async function decodedJpeg(bytes: Buffer, name: string): Promise<Picture> {
+  codec ??= load();
+  const { decoder, said } = await codec;
+  said.length = 0;
+  let picture: Pick<Picture, 'width' | 'height' | 'data'> | null;
+  try {
+    picture = decoder.decode(bytes, true);
+  } catch (error) {
+    // The decoder cannot be used after an error. The next image gets a new one.
+    codec = undefined;
+    throw damaged(name, said[0] ?? String(error), error);
+  }
+  const trouble = said.find((line) => SERIOUS.test(line));
+  if (picture === null || trouble !== undefined) throw damaged(name, trouble ?? 'no pixels');
+  return { width: picture.width, height: picture.height, data: picture.data, greatest: 255 };
+}
+
+const damaged = (name: string, why: string, cause?: unknown): DataError =>
+  new DataError('DataMalformed', `${name} is a damaged JPEG (${why.slice(0, 200)}). Save or copy it again.`, { cause });

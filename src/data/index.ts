@@ -1,0 +1,33 @@
+// Data sets: sources and file formats, read into rows and a schema, and split for training and testing.
+// It imports base, api and disk. Files are fetched by a function that is passed in. Other modules import only this file.
+
+export type { Dataset } from './dataset.ts';
+export { BadInputError, DataError, type DataReason, ModelError } from './errors.ts';
+export { originsOf } from './features.ts';
+export type { DataBytes, DataFile } from './files/data-file.ts';
+export type { FetchLike } from './files/download.ts';
+export { dataMark } from './files/file-mark.ts';
+export { type DataLimits, DEFAULT_DATA_LIMITS } from './files/limits.ts';
+export type { DataProgress, OnDataProgress } from './files/progress.ts';
+export { shownAddress } from './files/shown-address.ts';
+export { inside, loadData, loadWhole, type Place, type SourceContext } from './files/source.ts';
+export { StallTimer } from './files/stall-timer.ts';
+export { type Cell, featuresOf, type Instance, isToken, overflowMessage } from './instances.ts';
+export { joined, memoryTable } from './joined-tables.ts';
+export { Batches, type Examples, Sample } from './sample.ts';
+export type { SourceColumn, TableSchema } from './schema.ts';
+export { tableSchema } from './schema-shape.ts';
+export {
+  applyScaling,
+  givenScaling,
+  type InputScaling,
+  judgedRows,
+  type PartitionSlot,
+  partitionRows,
+  probeRows,
+  type Rows,
+  type Scaling,
+  scalingOf,
+  splitRows,
+} from './split.ts';
+export { fileNameOf, prepareData, readTable, type TableSpec, type Tables } from './tables.ts';

@@ -1,0 +1,161 @@
+import { tmpdir } from 'node:os';
+import type { ModelData } from '../api/index.ts';
+import { readIdx } from './arrays/idx.ts';
+import { readNpy, readNpz } from './arrays/npz.ts';
+import { BUILTIN_FACTS } from './builtin.ts';
+import type { Dataset, TableRoom } from './dataset.ts';
+import { DataError } from './errors.ts';
+import { readArchivedTable } from './files/archived-table.ts';
+import { type ByteSource, diskSource, memorySource, watchedSource } from './files/byte-source.ts';
+import type { DataBytes, DataFile } from './files/data-file.ts';
+import { formatOf } from './files/file-format.ts';
+import { DEFAULT_DATA_LIMITS } from './files/limits.ts';
+import { shownAddress } from './files/shown-address.ts';
+import { readImages } from './images/images.ts';
+import type { TableSchema } from './schema.ts';
+import { type CsvShape, readCsv } from './text/csv.ts';
+import { labelsBeside } from './text/labels-beside.ts';
+
+/** The tables of a model: the shared one and, for partition `own`, the validator's own to train on. */
+export interface Tables {
+  readonly shared: Dataset;
+  readonly own?: Dataset;
+  /** Divisor of features; undefined: they are standardised. */
+  readonly scale: number | undefined;
+}
+
+/** Highest value of a byte, the default divisor for bytes. */
+const BYTE_SCALE = 255;
+
+/** Name of the file that `spec.data.source` points to, for messages. */
+export function fileNameOf(source: ModelData['source']): string {
+  if (source.builtin !== undefined) return BUILTIN_FACTS[source.builtin].file;
+  if (source.url !== undefined) return new URL(source.url).pathname.split('/').at(-1) || shownAddress(source.url);
+  if (source.configMap !== undefined) return source.configMap.key;
+  return source.claim?.path ?? 'the data file';
+}
+
+/**
+ * Reads the data files of a learner into tables.
+ * @throws DataError that names the row and the fix
+ */
+export async function prepareData(
+  init: {
+    readonly model: { readonly spec: { readonly data: ModelData } };
+    readonly data: DataFile;
+    readonly ownData?: DataFile | undefined;
+    /** Columns and classes of the model's table, if the data are a different table. */
+    readonly schema?: TableSchema | undefined;
+  },
+  room: TableRoom,
+): Promise<Tables> {
+  const { data } = init.model.spec;
+  const facts = data.source.builtin === undefined ? undefined : BUILTIN_FACTS[data.source.builtin];
+  const spec = { ...data, missing: data.missing ?? facts?.missing, schema: init.schema };
+  const shared = await readTable(init.data, fileNameOf(spec.source), spec, room);
+  try {
+    const usual = shared.scale ?? (shared.kind === 'uint8' ? BYTE_SCALE : Number.NaN);
+    const scale = Number(spec.scale ?? facts?.scale ?? usual);
+    const tables = { shared, scale: Number.isNaN(scale) ? undefined : scale };
+    if (spec.partition !== 'own') return tables;
+    if (init.ownData === undefined) {
+      throw new DataError(
+        'DataUnreachable',
+        'data.partition is own, but this validator has no data of its own. Set data.claimName or data.configMap in the ' +
+          'ValidatorNode, or set data.partition of the Model to iid.',
+      );
+    }
+    const own = await readTable(init.ownData, "the validator's own data", ownSpec(spec, shared.schema), room);
+    if (own.columns !== shared.columns) {
+      own.close();
+      throw new DataError(
+        'DataShapeMismatch',
+        `The validator's own data have ${own.columns} feature columns, but the model's data have ${shared.columns}. Use the same columns.`,
+      );
+    }
+    return { ...tables, own };
+  } catch (error) {
+    shared.close();
+    throw error;
+  }
+}
+
+/** How the validator's own table is read: its columns and classes are matched with those of the shared table. */
+function ownSpec(spec: TableSpec, schema: TableSchema | undefined): TableSpec {
+  if (schema === undefined) return spec;
+  const { label, ...rest } = spec;
+  // `label` may be a position, which is valid for the shared table only.
+  return schema.label === undefined ? { ...spec, schema } : { ...rest, schema };
+}
+
+/** How to read a file. */
+export interface TableSpec
+  extends Pick<ModelData, 'format'>,
+    Partial<Pick<ModelData, 'shape' | 'label' | 'labels' | 'ignore' | 'categories' | 'missing' | 'dialect'>> {
+  /** Number of classes; absent: as many as the labels have. */
+  readonly classes?: number | undefined;
+  /** Columns and classes, if another table defines them. */
+  readonly schema?: TableSchema | undefined;
+}
+
+const USUAL_ROOM: TableRoom = { limits: DEFAULT_DATA_LIMITS, scratch: tmpdir() };
+
+/**
+ * Reads one file of any supported format into a table.
+ * @param name name of the file, for messages
+ * @throws DataError that names the row and the fix
+ */
+export async function readTable(
+  file: DataFile,
+  name: string,
+  spec: TableSpec,
+  room: TableRoom = USUAL_ROOM,
+): Promise<Dataset> {
+  const { records, labels } = 'records' in file ? file : { records: file, labels: undefined };
+  if ('folder' in records) {
+    if (spec.format !== 'auto' && spec.format !== 'images') {
+      throw new DataError(
+        'DataFormatUnknown',
+        `${name} is a folder, but data.format is ${spec.format}. Give the path of a file in it.`,
+      );
+    }
+    return readImages({ folder: records.folder, name }, spec, room);
+  }
+  const source = watchedSource(sourceOf(records, name), room.onProgress);
+  const format = await formatOf(source, spec.format, room);
+  switch (format) {
+    case 'csv':
+      return readCsv(source, await tableSpec(spec, labels, room), room);
+    case 'archivedCsv': {
+      const own = await tableSpec(spec, labels, room);
+      return readArchivedTable(source, room, (table, companions) => readCsv(table, { ...companions, ...own }, room));
+    }
+    case 'npy':
+      return readNpy(source, spec, room);
+    case 'npz':
+      return readNpz(source, spec, room);
+    case 'images':
+      return readImages(source, spec, room);
+    case 'idx':
+      if (labels === undefined || 'folder' in labels) {
+        throw new DataError(
+          'DataMalformed',
+          `${name} is an IDX file, which has no labels. Set data.labels.file to the file with the labels.`,
+        );
+      }
+      return readIdx(source, labelsSource(labels, spec), spec, room);
+  }
+}
+
+/** The spec for the CSV reader, with the labels if they are in a separate file. */
+async function tableSpec(spec: TableSpec, labels: DataBytes | undefined, room: TableRoom): Promise<CsvShape> {
+  if (labels === undefined || 'folder' in labels) return spec;
+  return { ...spec, beside: await labelsBeside(labelsSource(labels, spec), room) };
+}
+
+const labelsSource = (labels: Exclude<DataBytes, { readonly folder: string }>, spec: TableSpec): ByteSource =>
+  sourceOf(labels, spec.labels?.file ?? 'the labels');
+
+function sourceOf(bytes: Exclude<DataBytes, { readonly folder: string }>, name: string): ByteSource {
+  return bytes instanceof Uint8Array ? memorySource(name, bytes) : diskSource(name, bytes.descriptor, bytes.size);
+}

@@ -1,0 +1,55 @@
+/** Finds characters that do not belong into a text table. Pure. */
+import { DataError } from '../errors.ts';
+
+const NEWLINE = 0x0a;
+const BLANK = 0x20;
+/** A file with more bytes above 127, or more control characters, is not text. */
+const MOST = 0.4;
+
+/** Tabs, line ends and form feeds, and the character that ended a text in DOS. */
+const isAllowed = (byte: number): boolean => byte >= BLANK || (byte >= 0x09 && byte <= 0x0d) || byte === 0x1a;
+
+/** Whether bytes are text: no control characters except tabs and line ends. In UTF-16, zero bytes are allowed too. */
+export function isText(head: Buffer): boolean {
+  const [first, second] = head;
+  const isWide =
+    (first === 0xff && second === 0xfe) || (first === 0xfe && second === 0xff) || (first === 0) !== (second === 0);
+  const bytes = isWide && head.length > 1 ? head.filter((byte) => byte !== 0) : head;
+  return bytes.every(isAllowed);
+}
+
+/** The error for a file that is text except for some control characters; undefined if it is something else. */
+export function strayCharacter(head: Buffer, file: string): DataError | undefined {
+  const end = head.findLastIndex((byte) => byte !== 0) + 1;
+  if (end === 0)
+    return new DataError('DataMalformed', `${file} has only zero bytes. Copy it again: a copy was interrupted.`);
+  const filled = head.subarray(0, end);
+  const others = filled.filter((byte) => byte > 0x7f || !isAllowed(byte)).length;
+  if (others > MOST * filled.length || !filled.includes(NEWLINE)) return undefined;
+  const at = head.findIndex((byte) => !isAllowed(byte));
+  const row = head.subarray(0, at).filter((byte) => byte === NEWLINE).length + 1;
+  const fix =
+    at >= end
+      ? 'Copy it again: a copy was interrupted.'
+      : 'Remove it. If it separates cells, replace it by a tab or a comma.';
+  return new DataError(
+    'DataMalformed',
+    `Row ${row} of ${file} has the control character ${codeOf(head[at] ?? 0)}. ${fix}`,
+  );
+}
+
+const codeOf = (code: number): string => `0x${code.toString(16).padStart(2, '0')}`;
+
+/** Whether a text was decoded with a wrong encoding: it has the mark for invalid bytes, or characters that no text has. */
+export const isGarbled = (text: string): boolean => /[\u0080-\u009f\ufffd]/.test(text);
+
+/** Whether a cell has a control character. Tabs and line ends are allowed in quoted cells. */
+export const hasControlCharacter = (text: string): boolean =>
+  /\p{Cc}/u.test(text) && /\p{Cc}/u.test(text.replace(/[\t\n\r\v\f]/g, ''));
+
+/** A text for messages, in which control characters and invisible ones are written as their codes. */
+export const visible = (text: string): string =>
+  text.replace(
+    /[\p{Cc}\p{Cf}]/gu,
+    (character) => `\\u${(character.codePointAt(0) ?? 0).toString(16).padStart(4, '0')}`,
+  );

@@ -1,0 +1,259 @@
+import { ClassNames } from '../class-names.ts';
+import { columnsOf, type Dataset, TableBuilder, type TableRoom } from '../dataset.ts';
+import { DataError } from '../errors.ts';
+import { featuresIn } from '../features.ts';
+import type { ByteSource } from '../files/byte-source.ts';
+import type { SourceColumn, TableSchema } from '../schema.ts';
+import type { Separator } from './cells.ts';
+import { caseNotes, columnFor } from './column-names.ts';
+import { type Dialect, declaredSeparator, dialectOf, recordsIn } from './dialect.ts';
+import type { TextForm } from './encoding.ts';
+import type { LabelsBeside } from './labels-beside.ts';
+import { type Layout, layoutOf } from './layout.ts';
+import { type Head, headOf, recordsOf } from './records.ts';
+import { hasAllColumns, RowWriter } from './row-writer.ts';
+import { ColumnSurvey, checkCategories } from './survey.ts';
+import { unitNotes } from './units.ts';
+import { type DateOrder, type Decimal, kindOf } from './values.ts';
+
+/** What the spec says about a table. All fields are optional. */
+export interface CsvShape {
+  /** Label column: its name, `first`, `last` or its number from 1 on. */
+  readonly label?: string | undefined;
+  /** Number of classes; absent: as many as the labels have. */
+  readonly classes?: number | undefined;
+  /** Shape of a record; absent: a flat row. */
+  readonly shape?: readonly number[] | undefined;
+  /** Columns to leave out. */
+  readonly ignore?: readonly string[] | undefined;
+  /** Columns of numbers that are categories. */
+  readonly categories?: readonly string[] | undefined;
+  /** How rows with missing cells are handled; absent: `refuse`. */
+  readonly missing?: 'refuse' | 'drop' | 'fill' | undefined;
+  readonly dialect?: DialectSpec | undefined;
+  /** Columns and classes, if another table defines them. */
+  readonly schema?: TableSchema | undefined;
+  /** The labels, if they are in another file. */
+  readonly beside?: LabelsBeside | undefined;
+  /** Names of the columns, if they are in another file. A header overrides them. */
+  readonly columnNames?: readonly string[] | undefined;
+}
+
+/** The format of a table, as far as the spec sets it. */
+export interface DialectSpec {
+  readonly separator?: 'comma' | 'semicolon' | 'tab' | 'pipe' | 'blanks' | undefined;
+  readonly decimal?: Decimal | undefined;
+  readonly header?: 'present' | 'absent' | undefined;
+  readonly dates?: DateOrder | undefined;
+  readonly encoding?: string | undefined;
+}
+
+const SEPARATORS: Readonly<Record<NonNullable<DialectSpec['separator']>, Separator>> = {
+  comma: ',',
+  semicolon: ';',
+  tab: '\t',
+  pipe: '|',
+  blanks: 'blanks',
+};
+const NUMBER: SourceColumn = { kind: 'number' };
+
+/** A table whose first lines have been examined. */
+interface Opened {
+  readonly source: ByteSource;
+  readonly form: TextForm;
+  readonly dialect: Dialect;
+  readonly layout: Layout;
+  readonly wanted: CsvShape;
+  readonly room: TableRoom;
+}
+
+/**
+ * Reads a text table, plain or gzipped. Its format and columns are detected from the first rows, unless the spec sets them. Tables of
+ * numbers are read once, others twice. In messages, "row" is the number of a line of the file.
+ * @throws DataError that names the row and the fix
+ */
+export async function readCsv(source: ByteSource, wanted: CsvShape, room: TableRoom): Promise<Dataset> {
+  const opened = openedTable(source, await headOf(source, room, wanted.dialect?.encoding), wanted, room);
+  if (opened.layout.sample.length === 0) throw await noRows(opened);
+  // The schema of arrays and images does not describe columns: any table with the same number of numeric columns fits.
+  const described = wanted.schema?.columns.length === 0 ? undefined : wanted.schema?.columns;
+  const columns = described ?? (isOfNumbers(opened) ? numbersOf(opened.layout) : undefined);
+  if (columns !== undefined) return written(opened, columns);
+  const surveyed = await surveyOf(opened);
+  return written(surveyed.opened, surveyed.columns);
+}
+
+function openedTable(source: ByteSource, { form, lines }: Head, wanted: CsvShape, room: TableRoom): Opened {
+  const { name: file } = source;
+  if (lines.length === 0) {
+    throw new DataError('DataMalformed', `${file} is empty. Use a CSV file with one record per row.`);
+  }
+  const { separator, decimal, header } = wanted.dialect ?? {};
+  const hints = { separator: separator && SEPARATORS[separator], decimal };
+  const dialect = dialectOf(lines, file, hints);
+  const declared = declaredSeparator(lines[0]?.text) === undefined ? 0 : (lines[0]?.row ?? 0);
+  const records = recordsIn(declared > 0 ? lines.slice(1) : lines, dialect.separator);
+  const found = layoutOf(records, dialect, file, {
+    ...wanted,
+    header,
+    hasLabelsBeside: wanted.beside !== undefined,
+  });
+  const layout = {
+    ...found,
+    above: Math.max(found.above, declared),
+    notes: [...notesOn(form, dialect), ...found.notes],
+  };
+  if (layout.features.length < 1 && layout.sample.length > 0) {
+    throw new DataError(
+      'DataMalformed',
+      `${file} has one column, but a label column and at least one feature column are needed. Separate columns by commas, semicolons, tabs or blanks.`,
+    );
+  }
+  return { source, form, dialect, layout, wanted, room };
+}
+
+/** The error for a table without records. The reason can be an unclosed quote, for which `recordsOf` throws. */
+async function noRows({ source, form, dialect, room }: Opened): Promise<DataError> {
+  for await (const records of recordsOf(source, form, dialect.separator, room)) for (const _ of records);
+  return new DataError(
+    'DataMalformed',
+    `${source.name} has a header but no rows. Use a CSV file with one record per row.`,
+  );
+}
+
+function notesOn({ encoding, isAssumed }: TextForm, { separator, decimal }: Dialect): readonly string[] {
+  const between = { ',': 'commas', ';': 'semicolons', '\t': 'tabs', '|': 'vertical bars', blanks: 'blanks' }[separator];
+  return [
+    ...(separator === ',' ? [] : [`Cells are separated by ${between}.`]),
+    ...(decimal === 'comma' ? ['Numbers have a decimal comma.'] : []),
+    ...(isAssumed
+      ? [`The text is not Unicode and is read as ${encoding}. If that is wrong, set data.dialect.encoding.`]
+      : []),
+  ];
+}
+
+/** Whether all features of the first records are numbers. Then the table need not be read an additional time to find its column kinds. */
+function isOfNumbers({ layout, wanted, dialect }: Opened): boolean {
+  if (wanted.missing === 'fill' || wanted.categories !== undefined) return false;
+  // Shorter records are reported later, with their row.
+  const whole = layout.sample.filter(({ cells }) => cells.length >= layout.width);
+  return layout.features.every((at) => {
+    let hasNumber = false;
+    for (const { cells } of whole) {
+      const kind = kindOf(cells[at] ?? '', dialect.decimal);
+      if (kind === 'number') hasNumber = true;
+      // A word among numbers is reported later, as an error in its row.
+      else if (kind !== 'missing' && !hasNumber) return false;
+    }
+    return hasNumber;
+  });
+}
+
+const numbersOf = ({ features, names }: Layout): readonly SourceColumn[] =>
+  features.map((at) => (names?.[at] ? { name: names[at], kind: 'number' } : NUMBER));
+
+/** Reads all rows to find out the kinds of the columns. Empty columns are left out. */
+async function surveyOf(
+  opened: Opened,
+): Promise<{ readonly opened: Opened; readonly columns: readonly SourceColumn[] }> {
+  const { source, form, dialect, layout, wanted, room } = opened;
+  const { features, names, width, above } = layout;
+  const terms = {
+    file: source.name,
+    decimal: dialect.decimal,
+    dates: wanted.dialect?.dates,
+    isFilled: wanted.missing === 'fill',
+  };
+  const forced = new Set(
+    wanted.categories?.map((name) => columnFor(name, 'data.categories', { file: source.name, names, width })),
+  );
+  const surveys = features.map((at) => new ColumnSurvey(at, names?.[at] || undefined, forced.has(at), terms));
+  for await (const records of recordsOf(source, form, dialect.separator, room)) {
+    for (const record of records) {
+      if (record.row <= above || !hasAllColumns(record, layout, source.name)) continue;
+      for (const survey of surveys) survey.add(record);
+      checkCategories(surveys, source.name, room.limits.columns);
+    }
+  }
+  const found = surveys.map((survey) => survey.finish());
+  const empty = features.filter((_, i) => found[i] === undefined).map((at) => names?.[at] || String(at + 1));
+  const notes = [
+    ...layout.notes,
+    ...(empty.length === 0 ? [] : [`Empty columns are left out: ${empty.join(', ').slice(0, 200)}.`]),
+    ...found.flatMap((column) => caseNotes('Categories', column?.categories ?? [])),
+    ...found.flatMap((column) => (column === undefined ? [] : unitNotes(column))),
+  ];
+  const left = features.filter((_, i) => found[i] !== undefined);
+  return {
+    opened: { ...opened, layout: { ...layout, features: left, notes } },
+    columns: found.filter((column) => column !== undefined),
+  };
+}
+
+/** Reads the rows. If a column has numbers that float32 cannot distinguish, they are read again with an offset subtracted. */
+async function written(opened: Opened, columns: readonly SourceColumn[]): Promise<Dataset> {
+  const writer = await rowsOf(opened, columns);
+  const shifted = opened.wanted.schema === undefined ? writer.shifted() : undefined;
+  if (shifted === undefined) return finished(opened, columns, writer);
+  writer.discard();
+  return finished(opened, shifted, await rowsOf(opened, shifted));
+}
+
+async function rowsOf(opened: Opened, columns: readonly SourceColumn[]): Promise<RowWriter> {
+  const { source, form, dialect, layout, wanted, room } = opened;
+  const { name: file } = source;
+  const count = featuresIn(columns);
+  const arranged = wanted.shape ?? [count];
+  if (columnsOf(arranged, file, room.limits) !== count) {
+    throw new DataError(
+      'DataShapeMismatch',
+      `${file} has ${count} feature columns, but data.shape [${arranged.join(', ')}] needs ` +
+        `${arranged.reduce((product, side) => product * side, 1)}. Set data.shape to the shape of a record, or remove it.`,
+    );
+  }
+  const { schema, classes } = wanted;
+  const names = new ClassNames({
+    file,
+    classes,
+    names: schema?.classes,
+    decimal: dialect.decimal,
+    mayBeNumbers: schema?.image !== undefined,
+    areNumbers: schema !== undefined && schema.classes === undefined,
+    isNamed: wanted.beside !== undefined || (wanted.label !== undefined && wanted.label !== 'last'),
+  });
+  const builder = new TableBuilder({ file, shape: arranged, classes: classes ?? 0, kind: 'float32' }, room);
+  const writer = new RowWriter({
+    file,
+    layout,
+    columns,
+    decimal: dialect.decimal,
+    missing: wanted.missing,
+    builder,
+    names,
+    beside: wanted.beside,
+  });
+  try {
+    for await (const records of recordsOf(source, form, dialect.separator, room)) {
+      for (const record of records) if (record.row > layout.above) writer.add(record);
+    }
+    return writer;
+  } catch (error) {
+    writer.discard();
+    throw error;
+  }
+}
+
+function finished({ layout, wanted }: Opened, columns: readonly SourceColumn[], writer: RowWriter): Dataset {
+  const label = layout.names?.[layout.labelAt] || wanted.schema?.label;
+  const labelAt = wanted.schema === undefined ? labelPlace(layout) : wanted.schema.labelAt;
+  return writer.finish(
+    { columns, ...(label === undefined ? {} : { label }), ...(labelAt === undefined ? {} : { labelAt }) },
+    layout.notes,
+  );
+}
+
+/** Index of the label among the columns that are used; undefined if it is the last, or in another file. */
+function labelPlace({ features, labelAt }: Layout): number | undefined {
+  const place = features.filter((at) => at < labelAt).length;
+  return labelAt < 0 || place === features.length ? undefined : place;
+}

@@ -1,0 +1,72 @@
+/** Finds the label column of a table if the spec does not set it. Pure. */
+import { DataError } from '../errors.ts';
+import type { TableRecord } from './cells.ts';
+import { plainNumber } from './values.ts';
+
+const LABEL_NAMES = ['label', 'class', 'target', 'y'];
+
+/**
+ * The last column, unless another one is called `label`, `class`, `target` or `y` and its cells fit better. So a column `y` of
+ * coordinates is not taken for the labels.
+ * @throws DataError if both columns could be the labels
+ */
+export function defaultLabel(
+  file: string,
+  names: readonly string[] | undefined,
+  candidates: readonly number[],
+  below: readonly TableRecord[],
+  classes: number | undefined,
+  notes: string[],
+): number {
+  const last = candidates.at(-1) ?? 0;
+  const rank = (at: number): number => LABEL_NAMES.indexOf((names?.[at] ?? '').toLowerCase());
+  const called = candidates.filter((at) => rank(at) >= 0).sort((a, b) => rank(a) - rank(b));
+  const [best] = called;
+  if (names === undefined || best === undefined || called.includes(last)) return last;
+  const cellsOf = (at: number) => below.map(({ cells }) => cells[at] ?? '');
+  const [one, other] = [labelsIn(cellsOf(best), classes), labelsIn(cellsOf(last), classes)];
+  const choice = chosen(one, other, classes);
+  if (choice === undefined) {
+    throw new DataError(
+      'DataMalformed',
+      `${file} has two possible label columns: "${names[best]}" because of its name, and "${names[last]}" because it is the last one. ` +
+        `Set data.label to ${names[best]} or last.`,
+    );
+  }
+  if (choice === 'last') return last;
+  notes.push(`Column ${names[best]} is used as the labels because of its name. If that is wrong, set data.label.`);
+  return best;
+}
+
+/** How well a column fits as labels. */
+interface Labels {
+  /**
+   * 0: it cannot be the labels. 1: it has slightly more different values than there are classes. 2: numbers that are not class numbers.
+   * 3: names, or numbers from 0 to classes - 1.
+   */
+  readonly fit: 0 | 1 | 2 | 3;
+  readonly distinct: number;
+}
+
+function labelsIn(cells: readonly string[], classes = Number.POSITIVE_INFINITY): Labels {
+  const all = new Set(cells.filter((cell) => cell !== ''));
+  const numbers = [...all].map(plainNumber);
+  const hasNames = numbers.some(Number.isNaN);
+  const distinct = all.size;
+  const isMeasured = !hasNames && !numbers.every((value) => Number.isInteger(value) && Math.abs(value) <= 10 * classes);
+  if (distinct === 0 || distinct > 2 * classes || isMeasured) return { fit: 0, distinct };
+  if (distinct > classes) return { fit: 1, distinct };
+  return { fit: hasNames || numbers.every((value) => value >= 0 && value < classes) ? 3 : 2, distinct };
+}
+
+/** Which of both columns is the labels; undefined if their cells fit equally well. */
+function chosen(called: Labels, last: Labels, classes: number | undefined): 'called' | 'last' | undefined {
+  if (called.fit === 0) return 'last';
+  if (last.fit < 2 || classes === undefined) return 'called';
+  // A column with too many labels is chosen, so that this is reported, unless the last column has the right number of classes.
+  if (called.fit === 1) return last.distinct === classes ? 'last' : 'called';
+  if (called.fit >= last.fit && called.distinct > last.distinct) return 'called';
+  if (last.fit >= called.fit && last.distinct > called.distinct) return 'last';
+  if (called.fit === last.fit) return undefined;
+  return called.fit > last.fit ? 'called' : 'last';
+}

@@ -1,0 +1,62 @@
+import type { TableRoom } from '../dataset.ts';
+import { DataError } from '../errors.ts';
+import type { ByteSource } from '../files/byte-source.ts';
+import { recordsIn } from './dialect.ts';
+import { headed } from './header.ts';
+import { headOf, recordsOf } from './records.ts';
+import { kindOf } from './values.ts';
+
+/** Names of a column of labels. */
+const HEADER = /^(labels?|class(es)?|target|y|name|species|category|activity|kind|type|group|outcome|diagnosis)$/i;
+
+/** Labels from a separate file with one label a line, in the order of the records. */
+export interface LabelsBeside {
+  readonly file: string;
+  readonly count: number;
+  /** The label of a record, which is numbered from 0 on; empty if there is none. */
+  at(record: number): string;
+}
+
+/** Reads a file of labels. @throws DataError if it has more than one column */
+export async function labelsBeside(source: ByteSource, room: TableRoom): Promise<LabelsBeside> {
+  const { form, lines } = await headOf(source, room);
+  const first = recordsIn(lines, ',');
+  const { above, names } = headed(first, 1, { dialect: { decimal: 'point' } });
+  // A text above other texts is rather the first label, of a rare class, than a header.
+  const isLabel = first.slice(1).some(({ cells: [cell = ''] }) => kindOf(cell, 'point') === 'text');
+  const start = isLabel && !HEADER.test(names?.[0] ?? '') ? 0 : above;
+  const texts: string[] = [];
+  const known = new Map<string, number>();
+  let ids = new Int32Array(1024);
+  let count = 0;
+  for await (const records of recordsOf(source, form, ',', room)) {
+    for (const { cells, row } of records) {
+      if (row <= start) continue;
+      const [text = '', ...more] = cells;
+      if (more.some((cell) => cell !== '')) {
+        throw new DataError(
+          'DataMalformed',
+          `Row ${row} of ${source.name} has ${cells.length} columns, but a file of labels must have one. Set data.labels.file to another file.`,
+        );
+      }
+      let id = known.get(text);
+      if (id === undefined) {
+        id = texts.push(text) - 1;
+        known.set(text, id);
+      }
+      if (count === ids.length) {
+        const larger = new Int32Array(2 * count);
+        larger.set(ids);
+        ids = larger;
+      }
+      ids[count++] = id;
+    }
+  }
+  return { file: source.name, count, at: (record) => (record < count ? (texts[ids[record] as number] ?? '') : '') };
+}
+
+/** The same labels with their names, if all of them have one. */
+export function withClassNames(labels: LabelsBeside, names: ReadonlyMap<string, string>): LabelsBeside {
+  for (let record = 0; record < labels.count; record++) if (!names.has(labels.at(record))) return labels;
+  return { ...labels, at: (record) => names.get(labels.at(record)) ?? '' };
+}

@@ -1,0 +1,213 @@
+/** Finds out the kinds of a table's columns from all of its rows. */
+import { DataError } from '../errors.ts';
+import { plainText } from '../names.ts';
+import type { SourceColumn } from '../schema.ts';
+import type { TableRecord } from './cells.ts';
+import { hasControlCharacter, isGarbled, visible } from './control-characters.ts';
+import { needsOrigin, originOf } from './origin.ts';
+import { splitUnit, unitOf } from './units.ts';
+import { type DateOrder, type Decimal, dateOf, isMissing, needsOrder, numberOf, orderOf, truthOf } from './values.ts';
+
+/** Highest number of categories in a column. */
+export const MAX_CATEGORIES = 256;
+
+export interface SurveyTerms {
+  readonly file: string;
+  readonly decimal: Decimal;
+  readonly dates?: DateOrder | undefined;
+  /** Whether missing cells are filled, so that a replacement must be found. */
+  readonly isFilled: boolean;
+}
+
+/** Ends a survey before the categories of very many columns fill the memory. @throws DataError if they are more than `limit` */
+export function checkCategories(surveys: readonly ColumnSurvey[], file: string, limit: number): void {
+  if (surveys.length * MAX_CATEGORIES <= limit) return;
+  if (surveys.reduce((sum, { leastFeatures }) => sum + leastFeatures, 0) <= limit) return;
+  throw new DataError(
+    'DataTooLarge',
+    `The columns of ${file} have more than ${limit} categories in all, the limit. Use fewer columns with text.`,
+  );
+}
+
+/** Examines the cells of one column. */
+export class ColumnSurvey {
+  readonly #at: number;
+  readonly #name: string | undefined;
+  readonly #isCategory: boolean;
+  readonly #terms: SurveyTerms;
+  #filled = 0;
+  #numbers = 0;
+  #truths = 0;
+  /** Cells that are 0 or 1. */
+  #bits = 0;
+  /** Numbers with a currency or percent sign. */
+  #withUnit = 0;
+  #unit: string | undefined;
+  /** The first number with another unit. */
+  #otherUnit: { readonly cell: string; readonly row: number } | undefined;
+  #dates = 0;
+  #sum = 0;
+  #least = Number.POSITIVE_INFINITY;
+  #most = Number.NEGATIVE_INFINITY;
+  #order: DateOrder | undefined;
+  /** A date in which the month may come first or second. */
+  #either: { readonly cell: string; readonly row: number } | undefined;
+  /** The first cell that is not a number. */
+  #text: { readonly cell: string; readonly row: number } | undefined;
+  #texts = new Map<string, number>();
+
+  /**
+   * @param at index of the column in the file
+   * @param isCategory whether the spec says that it has categories, even if all cells are numbers
+   */
+  constructor(at: number, name: string | undefined, isCategory: boolean, terms: SurveyTerms) {
+    this.#at = at;
+    this.#name = name;
+    this.#isCategory = isCategory;
+    this.#terms = terms;
+    this.#order = terms.dates;
+  }
+
+  add({ cells, row }: TableRecord): void {
+    const cell = cells[this.#at] ?? '';
+    if (isMissing(cell)) return;
+    this.#filled++;
+    const value = this.#isCategory ? Number.NaN : numberOf(cell, this.#terms.decimal);
+    if (!Number.isNaN(value)) {
+      this.#numbers++;
+      if (cell === '0' || cell === '1') this.#bits++;
+      this.#take(value);
+      return;
+    }
+    this.#text ??= { cell: cell.slice(0, 100), row };
+    if (!this.#isCategory) this.#look(cell, row);
+    if (this.#texts.size > MAX_CATEGORIES) return;
+    const text = plainText(cell);
+    const known = this.#texts.get(text);
+    // Copied, because a part of a long line would keep the whole line in memory.
+    this.#texts.set(known === undefined ? Buffer.from(text).toString() : text, (known ?? 0) + 1);
+  }
+
+  /** The kind of the column; undefined if it is empty. @throws DataError if its cells are of different kinds */
+  finish(): SourceColumn | undefined {
+    const { file, isFilled } = this.#terms;
+    if (this.#filled === 0) return undefined;
+    const named = this.#name === undefined ? {} : { name: this.#name };
+    if (this.#text === undefined) return this.#measured({ ...named, kind: 'number' });
+    const shown = this.#name || String(this.#at + 1);
+    if (this.#numbers > 0 && !this.#isTruth) {
+      throw new DataError(
+        'DataMalformed',
+        `Row ${this.#text.row} of ${file} has "${visible(this.#text.cell.slice(0, 40))}" in column ${this.#at + 1}, which must be a number. ` +
+          `Fix or remove the row. If the column has categories, add "${shown}" to data.categories.`,
+      );
+    }
+    if (this.#isTruth) {
+      const fill = this.#sum * 2 >= this.#filled ? 1 : 0;
+      return { ...named, kind: 'boolean', ...(isFilled ? { fill } : {}) };
+    }
+    if (this.#dates === this.#filled) return this.#dated(named, shown);
+    if (this.#withUnit === this.#filled && this.#unit !== undefined) return this.#withOneUnit(named, this.#unit);
+    if (this.#texts.size > MAX_CATEGORIES) {
+      throw new DataError(
+        'DataMalformed',
+        `Column ${shown} of ${file} has more than ${MAX_CATEGORIES} different texts, such as "${visible(this.#text.cell.slice(0, 40))}". ` +
+          `These are too many for categories. ${unitOf(this.#text.cell) ? 'If they are numbers, remove the unit from the cells. Otherwise, add' : 'Add'} ` +
+          'the column to data.ignore to leave it out.',
+      );
+    }
+    const categories = [...this.#texts.keys()].sort();
+    if (categories.some(isGarbled)) {
+      throw new DataError(
+        'DataMalformed',
+        `Column ${shown} of ${file} has text that is not valid UTF-8. Save the file as UTF-8, or set data.dialect.encoding to its ` +
+          'encoding, such as windows-1252.',
+      );
+    }
+    const damaged = categories.find(hasControlCharacter);
+    if (damaged !== undefined) {
+      throw new DataError(
+        'DataMalformed',
+        `Column ${shown} of ${file} has the text "${visible(damaged.slice(0, 40))}" with a control character. Remove this character.`,
+      );
+    }
+    const [fill = ''] = categories.toSorted((a, b) => (this.#texts.get(b) ?? 0) - (this.#texts.get(a) ?? 0));
+    return { ...named, kind: 'category', categories, ...(isFilled ? { fill } : {}) };
+  }
+
+  /** The column will have at least so many features. */
+  get leastFeatures(): number {
+    const hasOnlyOthers = this.#numbers + this.#truths + this.#dates + this.#withUnit === this.#filled;
+    return hasOnlyOthers ? 0 : this.#texts.size;
+  }
+
+  /** Whether all cells are true or false, which may also be written 1 and 0. */
+  get #isTruth(): boolean {
+    return this.#truths > 0 && this.#truths + this.#bits === this.#filled;
+  }
+
+  #withOneUnit(named: { readonly name?: string }, unit: string): SourceColumn {
+    if (this.#otherUnit === undefined) return this.#measured({ ...named, kind: 'number', unit });
+    const { cell, row } = this.#otherUnit;
+    throw new DataError(
+      'DataMalformed',
+      `Row ${row} of ${this.#terms.file} has ${cell.slice(0, 40)} in column ${this.#at + 1}, but other rows have numbers with ${unit}. ` +
+        'Use the same unit in all rows.',
+    );
+  }
+
+  #look(cell: string, row: number): void {
+    const truth = truthOf(cell);
+    if (!Number.isNaN(truth)) {
+      this.#truths++;
+      this.#sum += truth;
+      return;
+    }
+    // If the order is unknown, day first is assumed for now. The column has dates only if all of its cells are dates.
+    const order = orderOf(cell);
+    const date = dateOf(cell, this.#terms.dates ?? order ?? 'dayFirst');
+    if (Number.isNaN(date)) {
+      this.#lookForUnit(cell, row);
+      return;
+    }
+    this.#dates++;
+    if (order !== undefined && this.#order === undefined) this.#order = order;
+    if (order === undefined && needsOrder(cell)) this.#either ??= { cell, row };
+    this.#take(date);
+  }
+
+  #lookForUnit(cell: string, row: number): void {
+    const found = splitUnit(cell);
+    const value = found === undefined ? Number.NaN : numberOf(found.number, this.#terms.decimal);
+    if (Number.isNaN(value)) return;
+    this.#withUnit++;
+    this.#unit ??= found?.unit;
+    if (found?.unit !== this.#unit) this.#otherUnit ??= { cell, row };
+    this.#take(value);
+  }
+
+  #dated(named: { readonly name?: string }, shown: string): SourceColumn {
+    if (this.#either !== undefined && this.#order === undefined) {
+      throw new DataError(
+        'DataMalformed',
+        `Row ${this.#either.row} of ${this.#terms.file} has ${this.#either.cell} in column ${shown}, which is ambiguous: the day or the ` +
+          'month can come first. Set data.dialect.dates to dayFirst or monthFirst.',
+      );
+    }
+    const dates = this.#order === undefined ? {} : { dates: this.#order };
+    return this.#measured({ ...named, kind: 'date', ...dates });
+  }
+
+  #measured(column: SourceColumn): SourceColumn {
+    const origin = originOf(this.#least, this.#most);
+    const isLarge = column.kind === 'date' || needsOrigin(this.#least, this.#most);
+    const fill = this.#terms.isFilled ? { fill: this.#sum / this.#filled } : {};
+    return { ...column, ...fill, ...(isLarge ? { origin } : {}) };
+  }
+
+  #take(value: number): void {
+    this.#sum += value;
+    if (value < this.#least) this.#least = value;
+    if (value > this.#most) this.#most = value;
+  }
+}

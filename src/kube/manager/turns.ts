@@ -1,0 +1,54 @@
+import type { Clock } from '../../base/index.ts';
+
+/**
+ * Interrupts long work, so that timers and I/O are not delayed. Reconciles that have nothing to do never wait for I/O, so
+ * thousands of them in a row would otherwise block the event loop. Paused callers continue in order, as many as there is
+ * time for before the next pause.
+ */
+export class Turns {
+  readonly #clock: Clock;
+  readonly #ms: number;
+  readonly #waiting: (() => void)[] = [];
+  #since = Number.NEGATIVE_INFINITY;
+  #armed = false;
+
+  /** @param ms longest time without a pause, if callers ask often enough */
+  constructor(clock: Clock, ms = 10) {
+    this.#clock = clock;
+    this.#ms = ms;
+  }
+
+  /** The pause that the caller has to await; undefined while there is time left. */
+  pause(): Promise<void> | undefined {
+    if (!this.#isOver()) return undefined;
+    return new Promise((resolve) => {
+      this.#waiting.push(resolve);
+      this.#arm();
+    });
+  }
+
+  #isOver(): boolean {
+    return this.#clock.monotonic() - this.#since >= this.#ms;
+  }
+
+  #arm(): void {
+    if (this.#armed) return;
+    this.#armed = true;
+    setImmediate(() => {
+      this.#armed = false;
+      this.#since = this.#clock.monotonic();
+      this.#serve();
+    });
+  }
+
+  #serve(): void {
+    if (this.#waiting.length === 0) return;
+    if (this.#isOver()) {
+      this.#arm();
+      return;
+    }
+    this.#waiting.shift()?.();
+    // A tick that is requested in a microtask runs after all microtasks, which is when the resumed caller awaits something.
+    queueMicrotask(() => process.nextTick(() => this.#serve()));
+  }
+}

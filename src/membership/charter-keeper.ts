@@ -1,0 +1,105 @@
+import type { Logger } from 'pino';
+import { oneAtATime, shortErrorMessage } from '../base/index.ts';
+import type { Charter } from './charter.ts';
+import { type Head, replaces } from './charter.ts';
+import type { CharterStore } from './charter-store.ts';
+import { cidOf, openCharter, type SignedCharter } from './signed-charter.ts';
+
+/** The charter that is in force here. */
+export interface Obeyed {
+  readonly charter: Charter;
+  readonly signed: SignedCharter;
+  readonly head: Head;
+}
+
+export interface CharterKeeperInit {
+  readonly network: string;
+  readonly authority: string;
+  readonly store: CharterStore;
+  readonly log: Logger;
+  /** Called once for each charter that comes into force, in order. */
+  readonly apply: (obeyed: Obeyed) => void;
+}
+
+/**
+ * Keeps the newest charter. An older one never replaces it, also after a restart if the charter was stored. A charter is applied even when it
+ * cannot be stored, so that a full disk does not keep a removed member in the network. `retrySave` tries to store it again.
+ */
+export class CharterKeeper {
+  readonly #init: CharterKeeperInit;
+  #obeyed: Obeyed | undefined;
+  #unsaved = false;
+  /** Charters are verified one after another, because two may arrive at the same time. */
+  readonly #inTurn = oneAtATime();
+
+  constructor(init: CharterKeeperInit) {
+    this.#init = init;
+  }
+
+  get obeyed(): Obeyed | undefined {
+    return this.#obeyed;
+  }
+
+  /** Whether the charter in force is stored, so that it will be obeyed after a restart too. */
+  get isSaved(): boolean {
+    return this.#obeyed !== undefined && !this.#unsaved;
+  }
+
+  /** Apply the stored charter, if there is one and it is valid. */
+  async load(): Promise<void> {
+    const { store, log } = this.#init;
+    const signed = await store.load();
+    if (signed === undefined) return;
+    try {
+      await this.#inTurn(() => this.#take(signed, false));
+    } catch (error) {
+      log.warn(
+        { reason: shortErrorMessage(error) },
+        'the stored charter is not valid, waiting for a new one from the operator',
+      );
+    }
+  }
+
+  /** @throws InvalidCharterError */
+  async adopt(signed: SignedCharter): Promise<'adopted' | 'known' | 'older'> {
+    return this.#inTurn(() => this.#take(signed, true));
+  }
+
+  async retrySave(): Promise<void> {
+    if (this.#unsaved) await this.#inTurn(() => this.#save());
+  }
+
+  async #take(signed: SignedCharter, save: boolean): Promise<'adopted' | 'known' | 'older'> {
+    const { network, authority, apply, log } = this.#init;
+    const charter = await openCharter(signed, { authority, network });
+    const head = { seq: charter.seq, charter: (await cidOf(signed.root)).toString() };
+    const present = this.#obeyed?.head;
+    if (present?.charter === head.charter) return 'known';
+    if (!replaces(head, present)) return 'older';
+    if (present?.seq === head.seq) {
+      log.warn(
+        { seq: head.seq, kept: head.charter, dropped: present.charter },
+        'the authority signed two charters with the same number',
+      );
+    }
+    this.#obeyed = { charter, signed, head };
+    this.#unsaved = save;
+    apply(this.#obeyed);
+    if (save) await this.#save();
+    return 'adopted';
+  }
+
+  async #save(): Promise<void> {
+    const { store, log } = this.#init;
+    if (this.#obeyed === undefined) return;
+    try {
+      await store.save(this.#obeyed.signed);
+      this.#unsaved = false;
+    } catch (error) {
+      log.error(
+        { seq: this.#obeyed.head.seq, reason: shortErrorMessage(error) },
+        'the charter is in force but could not be stored, trying again; is the volume full?',
+      );
+    }
+  }
+}

@@ -1,0 +1,119 @@
+import { CID } from 'multiformats/cid';
+import { z } from 'zod';
+import { ModelSpec } from '../api/index.ts';
+import { type CharterModel, maxModelLabels, type UnreadableModel } from './charter.ts';
+import { addressText, cidText, count, nameText, networkText, peerIdText, uidText } from './shapes.ts';
+import { maxVotingEntries } from './voting.ts';
+
+/** Schemas of the blocks of a charter. Besides these limits, a whole charter has at most 1 MiB. */
+
+const cidLink = z.custom<CID>((value) => CID.asCID(value) !== null, 'is not a CID link');
+
+export const rootShape = z.object({
+  v: z.literal(1),
+  network: networkText,
+  seq: count,
+  issuedAt: count,
+  members: cidLink,
+  models: cidLink,
+  placements: cidLink,
+});
+
+const member = z
+  .object({
+    peerId: peerIdText,
+    name: nameText,
+    stakeKey: z.string().regex(/^(0[23][0-9a-f]{64})?$/, 'is not a compressed secp256k1 public key in hex'),
+    // Votes are counted in whole numbers.
+    weight: z.number().min(0).max(Number.MAX_SAFE_INTEGER).transform(Math.floor),
+    role: z.enum(['validator', 'observer', 'user']),
+    notAfter: count,
+    since: count.exactOptional(),
+    storage: count.exactOptional(),
+    addresses: z.array(addressText).max(8),
+  })
+  .refine((m) => m.weight === 0 || m.stakeKey !== '', 'has a weight but no stake key');
+
+export const membersShape = z
+  .array(member)
+  .max(2000)
+  .refine((members) => isDistinct(members.map((m) => m.peerId)), 'contains a peer id twice');
+
+const votingEntries = z
+  .array(
+    z.object({
+      from: count,
+      set: z.string().regex(/^([0-9a-f]{64})?$/, 'is not the digest of a voting set'),
+      stopped: count.exactOptional(),
+    }),
+  )
+  .min(1)
+  .max(maxVotingEntries)
+  .refine(
+    (entries) => entries.every(({ from }, at) => from > (entries[at - 1]?.from ?? -1)),
+    'is not in ascending order',
+  )
+  .refine((entries) => entries.slice(0, -1).every(({ set }) => set !== ''), 'closes heights below open ones')
+  .readonly();
+
+export const modelsShape = z
+  .array(
+    z.object({
+      uid: uidText,
+      name: nameText,
+      generation: count,
+      spec: z.record(z.string(), z.unknown()),
+      probeSeed: count,
+      // Lengths that Kubernetes allows.
+      labels: z
+        .record(z.string().min(1).max(317), z.string().max(63))
+        .refine((labels) => Object.keys(labels).length <= maxModelLabels, 'has too many labels')
+        .exactOptional(),
+      certified: z.object({ version: cidText, age: count }).exactOptional(),
+      voting: votingEntries.exactOptional(),
+    }),
+  )
+  .max(256)
+  .refine((models) => isDistinct(models.map((m) => m.uid)), 'contains a model twice');
+
+export const placementsShape = z
+  .array(
+    z
+      .object({
+        model: uidText,
+        index: count,
+        of: z.int().min(1).max(4096),
+        holders: z.array(peerIdText).max(256),
+        versionCid: cidText.exactOptional(),
+      })
+      .refine((p) => p.index < p.of, 'index is not below of')
+      .refine((p) => isDistinct(p.holders), 'contains a holder twice'),
+  )
+  .max(8192);
+
+/** Prepares models for encoding: fields of a spec that are undefined are removed, as in JSON. */
+export function encodedModels(models: readonly CharterModel[]): z.input<typeof modelsShape> {
+  return models.map((m) => ({ ...m, spec: JSON.parse(JSON.stringify(m.spec)) as Record<string, unknown> }));
+}
+
+/**
+ * Separates models whose spec this version can read from the others, which a newer operator wrote. Those must not make the whole charter
+ * invalid, because its list of members still has to be applied.
+ */
+export function readableModels(entries: z.output<typeof modelsShape>): {
+  readonly models: readonly CharterModel[];
+  readonly unreadable: readonly UnreadableModel[];
+} {
+  const models: CharterModel[] = [];
+  const unreadable: UnreadableModel[] = [];
+  for (const { spec, ...entry } of entries) {
+    const parsed = ModelSpec.safeParse(spec);
+    if (parsed.success) models.push({ ...entry, spec: parsed.data });
+    else unreadable.push({ uid: entry.uid, name: entry.name, message: z.prettifyError(parsed.error).slice(0, 300) });
+  }
+  return { models, unreadable };
+}
+
+function isDistinct(values: readonly string[]): boolean {
+  return new Set(values).size === values.length;
+}

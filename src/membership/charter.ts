@@ -1,0 +1,115 @@
+import type { ModelSpec } from '../api/index.ts';
+import type { VotingEntry } from './voting.ts';
+
+/**
+ * What a member may do. Validators learn, vote and hold chunks. An observer (the operator) only listens. A user sends requests to validators;
+ * its gossip messages are ignored.
+ */
+export type Role = 'validator' | 'observer' | 'user';
+
+/** A peer that may take part in the network. */
+export interface Member {
+  /** libp2p peer id (`12D3KooW...`). */
+  readonly peerId: string;
+  /** Name of the ValidatorNode, or `operator`. */
+  readonly name: string;
+  /** Compressed secp256k1 public key in hex (66 characters); empty for members that do not vote. */
+  readonly stakeKey: string;
+  /** Voting weight: the amount staked, 0 for members that do not vote. */
+  readonly weight: number;
+  readonly role: Role;
+  /** Unix seconds when the membership ends; 0: never. */
+  readonly notAfter: number;
+  /** Unix seconds since its stake key may be in use: since the member exists, or 0 for a key that may be older. Absent where it does not matter. */
+  readonly since?: number;
+  /** Requested size of its volume in bytes. The volume itself may be larger. Absent for members without one. */
+  readonly storage?: number;
+  /** Multiaddrs to dial, such as `/dns4/flock-0.ns.svc/tcp/4001`; empty for a member that only dials. */
+  readonly addresses: readonly string[];
+}
+
+/** A model that the network learns, with one generation of its spec. */
+export interface CharterModel {
+  readonly uid: string;
+  readonly name: string;
+  readonly generation: number;
+  readonly spec: ModelSpec;
+  /** Seed that selects the shared probe: the rows on which validators score updates. */
+  readonly probeSeed: number;
+  /** Labels of the Model object, to find it by; absent where it has none. */
+  readonly labels?: Readonly<Record<string, string>>;
+  /**
+   * The newest certified version when the charter was issued. New validators trust it because the authority signed the charter: they may not
+   * be able to check the certificate, since its signers may have left.
+   */
+  readonly certified?: { readonly version: string; readonly age: number };
+  /** The voting sets of its heights, ascending by `from`. Absent, and for heights below the first entry: the members vote. */
+  readonly voting?: readonly VotingEntry[];
+}
+
+/** Whether the charter names this version as certified. */
+export const isVouchedFor = (
+  { version, age }: { readonly version: string; readonly age: number },
+  { certified }: CharterModel,
+): boolean => certified?.version === version && certified.age === age;
+
+/** Most labels of a model in a charter. */
+export const maxModelLabels = 32;
+
+/** Who holds shard `index` of `of` of a model's versions. */
+export interface Placement {
+  /** uid of the model. */
+  readonly model: string;
+  readonly index: number;
+  readonly of: number;
+  /** Peer ids. */
+  readonly holders: readonly string[];
+  /** CID of the manifest that the shard is pinned to; absent: the latest certified version. */
+  readonly versionCid?: string;
+}
+
+/** A model whose spec this version cannot read, because a newer operator wrote it. */
+export interface UnreadableModel {
+  readonly uid: string;
+  readonly name: string;
+  readonly message: string;
+}
+
+/** The members, models and placements of a network, as the operator decided them. A higher `seq` always replaces a lower one. */
+export interface Charter {
+  /** `namespace/network`. */
+  readonly network: string;
+  readonly seq: number;
+  /** Unix seconds. */
+  readonly issuedAt: number;
+  readonly members: readonly Member[];
+  readonly models: readonly CharterModel[];
+  readonly placements: readonly Placement[];
+  /** Models that `openCharter` left out of `models`, to be reported. Not part of the signed charter. */
+  readonly unreadable?: readonly UnreadableModel[];
+}
+
+/** Whether the membership has not ended at `nowSeconds` (unix seconds). */
+export function isCurrent(member: Member, nowSeconds: number): boolean {
+  return member.notAfter === 0 || nowSeconds <= member.notAfter;
+}
+
+/** Members whose membership has not ended at `nowSeconds` (unix seconds), by peer id. */
+export function currentMembers(charter: Charter, nowSeconds: number): ReadonlyMap<string, Member> {
+  return new Map(charter.members.filter((m) => isCurrent(m, nowSeconds)).map((m) => [m.peerId, m]));
+}
+
+/** Identifies the charter that a peer obeys. */
+export interface Head {
+  readonly seq: number;
+  /** CID of the root, as text. */
+  readonly charter: string;
+}
+
+/**
+ * Whether charter `a` replaces `b`: the higher number wins. An authority that was restored from a backup may sign two charters with the same
+ * number. Then the greater CID wins, so that all peers choose the same one.
+ */
+export function replaces(a: Head, b: Head | undefined): boolean {
+  return b === undefined || a.seq > b.seq || (a.seq === b.seq && a.charter > b.charter);
+}

@@ -1,0 +1,12 @@
+// Who belongs to a network: identities, the authority, and the charter that it signs. It does not use the network.
+// It imports base, api, codec and disk. Other modules import only this file.
+export * from './authority.ts';
+export * from './charter.ts';
+export * from './charter-keeper.ts';
+export * from './charter-store.ts';
+export * from './identity.ts';
+export * from './identity-rotation.ts';
+export * from './renewal.ts';
+export * from './shapes.ts';
+export * from './signed-charter.ts';
+export * from './voting.ts';
