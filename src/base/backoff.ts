@@ -5,7 +5,7 @@ import type { Random } from './random.ts';
 export const backoffMs = (retries: number, baseMs: number, maxMs: number): number =>
   Math.min(maxMs, baseMs * 2 ** retries);
 
-export interface BackoffInit {
+export interface BackoffOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly baseMs: number;
@@ -16,12 +16,12 @@ export interface BackoffInit {
 
 /** Exponential backoff with jitter: base, 2 x base, ... max, each multiplied by 0.5..1.5, never more than max. */
 export class Backoff {
-  readonly #init: BackoffInit;
+  readonly #options: BackoffOptions;
   #failures = 0;
   #lastFailure = Number.NEGATIVE_INFINITY;
 
-  constructor(init: BackoffInit) {
-    this.#init = init;
+  constructor(options: BackoffOptions) {
+    this.#options = options;
   }
 
   /** To call after a success: the delay starts from the beginning. */
@@ -31,7 +31,7 @@ export class Backoff {
 
   /** To call after a failure. @returns ms to wait before the next attempt */
   next(): number {
-    const { clock, random, baseMs, maxMs, resetAfterMs } = this.#init;
+    const { clock, random, baseMs, maxMs, resetAfterMs } = this.#options;
     const now = clock.monotonic();
     if (now - this.#lastFailure > resetAfterMs) this.#failures = 0;
     this.#lastFailure = now;

@@ -9,13 +9,13 @@ export interface Clock {
   after(ms: number, run: () => void): () => void;
 }
 
-const longestTimer = 2 ** 31 - 1;
+const MAX_TIMER = 2 ** 31 - 1;
 
 export const systemClock: Clock = {
   now: () => Date.now(),
   monotonic: () => performance.now(),
   after(ms, run) {
-    const timer = setTimeout(run, Math.min(Math.max(0, ms), longestTimer));
+    const timer = setTimeout(run, Math.min(Math.max(0, ms), MAX_TIMER));
     return () => clearTimeout(timer);
   },
 };

@@ -23,7 +23,7 @@ export interface ScrubCounts {
   readonly sinceRoundMs: number | undefined;
 }
 
-export interface ScrubParts {
+export interface ScrubOptions {
   readonly clock: Clock;
   /** Stops the check when aborted. */
   readonly signal: AbortSignal;
@@ -46,13 +46,13 @@ const GIBIBYTE = 1024 ** 3;
 /** Files that are read in parallel in the first round, so that one is hashed while others are read. */
 const FIRST_READERS = 4;
 /** How often the position is stored. */
-const PLACE_MILLISECONDS = 60_000;
+const PLACE_MS = 60_000;
 /** Shorter pauses are added up. */
-const SHORTEST_SLEEP_MILLISECONDS = 10;
+const SHORTEST_SLEEP_MS = 10;
 /** After a pause that was too long, the check may run faster for at most this much time. */
-const CATCH_UP_MILLISECONDS = 1_000;
+const CATCH_UP_MS = 1_000;
 /** Alarms within this time count as one. */
-const ALARM_MILLISECONDS = 600_000;
+const ALARM_MS = 600_000;
 
 /** Default speed in bytes per second: 1 GiB an hour, or everything once a day if that is more. */
 export const scrubRate = (usedBytes: number): number => Math.max(GIBIBYTE / HOUR_SECONDS, usedBytes / DAY_SECONDS);
@@ -65,7 +65,7 @@ export const scrubRate = (usedBytes: number): number => Math.max(GIBIBYTE / HOUR
  * Caveat: files in the page cache are read from there, so damage on the disk is found only after they leave the cache.
  */
 export class Scrub {
-  readonly #parts: ScrubParts;
+  readonly #options: ScrubOptions;
   #checked = 0;
   #corrupt = 0;
   #unreadable = 0;
@@ -80,9 +80,9 @@ export class Scrub {
   #keptPlace: string | undefined;
   #placeKeptAt: number;
 
-  constructor(parts: ScrubParts) {
-    this.#parts = parts;
-    this.#roundStartedAt = parts.clock.now();
+  constructor(options: ScrubOptions) {
+    this.#options = options;
+    this.#roundStartedAt = options.clock.now();
     this.#placeKeptAt = this.#roundStartedAt;
   }
 
@@ -92,7 +92,7 @@ export class Scrub {
       corrupt: this.#corrupt,
       unreadable: this.#unreadable,
       rounds: this.#rounds,
-      sinceRoundMs: this.#roundEndedAt === undefined ? undefined : this.#parts.clock.now() - this.#roundEndedAt,
+      sinceRoundMs: this.#roundEndedAt === undefined ? undefined : this.#options.clock.now() - this.#roundEndedAt,
     };
   }
 
@@ -101,7 +101,7 @@ export class Scrub {
    * @param place the last file that an earlier process checked
    */
   async first(place?: string): Promise<Verification> {
-    const { names, signal } = this.#parts;
+    const { names, signal } = this.#options;
     const all = names();
     const from = place === undefined ? 0 : Math.max(0, all.indexOf(place));
     const rest = [...all.slice(from), ...all.slice(0, from)].values();
@@ -120,7 +120,7 @@ export class Scrub {
 
   /** Further rounds, until aborted. Call it after the first one. */
   async forever(): Promise<void> {
-    const { clock, signal } = this.#parts;
+    const { clock, signal } = this.#options;
     while (!signal.aborted) {
       await this.#sleep(this.#roundStartedAt + HOUR_SECONDS * 1000 - clock.now());
       this.#roundStartedAt = clock.now();
@@ -132,8 +132,8 @@ export class Scrub {
 
   /** A corrupt file was found: check all others at full speed. */
   alarm(): void {
-    const now = this.#parts.clock.now();
-    if (now - this.#alarmedAt < ALARM_MILLISECONDS) return;
+    const now = this.#options.clock.now();
+    if (now - this.#alarmedAt < ALARM_MS) return;
     this.#alarmedAt = now;
     this.#isQuick = true;
     this.#wake.abort();
@@ -142,46 +142,46 @@ export class Scrub {
 
   /** Store the position of this process. */
   async keepPlace(): Promise<void> {
-    this.#placeKeptAt = this.#parts.clock.now();
+    this.#placeKeptAt = this.#options.clock.now();
     if (this.#place === undefined || this.#place === this.#keptPlace) return;
     this.#keptPlace = this.#place;
-    await this.#parts.keepPlace(this.#place);
+    await this.#options.keepPlace(this.#place);
   }
 
   async #round(): Promise<void> {
-    const { clock, signal, names, sizeOf, usedBytes, bytesPerSecond } = this.#parts;
+    const { clock, signal, names, sizeOf, usedBytes, bytesPerSecond } = this.#options;
     let due = clock.now();
     for (const name of names()) {
       if (signal.aborted) return;
       const bytes = sizeOf(name) ?? 0;
       await this.#look(name, 'again');
-      due = Math.max(due, clock.now() - CATCH_UP_MILLISECONDS);
+      due = Math.max(due, clock.now() - CATCH_UP_MS);
       due += (1000 * bytes) / (bytesPerSecond ?? scrubRate(usedBytes()));
       const wait = this.#isQuick ? 0 : due - clock.now();
-      if (wait >= SHORTEST_SLEEP_MILLISECONDS) await this.#sleep(wait);
+      if (wait >= SHORTEST_SLEEP_MS) await this.#sleep(wait);
       else await turn();
     }
   }
 
   async #look(name: string, when: 'first' | 'again'): Promise<void> {
-    const { clock, look } = this.#parts;
+    const { clock, look } = this.#options;
     const found = await look(name, when);
     if (found === 'sound' || found === 'corrupt') this.#checked++;
     if (found === 'corrupt') this.#corrupt++;
     if (found === 'unreadable') this.#unreadable++;
     this.#place = name;
-    if (clock.now() - this.#placeKeptAt >= PLACE_MILLISECONDS) await this.keepPlace();
+    if (clock.now() - this.#placeKeptAt >= PLACE_MS) await this.keepPlace();
   }
 
   #endRound(): void {
-    if (this.#parts.signal.aborted) return;
+    if (this.#options.signal.aborted) return;
     this.#rounds++;
-    this.#roundEndedAt = this.#parts.clock.now();
+    this.#roundEndedAt = this.#options.clock.now();
   }
 
   /** Ends early when there is an alarm. */
   async #sleep(milliseconds: number): Promise<void> {
-    const { clock, signal } = this.#parts;
+    const { clock, signal } = this.#options;
     if (milliseconds <= 0 || this.#isQuick || signal.aborted) return;
     const until = AbortSignal.any([signal, this.#wake.signal]);
     try {

@@ -6,7 +6,7 @@ import { hasControlCharacter, isGarbled, visible } from './text/control-characte
 import { type Decimal, numberOf } from './text/values.ts';
 
 /** What is known about the classes before the labels are read. */
-export interface ClassTerms {
+export interface ClassOptions {
   /** Name of the file, for messages. */
   readonly file: string;
   /** Number of classes; absent: as many as the labels have. */
@@ -43,7 +43,7 @@ const ROWS_PER_CLASS = 5;
  * so that every validator gets the same numbers.
  */
 export class ClassNames {
-  readonly #terms: ClassTerms;
+  readonly #options: ClassOptions;
   readonly #ids = new Map<string, number>();
   /** Labels that are spelled otherwise than in `#ids`, for example with other Unicode characters. */
   readonly #spelled = new Map<string, number>();
@@ -55,9 +55,9 @@ export class ClassNames {
   readonly #distinct = new Set<string | number>();
   #count = 0;
 
-  constructor(terms: ClassTerms) {
-    this.#terms = terms;
-    this.#known = terms.names && knownBy(terms.names, terms.mayBeNumbers === true);
+  constructor(options: ClassOptions) {
+    this.#options = options;
+    this.#known = options.names && knownBy(options.names, options.mayBeNumbers === true);
   }
 
   /**
@@ -73,7 +73,7 @@ export class ClassNames {
   /** @throws DataError if the labels do not fit the number of classes */
   finish(): Classes {
     const texts = [...this.#ids.keys()];
-    const { names, areNumbers, classes } = this.#terms;
+    const { names, areNumbers, classes } = this.#options;
     if (names !== undefined) {
       return {
         classes: classes ?? names.length,
@@ -94,17 +94,17 @@ export class ClassNames {
     if (isGarbled(text)) {
       throw new DataError(
         'DataMalformed',
-        `Row ${row} of ${this.#terms.file} has a label that is not valid UTF-8. Save the file as UTF-8, or set ` +
+        `Row ${row} of ${this.#options.file} has a label that is not valid UTF-8. Save the file as UTF-8, or set ` +
           'data.dialect.encoding to its encoding, such as windows-1252.',
       );
     }
     if (hasControlCharacter(text)) {
       throw new DataError(
         'DataMalformed',
-        `Row ${row} of ${this.#terms.file} has the label "${visible(text.slice(0, 40))}" with a control character. Remove this character.`,
+        `Row ${row} of ${this.#options.file} has the label "${visible(text.slice(0, 40))}" with a control character. Remove this character.`,
       );
     }
-    const plain = plainLabel(text, this.#terms.decimal);
+    const plain = plainLabel(text, this.#options.decimal);
     if (plain !== text) {
       const same = this.#ids.get(plain) ?? this.#meet(plain, row);
       this.#spelled.set(Buffer.from(text).toString(), same);
@@ -117,14 +117,14 @@ export class ClassNames {
     this.#distinct.add(Number.isNaN(numberIn(copy)) ? copy : numberIn(copy));
     this.#rows.push(row);
     if (this.#known !== undefined) this.#classOf(text);
-    else if (this.#distinct.size > (this.#terms.classes ?? MOST)) throw this.#tooMany(text, row);
+    else if (this.#distinct.size > (this.#options.classes ?? MOST)) throw this.#tooMany(text, row);
     return id;
   }
 
   #classOf(text: string): number {
     const found = this.#known?.get(text) ?? this.#known?.get(foldedLabel(text)) ?? -1;
     if (found >= 0) return found;
-    const { file, names = [] } = this.#terms;
+    const { file, names = [] } = this.#options;
     throw new DataError(
       'LabelOutOfRange',
       `Row ${this.#rows[this.#ids.get(text) ?? 0]} of ${file} has class "${text.slice(0, 100)}", but the classes of the model's data ` +
@@ -133,10 +133,10 @@ export class ClassNames {
   }
 
   #checked(value: number, id: number, classes: number): number {
-    if (!Number.isNaN(value)) return labelOf(value, `Row ${this.#rows[id]} of ${this.#terms.file}`, { classes });
+    if (!Number.isNaN(value)) return labelOf(value, `Row ${this.#rows[id]} of ${this.#options.file}`, { classes });
     throw new DataError(
       'LabelOutOfRange',
-      `Row ${this.#rows[id]} of ${this.#terms.file} has class "${[...this.#ids.keys()][id]?.slice(0, 100)}", but the labels of the ` +
+      `Row ${this.#rows[id]} of ${this.#options.file} has class "${[...this.#ids.keys()][id]?.slice(0, 100)}", but the labels of the ` +
         `model's data are numbers from 0 to ${classes - 1}. Use these numbers.`,
     );
   }
@@ -146,7 +146,7 @@ export class ClassNames {
     const areNumbers = !numbers.some(Number.isNaN);
     const hasNumbers = numbers.some((value) => !Number.isNaN(value));
     const sorted = areNumbers ? [...new Set(numbers)].sort((a, b) => a - b).map(String) : texts.toSorted();
-    if (!areNumbers && sorted.length === 1 && this.#terms.isNamed !== true) throw this.#onlyOne(texts[0] ?? '');
+    if (!areNumbers && sorted.length === 1 && this.#options.isNamed !== true) throw this.#onlyOne(texts[0] ?? '');
     if (hasNumbers && !(sorted.length === classes && (!areNumbers || this.#areLabels(numbers, classes)))) {
       throw this.#outOfRange(texts, numbers, classes);
     }
@@ -170,13 +170,13 @@ export class ClassNames {
     if (!numbers.every(Number.isInteger)) return false;
     const isRun = largest(numbers) - smallest(numbers) === classes - 1;
     const isSigned = classes === 2 && numbers.includes(-1) && numbers.includes(1);
-    return isRun || isSigned || this.#terms.isNamed === true || this.#count >= ROWS_PER_CLASS * classes;
+    return isRun || isSigned || this.#options.isNamed === true || this.#count >= ROWS_PER_CLASS * classes;
   }
 
   #onlyOne(text: string): DataError {
     return new DataError(
       'LabelOutOfRange',
-      `All rows of ${this.#terms.file} have the label "${text.slice(0, 100)}", so there is nothing to learn. If another column has the ` +
+      `All rows of ${this.#options.file} have the label "${text.slice(0, 100)}", so there is nothing to learn. If another column has the ` +
         'labels, set data.label to its name, its number or first.',
     );
   }
@@ -185,14 +185,14 @@ export class ClassNames {
     const wrong = numbers.findIndex((value) => !(Number.isInteger(value) && value >= 0 && value < classes));
     return new DataError(
       'LabelOutOfRange',
-      `Row ${this.#rows[wrong]} of ${this.#terms.file} has label ${texts[wrong]?.slice(0, 100)}, but with data.classes ${classes}, labels ` +
+      `Row ${this.#rows[wrong]} of ${this.#options.file} has label ${texts[wrong]?.slice(0, 100)}, but with data.classes ${classes}, labels ` +
         `must be whole numbers from 0 to ${classes - 1}, or ${classes} names. Fix the row or data.classes. If another column has the ` +
         'labels, set data.label to its name, its number or first.',
     );
   }
 
   #tooMany(text: string, row: number): DataError {
-    const { file, classes = MOST } = this.#terms;
+    const { file, classes = MOST } = this.#options;
     const texts = [...this.#ids.keys()];
     const numbers = texts.map(numberIn);
     if (!numbers.some(Number.isNaN)) return this.#outOfRange(texts, numbers, classes);

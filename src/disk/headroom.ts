@@ -4,7 +4,7 @@ import { VolumeFullError } from './volume-full.ts';
 /** Free space is measured again after this many bytes were written. */
 const LOOK_BYTES = 64 * 1024 * 1024;
 /** It is also measured again after this time, because others write to the volume too. */
-const LOOK_MILLISECONDS = 5_000;
+const LOOK_MS = 5_000;
 
 /**
  * Keeps some space of a volume free for other files. Free space is measured now and then, and whenever it seems to be used up, so freed space can
@@ -36,7 +36,7 @@ export class Headroom {
   /** Takes space for a file. Call {@link Headroom.release} when it was written or has failed. @throws VolumeFullError, or the disk's error */
   async take(bytes: number): Promise<void> {
     if (this.#keepFreeBytes <= 0) return;
-    if (bytes > this.#left || this.#now() - this.#lookedAt >= LOOK_MILLISECONDS) {
+    if (bytes > this.#left || this.#now() - this.#lookedAt >= LOOK_MS) {
       this.#looking ??= this.#look();
       await this.#looking;
     }

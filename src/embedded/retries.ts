@@ -2,7 +2,7 @@ import type { Log, Surroundings } from './clock-and-log.ts';
 import { Refusal } from './refusal.ts';
 
 /** Interval at which a failed task is repeated, ms. */
-const againMs = 5_000;
+const AGAIN_MS = 5_000;
 
 /**
  * Runs tasks of the cluster's components, and repeats those that fail, for example because the disk is full. Tasks read the
@@ -52,7 +52,7 @@ export class Retries {
     if (!this.#isOver)
       this.#failed.set(
         name,
-        this.#clock.after(againMs, () => this.run(name, task)),
+        this.#clock.after(AGAIN_MS, () => this.run(name, task)),
       );
   }
 }

@@ -23,7 +23,7 @@ export interface StatusBody {
     | undefined;
 }
 
-export interface KubeErrorInit {
+export interface KubeErrorOptions {
   /** What was attempted, for example `apply Pod default/a`. */
   readonly attempt: string;
   /** HTTP status; 0 when there was no answer. */
@@ -43,18 +43,18 @@ export class KubeError extends Error {
   /** How long the server asks the client to wait, ms. */
   readonly retryAfterMs: number | undefined;
 
-  constructor(init: KubeErrorInit, message?: string) {
-    const said = message ?? init.status?.message ?? 'no message';
+  constructor(options: KubeErrorOptions, message?: string) {
+    const said = message ?? options.status?.message ?? 'no message';
     super(
-      `${init.attempt}: ${init.code === 0 ? '' : `${init.code} `}${init.status?.reason ?? ''}${init.status?.reason === undefined ? '' : ': '}${said}`,
-      init.cause === undefined ? undefined : { cause: init.cause },
+      `${options.attempt}: ${options.code === 0 ? '' : `${options.code} `}${options.status?.reason ?? ''}${options.status?.reason === undefined ? '' : ': '}${said}`,
+      options.cause === undefined ? undefined : { cause: options.cause },
     );
     this.name = new.target.name;
-    this.attempt = init.attempt;
-    this.code = init.code;
-    this.reason = init.status?.reason ?? this.name;
-    this.status = init.status;
-    this.retryAfterMs = init.retryAfterMs;
+    this.attempt = options.attempt;
+    this.code = options.code;
+    this.reason = options.status?.reason ?? this.name;
+    this.status = options.status;
+    this.retryAfterMs = options.retryAfterMs;
   }
 }
 
@@ -99,7 +99,7 @@ export class FencedOff extends KubeError {}
 /** The response does not follow the API: it is not JSON, too long, or incomplete. */
 export class BadAnswer extends KubeError {}
 
-type ErrorClass = new (init: KubeErrorInit) => KubeError;
+type ErrorClass = new (init: KubeErrorOptions) => KubeError;
 
 const byReason: Readonly<Record<string, ErrorClass>> = {
   BadRequest,
@@ -132,8 +132,8 @@ const byCode: Readonly<Record<number, ErrorClass>> = {
 };
 
 /** The error for a response: by the server's reason, or else by the status code. */
-export function errorFor(init: KubeErrorInit): KubeError {
+export function errorFor(options: KubeErrorOptions): KubeError {
   const found =
-    byReason[init.status?.reason ?? ''] ?? byCode[init.code] ?? (init.code >= 500 ? InternalError : KubeError);
-  return new found(init);
+    byReason[options.status?.reason ?? ''] ?? byCode[options.code] ?? (options.code >= 500 ? InternalError : KubeError);
+  return new found(options);
 }

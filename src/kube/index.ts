@@ -32,7 +32,7 @@
 
 export { Caches, type Stores, type WatchDeclaration } from './cache/cache.ts';
 export type { IndexFunction } from './cache/indexes.ts';
-export { type Change, type Feed, type ReadStore, Store, type StoreInit } from './cache/store.ts';
+export { type Change, type Feed, type ReadStore, Store, type StoreOptions } from './cache/store.ts';
 export { Watcher, type WatcherState } from './cache/watcher.ts';
 export type {
   ApplyOptions,
@@ -45,7 +45,7 @@ export type {
   WatchOptions,
   Written,
 } from './client/calls.ts';
-export { Client, type ClientInit } from './client/client.ts';
+export { Client, type ClientOptions } from './client/client.ts';
 export { type ClusterConfig, InCluster, SERVICE_ACCOUNT } from './client/cluster-config.ts';
 export { connectorTo, proxyText } from './client/connector.ts';
 export type { RequestMeter } from './client/exchange.ts';
@@ -63,9 +63,9 @@ export {
   type Source,
   Wakeups,
 } from './manager/controller.ts';
-export { Elector, type ElectorInit } from './manager/elector.ts';
+export { Elector, type ElectorOptions } from './manager/elector.ts';
 export { type EventNote, type EventRecorder, EventSeriesRecorder, microTime } from './manager/events.ts';
-export { type ElectionOptions, type Health, type LeaderTask, Manager, type ManagerInit } from './manager/manager.ts';
+export { type ElectionOptions, type Health, type LeaderTask, Manager, type ManagerOptions } from './manager/manager.ts';
 export { type RuntimeMetrics, runtimeMetrics } from './manager/metrics.ts';
 export { type AddOptions, type Priority, WorkQueue } from './manager/queue.ts';
 export { difference, mergePatchOf } from './objects/difference.ts';

@@ -11,7 +11,7 @@ export {
   TrainingDivergedError,
 } from './errors.ts';
 export { type Pace, STEADY, TokenAccount } from './exchange/pace.ts';
-export type { Routing, RoutingInit, View } from './exchange/routing.ts';
+export type { Routing, RoutingOptions, View } from './exchange/routing.ts';
 export { createRouting } from './exchange/strategies.ts';
 export type { Way } from './exchange/strategy.ts';
 export { type LayersModelParts, layersModelOf } from './model/layers-model.ts';

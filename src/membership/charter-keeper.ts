@@ -12,7 +12,7 @@ export interface Obeyed {
   readonly head: Head;
 }
 
-export interface CharterKeeperInit {
+export interface CharterKeeperOptions {
   readonly network: string;
   readonly authority: string;
   readonly store: CharterStore;
@@ -26,14 +26,14 @@ export interface CharterKeeperInit {
  * cannot be stored, so that a full disk does not keep a removed member in the network. `retrySave` tries to store it again.
  */
 export class CharterKeeper {
-  readonly #init: CharterKeeperInit;
+  readonly #options: CharterKeeperOptions;
   #obeyed: Obeyed | undefined;
   #unsaved = false;
   /** Charters are verified one after another, because two may arrive at the same time. */
   readonly #inTurn = oneAtATime();
 
-  constructor(init: CharterKeeperInit) {
-    this.#init = init;
+  constructor(options: CharterKeeperOptions) {
+    this.#options = options;
   }
 
   get obeyed(): Obeyed | undefined {
@@ -47,7 +47,7 @@ export class CharterKeeper {
 
   /** Apply the stored charter, if there is one and it is valid. */
   async load(): Promise<void> {
-    const { store, log } = this.#init;
+    const { store, log } = this.#options;
     const signed = await store.load();
     if (signed === undefined) return;
     try {
@@ -70,7 +70,7 @@ export class CharterKeeper {
   }
 
   async #take(signed: SignedCharter, save: boolean): Promise<'adopted' | 'known' | 'older'> {
-    const { network, authority, apply, log } = this.#init;
+    const { network, authority, apply, log } = this.#options;
     const charter = await openCharter(signed, { authority, network });
     const head = { seq: charter.seq, charter: (await cidOf(signed.root)).toString() };
     const present = this.#obeyed?.head;
@@ -90,7 +90,7 @@ export class CharterKeeper {
   }
 
   async #save(): Promise<void> {
-    const { store, log } = this.#init;
+    const { store, log } = this.#options;
     if (this.#obeyed === undefined) return;
     try {
       await store.save(this.#obeyed.signed);

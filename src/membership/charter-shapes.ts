@@ -1,9 +1,9 @@
 import { CID } from 'multiformats/cid';
 import { z } from 'zod';
 import { ModelSpec } from '../api/index.ts';
-import { type CharterModel, maxModelLabels, type UnreadableModel } from './charter.ts';
+import { type CharterModel, MAX_MODEL_LABELS, type UnreadableModel } from './charter.ts';
 import { addressText, cidText, count, nameText, networkText, peerIdText, uidText } from './shapes.ts';
-import { maxVotingEntries } from './voting.ts';
+import { MAX_VOTING_ENTRIES } from './voting.ts';
 
 /** Schemas of the blocks of a charter. Besides these limits, a whole charter has at most 1 MiB. */
 
@@ -48,7 +48,7 @@ const votingEntries = z
     }),
   )
   .min(1)
-  .max(maxVotingEntries)
+  .max(MAX_VOTING_ENTRIES)
   .refine(
     (entries) => entries.every(({ from }, at) => from > (entries[at - 1]?.from ?? -1)),
     'is not in ascending order',
@@ -67,7 +67,7 @@ export const modelsShape = z
       // Lengths that Kubernetes allows.
       labels: z
         .record(z.string().min(1).max(317), z.string().max(63))
-        .refine((labels) => Object.keys(labels).length <= maxModelLabels, 'has too many labels')
+        .refine((labels) => Object.keys(labels).length <= MAX_MODEL_LABELS, 'has too many labels')
         .exactOptional(),
       certified: z.object({ version: cidText, age: count }).exactOptional(),
       voting: votingEntries.exactOptional(),

@@ -54,7 +54,7 @@ export const isVouchedFor = (
 ): boolean => certified?.version === version && certified.age === age;
 
 /** Most labels of a model in a charter. */
-export const maxModelLabels = 32;
+export const MAX_MODEL_LABELS = 32;
 
 /** Who holds shard `index` of `of` of a model's versions. */
 export interface Placement {

@@ -17,7 +17,7 @@ import {
 import { parseIdentity } from './identity.ts';
 
 /** A signed charter as one file. It has to fit into one ConfigMap of 1 MiB, with its metadata. */
-export const maxCharterBytes = (1024 - 16) * 1024;
+export const MAX_CHARTER_BYTES = (1024 - 16) * 1024;
 
 /** A charter as it is sent and stored: a small signed root that names three blocks by CID, and the blocks. */
 export interface SignedCharter {
@@ -45,14 +45,14 @@ export class InvalidCharterError extends Error {
 
 /** Prefix of the signed bytes, so that the signature is not valid for any other kind of message. */
 const domain = new TextEncoder().encode('murmuration/charter/1\0');
-const block = (what: string) => ({ what: `charter ${what}`, maxBytes: maxCharterBytes });
-const file = { what: 'charter', maxBytes: maxCharterBytes } as const;
-const maxRootBytes = 2048;
+const block = (what: string) => ({ what: `charter ${what}`, maxBytes: MAX_CHARTER_BYTES });
+const file = { what: 'charter', maxBytes: MAX_CHARTER_BYTES } as const;
+const MAX_ROOT_BYTES = 2048;
 
 const fileShape = z.object({
-  root: bytesUpTo(maxRootBytes),
+  root: bytesUpTo(MAX_ROOT_BYTES),
   signature: bytesUpTo(64),
-  blocks: z.array(bytesUpTo(maxCharterBytes)).max(3),
+  blocks: z.array(bytesUpTo(MAX_CHARTER_BYTES)).max(3),
 });
 
 /**
@@ -78,7 +78,7 @@ export async function signCharter(charter: Charter, authorityKey: Uint8Array): P
         placements: placementsCid,
       },
       rootShape,
-      { what: 'charter root', maxBytes: maxRootBytes },
+      { what: 'charter root', maxBytes: MAX_ROOT_BYTES },
     );
     const signature = plain(await privateKey.sign(signedBytes(root)));
     const signed = { root, signature, blocks: await distinct([members, models, placements]) };
@@ -100,7 +100,7 @@ export async function openCharter(
     if (!(await isSignedBy(authorityKeyOf(expected.authority), rootBytes, signature))) {
       throw new InvalidCharterError('WrongSignature', `it is not signed by the authority ${expected.authority}`);
     }
-    const root = decodeChecked(rootBytes, rootShape, { what: 'charter root', maxBytes: maxRootBytes });
+    const root = decodeChecked(rootBytes, rootShape, { what: 'charter root', maxBytes: MAX_ROOT_BYTES });
     if (root.network !== expected.network) {
       throw new InvalidCharterError('WrongNetwork', `it is for network ${root.network}, this is ${expected.network}`);
     }
@@ -130,8 +130,8 @@ export async function openCharter(
 export function encodeSignedCharter(signed: SignedCharter): Uint8Array {
   const { root, signature, blocks } = signed;
   const bytes = encode({ root, signature, blocks: [...blocks] });
-  if (bytes.byteLength > maxCharterBytes) {
-    throw new InvalidCharterError('TooLarge', `it has ${bytes.byteLength} bytes, ${maxCharterBytes} are allowed`);
+  if (bytes.byteLength > MAX_CHARTER_BYTES) {
+    throw new InvalidCharterError('TooLarge', `it has ${bytes.byteLength} bytes, ${MAX_CHARTER_BYTES} are allowed`);
   }
   return bytes;
 }
@@ -141,8 +141,8 @@ export function encodeSignedCharter(signed: SignedCharter): Uint8Array {
  * @throws InvalidCharterError when it is too large or malformed
  */
 export function decodeSignedCharter(bytes: Uint8Array): SignedCharter {
-  if (bytes.byteLength > maxCharterBytes) {
-    throw new InvalidCharterError('TooLarge', `it has ${bytes.byteLength} bytes, ${maxCharterBytes} are allowed`);
+  if (bytes.byteLength > MAX_CHARTER_BYTES) {
+    throw new InvalidCharterError('TooLarge', `it has ${bytes.byteLength} bytes, ${MAX_CHARTER_BYTES} are allowed`);
   }
   try {
     return decodeChecked(bytes, fileShape, file);

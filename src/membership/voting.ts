@@ -8,7 +8,7 @@ export interface VotingEntry {
 }
 
 /** Most entries of a model. */
-export const maxVotingEntries = 12;
+export const MAX_VOTING_ENTRIES = 12;
 
 /** How votes for a height are counted. */
 export type NamedVoting =

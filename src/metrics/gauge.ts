@@ -1,7 +1,7 @@
 import { Gauge, type Registry } from 'prom-client';
 
 /** What a gauge is called, and what it means. */
-export interface GaugeInit<L extends string> {
+export interface GaugeOptions<L extends string> {
   readonly name: string;
   readonly help: string;
   readonly labels?: readonly L[];
@@ -12,7 +12,7 @@ export interface GaugeInit<L extends string> {
 /** Adds a gauge to the registry, also under its earlier name if it had one. */
 export function gauge<L extends string = never>(
   registry: Registry,
-  { name, help, labels = [], formerly }: GaugeInit<L>,
+  { name, help, labels = [], formerly }: GaugeOptions<L>,
 ): Gauge<L> {
   const made = new Gauge<L>({ name, help, labelNames: [...labels], registers: [registry] });
   if (formerly !== undefined) registry.registerMetric(new FormerName(formerly, made, name));

@@ -4,7 +4,7 @@ import { parseListenAddress } from '../api/index.ts';
 import type { Health } from '../kube/index.ts';
 
 /** What the servers return. */
-export interface HttpParts {
+export interface HttpOptions {
   readonly registry: Registry;
   /** Updates the metrics. Called before each response. */
   readonly refresh: () => void;
@@ -30,16 +30,16 @@ export interface Http {
  * Serves `/metrics` on one address, `/healthz` and `/readyz` on another.
  * @throws if it cannot listen on an address. Then neither server runs
  */
-export async function serveHttp(parts: HttpParts, addresses: Addresses): Promise<Http> {
+export async function serveHttp(options: HttpOptions, addresses: Addresses): Promise<Http> {
   const metrics = server();
   metrics.get('/metrics', async (_, reply) => {
-    parts.refresh();
-    return reply.type(parts.registry.contentType).send(await parts.registry.metrics());
+    options.refresh();
+    return reply.type(options.registry.contentType).send(await options.registry.metrics());
   });
   const health = server();
   for (const [path, check] of [
-    ['/healthz', parts.healthz],
-    ['/readyz', parts.readyz],
+    ['/healthz', options.healthz],
+    ['/readyz', options.readyz],
   ] as const) {
     health.get(path, async (_, reply) => {
       const { ok, problems } = check();

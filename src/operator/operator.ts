@@ -2,7 +2,15 @@ import { randomBytes } from 'node:crypto';
 import type { Logger } from 'pino';
 import { FIELD_MANAGER } from '../api/index.ts';
 import { type Clock, errorMessage, sleep, systemClock } from '../base/index.ts';
-import { type Caches, Client, type ClusterConfig, type Health, Manager, type ManagerInit, Pod } from '../kube/index.ts';
+import {
+  type Caches,
+  Client,
+  type ClusterConfig,
+  type Health,
+  Manager,
+  type ManagerOptions,
+  Pod,
+} from '../kube/index.ts';
 import { generateIdentity } from '../membership/index.ts';
 import { generateStakeKey } from '../trust/index.ts';
 import type { Dependencies } from './dependencies.ts';
@@ -60,7 +68,7 @@ export interface OperatorOptions {
   readonly podStopsWithinMs?: number;
   /** For tests: shorter times than the defaults of {@link Manager}. */
   readonly times?: Pick<
-    ManagerInit,
+    ManagerOptions,
     'watchTimeoutSeconds' | 'watchIdleMs' | 'watchBehindMs' | 'stuckMs' | 'deadMs' | 'graceMs'
   >;
 }

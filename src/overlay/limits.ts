@@ -4,21 +4,21 @@ const kib = 1024;
 const second = 1000;
 
 /** Size of a gossip message must be below this. Weights are never sent by gossip. */
-export const maxGossipBytes = 16 * kib;
+export const MAX_GOSSIP_BYTES = 16 * kib;
 
-export const maxHelloBytes = 4 * kib;
+export const MAX_HELLO_BYTES = 4 * kib;
 
 /** Deadline of a hello. A connection without one is closed after this time. */
-export const helloTimeoutMs = 10 * second;
+export const HELLO_TIMEOUT_MS = 10 * second;
 
 /** Deadline for getting a charter: enough for 1 MiB over a slow link. */
-export const charterTimeoutMs = 20 * second;
+export const CHARTER_TIMEOUT_MS = 20 * second;
 
 /** A peer whose clock differs by more than this is logged, because `notAfter` is compared across machines. */
-export const clockSkewWarningMs = 30 * second;
+export const CLOCK_SKEW_WARNING_MS = 30 * second;
 
 /** Requests and replies of the line protocol. */
 export const maxLineMessageBytes = kib;
 
 /** Time from getting the key for a line to the end of its handshake. */
-export const lineTimeoutMs = 10 * second;
+export const LINE_TIMEOUT_MS = 10 * second;

@@ -1,7 +1,7 @@
 import type { Connection } from '@libp2p/interface';
 import type { Multiaddr } from '@multiformats/multiaddr';
 import type { Logger } from 'pino';
-import { lineTimeoutMs, maxLineMessageBytes } from './limits.ts';
+import { LINE_TIMEOUT_MS, maxLineMessageBytes } from './limits.ts';
 import { ChannelSet } from './lines/channels.ts';
 import { LineRequests } from './lines/line-requests.ts';
 import { Lines, lineProtocol } from './lines/lines.ts';
@@ -18,7 +18,7 @@ import type {
   RequestOptions,
 } from './types.ts';
 
-export interface MessagingInit {
+export interface MessagingOptions {
   readonly isMember: (peer: string) => boolean;
   /** A connection to a member, dialed if there is none. */
   readonly connect: (peer: string, signal: AbortSignal) => Promise<Connection>;
@@ -30,7 +30,7 @@ export interface MessagingInit {
 
 /** Requests and channels between members. Channels and frequent requests use lines, other requests use libp2p streams. */
 export class Messaging {
-  readonly #init: MessagingInit;
+  readonly #options: MessagingOptions;
   readonly #protocols: Protocols;
   readonly #lines: Lines;
   /** By protocol. */
@@ -38,13 +38,13 @@ export class Messaging {
   readonly #lineRequests = new Map<string, LineRequests>();
   #isAttached = false;
 
-  constructor(init: MessagingInit) {
-    this.#init = init;
+  constructor(init: MessagingOptions) {
+    this.#options = init;
     const { isMember, hostsOf, onInteraction, log } = init;
     this.#protocols = new Protocols({ isMember, onInteraction, log });
     this.#lines = new Lines({
       ask: (peer, request, signal) => {
-        const options = { timeoutMs: lineTimeoutMs, maxReplyBytes: maxLineMessageBytes, signal };
+        const options = { timeoutMs: LINE_TIMEOUT_MS, maxReplyBytes: maxLineMessageBytes, signal };
         return this.request(peer, lineProtocol, request, options);
       },
       hostsOf,
@@ -53,7 +53,7 @@ export class Messaging {
       log,
       now: () => performance.now(),
     });
-    const options = { maxRequestBytes: maxLineMessageBytes, timeoutMs: lineTimeoutMs };
+    const options = { maxRequestBytes: maxLineMessageBytes, timeoutMs: LINE_TIMEOUT_MS };
     this.handle(lineProtocol, options, (request, peer) => this.#lines.answer(request, peer));
   }
 
@@ -98,7 +98,7 @@ export class Messaging {
   channels(protocol: string, options: ChannelOptions, events: ChannelEvents): Channels {
     if (this.#isAttached) throw new Error(`cannot set up channels of ${protocol} now: do it before start()`);
     if (this.#channels.has(protocol)) throw new Error(`channels of ${protocol} are already set up`);
-    const { isMember, onInteraction, log } = this.#init;
+    const { isMember, onInteraction, log } = this.#options;
     const channels = new ChannelSet({
       protocol,
       options,
@@ -113,7 +113,7 @@ export class Messaging {
   }
 
   async request(peer: string, protocol: string, bytes: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
-    const { connect, onInteraction } = this.#init;
+    const { connect, onInteraction } = this.#options;
     const overLine = this.#lineRequests.get(protocol)?.way(peer, bytes);
     return ask({
       peer,

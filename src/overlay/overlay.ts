@@ -5,7 +5,7 @@ import { CharterKeeper, type Obeyed, parseIdentity } from '../membership/index.t
 import { Providers } from './dht/providers.ts';
 import { Gossip, topicName, topics } from './gossip/gossip.ts';
 import { Reports, reportChannel, reportProtocol } from './gossip/reports.ts';
-import { charterTimeoutMs, helloTimeoutMs, maxHelloBytes } from './limits.ts';
+import { CHARTER_TIMEOUT_MS, HELLO_TIMEOUT_MS, MAX_HELLO_BYTES } from './limits.ts';
 import { Listeners } from './listeners.ts';
 import { Messaging } from './messaging.ts';
 import { CharterSync, charterProtocol } from './peers/charter-sync.ts';
@@ -20,7 +20,7 @@ import type {
   HandleOptions,
   Interaction,
   Overlay,
-  OverlayInit,
+  OverlayOptions,
   RequestHandler,
   RequestOptions,
   Spoken,
@@ -28,20 +28,20 @@ import type {
 } from './types.ts';
 
 /** How often connections are checked, and an unsaved charter is saved again. */
-const checkEveryMs = 5000;
+const CHECK_EVERY_MS = 5000;
 
 /**
  * Makes one peer of a network's overlay. It does nothing before `start()`.
  * @throws MalformedKeyError when the identity is not an ed25519 key
  */
-export function createOverlay(init: OverlayInit): Overlay {
-  return new Peer(init);
+export function createOverlay(options: OverlayOptions): Overlay {
+  return new Peer(options);
 }
 
 /** Connects the parts of the overlay. Each part knows only what it is given here. */
 class Peer implements Overlay {
   readonly peerId: string;
-  readonly #init: OverlayInit;
+  readonly #options: OverlayOptions;
   readonly #identity: ReturnType<typeof parseIdentity>;
   readonly #membership: Membership;
   readonly #charters: CharterKeeper;
@@ -57,8 +57,8 @@ class Peer implements Overlay {
   #node: OverlayNode | undefined;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(init: OverlayInit) {
-    this.#init = init;
+  constructor(init: OverlayOptions) {
+    this.#options = init;
     this.#identity = parseIdentity(init.identity);
     this.peerId = this.#identity.peerId;
     const { network, authority, log, charters: store, clock = Date.now, random = Math.random } = init;
@@ -116,9 +116,9 @@ class Peer implements Overlay {
       },
     });
     this.#providers = new Providers({ network, isMember, log });
-    const hello = { maxRequestBytes: maxHelloBytes, timeoutMs: helloTimeoutMs };
+    const hello = { maxRequestBytes: MAX_HELLO_BYTES, timeoutMs: HELLO_TIMEOUT_MS };
     this.#messaging.answer(helloProtocol, hello, (bytes, from) => this.#connections.answerHello(bytes, from));
-    const charter = { maxRequestBytes: 0, timeoutMs: charterTimeoutMs, maxConcurrentPerPeer: 2 };
+    const charter = { maxRequestBytes: 0, timeoutMs: CHARTER_TIMEOUT_MS, maxConcurrentPerPeer: 2 };
     this.#messaging.answer(charterProtocol, charter, () => this.#sync.answer());
   }
 
@@ -136,7 +136,7 @@ class Peer implements Overlay {
 
   async start(): Promise<void> {
     if (this.#node !== undefined) return;
-    const { network, listen, linesPort, metrics, log } = this.#init;
+    const { network, listen, linesPort, metrics, log } = this.#options;
     const node = await createNode({
       privateKey: this.#identity.privateKey,
       listen,
@@ -163,7 +163,7 @@ class Peer implements Overlay {
     this.#gossip.join();
     this.#providers.start(node.services.dht);
     await this.#connections.start();
-    this.#timer = setInterval(() => this.#check(), checkEveryMs);
+    this.#timer = setInterval(() => this.#check(), CHECK_EVERY_MS);
     log.info({ peer: this.peerId, network, addresses: this.addresses, seq: this.charter?.seq }, 'overlay started');
   }
 
@@ -240,7 +240,7 @@ class Peer implements Overlay {
 
   /** A charter comes into force: first disconnect removed members, then tell everyone else. */
   #obey({ charter, head }: Obeyed): void {
-    const { log } = this.#init;
+    const { log } = this.#options;
     this.#membership.obey(charter);
     const cutOff = this.#connections.cutOff();
     log.info(
@@ -267,6 +267,6 @@ class Peer implements Overlay {
 
   /** A peer that cannot be dialed gets reports only over lines that it opens itself. */
   #askForReports(): void {
-    if (this.#init.listen.length === 0) this.#reports.listen();
+    if (this.#options.listen.length === 0) this.#reports.listen();
   }
 }

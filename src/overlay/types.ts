@@ -16,7 +16,7 @@ export interface Spoken {
 export type Interaction = 'ok' | 'malformed' | 'timeout' | 'refused' | 'oversize';
 
 /** Options of an overlay. */
-export interface OverlayInit {
+export interface OverlayOptions {
   /** `namespace/network`. */
   readonly network: string;
   /** Private key in libp2p's protobuf format, see `generateIdentity`. */

@@ -8,7 +8,7 @@ import type { Listed } from './view.ts';
 /** Asks validators how a model learned there. An empty list if none may or can be asked. */
 export type ReadCurves = (model: Model, listed: Listed, signal: AbortSignal) => Promise<ModelCurves['lines']>;
 
-export interface CurveReaderInit {
+export interface CurveReaderOptions {
   readonly read: ReadCurves;
   readonly listed: () => Listed | undefined;
   readonly to: Broadcast;
@@ -18,20 +18,20 @@ export interface CurveReaderInit {
   readonly signal: AbortSignal;
 }
 
-const mostPoints = 120;
-const mostRemembered = 1000;
+const MAX_POINTS = 120;
+const MAX_REMEMBERED = 1000;
 
 export class CurveReader {
-  readonly #init: CurveReaderInit;
+  readonly #options: CurveReaderOptions;
   /** What the statuses of models have said since the start. */
   readonly #remembered = new Map<string, CurvePoint[]>();
 
-  constructor(init: CurveReaderInit) {
-    this.#init = init;
+  constructor(options: CurveReaderOptions) {
+    this.#options = options;
   }
 
   async run(): Promise<void> {
-    const { clock, signal, listed, to, every } = this.#init;
+    const { clock, signal, listed, to, every } = this.#options;
     while (!signal.aborted) {
       const present = listed();
       for (const model of present?.models ?? []) {
@@ -43,7 +43,7 @@ export class CurveReader {
   }
 
   async #read(model: Model, listed: Listed): Promise<void> {
-    const { read, to, signal } = this.#init;
+    const { read, to, signal } = this.#options;
     // Validators that do not answer are no reason to stop: the next reading may succeed.
     const lines = await read(model, listed, signal).catch(() => []);
     if (signal.aborted) return;
@@ -64,8 +64,8 @@ export class CurveReader {
     const [accuracy, loss] = [measured(status?.accuracy), measured(status?.loss)];
     const last = points.at(-1);
     if ((accuracy === null && loss === null) || (last?.[1] === accuracy && last[2] === loss)) return;
-    points.push([this.#init.clock.now(), accuracy, loss]);
-    if (points.length > mostRemembered) points.splice(1, 1);
+    points.push([this.#options.clock.now(), accuracy, loss]);
+    if (points.length > MAX_REMEMBERED) points.splice(1, 1);
     this.#remembered.set(metadata.name, points);
   }
 }
@@ -77,9 +77,9 @@ const measured = (text: string | undefined): number | null => {
 
 /** At most so many points as a picture can show; the first and the last stay. */
 function thinned(points: readonly CurvePoint[]): readonly CurvePoint[] {
-  if (points.length <= mostPoints) return points;
-  const step = (points.length - 1) / (mostPoints - 1);
-  return Array.from({ length: mostPoints }, (_, place) => points[Math.round(place * step)]).filter(
+  if (points.length <= MAX_POINTS) return points;
+  const step = (points.length - 1) / (MAX_POINTS - 1);
+  return Array.from({ length: MAX_POINTS }, (_, place) => points[Math.round(place * step)]).filter(
     (point) => point !== undefined,
   );
 }

@@ -20,7 +20,7 @@ import { troubleOf } from './trouble.ts';
 import { type CoreEvent, type Listed, type Problem, viewOf } from './view.ts';
 
 /** What the page shows and where it comes from. */
-export interface FeedInit {
+export interface FeedOptions {
   /** With the viewer's own credentials. */
   readonly client: Client;
   /** Name of the cluster, for the title. */
@@ -82,7 +82,7 @@ export class Feed {
   readonly states = new Broadcast();
   /** ModelCurves as JSON, one message for each model. */
   readonly curves = new Broadcast();
-  readonly #init: FeedInit;
+  readonly #options: FeedOptions;
   readonly #pace: Pace;
   readonly #caches: Caches;
   readonly #stores = new Map<AnyKind, ReadStore<KubeObject>>();
@@ -93,10 +93,10 @@ export class Feed {
   /** Whether the last state had anything to see. */
   #isFilled = false;
 
-  constructor(init: FeedInit) {
-    const { client, clock, random, namespace } = init;
-    this.#init = init;
-    this.#pace = init.pace ?? ownPace;
+  constructor(options: FeedOptions) {
+    const { client, clock, random, namespace } = options;
+    this.#options = options;
+    this.#pace = options.pace ?? ownPace;
     this.#caches = new Caches({ client, clock, random, namespaces: [namespace], log: silent });
   }
 
@@ -107,7 +107,7 @@ export class Feed {
 
   /** Rejects if there is something that it cannot show. */
   async run(): Promise<void> {
-    const { readCurves, clock, signal } = this.#init;
+    const { readCurves, clock, signal } = this.#options;
     const reader = new CurveReader({
       read: readCurves,
       listed: () => this.#listed(),
@@ -127,7 +127,7 @@ export class Feed {
 
   /** Reads a kind once the API server allows it, and then checks that it still does. */
   async #follow(kind: AnyKind): Promise<void> {
-    const { client, namespace, clock, signal } = this.#init;
+    const { client, namespace, clock, signal } = this.#options;
     while (!signal.aborted) {
       try {
         await client.page(kind, { namespace, limit: 1, deadlineMs: checkDeadline, signal });
@@ -138,7 +138,7 @@ export class Feed {
         this.#troubles.set(kind, troubleOf(error, namespace));
         // What the viewer may no longer read is not shown any more.
         if (error instanceof Forbidden || error instanceof Unauthorized) this.#stores.delete(kind);
-        if (error instanceof Unauthorized) this.#init.onRejected?.();
+        if (error instanceof Unauthorized) this.#options.onRejected?.();
       }
       this.#plan();
       await sleep(clock, this.#pace.checks, signal).catch(() => undefined);
@@ -149,7 +149,7 @@ export class Feed {
     const store = this.#caches.declare(kind, { trim: withoutManagers });
     this.#stores.set(kind, store);
     store.subscribe(() => this.#plan());
-    void store.whenSynced(this.#init.signal).then(
+    void store.whenSynced(this.#options.signal).then(
       () => this.#plan(),
       () => undefined,
     );
@@ -159,10 +159,10 @@ export class Feed {
   #plan(): void {
     if (this.#isPlanned) return;
     this.#isPlanned = true;
-    this.#init.clock.after(this.#isFilled ? this.#pace.states : firstPause, () => {
+    this.#options.clock.after(this.#isFilled ? this.#pace.states : firstPause, () => {
       this.#isPlanned = false;
       try {
-        if (!this.#init.signal.aborted) this.#publish();
+        if (!this.#options.signal.aborted) this.#publish();
       } catch (error) {
         this.#failed.reject(error);
       }
@@ -170,7 +170,7 @@ export class Feed {
   }
 
   #publish(): void {
-    const { cluster, namespace, problemsOf, clock } = this.#init;
+    const { cluster, namespace, problemsOf, clock } = this.#options;
     const listed = this.#listed();
     const trouble = Object.values(kinds)
       .map((kind) => this.#troubles.get(kind as AnyKind))

@@ -11,7 +11,7 @@ import type { Log } from '../base/index.ts';
 import { Client, type ClusterConfig, HttpTransport, type Transport, Unauthorized } from '../kube/index.ts';
 import { asViewer, withoutCredentials } from './as-viewer.ts';
 import type { ReadCurves } from './curve-reader.ts';
-import { checkDeadline, Feed, type FeedInit, kinds, type Pace } from './feed.ts';
+import { checkDeadline, Feed, type FeedOptions, kinds, type Pace } from './feed.ts';
 import { type RunningPage, serveOwnPage } from './own-page.ts';
 import { Sessions } from './sessions.ts';
 import { sharedPage } from './shared-page.ts';
@@ -19,13 +19,13 @@ import { TokenCheck } from './token-check.ts';
 import { Watches } from './watches.ts';
 
 export type { ReadCurves } from './curve-reader.ts';
-export type { FeedInit } from './feed.ts';
+export type { FeedOptions } from './feed.ts';
 export type { RunningPage } from './own-page.ts';
 export type { CurvePoint, ModelCurves } from './page-state.ts';
 export type { Listed, Problem } from './view.ts';
 
 /** Serves the page on loopback until the signal is aborted. @param port 0 for a free one @throws if the port is taken */
-export async function startPage(init: FeedInit & { readonly port: number }): Promise<RunningPage> {
+export async function startPage(init: FeedOptions & { readonly port: number }): Promise<RunningPage> {
   const feed = new Feed(init);
   const page = await serveOwnPage({
     token: randomBytes(18).toString('base64url'),
@@ -44,7 +44,7 @@ export async function startPage(init: FeedInit & { readonly port: number }): Pro
 }
 
 /** What the page needs that is served to everybody with a token. */
-export interface SharedInit extends Pick<FeedInit, 'problemsOf' | 'clock' | 'random'> {
+export interface SharedOptions extends Pick<FeedOptions, 'problemsOf' | 'clock' | 'random'> {
   /** Address and CA of the cluster. Its credentials are never used. */
   readonly cluster: ClusterConfig;
   readonly listen: ListenAddress;
@@ -59,9 +59,9 @@ export interface SharedInit extends Pick<FeedInit, 'problemsOf' | 'clock' | 'ran
 const sharedPace: Pace = { states: 2000, checks: 15_000, curves: 30_000 };
 
 /** Serves the page to everybody who has a token of the cluster, until it is closed. @throws if it cannot listen */
-export async function startSharedPage(init: SharedInit): Promise<RunningPage> {
-  const { clock, random, log, problemsOf, readCurves, listen } = init;
-  const transport = new HttpTransport({ config: withoutCredentials(init.cluster), clock });
+export async function startSharedPage(options: SharedOptions): Promise<RunningPage> {
+  const { clock, random, log, problemsOf, readCurves, listen } = options;
+  const transport = new HttpTransport({ config: withoutCredentials(options.cluster), clock });
   const now = (): number => clock.monotonic();
   const clientOf = (token: string): Client =>
     new Client({ transport: asViewer(transport, token), clock, random, userAgent: 'murmuration-ui', attempts: 2 });
@@ -83,7 +83,7 @@ export async function startSharedPage(init: SharedInit): Promise<RunningPage> {
       }),
   });
   const tokens = new TokenCheck({ now, ask: (token, namespace) => isAccepted(clientOf(token), namespace) });
-  const http = sharedPage({ namespace: init.namespace, tokens, sessions: new Sessions(now), watches, clock });
+  const http = sharedPage({ namespace: options.namespace, tokens, sessions: new Sessions(now), watches, clock });
   const close = async (): Promise<void> => {
     await http.close();
     await watches.close();

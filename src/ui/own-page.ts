@@ -6,7 +6,7 @@ import { timingSafeEqual } from 'node:crypto';
 import type { Clock } from '../base/index.ts';
 import { type Feeds, pageServer, sendEvents } from './server.ts';
 
-export interface OwnPageInit {
+export interface OwnPageOptions {
   readonly token: string;
   /** 0 for a free port. */
   readonly port: number;
@@ -24,7 +24,7 @@ export interface RunningPage {
 const ownNames = new Set(['127.0.0.1', 'localhost', '[::1]']);
 
 /** @throws if the port is taken */
-export async function serveOwnPage({ token, port, feeds, clock }: OwnPageInit): Promise<RunningPage> {
+export async function serveOwnPage({ token, port, feeds, clock }: OwnPageOptions): Promise<RunningPage> {
   const http = pageServer(1024);
   http.addHook('onRequest', async (request, reply) => {
     const [, given = ''] = request.url.split(/[/?]/);

@@ -14,7 +14,7 @@ import type { Sessions } from './sessions.ts';
 import type { Checked, Source, TokenCheck } from './token-check.ts';
 import type { Watches } from './watches.ts';
 
-export interface SharedPageInit {
+export interface SharedPageOptions {
   /** Shown first. */
   readonly namespace: string;
   readonly tokens: Pick<TokenCheck, 'check'>;
@@ -27,7 +27,7 @@ type Place = { readonly Params: { readonly place: string } };
 
 const cookieName = 'murmuration-session';
 /** After this time a page has to ask again, so that it ends with its session. ms */
-const longestStream = 3_600_000;
+const MAX_STREAM = 3_600_000;
 const namespaceShape = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/;
 
 const refusals: Readonly<Record<Exclude<Checked, 'accepted'>, readonly [code: number, text: string]>> = {
@@ -36,7 +36,7 @@ const refusals: Readonly<Record<Exclude<Checked, 'accepted'>, readonly [code: nu
 };
 
 /** The caller listens, and closes it. */
-export function sharedPage({ namespace, tokens, sessions, watches, clock }: SharedPageInit): FastifyInstance {
+export function sharedPage({ namespace, tokens, sessions, watches, clock }: SharedPageOptions): FastifyInstance {
   const http = pageServer(16_384);
   // Other sites cannot send JSON without being asked first, and nobody here answers yes.
   http.removeContentTypeParser('text/plain');
@@ -63,7 +63,7 @@ export function sharedPage({ namespace, tokens, sessions, watches, clock }: Shar
     reply.raw.once('close', seat.leave);
     const access = new Broadcast();
     access.send('access', JSON.stringify(proxied === undefined ? 'session' : 'proxy'));
-    const signal = AbortSignal.any([seat.signal, AbortSignal.timeout(longestStream)]);
+    const signal = AbortSignal.any([seat.signal, AbortSignal.timeout(MAX_STREAM)]);
     sendEvents(reply, { access, state: seat.feed.states, curves: seat.feed.curves }, clock, signal);
     return reply;
   });

@@ -1,7 +1,7 @@
 /** Checks tokens with the API server, and limits how often wrong ones are tried. */
 import { createHash } from 'node:crypto';
 
-export interface TokenCheckInit {
+export interface TokenCheckOptions {
   /** Whether the API server accepts a token. */
   readonly ask: (token: string, namespace: string) => Promise<boolean>;
   /** Monotonic. ms */
@@ -27,10 +27,10 @@ interface Attempt {
 
 /** How long a refused token is remembered. ms */
 const remembered = 60_000;
-const mostOfClient = 20;
+const MAX_OF_CLIENT = 20;
 /** Bounds what a peer gains by making up addresses of clients. */
-const mostOfPeer = 300;
-const mostOfAll = 1000;
+const MAX_OF_PEER = 300;
+const MAX_OF_ALL = 1000;
 /** Beyond these limits one token is checked in this time, so that they slow down a shared address and do not lock it. ms */
 const spareEvery = 1000;
 /**
@@ -42,11 +42,11 @@ const shape = /^[!-~]{1,12000}$/;
 function isFull(attempts: readonly Attempt[], { peer, forwardedFor }: Source): boolean {
   const ofPeer = attempts.filter(({ source }) => source?.peer === peer);
   const ofClient = ofPeer.filter(({ source }) => source?.forwardedFor === forwardedFor);
-  return attempts.length >= mostOfAll || ofPeer.length >= mostOfPeer || ofClient.length >= mostOfClient;
+  return attempts.length >= MAX_OF_ALL || ofPeer.length >= MAX_OF_PEER || ofClient.length >= MAX_OF_CLIENT;
 }
 
 export class TokenCheck {
-  readonly #init: TokenCheckInit;
+  readonly #options: TokenCheckOptions;
   /** Tokens that are being checked or were refused, by hash. */
   readonly #attempts = new Map<string, Attempt>();
   /** Tokens that wait until others were checked. */
@@ -54,8 +54,8 @@ export class TokenCheck {
   /** When the next token may be checked beyond the limits. */
   #nextSpare = Number.NEGATIVE_INFINITY;
 
-  constructor(init: TokenCheckInit) {
-    this.#init = init;
+  constructor(options: TokenCheckOptions) {
+    this.#options = options;
   }
 
   /** @param source undefined: the token was accepted before, so it is no guess */
@@ -70,17 +70,17 @@ export class TokenCheck {
       // Only wrong tokens count, and those that are being checked now may be right.
       const refused = [...this.#attempts.values()].filter(({ isRefused }) => isRefused);
       if (isFull(refused, source)) {
-        if (this.#init.now() < this.#nextSpare) return 'busy';
-        this.#nextSpare = this.#init.now() + spareEvery;
+        if (this.#options.now() < this.#nextSpare) return 'busy';
+        this.#nextSpare = this.#options.now() + spareEvery;
         break;
       }
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
     }
-    const attempt = { source, until: this.#init.now() + remembered };
+    const attempt = { source, until: this.#options.now() + remembered };
     this.#attempts.set(key, { ...attempt, isRefused: false });
     let isRefused = false;
     try {
-      isRefused = !(await this.#init.ask(token, namespace));
+      isRefused = !(await this.#options.ask(token, namespace));
     } finally {
       if (isRefused) this.#attempts.set(key, { ...attempt, isRefused });
       else this.#attempts.delete(key);
@@ -90,7 +90,7 @@ export class TokenCheck {
   }
 
   #forgetOld(): void {
-    const now = this.#init.now();
+    const now = this.#options.now();
     for (const [key, { until }] of this.#attempts) if (until <= now) this.#attempts.delete(key);
   }
 }

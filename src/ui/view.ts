@@ -52,7 +52,7 @@ export interface CoreEvent extends KubeObject {
 }
 
 /** So many events are shown, the newest. */
-const maxEvents = 50;
+const MAX_EVENTS = 50;
 const ourGroup = 'murmuration.dev/';
 
 /** @param problems what `murmur status` lists as problems of these objects */
@@ -198,7 +198,7 @@ function eventsOf(events: readonly CoreEvent[]): readonly ShownEvent[] {
       };
     })
     .sort((a, b) => b.at - a.at || (a.id < b.id ? -1 : 1))
-    .slice(0, maxEvents);
+    .slice(0, MAX_EVENTS);
 }
 
 function groupProblems(problems: readonly Problem[]): readonly ShownProblem[] {

@@ -4,7 +4,7 @@ import type { Feed } from './feed.ts';
 
 type Watched = Pick<Feed, 'run' | 'size' | 'states' | 'curves'>;
 
-export interface WatchesInit {
+export interface WatchesOptions {
   /** @param end to be called when the token is rejected */
   readonly makeFeed: (token: string, namespace: string, signal: AbortSignal, end: () => void) => Watched;
   readonly clock: Clock;
@@ -27,26 +27,26 @@ interface Watch {
   viewers: number;
 }
 
-const mostViewers = 64;
-const mostFeeds = 16;
-const mostOfToken = 4;
+const MAX_VIEWERS = 64;
+const MAX_FEEDS = 16;
+const MAX_OF_TOKEN = 4;
 /** With so many objects in memory, no further feed begins. */
-const mostObjects = 30_000;
+const MAX_OBJECTS = 30_000;
 /** How long a feed without viewers goes on, so that a reloaded page has its data at once. ms */
 const patience = 30_000;
 
 export class Watches {
-  readonly #init: WatchesInit;
+  readonly #options: WatchesOptions;
   readonly #watches = new Map<string, Watch>();
 
-  constructor(init: WatchesInit) {
-    this.#init = init;
+  constructor(options: WatchesOptions) {
+    this.#options = options;
   }
 
   /** Undefined if too much is being watched already. */
   join(token: string, namespace: string): Seat | undefined {
     const viewers = [...this.#watches.values()].reduce((sum, watch) => sum + watch.viewers, 0);
-    if (viewers >= mostViewers) return undefined;
+    if (viewers >= MAX_VIEWERS) return undefined;
     const key = `${namespace} ${token}`;
     const watch = this.#watches.get(key) ?? this.#begin(key, token, namespace);
     if (watch === undefined) return undefined;
@@ -74,15 +74,15 @@ export class Watches {
       const all = [...this.#watches.values()];
       const objects = all.reduce((sum, { feed }) => sum + feed.size, 0);
       const ofToken = all.filter((watch) => watch.token === token);
-      return all.length >= mostFeeds || ofToken.length >= mostOfToken || objects >= mostObjects;
+      return all.length >= MAX_FEEDS || ofToken.length >= MAX_OF_TOKEN || objects >= MAX_OBJECTS;
     };
     for (const [other, watch] of this.#watches) if (watch.viewers === 0 && isFull()) this.#end(other, watch);
     if (isFull()) return undefined;
     const ending = new AbortController();
-    const feed = this.#init.makeFeed(token, namespace, ending.signal, () => this.end(token));
+    const feed = this.#options.makeFeed(token, namespace, ending.signal, () => this.end(token));
     const running = feed.run().catch((error: unknown) => {
       // One page must not end the process, which others need.
-      this.#init.log.warn({ namespace, err: errorMessage(error) }, 'the web page cannot show this namespace');
+      this.#options.log.warn({ namespace, err: errorMessage(error) }, 'the web page cannot show this namespace');
       this.#end(key, watch);
     });
     const watch: Watch = { token, feed, ending, running, viewers: 0 };
@@ -91,7 +91,7 @@ export class Watches {
   }
 
   async #endIfLeft(key: string, watch: Watch): Promise<void> {
-    await sleep(this.#init.clock, patience, watch.ending.signal).catch(() => undefined);
+    await sleep(this.#options.clock, patience, watch.ending.signal).catch(() => undefined);
     if (watch.viewers === 0) this.#end(key, watch);
   }
 

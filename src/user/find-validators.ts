@@ -8,15 +8,15 @@ import { UserError } from './errors.ts';
 import { type UserOffer, userAnswer } from './protocol.ts';
 
 const second = 1000;
-const LOOK_UP_MILLISECONDS = 5 * second;
+const LOOK_UP_MS = 5 * second;
 /** Validators announce themselves in the DHT some seconds after they start, so a user waits this long for the first one. */
-const PATIENCE_MILLISECONDS = 60 * second;
+const PATIENCE_MS = 60 * second;
 /** Validators to connect to before the DHT is asked: a single one may know of no others. */
 const ENOUGH_PEERS = 3;
 /** Validators that are asked what they offer, of those found. */
 const MAX_ASKED = 16;
 
-export interface FinderInit extends Way {
+export interface FinderOptions extends Way {
   readonly overlay: Way['overlay'] & Pick<Overlay, 'charter' | 'findProviders' | 'subscribe'>;
   readonly log?: LearnerLog | undefined;
   /** Milliseconds to wait for the first validator that takes users of the model. Default: 60 000. */
@@ -33,13 +33,13 @@ export interface FoundValidator extends Candidate {
 
 /** Finds the validators that take users of a model. */
 export class ValidatorFinder {
-  readonly #init: FinderInit;
+  readonly #options: FinderOptions;
   readonly #reports = new Map<string, Report>();
   readonly #unsubscribe: () => void;
 
-  constructor(init: FinderInit) {
-    this.#init = init;
-    this.#unsubscribe = init.overlay.subscribe('reports', (report, from) => this.#reports.set(from, report));
+  constructor(options: FinderOptions) {
+    this.#options = options;
+    this.#unsubscribe = options.overlay.subscribe('reports', (report, from) => this.#reports.set(from, report));
   }
 
   /**
@@ -48,7 +48,7 @@ export class ValidatorFinder {
    * @throws UserError `no-validator`
    */
   async find(model: CharterModel, known: readonly string[], signal: AbortSignal): Promise<readonly FoundValidator[]> {
-    const { overlay, now } = this.#init;
+    const { overlay, now } = this.#options;
     const announced = new Set([...(await this.#lookUp(model.uid, known.length > 0, signal)), ...known]);
     const validators = validatorsOf(overlay.charter, now());
     const members = validators.filter(({ peerId }) => announced.has(peerId));
@@ -58,7 +58,7 @@ export class ValidatorFinder {
       members.slice(0, MAX_ASKED).map(async (member): Promise<FoundValidator | undefined> => {
         const { peerId } = member;
         try {
-          await connectTo(this.#init, member, signal);
+          await connectTo(this.#options, member, signal);
           const answer = await askValidator(overlay, peerId, { v: 1, k: 'offer', model: model.uid }, signal);
           const offer = userAnswer.offer.decode(answer);
           const { rowsFree, rowsHeld } = offer;
@@ -83,11 +83,11 @@ export class ValidatorFinder {
   }
 
   async #lookUp(uid: string, hasKnown: boolean, signal: AbortSignal): Promise<readonly string[]> {
-    const { overlay, patienceMilliseconds = PATIENCE_MILLISECONDS } = this.#init;
+    const { overlay, patienceMilliseconds = PATIENCE_MS } = this.#options;
     const end = performance.now() + patienceMilliseconds;
     for (;;) {
       await this.#connect(signal);
-      const until = AbortSignal.any([signal, AbortSignal.timeout(LOOK_UP_MILLISECONDS)]);
+      const until = AbortSignal.any([signal, AbortSignal.timeout(LOOK_UP_MS)]);
       const found = await overlay.findProviders(providerKey.data(uid), until);
       if (found.length > 0 || hasKnown || performance.now() >= end) return found;
       await sleep(second, undefined, { signal });
@@ -96,13 +96,13 @@ export class ValidatorFinder {
 
   /** Connects to a few validators, starting with a random one, so that there is somebody to ask. */
   async #connect(signal: AbortSignal): Promise<void> {
-    const { overlay, now, log } = this.#init;
+    const { overlay, now, log } = this.#options;
     const members = validatorsOf(overlay.charter, now());
     const first = Math.floor(Math.random() * members.length);
     for (const member of [...members.slice(first), ...members.slice(0, first)]) {
       if (overlay.peers().length >= ENOUGH_PEERS) return;
       try {
-        await connectTo(this.#init, member, signal);
+        await connectTo(this.#options, member, signal);
       } catch (error) {
         signal.throwIfAborted();
         log?.('debug', 'a validator cannot be reached', { peer: member.peerId, reason: whyNot(error) });

@@ -16,7 +16,7 @@ import { MAX_USER_PAYLOAD_BYTES, type UserOffer, userAnswer } from './protocol.t
 /** Share of a user's rows that are held out, to measure the model on them. */
 const HELD_OUT = 0.2;
 
-export interface OwnModelInit {
+export interface OwnModelOptions {
   readonly overlay: Way['overlay'];
   readonly data: DataFile;
   /** Name of the table, for messages. */
@@ -36,11 +36,11 @@ export interface TrainedModel {
 
 /** The user's own model: starts from a validator's weights and is trained on the user's rows, on this machine. */
 export class OwnModel {
-  readonly #init: OwnModelInit;
+  readonly #options: OwnModelOptions;
   #learner: Learner | undefined;
 
-  constructor(init: OwnModelInit) {
-    this.#init = init;
+  constructor(options: OwnModelOptions) {
+    this.#options = options;
   }
 
   /**
@@ -53,7 +53,7 @@ export class OwnModel {
     validators: readonly { readonly peerId: string; readonly offer: UserOffer }[],
     signal: AbortSignal,
   ): Promise<TrainedModel | undefined> {
-    const { overlay, log, file } = this.#init;
+    const { overlay, log, file } = this.#options;
     const [first] = validators;
     if (first === undefined) return undefined;
     this.#learner ??= await this.#startLearner(model, rows, first.offer);
@@ -90,7 +90,7 @@ export class OwnModel {
   }
 
   async #startLearner(model: CharterModel, { table, spec, schema }: OwnRows, offer: UserOffer): Promise<Learner> {
-    const { data, file, backend, log = () => undefined, createLearner = createRealLearner } = this.#init;
+    const { data, file, backend, log = () => undefined, createLearner = createRealLearner } = this.#options;
     const testRows = Math.max(1, Math.floor(table.rows * HELD_OUT));
     const learner = createLearner({
       model: {

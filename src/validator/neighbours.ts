@@ -3,7 +3,7 @@ import { MalformedError } from '../codec/index.ts';
 import { type HeldReport, type ModelReport, ModelsInTurn, type Report } from '../overlay/index.ts';
 
 /** Reports that are older than this are ignored. */
-const STALE_MILLISECONDS = 20_000;
+const STALE_MS = 20_000;
 
 /** The last report of each other member, until it is stale. */
 export class Neighbours {
@@ -17,7 +17,7 @@ export class Neighbours {
 
   hear(from: string, report: Report): void {
     const at = this.#clock();
-    const models = this.#heard.get(from)?.models ?? new ModelsInTurn(STALE_MILLISECONDS);
+    const models = this.#heard.get(from)?.models ?? new ModelsInTurn(STALE_MS);
     this.#heard.set(from, { report: models.complete(report, at), models, at });
   }
 
@@ -28,7 +28,7 @@ export class Neighbours {
 
   report(peer: string): Report | undefined {
     const heard = this.#heard.get(peer);
-    return heard !== undefined && this.#clock() - heard.at <= STALE_MILLISECONDS ? heard.report : undefined;
+    return heard !== undefined && this.#clock() - heard.at <= STALE_MS ? heard.report : undefined;
   }
 
   /** What all members reported lately of a model. */

@@ -65,7 +65,7 @@ interface Peer {
 
 /** Decides which chunk is requested from which peer, for one download. It sends and stores nothing itself. */
 export class ChunkRequests {
-  readonly #o: ChunkRequestsOptions;
+  readonly #options: ChunkRequestsOptions;
   /** Chunks that are not in the store yet, by index. */
   readonly #missing = new Map<number, Missing>();
   /** Missing chunks that are not requested from anybody, in no order. */
@@ -75,7 +75,7 @@ export class ChunkRequests {
   #lastProgress: number;
 
   constructor(options: ChunkRequestsOptions) {
-    this.#o = options;
+    this.#options = options;
     this.#free = options.units.map((unit) => ({ ...unit, sources: new Set<Peer>(), isWriting: false }));
     for (const unit of this.#free) this.#missing.set(unit.index, unit);
     this.#lastProgress = options.now();
@@ -88,13 +88,13 @@ export class ChunkRequests {
 
   /** Milliseconds since a chunk was stored. */
   get stalledMs(): number {
-    return this.#o.now() - this.#lastProgress;
+    return this.#options.now() - this.#lastProgress;
   }
 
   /** Send a peer as many requests as it may have now. */
   plan(id: string): void {
     const peer = this.#peer(id);
-    const now = this.#o.now();
+    const now = this.#options.now();
     if (peer.notBefore > now) return;
     const at: number[] = [];
     while (peer.asked.size < peer.depth) {
@@ -105,7 +105,7 @@ export class ChunkRequests {
       peer.asked.set(unit.index, unit);
       at.push(unit.index);
     }
-    if (at.length > 0) this.#o.want(id, at);
+    if (at.length > 0) this.#options.want(id, at);
   }
 
   /**
@@ -140,7 +140,7 @@ export class ChunkRequests {
     if (unit === undefined) return [];
     this.#missing.delete(index);
     this.#stored += 1;
-    this.#lastProgress = this.#o.now();
+    this.#lastProgress = this.#options.now();
     return unit.indexes;
   }
 
@@ -159,7 +159,7 @@ export class ChunkRequests {
     if (peer === undefined || unit === undefined) return;
     peer.asked.delete(index);
     unit.sources.delete(peer);
-    if (why === 'busy') peer.notBefore = this.#o.now() + 100 + 200 * this.#o.random();
+    if (why === 'busy') peer.notBefore = this.#options.now() + 100 + 200 * this.#options.random();
     else peer.lacks.add(index);
     this.#release(unit);
   }
@@ -186,21 +186,21 @@ export class ChunkRequests {
   abandon(id: string): number {
     const peer = this.#peers.get(id);
     if (peer === undefined) return 0;
-    if (peer.asked.size > 0) this.#o.cancel(id, [...peer.asked.keys()]);
+    if (peer.asked.size > 0) this.#options.cancel(id, [...peer.asked.keys()]);
     return peer.asked.size + peer.late.size;
   }
 
   /** Peers that have sent nothing for this long after a request. Their requests are cancelled, and they are not asked for a while. */
   overdue(timeoutMs: number): readonly string[] {
-    const now = this.#o.now();
+    const now = this.#options.now();
     const late: string[] = [];
     for (const peer of this.#peers.values()) {
       if (peer.asked.size === 0 || now - peer.since < timeoutMs) continue;
       late.push(peer.id);
       peer.failures += 1;
-      peer.notBefore = now + Math.min(30_000, 250 * 2 ** peer.failures) * (0.5 + this.#o.random() / 2);
+      peer.notBefore = now + Math.min(30_000, 250 * 2 ** peer.failures) * (0.5 + this.#options.random() / 2);
       const at = [...peer.asked.keys()];
-      this.#o.cancel(peer.id, at);
+      this.#options.cancel(peer.id, at);
       for (const unit of peer.asked.values()) {
         unit.sources.delete(peer);
         this.#release(unit);
@@ -212,7 +212,7 @@ export class ChunkRequests {
   }
 
   #arrived(peer: Peer): void {
-    const now = this.#o.now();
+    const now = this.#options.now();
     peer.since = now;
     peer.failures = 0;
     peer.arrivals += 1;
@@ -235,7 +235,7 @@ export class ChunkRequests {
     for (const other of unit.sources) {
       other.asked.delete(unit.index);
       this.#expectLate(other, [unit.index]);
-      this.#o.cancel(other.id, [unit.index]);
+      this.#options.cancel(other.id, [unit.index]);
     }
     unit.sources.clear();
   }
@@ -254,7 +254,7 @@ export class ChunkRequests {
   }
 
   #rarest(peer: Peer): Missing | undefined {
-    const { available, random } = this.#o;
+    const { available, random } = this.#options;
     const free = this.#free;
     const start = Math.floor(random() * free.length);
     const isRandom = this.#stored < RANDOM_CHUNKS;
@@ -279,14 +279,14 @@ export class ChunkRequests {
     for (const unit of this.#missing.values()) {
       if (unit.isWriting || unit.sources.size >= ENDGAME_SOURCES || unit.sources.has(peer)) continue;
       if (!this.#mayAsk(peer, unit)) continue;
-      const rank = this.#o.random();
+      const rank = this.#options.random();
       if (rank < bestRank) [best, bestRank] = [unit, rank];
     }
     return best;
   }
 
   #mayAsk(peer: Peer, unit: Missing): boolean {
-    return !peer.lacks.has(unit.index) && this.#o.has(peer.id, unit.index);
+    return !peer.lacks.has(unit.index) && this.#options.has(peer.id, unit.index);
   }
 
   #take(unit: Missing): void {
@@ -304,7 +304,7 @@ export class ChunkRequests {
   #peer(id: string): Peer {
     const known = this.#peers.get(id);
     if (known !== undefined) return known;
-    const now = this.#o.now();
+    const now = this.#options.now();
     const peer: Peer = {
       id,
       asked: new Map(),

@@ -21,18 +21,18 @@ export interface OutboxOptions {
  * wait a while for a frame that they can go with.
  */
 export class Outbox {
-  readonly #o: OutboxOptions;
+  readonly #options: OutboxOptions;
   readonly #waiting = new Map<string, Waiting>();
   /** Peers that get a frame at the end of this turn. */
   readonly #turn = new Set<string>();
 
   constructor(options: OutboxOptions) {
-    this.#o = options;
+    this.#options = options;
   }
 
   /** Send a message at the end of this turn. */
   tell(peer: string, message: Message): void {
-    if (!this.#o.isThere(peer)) return;
+    if (!this.#options.isThere(peer)) return;
     const waiting = this.#of(peer);
     if (message.k === 'shut') waiting.news.delete(message.n);
     if (message.k === 'lost') gather(waiting); // the peer must hear first that we held it
@@ -83,9 +83,9 @@ export class Outbox {
     this.#turn.clear();
     for (const peer of peers) {
       const waiting = this.#waiting.get(peer);
-      if (waiting === undefined || !this.#o.isThere(peer)) continue;
+      if (waiting === undefined || !this.#options.isThere(peer)) continue;
       gather(waiting);
-      for (const messages of inFrames(waiting.messages.splice(0))) this.#o.send(peer, encodeMessages(messages));
+      for (const messages of inFrames(waiting.messages.splice(0))) this.#options.send(peer, encodeMessages(messages));
     }
   }
 }

@@ -63,14 +63,14 @@ interface Download {
 
 /** Downloads chunks: requests them from peers, checks what arrives and puts it into the store. */
 export class Receiver {
-  readonly #o: ReceiverOptions;
+  readonly #options: ReceiverOptions;
   /** By the key of the version. */
   readonly #downloads = new Map<string, Download>();
   readonly traffic = { receivedBytes: 0, duplicateBytes: 0, wrongBytes: 0 };
   #writingBytes = 0;
 
   constructor(options: ReceiverOptions) {
-    this.#o = options;
+    this.#options = options;
   }
 
   get isBusy(): boolean {
@@ -83,7 +83,7 @@ export class Receiver {
 
   /** @throws FetchStalledError, VolumeFullError, or the signal's reason */
   async download(version: FollowedVersion, { units, sources, signal, onChunk }: DownloadRequest): Promise<Downloaded> {
-    const { clock, random, links, outbox } = this.#o;
+    const { clock, random, links, outbox } = this.#options;
     const { key, n } = version;
     const requests = new ChunkRequests({
       units,
@@ -134,7 +134,7 @@ export class Receiver {
 
   /** Call it regularly: gives up on peers that are late, asks others, and ends downloads that get nothing. */
   check(): void {
-    const { timeoutMs, stallMs, onOutcome, links } = this.#o;
+    const { timeoutMs, stallMs, onOutcome, links } = this.#options;
     for (const download of this.#downloads.values()) {
       const { requests, version } = download;
       for (const peer of requests.overdue(timeoutMs)) onOutcome(peer, 'timeout');
@@ -169,7 +169,7 @@ export class Receiver {
     if (download === undefined) return;
     download.requests.refused(peer, index, why);
     for (const holder of holders) if (download.hinted.size < MAX_HINTED) download.hinted.add(holder);
-    this.#o.onOutcome(peer, 'refused');
+    this.#options.onOutcome(peer, 'refused');
     download.requests.plan(peer);
   }
 
@@ -184,7 +184,7 @@ export class Receiver {
     };
     const taken = download?.requests.took(link.peer, index, isLate) ?? { is: isLate() ? 'late' : 'unasked' };
     if (taken.is === 'unasked') throw new MalformedError(`chunk ${index}`, 'it was not requested');
-    const acknowledge = (): void => this.#o.outbox.tell(link.peer, { k: 'got', n, at: [index] });
+    const acknowledge = (): void => this.#options.outbox.tell(link.peer, { k: 'got', n, at: [index] });
     if (download !== undefined) download.bytes += bytes.byteLength;
     if (download === undefined || taken.is !== 'wanted') {
       if (download !== undefined) download.duplicateBytes += bytes.byteLength;
@@ -207,7 +207,7 @@ export class Receiver {
   async #keep(link: Link, download: Download, index: number, cid: CID, bytes: Uint8Array): Promise<void> {
     this.#writingBytes += bytes.byteLength;
     try {
-      await this.#o.store.putVerified(cid, bytes, { durable: false });
+      await this.#options.store.putVerified(cid, bytes, { durable: false });
     } catch (error) {
       if (error instanceof WrongBytesError) this.#wrong(link, download, index, bytes.byteLength, error.message);
       else download.end(error); // the disk is full or broken, and no other peer can help
@@ -215,7 +215,7 @@ export class Receiver {
     } finally {
       this.#writingBytes -= bytes.byteLength;
     }
-    this.#o.onOutcome(link.peer, 'ok');
+    this.#options.onOutcome(link.peer, 'ok');
     for (const place of download.requests.stored(index)) download.onChunk?.(place, cid);
     if (download.requests.missing === 0) download.end();
   }
@@ -223,23 +223,23 @@ export class Receiver {
   #wrong({ peer }: Link, { requests }: Download, index: number, length: number, detail: string): void {
     this.traffic.wrongBytes += length;
     requests.failed(index);
-    this.#o.onWrongBytes(peer, detail);
+    this.#options.onWrongBytes(peer, detail);
   }
 
   #byNumber(n: number): Download | undefined {
-    const version = this.#o.versions.byNumber(n);
+    const version = this.#options.versions.byNumber(n);
     return version && this.#downloads.get(version.key);
   }
 
   /** Open the version to all peers that may hold chunks of it. */
   #contactSources({ version, sources, hinted }: Download): void {
-    const { links, versions } = this.#o;
+    const { links, versions } = this.#options;
     for (const peer of new Set([...sources(), ...hinted]))
       if (links.mayContact(peer)) versions.open(links.to(peer), version.key);
   }
 
   /** Request missing chunks from all peers that follow the version. */
   #request({ version, requests }: Download): void {
-    for (const [{ peer }] of this.#o.links.following(version.key)) requests.plan(peer);
+    for (const [{ peer }] of this.#options.links.following(version.key)) requests.plan(peer);
   }
 }

@@ -27,7 +27,7 @@ export interface SenderOptions {
 
 /** Sends the chunks that peers request. */
 export class Sender {
-  readonly #o: SenderOptions;
+  readonly #options: SenderOptions;
   readonly #queue: UploadQueue;
   /** How often each chunk of a version was sent. */
   readonly #timesSent = new WeakMap<FollowedVersion, Uint16Array>();
@@ -35,7 +35,7 @@ export class Sender {
   #isSending = false;
 
   constructor(options: SenderOptions) {
-    this.#o = options;
+    this.#options = options;
     this.#queue = new UploadQueue(() => options.clock.now(), options.weight);
   }
 
@@ -60,12 +60,12 @@ export class Sender {
 
   /** A peer requests chunks. Those that it cannot have are refused at once. */
   onWant(link: Link, theirs: PeerVersion, at: readonly number[]): void {
-    const version = this.#o.versions.get(theirs.key);
+    const version = this.#options.versions.get(theirs.key);
     for (const index of at) {
       const cid = version?.manifest.chunks[index];
       if (version === undefined || cid === undefined || !version.map.has(index))
         this.#refuse(link, theirs, index, 'not-here');
-      else if (!this.#o.allowed(link.peer, cid)) this.#refuse(link, theirs, index, 'not-allowed');
+      else if (!this.#options.allowed(link.peer, cid)) this.#refuse(link, theirs, index, 'not-allowed');
       else if (!this.#queue.want(link.peer, { version: theirs.key, n: theirs.n, index }))
         this.#refuse(link, theirs, index, 'busy');
     }
@@ -105,7 +105,7 @@ export class Sender {
   }
 
   #next(): { readonly peer: string; readonly wanted: Wanted } | undefined {
-    const { versions } = this.#o;
+    const { versions } = this.#options;
     return this.#queue.next(
       ({ version: key, index }) => {
         const version = versions.get(key);
@@ -119,7 +119,7 @@ export class Sender {
   }
 
   async #sendChunk(peer: string, { n, index, version: key }: Wanted): Promise<void> {
-    const { store, links, versions, send } = this.#o;
+    const { store, links, versions, send } = this.#options;
     const version = versions.get(key);
     if (version !== undefined) this.#count(version, index);
     const cid = version?.manifest.chunks[index];
@@ -145,12 +145,12 @@ export class Sender {
   #refuse(link: Link, { key, n }: PeerVersion, index: number, why: RefusalReason): void {
     const holders = why === 'not-here' ? this.#holders(link, key, index) : [];
     const hint = holders.length === 0 ? {} : { holders };
-    this.#o.outbox.tell(link.peer, { k: 'no', n, at: index, why, ...hint });
+    this.#options.outbox.tell(link.peer, { k: 'no', n, at: index, why, ...hint });
   }
 
   /** Other peers that hold a chunk. */
   #holders(asker: Link, key: string, index: number): readonly string[] {
-    return [...this.#o.links.following(key)]
+    return [...this.#options.links.following(key)]
       .filter(([other, { map }]) => other !== asker && map.has(index))
       .slice(0, MAX_HOLDERS)
       .map(([{ peer }]) => peer);

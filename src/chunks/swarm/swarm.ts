@@ -73,7 +73,7 @@ const SLOW_TICKS = 5;
  * Assumes: the channels connect to members of the network only.
  */
 export class Swarm {
-  readonly #o: SwarmOptions;
+  readonly #options: SwarmOptions;
   readonly #channels: SwarmChannels;
   readonly #links: Links;
   readonly #versions: Versions;
@@ -86,7 +86,7 @@ export class Swarm {
   #ticks = 0;
 
   constructor(options: SwarmOptions) {
-    this.#o = options;
+    this.#options = options;
     const { store, clock, random, weight = () => 1, allowed = () => true } = options;
     const { onOutcome = () => undefined, timeoutMs = 15_000, stallMs = 60_000 } = options;
     this.#channels = options.channels({
@@ -170,14 +170,14 @@ export class Swarm {
 
   /** A peer did what no honest peer does: disconnect it and avoid it for five minutes. */
   report(peer: string, why: Misbehaviour, detail: string): void {
-    this.#o.onOutcome?.(peer, why);
+    this.#options.onOutcome?.(peer, why);
     this.#disconnect(peer, why, detail);
   }
 
   #disconnect(peer: string, why: Misbehaviour, detail: string): void {
     if (this.isAvoided(peer)) return;
     this.#links.avoid(peer);
-    this.#o.onMisbehaviour?.(peer, why, detail);
+    this.#options.onMisbehaviour?.(peer, why, detail);
     this.#channels.close(peer, new Error(detail));
   }
 
@@ -194,7 +194,7 @@ export class Swarm {
   #tick(): void {
     if (this.#isTicking || this.#stop.signal.aborted) return;
     this.#isTicking = true;
-    this.#o.clock.sleep(TICK_MS, this.#stop.signal).then(
+    this.#options.clock.sleep(TICK_MS, this.#stop.signal).then(
       () => {
         this.#isTicking = false;
         this.#ticks += 1;
@@ -206,10 +206,10 @@ export class Swarm {
 
   /** @returns whether there is more to wait for */
   #doWhatIsDue(): boolean {
-    const isNewsWaiting = this.#outbox.due(this.#o.clock.now() + TICK_MS / 2);
+    const isNewsWaiting = this.#outbox.due(this.#options.clock.now() + TICK_MS / 2);
     if (this.#ticks % SLOW_TICKS === 0) {
       for (const peer of this.#sender.stuck()) {
-        this.#o.onOutcome?.(peer, 'timeout');
+        this.#options.onOutcome?.(peer, 'timeout');
         this.#channels.close(peer, new Error('the peer does not acknowledge chunks'));
       }
       this.#receiver.check();

@@ -48,13 +48,13 @@ export interface VersionsOptions {
 
 /** The versions that we follow, and what peers are told about them: which chunks we hold, all at once or by {@link SuperSeeding}. */
 export class Versions {
-  readonly #o: VersionsOptions;
+  readonly #options: VersionsOptions;
   readonly #byKey = new Map<string, Followed>();
   readonly #byNumber = new Map<number, Followed>();
   #lastNumber = 0;
 
   constructor(options: VersionsOptions) {
-    this.#o = options;
+    this.#options = options;
   }
 
   get(key: string): FollowedVersion | undefined {
@@ -82,9 +82,9 @@ export class Versions {
     };
     this.#byKey.set(key, version);
     this.#byNumber.set(version.n, version);
-    for (const [, theirs] of this.#o.links.following(key)) count(version, theirs.map.indexes(), 1);
+    for (const [, theirs] of this.#options.links.following(key)) count(version, theirs.map.indexes(), 1);
     this.seedIfAlone(key);
-    for (const [link] of this.#o.links.following(key)) this.open(link, key);
+    for (const [link] of this.#options.links.following(key)) this.open(link, key);
   }
 
   unfollow(key: string): void {
@@ -92,8 +92,8 @@ export class Versions {
     if (version === undefined) return;
     this.#byKey.delete(key);
     this.#byNumber.delete(version.n);
-    for (const { peer, opened } of this.#o.links.all())
-      if (opened.delete(key)) this.#o.outbox.tell(peer, { k: 'shut', n: version.n });
+    for (const { peer, opened } of this.#options.links.all())
+      if (opened.delete(key)) this.#options.outbox.tell(peer, { k: 'shut', n: version.n });
   }
 
   /** A chunk came into the store or left it. */
@@ -106,8 +106,8 @@ export class Versions {
     }
     if (!version.map.clear(index)) return;
     this.#stopSeeding(version);
-    for (const { peer, opened } of this.#o.links.all())
-      if (opened.has(key)) this.#o.outbox.tell(peer, { k: 'lost', n: version.n, at: [index] });
+    for (const { peer, opened } of this.#options.links.all())
+      if (opened.has(key)) this.#options.outbox.tell(peer, { k: 'lost', n: version.n, at: [index] });
   }
 
   /** Tell a peer that we follow a version, and which chunks we hold. Does nothing when it was told before. */
@@ -124,7 +124,7 @@ export class Versions {
             ...(theirs === undefined ? [] : nextOffers(version, link, theirs)),
           ]);
     const { cid, n } = version;
-    this.#o.outbox.tell(link.peer, { k: 'open', n, version: cid, length: map.length, bits: map.bits() });
+    this.#options.outbox.tell(link.peer, { k: 'open', n, version: cid, length: map.length, bits: map.bits() });
   }
 
   /** A peer follows a version, too. */
@@ -160,7 +160,7 @@ export class Versions {
     // Two peers hold every chunk now, so none needs to hold back.
     if (theirs.map.complete) this.#stopSeeding(version);
     for (const peer of ready) {
-      const other = this.#o.links.get(peer);
+      const other = this.#options.links.get(peer);
       const map = other?.versionOf(version.key);
       if (other !== undefined && map !== undefined) this.#tell(other, version, nextOffers(version, other, map));
     }
@@ -179,10 +179,10 @@ export class Versions {
     const version = this.#byKey.get(key);
     if (version === undefined || version.seeding !== undefined) return;
     if (!version.map.complete || version.map.length === 0) return;
-    for (const [, theirs] of this.#o.links.following(key)) if (theirs.map.complete) return;
+    for (const [, theirs] of this.#options.links.following(key)) if (theirs.map.complete) return;
     // A peer that was told of every chunk cannot be made to forget it.
-    for (const link of this.#o.links.all()) if (link.opened.has(key)) return;
-    version.seeding = new SuperSeeding(version.map.length, this.#o.random);
+    for (const link of this.#options.links.all()) if (link.opened.has(key)) return;
+    version.seeding = new SuperSeeding(version.map.length, this.#options.random);
   }
 
   /**
@@ -195,7 +195,7 @@ export class Versions {
     for (const version of this.#byKey.values()) {
       const { key, seeding } = version;
       if (seeding === undefined) continue;
-      const lacking = [...this.#o.links.following(key)].filter(
+      const lacking = [...this.#options.links.following(key)].filter(
         ([{ opened }, { map }]) => !map.complete && opened.has(key),
       );
       version.loneTicks = lacking.length === 1 ? version.loneTicks + 1 : 0;
@@ -211,7 +211,7 @@ export class Versions {
   #stopSeeding(version: Followed): void {
     if (version.seeding === undefined) return;
     version.seeding = undefined;
-    for (const link of this.#o.links.all()) if (link.opened.delete(version.key)) this.open(link, version.key);
+    for (const link of this.#options.links.all()) if (link.opened.delete(version.key)) this.open(link, version.key);
   }
 
   /**
@@ -220,16 +220,16 @@ export class Versions {
    */
   #announce(version: Followed, index: number): void {
     const available = version.available[index] ?? 0;
-    const at = this.#o.clock.now() + (available <= FEW ? RARE_MS : COMMON_MS);
-    for (const [{ peer, opened }, { map }] of this.#o.links.following(version.key)) {
+    const at = this.#options.clock.now() + (available <= FEW ? RARE_MS : COMMON_MS);
+    for (const [{ peer, opened }, { map }] of this.#options.links.following(version.key)) {
       if (!opened.has(version.key)) continue;
       if (map.has(index) && !map.complete && available > FEW) continue;
-      this.#o.outbox.news(peer, version.n, index, at);
+      this.#options.outbox.news(peer, version.n, index, at);
     }
   }
 
   #tell(link: Link, { n }: Followed, indexes: readonly number[]): void {
-    for (const at of inMessages(indexes)) this.#o.outbox.tell(link.peer, { k: 'have', n, at });
+    for (const at of inMessages(indexes)) this.#options.outbox.tell(link.peer, { k: 'have', n, at });
   }
 }
 

@@ -20,7 +20,7 @@ import { runningIn } from '../predict/choose.ts';
 import { jsonText, printJson } from '../render/json.ts';
 
 /** Most validators of a network that are asked. They pass evidence on to each other. */
-const maxAsked = 32;
+const MAX_ASKED = 32;
 
 export interface EvidenceGetFlags extends ClusterFlags {
   /** Id of the evidence, or name of a ValidatorNode. */
@@ -82,7 +82,7 @@ async function collect(
     const networks = new Set(listed.nodes.map(({ spec }) => spec.network));
     const pods = [...networks].flatMap((network) =>
       runningIn(network, listed)
-        .slice(0, maxAsked)
+        .slice(0, MAX_ASKED)
         .map(({ pod }) => pod),
     );
     const collected = await askEvidence({ transport, namespace }, pods, io.signal);

@@ -25,7 +25,7 @@ export interface LogsFlags extends ClusterFlags {
 }
 
 /** Most logs that are read at once, each with a connection of its own. */
-const maxValidators = 64;
+const MAX_VALIDATORS = 64;
 /** Lines of each validator if neither --tail nor --since is given. */
 const usualTail = 100;
 
@@ -41,8 +41,8 @@ export async function logs(flags: LogsFlags, io: Io): Promise<void> {
     const { items } = await client.list(listedKinds.nodes, { namespace, signal: io.signal });
     const nodes = chooseNodes(items, flags.names, there);
     if (nodes.length === 0) throw failed(`Namespace ${namespace} has no validators.`, 'Choose another --namespace.');
-    if (nodes.length > maxValidators) {
-      throw misused(`These are ${nodes.length} validators, more than ${maxValidators}.`, 'Name some of them.');
+    if (nodes.length > MAX_VALIDATORS) {
+      throw misused(`These are ${nodes.length} validators, more than ${MAX_VALIDATORS}.`, 'Name some of them.');
     }
     const logs = nodes.map(({ metadata: { name }, status }) => ({
       name,

@@ -6,7 +6,7 @@ import { chooseNode } from '../fleet/choose-nodes.ts';
 import { listedKinds } from '../fleet/read.ts';
 import type { Io } from '../io.ts';
 import { exchangesOf, knownPeers } from '../peers/known-peers.ts';
-import { askFor, exchange, maxJsonBytes, type Pod, refusalOf } from '../pod/exchange.ts';
+import { askFor, exchange, MAX_JSON_BYTES, type Pod, refusalOf } from '../pod/exchange.ts';
 import { printJson } from '../render/json.ts';
 import { peersText } from '../render/peers.ts';
 
@@ -50,12 +50,15 @@ export async function peers(flags: PeersFlags, io: Io): Promise<void> {
 }
 
 async function metricsOf(pod: Pod, signal: AbortSignal): Promise<string> {
-  const answer = await exchange(pod, { path: '/metrics', accept: 'text/plain', maxBytes: maxJsonBytes, signal }).catch(
-    (error: unknown) => {
-      signal.throwIfAborted();
-      throw failed(`The metrics of ${pod.pod} cannot be read: ${reasonOf(error)}.`, 'Run the command again.');
-    },
-  );
+  const answer = await exchange(pod, {
+    path: '/metrics',
+    accept: 'text/plain',
+    maxBytes: MAX_JSON_BYTES,
+    signal,
+  }).catch((error: unknown) => {
+    signal.throwIfAborted();
+    throw failed(`The metrics of ${pod.pod} cannot be read: ${reasonOf(error)}.`, 'Run the command again.');
+  });
   if (answer.status !== 200) throw failed(`${saidBy(pod.pod, refusalOf(answer.status, answer.bytes))}.`);
   return answer.bytes.toString('utf8');
 }

@@ -5,7 +5,7 @@ import { failed, fileReason, misused } from '../errors.ts';
 import type { ClusterFlags } from '../flags.ts';
 import { listFleets } from '../fleet/read.ts';
 import type { Io } from '../io.ts';
-import { askCurves, maxValidators } from '../plot/fetch-curves.ts';
+import { askCurves, MAX_VALIDATORS } from '../plot/fetch-curves.ts';
 import { plotFormats } from '../plot/formats.ts';
 import { plot as draw } from '../plot/svg.ts';
 import { chooseModel, runningFor } from '../predict/choose.ts';
@@ -44,7 +44,7 @@ export async function plot(flags: PlotFlags, io: Io): Promise<void> {
     const running = runningFor(found, listed, connection);
     const made = Date.parse(found.metadata.creationTimestamp ?? '');
     const between = { from: Number.isFinite(made) ? made : 0, to: io.now() };
-    const asked = running.slice(0, maxValidators);
+    const asked = running.slice(0, MAX_VALIDATORS);
     const { curves, refusals } = await askCurves({ transport, namespace }, model, asked, between, io.signal);
     if (curves.length === 0) {
       throw failed(

@@ -15,13 +15,13 @@ export interface SearchFlags extends ClusterFlags {
 }
 
 /** Longest query that validators accept, characters. */
-const maxLength = 256;
+const MAX_LENGTH = 256;
 
 /** Asks one validator of each network in the namespace for the models that match all words. */
 export async function search(flags: SearchFlags, io: Io): Promise<void> {
   const { words, output } = flags;
-  if (words.join(' ').length > maxLength) {
-    throw misused(`The search is too long: at most ${maxLength} characters are allowed.`, 'Use fewer words.');
+  if (words.join(' ').length > MAX_LENGTH) {
+    throw misused(`The search is too long: at most ${MAX_LENGTH} characters are allowed.`, 'Use fewer words.');
   }
   const { found, there } = await withConnection(flags, io, async (there) => {
     const { client, transport, namespace } = there;

@@ -18,7 +18,7 @@ import { type Entry, removeEntry, writeEntry } from '../user/membership.ts';
 
 const second = 1000;
 /** Shortest time between rounds: each round sends three requests to every chosen validator. */
-const SHORTEST_ROUND_MILLISECONDS = 2 * second;
+const SHORTEST_ROUND_MS = 2 * second;
 const USUAL_ROUNDS = 10;
 /** How many of the last rounds -o json prints. */
 const KEPT_ROUNDS = 100;
@@ -115,7 +115,7 @@ async function takePart(
         entry = { ...entry, until: io.now() + flags.for };
         await writeEntry(client, entry, io.signal);
       }
-      await io.wait(Math.max(SHORTEST_ROUND_MILLISECONDS, model.spec.learning.waitMilliseconds), io.signal);
+      await io.wait(Math.max(SHORTEST_ROUND_MS, model.spec.learning.waitMilliseconds), io.signal);
     }
   } catch (error) {
     // Ctrl-C after at least one round is a normal end.

@@ -36,7 +36,7 @@ const networkPolicies = kind<NetworkPolicy>('networking.k8s.io', 'NetworkPolicy'
 
 const operatorLabels = { 'app.kubernetes.io/name': 'murmuration', 'app.kubernetes.io/component': 'operator' };
 const leaseName = 'murmuration-operator';
-const maxAnswer = 64 * 1024;
+const MAX_ANSWER = 64 * 1024;
 
 /** @throws KubeError if the API server does not answer, or rejects the credentials */
 export async function readFacts(there: Connection, io: Io): Promise<Facts> {
@@ -132,7 +132,7 @@ async function readVersion(
     streaming: false,
   });
   const after = now();
-  await readBytes(body, maxAnswer);
+  await readBytes(body, MAX_ANSWER);
   // The header has whole seconds. A slow answer is no difference: the times only differ if they cannot have been the same.
   const at = Date.parse(date ?? '');
   const ahead = at > after ? at - after : Math.min(0, at + 1000 - before);
@@ -161,7 +161,7 @@ function readRights({ transport, namespace }: Connection, signal: AbortSignal): 
         signal,
         streaming: false,
       });
-      const answer = parseJson(await readBytes(body, maxAnswer)) as {
+      const answer = parseJson(await readBytes(body, MAX_ANSWER)) as {
         readonly status?: { readonly allowed?: unknown };
       };
       const name = subresource === undefined ? resource : `${resource}/${subresource}`;

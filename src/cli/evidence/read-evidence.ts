@@ -9,7 +9,7 @@ import { namedFile } from '../project.ts';
 import { decodeText } from '../text.ts';
 
 /** Evidence has about one kilobyte. */
-const maxBytes = 64 * 1024;
+const MAX_BYTES = 64 * 1024;
 
 /** Evidence from JSON, as `murmur evidence get` writes it, or from a file on a validator's volume. @throws CommandError */
 export async function evidenceIn(file: string, io: Io): Promise<Evidence> {
@@ -30,7 +30,7 @@ async function read(file: string, io: Io): Promise<Uint8Array> {
     if (file === '-') return Buffer.from(await io.readInput());
     const path = namedFile(file, io.folder);
     const { size } = await stat(path);
-    if (size > maxBytes) throw new Error(`it has ${size} bytes, and evidence has at most ${maxBytes}`);
+    if (size > MAX_BYTES) throw new Error(`it has ${size} bytes, and evidence has at most ${MAX_BYTES}`);
     return await readFile(path);
   } catch (error) {
     throw misused(

@@ -4,7 +4,7 @@ import type { Connection } from '../cluster/connection.ts';
 import { misused } from '../errors.ts';
 
 /** Most names that a message lists. */
-const maxListed = 12;
+const MAX_LISTED = 12;
 
 /**
  * The ValidatorNodes with these names or of fleets with these names, by name and each once; all of them without names.
@@ -41,7 +41,7 @@ const byName = <Node extends ValidatorNode>(nodes: readonly Node[]): readonly No
 
 function namesText(nodes: readonly ValidatorNode[]): string {
   if (nodes.length === 0) return 'It has no validators at all: choose another --namespace.';
-  const more = nodes.length > maxListed ? `, and ${nodes.length - maxListed} more` : '';
-  const listed = nodes.slice(0, maxListed).map(({ metadata }) => metadata.name);
+  const more = nodes.length > MAX_LISTED ? `, and ${nodes.length - MAX_LISTED} more` : '';
+  const listed = nodes.slice(0, MAX_LISTED).map(({ metadata }) => metadata.name);
   return `Choose one of: ${listed.join(', ')}${more}.`;
 }

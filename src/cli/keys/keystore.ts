@@ -33,8 +33,8 @@ export class KeystoreError extends Error {
 
 const MIB = 1024 * 1024;
 /** Most memory that a file may make scrypt use. geth's files need 256 MiB. bytes */
-const MOST_MEMORY = 1024 * MIB;
-const MOST_ROUNDS = 10_000_000;
+const MAX_MEMORY = 1024 * MIB;
+const MAX_ROUNDS = 10_000_000;
 
 const hex = z
   .string()
@@ -122,12 +122,12 @@ function parse(text: string): z.output<typeof fileSchema> {
 async function derive(crypto: z.output<typeof kdf>, password: string): Promise<Buffer> {
   if (crypto.kdf === 'pbkdf2') {
     const { c, dklen, salt } = crypto.kdfparams;
-    if (c > MOST_ROUNDS) throw new KeystoreError(`it asks for ${c} rounds of pbkdf2, more than ${MOST_ROUNDS}`);
+    if (c > MAX_ROUNDS) throw new KeystoreError(`it asks for ${c} rounds of pbkdf2, more than ${MAX_ROUNDS}`);
     return pbkdf2(password, salt, c, dklen, 'sha256');
   }
   const { n, r, p, dklen, salt } = crypto.kdfparams;
   const memory = 128 * r * (n + p);
-  if (memory > MOST_MEMORY || p > 64) throw new KeystoreError('it asks for more than 1 GiB of memory');
+  if (memory > MAX_MEMORY || p > 64) throw new KeystoreError('it asks for more than 1 GiB of memory');
   if (n < 2 || !Number.isInteger(Math.log2(n))) throw new KeystoreError('crypto.kdfparams.n must be a power of two');
   // OpenSSL takes the limit on n from RFC 7914. Files with r = 1, as in the definition's own example, exceed it.
   if (n >= 2 ** (16 * r)) return Buffer.from(await slowScrypt(password, salt, { N: n, r, p, dkLen: dklen }));

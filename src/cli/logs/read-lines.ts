@@ -28,8 +28,8 @@ export interface LogLine {
 }
 
 /** A longer line is cut into pieces of this many characters. */
-const maxLine = 1024 * 1024;
-const maxRefusal = 64 * 1024;
+const MAX_LINE = 1024 * 1024;
+const MAX_REFUSAL = 64 * 1024;
 
 /** @throws CommandError if the API server refuses, for example because the container has not started yet */
 export async function* readLines(
@@ -44,15 +44,15 @@ export async function* readLines(
     signal,
     streaming: true,
   });
-  if (status !== 200) throw failed(`${wish.pod}: ${refusalOf(status, await readBytes(body, maxRefusal))}`);
+  if (status !== 200) throw failed(`${wish.pod}: ${refusalOf(status, await readBytes(body, MAX_REFUSAL))}`);
   const decoder = new TextDecoder();
   let rest = '';
   let at = 0n;
   for await (const bytes of body) {
     const lines = (rest + decoder.decode(bytes, { stream: true })).split('\n');
     rest = lines.pop() ?? '';
-    if (rest.length > maxLine) lines.push(rest.slice(0, maxLine));
-    if (rest.length > maxLine) rest = rest.slice(maxLine);
+    if (rest.length > MAX_LINE) lines.push(rest.slice(0, MAX_LINE));
+    if (rest.length > MAX_LINE) rest = rest.slice(MAX_LINE);
     for (const line of lines) {
       const read = lineOf(line, at);
       at = read.at;

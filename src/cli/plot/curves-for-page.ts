@@ -2,7 +2,7 @@
 import type { Transport } from '../../kube/index.ts';
 import type { CurvePoint, ReadCurves } from '../../ui/index.ts';
 import { runningIn } from '../predict/choose.ts';
-import { askCurves, type Curve, maxValidators } from './fetch-curves.ts';
+import { askCurves, type Curve, MAX_VALIDATORS } from './fetch-curves.ts';
 
 /**
  * How the validators of a model learned. Empty if they cannot be asked: that takes the right to get pods/proxy.
@@ -13,7 +13,7 @@ export const curvesFor =
   async (model, listed, signal) => {
     const { name, creationTimestamp = '' } = model.metadata;
     const between = { from: Date.parse(creationTimestamp) || 0, to: now() };
-    const running = runningIn(model.spec.network, listed).slice(0, maxValidators);
+    const running = runningIn(model.spec.network, listed).slice(0, MAX_VALIDATORS);
     const { transport, namespace } = where;
     const { curves } = await askCurves({ transport, namespace }, name, running, between, signal);
     return curves.map(({ validator, points }: Curve) => ({

@@ -25,7 +25,7 @@ export interface Curve {
 }
 
 /** At most so many validators are plotted: more lines cannot be told apart. */
-export const maxValidators = 32;
+export const MAX_VALIDATORS = 32;
 const atATime = 8;
 /** How far a validator's clock may be off. ms */
 const clockSlack = 10 * 60_000;

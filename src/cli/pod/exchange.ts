@@ -6,7 +6,7 @@ import { reasonOf } from '../errors.ts';
 
 const deadline = 15_000;
 /** Largest JSON answer that is accepted. */
-export const maxJsonBytes = 16 * 1024 * 1024;
+export const MAX_JSON_BYTES = 16 * 1024 * 1024;
 
 /** The pod to send a request to, and the connection to its API server. */
 export interface Pod {
@@ -81,7 +81,12 @@ export async function askFor<S extends z.ZodType>(
   signal: AbortSignal,
 ): Promise<Said<z.output<S>>> {
   try {
-    const { status, bytes } = await exchange(pod, { path, accept: 'application/json', maxBytes: maxJsonBytes, signal });
+    const { status, bytes } = await exchange(pod, {
+      path,
+      accept: 'application/json',
+      maxBytes: MAX_JSON_BYTES,
+      signal,
+    });
     if (status !== 200) return { refusal: refusalOf(status, bytes) };
     const parsed = shape.safeParse(parseJson(bytes));
     return parsed.success ? { value: parsed.data } : { refusal: 'its answer has an unexpected format' };

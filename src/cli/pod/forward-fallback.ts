@@ -10,7 +10,7 @@ import { PORTS } from '../../api/index.ts';
 import type { Clock } from '../../base/index.ts';
 import type { Transport, TransportAnswer, TransportRequest } from '../../kube/index.ts';
 import { reasonOf } from '../errors.ts';
-import { maxJsonBytes, parseJson, readBytes, refusalOf, unproxied } from './exchange.ts';
+import { MAX_JSON_BYTES, parseJson, readBytes, refusalOf, unproxied } from './exchange.ts';
 import type { Tunnels } from './tunnels.ts';
 
 /** How long the preferred route may take before the other one is tried too. ms */
@@ -19,7 +19,7 @@ const headStart = 2000;
 type Route = 'proxy' | 'forward';
 const routeNames = { proxy: 'the pod proxy', forward: 'the port forward' } as const;
 
-export interface ForwardFallbackInit {
+export interface ForwardFallbackOptions {
   readonly transport: Transport;
   /** Port forwards to pods of `namespace`. The caller closes them. */
   readonly tunnels: Pick<Tunnels, 'to' | 'refusal'>;
@@ -34,19 +34,19 @@ export interface ForwardFallbackInit {
  */
 export class ForwardFallback implements Transport {
   readonly host: string;
-  readonly #init: ForwardFallbackInit;
+  readonly #options: ForwardFallbackOptions;
   /** Not the global dispatcher, which may use an HTTP proxy. */
   readonly #agent = new Agent();
   #preferred: Route = 'proxy';
 
-  constructor(init: ForwardFallbackInit) {
-    this.#init = init;
-    this.host = init.transport.host;
+  constructor(options: ForwardFallbackOptions) {
+    this.#options = options;
+    this.host = options.transport.host;
   }
 
   request(request: TransportRequest): Promise<TransportAnswer> {
     const target = unproxied(request.path);
-    if (target?.namespace !== this.#init.namespace) return this.#init.transport.request(request);
+    if (target?.namespace !== this.#options.namespace) return this.#options.transport.request(request);
     return this.#race(request.signal, {
       proxy: (signal) => this.#proxy({ ...request, signal }),
       forward: (signal) => this.#forward(target.pod, { ...request, path: target.path, signal }),
@@ -54,11 +54,11 @@ export class ForwardFallback implements Transport {
   }
 
   refreshCredentials(): void {
-    this.#init.transport.refreshCredentials();
+    this.#options.transport.refreshCredentials();
   }
 
   async close(): Promise<void> {
-    await Promise.all([this.#agent.destroy(), this.#init.transport.close()]);
+    await Promise.all([this.#agent.destroy(), this.#options.transport.close()]);
   }
 
   /** Each route returns the validator's answer, or throws. @throws Error with the reasons of both routes */
@@ -72,7 +72,7 @@ export class ForwardFallback implements Transport {
     const stops = { proxy: new AbortController(), forward: new AbortController() };
     const failures: Partial<Record<Route, string>> = {};
     const secondMayStart = Promise.withResolvers<void>();
-    const cancelTimer = this.#init.clock.after(headStart, secondMayStart.resolve);
+    const cancelTimer = this.#options.clock.after(headStart, secondMayStart.resolve);
     const attempt = async (route: Route) => {
       const own = AbortSignal.any([signal, stops[route].signal]);
       own.throwIfAborted();
@@ -97,9 +97,9 @@ export class ForwardFallback implements Transport {
   }
 
   async #proxy(request: TransportRequest): Promise<TransportAnswer> {
-    const answer = await this.#init.transport.request(request);
+    const answer = await this.#options.transport.request(request);
     if (answer.status < 500) return answer;
-    const bytes = await readBytes(answer.body, maxJsonBytes);
+    const bytes = await readBytes(answer.body, MAX_JSON_BYTES);
     // Validators answer with `error`, the API server with a Status, and load balancers with any text.
     const { error } = (parseJson(bytes) ?? {}) as { readonly error?: unknown };
     if (typeof error !== 'string') throw new Error(refusalOf(answer.status, bytes));
@@ -107,7 +107,7 @@ export class ForwardFallback implements Transport {
   }
 
   async #forward(pod: string, { method, path, headers, body, signal }: TransportRequest): Promise<TransportAnswer> {
-    const { tunnels } = this.#init;
+    const { tunnels } = this.#options;
     const origin = `http://127.0.0.1:${await tunnels.to(pod, PORTS.http)}`;
     try {
       const answer = await this.#agent.request({ origin, method, path, headers, body: body ?? null, signal });

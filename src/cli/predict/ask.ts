@@ -1,7 +1,7 @@
 /** One question to one validator, through the API server's proxy to its pod. */
 import type { Instance } from '../../data/index.ts';
 import { reasonOf } from '../errors.ts';
-import { errorIn, exchange, maxJsonBytes, type Pod, parseJson, printable } from '../pod/exchange.ts';
+import { errorIn, exchange, MAX_JSON_BYTES, type Pod, parseJson, printable } from '../pod/exchange.ts';
 import { type Answer, overflowIn, readPredictions } from './instances.ts';
 
 /** What to ask whom. */
@@ -22,7 +22,7 @@ export async function askValidator(question: Question): Promise<Reply> {
       path: `/v1/models/${encodeURIComponent(model)}:predict`,
       accept: 'application/json',
       body: JSON.stringify({ instances }),
-      maxBytes: maxJsonBytes,
+      maxBytes: MAX_JSON_BYTES,
       signal,
     });
     const body = status < 300 ? parseJson(bytes) : undefined;

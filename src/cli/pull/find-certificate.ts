@@ -8,7 +8,7 @@ import { answerShape, check, type Signer } from './check-certificate.ts';
 import type { Source } from './fetch-blocks.ts';
 
 /** At most so many validators are asked, ready ones first. Certificates reach all of them within seconds. */
-const maxAsked = 32;
+const MAX_ASKED = 32;
 
 /** The validators to ask, and the version to find. */
 export interface CertifiedFrom extends Omit<Pod, 'pod'> {
@@ -41,7 +41,7 @@ export async function findCertified(from: CertifiedFrom): Promise<Certified> {
   const query = version === undefined ? '' : `?version=${encodeURIComponent(version)}`;
   const path = `/v1/models/${encodeURIComponent(model.name)}/certificate${query}`;
   const answers = await Promise.all(
-    [...pods.values()].slice(0, maxAsked).map(async (pod) => ({
+    [...pods.values()].slice(0, MAX_ASKED).map(async (pod) => ({
       pod,
       said: await askFor({ transport, namespace, pod }, path, answerShape, signal),
     })),

@@ -18,7 +18,7 @@ import { reasonOf } from '../errors.ts';
 import { listedKinds } from '../fleet/read.ts';
 import type { Io } from '../io.ts';
 import { readLines } from '../logs/read-lines.ts';
-import { exchange, maxJsonBytes, printable, refusalOf } from '../pod/exchange.ts';
+import { exchange, MAX_JSON_BYTES, printable, refusalOf } from '../pod/exchange.ts';
 import { redactObject, redactText } from './redact.ts';
 
 /** A file of the bundle, already without secrets. */
@@ -34,7 +34,7 @@ export interface Collected {
 }
 
 /** Most validators whose logs, status and metrics are collected; those that are not ready first. */
-const maxValidators = 32;
+const MAX_VALIDATORS = 32;
 const atATime = 4;
 
 const plain = (group: string, kind: string, plural: string, namespaced = true): AnyKind =>
@@ -118,7 +118,7 @@ export async function collect(there: Connection, lines: number, io: Io): Promise
 
   async function ask(pod: string, path: string): Promise<string> {
     const asked = { transport: there.transport, namespace, pod };
-    const { status, bytes } = await exchange(asked, { path, accept: '*/*', maxBytes: maxJsonBytes, signal });
+    const { status, bytes } = await exchange(asked, { path, accept: '*/*', maxBytes: MAX_JSON_BYTES, signal });
     if (status !== 200) throw new Error(`port ${PORTS.http}: ${refusalOf(status, bytes)}`);
     return bytes.toString('utf8');
   }
@@ -137,4 +137,4 @@ const restartedIn = (pods: readonly Pod[]): readonly string[] =>
 const worstFirst = (nodes: readonly ValidatorNode[]): readonly ValidatorNode[] =>
   nodes
     .toSorted((a, b) => Number(isTrue(a, NODE_CONDITIONS.Ready)) - Number(isTrue(b, NODE_CONDITIONS.Ready)))
-    .slice(0, maxValidators);
+    .slice(0, MAX_VALIDATORS);

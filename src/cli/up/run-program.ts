@@ -8,7 +8,7 @@ import { failed } from '../errors.ts';
 import type { Io } from '../io.ts';
 
 const keptLines = 40;
-const maxResult = 64 * 1024 * 1024;
+const MAX_RESULT = 64 * 1024 * 1024;
 
 /** How to run a program. */
 export interface ToolOptions {
@@ -56,7 +56,7 @@ export async function tryTool(command: readonly string[], options: ToolOptions):
     child.stdout.setEncoding('utf8');
     child.stdout.on('data', (text: string) => {
       size += text.length;
-      if (size <= maxResult) parts.push(text);
+      if (size <= MAX_RESULT) parts.push(text);
     });
     child.stdin.on('error', () => undefined); // A program may end without reading its input.
     child.stdin.end(options.input ?? '');

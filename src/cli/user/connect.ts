@@ -34,7 +34,7 @@ export interface Connected extends UserPeer, AsyncDisposable {
   readonly until: Date;
 }
 
-const DAY_MILLISECONDS = 86_400_000;
+const DAY_MS = 86_400_000;
 
 /**
  * Joins a network as a user. The caller closes the connection.
@@ -74,7 +74,7 @@ async function fromCluster(way: WithKubeconfig, signal: AbortSignal): Promise<Co
     import('./identity.ts'),
     import('../errors.ts'),
   ]);
-  const { model, name = 'user', forMilliseconds = DAY_MILLISECONDS, authority } = way;
+  const { model, name = 'user', forMilliseconds = DAY_MS, authority } = way;
   const world = {
     env: process.env,
     folder: process.cwd(),

@@ -6,7 +6,7 @@ import type { Io } from '../io.ts';
 import { readTrusted, type Trusted, type TrustedFrom } from '../pull/read-charter.ts';
 
 const second = 1000;
-const LET_IN_MILLISECONDS = 60 * second;
+const LET_IN_MS = 60 * second;
 
 /** The membership of one user in one network. */
 export interface Entry {
@@ -52,7 +52,7 @@ export async function removeEntry(
 
 /** Waits until the charter includes the user and returns it. @throws CommandError if that takes too long */
 export async function untilLetIn(from: TrustedFrom, entry: Entry, io: Pick<Io, 'now' | 'wait'>): Promise<Trusted> {
-  const end = io.now() + LET_IN_MILLISECONDS;
+  const end = io.now() + LET_IN_MS;
   const seconds = Math.floor(entry.until / second);
   for (;;) {
     const trusted = await readTrusted(from);
@@ -67,7 +67,7 @@ export async function untilLetIn(from: TrustedFrom, entry: Entry, io: Pick<Io, '
     if (io.now() >= end) {
       const name = userEntryName(entry.network, entry.peerId);
       throw timedOut(
-        `The operator did not add the membership in network ${entry.network} within ${LET_IN_MILLISECONDS / second} s (ConfigMap ${entry.namespace}/${name}).`,
+        `The operator did not add the membership in network ${entry.network} within ${LET_IN_MS / second} s (ConfigMap ${entry.namespace}/${name}).`,
         'Check that the operator is running: kubectl get pods -n murmuration-system. A network has at most 256 users.',
       );
     }

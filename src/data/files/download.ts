@@ -19,7 +19,7 @@ export type FetchLike = (
   readonly size?: number | undefined;
 }>;
 
-export interface DownloadParts extends ByteRoom {
+export interface DownloadOptions extends ByteRoom {
   readonly fetch: FetchLike;
   readonly signal: AbortSignal;
   readonly onPart: (bytes: number, of?: number) => void;
@@ -37,26 +37,26 @@ export async function download(
   url: string,
   expected: string | undefined,
   mismatch: (found: string) => DataError,
-  parts: DownloadParts,
+  options: DownloadOptions,
 ): Promise<DataBytes> {
   const name = shownAddress(url);
-  const { ok, status, body, encoding, size } = await parts.fetch(url, { signal: parts.signal });
+  const { ok, status, body, encoding, size } = await options.fetch(url, { signal: options.signal });
   if (!ok) throw new DataError('DataUnreachable', `${name} answered with status ${status}. Fix data.source.url.`);
-  const sent = await storeBytes(body ?? [], name, parts, (bytes) => parts.onPart(bytes, size));
+  const sent = await storeBytes(body ?? [], name, options, (bytes) => options.onPart(bytes, size));
   if (sent.sha256 === expected) return sent.bytes;
   const isCompressed = encoding !== undefined && /^(x-)?gzip$/i.test(encoding.trim());
-  const file = isCompressed ? await decoded(sent, name, parts) : sent;
+  const file = isCompressed ? await decoded(sent, name, options) : sent;
   if (expected !== undefined && file.sha256 !== expected) throw mismatch(file.sha256);
   return file.bytes;
 }
 
-async function decoded({ bytes }: StoredBytes, name: string, parts: DownloadParts): Promise<StoredBytes> {
+async function decoded({ bytes }: StoredBytes, name: string, options: DownloadOptions): Promise<StoredBytes> {
   const isInMemory = bytes instanceof Uint8Array;
   const source = isInMemory ? memorySource(name, bytes) : diskSource(name, bytes.descriptor, bytes.size);
-  const plain = await storeBytes(unpacked(source, DEFAULT_DATA_LIMITS), name, parts, (done) => parts.onPart(done));
+  const plain = await storeBytes(unpacked(source, DEFAULT_DATA_LIMITS), name, options, (done) => options.onPart(done));
   if (!isInMemory) {
-    const at = parts.opened.findIndex(({ fd }) => fd === bytes.descriptor);
-    for (const handle of parts.opened.splice(at, 1)) await handle.close();
+    const at = options.opened.findIndex(({ fd }) => fd === bytes.descriptor);
+    for (const handle of options.opened.splice(at, 1)) await handle.close();
   }
   return plain;
 }

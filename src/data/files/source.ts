@@ -46,7 +46,7 @@ type Source = ModelData['source'];
 
 const second = 1000;
 const mebibyte = 1024 * 1024;
-const DEFAULT_DEADLINE_MILLISECONDS = 120 * second;
+const DEFAULT_DEADLINE_MS = 120 * second;
 /** Fewer bytes within the deadline do not count as progress. */
 const LEAST_BYTES = 64 * 1024;
 const DEFAULT_MEMORY_BYTES = 32 * mebibyte;
@@ -254,7 +254,7 @@ class LoadingWatch {
   #counted = 0;
 
   constructor({
-    deadlineMilliseconds = DEFAULT_DEADLINE_MILLISECONDS,
+    deadlineMilliseconds = DEFAULT_DEADLINE_MS,
     signal,
     onProgress,
   }: Pick<SourceContext, 'deadlineMilliseconds' | 'signal' | 'onProgress'>) {

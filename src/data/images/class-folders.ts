@@ -26,7 +26,7 @@ interface KnownClasses {
 }
 
 const NUMBER = /^(0|[1-9][0-9]{0,5})$/;
-const MOST_CLASSES = 65_536;
+const MAX_CLASSES = 65_536;
 
 /** Finds the class of each folder of images: by the class names of the model, by its number, or by the order of the folder names. */
 export class ClassFolders {
@@ -54,7 +54,7 @@ export class ClassFolders {
   /** A preliminary number for a folder that has an image. @throws DataError if there are more such folders than classes */
   use(name: string): number {
     this.#used.add(name);
-    const { classes = MOST_CLASSES } = this.#known;
+    const { classes = MAX_CLASSES } = this.#known;
     if (this.#used.size <= classes) return this.#folders.get(name) ?? 0;
     throw this.#wrong(
       `has images in more than ${classes} folders (${listed([...this.#used])}), but data.classes is ${classes}. ` +

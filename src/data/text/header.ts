@@ -9,7 +9,7 @@ const COMPARED = 200;
 /** A first row 0, 1, 2 ... with more numbers than this is a header, since a record would hardly be so by chance. */
 const CHANCE = 8;
 
-export interface HeaderTerms {
+export interface HeaderOptions {
   readonly dialect: Pick<Dialect, 'decimal'>;
   /** What the spec says. */
   readonly header?: 'present' | 'absent' | undefined;
@@ -29,10 +29,10 @@ export interface Headed {
 }
 
 /** Separates titles, comments, the header and a row of units from the records below them. */
-export function headed(records: readonly TableRecord[], width: number, terms: HeaderTerms): Headed {
+export function headed(records: readonly TableRecord[], width: number, options: HeaderOptions): Headed {
   const notes: string[] = [];
   let at = 0;
-  while (at < records.length - 1 && isAboveHeader(records.slice(at, at + COMPARED), width, terms)) at++;
+  while (at < records.length - 1 && isAboveHeader(records.slice(at, at + COMPARED), width, options)) at++;
   const last = records[at - 1];
   if (last !== undefined)
     notes.push(`${rowsUpTo(records[0], last)} above the table ${at === 1 ? 'is' : 'are'} left out.`);
@@ -43,15 +43,15 @@ export function headed(records: readonly TableRecord[], width: number, terms: He
     first.cells[0] === '#'
       ? first.cells.slice(1)
       : first.cells.map((cell, i) => (i === 0 && !isMissing(cell) ? cell.replace(/^#\s*/, '') : cell));
-  const found = isHeader(cells, rest.slice(0, COMPARED), terms);
+  const found = isHeader(cells, rest.slice(0, COMPARED), options);
   const shown = `Row ${first.row} (${listed(cells)})`;
   if (found === 'maybe')
     notes.push(`${shown} is read as a record. If it is a header, set data.dialect.header to present.`);
-  if (found === 'yes' && terms.header === undefined && cells.every((cell) => /^\d+$/.test(cell)))
+  if (found === 'yes' && options.header === undefined && cells.every((cell) => /^\d+$/.test(cell)))
     notes.push(`${shown} is read as a header. If it is a record, set data.dialect.header to absent.`);
   if (found !== 'yes') return { below: [first, ...rest], above: last?.row ?? 0, notes };
   const [units, ...others] = rest;
-  if (units === undefined || others.length === 0 || !isUnits(units, others, terms)) {
+  if (units === undefined || others.length === 0 || !isUnits(units, others, options)) {
     return { names: cells, below: rest, above: first.row, notes };
   }
   notes.push(`Row ${units.row} below the header has no numbers and is left out.`);
@@ -61,11 +61,11 @@ export function headed(records: readonly TableRecord[], width: number, terms: He
 const rowsUpTo = (first: TableRecord | undefined, last: TableRecord): string =>
   first === undefined || first === last ? `Row ${last.row}` : `Rows ${first.row} to ${last.row}`;
 
-const isAboveHeader = (records: readonly TableRecord[], width: number, terms: HeaderTerms): boolean =>
-  isTitle(records[0], records[1], width, terms) || isGroups(records, terms);
+const isAboveHeader = (records: readonly TableRecord[], width: number, options: HeaderOptions): boolean =>
+  isTitle(records[0], records[1], width, options) || isGroups(records, options);
 
 /** Whether the first record names groups of columns, and the second the columns: "Size,,Price,," above "length,width,net,tax,label". */
-function isGroups([groups, names, ...below]: readonly TableRecord[], { dialect }: HeaderTerms): boolean {
+function isGroups([groups, names, ...below]: readonly TableRecord[], { dialect }: HeaderOptions): boolean {
   if (groups === undefined || names === undefined || below.length === 0) return false;
   const isText = (cell: string) => kindOf(cell, dialect.decimal) === 'text';
   if (!groups.cells.includes('') || !groups.cells.every((cell) => cell === '' || isText(cell))) return false;
@@ -82,7 +82,7 @@ function isTitle(
   record: TableRecord | undefined,
   next: TableRecord | undefined,
   width: number,
-  { dialect }: HeaderTerms,
+  { dialect }: HeaderOptions,
 ): boolean {
   if (record === undefined || next === undefined || width < 2) return false;
   const { cells } = record;
@@ -95,10 +95,14 @@ function isTitle(
   return kindOf(first, dialect.decimal) === 'text' && (filled === 1 || cells.length < width - 1 || isAboveText);
 }
 
-function isHeader(first: readonly string[], below: readonly TableRecord[], terms: HeaderTerms): 'yes' | 'no' | 'maybe' {
-  if (terms.header !== undefined) return terms.header === 'present' ? 'yes' : 'no';
-  const { decimal } = terms.dialect;
-  if (terms.names !== undefined && isNamed(first, terms.names)) return 'yes';
+function isHeader(
+  first: readonly string[],
+  below: readonly TableRecord[],
+  options: HeaderOptions,
+): 'yes' | 'no' | 'maybe' {
+  if (options.header !== undefined) return options.header === 'present' ? 'yes' : 'no';
+  const { decimal } = options.dialect;
+  if (options.names !== undefined && isNamed(first, options.names)) return 'yes';
   const kinds = first.map((cell) => kindOf(cell, decimal));
   const shift = below[0] !== undefined && below[0].cells.length === first.length + 1 ? 1 : 0;
   // Files that were appended to each other repeat the header. The repetition is reported later, with its row.
@@ -116,7 +120,7 @@ function isHeader(first: readonly string[], below: readonly TableRecord[], terms
   if (!hasText && numbers.length === 0) return 'no';
   if (recurs) return 'no';
   if (numbers.length === 0) return kinds.some((kind) => kind === 'date' || kind === 'truth') ? 'no' : 'yes';
-  return isCounting(first, kinds, below, terms);
+  return isCounting(first, kinds, below, options);
 }
 
 /** What is left of a number that was not computed or has a remark, such as inf or "about 5.1". */
@@ -147,7 +151,7 @@ function isCounting(
   cells: readonly string[],
   kinds: readonly CellKind[],
   below: readonly TableRecord[],
-  { dialect, classes }: HeaderTerms,
+  { dialect, classes }: HeaderOptions,
 ): 'yes' | 'no' | 'maybe' {
   // The header of an index column is empty.
   const start = cells[0] === '' ? 1 : 0;
@@ -182,7 +186,7 @@ function kindBelow(below: readonly TableRecord[], column: number, decimal: Diale
 }
 
 /** Whether a row has the units of the columns, such as cm, cm, -. */
-function isUnits(row: TableRecord, below: readonly TableRecord[], { dialect }: HeaderTerms): boolean {
+function isUnits(row: TableRecord, below: readonly TableRecord[], { dialect }: HeaderOptions): boolean {
   const kinds = row.cells.map((cell) => kindOf(cell, dialect.decimal));
   if (kinds.some((kind) => kind !== 'text' && kind !== 'missing')) return false;
   const compared = below.slice(0, COMPARED);

@@ -10,7 +10,7 @@ import { defaultLabel } from './label-column.ts';
 import { plainNumber } from './values.ts';
 
 /** What the spec says about columns. */
-export interface ColumnTerms {
+export interface ColumnOptions {
   readonly label?: string | undefined;
   readonly classes?: number | undefined;
   /** Columns to leave out. */
@@ -51,8 +51,13 @@ const UNNAMED = /^(unnamed: ?\d+)?$/i;
 const COUNTED_ROWS = 5;
 
 /** @throws DataError if a column that the spec or the schema names is missing, or if there are too few columns */
-export function layoutOf(records: readonly TableRecord[], dialect: Dialect, file: string, terms: ColumnTerms): Layout {
-  const { schema, header, classes } = terms;
+export function layoutOf(
+  records: readonly TableRecord[],
+  dialect: Dialect,
+  file: string,
+  options: ColumnOptions,
+): Layout {
+  const { schema, header, classes } = options;
   const filled = records.filter(({ cells }) => cells.some((cell) => cell !== ''));
   const usual = usualWidth(withoutComments(filled, ({ cells }) => cells[0] ?? ''));
   const known = schema?.columns.flatMap(({ name }) => name ?? []);
@@ -64,7 +69,7 @@ export function layoutOf(records: readonly TableRecord[], dialect: Dialect, file
   });
   const { below, above } = found;
   const isNumbered = hasRowNames(found.names, below);
-  const full = isNumbered ? ['', ...(found.names ?? [])] : (found.names ?? namesBeside(terms, below, file));
+  const full = isNumbered ? ['', ...(found.names ?? [])] : (found.names ?? namesBeside(options, below, file));
   const width = usedWidth(full, below);
   const given = full?.slice(0, width);
   const names = given && distinctNames(given);
@@ -77,7 +82,7 @@ export function layoutOf(records: readonly TableRecord[], dialect: Dialect, file
   if (index === 0) notes.push('The first column has no name and only numbers the rows. It is left out.');
   const columns = { file, names, width };
   const ignored = new Set(
-    (terms.ignore ?? []).flatMap((name) => {
+    (options.ignore ?? []).flatMap((name) => {
       // A validator's own table need not have the columns that are left out.
       if (schema !== undefined && names !== undefined && named(names, name) < 0) return [];
       return [columnFor(name, 'data.ignore', columns)];
@@ -85,7 +90,8 @@ export function layoutOf(records: readonly TableRecord[], dialect: Dialect, file
   );
   if (index >= 0) ignored.add(index);
   const candidates = Array.from({ length: width }, (_, at) => at).filter((at) => !ignored.has(at));
-  const labelAt = terms.hasLabelsBeside === true ? -1 : labelOf(terms, { ...columns, given }, candidates, below, notes);
+  const labelAt =
+    options.hasLabelsBeside === true ? -1 : labelOf(options, { ...columns, given }, candidates, below, notes);
   const features = candidates.filter((at) => at !== labelAt);
   const standard = names === undefined ? `row ${below[0]?.row ?? 1}` : 'the header';
   if (schema === undefined || schema.columns.length === 0) {
@@ -100,7 +106,7 @@ export function layoutOf(records: readonly TableRecord[], dialect: Dialect, file
 
 /** Column names from another file. @throws DataError if there are not as many as columns */
 function namesBeside(
-  { columnNames }: ColumnTerms,
+  { columnNames }: ColumnOptions,
   below: readonly TableRecord[],
   file: string,
 ): readonly string[] | undefined {
@@ -154,7 +160,7 @@ function countingNote(at: number, names: readonly string[] | undefined, below: r
 }
 
 function labelOf(
-  { label, schema, classes }: ColumnTerms,
+  { label, schema, classes }: ColumnOptions,
   columns: Columns & { readonly given: readonly string[] | undefined },
   candidates: readonly number[],
   below: readonly TableRecord[],

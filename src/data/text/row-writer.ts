@@ -10,7 +10,7 @@ import type { LabelsBeside } from './labels-beside.ts';
 import type { Layout } from './layout.ts';
 import { type Decimal, isMissing, plainNumber } from './values.ts';
 
-export interface RowTerms {
+export interface RowOptions {
   /** Name of the file, for messages. */
   readonly file: string;
   readonly layout: Layout;
@@ -26,7 +26,7 @@ export interface RowTerms {
 
 /** Converts text records to rows of numbers, and keeps the range of each column. */
 export class RowWriter {
-  readonly #terms: RowTerms;
+  readonly #options: RowOptions;
   /** Index of each column's first feature. */
   readonly #starts: readonly number[];
   /** Columns of plain numbers from which nothing is subtracted. */
@@ -36,9 +36,9 @@ export class RowWriter {
   /** Number of records so far, including those that were left out. */
   #records = 0;
 
-  constructor(terms: RowTerms) {
-    this.#terms = terms;
-    const { columns, decimal } = terms;
+  constructor(options: RowOptions) {
+    this.#options = options;
+    const { columns, decimal } = options;
     let start = 0;
     this.#starts = columns.map((column) => {
       const own = start;
@@ -54,7 +54,7 @@ export class RowWriter {
 
   /** Adds a record. @throws DataError that names the row and the fix */
   add(record: TableRecord): void {
-    const { layout, builder, names, beside, file } = this.#terms;
+    const { layout, builder, names, beside, file } = this.#options;
     const { cells, row } = record;
     if (!hasAllColumns(record, layout, file)) return;
     const number = this.#records++;
@@ -82,7 +82,7 @@ export class RowWriter {
 
   /** @throws DataError if there are no rows, or the labels do not fit the classes */
   finish(schema: Omit<TableSchema, 'classes'>, notes: readonly string[]): Dataset {
-    const { builder, names, file, beside } = this.#terms;
+    const { builder, names, file, beside } = this.#options;
     try {
       if (beside !== undefined && beside.count !== this.#records) {
         throw new DataError(
@@ -109,12 +109,12 @@ export class RowWriter {
   }
 
   discard(): void {
-    this.#terms.builder.discard();
+    this.#options.builder.discard();
   }
 
   /** Writes a cell that is not a plain number. @returns false if the row is left out */
   #write(record: TableRecord, i: number, into: Float32Array | Uint8Array): boolean {
-    const { layout, columns, decimal, missing, file } = this.#terms;
+    const { layout, columns, decimal, missing, file } = this.#options;
     const at = layout.features[i] as number;
     const column = columns[i] as SourceColumn;
     const start = this.#starts[i] as number;
@@ -136,7 +136,7 @@ export class RowWriter {
   }
 
   #unlabelled(record: TableRecord, number: number): void {
-    const { layout, beside, missing } = this.#terms;
+    const { layout, beside, missing } = this.#options;
     if (beside === undefined || missing === 'drop') {
       this.#missing(record, layout.labelAt, 'a label');
       return;
@@ -150,7 +150,7 @@ export class RowWriter {
   }
 
   #missing({ cells, row }: TableRecord, at: number, wanted: string): false {
-    const { missing, file } = this.#terms;
+    const { missing, file } = this.#options;
     if (cells.every((cell) => cell === '')) return false;
     if (missing === 'drop') {
       this.#dropped++;

@@ -11,7 +11,7 @@ import { type DateOrder, type Decimal, dateOf, isMissing, needsOrder, numberOf, 
 /** Highest number of categories in a column. */
 export const MAX_CATEGORIES = 256;
 
-export interface SurveyTerms {
+export interface SurveyOptions {
   readonly file: string;
   readonly decimal: Decimal;
   readonly dates?: DateOrder | undefined;
@@ -34,7 +34,7 @@ export class ColumnSurvey {
   readonly #at: number;
   readonly #name: string | undefined;
   readonly #isCategory: boolean;
-  readonly #terms: SurveyTerms;
+  readonly #options: SurveyOptions;
   #filled = 0;
   #numbers = 0;
   #truths = 0;
@@ -60,19 +60,19 @@ export class ColumnSurvey {
    * @param at index of the column in the file
    * @param isCategory whether the spec says that it has categories, even if all cells are numbers
    */
-  constructor(at: number, name: string | undefined, isCategory: boolean, terms: SurveyTerms) {
+  constructor(at: number, name: string | undefined, isCategory: boolean, options: SurveyOptions) {
     this.#at = at;
     this.#name = name;
     this.#isCategory = isCategory;
-    this.#terms = terms;
-    this.#order = terms.dates;
+    this.#options = options;
+    this.#order = options.dates;
   }
 
   add({ cells, row }: TableRecord): void {
     const cell = cells[this.#at] ?? '';
     if (isMissing(cell)) return;
     this.#filled++;
-    const value = this.#isCategory ? Number.NaN : numberOf(cell, this.#terms.decimal);
+    const value = this.#isCategory ? Number.NaN : numberOf(cell, this.#options.decimal);
     if (!Number.isNaN(value)) {
       this.#numbers++;
       if (cell === '0' || cell === '1') this.#bits++;
@@ -90,7 +90,7 @@ export class ColumnSurvey {
 
   /** The kind of the column; undefined if it is empty. @throws DataError if its cells are of different kinds */
   finish(): SourceColumn | undefined {
-    const { file, isFilled } = this.#terms;
+    const { file, isFilled } = this.#options;
     if (this.#filled === 0) return undefined;
     const named = this.#name === undefined ? {} : { name: this.#name };
     if (this.#text === undefined) return this.#measured({ ...named, kind: 'number' });
@@ -151,7 +151,7 @@ export class ColumnSurvey {
     const { cell, row } = this.#otherUnit;
     throw new DataError(
       'DataMalformed',
-      `Row ${row} of ${this.#terms.file} has ${cell.slice(0, 40)} in column ${this.#at + 1}, but other rows have numbers with ${unit}. ` +
+      `Row ${row} of ${this.#options.file} has ${cell.slice(0, 40)} in column ${this.#at + 1}, but other rows have numbers with ${unit}. ` +
         'Use the same unit in all rows.',
     );
   }
@@ -165,7 +165,7 @@ export class ColumnSurvey {
     }
     // If the order is unknown, day first is assumed for now. The column has dates only if all of its cells are dates.
     const order = orderOf(cell);
-    const date = dateOf(cell, this.#terms.dates ?? order ?? 'dayFirst');
+    const date = dateOf(cell, this.#options.dates ?? order ?? 'dayFirst');
     if (Number.isNaN(date)) {
       this.#lookForUnit(cell, row);
       return;
@@ -178,7 +178,7 @@ export class ColumnSurvey {
 
   #lookForUnit(cell: string, row: number): void {
     const found = splitUnit(cell);
-    const value = found === undefined ? Number.NaN : numberOf(found.number, this.#terms.decimal);
+    const value = found === undefined ? Number.NaN : numberOf(found.number, this.#options.decimal);
     if (Number.isNaN(value)) return;
     this.#withUnit++;
     this.#unit ??= found?.unit;
@@ -190,7 +190,7 @@ export class ColumnSurvey {
     if (this.#either !== undefined && this.#order === undefined) {
       throw new DataError(
         'DataMalformed',
-        `Row ${this.#either.row} of ${this.#terms.file} has ${this.#either.cell} in column ${shown}, which is ambiguous: the day or the ` +
+        `Row ${this.#either.row} of ${this.#options.file} has ${this.#either.cell} in column ${shown}, which is ambiguous: the day or the ` +
           'month can come first. Set data.dialect.dates to dayFirst or monthFirst.',
       );
     }
@@ -201,7 +201,7 @@ export class ColumnSurvey {
   #measured(column: SourceColumn): SourceColumn {
     const origin = originOf(this.#least, this.#most);
     const isLarge = column.kind === 'date' || needsOrigin(this.#least, this.#most);
-    const fill = this.#terms.isFilled ? { fill: this.#sum / this.#filled } : {};
+    const fill = this.#options.isFilled ? { fill: this.#sum / this.#filled } : {};
     return { ...column, ...fill, ...(isLarge ? { origin } : {}) };
   }
 

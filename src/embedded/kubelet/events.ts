@@ -18,9 +18,9 @@ export interface Said {
 }
 
 /** Repeated events within this time are counted in the first one, ms. */
-const togetherMs = 10 * 60 * 1000;
+const TOGETHER_MS = 10 * 60 * 1000;
 /** Shortest interval between updates of a count, ms. Probes may fail every second. */
-const countMs = 10_000;
+const COUNT_MS = 10_000;
 
 interface Known {
   readonly name: string;
@@ -29,34 +29,34 @@ interface Known {
   writtenAt: number;
 }
 
-export interface EventsParts extends Surroundings {
+export interface EventsOptions extends Surroundings {
   readonly objects: Objects;
   readonly events: Resource;
   readonly nodeName: string;
 }
 
 export class Events {
-  readonly #parts: EventsParts;
+  readonly #options: EventsOptions;
   readonly #known = new Map<string, Known>();
 
-  constructor(parts: EventsParts) {
-    this.#parts = parts;
+  constructor(options: EventsOptions) {
+    this.#options = options;
   }
 
   /** Writes an event about an object. Ignores refusals, such as in a namespace that is being deleted. */
   tell(resource: Resource, about: KubeObject, said: Said): void {
-    const { clock, log } = this.#parts;
+    const { clock, log } = this.#options;
     const now = clock.now();
     const key = [about.metadata.uid, said.reason, said.message, said.container?.name].join('\n');
     const known = this.#known.get(key);
     try {
-      if (known !== undefined && now - known.firstAt < togetherMs) this.#count(known, about, now);
+      if (known !== undefined && now - known.firstAt < TOGETHER_MS) this.#count(known, about, now);
       else this.#known.set(key, this.#create(resource, about, said, now));
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
       log.debug({ reason: said.reason, refusal: error.message }, 'an event was refused');
     }
-    for (const [old, { firstAt }] of this.#known) if (now - firstAt >= togetherMs) this.#known.delete(old);
+    for (const [old, { firstAt }] of this.#known) if (now - firstAt >= TOGETHER_MS) this.#known.delete(old);
   }
 
   /** Forgets the counts of a deleted object. */
@@ -66,9 +66,9 @@ export class Events {
 
   #count(known: Known, about: KubeObject, now: number): void {
     known.count += 1;
-    if (now - known.writtenAt < countMs) return;
+    if (now - known.writtenAt < COUNT_MS) return;
     known.writtenAt = now;
-    const { objects, events } = this.#parts;
+    const { objects, events } = this.#options;
     const ref = { namespace: about.metadata.namespace ?? 'default', name: known.name };
     objects.amend(events, ref, (event) => ({ ...event, count: known.count, lastTimestamp: timeText(now) }));
   }
@@ -79,7 +79,7 @@ export class Events {
     { type, reason, message, container, by = 'kubelet' }: Said,
     now: number,
   ): Known {
-    const { objects, events, random, nodeName } = this.#parts;
+    const { objects, events, random, nodeName } = this.#options;
     const { name, namespace = 'default', uid, resourceVersion } = about.metadata;
     const unique = (Math.floor(now * 1e6) + Math.floor(random() * 1e6)).toString(16);
     const time = timeText(now);

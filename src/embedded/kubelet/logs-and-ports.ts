@@ -14,16 +14,16 @@ import { whyNot } from './pod/probe.ts';
 import { logFolder } from './pod/run-pod.ts';
 import type { Pod } from './pod/spec.ts';
 
-const connectMs = 10_000;
+const CONNECT_MS = 10_000;
 
-export interface PodsParts {
+export interface PodsOptions {
   readonly objects: Objects;
   readonly kinds: Kinds;
   readonly clock: Clock;
   readonly kubelet: Kubelet;
 }
 
-export function podsOf({ objects, kinds, clock, kubelet }: PodsParts): Pods {
+export function podsOf({ objects, kinds, clock, kubelet }: PodsOptions): Pods {
   const existing = (ref: Ref): Pod => {
     const pod = objects.find(kinds.pods, ref);
     if (pod === undefined) throw notFound(kinds.pods, ref.name);
@@ -61,7 +61,7 @@ export function podsOf({ objects, kinds, clock, kubelet }: PodsParts): Pods {
       }
       const at = { host, port };
       return new Promise((resolve, reject) => {
-        const socket = connect({ ...kubelet.locate(at), noDelay: true, timeout: connectMs });
+        const socket = connect({ ...kubelet.locate(at), noDelay: true, timeout: CONNECT_MS });
         const refuse = (why: string): void => {
           socket.destroy();
           reject(new Refusal(503, 'ServiceUnavailable', `error trying to reach service: ${why}`));

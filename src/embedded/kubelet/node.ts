@@ -7,7 +7,7 @@ import type { Condition } from './pod/spec.ts';
 import { merged } from './pod/status.ts';
 import { timeText } from './wait.ts';
 
-export interface NodeParts {
+export interface NodeOptions {
   readonly objects: Objects;
   readonly nodes: Resource;
   readonly name: string;
@@ -51,7 +51,7 @@ const conditions: readonly Condition[] = [
 ];
 
 /** Creates or updates the Node. */
-export function registerNode({ objects, nodes, name, address, now }: NodeParts): void {
+export function registerNode({ objects, nodes, name, address, now }: NodeOptions): void {
   const os = platform();
   const architecture = goArch[arch()] ?? arch();
   const labels = { 'kubernetes.io/hostname': name, 'kubernetes.io/os': os, 'kubernetes.io/arch': architecture };

@@ -17,7 +17,7 @@ const guard = `while read -r line; do :; done
 left=$(ls "$0")
 [ -z "$left" ] || sleep ${patience}
 for pid in $left; do kill -s KILL -- "-$pid"; done`;
-const lookAgainMs = 20;
+const LOOK_AGAIN_MS = 20;
 
 export class Processes {
   readonly #folder: string;
@@ -30,7 +30,7 @@ export class Processes {
       const identity = readFileSync(join(folder, name), 'utf8');
       while (identity !== '' && identityOf(Number(name)) === identity) {
         killGroup(Number(name), 'SIGKILL');
-        await pause(clock, lookAgainMs, new AbortController().signal);
+        await pause(clock, LOOK_AGAIN_MS, new AbortController().signal);
       }
       rmSync(join(folder, name));
     }

@@ -8,7 +8,7 @@ import { type Condition, isOver, type Pod } from './pod/spec.ts';
 import { merged } from './pod/status.ts';
 import { type Machine, whyNotThere } from './pod-fits.ts';
 
-export interface SchedulerParts {
+export interface SchedulerOptions {
   readonly objects: Objects;
   readonly kinds: Kinds;
   readonly clock: Clock;
@@ -17,14 +17,14 @@ export interface SchedulerParts {
 }
 
 export class Scheduler {
-  readonly #parts: SchedulerParts;
+  readonly #options: SchedulerOptions;
 
-  constructor(parts: SchedulerParts) {
-    this.#parts = parts;
+  constructor(options: SchedulerOptions) {
+    this.#options = options;
   }
 
   placeAll(): void {
-    const { objects, kinds, nodeName } = this.#parts;
+    const { objects, kinds, nodeName } = this.#options;
     const all = objects.list(kinds.pods).items as readonly Pod[];
     const free = all.filter((pod) => !pod.spec.nodeName && pod.metadata.deletionTimestamp === undefined);
     const machine = objects.find(kinds.nodes, { namespace: '', name: nodeName }) as Machine | undefined;
@@ -37,7 +37,7 @@ export class Scheduler {
   }
 
   #place(pod: Pod, machine: Machine, pods: readonly Pod[]): boolean {
-    const { objects, kinds, clock, events, nodeName } = this.#parts;
+    const { objects, kinds, clock, events, nodeName } = this.#options;
     const { name, namespace = '' } = pod.metadata;
     const claimPhase = (claim: string): string | undefined => {
       const found = objects.find(kinds.claims, { namespace, name: claim });

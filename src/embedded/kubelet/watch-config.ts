@@ -8,7 +8,7 @@ import type { Kinds } from './kinds.ts';
 import type { Config } from './pod/environment.ts';
 
 /** Interval at which missing objects are looked up again, ms. */
-const againMs = 10_000;
+const AGAIN_MS = 10_000;
 
 export class ConfigReader {
   readonly #objects: Objects;
@@ -53,7 +53,7 @@ export class ConfigReader {
         signal.removeEventListener('abort', done);
         resolve();
       };
-      const cancel = again ? this.#clock.after(againMs, done) : undefined;
+      const cancel = again ? this.#clock.after(AGAIN_MS, done) : undefined;
       those.add(done);
       signal.addEventListener('abort', done);
     });

@@ -15,7 +15,7 @@ import { refOf } from './verbs.ts';
 
 /** SPDY/3.1 inside a WebSocket, which kubectl tries first. */
 const TUNNEL = `SPDY/3.1+${PORT_FORWARD}`;
-const LONGEST_MESSAGE = 1024 * 1024;
+const MAX_MESSAGE = 1024 * 1024;
 
 const protocolsOf = (header: string | string[] | undefined): readonly string[] =>
   String(header ?? '')
@@ -47,7 +47,7 @@ export function serveUpgrades(server: Server, cluster: Cluster, credentials: Cre
   const connections = new Set<Duplex>();
   const sockets = new WebSocketServer({
     noServer: true,
-    maxPayload: LONGEST_MESSAGE,
+    maxPayload: MAX_MESSAGE,
     perMessageDeflate: false,
     handleProtocols: (offered) => [TUNNEL, CHANNELS].find((one) => offered.has(one)) ?? false,
   });

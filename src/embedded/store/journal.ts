@@ -25,7 +25,7 @@ const SLICE_BYTES = 256 * 1024;
 /** Minimum number of changes in the file, for watches that continue after a restart. */
 const KEPT_CHANGES = 1_000;
 
-export interface JournalInit {
+export interface JournalOptions {
   readonly file: string;
   /** Size of the complete lines in the file. */
   readonly bytes: number;
@@ -43,7 +43,7 @@ export interface JournalInit {
  * From time to time the file is compacted: a new file with the current objects and the last changes replaces it.
  */
 export class Journal implements Keeper {
-  readonly #init: JournalInit;
+  readonly #options: JournalOptions;
   #file: number;
   #bytes: number;
   #compactAt: number;
@@ -52,13 +52,13 @@ export class Journal implements Keeper {
   #compacting: Promise<void> = Promise.resolve();
   #closed = false;
 
-  constructor(init: JournalInit) {
-    this.#init = init;
-    this.#file = openSync(init.file, 'a', 0o600);
-    this.#bytes = init.bytes;
-    ftruncateSync(this.#file, init.bytes);
-    this.#compactAt = Math.max(init.compactBytes, 2 * init.bytes);
-    if (init.bytes === 0) this.#append(headLine(init.state.revision));
+  constructor(options: JournalOptions) {
+    this.#options = options;
+    this.#file = openSync(options.file, 'a', 0o600);
+    this.#bytes = options.bytes;
+    ftruncateSync(this.#file, options.bytes);
+    this.#compactAt = Math.max(options.compactBytes, 2 * options.bytes);
+    if (options.bytes === 0) this.#append(headLine(options.state.revision));
   }
 
   keep(entry: Entry): void {
@@ -75,7 +75,7 @@ export class Journal implements Keeper {
     this.#meanwhile = [];
     this.#compacting = this.#rewrite().catch((err: unknown) => {
       this.#compactAt = 2 * this.#bytes;
-      this.#init.log.warn({ err, file: this.#init.file }, 'could not compact the file of the cluster');
+      this.#options.log.warn({ err, file: this.#options.file }, 'could not compact the file of the cluster');
     });
     return this.#compacting;
   }
@@ -94,7 +94,7 @@ export class Journal implements Keeper {
     } catch (error) {
       ftruncateSync(this.#file, this.#bytes); // remove a partial line, which would corrupt the next one
       const why = errorMessage(error);
-      throw new Refusal(500, 'InternalError', `Internal error occurred: could not write ${this.#init.file}: ${why}`);
+      throw new Refusal(500, 'InternalError', `Internal error occurred: could not write ${this.#options.file}: ${why}`);
     }
     this.#bytes += bytes.byteLength;
   }
@@ -110,7 +110,7 @@ export class Journal implements Keeper {
   }
 
   async #rewrite(): Promise<void> {
-    const { file, state } = this.#init;
+    const { file, state } = this.#options;
     const beside = `${file}.new`;
     const lines = linesOf(state); // takes a snapshot of the state now
     const target = this.#openBeside(beside);
@@ -142,7 +142,7 @@ export class Journal implements Keeper {
     closeSync(this.#file);
     this.#file = target;
     this.#bytes = bytes;
-    this.#compactAt = Math.max(this.#init.compactBytes, 2 * bytes);
+    this.#compactAt = Math.max(this.#options.compactBytes, 2 * bytes);
   }
 }
 

@@ -11,7 +11,7 @@ import { State } from './state.ts';
 const FIRST_REVISION = 1;
 const FILE = 'objects.jsonl';
 
-export interface RestoreInit {
+export interface RestoreOptions {
   /** Folder with the saved objects. Undefined to keep them in memory only. */
   readonly folder: string | undefined;
   readonly historyLimit: number;
@@ -26,15 +26,15 @@ export interface Restored {
 }
 
 /** Loads the saved objects, and saves later changes. @throws Error with the reason and the fix */
-export async function restore(init: RestoreInit): Promise<Restored> {
-  const { folder, historyLimit, log } = init;
+export async function restore(options: RestoreOptions): Promise<Restored> {
+  const { folder, historyLimit, log } = options;
   if (folder === undefined) {
     return { state: new State({ revision: FIRST_REVISION, historyLimit, log }), close: async () => {} };
   }
   await mkdir(folder, { recursive: true, mode: 0o700 });
   const release = await claim(folder, log);
   try {
-    const { state, journal } = await read(join(folder, FILE), init);
+    const { state, journal } = await read(join(folder, FILE), options);
     const close = async (): Promise<void> => {
       await journal.close();
       await release();
@@ -46,7 +46,7 @@ export async function restore(init: RestoreInit): Promise<Restored> {
   }
 }
 
-async function read(file: string, { historyLimit, compactBytes, log }: RestoreInit) {
+async function read(file: string, { historyLimit, compactBytes, log }: RestoreOptions) {
   await rm(`${file}.new`, { force: true }); // left by a killed process
   const bytes = await readFile(file).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return Buffer.alloc(0);

@@ -9,7 +9,7 @@ export interface Keeper {
   keep(entry: Entry): void;
 }
 
-export interface StateInit {
+export interface StateOptions {
   readonly revision: number;
   /** Number of changes that a watch can go back. */
   readonly historyLimit: number;
@@ -30,7 +30,7 @@ export class State {
   #untold: Entry[] = [];
   #telling = false;
 
-  constructor({ revision, historyLimit, log }: StateInit) {
+  constructor({ revision, historyLimit, log }: StateOptions) {
     this.#revision = revision;
     this.#log = log;
     this.history = new History(historyLimit, revision);

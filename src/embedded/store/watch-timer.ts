@@ -4,7 +4,7 @@ import type { State } from './state.ts';
 /** Why a watch wakes up: its table changed, a bookmark is due, its time is over, or the client disconnected. */
 export type Reason = 'news' | 'time' | 'over' | 'aborted';
 
-export interface WakingInit {
+export interface WakingOptions {
   readonly state: State;
   readonly table: string;
   readonly clock: Clock;
@@ -20,15 +20,15 @@ export interface WakingInit {
  * called.
  */
 export class Waking {
-  readonly #init: WakingInit;
+  readonly #options: WakingOptions;
   readonly #stops: (() => void)[];
   /** A new watch starts by reading. */
   #reason: Reason | undefined = 'news';
   #resolve: ((reason: Reason) => void) | undefined;
 
-  constructor(init: WakingInit) {
-    this.#init = init;
-    const { state, table, clock, signal, lifeMs } = init;
+  constructor(options: WakingOptions) {
+    this.#options = options;
+    const { state, table, clock, signal, lifeMs } = options;
     const onAbort = (): void => {
       this.end();
       this.#wake('aborted');
@@ -44,7 +44,7 @@ export class Waking {
 
   /** Resolves when there is a reason, at once if one occurred since the last call. */
   async next(): Promise<Reason> {
-    const quiet = this.#init.clock.after(this.#init.quietMs, () => this.#wake('time'));
+    const quiet = this.#options.clock.after(this.#options.quietMs, () => this.#wake('time'));
     try {
       return this.#reason ?? (await new Promise<Reason>((resolve) => (this.#resolve = resolve)));
     } finally {

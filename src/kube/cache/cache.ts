@@ -20,7 +20,7 @@ export interface Stores {
   of<T extends KubeObject>(kind: Kind<T>, selector?: Selector): ReadStore<T>;
 }
 
-export interface CachesInit {
+export interface CachesOptions {
   readonly client: Client;
   readonly clock: Clock;
   readonly random: Random;
@@ -42,12 +42,12 @@ interface Cache {
 
 /** The caches of all kinds. There is one watch and one store for each kind and selector, shared by all controllers. */
 export class Caches implements Stores {
-  readonly #init: CachesInit;
+  readonly #options: CachesOptions;
   readonly #caches = new Map<string, Cache>();
   #running: { readonly signal: AbortSignal; readonly watchers: Set<Promise<void>> } | undefined;
 
-  constructor(init: CachesInit) {
-    this.#init = init;
+  constructor(options: CachesOptions) {
+    this.#options = options;
   }
 
   /**
@@ -63,8 +63,8 @@ export class Caches implements Stores {
       for (const [index, of] of Object.entries(declaration.indexes ?? {})) store.addIndex(index, of);
       return store;
     }
-    const { client, clock, random, log, onRestart, timeoutSeconds, idleMs, behindMs } = this.#init;
-    const namespaces = kind.namespaced ? (this.#init.namespaces ?? ['']) : [''];
+    const { client, clock, random, log, onRestart, timeoutSeconds, idleMs, behindMs } = this.#options;
+    const namespaces = kind.namespaced ? (this.#options.namespaces ?? ['']) : [''];
     const store = new Store<T>({ ...declaration, namespaces });
     const watchers = namespaces.map(
       (namespace) =>
@@ -156,7 +156,7 @@ export class Caches implements Stores {
 
   /** Watches that have received nothing for longer than `ms`, with the reason if it is known. */
   stuck(ms: number): readonly string[] {
-    const now = this.#init.clock.monotonic();
+    const now = this.#options.clock.monotonic();
     const stuck: string[] = [];
     for (const { kind, watchers } of this.#caches.values()) {
       for (const watcher of watchers) {

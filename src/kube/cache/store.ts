@@ -23,7 +23,7 @@ export type Feed<T extends KubeObject> =
   | { readonly type: 'deleted'; readonly object: Existing<T> }
   | { readonly type: 'progressed'; readonly resourceVersion: string };
 
-export interface StoreInit<T extends KubeObject> {
+export interface StoreOptions<T extends KubeObject> {
   readonly selector?: Selector | undefined;
   /** Watched namespaces, with one watch each. Default: one watch for all namespaces. */
   readonly namespaces?: readonly string[] | undefined;
@@ -61,8 +61,8 @@ export interface ReadStore<T extends KubeObject> {
  * Assumes that versions of a kind are ordered (see compareVersions), and that the events of one watch come in that order.
  */
 export class Store<T extends KubeObject> implements ReadStore<T> {
-  readonly #init: StoreInit<T>;
-  #trim: StoreInit<T>['trim'];
+  readonly #options: StoreOptions<T>;
+  #trim: StoreOptions<T>['trim'];
   readonly #objects = new Map<string, Existing<T>>();
   readonly #indexes = new Map<string, Index<T>>();
   readonly #listeners = new Set<(change: Change<T>) => void>();
@@ -72,12 +72,12 @@ export class Store<T extends KubeObject> implements ReadStore<T> {
   readonly #progress = new Map<string, string>();
   readonly #waiting = new Set<() => void>();
 
-  constructor(init: StoreInit<T> = {}) {
-    this.#init = init;
-    this.#trim = init.trim;
+  constructor(options: StoreOptions<T> = {}) {
+    this.#options = options;
+    this.#trim = options.trim;
     this.addIndex(ownerIndex, (object) => object.metadata.ownerReferences?.map((owner) => owner.uid) ?? []);
     this.addIndex(namespaceIndex, (object) => [object.metadata.namespace ?? '']);
-    for (const [name, of] of Object.entries(init.indexes ?? {})) this.addIndex(name, of);
+    for (const [name, of] of Object.entries(options.indexes ?? {})) this.addIndex(name, of);
   }
 
   get size(): number {
@@ -165,7 +165,7 @@ export class Store<T extends KubeObject> implements ReadStore<T> {
    * Trims objects with this function only if all users of the store ask for the same one. Otherwise one would miss fields
    * that another removes.
    */
-  alsoReadBy(trim: StoreInit<T>['trim']): void {
+  alsoReadBy(trim: StoreOptions<T>['trim']): void {
     if (trim !== this.#trim) this.#trim = undefined;
   }
 
@@ -199,7 +199,7 @@ export class Store<T extends KubeObject> implements ReadStore<T> {
   /** Stores the result of a write by this process, so that it can be read here before the watch shows it. */
   learn(object: Existing<T>): void {
     const scope = this.#scopeOf(object.metadata.namespace ?? '');
-    if (scope === undefined || !selects(this.#init.selector ?? {}, object)) return;
+    if (scope === undefined || !selects(this.#options.selector ?? {}, object)) return;
     const { uid, resourceVersion } = object.metadata;
     const seen = this.#progress.get(scope);
     // There is no list yet, or the watch has already shown this version or a newer one.
@@ -340,7 +340,7 @@ export class Store<T extends KubeObject> implements ReadStore<T> {
   }
 
   #scopes(): readonly string[] {
-    return this.#init.namespaces ?? [''];
+    return this.#options.namespaces ?? [''];
   }
 
   #scopeOf(namespace: string): string | undefined {

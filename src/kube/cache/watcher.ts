@@ -36,7 +36,7 @@ type Events = AsyncIterator<readonly RawWatchEvent[]>;
 /** The server shows an older state than before, and may still catch up. */
 class Lagging extends ServerTimeout {}
 
-export interface WatcherInit<T extends KubeObject> {
+export interface WatcherOptions<T extends KubeObject> {
   readonly client: Client;
   readonly kind: Kind<T>;
   /** Empty for all namespaces. */
@@ -81,7 +81,7 @@ export interface WatcherInit<T extends KubeObject> {
  * process, or restore etcd with a raised revision.
  */
 export class Watcher<T extends KubeObject> {
-  readonly #init: WatcherInit<T>;
+  readonly #options: WatcherOptions<T>;
   readonly #backoff: Backoff;
   #state: WatcherState<T> = { state: 'empty' };
   /** Whether the server supports watch-list. Found out at the first attempt. */
@@ -98,12 +98,12 @@ export class Watcher<T extends KubeObject> {
   #doubtful = false;
   #problem: string | undefined;
 
-  constructor(init: WatcherInit<T>) {
-    this.#init = init;
-    this.#heard = init.clock.monotonic();
+  constructor(options: WatcherOptions<T>) {
+    this.#options = options;
+    this.#heard = options.clock.monotonic();
     this.#backoff = new Backoff({
-      clock: init.clock,
-      random: init.random,
+      clock: options.clock,
+      random: options.random,
       baseMs: 800,
       maxMs: 30_000,
       resetAfterMs: 120_000,
@@ -126,7 +126,7 @@ export class Watcher<T extends KubeObject> {
 
   /** Runs until the signal is aborted; then resolves. */
   async run(signal: AbortSignal): Promise<void> {
-    const { clock, log, kind, namespace } = this.#init;
+    const { clock, log, kind, namespace } = this.#options;
     while (!signal.aborted) {
       try {
         this.#state = await this.#step(this.#state, signal);
@@ -164,7 +164,7 @@ export class Watcher<T extends KubeObject> {
   async #step(state: WatcherState<T>, signal: AbortSignal): Promise<WatcherState<T>> {
     switch (state.state) {
       case 'empty':
-        this.#init.onRestart?.('list');
+        this.#options.onRestart?.('list');
         return this.#streamingServed
           ? { state: 'streaming', events: await this.#open({ sendInitialEvents: true }, signal), objects: [] }
           : { state: 'listing', objects: [], continue: '' };
@@ -176,7 +176,7 @@ export class Watcher<T extends KubeObject> {
         if (this.#doubtful && this.#isSetBack(await this.#position(signal))) return { state: 'empty' };
         this.#doubtful = false;
         const events = await this.#open({ resourceVersion }, signal);
-        this.#init.onRestart?.('resume');
+        this.#options.onRestart?.('resume');
         return { state: 'watching', events, resourceVersion };
       }
       case 'streaming':
@@ -214,7 +214,7 @@ export class Watcher<T extends KubeObject> {
     try {
       await state.events.return?.();
     } catch (error) {
-      this.#init.log.debug({ err: errorMessage(error) }, 'closing a broken watch');
+      this.#options.log.debug({ err: errorMessage(error) }, 'closing a broken watch');
     }
   }
 
@@ -222,7 +222,7 @@ export class Watcher<T extends KubeObject> {
     from: { readonly sendInitialEvents: true } | { readonly resourceVersion: string },
     signal: AbortSignal,
   ): Promise<Events> {
-    const { client, kind, namespace, selector, random, timeoutSeconds = 40, idleMs = 50_000 } = this.#init;
+    const { client, kind, namespace, selector, random, timeoutSeconds = 40, idleMs = 50_000 } = this.#options;
     const stream = await client.watch(kind, {
       namespace: namespace === '' ? undefined : namespace,
       selector,
@@ -234,12 +234,12 @@ export class Watcher<T extends KubeObject> {
     // An open watch counts as progress, unless the last one opened too and then sent nothing, or the server is lagging behind.
     if (!this.#silent && this.#behindSince === undefined) this.#progressed();
     this.#silent = true;
-    this.#openedAt = this.#init.clock.monotonic();
+    this.#openedAt = this.#options.clock.monotonic();
     return stream[Symbol.asyncIterator]();
   }
 
   async #page(state: WatcherState<T> & { state: 'listing' }, signal: AbortSignal): Promise<WatcherState<T>> {
-    const { client, kind, namespace, selector } = this.#init;
+    const { client, kind, namespace, selector } = this.#options;
     const page = await client.page(
       kind,
       { namespace: namespace === '' ? undefined : namespace, selector, signal },
@@ -291,7 +291,7 @@ export class Watcher<T extends KubeObject> {
       if (this.#silent) {
         // There were no events, or the server was restored to an older state.
         this.#doubtful = true;
-        if (this.#init.clock.monotonic() - this.#openedAt < AT_ONCE_MS) {
+        if (this.#options.clock.monotonic() - this.#openedAt < AT_ONCE_MS) {
           throw errorFor({
             attempt: this.#attempt(),
             code: 504,
@@ -310,7 +310,7 @@ export class Watcher<T extends KubeObject> {
 
   /** The current version of the server. */
   async #position(signal: AbortSignal): Promise<string> {
-    const { client, kind, namespace, selector } = this.#init;
+    const { client, kind, namespace, selector } = this.#options;
     const options = { namespace: namespace === '' ? undefined : namespace, selector, limit: 1 };
     return (await client.page(kind, { ...options, signal, deadlineMs: 15_000 })).resourceVersion;
   }
@@ -320,7 +320,7 @@ export class Watcher<T extends KubeObject> {
    * @throws ServerTimeout while it may only be lagging behind, as one of several servers can after a fail-over
    */
   #isSetBack(resourceVersion: string): boolean {
-    const { clock, log, kind, behindMs = 60_000 } = this.#init;
+    const { clock, log, kind, behindMs = 60_000 } = this.#options;
     if (compareVersions(resourceVersion, this.#newest) >= 0) {
       this.#behindSince = undefined;
       this.#newest = resourceVersion;
@@ -346,12 +346,12 @@ export class Watcher<T extends KubeObject> {
     this.#newest = resourceVersion;
     this.#behindSince = undefined;
     this.#doubtful = false;
-    this.#init.onNews({ type: 'replaced', objects, resourceVersion });
+    this.#options.onNews({ type: 'replaced', objects, resourceVersion });
   }
 
   /** Delivers a batch, and continues from its last event. Events before a malformed one count. */
   #hand(batch: readonly RawWatchEvent[], from: WatcherState<T> & { state: 'watching' }): WatcherState<T> {
-    const { onNews } = this.#init;
+    const { onNews } = this.#options;
     let state = from;
     try {
       for (const event of batch) {
@@ -372,7 +372,7 @@ export class Watcher<T extends KubeObject> {
   }
 
   #trimmed(object: Existing<T>): Existing<T> {
-    return this.#init.trim?.(object) ?? object;
+    return this.#options.trim?.(object) ?? object;
   }
 
   #object(event: RawWatchEvent): Existing<T> {
@@ -385,7 +385,7 @@ export class Watcher<T extends KubeObject> {
       });
     }
     if (object.kind !== undefined) return object as Existing<T>;
-    return { ...object, apiVersion: apiVersionOf(this.#init.kind), kind: this.#init.kind.kind } as Existing<T>;
+    return { ...object, apiVersion: apiVersionOf(this.#options.kind), kind: this.#options.kind.kind } as Existing<T>;
   }
 
   #errorOf(event: RawWatchEvent): KubeError {
@@ -400,12 +400,12 @@ export class Watcher<T extends KubeObject> {
   }
 
   #progressed(): void {
-    this.#heard = this.#init.clock.monotonic();
+    this.#heard = this.#options.clock.monotonic();
     this.#problem = undefined;
   }
 
   #attempt(): string {
-    return `watch ${this.#init.kind.plural}`;
+    return `watch ${this.#options.kind.plural}`;
   }
 }
 

@@ -14,11 +14,11 @@ import type {
   Written,
 } from './calls.ts';
 import type { ClusterConfig } from './cluster-config.ts';
-import { type Call, Exchange, type ExchangeInit } from './exchange.ts';
+import { type Call, Exchange, type ExchangeOptions } from './exchange.ts';
 import { collectionPath, objectPath, query, selectorQuery } from './paths.ts';
 import { HttpTransport } from './transport.ts';
 
-export interface ClientInit extends ExchangeInit {
+export interface ClientOptions extends ExchangeOptions {
   /** Called after each successful write, before the call returns. */
   readonly onWritten?: ((written: Written) => void) | undefined;
 }
@@ -40,31 +40,31 @@ const patchTypes = {
  * Caveat: a write that ends in ConnectionFailed, ServerTimeout or DeadlineExceeded may have been done.
  */
 export class Client {
-  readonly #init: ClientInit;
+  readonly #options: ClientOptions;
   readonly #exchange: Exchange;
 
-  constructor(init: ClientInit) {
-    this.#init = init;
-    this.#exchange = new Exchange(init);
+  constructor(options: ClientOptions) {
+    this.#options = options;
+    this.#exchange = new Exchange(options);
   }
 
   /** A client for the current context of a kubeconfig (or `loadFromDefault()` / `loadFromCluster()`). */
   static from(
     config: ClusterConfig,
-    init: Omit<ClientInit, 'transport'> & { readonly connections?: number } = {},
+    init: Omit<ClientOptions, 'transport'> & { readonly connections?: number } = {},
   ): Client {
     const clock = init.clock ?? systemClock;
     return new Client({ ...init, transport: new HttpTransport({ config, clock, connections: init.connections }) });
   }
 
   /** A client with the same connections and other options: a fence, a signal, a listener. */
-  with(change: Partial<Omit<ClientInit, 'transport'>>): Client {
-    return new Client({ ...this.#init, ...change });
+  with(change: Partial<Omit<ClientOptions, 'transport'>>): Client {
+    return new Client({ ...this.#options, ...change });
   }
 
   /** Closes the connections, also those of clients made by {@link with}. */
   close(): Promise<void> {
-    return this.#init.transport.close();
+    return this.#options.transport.close();
   }
 
   /** @throws NotFound */
@@ -272,12 +272,12 @@ export class Client {
     })) as { kind?: string; details?: { uid?: string } };
     if (answer.kind === 'Status') {
       const gone = answer.details?.uid ?? uid;
-      if (gone !== undefined) this.#init.onWritten?.({ type: 'removed', kind, key, uid: gone });
+      if (gone !== undefined) this.#options.onWritten?.({ type: 'removed', kind, key, uid: gone });
       return undefined;
     }
     const object = answer as unknown as Existing<T>;
     if (object.metadata.deletionTimestamp === undefined) return undefined;
-    this.#init.onWritten?.({ type: 'stored', kind, object });
+    this.#options.onWritten?.({ type: 'stored', kind, object });
     return object;
   }
 
@@ -322,7 +322,7 @@ export class Client {
 
   async #write<T extends KubeObject>(kind: Kind<T>, call: Call): Promise<Existing<T>> {
     const object = (await this.#exchange.write(call)) as Existing<T>;
-    this.#init.onWritten?.({ type: 'stored', kind, object });
+    this.#options.onWritten?.({ type: 'stored', kind, object });
     return object;
   }
 }

@@ -33,7 +33,7 @@ export interface RequestMeter {
   }): void;
 }
 
-export interface ExchangeInit {
+export interface ExchangeOptions {
   readonly transport: Transport;
   readonly clock?: Clock | undefined;
   readonly random?: Random | undefined;
@@ -67,16 +67,16 @@ export interface Call extends CallOptions {
 
 /** Sends requests, with deadlines, retries, the fence and errors. {@link Client} is built on it. */
 export class Exchange {
-  readonly #init: ExchangeInit;
+  readonly #options: ExchangeOptions;
   readonly #clock: Clock;
   readonly #random: Random;
   readonly #log: Log;
 
-  constructor(init: ExchangeInit) {
-    this.#init = init;
-    this.#clock = init.clock ?? systemClock;
-    this.#random = init.random ?? Math.random;
-    this.#log = init.log ?? silent;
+  constructor(options: ExchangeOptions) {
+    this.#options = options;
+    this.#clock = options.clock ?? systemClock;
+    this.#random = options.random ?? Math.random;
+    this.#log = options.log ?? silent;
   }
 
   /** Sends a read request, with retries. */
@@ -86,19 +86,19 @@ export class Exchange {
 
   /** Sends a write request. It fails if the fence is closed, and is aborted when the fence closes. */
   write(call: Call): Promise<unknown> {
-    return this.#call(call, this.#init.fence ?? open);
+    return this.#call(call, this.#options.fence ?? open);
   }
 
   /** Opens a stream of JSON lines; see {@link Client.watch}. It fails if nothing is received for `idleMs`. */
   async stream(call: Call, idleMs: number, signal: AbortSignal): Promise<AsyncIterable<readonly RawWatchEvent[]>> {
-    if (this.#init.signIn !== undefined) await this.#signIn();
+    if (this.#options.signIn !== undefined) await this.#signIn();
     const { attempt } = call;
     const silence = () =>
       new ConnectionFailed(
         { attempt, code: 0 },
         `nothing was received for ${idleMs} ms, so the connection is probably dead`,
       );
-    const guard = deadline(this.#clock, [signal, this.#init.signal]);
+    const guard = deadline(this.#clock, [signal, this.#options.signal]);
     const openMs = Math.min(idleMs, call.deadlineMs ?? 15_000);
     let cancelIdle = this.#clock.after(openMs, () =>
       guard.abort(new DeadlineExceeded({ attempt, code: 0 }, `no response within ${openMs} ms`)),
@@ -120,7 +120,7 @@ export class Exchange {
       finish();
       throw guard.signal.aborted && !(error instanceof CredentialsUnavailable) ? guard.signal.reason : error;
     }
-    const lines = jsonLines(answer.body, this.#init.maxEventBytes ?? 16 * 2 ** 20);
+    const lines = jsonLines(answer.body, this.#options.maxEventBytes ?? 16 * 2 ** 20);
     const generator = (async function* () {
       try {
         for await (const batch of lines) {
@@ -148,7 +148,7 @@ export class Exchange {
   }
 
   async #call(call: Call, fence: Fence): Promise<unknown> {
-    if (this.#init.signIn !== undefined) await this.#signIn();
+    if (this.#options.signIn !== undefined) await this.#signIn();
     const { attempt } = call;
     const gate = () => {
       if (fence.remainingMs() > 0) return;
@@ -161,7 +161,7 @@ export class Exchange {
     const allowed = fence.remainingMs();
     const asked = call.deadlineMs ?? 30_000;
     const ms = Math.min(asked, allowed);
-    const guard = deadline(this.#clock, [call.signal, this.#init.signal], ms, () =>
+    const guard = deadline(this.#clock, [call.signal, this.#options.signal], ms, () =>
       allowed < asked
         ? new FencedOff(
             { attempt, code: 0 },
@@ -176,7 +176,7 @@ export class Exchange {
         } catch (error) {
           if (error instanceof CredentialsUnavailable) throw error;
           if (guard.signal.aborted) throw guard.signal.reason;
-          if (!(error instanceof KubeError) || tries >= (this.#init.attempts ?? 5) || !this.#mayRetry(call, error))
+          if (!(error instanceof KubeError) || tries >= (this.#options.attempts ?? 5) || !this.#mayRetry(call, error))
             throw error;
           const delay = error.retryAfterMs ?? Math.min(5000, 100 * 2 ** (tries - 1));
           this.#log.debug({ attempt, tries, delay, err: errorMessage(error) }, 'the request failed, retrying');
@@ -190,9 +190,9 @@ export class Exchange {
 
   async #signIn(): Promise<void> {
     try {
-      await this.#init.signIn?.();
+      await this.#options.signIn?.();
     } catch (cause) {
-      this.#init.signal?.throwIfAborted();
+      this.#options.signal?.throwIfAborted();
       throw new CredentialsUnavailable({ attempt: 'get credentials', code: 0, cause }, errorMessage(cause));
     }
   }
@@ -235,7 +235,7 @@ export class Exchange {
     signal: AbortSignal,
     how: Pick<TransportRequest, 'streaming' | 'gate'>,
   ): Promise<TransportAnswer> {
-    const { transport, meter, userAgent } = this.#init;
+    const { transport, meter, userAgent } = this.#options;
     const started = this.#clock.monotonic();
     let code = '<error>';
     try {
@@ -267,7 +267,7 @@ export class Exchange {
 
   async #text(attempt: string, answer: TransportAnswer): Promise<string> {
     try {
-      return await readAll(answer.body, this.#init.maxAnswerBytes ?? 256 * 2 ** 20);
+      return await readAll(answer.body, this.#options.maxAnswerBytes ?? 256 * 2 ** 20);
     } catch (cause) {
       if (cause instanceof RangeError) throw new BadAnswer({ attempt, code: answer.status, cause }, cause.message);
       throw new ConnectionFailed({ attempt, code: 0, cause }, `the response was interrupted: ${errorMessage(cause)}`);
@@ -283,7 +283,7 @@ export class Exchange {
     } catch {
       status = { message: text.trim().slice(0, 500) };
     }
-    if (answer.status === 401) this.#init.transport.refreshCredentials();
+    if (answer.status === 401) this.#options.transport.refreshCredentials();
     return errorFor({
       attempt,
       code: answer.status,

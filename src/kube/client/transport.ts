@@ -42,7 +42,7 @@ export interface Transport {
   close(): Promise<void>;
 }
 
-export interface HttpTransportInit {
+export interface HttpTransportOptions {
   readonly config: ClusterConfig;
   readonly clock: Clock;
   /** Most connections for short requests. Further requests wait. Default 32. */
@@ -69,21 +69,21 @@ interface Credentials {
  */
 export class HttpTransport implements Transport {
   readonly host: string;
-  readonly #init: HttpTransportInit;
+  readonly #options: HttpTransportOptions;
   readonly #origin: string;
   readonly #basePath: string;
   #credentials: Promise<Credentials> | undefined;
   #current: Credentials | undefined;
 
-  constructor(init: HttpTransportInit) {
-    const server = init.config.getCurrentCluster()?.server;
+  constructor(options: HttpTransportOptions) {
+    const server = options.config.getCurrentCluster()?.server;
     if (server === undefined) {
       throw new Error(
-        `the kubeconfig has no cluster for its current context "${init.config.getCurrentContext()}". Choose one with: kubectl config use-context`,
+        `the kubeconfig has no cluster for its current context "${options.config.getCurrentContext()}". Choose one with: kubectl config use-context`,
       );
     }
     const url = new URL(server);
-    this.#init = init;
+    this.#options = options;
     this.#origin = url.origin;
     this.#basePath = url.pathname.replace(/\/$/, '');
     this.host = url.host;
@@ -107,7 +107,7 @@ export class HttpTransport implements Transport {
       gate: request.gate,
     } as Dispatcher.RequestOptions);
     const answer = await unlessAborted(asking, request.signal);
-    if (answer.statusCode === 401 && this.#init.config.rejected?.(options) === true) this.refreshCredentials();
+    if (answer.statusCode === 401 && this.#options.config.rejected?.(options) === true) this.refreshCredentials();
     const retryAfter = answer.headers['retry-after'];
     const { date } = answer.headers;
     return {
@@ -146,7 +146,7 @@ export class HttpTransport implements Transport {
   }
 
   #fresh(): Promise<Credentials> {
-    const { clock, credentialsMs = 60_000 } = this.#init;
+    const { clock, credentialsMs = 60_000 } = this.#options;
     const age = this.#current === undefined ? 0 : clock.monotonic() - this.#current.readAt;
     const expired = clock.now() >= (this.#current?.expiresAt ?? Number.POSITIVE_INFINITY);
     if (this.#credentials === undefined || age > credentialsMs || expired) {
@@ -163,7 +163,7 @@ export class HttpTransport implements Transport {
   }
 
   async #read(): Promise<Credentials> {
-    const { config, clock } = this.#init;
+    const { config, clock } = this.#options;
     const options: RequestOptions = {};
     await config.applyToHTTPSOptions(options);
     const headers: Record<string, string | string[]> = {};
@@ -202,7 +202,7 @@ export class HttpTransport implements Transport {
   }
 
   #connect(tls: TlsOptions): Credentials['dispatchers'] {
-    const { config, connections = 32 } = this.#init;
+    const { config, connections = 32 } = this.#options;
     const server = new URL(this.#origin);
     const proxyUrl = config.getCurrentCluster()?.proxyUrl;
     const proxy = proxyUrl === undefined ? undefined : new URL(proxyUrl);

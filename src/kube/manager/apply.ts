@@ -7,7 +7,7 @@ import { difference } from '../objects/difference.ts';
 import { type AnyKind, apiVersionOf, type Kind } from '../objects/kinds.ts';
 import { controllerOf, type Existing, type KubeObject, keyOf, keyText, ownerReference } from '../objects/objects.ts';
 
-export interface ApplierInit {
+export interface ApplierOptions {
   readonly client: Client;
   readonly stores: Pick<Caches, 'covering'>;
   /** Kinds that can be applied. They must be watched. */
@@ -78,10 +78,10 @@ export class ApplyMemory {
  * others add to a list stay.
  */
 export class Applier {
-  readonly #init: ApplierInit;
+  readonly #init: ApplierOptions;
 
-  constructor(init: ApplierInit) {
-    this.#init = init;
+  constructor(options: ApplierOptions) {
+    this.#init = options;
   }
 
   /**

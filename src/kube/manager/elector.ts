@@ -7,7 +7,7 @@ import { Lease } from '../objects/kinds.ts';
 import type { Existing, ObjectKey } from '../objects/objects.ts';
 import { microTime } from './events.ts';
 
-export interface ElectorInit {
+export interface ElectorOptions {
   /** A client without a fence, since the lease is written before this process leads. */
   readonly client: Client;
   /** Extended at each renewal. */
@@ -44,7 +44,7 @@ export interface ElectorInit {
  * Caveat: a write that was sent before the fence closed may still be on its way. It has `leaseMs - renewMs` to arrive.
  */
 export class Elector {
-  readonly #init: ElectorInit;
+  readonly #options: ElectorOptions;
   #lease: Existing<Lease> | undefined;
   /** When the current version of the lease was first seen. Monotonic ms. */
   #seenAt = 0;
@@ -54,14 +54,14 @@ export class Elector {
   /** Why the last attempt failed. */
   #problem: string | undefined;
 
-  constructor(init: ElectorInit) {
-    const { leaseMs = 15_000, renewMs = 10_000, retryMs = 2_000 } = init;
+  constructor(options: ElectorOptions) {
+    const { leaseMs = 15_000, renewMs = 10_000, retryMs = 2_000 } = options;
     if (!(leaseMs > renewMs && renewMs > retryMs)) {
       throw new RangeError(
         `leaseMs (${leaseMs}) must be greater than renewMs (${renewMs}), and that greater than retryMs (${retryMs})`,
       );
     }
-    this.#init = init;
+    this.#options = options;
   }
 
   get leading(): boolean {
@@ -76,7 +76,7 @@ export class Elector {
 
   /** The problem, if no process has held the lease for longer than `ms`. */
   leaderless(ms: number): string | undefined {
-    const { clock, lease } = this.#init;
+    const { clock, lease } = this.#options;
     const silence = clock.monotonic() - (this.#heldAt ?? clock.monotonic());
     if (silence <= ms) return undefined;
     const why = this.#problem === undefined ? '' : ` (${this.#problem})`;
@@ -85,7 +85,7 @@ export class Elector {
 
   /** Takes part in the election until the signal is aborted. Then it stops leading, releases the lease and resolves. */
   async run(signal: AbortSignal): Promise<void> {
-    const { clock, random, lookMs = 500 } = this.#init;
+    const { clock, random, lookMs = 500 } = this.#options;
     while (!signal.aborted) {
       if (await this.#attempt(signal)) await this.#term(signal);
       else {
@@ -100,13 +100,13 @@ export class Elector {
 
   /** When the lease expires, as far as known. Monotonic ms. */
   #expiresAt(): number {
-    const { leaseMs = 15_000 } = this.#init;
+    const { leaseMs = 15_000 } = this.#options;
     const { leaseDurationSeconds } = this.#lease?.spec ?? {};
     return this.#seenAt + (leaseDurationSeconds === undefined ? leaseMs : leaseDurationSeconds * 1000);
   }
 
   async #term(stop: AbortSignal): Promise<void> {
-    const { clock, random, log, fence, retryMs = 2_000, identity, lead, onChange } = this.#init;
+    const { clock, random, log, fence, retryMs = 2_000, identity, lead, onChange } = this.#options;
     const term = new AbortController();
     let over = false;
     log.info({ identity }, 'leading');
@@ -147,7 +147,7 @@ export class Elector {
 
   /** Takes or renews the lease. @returns whether this process holds it now. Never throws */
   async #attempt(signal: AbortSignal): Promise<boolean> {
-    const { client, clock, log, lease: key, identity, fence, renewMs = 10_000 } = this.#init;
+    const { client, clock, log, lease: key, identity, fence, renewMs = 10_000 } = this.#options;
     const started = clock.monotonic();
     // The time limit leaves time for another attempt if a connection hangs, and is never longer than the lease.
     const left = this.#leading ? Math.max(1, fence.remainingMs()) : renewMs;
@@ -192,7 +192,7 @@ export class Elector {
 
   /** Releases the lease if this process holds it, or may hold it after an attempt with unknown outcome. */
   async #release(): Promise<void> {
-    const { client, log, clock, lease: key } = this.#init;
+    const { client, log, clock, lease: key } = this.#options;
     const call = { deadlineMs: 3_000 };
     for (let tries = 1; ; tries += 1) {
       try {
@@ -218,17 +218,17 @@ export class Elector {
   }
 
   #holds(): boolean {
-    return this.#lease?.spec?.holderIdentity === this.#init.identity;
+    return this.#lease?.spec?.holderIdentity === this.#options.identity;
   }
 
   #saw(lease: Existing<Lease> | undefined): void {
     if (lease?.metadata.resourceVersion !== this.#lease?.metadata.resourceVersion)
-      this.#seenAt = this.#init.clock.monotonic();
+      this.#seenAt = this.#options.clock.monotonic();
     this.#lease = lease;
   }
 
   #claim(lease: Existing<Lease> | undefined): Lease {
-    const { clock, identity, lease: key, leaseMs = 15_000 } = this.#init;
+    const { clock, identity, lease: key, leaseMs = 15_000 } = this.#options;
     const now = microTime(clock.now());
     const goesOn = lease?.spec?.holderIdentity === identity;
     const transitions = lease?.spec?.leaseTransitions ?? 0;

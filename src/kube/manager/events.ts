@@ -22,7 +22,7 @@ export interface EventRecorder {
   record(regarding: KubeObject, note: EventNote): void;
 }
 
-export interface EventSeriesRecorderInit {
+export interface EventSeriesRecorderOptions {
   readonly client: Client;
   readonly clock: Clock;
   readonly random: Random;
@@ -59,7 +59,7 @@ interface Series {
  * Caveat: events that cannot be written are logged and dropped. They are for people, so no program may depend on them.
  */
 export class EventSeriesRecorder implements EventRecorder {
-  readonly #init: EventSeriesRecorderInit;
+  readonly #options: EventSeriesRecorderOptions;
   readonly #series = new Map<string, Series>();
   readonly #queue: Series[] = [];
   readonly #timers = new Set<() => void>();
@@ -69,13 +69,13 @@ export class EventSeriesRecorder implements EventRecorder {
   /** Events that were dropped because the queue was full, since it was last empty. */
   #dropped = 0;
 
-  constructor(init: EventSeriesRecorderInit) {
-    this.#init = init;
+  constructor(options: EventSeriesRecorderOptions) {
+    this.#options = options;
   }
 
   record(regarding: KubeObject, note: EventNote): void {
     if (this.#stopped) return;
-    const { clock, random, seriesMs = 360_000, maxSeries = 4096 } = this.#init;
+    const { clock, random, seriesMs = 360_000, maxSeries = 4096 } = this.#options;
     const now = clock.now();
     const id = JSON.stringify([
       regarding.metadata.uid,
@@ -131,7 +131,7 @@ export class EventSeriesRecorder implements EventRecorder {
       const sent = this.#underWay?.series === series ? this.#underWay.count : series.written;
       if (sent < series.count && !this.#queue.includes(series)) this.#enqueue(series);
     }
-    const cancel = this.#init.clock.after(withinMs, () => {
+    const cancel = this.#options.clock.after(withinMs, () => {
       this.#dropped += this.#queue.length;
       this.#queue.length = 0;
     });
@@ -141,7 +141,7 @@ export class EventSeriesRecorder implements EventRecorder {
 
   #schedule(series: Series): void {
     if (series.queued) return;
-    const { clock, refreshMs = 30_000 } = this.#init;
+    const { clock, refreshMs = 30_000 } = this.#options;
     const wait = series.written <= 1 ? 0 : series.writtenAt + refreshMs - clock.monotonic();
     if (wait <= 0) {
       this.#enqueue(series);
@@ -167,7 +167,7 @@ export class EventSeriesRecorder implements EventRecorder {
   }
 
   async #drain(): Promise<void> {
-    const { log, clock } = this.#init;
+    const { log, clock } = this.#options;
     for (let series = this.#queue.shift(); series !== undefined; series = this.#queue.shift()) {
       series.queued = false;
       const { count } = series;
@@ -191,7 +191,7 @@ export class EventSeriesRecorder implements EventRecorder {
   }
 
   async #write(series: Series): Promise<void> {
-    const { client } = this.#init;
+    const { client } = this.#options;
     const namespace = series.regarding.metadata.namespace ?? 'default';
     if (series.written > 0) {
       const patch = { series: { count: series.count, lastObservedTime: microTime(series.lastObserved) } };
@@ -208,7 +208,7 @@ export class EventSeriesRecorder implements EventRecorder {
 
   #event(series: Series, namespace: string): Event {
     const { note, regarding } = series;
-    const { controller, instance } = this.#init;
+    const { controller, instance } = this.#options;
     return {
       apiVersion: 'events.k8s.io/v1',
       kind: 'Event',

@@ -23,7 +23,7 @@ export interface ElectionOptions {
   readonly lookMs?: number | undefined;
 }
 
-export interface ManagerInit {
+export interface ManagerOptions {
   readonly client: Client;
   /** Field manager of applied fields; also the prefix of the annotation `<fieldManager>/shape`. */
   readonly fieldManager: string;
@@ -78,7 +78,7 @@ export class Manager {
   readonly client: Client;
   readonly caches: Caches;
   readonly events: EventRecorder;
-  readonly #init: ManagerInit;
+  readonly #options: ManagerOptions;
   readonly #clock: Clock;
   readonly #random: Random;
   readonly #log: Log;
@@ -100,29 +100,29 @@ export class Manager {
   #watching: Promise<void> = Promise.resolve();
   #stopping: Promise<void> | undefined;
 
-  constructor(init: ManagerInit) {
-    this.#init = init;
-    this.#clock = init.clock ?? systemClock;
-    this.#random = init.random ?? Math.random;
-    this.#log = init.log ?? silent;
-    this.#metrics = init.registry === undefined ? undefined : runtimeMetrics(init.registry);
+  constructor(options: ManagerOptions) {
+    this.#options = options;
+    this.#clock = options.clock ?? systemClock;
+    this.#random = options.random ?? Math.random;
+    this.#log = options.log ?? silent;
+    this.#metrics = options.registry === undefined ? undefined : runtimeMetrics(options.registry);
     const clock = this.#clock;
     const random = this.#random;
     const log = this.#log;
-    const plain = init.client.with({ clock, random, log, meter: this.#metrics?.requests });
+    const plain = options.client.with({ clock, random, log, meter: this.#metrics?.requests });
     this.caches = new Caches({
       client: plain,
       clock,
       random,
       log,
-      namespaces: init.namespaces,
-      timeoutSeconds: init.watchTimeoutSeconds,
-      idleMs: init.watchIdleMs,
-      behindMs: init.watchBehindMs,
+      namespaces: options.namespaces,
+      timeoutSeconds: options.watchTimeoutSeconds,
+      idleMs: options.watchIdleMs,
+      behindMs: options.watchBehindMs,
       onRestart: (kind, why) => this.#metrics?.watchRestarted(kindText(kind), why),
     });
     this.#metrics?.storeSizes(() => this.caches.sizes());
-    this.#fence = init.election === undefined ? undefined : new LeaseFence(clock);
+    this.#fence = options.election === undefined ? undefined : new LeaseFence(clock);
     const fence: Fence = this.#fence ?? open;
     this.client = plain.with({ fence, onWritten: (written) => this.caches.learn(written) });
     this.#recorder = new EventSeriesRecorder({
@@ -130,12 +130,12 @@ export class Manager {
       clock,
       random,
       log,
-      controller: init.fieldManager,
-      instance: init.identity,
+      controller: options.fieldManager,
+      instance: options.identity,
     });
     this.events = this.#recorder;
-    if (init.election !== undefined && this.#fence !== undefined) {
-      const { lease, identity = init.identity, ...times } = init.election;
+    if (options.election !== undefined && this.#fence !== undefined) {
+      const { lease, identity = options.identity, ...times } = options.election;
       this.#metrics?.leading(lease.name, false);
       this.#elector = new Elector({
         ...times,
@@ -179,7 +179,7 @@ export class Manager {
 
   /** Identity of the process that held the lease when it was last read. */
   get leader(): string | undefined {
-    return this.#elector === undefined ? this.#init.identity : this.#elector.holder;
+    return this.#elector === undefined ? this.#options.identity : this.#elector.holder;
   }
 
   /**
@@ -215,7 +215,7 @@ export class Manager {
    * should be restarted.
    */
   healthz(): Health {
-    return health(this.#started ? this.#stuck(this.#init.deadMs ?? 180_000) : []);
+    return health(this.#started ? this.#stuck(this.#options.deadMs ?? 180_000) : []);
   }
 
   /**
@@ -225,7 +225,7 @@ export class Manager {
   readyz(): Health {
     if (!this.#started) return health(['not started']);
     if (this.#stopping !== undefined) return health(['stopping']);
-    return health([...this.caches.unsynced(), ...this.#stuck(this.#init.stuckMs ?? 55_000)]);
+    return health([...this.caches.unsynced(), ...this.#stuck(this.#options.stuckMs ?? 55_000)]);
   }
 
   /** Watches without data, and a missing leader, for longer than `ms`. */
@@ -236,7 +236,7 @@ export class Manager {
 
   /** Runs controllers and tasks while this process leads. Resolves when the signal is aborted and everything has ended. */
   async #lead(signal: AbortSignal): Promise<void> {
-    const { fieldManager, graceMs = 15_000 } = this.#init;
+    const { fieldManager, graceMs = 15_000 } = this.#options;
     const turns = new Turns(this.#clock);
     const terms = this.#controllers.map(
       (controller) =>

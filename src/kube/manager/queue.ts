@@ -20,7 +20,7 @@ export interface QueueMeter {
   worked(seconds: number): void;
 }
 
-export interface WorkQueueInit {
+export interface WorkQueueOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly meter?: QueueMeter | undefined;
@@ -48,7 +48,7 @@ interface Entry {
  * comes back after 5 ms, 10 ms, ... 16 min, each with jitter, until `forget` is called.
  */
 export class WorkQueue {
-  readonly #init: WorkQueueInit;
+  readonly #options: WorkQueueOptions;
   readonly #waiting = new Map<string, Entry>();
   readonly #ready: Readonly<Record<Priority, Set<string>>> = { high: new Set(), low: new Set() };
   readonly #delayed = new Heap();
@@ -60,8 +60,8 @@ export class WorkQueue {
   #highInARow = 0;
   #stopped = false;
 
-  constructor(init: WorkQueueInit) {
-    this.#init = init;
+  constructor(options: WorkQueueOptions) {
+    this.#options = options;
   }
 
   /** Number of keys that are due. */
@@ -76,7 +76,7 @@ export class WorkQueue {
 
   /** For the keys that are being processed: the longest time in seconds, and the sum of all times. */
   unfinished(): { readonly longest: number; readonly total: number } {
-    const now = this.#init.clock.monotonic();
+    const now = this.#options.clock.monotonic();
     let longest = 0;
     let total = 0;
     for (const since of this.#working.values()) {
@@ -89,13 +89,13 @@ export class WorkQueue {
   add(key: string, options: AddOptions = {}): void {
     if (this.#stopped) return;
     const { afterMs = 0, priority = 'high' } = options;
-    const now = this.#init.clock.monotonic();
+    const now = this.#options.clock.monotonic();
     const due = now + Math.max(0, afterMs);
     const entry = this.#waiting.get(key);
     if (entry === undefined) {
       const fresh: Entry = { priority, due, readySince: undefined };
       this.#waiting.set(key, fresh);
-      this.#init.meter?.added();
+      this.#options.meter?.added();
       this.#place(key, fresh, now);
     } else {
       const sooner = due < entry.due;
@@ -126,9 +126,9 @@ export class WorkQueue {
   done(key: string): void {
     const since = this.#working.get(key);
     if (since === undefined) return;
-    const now = this.#init.clock.monotonic();
+    const now = this.#options.clock.monotonic();
     this.#working.delete(key);
-    this.#init.meter?.worked((now - since) / 1000);
+    this.#options.meter?.worked((now - since) / 1000);
     const entry = this.#waiting.get(key);
     if (entry !== undefined) this.#place(key, entry, now);
     this.#serve();
@@ -136,11 +136,11 @@ export class WorkQueue {
 
   /** Adds `key` with its backoff delay, at most `mostMs`. @returns the delay in ms */
   retry(key: string, priority: Priority = 'high', mostMs = Number.POSITIVE_INFINITY): number {
-    const { backoffBaseMs = 5, backoffMaxMs = 16 * 60_000, random } = this.#init;
+    const { backoffBaseMs = 5, backoffMaxMs = 16 * 60_000, random } = this.#options;
     const failures = this.#failures.get(key) ?? 0;
     this.#failures.set(key, failures + 1);
     const afterMs = Math.min(mostMs, backoffMaxMs, backoffBaseMs * 2 ** Math.min(failures, 40)) * (1 + 0.5 * random());
-    this.#init.meter?.retried();
+    this.#options.meter?.retried();
     this.add(key, { afterMs, priority });
     return afterMs;
   }
@@ -183,7 +183,7 @@ export class WorkQueue {
 
   /** Moves entries that are due now. Outdated items of the heap are skipped. */
   #ripen(): void {
-    const now = this.#init.clock.monotonic();
+    const now = this.#options.clock.monotonic();
     for (let top = this.#delayed.peek(); top !== undefined && top.due <= now; top = this.#delayed.peek()) {
       this.#delayed.pop();
       const entry = this.#waiting.get(top.key);
@@ -201,7 +201,7 @@ export class WorkQueue {
     this.#cancelTimer =
       due === Number.POSITIVE_INFINITY
         ? undefined
-        : this.#init.clock.after(Math.max(0, due - now), () => {
+        : this.#options.clock.after(Math.max(0, due - now), () => {
             this.#timerAt = Number.POSITIVE_INFINITY;
             this.#cancelTimer = undefined;
             this.#ripen();
@@ -218,23 +218,23 @@ export class WorkQueue {
 
   #next(): string | undefined {
     const { high, low } = this.#ready;
-    const lowsTurn = low.size > 0 && (high.size === 0 || this.#highInARow >= (this.#init.lowEvery ?? 16) - 1);
+    const lowsTurn = low.size > 0 && (high.size === 0 || this.#highInARow >= (this.#options.lowEvery ?? 16) - 1);
     const priority: Priority = lowsTurn ? 'low' : 'high';
     const [key] = this.#ready[priority];
     if (key === undefined) return undefined;
     this.#highInARow = lowsTurn ? 0 : this.#highInARow + 1;
     this.#ready[priority].delete(key);
     this.#measure(priority);
-    const now = this.#init.clock.monotonic();
+    const now = this.#options.clock.monotonic();
     const since = this.#waiting.get(key)?.readySince ?? now;
     this.#waiting.delete(key);
     this.#working.set(key, now);
-    this.#init.meter?.waited((now - since) / 1000);
+    this.#options.meter?.waited((now - since) / 1000);
     return key;
   }
 
   #measure(priority: Priority): void {
-    this.#init.meter?.depth(priority, this.#ready[priority].size);
+    this.#options.meter?.depth(priority, this.#ready[priority].size);
   }
 }
 

@@ -15,7 +15,7 @@ import type { Turns } from './turns.ts';
 /** Longest delay of a key after a Conflict, before jitter. ms */
 const CONFLICT_MAX_MS = 1_000;
 
-export interface TermInit {
+export interface TermOptions {
   readonly client: Client;
   readonly caches: Caches;
   readonly kinds: KindTable;
@@ -34,23 +34,23 @@ export interface TermInit {
 export class Term<T extends KubeObject> {
   readonly queue: WorkQueue;
   readonly #controller: Controller<T>;
-  readonly #init: TermInit;
+  readonly #options: TermOptions;
   readonly #log: Log;
   readonly #kill = new AbortController();
   #unsubscribe: readonly (() => void)[] = [];
   #workers: readonly Promise<void>[] = [];
   #active = 0;
 
-  constructor(controller: Controller<T>, init: TermInit) {
+  constructor(controller: Controller<T>, options: TermOptions) {
     this.#controller = controller;
-    this.#init = init;
-    this.#log = init.log.child({ controller: controller.name });
-    this.queue = new WorkQueue({ clock: init.clock, random: init.random, meter: init.meter?.queue });
+    this.#options = options;
+    this.#log = options.log.child({ controller: controller.name });
+    this.queue = new WorkQueue({ clock: options.clock, random: options.random, meter: options.meter?.queue });
   }
 
   /** Reconciles every key of existing objects once, and from then on after changes. */
   start(): void {
-    const { caches } = this.#init;
+    const { caches } = this.#options;
     const controller = this.#controller;
     const enqueue = (key: { namespace: string; name: string }, options = {}) => this.queue.add(keyText(key), options);
     this.#unsubscribe = controller.triggers.map((trigger) => trigger.subscribe(caches, enqueue, this.#log));
@@ -62,7 +62,7 @@ export class Term<T extends KubeObject> {
     for (const stop of this.#unsubscribe) stop();
     this.queue.stop();
     const reason = () => new Error('the controller is stopping');
-    const cancel = this.#init.clock.after(graceMs, () => this.#kill.abort(reason()));
+    const cancel = this.#options.clock.after(graceMs, () => this.#kill.abort(reason()));
     if (graceMs <= 0) this.#kill.abort(reason());
     await Promise.all(this.#workers);
     cancel();
@@ -70,23 +70,23 @@ export class Term<T extends KubeObject> {
 
   async #work(): Promise<void> {
     for (let key = await this.#next(); key !== undefined; key = await this.#next()) {
-      this.#init.meter?.active(++this.#active);
+      this.#options.meter?.active(++this.#active);
       try {
         await this.#reconcile(key);
       } finally {
         this.queue.done(key);
-        this.#init.meter?.active(--this.#active);
+        this.#options.meter?.active(--this.#active);
       }
     }
   }
 
   async #next(): Promise<string | undefined> {
-    await this.#init.turns.pause();
+    await this.#options.turns.pause();
     return this.queue.take();
   }
 
   async #reconcile(text: string): Promise<void> {
-    const { clock, meter } = this.#init;
+    const { clock, meter } = this.#options;
     const { timeoutMs, reconcile, onError } = this.#controller;
     const started = clock.monotonic();
     let outcome: Outcome = 'success';
@@ -130,10 +130,10 @@ export class Term<T extends KubeObject> {
   }
 
   #context(text: string, signal: AbortSignal): ReconcileContext {
-    const { caches, kinds, memory, events, fieldManager } = this.#init;
+    const { caches, kinds, memory, events, fieldManager } = this.#options;
     const key = parseKey(text);
     const log = this.#log.child({ key: text });
-    const client = this.#init.client.with({ signal });
+    const client = this.#options.client.with({ signal });
     const applier = new Applier({ client, stores: caches, kinds, fieldManager, log, memory });
     return {
       key,

@@ -1,6 +1,6 @@
 import type { Learning } from '../../api/index.ts';
 import { seedOf } from '../../base/index.ts';
-import type { Dispatch, Routing, RoutingInit, View } from './routing.ts';
+import type { Dispatch, Routing, RoutingOptions, View } from './routing.ts';
 import type { Relation } from './strategy.ts';
 
 const second = 1000;
@@ -19,7 +19,7 @@ const TRIED_AGAIN = 10;
 export class AggregatorRouting implements Routing {
   readonly #options: { readonly waitSeconds: number; readonly silentSeconds: number };
   readonly #groupsOf: (members: number) => number;
-  readonly #init: RoutingInit;
+  readonly #init: RoutingOptions;
   /** The groups, with the members that they were made of. */
   #groups: { readonly of: readonly string[]; readonly groups: readonly (readonly string[])[] } = { of: [], groups: [] };
   /** Peers that were silent for too long or could not be reached, with the time of that. */
@@ -30,7 +30,7 @@ export class AggregatorRouting implements Routing {
   #roundSince: number | undefined;
 
   /** @param groupsOf number of groups for so many members */
-  constructor(options: Learning['aggregator'], groupsOf: (members: number) => number, init: RoutingInit) {
+  constructor(options: Learning['aggregator'], groupsOf: (members: number) => number, init: RoutingOptions) {
     this.#options = { ...DEFAULTS, ...options };
     this.#groupsOf = groupsOf;
     this.#init = init;

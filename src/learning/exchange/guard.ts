@@ -51,7 +51,7 @@ export interface Judgement {
 type Judged = Pick<Trainee, 'guessing' | 'probe' | 'probeMerged'>;
 
 /** How strict a guard is. */
-export interface GuardTerms {
+export interface GuardOptions {
   /** Whether distant models are clipped. */
   readonly clips: boolean;
   /** Whether all validators have the same kind of data, so that honest models are similar. */
@@ -75,7 +75,7 @@ export class Guard {
   readonly #gate: ProbeGate;
   readonly #ball: Ball | undefined;
 
-  constructor(judged: Judged, { clips, alike }: GuardTerms) {
+  constructor(judged: Judged, { clips, alike }: GuardOptions) {
     this.#judged = judged;
     this.#gate = new ProbeGate(judged.guessing, alike);
     this.#ball = clips ? new Ball() : undefined;

@@ -15,7 +15,7 @@ import { lossAfterMerge, type Trainee } from './trainee.ts';
 const TAKEOVER_SHARE = 0.9;
 const EQUAL: Sender = { relation: 'peer', trust: 1 };
 
-export interface ParticipantParts {
+export interface ParticipantOptions {
   /** uid of the Model; messages carry it. */
   readonly uid: string;
   readonly trainee: Trainee;
@@ -38,14 +38,14 @@ export interface ParticipantParts {
  */
 export class Participant {
   readonly own: Own;
-  readonly #parts: Omit<ParticipantParts, 'start'>;
+  readonly #parts: Omit<ParticipantOptions, 'start'>;
   readonly #owed = new ErrorFeedback();
   #average: RunningAverage;
   #loss = Number.NaN;
   /** When the own weights last took in another model; `just`: since they were trained. Loaded weights count as merged earlier. */
   #merged: 'never' | 'just' | 'earlier' = 'never';
 
-  constructor({ start, ...parts }: ParticipantParts) {
+  constructor({ start, ...parts }: ParticipantOptions) {
     this.#parts = parts;
     this.own = { flat: start.slice(), age: 0 };
     this.#average = new RunningAverage(start, false);

@@ -1,6 +1,6 @@
 import type { Learning } from '../../api/index.ts';
 import { seeded, seedOf } from '../../base/index.ts';
-import type { Dispatch, Routing, RoutingInit, View } from './routing.ts';
+import type { Dispatch, Routing, RoutingOptions, View } from './routing.ts';
 
 /** Random draws among all neighbours before the free ones are listed: nearly always the first one is free. */
 const DRAWS = 4;
@@ -15,13 +15,13 @@ const DRAWS = 4;
  * There is no fixed ring: a few validators between two halves of a fleet could control what these exchange.
  */
 export class PeerRouting implements Routing {
-  readonly #init: RoutingInit;
+  readonly #options: RoutingOptions;
   readonly #fanout: number;
   readonly #kind: Learning['peers'];
   #round = 0;
 
-  constructor({ peers, fanout }: Pick<Learning, 'peers' | 'fanout'>, init: RoutingInit) {
-    this.#init = init;
+  constructor({ peers, fanout }: Pick<Learning, 'peers' | 'fanout'>, options: RoutingOptions) {
+    this.#options = options;
     this.#kind = peers;
     this.#fanout = fanout;
   }
@@ -42,14 +42,14 @@ export class PeerRouting implements Routing {
   failed(): void {}
 
   #choose(view: View, taken: ReadonlySet<string>): string | undefined {
-    const at = view.members.indexOf(this.#init.self);
+    const at = view.members.indexOf(this.#options.self);
     if (at === -1) return this.#anybody(view, taken);
     const all = view.members.length;
     const isRandom = this.#kind === 'random';
     // Validators that are not free are skipped.
     for (let tries = 0; tries < (isRandom ? 1 : all); tries++) {
       const peer = view.members[(at + this.#shift(all, view.time)) % all];
-      if (peer === undefined || peer === this.#init.self || taken.has(peer) || !view.isFree(peer)) continue;
+      if (peer === undefined || peer === this.#options.self || taken.has(peer) || !view.isFree(peer)) continue;
       if (!isRandom || view.neighbours.includes(peer)) return peer;
     }
     return this.#anybody(view, taken);
@@ -60,7 +60,7 @@ export class PeerRouting implements Routing {
     if (all < 2) return 0;
     const round = this.#round++;
     if (this.#kind === 'exponential') return 2 ** (round % Math.ceil(Math.log2(all))) % all;
-    const { uid, waitMilliseconds } = this.#init;
+    const { uid, waitMilliseconds } = this.#options;
     return (
       1 + Math.floor(seeded(seedOf(`${uid}/${Math.floor(time / waitMilliseconds)}/${this.#turn(time)}`))() * (all - 1))
     );
@@ -70,13 +70,13 @@ export class PeerRouting implements Routing {
 
   /** Counts the choices within one wait, so that each message of a fanout goes to another validator. */
   #turn(time: number): number {
-    const period = Math.floor(time / this.#init.waitMilliseconds);
+    const period = Math.floor(time / this.#options.waitMilliseconds);
     this.#turns = { period, count: this.#turns.period === period ? this.#turns.count + 1 : 0 };
     return this.#turns.count;
   }
 
   #anybody({ neighbours, isFree }: View, taken: ReadonlySet<string>): string | undefined {
-    const { random } = this.#init;
+    const { random } = this.#options;
     const isChoice = (peer: string | undefined): peer is string =>
       peer !== undefined && !taken.has(peer) && isFree(peer);
     for (let draw = 0; draw < DRAWS; draw++) {

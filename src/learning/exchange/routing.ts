@@ -36,7 +36,7 @@ export interface Routing {
   failed(to: string, now: number): void;
 }
 
-export interface RoutingInit {
+export interface RoutingOptions {
   /** This validator. */
   readonly self: string;
   /** Uid of the Model: seeds what all validators must agree on. */

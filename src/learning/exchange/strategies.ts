@@ -4,21 +4,21 @@ import { packFactors, packFloat32, packInt8, packTop2 } from './compression.ts';
 import { FederatedStrategy } from './federated.ts';
 import type { FramePacking } from './frame.ts';
 import { GossipStrategy } from './gossip.ts';
-import type { GuardTerms } from './guard.ts';
+import type { GuardOptions } from './guard.ts';
 import { OuterStrategy } from './outer.ts';
 import { Outliers } from './outliers.ts';
 import { PeerRouting } from './peer-routing.ts';
-import type { Routing, RoutingInit } from './routing.ts';
+import type { Routing, RoutingOptions } from './routing.ts';
 import type { Strategy } from './strategy.ts';
 import type { Trainee } from './trainee.ts';
 
 /** The two parts of a strategy: one sees the weights and runs in the worker, the other sees the network. */
 interface Halves {
   readonly strategy: (learning: Learning, size: number) => Strategy;
-  readonly routing: (learning: Learning, init: RoutingInit) => Routing;
+  readonly routing: (learning: Learning, init: RoutingOptions) => Routing;
 }
 
-const amongPeers = (learning: Learning, init: RoutingInit): Routing => new PeerRouting(learning, init);
+const amongPeers = (learning: Learning, options: RoutingOptions): Routing => new PeerRouting(learning, options);
 
 /** All strategies of `spec.learning.strategy`. */
 const STRATEGIES: Readonly<Record<Learning['strategy'], Halves>> = {
@@ -51,8 +51,8 @@ export function createStrategy(learning: Learning, size: number): Strategy {
   return STRATEGIES[learning.strategy].strategy(learning, size);
 }
 
-export function createRouting(learning: Learning, init: RoutingInit): Routing {
-  return STRATEGIES[learning.strategy].routing(learning, init);
+export function createRouting(learning: Learning, options: RoutingOptions): Routing {
+  return STRATEGIES[learning.strategy].routing(learning, options);
 }
 
 /** How messages are compressed: `spec.learning.compression`. */
@@ -71,7 +71,7 @@ interface Terms {
 }
 
 /** How strictly received models are judged, by `spec.learning.clip` and `spec.data.partition`. */
-export function guardTermsOf({ data, learning }: Terms): GuardTerms {
+export function guardTermsOf({ data, learning }: Terms): GuardOptions {
   const alike = data.partition === 'iid';
   return { alike, clips: learning.clip === 'ball' || (learning.clip === 'auto' && alike) };
 }

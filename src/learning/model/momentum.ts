@@ -1,5 +1,5 @@
 /** Gradient descent with momentum: v = momentum v + gradient, v is scaled down to a norm of at most maxVelocity, and w = w - rate v. */
-export interface MomentumTerms {
+export interface MomentumOptions {
   /** 0..1; 0 for plain descent, which has no velocity. */
   readonly momentum: number;
   readonly maxVelocity: number;

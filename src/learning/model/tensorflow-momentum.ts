@@ -1,23 +1,23 @@
 import type { NamedTensorMap, Variable } from '@tensorflow/tfjs-core';
 import type { Backend } from './backend.ts';
-import type { MomentumTerms } from './momentum.ts';
+import type { MomentumOptions } from './momentum.ts';
 
 /** Gradient descent with momentum; see MomentumTerms. The optimizer of TensorFlow.js can neither limit its velocity nor add to it. */
 export class TensorFlowMomentum {
   readonly #core: Backend['core'];
-  readonly #terms: MomentumTerms;
+  readonly #options: MomentumOptions;
   /** By weight, from its first step on. */
   readonly #velocities = new Map<Variable, Variable>();
 
-  constructor({ core }: Backend, terms: MomentumTerms) {
+  constructor({ core }: Backend, options: MomentumOptions) {
     this.#core = core;
-    this.#terms = terms;
+    this.#options = options;
   }
 
   /** To be called within `tidy`. The norm stays a tensor, so that a GPU is not waited for. */
   step(weights: readonly Variable[], gradients: NamedTensorMap, rate: number): void {
     const core = this.#core;
-    const { momentum, maxVelocity } = this.#terms;
+    const { momentum, maxVelocity } = this.#options;
     let squares = core.scalar(0);
     for (const weight of weights) {
       const gradient = gradients[weight.name];

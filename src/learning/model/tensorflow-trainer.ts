@@ -1,13 +1,13 @@
 import type { GradSaveFunc, Optimizer, Scalar, Tensor, Variable } from '@tensorflow/tfjs-core';
 import type { LayersModel } from '@tensorflow/tfjs-layers';
 import type { Backend } from './backend.ts';
-import type { MomentumTerms } from './momentum.ts';
+import type { MomentumOptions } from './momentum.ts';
 import { TensorFlowMomentum } from './tensorflow-momentum.ts';
 import type { Trainer } from './trainer.ts';
 import { allFinite, type Layout, mergeInto, type Slot } from './weight-layout.ts';
 
 /** How a TensorFlowTrainer learns. */
-export interface TensorFlowTerms extends MomentumTerms {
+export interface TensorFlowOptions extends MomentumOptions {
   readonly optimizer: 'sgd' | 'adam' | { readonly lambda: string | undefined };
   /** Learning rate of the step that leads to this age. */
   readonly rate: (age: number) => number;
@@ -28,8 +28,8 @@ export class TensorFlowTrainer implements Trainer {
   readonly #columns: number;
   readonly #classes: number;
 
-  constructor(backend: Backend, model: LayersModel, layout: Layout, terms: TensorFlowTerms) {
-    const { optimizer, momentum, rate, columns, classes } = terms;
+  constructor(backend: Backend, model: LayersModel, layout: Layout, options: TensorFlowOptions) {
+    const { optimizer, momentum, rate, columns, classes } = options;
     this.#backend = backend;
     this.#model = model;
     this.#columns = columns;
@@ -39,7 +39,7 @@ export class TensorFlowTrainer implements Trainer {
     this.#trainable = model.trainableWeights.map((weight) => weight.read() as Variable);
     this.#rate = rate;
     if (typeof optimizer === 'object') this.#optimizer = new Pegasos(backend, optimizer.lambda);
-    else if (optimizer === 'sgd' && momentum > 0) this.#optimizer = new TensorFlowMomentum(backend, terms);
+    else if (optimizer === 'sgd' && momentum > 0) this.#optimizer = new TensorFlowMomentum(backend, options);
     else this.#optimizer = backend.core.train[optimizer](rate(1));
   }
 

@@ -49,7 +49,7 @@ import { divergedMessage } from './diverged-message.ts';
 import { Evaluator } from './evaluator.ts';
 import { TrainingRows } from './training-rows.ts';
 
-export interface EngineInit {
+export interface EngineOptions {
   readonly model: ModelInit;
   readonly partition: PartitionSlot;
   readonly data: DataFile;
@@ -81,35 +81,35 @@ export class Engine {
   /** Evaluation of the present weights; undefined once they have changed. */
   #evaluation: Evaluation | undefined;
 
-  private constructor(network: Network, init: EngineInit, tables: Tables) {
+  private constructor(network: Network, options: EngineOptions, tables: Tables) {
     const { shared, own, scale } = tables;
-    const { spec, uid, probeSeed } = init.model;
+    const { spec, uid, probeSeed } = options.model;
     this.#tables = tables;
-    this.#model = init.model;
+    this.#model = options.model;
     this.#network = network;
     this.#vocabulary = vocabularyOf(spec.architecture);
-    const evaluator = new Evaluator(network, shared.classes, init.model);
+    const evaluator = new Evaluator(network, shared.classes, options.model);
     this.#evaluator = evaluator;
 
     const split = splitRows(shared.rows, spec.data.split);
     this.#scaling =
-      init.scaling === undefined
-        ? scalingOf(watched(shared, init), split.train, this.#vocabulary === undefined ? scale : 1)
-        : givenScaling(init.scaling, shared.columns, init.model.name, originsOf(shared.schema));
+      options.scaling === undefined
+        ? scalingOf(watched(shared, options), split.train, this.#vocabulary === undefined ? scale : 1)
+        : givenScaling(options.scaling, shared.columns, options.model.name, originsOf(shared.schema));
     this.#test = new Sample(shared, split.test, this.#scaling);
     const probe = probeRows(split.train, probeSeed);
     this.#probe = new Sample(shared, probe, this.#scaling);
     const judged = new Sample(shared, judgedRows(probe, spec.data.partition, network.isConvolutional), this.#scaling);
     const trained = {
-      model: init.model,
+      model: options.model,
       table: own ?? shared,
       rows: own === undefined ? split.train : Int32Array.from({ length: own.rows }, (_, row) => row),
       scaling: this.#scaling,
       vocabulary: this.#vocabulary,
       // Validators of one model draw different mini-batches.
-      random: seeded(seedOf(`${uid}/${init.partition.index}/${init.resume?.age ?? 0}`)),
+      random: seeded(seedOf(`${uid}/${options.partition.index}/${options.resume?.age ?? 0}`)),
     };
-    this.#trainingRows = new TrainingRows(trained, init.partition);
+    this.#trainingRows = new TrainingRows(trained, options.partition);
 
     const start = new Float32Array(network.layout.size);
     network.read(start);
@@ -131,11 +131,11 @@ export class Engine {
       outliers: outliersOf(spec, trainee),
       isDrifting: () => isDrifting(spec.data.partition, this.#trainingRows.partition.of),
     });
-    if (init.resume !== undefined) this.load(init.resume);
+    if (options.resume !== undefined) this.load(options.resume);
   }
 
   /** @throws DataError, ModelError */
-  static async create(backend: Backend, given: EngineInit): Promise<Engine> {
+  static async create(backend: Backend, given: EngineOptions): Promise<Engine> {
     const { limits = DEFAULT_DATA_LIMITS, scratch = tmpdir(), onProgress } = given;
     const tables = await prepareData(given, { limits, scratch, onProgress });
     let network: Network | undefined;
@@ -284,7 +284,7 @@ export class Engine {
 }
 
 /** The same table; reports that it is being read. Looking through a large one takes minutes. */
-function watched(table: Dataset, { model, onProgress }: EngineInit): Dataset {
+function watched(table: Dataset, { model, onProgress }: EngineOptions): Dataset {
   if (onProgress === undefined) return table;
   const progress = { file: fileNameOf(model.spec.data.source), step: 'preparing', rows: table.rows } as const;
   return {
@@ -297,7 +297,7 @@ function watched(table: Dataset, { model, onProgress }: EngineInit): Dataset {
 }
 
 /** Where the architecture is `from`: the spec with the layers of that model, and its weights. */
-function withStart(init: EngineInit, columns: number): { readonly init: EngineInit; readonly start?: Start } {
+function withStart(init: EngineOptions, columns: number): { readonly init: EngineOptions; readonly start?: Start } {
   const { from } = init.model.spec.architecture;
   if (from === undefined) return { init };
   if (init.start === undefined) throw new ModelError('The model of architecture.from was not loaded. Restart the pod.');

@@ -13,14 +13,14 @@ import {
   type Report,
   type Request,
   type Result,
-  type WorkerInit,
+  type WorkerOptions,
 } from './protocol.ts';
 
 const second = 1000;
 /** Includes the wait for earlier calls. */
-const DEFAULT_DEADLINE_MILLISECONDS = 60 * second;
+const DEFAULT_DEADLINE_MS = 60 * second;
 /** How long a start may stand still: loading TensorFlow on a busy core takes a while. Reading data counts as advancing. */
-const START_STALL_MILLISECONDS = 180 * second;
+const START_STALL_MS = 180 * second;
 /** Limits the JavaScript heap of the worker. Tables and weights are outside of it. */
 const WORKER_LIMITS = { maxYoungGenerationSizeMb: 8, maxOldGenerationSizeMb: 256 } as const;
 
@@ -43,7 +43,7 @@ export function createLearner(init: LearnerInit, startThread = startWorker): Lea
   return new WorkerLearner(init, startThread);
 }
 
-function startWorker(name: string, workerData: WorkerInit): TrainingThread {
+function startWorker(name: string, workerData: WorkerOptions): TrainingThread {
   // The worker has the extension of this file: .ts as source, .js when compiled.
   const extension = import.meta.url.endsWith('.ts') ? 'ts' : 'js';
   return new Worker(new URL(`./worker.${extension}`, import.meta.url), {
@@ -84,7 +84,7 @@ class WorkerLearner implements Learner {
     this.#log = log;
     this.#spent = spent;
     this.#onProgress = onProgress;
-    this.#deadline = deadlineMilliseconds ?? DEFAULT_DEADLINE_MILLISECONDS;
+    this.#deadline = deadlineMilliseconds ?? DEFAULT_DEADLINE_MS;
     // Without this a failure before ready() is called would end the process.
     this.#ready.promise.catch(() => undefined);
     this.#worker = startThread(init.model.name, rest);
@@ -93,7 +93,7 @@ class WorkerLearner implements Learner {
     });
     this.#worker.on('error', (error) => this.#stop(`crashed: ${error.message}`, error));
     this.#worker.on('exit', (code) => this.#stop(`ended with code ${code}`));
-    const stall = startStallMilliseconds ?? START_STALL_MILLISECONDS;
+    const stall = startStallMilliseconds ?? START_STALL_MS;
     this.#startTimer = new StallTimer(stall, () => {
       const where = this.#reading === undefined ? 'while it started' : `while it read ${this.#reading.file}`;
       this.#kill(`did not advance for ${stall / second} s ${where}`);

@@ -23,7 +23,7 @@ export type Arguments<O extends Operation> = Parameters<Learner[O]>;
 export type Result<O extends Operation> = Awaited<ReturnType<Learner[O]>>;
 
 /** `workerData`: a LearnerInit without what stays on the main thread. */
-export type WorkerInit = Omit<
+export type WorkerOptions = Omit<
   LearnerInit,
   'log' | 'spent' | 'onProgress' | 'deadlineMilliseconds' | 'startStallMilliseconds'
 >;

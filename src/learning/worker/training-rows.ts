@@ -4,7 +4,7 @@ import { Batches, type Examples, joined, partitionRows, type Rows, type Scaling 
 import type { LentRows, ModelInit } from '../types.ts';
 import { Lending } from './user-rows.ts';
 
-export interface TrainingRowsInit {
+export interface TrainingRowsOptions {
   readonly model: ModelInit;
   readonly table: Dataset;
   /** The rows of the table that may be trained on. */
@@ -17,16 +17,16 @@ export interface TrainingRowsInit {
 
 /** The rows that one validator trains on, its part of the data and those of users, in endless mini-batches. */
 export class TrainingRows {
-  readonly #init: TrainingRowsInit;
+  readonly #options: TrainingRowsOptions;
   readonly #lending: Lending;
   #partition: PartitionSlot;
   #lent: Dataset | undefined;
   #batches: Batches;
 
   /** @throws DataError if the part has no rows */
-  constructor(init: TrainingRowsInit, partition: PartitionSlot) {
-    const { model, table, scaling, vocabulary } = init;
-    this.#init = init;
+  constructor(options: TrainingRowsOptions, partition: PartitionSlot) {
+    const { model, table, scaling, vocabulary } = options;
+    this.#options = options;
     this.#lending = new Lending({ model: model.name, table, scaling, vocabulary });
     this.#partition = partition;
     this.#batches = this.#batchesOf(partition);
@@ -53,7 +53,7 @@ export class TrainingRows {
   }
 
   #batchesOf(partition: PartitionSlot): Batches {
-    const { model, table, rows, scaling, random } = this.#init;
+    const { model, table, rows, scaling, random } = this.#options;
     const { data, learning } = model.spec;
     const part = partitionRows(rows, table.labels, data.partition, partition);
     const [source, all] =

@@ -8,7 +8,7 @@ const RANGE = 2;
 const ROWS = 256;
 
 /** What rows of users must fit. */
-export interface LentTerms {
+export interface LentOptions {
   /** Name of the Model, for messages. */
   readonly model: string;
   /** The model's data, which determine the shape of records and the range of features. */
@@ -20,12 +20,12 @@ export interface LentTerms {
 
 /** Checks rows that users lend to a model for training, and makes a table of them. */
 export class Lending {
-  readonly #terms: LentTerms;
+  readonly #options: LentOptions;
   /** Computed when the first rows are lent, because most models never get any. */
   #limit: number | undefined;
 
-  constructor(terms: LentTerms) {
-    this.#terms = terms;
+  constructor(options: LentOptions) {
+    this.#options = options;
   }
 
   /**
@@ -33,7 +33,7 @@ export class Lending {
    * @throws BadInputError that says which row does not fit and why
    */
   tableOf(rows: LentRows): Dataset {
-    const { model, table } = this.#terms;
+    const { model, table } = this.#options;
     const { columns, classes } = table;
     const { features, labels } = rows;
     if (features.length !== labels.length * columns) {
@@ -50,7 +50,7 @@ export class Lending {
   }
 
   #checkFeatures(features: Float32Array): void {
-    const { model, table, scaling, vocabulary } = this.#terms;
+    const { model, table, scaling, vocabulary } = this.#options;
     this.#limit ??= RANGE * Math.max(1, largestOf(table, scaling));
     const scaled = features.slice();
     applyScaling(scaled, scaling);

@@ -4,9 +4,9 @@ import { loadBackend } from '../model/backend.ts';
 import type { Evaluation, LearnerLog, TimedEvaluation } from '../types.ts';
 import { Engine } from './engine.ts';
 import { garbageCollector } from './free-memory.ts';
-import { memoryOf, type Report, type Request, toWire, type WorkerInit } from './protocol.ts';
+import { memoryOf, type Report, type Request, toWire, type WorkerOptions } from './protocol.ts';
 
-const PROGRESS_MILLISECONDS = 1000;
+const PROGRESS_MS = 1000;
 
 /** The training worker: runs an Engine and answers messages. learner.ts starts it; nothing imports it. */
 const port = parentPort;
@@ -78,14 +78,14 @@ function progressReporter(): OnDataProgress {
     const isSameWork = known?.file === progress.file && known.step === progress.step;
     known = isSameWork ? { ...known, ...progress } : progress;
     const now = performance.now();
-    if (now - reportedAt < PROGRESS_MILLISECONDS) return;
+    if (now - reportedAt < PROGRESS_MS) return;
     reportedAt = now;
     report({ kind: 'progress', progress: known });
   };
 }
 
 try {
-  const init = workerData as WorkerInit;
+  const init = workerData as WorkerOptions;
   const backend = await loadBackend(init.backend, log);
   const engine = await Engine.create(backend, { ...init, onProgress: progressReporter() });
   const { notes = [], ownNotes = [] } = engine.input;

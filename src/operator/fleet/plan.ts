@@ -13,7 +13,7 @@ import { isRecorded, isWanted, rolloutOf } from './upgrade/rollout.ts';
 import type { FleetMember, FleetWorld } from './world.ts';
 
 /**
- * The next actions for one fleet. Missing validators are created up to {@link MOST_NEW} at a time. Surplus ones are deleted
+ * The next actions for one fleet. Missing validators are created up to {@link MAX_NEW} at a time. Surplus ones are deleted
  * one by one, from the highest ordinal, after they were drained. Others are updated as maxUnavailable allows, broken ones
  * first. A fleet that is scaled to zero deletes none: it stops them, since no validator would be left to hold what they have learned.
  *
@@ -41,7 +41,7 @@ const wantedOrdinals = ({ spec }: ValidatorFleet): readonly number[] =>
  * Most new validators that may wait for their first reconcile at once, so that other changes do not have to wait behind
  * more of them.
  */
-export const MOST_NEW = 64;
+export const MAX_NEW = 64;
 
 function planGrowth(world: FleetWorld): readonly Action[] {
   const { fleet, members, restored, taken } = world;
@@ -50,7 +50,7 @@ function planGrowth(world: FleetWorld): readonly Action[] {
   return wantedOrdinals(fleet)
     .map((ordinal) => ({ ordinal, name: nodeName(fleet.metadata.name, ordinal) }))
     .filter(({ name }) => !names.has(name) && !taken.has(name))
-    .slice(0, Math.max(0, MOST_NEW - unseen))
+    .slice(0, Math.max(0, MAX_NEW - unseen))
     .map(({ ordinal }) => ({
       do: 'apply',
       kind: ValidatorNode,

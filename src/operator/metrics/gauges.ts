@@ -1,5 +1,5 @@
 import type { Gauge, Registry } from 'prom-client';
-import { Facts, type GaugeInit, gauge } from '../../metrics/index.ts';
+import { Facts, type GaugeOptions, gauge } from '../../metrics/index.ts';
 
 /** The gauges of the operator. They describe objects, so that only the process that leads may have values. */
 export class Gauges {
@@ -10,15 +10,15 @@ export class Gauges {
     this.#registry = registry;
   }
 
-  add<L extends string>(init: GaugeInit<L>): Gauge<L> {
-    const made = gauge(this.#registry, init);
+  add<L extends string>(options: GaugeOptions<L>): Gauge<L> {
+    const made = gauge(this.#registry, options);
     this.#all.push(made);
     return made;
   }
 
   /** Facts about objects that are texts, see {@link Facts}. */
   facts<Owner extends string, Fact extends string>(
-    { name, help }: Pick<GaugeInit<never>, 'name' | 'help'>,
+    { name, help }: Pick<GaugeOptions<never>, 'name' | 'help'>,
     owner: readonly Owner[],
     fact: readonly Fact[],
   ): Facts<Owner, Fact> {

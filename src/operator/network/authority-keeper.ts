@@ -26,7 +26,7 @@ export interface Authority {
 /** Time limit for reading the keys. It is short, since no charter can be signed without them. ms */
 const READ_MS = 5_000;
 
-export interface AuthorityKeeperInit {
+export interface AuthorityKeeperOptions {
   /** A client whose writes are fenced, since only the leader may create the keys. */
   readonly client: Client;
   readonly namespace: string;
@@ -41,12 +41,12 @@ export interface AuthorityKeeperInit {
  * Reads the authority key, and creates it once. The key is read again from time to time, so that a restored Secret is noticed.
  */
 export class AuthorityKeeper {
-  readonly #init: AuthorityKeeperInit;
+  readonly #options: AuthorityKeeperOptions;
   #current: Authority | undefined;
   #problem: string | undefined;
 
-  constructor(init: AuthorityKeeperInit) {
-    this.#init = init;
+  constructor(options: AuthorityKeeperOptions) {
+    this.#options = options;
   }
 
   get current(): Authority | undefined {
@@ -63,7 +63,7 @@ export class AuthorityKeeper {
    * @throws KubeError when the API server cannot be asked
    */
   async look(mayMake: boolean): Promise<Authority | undefined> {
-    const { client, namespace } = this.#init;
+    const { client, namespace } = this.#options;
     for (let round = 0; round < 4; round++) {
       const [secret, record] = await Promise.all([
         client.find(Secret, this.#key(AUTHORITY_SECRET), { deadlineMs: READ_MS }),
@@ -93,7 +93,7 @@ export class AuthorityKeeper {
   }
 
   #key(name: string): ObjectKey {
-    return { namespace: this.#init.namespace, name };
+    return { namespace: this.#options.namespace, name };
   }
 
   #set(authority: Authority | undefined): void {
@@ -101,14 +101,14 @@ export class AuthorityKeeper {
     if (authority?.peerId === this.#current?.peerId && authority?.overlayPeerId === this.#current?.overlayPeerId)
       return;
     this.#current = authority;
-    this.#init.onChange(authority);
+    this.#options.onChange(authority);
   }
 
   #complain(reason: string, message: string): void {
     if (this.#problem === message) return;
     this.#problem = message;
-    this.#init.log.error({ reason }, message);
-    this.#init.onProblem(reason, message);
+    this.#options.log.error({ reason }, message);
+    this.#options.onProblem(reason, message);
   }
 
   async #make(): Promise<void> {
@@ -119,7 +119,7 @@ export class AuthorityKeeper {
     };
     const metadata = { ...this.#key(AUTHORITY_SECRET), labels: { ...managed } };
     await this.#create(Secret, { apiVersion: 'v1', kind: 'Secret', metadata, type: 'Opaque', data });
-    this.#init.log.info(
+    this.#options.log.info(
       { authority: authority.peerId },
       'created the authority key; back it up with `murmur key export`',
     );
@@ -133,7 +133,7 @@ export class AuthorityKeeper {
 
   async #create<T extends Secret | ConfigMap>(kind: Kind<T>, object: T): Promise<void> {
     try {
-      await this.#init.client.create(kind, object);
+      await this.#options.client.create(kind, object);
     } catch (error) {
       // Another process created it first. The next round reads it.
       if (!(error instanceof AlreadyExists)) throw error;

@@ -1,7 +1,7 @@
 import type { Logger } from 'pino';
 import { errorMessage } from '../../base/index.ts';
 import { type Charter, memoryCharterStore, type SignedCharter } from '../../membership/index.ts';
-import { createOverlay as createRealOverlay, type Overlay, type OverlayInit } from '../../overlay/index.ts';
+import { createOverlay as createRealOverlay, type Overlay, type OverlayOptions } from '../../overlay/index.ts';
 import { answerVotingSet, VOTING_SET_LIMITS, VOTING_SET_PROTOCOL, type VotingSet } from '../../trust/index.ts';
 import type { Authority } from './authority-keeper.ts';
 import type { ValidatorReports } from './validator-reports.ts';
@@ -12,9 +12,9 @@ export const DIAL_MS = 3_000;
 const ENOUGH_PEERS = 8;
 
 /** Creates an overlay. Passed in, so that tests need no sockets. */
-export type CreateOverlay = (init: OverlayInit) => Overlay;
+export type CreateOverlay = (init: OverlayOptions) => Overlay;
 
-export interface OverlaysInit {
+export interface OverlaysOptions {
   readonly reports: ValidatorReports;
   readonly log: Logger;
   readonly create?: CreateOverlay;
@@ -48,12 +48,12 @@ interface Joined {
  * votes.
  */
 export class Overlays {
-  readonly #init: OverlaysInit;
+  readonly #options: OverlaysOptions;
   readonly #joined = new Map<string, Joined>();
   readonly #leaving = new Set<Promise<void>>();
 
-  constructor(init: OverlaysInit) {
-    this.#init = init;
+  constructor(options: OverlaysOptions) {
+    this.#options = options;
   }
 
   /** Highest number of a charter that peers have and that was signed by the operator's key; 0 if there is none. */
@@ -71,7 +71,7 @@ export class Overlays {
    * @throws InvalidCharterError when the charter breaks the overlay's rules
    */
   async publish(network: string, { signed, charter, sets }: PublishedCharter, authority: Authority): Promise<void> {
-    const { reports } = this.#init;
+    const { reports } = this.#options;
     const joined = this.#joined.get(network) ?? this.#join(network, signed, authority);
     if (joined.published === signed) return;
     joined.sets = sets;
@@ -111,7 +111,7 @@ export class Overlays {
       joined.overlay
         .dial(address)
         .catch((error: unknown) => {
-          this.#init.log.debug(
+          this.#options.log.debug(
             { network, peer, address, err: errorMessage(error) },
             'a validator cannot be reached yet',
           );
@@ -126,11 +126,11 @@ export class Overlays {
     const joined = this.#joined.get(network);
     if (joined === undefined) return;
     this.#joined.delete(network);
-    this.#init.reports.leave(network);
+    this.#options.reports.leave(network);
     const left = joined.overlay
       .stop()
       .catch((error: unknown) =>
-        this.#init.log.warn({ network, err: errorMessage(error) }, 'an overlay did not stop cleanly'),
+        this.#options.log.warn({ network, err: errorMessage(error) }, 'an overlay did not stop cleanly'),
       )
       .finally(() => this.#leaving.delete(left));
     this.#leaving.add(left);
@@ -144,7 +144,7 @@ export class Overlays {
   }
 
   #join(network: string, signed: SignedCharter, authority: Authority): Joined {
-    const { reports, log, create = createRealOverlay } = this.#init;
+    const { reports, log, create = createRealOverlay } = this.#options;
     const overlay = create({
       network,
       identity: authority.overlayKey,

@@ -6,8 +6,8 @@ import {
   type Charter,
   type CharterModel,
   isOutdated,
+  MAX_MODEL_LABELS,
   type Member,
-  maxModelLabels,
   type Placement,
   type RecordedCharter,
 } from '../../membership/index.ts';
@@ -148,7 +148,7 @@ const byName = (a: { metadata: { name: string } }, b: { metadata: { name: string
   a.metadata.name < b.metadata.name ? -1 : 1;
 
 /** The most that the schema of charters allows, see membership/charter-shapes.ts. */
-const MOST_MEMBERS = 2000;
+const MAX_MEMBERS = 2000;
 
 function membersOf({ nodes, users, nowSeconds, operator }: NetworkWorld): readonly Member[] {
   const seen = new Set<string>([operator]);
@@ -171,7 +171,7 @@ function membersOf({ nodes, users, nowSeconds, operator }: NetworkWorld): readon
     notAfter: 0,
     addresses: [],
   };
-  const room = Math.max(0, Math.min(MAX_USERS, MOST_MEMBERS - 1 - validators.length));
+  const room = Math.max(0, Math.min(MAX_USERS, MAX_MEMBERS - 1 - validators.length));
   return [
     observer,
     ...validators.sort((a, b) => (a.name < b.name ? -1 : 1)),
@@ -226,7 +226,7 @@ const labelsOf = ({ metadata }: Model): Readonly<Record<string, string>> =>
   Object.fromEntries(
     Object.entries(metadata.labels ?? {})
       .sort(([a], [b]) => (a < b ? -1 : 1))
-      .slice(0, maxModelLabels),
+      .slice(0, MAX_MODEL_LABELS),
   );
 
 /** Seed that all validators derive from the model's uid: 31 bits of its digest. */

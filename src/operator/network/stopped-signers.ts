@@ -5,7 +5,7 @@ import { stakeKeyOf } from '../node/children/pod.ts';
 import { hasEnded } from '../node/pod-state.ts';
 
 /** Most signers that are remembered: those of a large network that is replaced. */
-const MOST_KNOWN = 5_000;
+const MAX_KNOWN = 5_000;
 
 /** What signers have left behind when their pods ended. It is in memory only: after a restart, those of before are unknown. */
 export class StoppedSigners {
@@ -25,7 +25,7 @@ export class StoppedSigners {
     const votes = message === undefined ? undefined : readLastVotes(message);
     if (votes === undefined) return;
     this.#votes.set(stakeKey, votes);
-    dropOldest(this.#votes, MOST_KNOWN);
+    dropOldest(this.#votes, MAX_KNOWN);
   };
 
   /** The last height of a model that a signer voted on before it stopped; undefined if that is not known. */

@@ -1,5 +1,5 @@
 import { dropOldest } from '../../base/index.ts';
-import { type CharterModel, maxVotingEntries, type VotingEntry } from '../../membership/index.ts';
+import { type CharterModel, MAX_VOTING_ENTRIES, type VotingEntry } from '../../membership/index.ts';
 import type { FullReport, Report } from '../../overlay/index.ts';
 import { believable, type VotingMember, type VotingSet, votingSetOf, weightOf } from '../../trust/index.ts';
 import { isQuorum, minimumVotersOf, trustedVoters, type Weighted, weighted } from './weights.ts';
@@ -99,13 +99,13 @@ function wantedSet({ validators, models, recorded, reportOf, isConvicted }: Voti
 
 /** The last sets that were made, by their members. Hashing a thousand stake keys takes a tenth of a second. */
 const made = new Map<string, VotingSet | undefined>();
-const MOST_MADE = 16;
+const MAX_MADE = 16;
 
 function setOf(members: readonly VotingMember[]): VotingSet | undefined {
   const id = members.map(({ stakeKey, weight }) => `${stakeKey} ${weight}`).join();
   if (!made.has(id)) made.set(id, votingSetOf(members));
   const set = made.get(id);
-  dropOldest(made, MOST_MADE);
+  dropOldest(made, MAX_MADE);
   return set;
 }
 
@@ -142,14 +142,14 @@ function canBegin({ validators, reportOf, isListening }: VotingWorld): boolean {
 }
 
 /**
- * The entries without old ones. Entries are at least one height apart, so the heights of the first of {@link maxVotingEntries} are so far back
+ * The entries without old ones. Entries are at least one height apart, so the heights of the first of {@link MAX_VOTING_ENTRIES} are so far back
  * that votes on them are ignored.
  */
 function withRoom(entries: readonly VotingEntry[], { certified }: CharterModel): readonly VotingEntry[] {
   const [, second] = entries;
   if (second === undefined || entries.length < KEPT_ENTRIES) return entries;
   const isDecided = second.from <= (certified?.age ?? 0);
-  return isDecided || entries.length >= maxVotingEntries - 1 ? entries.slice(1) : entries;
+  return isDecided || entries.length >= MAX_VOTING_ENTRIES - 1 ? entries.slice(1) : entries;
 }
 
 /** The age of a model in the fleet; undefined if too few have reported it. */

@@ -5,14 +5,14 @@ import { type Judgement, no } from '../reconcile/conditions.ts';
 
 /** The second pod in a row that fails is replaced after this time. It doubles with each further one. ms */
 const FIRST_PAUSE_MS = 10_000;
-const LONGEST_PAUSE_MS = 300_000;
+const MAX_PAUSE_MS = 300_000;
 /** A pod that was created this long ago has worked, so its failure does not count with earlier ones. ms */
 const WORKED_MS = 600_000;
 /** Difference between the clocks from which one was set. ms */
 const CLOCK_SET_MS = 1_000;
 
 /** Most validators whose failures are remembered. */
-const MOST_KNOWN = 20_000;
+const MAX_KNOWN = 20_000;
 
 /** A failed pod that is not replaced yet. */
 export interface FailedPod {
@@ -54,11 +54,11 @@ export class PodFailures {
     }
     const hasWorked = now - Date.parse(creationTimestamp) >= WORKED_MS;
     const failures = hasWorked ? 1 : (last?.failures ?? 0) + 1;
-    const pause = failures === 1 ? 0 : Math.min(LONGEST_PAUSE_MS, FIRST_PAUSE_MS * 2 ** (failures - 2));
+    const pause = failures === 1 ? 0 : Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** (failures - 2));
     const failed = { pod: uid, failures, replaceAt: now + pause, dueAt: this.#monotonic() + pause };
     this.#last.delete(validator);
     this.#last.set(validator, failed);
-    dropOldest(this.#last, MOST_KNOWN);
+    dropOldest(this.#last, MAX_KNOWN);
     return failed;
   }
 }

@@ -5,7 +5,7 @@ import { lookup } from '../watch/watched.ts';
 import type { PodSetting } from './children/pod.ts';
 
 /** More settings than a cluster has at a time; then the memory is cleared. */
-const MOST_KNOWN = 1_000;
+const MAX_KNOWN = 1_000;
 
 /** The optional settings of the operator for pods. */
 export type SettingOfAll = Pick<PodSetting, 'pullSecrets' | 'clusterUserIds'>;
@@ -50,7 +50,7 @@ export class PodSettings {
       claims: new Set(claims),
       ...this.#everywhere,
     };
-    if (this.#known.size > MOST_KNOWN) this.#known.clear();
+    if (this.#known.size > MAX_KNOWN) this.#known.clear();
     this.#known.set(id, setting);
     return setting;
   }

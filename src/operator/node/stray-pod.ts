@@ -23,7 +23,7 @@ const STOPS_WITHIN_MS = 22_000;
 export const STRAY_EVERY_MS = 2_000;
 
 /** Most pods that are remembered: those of an update of all validators at once. */
-const MOST_KNOWN = 20_000;
+const MAX_KNOWN = 20_000;
 
 /** What pods did before they disappeared. It is in memory only: after a restart, pods of before are unknown. */
 export class EndedPods {
@@ -58,14 +58,14 @@ export class EndedPods {
     const now = this.#monotonic();
     const since = this.#missedSince.get(uid) ?? now;
     this.#missedSince.set(uid, since);
-    dropOldest(this.#missedSince, MOST_KNOWN);
+    dropOldest(this.#missedSince, MAX_KNOWN);
     return now - since >= this.#stopsWithinMs;
   }
 
   #remember(uid: string): void {
     this.#missedSince.delete(uid);
     this.#ended.add(uid);
-    dropOldest(this.#ended, MOST_KNOWN);
+    dropOldest(this.#ended, MAX_KNOWN);
   }
 }
 

@@ -58,12 +58,12 @@ export function nextHolders(input: HoldersInput): readonly Holder[] {
       return { ...located(holder.node, holder, input), state, chunks: chunksOf(holder.node, holder, input) };
     })
     .toSorted((a, b) => b.chunks - a.chunks)
-    .slice(0, MOST_HOLDERS - wanted.length);
+    .slice(0, MAX_HOLDERS - wanted.length);
   return sorted([...wanted, ...waiting]);
 }
 
 /** The most that the schema of the status allows. */
-const MOST_HOLDERS = 128;
+const MAX_HOLDERS = 128;
 
 /** Number of complete copies that others can fetch now. */
 export function availableReplicas(holders: readonly Holder[], input: HoldersInput): number {

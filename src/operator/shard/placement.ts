@@ -87,7 +87,7 @@ const scoreOf = (shard: string, { node, weight, holds }: Candidate): number =>
   (-weight * (holds ? STAY : 1)) / Math.log(unit(shard, node));
 
 /** Size of the cache: enough for a thousand validators and some hundred shards. When it is full, it is cleared. */
-const MOST_KNOWN = 400_000;
+const MAX_KNOWN = 400_000;
 const known = new Map<string, Map<string, number>>();
 let count = 0;
 
@@ -97,7 +97,7 @@ function unit(shard: string, node: string): number {
   const present = ofShard?.get(node);
   if (present !== undefined) return present;
   const number = (hash('sha256', `${shard}\n${node}`, 'buffer').readUIntBE(0, 6) + 0.5) / 2 ** 48;
-  if (count >= MOST_KNOWN) {
+  if (count >= MAX_KNOWN) {
     known.clear();
     count = 0;
     ofShard = undefined;

@@ -21,7 +21,7 @@ import { INSTANCE } from '../labels.ts';
  */
 
 /** Size of the tables of shared values: enough for ten thousand validators. When one is full, it is cleared. */
-const MOST_SHARED = 200_000;
+const MAX_SHARED = 200_000;
 const texts = new Map<string, string>();
 const values = new Map<string, unknown>();
 
@@ -29,7 +29,7 @@ function text<T extends string | undefined>(value: T): T {
   if (value === undefined) return value;
   const present = texts.get(value);
   if (present !== undefined) return present as T;
-  if (texts.size >= MOST_SHARED) texts.clear();
+  if (texts.size >= MAX_SHARED) texts.clear();
   texts.set(value, value);
   return value;
 }
@@ -43,7 +43,7 @@ function shared<T>(value: T): T {
   const json = JSON.stringify(value);
   const present = values.get(json);
   if (present !== undefined) return present as T;
-  if (values.size >= MOST_SHARED) values.clear();
+  if (values.size >= MAX_SHARED) values.clear();
   values.set(json, value);
   return value;
 }

@@ -13,4 +13,4 @@ export const providerKey = {
 } as const;
 
 /** Most keys that one peer announces. Each is sent again to up to 20 peers every few minutes. */
-export const maxProvidedKeys = 64;
+export const MAX_PROVIDED_KEYS = 64;

@@ -4,20 +4,20 @@ import * as raw from 'multiformats/codecs/raw';
 import { sha256 } from 'multiformats/hashes/sha2';
 import type { Logger } from 'pino';
 import { shortErrorMessage } from '../../base/index.ts';
-import { providerValidityMs } from '../peers/libp2p-node.ts';
-import { maxProvidedKeys } from './provider-keys.ts';
+import { PROVIDER_VALIDITY_MS } from '../peers/libp2p-node.ts';
+import { MAX_PROVIDED_KEYS } from './provider-keys.ts';
 
 const second = 1000;
 
 /** How often records are announced again, so that they do not expire while the peer is up. */
-const provideAgainMs = providerValidityMs / 3;
+const PROVIDE_AGAIN_MS = PROVIDER_VALIDITY_MS / 3;
 
 /** Pause after a peer connected, in case more follow, before all keys are announced again. */
-const settleMs = 3 * second;
+const SETTLE_MS = 3 * second;
 
-const provideTimeoutMs = 30 * second;
+const PROVIDE_TIMEOUT_MS = 30 * second;
 
-export interface ProvidersInit {
+export interface ProvidersOptions {
   readonly network: string;
   readonly isMember: (peer: string) => boolean;
   readonly log: Logger;
@@ -31,7 +31,7 @@ export interface ProvidersInit {
  * withheld key expire.
  */
 export class Providers {
-  readonly #init: ProvidersInit;
+  readonly #options: ProvidersOptions;
   /** Announced keys, newest last. The controller is aborted when the key is withheld. */
   readonly #keys = new Map<string, AbortController>();
   #dht: KadDHT | undefined;
@@ -41,14 +41,14 @@ export class Providers {
   #round = 0;
   #stopped = new AbortController();
 
-  constructor(init: ProvidersInit) {
-    this.#init = init;
+  constructor(options: ProvidersOptions) {
+    this.#options = options;
   }
 
   start(dht: KadDHT): void {
     this.#dht = dht;
     this.#stopped = new AbortController();
-    this.#schedule(settleMs);
+    this.#schedule(SETTLE_MS);
   }
 
   stop(): void {
@@ -58,7 +58,7 @@ export class Providers {
   }
 
   peersChanged(): void {
-    if (this.#keys.size > 0) this.#schedule(settleMs);
+    if (this.#keys.size > 0) this.#schedule(SETTLE_MS);
   }
 
   /** Announce a key. When there are too many, the oldest is withheld. */
@@ -66,8 +66,8 @@ export class Providers {
     const announced = this.#keys.get(key) ?? new AbortController();
     this.#keys.delete(key);
     this.#keys.set(key, announced);
-    for (const oldest of [...this.#keys.keys()].slice(0, -(this.#init.maxKeys ?? maxProvidedKeys))) {
-      this.#init.log.debug({ key: oldest }, 'too many keys are announced, withholding the oldest');
+    for (const oldest of [...this.#keys.keys()].slice(0, -(this.#options.maxKeys ?? MAX_PROVIDED_KEYS))) {
+      this.#options.log.debug({ key: oldest }, 'too many keys are announced, withholding the oldest');
       await this.withhold(oldest);
     }
     await this.#announce(key);
@@ -87,13 +87,16 @@ export class Providers {
     const found = new Set<string>();
     const until = AbortSignal.any([signal, this.#stopped.signal]);
     try {
-      for await (const event of dht.findProviders(await cidOfKey(this.#init.network, key), { signal: until })) {
+      for await (const event of dht.findProviders(await cidOfKey(this.#options.network, key), { signal: until })) {
         if (event.name !== 'PROVIDER') continue;
-        for (const { id } of event.providers) if (this.#init.isMember(id.toString())) found.add(id.toString());
+        for (const { id } of event.providers) if (this.#options.isMember(id.toString())) found.add(id.toString());
       }
     } catch (error) {
       // The query may fail after some providers were found. They are returned.
-      this.#init.log.debug({ key, found: found.size, reason: shortErrorMessage(error) }, 'provider query ended early');
+      this.#options.log.debug(
+        { key, found: found.size, reason: shortErrorMessage(error) },
+        'provider query ended early',
+      );
     }
     return [...found];
   }
@@ -117,21 +120,21 @@ export class Providers {
       if (round !== this.#round) return;
     }
     // Unless a peer connected meanwhile and the next round is planned already.
-    if (this.#timer === undefined) this.#schedule(provideAgainMs);
+    if (this.#timer === undefined) this.#schedule(PROVIDE_AGAIN_MS);
   }
 
   async #announce(key: string): Promise<void> {
     const dht = this.#dht;
     const announced = this.#keys.get(key);
     if (dht === undefined || announced === undefined) return;
-    const signal = AbortSignal.any([AbortSignal.timeout(provideTimeoutMs), this.#stopped.signal, announced.signal]);
+    const signal = AbortSignal.any([AbortSignal.timeout(PROVIDE_TIMEOUT_MS), this.#stopped.signal, announced.signal]);
     try {
-      const cid = await cidOfKey(this.#init.network, key);
+      const cid = await cidOfKey(this.#options.network, key);
       signal.throwIfAborted();
       for await (const _ of dht.provide(cid, { signal }));
     } catch (error) {
       if (announced.signal.aborted) return;
-      this.#init.log.debug(
+      this.#options.log.debug(
         { key, reason: shortErrorMessage(error) },
         'could not announce a key in the DHT, trying again later',
       );
@@ -141,9 +144,9 @@ export class Providers {
   /** Remove the key from the own record store, from which libp2p would announce it again. */
   async #forget(key: string): Promise<void> {
     try {
-      await this.#dht?.cancelReprovide(await cidOfKey(this.#init.network, key));
+      await this.#dht?.cancelReprovide(await cidOfKey(this.#options.network, key));
     } catch (error) {
-      this.#init.log.debug({ key, reason: shortErrorMessage(error) }, 'could not remove an own provider record');
+      this.#options.log.debug({ key, reason: shortErrorMessage(error) }, 'could not remove an own provider record');
     }
   }
 }

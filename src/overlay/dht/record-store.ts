@@ -1,5 +1,5 @@
 import { MemoryDatastore } from 'datastore-core/memory';
-import { maxProvidedKeys } from './provider-keys.ts';
+import { MAX_PROVIDED_KEYS } from './provider-keys.ts';
 
 type Key = Parameters<MemoryDatastore['put']>[0];
 type Stored = ReturnType<MemoryDatastore['put']>;
@@ -13,7 +13,7 @@ const providers = '/dht/provider/';
 const values = '/dht/record/';
 
 /** Twice the length of a valid key, which has a sha2-256 in base32 and a peer id. */
-const maxKeyLength = 256;
+const MAX_KEY_LENGTH = 256;
 
 export interface RecordLimits {
   /** Records of one peer. More than it may announce, because withheld ones stay until they expire. */
@@ -22,7 +22,7 @@ export interface RecordLimits {
   readonly total: number;
 }
 
-const recordLimits: RecordLimits = { perPeer: 4 * maxProvidedKeys, total: 8192 };
+const recordLimits: RecordLimits = { perPeer: 4 * MAX_PROVIDED_KEYS, total: 8192 };
 
 /**
  * libp2p's data store, in memory: the address book, and provider records of other peers. The number of records is limited, for one peer and in
@@ -53,7 +53,7 @@ export class RecordStore extends MemoryDatastore {
     if (name.startsWith(values)) throw new Error('this peer stores provider records only, no values');
     if (!name.startsWith(providers)) return super.put(key, value, options);
     const { hash, peer } = partsOf(name);
-    if (name.length > maxKeyLength || peer === '') throw new Error('this is not a provider record');
+    if (name.length > MAX_KEY_LENGTH || peer === '') throw new Error('this is not a provider record');
     this.#forget(name);
     within(this.#byHash, hash).set(name, key);
     const own = within(this.#byPeer, peer);

@@ -4,7 +4,7 @@ import type { Logger } from 'pino';
 import { shortErrorMessage } from '../../base/index.ts';
 import { plain } from '../../codec/index.ts';
 import type { Member } from '../../membership/index.ts';
-import { maxGossipBytes } from '../limits.ts';
+import { MAX_GOSSIP_BYTES } from '../limits.ts';
 import type { Interaction, Spoken, Topic } from '../types.ts';
 import { decodeReport, type Report } from './messages.ts';
 import { ReportOrder } from './report-order.ts';
@@ -16,7 +16,7 @@ export function topicName(network: string, topic: Topic): string {
   return `/murmuration/${network}/${topic}/1`;
 }
 
-export interface GossipInit {
+export interface GossipOptions {
   readonly self: string;
   readonly network: string;
   /** The member with this peer id, if its membership has not ended. */
@@ -32,21 +32,21 @@ type Listener = (said: Spoken[Topic], from: string) => void;
  * less than 16 KiB, and, if it is a report, it can be decoded. A neighbour that passes on anything else loses score.
  */
 export class Gossip {
-  readonly #init: GossipInit;
+  readonly #options: GossipOptions;
   readonly #listeners = new Map<Topic, Set<Listener>>(topics.map((t) => [t, new Set()]));
   /** Reports that were decoded to validate them, so that they are not decoded again for subscribers. */
   readonly #decoded = new WeakMap<Message, Report>();
   readonly #order = new ReportOrder(() => performance.now());
   #pubsub: GossipSub | undefined;
 
-  constructor(init: GossipInit) {
-    this.#init = init;
+  constructor(options: GossipOptions) {
+    this.#options = options;
   }
 
   /** Call it before the node starts. */
   attach(pubsub: GossipSub): void {
     this.#pubsub = pubsub;
-    const byName = new Map(topics.map((t) => [topicName(this.#init.network, t), t]));
+    const byName = new Map(topics.map((t) => [topicName(this.#options.network, t), t]));
     for (const [name, topic] of byName) {
       pubsub.topicValidators.set(name, (relay, message) => this.#validate(topic, relay, message));
     }
@@ -62,7 +62,7 @@ export class Gossip {
 
   /** Subscribe to all topics. Call it after the node has started. */
   join(): void {
-    for (const topic of topics) this.#pubsub?.subscribe(topicName(this.#init.network, topic));
+    for (const topic of topics) this.#pubsub?.subscribe(topicName(this.#options.network, topic));
   }
 
   detach(): void {
@@ -70,13 +70,13 @@ export class Gossip {
   }
 
   async publish(topic: Topic, bytes: Uint8Array): Promise<void> {
-    if (bytes.byteLength >= maxGossipBytes) {
+    if (bytes.byteLength >= MAX_GOSSIP_BYTES) {
       throw new RangeError(
-        `a message on topic ${topic} has ${bytes.byteLength} bytes, it must have less than ${maxGossipBytes}`,
+        `a message on topic ${topic} has ${bytes.byteLength} bytes, it must have less than ${MAX_GOSSIP_BYTES}`,
       );
     }
     if (this.#pubsub === undefined) throw new Error(`cannot publish on ${topic}: the overlay is not started`);
-    await this.#pubsub.publish(topicName(this.#init.network, topic), bytes);
+    await this.#pubsub.publish(topicName(this.#options.network, topic), bytes);
   }
 
   subscribe<T extends Topic>(topic: T, f: (said: Spoken[T], from: string) => void): () => void {
@@ -85,13 +85,13 @@ export class Gossip {
   }
 
   #validate(topic: Topic, relay: PeerId, message: Message): TopicValidatorResult {
-    const { self, member, onInteraction, log } = this.#init;
+    const { self, member, onInteraction, log } = this.#options;
     if (message.type !== 'signed') return TopicValidatorResult.Reject;
     const from = message.from.toString();
     // The relay may have another charter, in which the signer is a member, so it is not blamed.
     const signer = member(from);
     if (from === self || signer === undefined || signer.role === 'user') return TopicValidatorResult.Ignore;
-    if (message.data.byteLength >= maxGossipBytes) {
+    if (message.data.byteLength >= MAX_GOSSIP_BYTES) {
       onInteraction(relay.toString(), 'oversize');
       return TopicValidatorResult.Reject;
     }
@@ -120,7 +120,10 @@ export class Gossip {
       try {
         f(said, from);
       } catch (error) {
-        this.#init.log.error({ topic, peer: from, reason: shortErrorMessage(error) }, 'a subscriber of a topic failed');
+        this.#options.log.error(
+          { topic, peer: from, reason: shortErrorMessage(error) },
+          'a subscriber of a topic failed',
+        );
       }
     }
   }

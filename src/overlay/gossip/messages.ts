@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { bytesUpTo, decodeChecked, encodeChecked } from '../../codec/index.ts';
 import { cidText, count, nameText, peerIdText, uidText } from '../../membership/index.ts';
-import { maxGossipBytes } from '../limits.ts';
+import { MAX_GOSSIP_BYTES } from '../limits.ts';
 
 /** The newest certified version of a model on one validator. */
 export interface CertifiedReport {
@@ -163,7 +163,7 @@ const report = z.object({
 });
 
 // One byte below the limit of gossip, so that every valid report can be published.
-const limit = { what: 'report', maxBytes: maxGossipBytes - 1 } as const;
+const limit = { what: 'report', maxBytes: MAX_GOSSIP_BYTES - 1 } as const;
 
 /** @throws MalformedError when a field is out of range, a list too long or the whole 16 KiB or more. */
 export function encodeReport(value: Report): Uint8Array {

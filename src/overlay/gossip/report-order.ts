@@ -2,9 +2,9 @@ import { dropOldest } from '../../base/index.ts';
 import type { Report } from './messages.ts';
 
 /** Most senders that are remembered: more than a charter can have members. */
-const MOST_SENDERS = 4_096;
+const MAX_SENDERS = 4_096;
 /** Most starts of a sender that are remembered. */
-const MOST_RUNS = 32;
+const MAX_RUNS = 32;
 /** A report without a number counts, whatever its date, when the last one was heard longer ago than this. ms */
 const OUTDATED_MS = 20_000;
 
@@ -30,13 +30,13 @@ export class ReportOrder {
       const last = this.#dates.get(from);
       const heardAt = this.#now();
       if (last !== undefined && date < last.date && heardAt - last.heardAt <= OUTDATED_MS) return false;
-      dropOldest(this.#dates.set(from, { date, heardAt }), MOST_SENDERS);
+      dropOldest(this.#dates.set(from, { date, heardAt }), MAX_SENDERS);
       return true;
     }
     const numbers = this.#numbers.get(from) ?? new Map<number, number>();
     if (sent.number <= (numbers.get(sent.run) ?? -1)) return false;
-    dropOldest(numbers.set(sent.run, sent.number), MOST_RUNS);
-    dropOldest(this.#numbers.set(from, numbers), MOST_SENDERS);
+    dropOldest(numbers.set(sent.run, sent.number), MAX_RUNS);
+    dropOldest(this.#numbers.set(from, numbers), MAX_SENDERS);
     return true;
   }
 }

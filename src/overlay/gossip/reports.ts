@@ -1,5 +1,5 @@
 import type { Member } from '../../membership/index.ts';
-import { maxGossipBytes } from '../limits.ts';
+import { MAX_GOSSIP_BYTES } from '../limits.ts';
 import { connectAllUpTo } from '../peers/choose-neighbours.ts';
 import type { ChannelEvents, ChannelOptions, Channels } from '../types.ts';
 import { decodeReport, type Report } from './messages.ts';
@@ -11,7 +11,7 @@ const second = 1000;
 
 /** Reports are small and sent every few seconds. One that cannot be sent soon is outdated. */
 export const reportChannel: ChannelOptions = {
-  maxFrameBytes: maxGossipBytes,
+  maxFrameBytes: MAX_GOSSIP_BYTES,
   frameTimeoutMs: 10 * second,
   maxFramesPerSecond: 32,
   maxBufferedBytes: 64 * kib,
@@ -20,7 +20,7 @@ export const reportChannel: ChannelOptions = {
 /** How often a report is also sent by gossip when some members have no line: every third in small networks, where that is rare, else every second. */
 const gossipEvery = { one: 3, most: 2 } as const;
 
-export interface ReportsInit {
+export interface ReportsOptions {
   readonly self: string;
   readonly channels: (events: ChannelEvents) => Channels;
   readonly gossip: (bytes: Uint8Array) => Promise<void>;
@@ -36,13 +36,13 @@ export interface ReportsInit {
  * that are not connected.
  */
 export class Reports {
-  readonly #init: ReportsInit;
+  readonly #options: ReportsOptions;
   readonly #channels: Channels;
   #published = 0;
 
-  constructor(init: ReportsInit) {
-    this.#init = init;
-    this.#channels = init.channels({
+  constructor(options: ReportsOptions) {
+    this.#options = options;
+    this.#channels = options.channels({
       onFrame: (peer, frame) => this.#onFrame(peer, frame),
       onDrain: () => undefined,
       onClosed: () => undefined,
@@ -51,11 +51,11 @@ export class Reports {
 
   /** Open lines to all peers. A peer that cannot be dialed does this to get their reports. */
   listen(): void {
-    for (const peer of this.#init.peers()) this.#channels.open(peer);
+    for (const peer of this.#options.peers()) this.#channels.open(peer);
   }
 
   async publish(bytes: Uint8Array): Promise<void> {
-    const { self, peers, members, gossip } = this.#init;
+    const { self, peers, members, gossip } = this.#options;
     for (const peer of peers()) this.#channels.send(peer, [bytes]);
     const others = members().filter(({ peerId, role }) => peerId !== self && role !== 'user');
     if (others.every(({ peerId }) => this.#channels.isOpen(peerId))) return;
@@ -65,7 +65,7 @@ export class Reports {
   }
 
   #onFrame(peer: string, frame: Uint8Array): void {
-    const { member, hear } = this.#init;
+    const { member, hear } = this.#options;
     const role = member(peer)?.role;
     if (role !== undefined && role !== 'user') hear(decodeReport(frame), peer);
   }

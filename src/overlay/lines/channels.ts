@@ -6,7 +6,7 @@ import { deadline } from '../requests/deadline.ts';
 import { FrameReader, FrameTooLargeError, lengthPrefix } from '../requests/frame-reader.ts';
 import type { ChannelEvents, ChannelOptions, Channels, Interaction } from '../types.ts';
 
-export interface ChannelsInit {
+export interface ChannelsOptions {
   readonly protocol: string;
   readonly options: ChannelOptions;
   readonly events: ChannelEvents;
@@ -19,19 +19,19 @@ export interface ChannelsInit {
 
 const second = 1000;
 /** Deadline for opening a line, connecting included. */
-const openTimeoutMs = 15 * second;
+const OPEN_TIMEOUT_MS = 15 * second;
 /** Lines of one peer: one that it opened, one that we opened, and one more while a lost line is replaced. */
-const maxLines = 3;
+const MAX_LINES = 3;
 /** The parts of a smaller frame are copied into one buffer, which costs less than several writes. */
 const smallBytes = 64 * 1024;
 
 /** The channels of one protocol, one for each peer. */
 export class ChannelSet implements Channels {
-  readonly #init: ChannelsInit;
+  readonly #init: ChannelsOptions;
   readonly #channels = new Map<string, Channel>();
 
-  constructor(init: ChannelsInit) {
-    this.#init = init;
+  constructor(options: ChannelsOptions) {
+    this.#init = options;
   }
 
   send(peer: string, parts: readonly Uint8Array[]): boolean {
@@ -84,16 +84,16 @@ interface Waiting {
  */
 class Channel {
   readonly #peer: string;
-  readonly #init: ChannelsInit;
+  readonly #init: ChannelsOptions;
   readonly #ended: () => void;
   readonly #lines: TLSSocket[] = [];
   /** Frames that wait for a line; undefined when no line is being opened. */
   #waiting: Waiting | undefined;
   #isClosed = false;
 
-  constructor(peer: string, init: ChannelsInit, ended: () => void) {
+  constructor(peer: string, options: ChannelsOptions, ended: () => void) {
     this.#peer = peer;
-    this.#init = init;
+    this.#init = options;
     this.#ended = ended;
   }
 
@@ -118,7 +118,7 @@ class Channel {
   add(line: TLSSocket): void {
     const { options, events, isMember, log } = this.#init;
     line.on('error', (error) => log.debug({ peer: this.#peer, reason: error.message }, 'connection error on a line'));
-    if (this.#isClosed || !isMember(this.#peer) || this.#lines.length >= maxLines) {
+    if (this.#isClosed || !isMember(this.#peer) || this.#lines.length >= MAX_LINES) {
       line.destroy();
       return;
     }
@@ -189,7 +189,7 @@ class Channel {
 
   async #open(): Promise<void> {
     const { protocol, open, log } = this.#init;
-    const limit = deadline(openTimeoutMs);
+    const limit = deadline(OPEN_TIMEOUT_MS);
     try {
       this.add(await open(this.#peer, limit.signal));
     } catch (error) {

@@ -9,9 +9,9 @@ const [request, reply] = [0, 1];
 /** Before each request and reply: which of the two it is, and the number of the request (32 bits, little-endian). */
 const headBytes = 5;
 /** Pause before another line is opened to a peer that had none. */
-const againMs = 60_000;
+const AGAIN_MS = 60_000;
 
-export interface LineRequestsInit {
+export interface LineRequestsOptions {
   readonly options: HandleOptions;
   readonly channels: (options: ChannelOptions, events: ChannelEvents) => Channels;
   readonly answers: Answers;
@@ -25,7 +25,7 @@ export interface LineRequestsInit {
  * take several milliseconds of CPU.
  */
 export class LineRequests {
-  readonly #init: LineRequestsInit;
+  readonly #options: LineRequestsOptions;
   readonly #channels: Channels;
   /** Requests without a reply yet, by peer and number. */
   readonly #asked = new Map<string, Map<number, PromiseWithResolvers<Uint8Array>>>();
@@ -37,8 +37,8 @@ export class LineRequests {
   readonly #full = new Map<string, PromiseWithResolvers<void>>();
   #last = 0;
 
-  constructor(init: LineRequestsInit) {
-    this.#init = init;
+  constructor(init: LineRequestsOptions) {
+    this.#options = init;
     const { maxRequestBytes, timeoutMs } = init.options;
     const options: ChannelOptions = {
       maxFrameBytes: headBytes + replyOverheadBytes + maxRequestBytes,
@@ -55,12 +55,12 @@ export class LineRequests {
 
   /** Sends requests over the line to a peer. Undefined when the request is too large or there is no line. Then one is opened for later requests. */
   way(peer: string, { byteLength }: Uint8Array): Way | undefined {
-    if (byteLength > this.#init.options.maxRequestBytes) return undefined;
+    if (byteLength > this.#options.options.maxRequestBytes) return undefined;
     if (this.#channels.isOpen(peer)) return (bytes, _most, signal) => this.#ask(peer, bytes, signal);
-    const now = this.#init.now();
+    const now = this.#options.now();
     for (const [other, until] of this.#tried) if (until < now) this.#tried.delete(other);
     if (!this.#tried.has(peer)) {
-      this.#tried.set(peer, now + againMs);
+      this.#tried.set(peer, now + AGAIN_MS);
       this.#channels.open(peer);
     }
     return undefined;
@@ -97,7 +97,7 @@ export class LineRequests {
   }
 
   async #answer(peer: string, number: number, body: Uint8Array): Promise<void> {
-    const { answers, handler } = this.#init;
+    const { answers, handler } = this.#options;
     const gone = this.#gone.get(peer) ?? new AbortController();
     this.#gone.set(peer, gone);
     const asked = {

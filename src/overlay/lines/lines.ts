@@ -9,7 +9,7 @@ import { listenHost } from '../../api/index.ts';
 import { shortErrorMessage, toError } from '../../base/index.ts';
 import { bytesUpTo, decodeChecked, encodeChecked } from '../../codec/index.ts';
 import { errorCode } from '../../disk/index.ts';
-import { lineTimeoutMs, maxLineMessageBytes } from '../limits.ts';
+import { LINE_TIMEOUT_MS, maxLineMessageBytes } from '../limits.ts';
 import { hostOf } from '../peers/membership.ts';
 import { Refusal } from '../requests/request-error.ts';
 
@@ -29,9 +29,9 @@ const ticket = z.object({
 const security = { minVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256' } as const;
 
 /** Unused tickets of one peer. */
-const maxTicketsPerPeer = 8;
+const MAX_TICKETS_PER_PEER = 8;
 /** Most open sockets: lines of members, and connections of strangers until their handshake fails. */
-const maxSockets = 4096;
+const MAX_SOCKETS = 4096;
 
 interface Ticket {
   readonly peer: string;
@@ -40,7 +40,7 @@ interface Ticket {
   readonly until: number;
 }
 
-export interface LinesInit {
+export interface LinesOptions {
   /** Sends a request of `lineProtocol` to a member. */
   readonly ask: (peer: string, request: Uint8Array, signal: AbortSignal) => Promise<Uint8Array>;
   /** Hosts at which a member can be dialed, the most likely first. */
@@ -64,15 +64,15 @@ export interface LinesInit {
  * Assumes: the caller closes a line when the peer disconnects or leaves the charter.
  */
 export class Lines {
-  readonly #init: LinesInit;
+  readonly #options: LinesOptions;
   readonly #tickets = new Map<string, Ticket>();
   readonly #used = new WeakMap<TLSSocket, Ticket>();
   /** Peers to which no line could be opened, so that it is logged once. */
   readonly #closed = new Set<string>();
   #server: Server | undefined;
 
-  constructor(init: LinesInit) {
-    this.#init = init;
+  constructor(options: LinesOptions) {
+    this.#options = options;
   }
 
   /**
@@ -86,13 +86,13 @@ export class Lines {
     const server = createServer({
       ...security,
       noDelay: true,
-      handshakeTimeout: lineTimeoutMs,
+      handshakeTimeout: LINE_TIMEOUT_MS,
       pskCallback: (socket, id) => this.#admit(socket, id),
     });
-    server.maxConnections = maxSockets;
+    server.maxConnections = MAX_SOCKETS;
     server.on('secureConnection', (line) => this.#arrived(line));
     server.on('tlsClientError', (error, socket) => {
-      this.#init.log.debug(
+      this.#options.log.debug(
         { from: socket.remoteAddress, reason: shortErrorMessage(error) },
         'handshake of a line failed',
       );
@@ -107,9 +107,11 @@ export class Lines {
       if (errorCode(error) !== 'EADDRINUSE') throw error;
       await listen(0);
       const { port: taken } = server.address() as AddressInfo;
-      this.#init.log.warn({ wanted, taken }, 'the port for lines is in use, using another one');
+      this.#options.log.warn({ wanted, taken }, 'the port for lines is in use, using another one');
     });
-    server.on('error', (error) => this.#init.log.warn({ reason: shortErrorMessage(error) }, 'could not accept a line'));
+    server.on('error', (error) =>
+      this.#options.log.warn({ reason: shortErrorMessage(error) }, 'could not accept a line'),
+    );
     this.#server = server;
   }
 
@@ -123,28 +125,28 @@ export class Lines {
   /** Answers `lineProtocol`. */
   async answer(request: Uint8Array, peer: string): Promise<Uint8Array> {
     const { protocol } = decodeChecked(request, question, { what: 'a line request', maxBytes: maxLineMessageBytes });
-    if (this.#server === undefined || !this.#init.isServed(protocol))
+    if (this.#server === undefined || !this.#options.isServed(protocol))
       throw new Refusal('not-here', 'this peer accepts no lines for the protocol');
-    const now = this.#init.now();
+    const now = this.#options.now();
     const own = [...this.#tickets].filter(([, { peer: of }]) => of === peer);
     for (const [id, { until }] of this.#tickets) if (until < now) this.#tickets.delete(id);
-    for (const [id] of own.slice(0, Math.max(0, own.length + 1 - maxTicketsPerPeer))) this.#tickets.delete(id);
+    for (const [id] of own.slice(0, Math.max(0, own.length + 1 - MAX_TICKETS_PER_PEER))) this.#tickets.delete(id);
     const id = randomBytes(16).toString('hex');
     const key = randomBytes(keyBytes);
-    this.#tickets.set(id, { peer, protocol, key, until: now + lineTimeoutMs });
+    this.#tickets.set(id, { peer, protocol, key, until: now + LINE_TIMEOUT_MS });
     const { port } = this.#server.address() as AddressInfo;
     return encodeChecked({ v: 1, port, id, key }, ticket, { what: 'a line ticket', maxBytes: maxLineMessageBytes });
   }
 
   /** Open a line to a connected member, for one protocol. @throws an Error with the reason */
   async open(peer: string, protocol: string, signal: AbortSignal): Promise<TLSSocket> {
-    const hosts = this.#init.hostsOf(peer);
+    const hosts = this.#options.hostsOf(peer);
     if (hosts.length === 0) throw new Error('the peer has no address for a line');
     const request = encodeChecked({ v: 1, protocol }, question, {
       what: 'a line request',
       maxBytes: maxLineMessageBytes,
     });
-    const reply = await this.#init.ask(peer, request, signal);
+    const reply = await this.#options.ask(peer, request, signal);
     const { port, id, key } = decodeChecked(reply, ticket, { what: 'a line ticket', maxBytes: maxLineMessageBytes });
     const failures: string[] = [];
     for (const host of hosts) {
@@ -158,7 +160,7 @@ export class Lines {
       }
     }
     const reason = `could not open a line to ${failures.join(', ')}; check that validators can reach each other on this port`;
-    if (!this.#closed.has(peer)) this.#init.log.warn({ peer, reason }, 'no line to a member, using libp2p instead');
+    if (!this.#closed.has(peer)) this.#options.log.warn({ peer, reason }, 'no line to a member, using libp2p instead');
     this.#closed.add(peer);
     throw new Error(reason);
   }
@@ -167,7 +169,7 @@ export class Lines {
   #admit(socket: TLSSocket, id: string): Buffer | null {
     const found = this.#tickets.get(id);
     this.#tickets.delete(id);
-    if (found === undefined || found.until < this.#init.now()) return null;
+    if (found === undefined || found.until < this.#options.now()) return null;
     this.#used.set(socket, found);
     return found.key;
   }
@@ -176,7 +178,7 @@ export class Lines {
     const found = this.#used.get(line);
     // From here on, the receiver of the line handles its errors.
     if (found === undefined) line.destroy();
-    else this.#init.onLine(found.protocol, found.peer, line);
+    else this.#options.onLine(found.protocol, found.peer, line);
   }
 }
 

@@ -6,19 +6,19 @@ import {
   encodeSignedCharter,
   type Head,
   InvalidCharterError,
-  maxCharterBytes,
+  MAX_CHARTER_BYTES,
   replaces,
 } from '../../membership/index.ts';
-import { charterTimeoutMs } from '../limits.ts';
+import { CHARTER_TIMEOUT_MS } from '../limits.ts';
 import { Refusal } from '../requests/request-error.ts';
 import type { RequestOptions } from '../types.ts';
 
 export const charterProtocol = '/murmuration/charter/1.0.0';
 
 /** Peers that are asked for a charter at a time. With several, one that stalls does not delay the removal of a member. */
-const maxPulls = 3;
+const MAX_PULLS = 3;
 
-export interface CharterSyncInit {
+export interface CharterSyncOptions {
   readonly charters: Pick<CharterKeeper, 'obeyed' | 'adopt'>;
   readonly request: (peer: string, protocol: string, bytes: Uint8Array, options: RequestOptions) => Promise<Uint8Array>;
   /** A peer sent a charter that is not valid. */
@@ -31,13 +31,13 @@ export interface CharterSyncInit {
  * failure that peer is asked again only when it says hello again.
  */
 export class CharterSync {
-  readonly #init: CharterSyncInit;
+  readonly #options: CharterSyncOptions;
   /** The charter that each connected peer obeys. */
   readonly #heads = new Map<string, Head>();
   readonly #pulling = new Set<string>();
 
-  constructor(init: CharterSyncInit) {
-    this.#init = init;
+  constructor(options: CharterSyncOptions) {
+    this.#options = options;
   }
 
   /** A peer said which charter it obeys. */
@@ -52,24 +52,24 @@ export class CharterSync {
 
   /** Answers {@link charterProtocol}. */
   async answer(): Promise<Uint8Array> {
-    const { obeyed } = this.#init.charters;
+    const { obeyed } = this.#options.charters;
     if (obeyed === undefined) throw new Refusal('not-here', 'this peer has no charter yet');
     return encodeSignedCharter(obeyed.signed);
   }
 
   #pullNewer(): void {
     for (const [peer, head] of this.#heads) {
-      if (this.#pulling.size >= maxPulls) return;
-      const isNewer = replaces(head, this.#init.charters.obeyed?.head);
+      if (this.#pulling.size >= MAX_PULLS) return;
+      const isNewer = replaces(head, this.#options.charters.obeyed?.head);
       if (isNewer && !this.#pulling.has(peer)) void this.#pull(peer, head);
     }
   }
 
   async #pull(peer: string, head: Head): Promise<void> {
-    const { charters, request, onInvalid, log } = this.#init;
+    const { charters, request, onInvalid, log } = this.#options;
     this.#pulling.add(peer);
     try {
-      const options = { timeoutMs: charterTimeoutMs, maxReplyBytes: maxCharterBytes };
+      const options = { timeoutMs: CHARTER_TIMEOUT_MS, maxReplyBytes: MAX_CHARTER_BYTES };
       const bytes = await request(peer, charterProtocol, new Uint8Array(), options);
       await charters.adopt(decodeSignedCharter(bytes));
     } catch (error) {

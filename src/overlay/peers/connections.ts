@@ -14,7 +14,7 @@ const checksPerGreeting = 6;
 /** The address book is written again every this many checks (15 minutes), because libp2p forgets an address after an hour. */
 const checksPerAddressBook = 180;
 
-export interface ConnectionsInit {
+export interface ConnectionsOptions {
   readonly self: string;
   readonly network: string;
   readonly membership: Membership;
@@ -36,7 +36,7 @@ export interface ConnectionsInit {
 
 /** Connects to members of the charter, and disconnects peers that are silent or no longer members. */
 export class Connections {
-  readonly #init: ConnectionsInit;
+  readonly #options: ConnectionsOptions;
   readonly #greeter: Greeter;
   readonly #dialer: MemberDialer;
   readonly #keeper: PeerKeeper;
@@ -44,25 +44,25 @@ export class Connections {
   #node: OverlayNode | undefined;
   #checks = 0;
 
-  constructor(init: ConnectionsInit) {
-    this.#init = init;
-    const { self, network, membership, head, onInteraction, log, clock, random } = init;
+  constructor(options: ConnectionsOptions) {
+    this.#options = options;
+    const { self, network, membership, head, onInteraction, log, clock, random } = options;
     this.#greeter = new Greeter({
       network,
       head,
       isMember: (peer) => membership.current(peer) !== undefined,
       heard: (peer, theirs) => {
         this.#liveness.heard(peer, theirs.seq);
-        init.heard(peer, theirs);
+        options.heard(peer, theirs);
       },
       changed: () => {
         this.#keeper.peersChanged();
-        init.changed();
+        options.changed();
       },
       lost: (peer) => {
         this.#liveness.forget(peer);
         this.#keeper.lost(peer);
-        init.lost(peer);
+        options.lost(peer);
       },
       onInteraction,
       log,
@@ -114,7 +114,7 @@ export class Connections {
 
   /** Members that are connected and have said hello. */
   peers(): readonly string[] {
-    return [...this.#greeter.peers()].filter((peer) => this.#init.membership.current(peer) !== undefined);
+    return [...this.#greeter.peers()].filter((peer) => this.#options.membership.current(peer) !== undefined);
   }
 
   /** A connection to a member, dialed if there is none. */
@@ -129,7 +129,7 @@ export class Connections {
 
   /** Hosts at which a member can be dialed: first the one that it is connected from or to, which needs no DNS, then the charter's. */
   hostsOf(peer: string): readonly string[] {
-    const named = this.#init.membership.addressesOf(peer);
+    const named = this.#options.membership.addressesOf(peer);
     if (named.length === 0) return [];
     const connected = this.#greeter.connectionTo(peer)?.remoteAddr ?? [];
     return [...new Set([connected, named].flat().flatMap((address) => hostOf(address) ?? []))];
@@ -162,10 +162,10 @@ export class Connections {
   check(): void {
     this.#checks += 1;
     const gone = this.cutOff();
-    if (gone.length > 0) this.#init.log.info({ peers: gone }, 'membership has expired, peers are disconnected');
+    if (gone.length > 0) this.#options.log.info({ peers: gone }, 'membership has expired, peers are disconnected');
     for (const peer of this.#liveness.silent()) this.#greeter.probe(peer);
     if (this.#checks % checksPerGreeting !== 0) return;
-    this.#greeter.announce(this.#liveness.withOtherCharter(this.#init.head()?.seq ?? 0));
+    this.#greeter.announce(this.#liveness.withOtherCharter(this.#options.head()?.seq ?? 0));
     this.#keeper.peersChanged();
     void this.#dialer.rememberAddresses({ again: this.#checks % checksPerAddressBook === 0 });
   }

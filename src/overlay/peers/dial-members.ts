@@ -8,7 +8,7 @@ import type { Greeter } from './greeter.ts';
 import type { OverlayNode } from './libp2p-node.ts';
 import { type Membership, peerOf } from './membership.ts';
 
-export interface MemberDialerInit {
+export interface MemberDialerOptions {
   readonly self: string;
   readonly membership: Membership;
   readonly greeter: Greeter;
@@ -19,17 +19,17 @@ export interface MemberDialerInit {
 
 /** Connects to members, and keeps their addresses in the address book of libp2p. */
 export class MemberDialer {
-  readonly #init: MemberDialerInit;
+  readonly #options: MemberDialerOptions;
   /** Addresses in the address book, by peer id. */
   readonly #remembered = new Map<string, string>();
 
-  constructor(init: MemberDialerInit) {
-    this.#init = init;
+  constructor(options: MemberDialerOptions) {
+    this.#options = options;
   }
 
   /** A greeted connection to a member, dialed if there is none. */
   async peer(peer: string, signal: AbortSignal): Promise<Connection> {
-    const { membership, greeter } = this.#init;
+    const { membership, greeter } = this.#options;
     const member = membership.current(peer);
     if (member === undefined) throw new Error('the peer is not a member of the charter');
     return greeter.connectionTo(peer) ?? (await this.member(member, signal));
@@ -37,7 +37,7 @@ export class MemberDialer {
 
   /** Dial a member at its addresses in the charter and wait for the hello. */
   async member(member: Member, signal?: AbortSignal): Promise<Connection> {
-    const { node, greeter } = this.#init;
+    const { node, greeter } = this.#options;
     if (member.addresses.length === 0) throw new Error('the peer is not connected and has no address in the charter');
     const targets = member.addresses.map((a) => withPeer(multiaddr(a), member.peerId));
     const connection = await node().dial(targets, signal === undefined ? {} : { signal });
@@ -47,7 +47,7 @@ export class MemberDialer {
 
   /** Dial an address that is not in the charter. The peer there must be a member. */
   async address(address: string): Promise<void> {
-    const { node, greeter, membership } = this.#init;
+    const { node, greeter, membership } = this.#options;
     const target = multiaddr(address);
     const known = peerOf(target);
     if (known !== undefined && greeter.connectionTo(known) !== undefined) return;
@@ -59,7 +59,7 @@ export class MemberDialer {
    * @param again all of it, before libp2p forgets it for its age
    */
   async rememberAddresses({ again = false }: { readonly again?: boolean } = {}): Promise<void> {
-    const { self, node, membership, log } = this.#init;
+    const { self, node, membership, log } = this.#options;
     if (again) this.#remembered.clear();
     const members = membership.all();
     for (const { peerId, addresses } of members) {

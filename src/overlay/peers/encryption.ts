@@ -9,7 +9,7 @@ const tagBytes = 16;
 /** For fewer bytes, the WebAssembly cipher of libp2p is faster than a call of OpenSSL. */
 const smallBytes = 700;
 /** Most bytes that are collected for one write to the socket. */
-const maxGatheredBytes = 256 * 1024;
+const MAX_GATHERED_BYTES = 256 * 1024;
 
 type NoiseFactory = ReturnType<typeof noise>;
 
@@ -87,7 +87,7 @@ function gathering<T extends MessageStream>(stream: T): T {
     if (stream.status !== 'open') return send(data);
     if (gathered.byteLength === 0) queueMicrotask(flush);
     gathered.append(data);
-    if (gathered.byteLength >= maxGatheredBytes) flush();
+    if (gathered.byteLength >= MAX_GATHERED_BYTES) flush();
     return hasRoom;
   };
   stream.close = (options) => {

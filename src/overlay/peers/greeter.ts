@@ -2,7 +2,7 @@ import type { Connection } from '@libp2p/interface';
 import type { Logger } from 'pino';
 import { shortErrorMessage, toError } from '../../base/index.ts';
 import { type Head, replaces } from '../../membership/index.ts';
-import { clockSkewWarningMs, helloTimeoutMs, maxHelloBytes } from '../limits.ts';
+import { CLOCK_SKEW_WARNING_MS, HELLO_TIMEOUT_MS, MAX_HELLO_BYTES } from '../limits.ts';
 import { ask, byStream } from '../requests/ask.ts';
 import { Refusal, RequestError } from '../requests/request-error.ts';
 import type { Interaction } from '../types.ts';
@@ -11,12 +11,12 @@ import { decodeHello, encodeHello, type Hello, mismatch, wireVersions } from './
 export const helloProtocol = '/murmuration/hello/1.0.0';
 
 /** Both sides may dial at the same time, and a restarted peer may connect before its old connections are closed. */
-const maxConnectionsPerPeer = 4;
+const MAX_CONNECTIONS_PER_PEER = 4;
 
 /** Time for a refused peer to read the reason before its connection is closed. */
-const farewellMs = 1000;
+const FAREWELL_MS = 1000;
 
-export interface GreeterInit {
+export interface GreeterOptions {
   readonly network: string;
   /** The charter in force here; undefined when there is none yet. */
   readonly head: () => Head | undefined;
@@ -47,13 +47,13 @@ interface Greeting {
 
 /** Sends and answers hellos: on every new connection, and again to all peers when the charter has changed. */
 export class Greeter {
-  readonly #init: GreeterInit;
+  readonly #options: GreeterOptions;
   readonly #greetings = new Map<Connection, Greeting>();
   /** Connections that are being checked by a hello. */
   readonly #probed = new Set<Connection>();
 
-  constructor(init: GreeterInit) {
-    this.#init = init;
+  constructor(options: GreeterOptions) {
+    this.#options = options;
   }
 
   /** Peers with at least one greeted connection. */
@@ -70,16 +70,16 @@ export class Greeter {
     const greeting: Greeting = {
       state: 'new',
       greeted: Promise.withResolvers<void>(),
-      timer: setTimeout(() => connection.abort(new Error('the peer sent no hello in time')), helloTimeoutMs),
+      timer: setTimeout(() => connection.abort(new Error('the peer sent no hello in time')), HELLO_TIMEOUT_MS),
     };
     greeting.greeted.promise.catch(() => undefined);
     this.#greetings.set(connection, greeting);
     const [oldest, ...others] = [...this.#greetings.keys()].filter((c) => c.remotePeer.equals(connection.remotePeer));
-    if (others.length >= maxConnectionsPerPeer) oldest?.abort(new Error('too many connections of one peer'));
+    if (others.length >= MAX_CONNECTIONS_PER_PEER) oldest?.abort(new Error('too many connections of one peer'));
     if (connection.direction === 'outbound') {
       this.#sayHello(connection).catch((error: unknown) => {
         const peer = connection.remotePeer.toString();
-        this.#init.log.debug({ peer, reason: shortErrorMessage(error) }, 'hello failed, closing the connection');
+        this.#options.log.debug({ peer, reason: shortErrorMessage(error) }, 'hello failed, closing the connection');
         greeting.greeted.reject(error);
         connection.abort(toError(error));
       });
@@ -94,11 +94,11 @@ export class Greeter {
     greeting.greeted.reject(new Error('the peer closed the connection; check that this peer is in its charter'));
     const peer = connection.remotePeer.toString();
     const others = [...this.#greetings.keys()].filter((c) => c.remotePeer.toString() === peer);
-    if (others.length === 0) this.#init.lost(peer);
+    if (others.length === 0) this.#options.lost(peer);
     if (greeting.state !== 'greeted') return;
     // Gossip uses one connection to each peer, and does not change to another one. So the peer has to connect again.
     for (const other of others) other.abort(new Error('another connection of this peer was closed'));
-    this.#init.changed();
+    this.#options.changed();
   }
 
   /** Resolves when the connection is greeted, and rejects when it is closed before. */
@@ -114,7 +114,7 @@ export class Greeter {
       const connection = this.connectionTo(peer);
       if (connection === undefined) continue;
       this.#sayHello(connection).catch((error: unknown) => {
-        this.#init.log.debug({ peer, reason: shortErrorMessage(error) }, 'could not announce the charter to a peer');
+        this.#options.log.debug({ peer, reason: shortErrorMessage(error) }, 'could not announce the charter to a peer');
       });
     }
   }
@@ -133,7 +133,7 @@ export class Greeter {
       (error: unknown) => {
         this.#probed.delete(connection);
         if (error instanceof RequestError && error.kind === 'refused') return;
-        this.#init.log.info(
+        this.#options.log.info(
           { peer, reason: shortErrorMessage(error) },
           'a peer does not answer, closing the connection',
         );
@@ -144,7 +144,7 @@ export class Greeter {
 
   /** Close all connections of peers that are no longer members, at once. Returns the peers. */
   cutOff(): readonly string[] {
-    const gone = [...this.#greetings.keys()].filter((c) => !this.#init.isMember(c.remotePeer.toString()));
+    const gone = [...this.#greetings.keys()].filter((c) => !this.#options.isMember(c.remotePeer.toString()));
     for (const connection of gone) connection.abort(new Error('the peer is no longer a member of the charter'));
     return [...new Set(gone.map((c) => c.remotePeer.toString()))];
   }
@@ -157,7 +157,7 @@ export class Greeter {
     try {
       theirs = decodeHello(request);
     } catch (error) {
-      this.#init.onInteraction(peer, 'malformed');
+      this.#options.onInteraction(peer, 'malformed');
       this.#closeSoon(connection);
       throw new Refusal('malformed', shortErrorMessage(error));
     }
@@ -171,14 +171,14 @@ export class Greeter {
   }
 
   async #sayHello(connection: Connection): Promise<void> {
-    const { head, onInteraction } = this.#init;
+    const { head, onInteraction } = this.#options;
     const peer = connection.remotePeer.toString();
     const mine = this.#hello();
     const reply = await ask({
       peer,
       protocol: helloProtocol,
       bytes: encodeHello(mine),
-      options: { timeoutMs: helloTimeoutMs, maxReplyBytes: maxHelloBytes },
+      options: { timeoutMs: HELLO_TIMEOUT_MS, maxReplyBytes: MAX_HELLO_BYTES },
       way: byStream(helloProtocol, async () => connection),
       onInteraction: (event) => onInteraction(peer, event),
     });
@@ -192,7 +192,7 @@ export class Greeter {
   }
 
   #greeted(connection: Connection, theirs: Hello): void {
-    const { heard, changed, clock, log } = this.#init;
+    const { heard, changed, clock, log } = this.#options;
     const greeting = this.#greetings.get(connection);
     if (greeting === undefined) return;
     const peer = connection.remotePeer.toString();
@@ -201,7 +201,7 @@ export class Greeter {
       clearTimeout(greeting.timer);
       greeting.greeted.resolve();
       const skewMs = theirs.clock - clock();
-      if (Math.abs(skewMs) > clockSkewWarningMs)
+      if (Math.abs(skewMs) > CLOCK_SKEW_WARNING_MS)
         log.warn({ peer, skewMs }, "a peer's clock differs from ours, check NTP on both machines");
       changed();
       // After a failover, the operator connects from another pod, and the pod of before may be cut off.
@@ -212,11 +212,11 @@ export class Greeter {
   }
 
   #closeSoon(connection: Connection): void {
-    setTimeout(() => connection.abort(new Error('the hello was refused')), farewellMs).unref();
+    setTimeout(() => connection.abort(new Error('the hello was refused')), FAREWELL_MS).unref();
   }
 
   #hello(): Hello {
-    const { network, head, clock } = this.#init;
+    const { network, head, clock } = this.#options;
     const mine = head();
     // Without a charter there are no members to greet.
     if (mine === undefined) throw new Error('this peer has no charter yet');

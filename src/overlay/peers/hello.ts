@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { decodeChecked, encodeChecked } from '../../codec/index.ts';
 import { cidText, count } from '../../membership/index.ts';
-import { maxHelloBytes } from '../limits.ts';
+import { MAX_HELLO_BYTES } from '../limits.ts';
 
 /** The first message on a connection, and its reply. Sent again when the charter has changed. */
 export interface Hello {
@@ -27,7 +27,7 @@ const shape = z.object({
   charter: cidText,
   clock: count,
 });
-const limit = { what: 'hello', maxBytes: maxHelloBytes } as const;
+const limit = { what: 'hello', maxBytes: MAX_HELLO_BYTES } as const;
 
 export function encodeHello(hello: Hello): Uint8Array {
   return encodeChecked(hello, shape, limit);

@@ -20,11 +20,11 @@ const mib = 1024 * 1024;
 const kadProtocol = '/murmuration/kad/1.0.0';
 
 /** How long provider records are valid. Short, because peers come and go with their pods. */
-export const providerValidityMs = 15 * minute;
+export const PROVIDER_VALIDITY_MS = 15 * minute;
 
 export type OverlayNode = Libp2p<{ identify: Identify; ping: Ping; pubsub: GossipSub; dht: KadDHT }>;
 
-export interface NodeInit {
+export interface NodeOptions {
   readonly privateKey: PrivateKey;
   readonly listen: readonly string[];
   readonly gater: ConnectionGater;
@@ -36,18 +36,18 @@ export interface NodeInit {
 }
 
 /** Creates the libp2p node. Each setting that differs from the default has its reason beside it. */
-export async function createNode(init: NodeInit): Promise<OverlayNode> {
-  const { metrics } = init;
+export async function createNode(options: NodeOptions): Promise<OverlayNode> {
+  const { metrics } = options;
   return createLibp2p({
     start: false,
-    privateKey: init.privateKey,
+    privateKey: options.privateKey,
     datastore: new RecordStore(),
     nodeInfo: { name: 'murmuration', userAgent: 'murmuration' },
-    addresses: { listen: [...everyFamily(init.listen)] },
+    addresses: { listen: [...everyFamily(options.listen)] },
     transports: [tcp()],
     connectionEncrypters: [encryption()],
     streamMuxers: [yamux()],
-    connectionGater: init.gater,
+    connectionGater: options.gater,
     connectionManager: {
       // The default of 5 per second and IP is too low for fleets behind one address (hostNetwork, SNAT, tests).
       inboundConnectionThreshold: 64,
@@ -69,7 +69,7 @@ export async function createNode(init: NodeInit): Promise<OverlayNode> {
       ping: ping(),
       pubsub: gossipsub({
         globalSignaturePolicy: StrictSign,
-        allowedTopics: [...init.topics],
+        allowedTopics: [...options.topics],
         allowPublishToZeroTopicPeers: true,
         // Enough for several messages of 16 KiB. The default is 4 MiB.
         maxInboundDataLength: mib,
@@ -84,11 +84,11 @@ export async function createNode(init: NodeInit): Promise<OverlayNode> {
         Dhi: 4,
         Dout: 1,
         Dscore: 2,
-        ...(init.listen.length === 0 ? listener : {}),
+        ...(options.listen.length === 0 ? listener : {}),
         scoreParams: {
           // Validators may share an IP address. By default, more than 10 of them would be removed from the mesh.
           IPColocationFactorWeight: 0,
-          topics: Object.fromEntries(init.topics.map((topic) => [topic, topicScore])),
+          topics: Object.fromEntries(options.topics.map((topic) => [topic, topicScore])),
         },
       }),
       dht: kadDHT({
@@ -96,9 +96,9 @@ export async function createNode(init: NodeInit): Promise<OverlayNode> {
         // Pods have no public addresses, and by default a peer becomes a server only when it has one.
         clientMode: false,
         // The gater removes addresses that peers announce, and the DHT ignores peers without addresses.
-        peerInfoMapper: (info) => ({ ...info, multiaddrs: init.addressesOf(info.id.toString()) }),
+        peerInfoMapper: (info) => ({ ...info, multiaddrs: options.addressesOf(info.id.toString()) }),
         allowQueryWithZeroPeers: true,
-        reprovide: { validity: providerValidityMs, threshold: providerValidityMs / 3, interval: minute },
+        reprovide: { validity: PROVIDER_VALIDITY_MS, threshold: PROVIDER_VALIDITY_MS / 3, interval: minute },
       }),
     },
     ...(metrics === undefined

@@ -1,5 +1,5 @@
 /** Validators send a report every two seconds, but may be late while they train on few cores. */
-const silenceMs = 15_000;
+const SILENCE_MS = 15_000;
 
 /** Keeps track of when each connected peer last sent something, and of the charter that it obeys. */
 export class Liveness {
@@ -22,7 +22,7 @@ export class Liveness {
 
   /** Peers that have sent nothing for 15 seconds. */
   silent(): readonly string[] {
-    const since = this.#now() - silenceMs;
+    const since = this.#now() - SILENCE_MS;
     return [...this.#heard].flatMap(([peer, { at }]) => (at < since ? [peer] : []));
   }
 

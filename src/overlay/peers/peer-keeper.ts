@@ -1,9 +1,9 @@
 import type { Logger } from 'pino';
 import { shortErrorMessage } from '../../base/index.ts';
 import type { Member } from '../../membership/index.ts';
-import { backoffMs, type DialState, planDials, rankNeighbours, secondDialerDelayMs } from './choose-neighbours.ts';
+import { backoffMs, type DialState, planDials, rankNeighbours, SECOND_DIALER_DELAY_MS } from './choose-neighbours.ts';
 
-export interface PeerKeeperInit {
+export interface PeerKeeperOptions {
   readonly self: string;
   /** Members whose membership has not ended. */
   readonly members: () => readonly Member[];
@@ -25,7 +25,7 @@ const failuresToReport = 5;
  * a pause between rounds of dials.
  */
 const failuresToPause = 32;
-const pauseMs = 5000;
+const PAUSE_MS = 5000;
 
 /**
  * Keeps this peer connected to its neighbours: dials them again and again, with back-off. Host names are resolved at every dial, because a pod
@@ -35,7 +35,7 @@ const pauseMs = 5000;
  * Caveat: a dial has succeeded only after the hello. A peer that is refused sees an open connection for a moment.
  */
 export class PeerKeeper {
-  readonly #init: PeerKeeperInit;
+  readonly #options: PeerKeeperOptions;
   readonly #states = new Map<string, DialState & { readonly failures: number }>();
   /** The last ranking and its input. Hashing thousands of members each time would take a whole core. */
   #ranking: { readonly others: readonly Member[]; readonly ranked: readonly Member[] } = { others: [], ranked: [] };
@@ -45,8 +45,8 @@ export class PeerKeeper {
   #timer: NodeJS.Timeout | undefined;
   #running = false;
 
-  constructor(init: PeerKeeperInit) {
-    this.#init = init;
+  constructor(options: PeerKeeperOptions) {
+    this.#options = options;
   }
 
   start(): void {
@@ -68,8 +68,8 @@ export class PeerKeeper {
     this.#pausedUntil = 0;
     for (const [peer, state] of this.#states) if (!state.dialing) this.#states.delete(peer);
     const waits = this.#dialsSecond();
-    const notBefore = this.#init.now() + secondDialerDelayMs;
-    for (const { peerId } of this.#init.members()) {
+    const notBefore = this.#options.now() + SECOND_DIALER_DELAY_MS;
+    for (const { peerId } of this.#options.members()) {
       if (!this.#states.has(peerId) && waits(peerId))
         this.#states.set(peerId, { notBefore, dialing: false, failures: 0 });
     }
@@ -84,15 +84,15 @@ export class PeerKeeper {
   /** The last connection to a peer is closed. */
   lost(peer: string): void {
     if (this.#states.get(peer)?.dialing) return;
-    const { now, random } = this.#init;
-    const extra = this.#dialsSecond()(peer) ? secondDialerDelayMs : 0;
+    const { now, random } = this.#options;
+    const extra = this.#dialsSecond()(peer) ? SECOND_DIALER_DELAY_MS : 0;
     this.#states.set(peer, { notBefore: now() + extra + backoffMs(0, random), dialing: false, failures: 0 });
     this.#look();
   }
 
   /** Of two peers that can dial each other, the one with the greater peer id waits. A peer that cannot be dialed never waits. */
   #dialsSecond(): (peer: string) => boolean {
-    const { self, members } = this.#init;
+    const { self, members } = this.#options;
     const canBeDialed = members().some((m) => m.peerId === self && m.addresses.length > 0);
     return (peer) => canBeDialed && self > peer;
   }
@@ -100,12 +100,12 @@ export class PeerKeeper {
   #look(): void {
     if (!this.#running) return;
     clearTimeout(this.#timer);
-    const { self, members, connected } = this.#init;
+    const { self, members, connected } = this.#options;
     const all = members();
     // All members would refuse this peer if it is not one itself.
     if (!all.some((m) => m.peerId === self)) return;
     const others = all.filter((m) => m.peerId !== self);
-    const now = this.#init.now();
+    const now = this.#options.now();
     if (now < this.#pausedUntil) {
       this.#timer = setTimeout(() => this.#look(), Math.max(10, this.#pausedUntil - now));
       return;
@@ -120,12 +120,12 @@ export class PeerKeeper {
   #rank(others: readonly Member[]): readonly Member[] {
     const last = this.#ranking;
     const isSame = last.others.length === others.length && others.every((member, at) => member === last.others[at]);
-    if (!isSame) this.#ranking = { others, ranked: rankNeighbours(this.#init.self, others) };
+    if (!isSame) this.#ranking = { others, ranked: rankNeighbours(this.#options.self, others) };
     return this.#ranking.ranked;
   }
 
   async #dial(member: Member): Promise<void> {
-    const { dial, log, now, random } = this.#init;
+    const { dial, log, now, random } = this.#options;
     const failures = this.#states.get(member.peerId)?.failures ?? 0;
     this.#states.set(member.peerId, { notBefore: 0, dialing: true, failures });
     try {
@@ -134,7 +134,7 @@ export class PeerKeeper {
       this.#states.set(member.peerId, { notBefore: now() + backoffMs(0, random), dialing: false, failures: 0 });
     } catch (error) {
       this.#failedInARow += 1;
-      if (this.#failedInARow >= failuresToPause) this.#pausedUntil = now() + pauseMs;
+      if (this.#failedInARow >= failuresToPause) this.#pausedUntil = now() + PAUSE_MS;
       const wait = backoffMs(failures, random);
       const about = {
         peer: member.peerId,

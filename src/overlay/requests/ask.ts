@@ -4,7 +4,7 @@ import type { Interaction, RequestOptions } from '../types.ts';
 import { deadline } from './deadline.ts';
 import { readFrame, writeFrame } from './frame.ts';
 import { FrameTooLargeError } from './frame-reader.ts';
-import { decodeReply, maxRefusalBytes, type Reply, replyOverheadBytes } from './reply.ts';
+import { decodeReply, MAX_REFUSAL_BYTES, type Reply, replyOverheadBytes } from './reply.ts';
 import { RequestError } from './request-error.ts';
 
 /** Sends a request to a peer and returns the frame of the reply. @throws FrameTooLargeError, or the reason why there is no reply */
@@ -61,7 +61,7 @@ async function exchange(question: Question, signal: AbortSignal): Promise<Reply>
   const { peer, protocol, bytes, options, way, onInteraction } = question;
   let frame: Uint8Array;
   try {
-    frame = await way(bytes, replyOverheadBytes + Math.max(options.maxReplyBytes, maxRefusalBytes), signal);
+    frame = await way(bytes, replyOverheadBytes + Math.max(options.maxReplyBytes, MAX_REFUSAL_BYTES), signal);
   } catch (error) {
     if (!(error instanceof FrameTooLargeError)) throw error;
     onInteraction('oversize');

@@ -10,7 +10,7 @@ export class FrameTooLargeError extends Error {
 }
 
 /** Four bytes hold 28 bits of a length, which is above all limits. */
-const maxLengthBytes = 4;
+const MAX_LENGTH_BYTES = 4;
 
 /** The length of a frame, encoded as an unsigned varint. */
 export function lengthPrefix(length: number): Uint8Array {
@@ -48,7 +48,7 @@ export class FrameReader {
         const byte = piece[at++] as number;
         this.#length |= (byte & 0x7f) << (7 * this.#lengthBytes);
         this.#lengthBytes += 1;
-        if (byte >= 0x80 && this.#lengthBytes < maxLengthBytes) continue;
+        if (byte >= 0x80 && this.#lengthBytes < MAX_LENGTH_BYTES) continue;
         if (byte >= 0x80 || this.#length > this.#maxBytes) throw new FrameTooLargeError(this.#maxBytes);
         const length = this.#length;
         this.#length = 0;
@@ -80,7 +80,7 @@ export function bodyOf(
   maxBytes: number,
 ): { readonly from: number; readonly to: number } | undefined {
   let length = 0;
-  for (let i = 0; i < maxLengthBytes; i++) {
+  for (let i = 0; i < MAX_LENGTH_BYTES; i++) {
     if (i >= bytes.byteLength) return undefined;
     const byte = bytes.get(i);
     length |= (byte & 0x7f) << (7 * i);

@@ -6,9 +6,9 @@ import type { HandleOptions, Interaction } from '../types.ts';
 import { Answers, answerStreams, maxStreams } from './answer.ts';
 
 /** Open requests of one protocol that we may have to one peer. */
-const maxRequestsPerPeer = 256;
+const MAX_REQUESTS_PER_PEER = 256;
 
-export interface ProtocolsInit {
+export interface ProtocolsOptions {
   readonly isMember: (peer: string) => boolean;
   readonly onInteraction: (peer: string, event: Interaction) => void;
   readonly log: Logger;
@@ -24,22 +24,22 @@ interface Served {
 
 /** The protocols that this peer answers. They are registered again when the node is restarted. */
 export class Protocols {
-  readonly #init: ProtocolsInit;
+  readonly #options: ProtocolsOptions;
   readonly #served = new Map<string, Served>();
   #node: OverlayNode | undefined;
 
-  constructor(init: ProtocolsInit) {
-    this.#init = init;
+  constructor(options: ProtocolsOptions) {
+    this.#options = options;
   }
 
   /** @returns the object that answers requests, for those that do not come over libp2p streams */
   add(protocol: string, options: HandleOptions, answer: Answer): Answers {
     if (this.#served.has(protocol)) throw new Error(`${protocol} is already served`);
-    const served = { options, answer, answers: new Answers({ ...this.#init, protocol, options }) };
+    const served = { options, answer, answers: new Answers({ ...this.#options, protocol, options }) };
     this.#served.set(protocol, served);
     if (this.#node !== undefined) {
       this.#register(this.#node, protocol, served).catch((error: unknown) => {
-        this.#init.log.error({ protocol, reason: shortErrorMessage(error) }, 'could not register a protocol');
+        this.#options.log.error({ protocol, reason: shortErrorMessage(error) }, 'could not register a protocol');
       });
     }
     return served.answers;
@@ -58,7 +58,7 @@ export class Protocols {
   async #register(node: OverlayNode, protocol: string, { options, answer, answers }: Served): Promise<void> {
     await node.handle(protocol, answerStreams(answers, options, answer), {
       maxInboundStreams: maxStreams(options),
-      maxOutboundStreams: maxRequestsPerPeer,
+      maxOutboundStreams: MAX_REQUESTS_PER_PEER,
     });
   }
 }

@@ -14,14 +14,14 @@ export type Reply =
 export const replyOverheadBytes = 1;
 
 /** Size of a refusal, which is allowed even if the caller expects a smaller reply. */
-export const maxRefusalBytes = 1024;
+export const MAX_REFUSAL_BYTES = 1024;
 
 const okByte = 0;
 const refusedByte = 1;
 const failedByte = 2;
 
 const reason = z.object({ code: z.string().max(64), message: z.string().max(300) });
-const limit = { what: 'refusal', maxBytes: maxRefusalBytes } as const;
+const limit = { what: 'refusal', maxBytes: MAX_REFUSAL_BYTES } as const;
 
 export function encodeReply(reply: Reply): Uint8Array {
   switch (reply.kind) {

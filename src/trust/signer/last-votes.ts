@@ -4,8 +4,8 @@ import { oneAtATime } from '../../base/index.ts';
 import { errorCode } from '../../disk/index.ts';
 
 /** Kubernetes keeps 4096 bytes of what a container leaves behind. Of more models, those voted on last are named. */
-const MOST_MODELS = 50;
-const MOST_BYTES = 4096;
+const MAX_MODELS = 50;
+const MAX_BYTES = 4096;
 
 const schema = z.strictObject({
   v: z.literal(1),
@@ -35,7 +35,7 @@ export class LastVotes {
       const last = Math.max(height, this.#votes.get(model) ?? 0);
       this.#votes.delete(model);
       this.#votes.set(model, last);
-      const votes = Object.fromEntries([...this.#votes].slice(-MOST_MODELS));
+      const votes = Object.fromEntries([...this.#votes].slice(-MAX_MODELS));
       await overwrite(this.#file, JSON.stringify({ v: 1, votes } satisfies z.infer<typeof schema>));
     });
   }
@@ -60,7 +60,7 @@ async function overwrite(path: string, text: string): Promise<void> {
 
 /** Reads what a signer has left behind. @returns the last heights by uid of the model; undefined if it is nothing of that kind */
 export function readLastVotes(text: string): ReadonlyMap<string, number> | undefined {
-  if (text.length > MOST_BYTES) return undefined;
+  if (text.length > MAX_BYTES) return undefined;
   try {
     const read = schema.safeParse(JSON.parse(text));
     return read.success ? new Map(Object.entries(read.data.votes)) : undefined;

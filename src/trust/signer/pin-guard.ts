@@ -14,7 +14,7 @@ const REFUSALS: ReadonlyMap<number, string> = new Map([
 ]);
 
 /** A new pod cannot tell whether the Secret has changed. It tries the PIN unless this many logins in a row have failed. */
-const MOST_FAILURES = 3;
+const MAX_FAILURES = 3;
 
 const recordSchema = z.object({
   /** Logins in a row that the device refused, or whose result is unknown. */
@@ -56,7 +56,7 @@ export class PinGuard {
   async check(): Promise<void> {
     const { failures, refused } = await this.#load();
     if (refused?.stamp === this.#stamp) throw refusal(refused.code);
-    if (failures < MOST_FAILURES) return;
+    if (failures < MAX_FAILURES) return;
     const last = REFUSALS.get(refused?.code ?? 0) ?? 'the signer ended during the login; check the device and the PIN';
     throw new RemoteSignerError(
       `${failures} logins to the PKCS #11 token have failed in a row, so the signer tries again only when the Secret of the stake key ` +
@@ -118,7 +118,7 @@ async function readRecord(source: PinSource): Promise<LoginRecord> {
   try {
     return recordSchema.parse(JSON.parse(Buffer.from(bytes).toString('utf8')));
   } catch {
-    return { failures: MOST_FAILURES - 1 }; // a damaged record allows one more attempt, which replaces it
+    return { failures: MAX_FAILURES - 1 }; // a damaged record allows one more attempt, which replaces it
   }
 }
 

@@ -58,7 +58,7 @@ export function readStamp(owner: string): Stamp | undefined {
 }
 
 /** A signer that starts later than this after the last one has stopped does not continue its record. ms */
-const LONGEST_STOP = 10 * 60_000;
+const MAX_STOP = 10 * 60_000;
 /** Clocks of two machines may differ by this. ms */
 const CLOCK_DIFFERENCE = 60_000;
 
@@ -67,7 +67,7 @@ const CLOCK_DIFFERENCE = 60_000;
  * signer, or with a stop that was long ago, so later votes may be missing in it.
  */
 export const canContinue = (last: Stamp | undefined, now: number): last is Stamp =>
-  last?.stopped === true && now - last.at <= LONGEST_STOP && now - last.at >= -CLOCK_DIFFERENCE;
+  last?.stopped === true && now - last.at <= MAX_STOP && now - last.at >= -CLOCK_DIFFERENCE;
 
 /** Key of a model in the maps below. */
 export const modelOf = ({ network, model }: Pick<Intent, 'network' | 'model'>): string =>

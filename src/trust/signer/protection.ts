@@ -30,7 +30,7 @@ const KEPT = 8;
 
 /** For how many new models a key can vote within an hour, and in all. A compromised validator could invent models to fill the store. */
 const NEW_MODELS_IN_AN_HOUR = 300;
-const MOST_MODELS = 10_000;
+const MAX_MODELS = 10_000;
 const HOUR = 3_600_000;
 
 export interface ProtectionOptions {
@@ -208,7 +208,7 @@ export class ProtectionStore {
 
   #admitModel({ model }: Intent, now: number): void {
     this.#newModels = this.#newModels.filter((at) => now - at < HOUR);
-    if (this.#newModels.length >= NEW_MODELS_IN_AN_HOUR || this.#signed.size >= MOST_MODELS)
+    if (this.#newModels.length >= NEW_MODELS_IN_AN_HOUR || this.#signed.size >= MAX_MODELS)
       throw new TooFarError(
         `refused to sign a vote for model ${model}: this key has voted for ${this.#signed.size} models, ` +
           `${this.#newModels.length} of them new within an hour; try again later, or use a new stake key`,

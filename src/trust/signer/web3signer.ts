@@ -8,8 +8,8 @@ import { uncompressedKey } from './stake-key.ts';
 import type { VoteSigner } from './vote-signer.ts';
 
 /** Bytes of an answer that are read, and characters of it that an error shows. */
-const MOST_BYTES = 4096;
-const MOST_SHOWN = 160;
+const MAX_BYTES = 4096;
+const MAX_SHOWN = 160;
 
 /**
  * Signs with a key that a Web3Signer has, by its interface for arbitrary data: `POST /api/v1/eth1/sign/<key>` with `{data}`. It hashes the data with
@@ -76,8 +76,8 @@ export function web3Signer(description: Web3SignerDescription, timeoutMs = 4_000
 async function beginningOf(body: AsyncIterable<Uint8Array>): Promise<string> {
   let read = Buffer.alloc(0);
   for await (const part of body) {
-    read = Buffer.concat([read, part.subarray(0, MOST_BYTES - read.byteLength)]);
-    if (read.byteLength === MOST_BYTES) break;
+    read = Buffer.concat([read, part.subarray(0, MAX_BYTES - read.byteLength)]);
+    if (read.byteLength === MAX_BYTES) break;
   }
   return read.toString('utf8');
 }
@@ -85,5 +85,5 @@ async function beginningOf(body: AsyncIterable<Uint8Array>): Promise<string> {
 /** One short line of printable ASCII: the text ends up in logs, conditions and terminals. */
 function plainText(text: string): string {
   const line = text.replace(/[^!-~]+/g, ' ').trim();
-  return line.length > MOST_SHOWN ? `${line.slice(0, MOST_SHOWN)}...` : line;
+  return line.length > MAX_SHOWN ? `${line.slice(0, MAX_SHOWN)}...` : line;
 }

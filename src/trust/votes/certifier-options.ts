@@ -29,7 +29,7 @@ export type VotingRule =
 /** Result of scoring a proposal. `later`: its chunks could not be fetched yet, try again. */
 export type Verdict = 'accept' | 'reject' | 'later';
 
-export interface CertifierComponents {
+export interface CertifierOptions {
   readonly network: string;
   /** This peer. */
   readonly self: { readonly peerId: string; readonly stakeKey: string };

@@ -2,7 +2,7 @@ import { MalformedError } from '../../codec/index.ts';
 import { evidenceOf } from '../reputation/evidence.ts';
 import { type Certificate, verifyCertificate, votesOf } from './certificate.ts';
 import type {
-  CertifierComponents,
+  CertifierOptions,
   CertifyingMember,
   MessageOutcome,
   ModelRules,
@@ -42,7 +42,7 @@ import type { VotingSet } from './voting-set.ts';
  * height is counted with two voting sets.
  */
 export class Certifier {
-  readonly #c: CertifierComponents;
+  readonly #options: CertifierOptions;
   readonly #models = new Map<string, ModelState>();
   readonly #tasks = new Set<Promise<void>>();
   readonly #heights: OpenHeights;
@@ -51,8 +51,8 @@ export class Certifier {
   readonly #verify: (signed: SignedVote) => boolean;
   #stopped = false;
 
-  constructor(components: CertifierComponents) {
-    this.#c = components;
+  constructor(components: CertifierOptions) {
+    this.#options = components;
     this.#verify = components.verify ?? verifyVote;
     const { self, members, clock, resendMs = 2_000, announceMs = 30_000 } = components;
     const send = (message: VotesMessage): void => this.#send(message);
@@ -90,7 +90,7 @@ export class Certifier {
 
   /** Our own model has reached this age. */
   advance(model: string, age: number): void {
-    if (this.#stopped || this.#c.rules(model) === undefined) return;
+    if (this.#stopped || this.#options.rules(model) === undefined) return;
     const state = this.#state(model);
     state.age = Math.max(state.age, age);
     this.#heights.work(state);
@@ -133,7 +133,7 @@ export class Certifier {
   tick(): void {
     if (this.#stopped) return;
     for (const state of this.#models.values()) {
-      const rules = this.#c.rules(state.model);
+      const rules = this.#options.rules(state.model);
       if (rules === undefined) {
         state.heights.clear(); // the newest certificate is kept, because the charter may only be late
         state.tally.prune(Number.POSITIVE_INFINITY);
@@ -162,10 +162,10 @@ export class Certifier {
   }
 
   #onProposal(proposal: Proposal, author: string): MessageOutcome {
-    const rules = this.#c.rules(proposal.model);
-    if (rules === undefined || proposal.network !== this.#c.network) return 'ignored';
+    const rules = this.#options.rules(proposal.model);
+    if (rules === undefined || proposal.network !== this.#options.network) return 'ignored';
     if (author !== proposal.proposer) return 'forged';
-    if (!this.#c.members().some(({ peerId }) => peerId === author)) return 'ignored';
+    if (!this.#options.members().some(({ peerId }) => peerId === author)) return 'ignored';
     if (!isHeight(proposal.age, rules)) return 'ignored';
     const state = this.#state(proposal.model);
     if (proposal.age <= (state.latest?.age ?? 0)) {
@@ -181,8 +181,8 @@ export class Certifier {
 
   #onVote(signed: SignedVote): MessageOutcome {
     const { vote } = signed;
-    const rules = this.#c.rules(vote.model);
-    if (rules === undefined || vote.network !== this.#c.network) return 'ignored';
+    const rules = this.#options.rules(vote.model);
+    if (rules === undefined || vote.network !== this.#options.network) return 'ignored';
     if (!isHeight(vote.age, rules)) return 'ignored';
     const state = this.#state(vote.model);
     if (!isNear(state, vote.age, rules)) return 'ignored';
@@ -192,13 +192,13 @@ export class Certifier {
   }
 
   #onCertificate(certificate: Certificate): MessageOutcome {
-    const rules = this.#c.rules(certificate.model);
-    if (rules === undefined || certificate.network !== this.#c.network) return 'ignored';
+    const rules = this.#options.rules(certificate.model);
+    if (rules === undefined || certificate.network !== this.#options.network) return 'ignored';
     const state = this.#state(certificate.model);
     const { latest } = state;
     if (latest !== undefined && certificate.age < latest.age) return 'ignored';
     if (latest?.age === certificate.age && latest.version === certificate.version) {
-      state.toldAt = this.#c.clock.now();
+      state.toldAt = this.#options.clock.now();
       return 'ignored';
     }
     const rule = this.#rule(certificate.model, certificate.age);
@@ -209,9 +209,9 @@ export class Certifier {
       return 'taken';
     }
     const verify = (signed: SignedVote): boolean => state.tally.has(signed) || this.#verify(signed);
-    const check = verifyCertificate(certificate, this.#c.members(), rules, { set, verify });
+    const check = verifyCertificate(certificate, this.#options.members(), rules, { set, verify });
     if (!check.ok) {
-      if (certificate.v === 1 && certificate.charterSeq > this.#c.charterSeq()) {
+      if (certificate.v === 1 && certificate.charterSeq > this.#options.charterSeq()) {
         state.pending = certificate;
         return 'taken';
       }
@@ -230,18 +230,18 @@ export class Certifier {
   #count(state: ModelState, rules: ModelRules, signed: SignedVote): MessageOutcome {
     const { age, version } = signed.vote;
     const rule = this.#rule(state.model, age);
-    const members = this.#c.members();
+    const members = this.#options.members();
     const weight = weightOf(signed.vote, rule, members);
     if (weight === 'stranger') return 'ignored';
     const outcome = state.tally.add(signed, weight);
     if (outcome.kind === 'bad-signature') return 'forged';
-    if (outcome.kind === 'double-vote') this.#c.onEvidence?.(outcome.evidence);
+    if (outcome.kind === 'double-vote') this.#options.onEvidence?.(outcome.evidence);
     if (outcome.kind !== 'counted') return outcome.kind === 'double-vote' ? 'taken' : 'ignored';
     if (age <= (state.latest?.age ?? 0)) return 'taken';
     const certificate =
       rule.kind === 'set' && rule.set !== undefined
         ? state.tally.certifyInSet(age, version, rule.set, rules)
-        : state.tally.certify(age, version, members, rules, this.#c.charterSeq());
+        : state.tally.certify(age, version, members, rules, this.#options.charterSeq());
     if (certificate !== undefined) {
       this.#certified(state, certificate);
       this.#send(certificateMessage(certificate));
@@ -251,9 +251,9 @@ export class Certifier {
 
   #certified(state: ModelState, certificate: Certificate): void {
     state.latest = certificate;
-    state.toldAt = this.#c.clock.now();
+    state.toldAt = this.#options.clock.now();
     for (const age of state.heights.keys()) if (age <= certificate.age) state.heights.delete(age);
-    this.#c.onCertified(certificate);
+    this.#options.onCertified(certificate);
     this.#heights.work(state);
   }
 
@@ -263,23 +263,23 @@ export class Certifier {
     for (const signed of votesOf(other, set)) {
       const first = votes.get(signed.vote.voter);
       const evidence = first === undefined ? undefined : evidenceOf(first, signed);
-      if (evidence !== undefined) this.#c.onEvidence?.(evidence);
+      if (evidence !== undefined) this.#options.onEvidence?.(evidence);
     }
   }
 
   /** Whether our key has voted, but not through this certifier: before a restart, or somewhere else. */
   #isUnexpected(state: ModelState, { voter, age, version }: Vote): boolean {
-    return voter === this.#c.self.stakeKey && state.own.get(age) !== version;
+    return voter === this.#options.self.stakeKey && state.own.get(age) !== version;
   }
 
   #heardOwn(state: ModelState, { model, age, version }: Vote): void {
     state.votedAge = Math.max(state.votedAge, age);
     state.askedAge = Math.max(state.askedAge, age);
-    this.#c.onOwnVote?.({ model, age, version });
+    this.#options.onOwnVote?.({ model, age, version });
   }
 
   #rule(model: string, height: number): VotingRule {
-    return this.#c.votingSet?.(model, height) ?? { kind: 'members' };
+    return this.#options.votingSet?.(model, height) ?? { kind: 'members' };
   }
 
   #state(model: string): ModelState {
@@ -291,12 +291,12 @@ export class Certifier {
   }
 
   #send(message: VotesMessage): void {
-    this.#task(`publish a ${message.kind}`, () => this.#c.publish(encodeVotesMessage(message)));
+    this.#task(`publish a ${message.kind}`, () => this.#options.publish(encodeVotesMessage(message)));
   }
 
   #task(what: string, run: () => Promise<void>): void {
     const task: Promise<void> = run()
-      .catch((error: unknown) => this.#c.onFailure?.(what, error))
+      .catch((error: unknown) => this.#options.onFailure?.(what, error))
       .finally(() => this.#tasks.delete(task));
     this.#tasks.add(task);
   }

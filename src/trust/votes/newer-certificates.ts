@@ -1,5 +1,5 @@
 import type { Certificate } from './certificate.ts';
-import type { CertifierComponents, MessageOutcome } from './certifier-options.ts';
+import type { CertifierOptions, MessageOutcome } from './certifier-options.ts';
 import type { ModelState } from './heights.ts';
 import type { VotesMessage } from './messages.ts';
 
@@ -17,20 +17,20 @@ interface Links {
 
 /** Fetches certificates that are too large for gossip from the peers that have announced them. */
 export class NewerCertificates {
-  readonly #c: CertifierComponents;
+  readonly #options: CertifierOptions;
   readonly #links: Links;
 
-  constructor(components: CertifierComponents, links: Links) {
-    this.#c = components;
+  constructor(components: CertifierOptions, links: Links) {
+    this.#options = components;
     this.#links = links;
   }
 
   /** A peer has a certificate. It is fetched at the next tick, if we have not made it ourselves until then. */
   hear({ network, model, age, version }: CertifiedMessage, author: string): MessageOutcome {
-    if (this.#c.rules(model) === undefined || network !== this.#c.network) return 'ignored';
+    if (this.#options.rules(model) === undefined || network !== this.#options.network) return 'ignored';
     const state = this.#links.state(model);
     const { latest, ahead } = state;
-    if (latest?.age === age && latest.version === version) state.toldAt = this.#c.clock.now();
+    if (latest?.age === age && latest.version === version) state.toldAt = this.#options.clock.now();
     if (age <= (latest?.age ?? 0) || ahead.size >= MAX_AHEAD) return 'ignored';
     ahead.set(author, age);
     return 'taken';
@@ -38,7 +38,7 @@ export class NewerCertificates {
 
   /** Fetches the newest certificate of a model, if a peer has a newer one than ours. */
   fetch(state: ModelState): void {
-    const { fetch, onForged } = this.#c;
+    const { fetch, onForged } = this.#options;
     for (const [peer, age] of state.ahead) if (age <= (state.latest?.age ?? 0)) state.ahead.delete(peer);
     const [peer] = state.ahead.keys();
     if (peer === undefined || fetch === undefined || state.isFetching) return;

@@ -1,4 +1,4 @@
-import type { CertifierComponents, ModelRules, Verdict, VotingRule } from './certifier-options.ts';
+import type { CertifierOptions, ModelRules, Verdict, VotingRule } from './certifier-options.ts';
 import {
   dueHeight,
   type Height,
@@ -27,21 +27,25 @@ export interface OpenHeightsLinks {
 
 /** The own part of certifying: opens heights, proposes versions for them, scores the proposals of others, and votes. */
 export class OpenHeights {
-  readonly #c: CertifierComponents;
+  readonly #options: CertifierOptions;
   readonly #links: OpenHeightsLinks;
 
-  constructor(components: CertifierComponents, links: OpenHeightsLinks) {
-    this.#c = components;
+  constructor(components: CertifierOptions, links: OpenHeightsLinks) {
+    this.#options = components;
     this.#links = links;
   }
 
   /** Open the height of our age, and do the next step for each open height. */
   work(state: ModelState): void {
-    const rules = this.#c.rules(state.model);
-    const members = this.#c.members();
-    if (rules === undefined || this.#links.isStopped() || !members.some(({ peerId }) => peerId === this.#c.self.peerId))
+    const rules = this.#options.rules(state.model);
+    const members = this.#options.members();
+    if (
+      rules === undefined ||
+      this.#links.isStopped() ||
+      !members.some(({ peerId }) => peerId === this.#options.self.peerId)
+    )
       return;
-    const { self, clock } = this.#c;
+    const { self, clock } = this.#options;
     const at = { now: clock.now(), slotMs: this.#links.slotMs, self: self.peerId, members, rules };
     // Heights that are closed, or that others vote on, are dropped too: they would delay those that we vote on.
     for (const height of state.heights.values())
@@ -62,7 +66,7 @@ export class OpenHeights {
   at(state: ModelState, age: number): Height {
     const known = state.heights.get(age);
     if (known !== undefined) return known;
-    const height = newHeight(age, this.#c.clock.now());
+    const height = newHeight(age, this.#options.clock.now());
     state.heights.set(age, height);
     return height;
   }
@@ -72,15 +76,15 @@ export class OpenHeights {
     this.#links.task(`propose a version of model ${state.model} at age ${height.age}`, async () => {
       let version: string | undefined;
       try {
-        version = await this.#c.propose(state.model, height.age);
+        version = await this.#options.propose(state.model, height.age);
       } finally {
         height.own = 'none';
       }
       if (version === undefined || !this.#isOpen(state, height)) return;
-      const { network, self } = this.#c;
+      const { network, self } = this.#options;
       const proposal: Proposal = { network, model: state.model, age: height.age, version, proposer: self.peerId };
       height.own = proposal;
-      height.sentAt = this.#c.clock.now();
+      height.sentAt = this.#options.clock.now();
       this.#links.send({ v: 1, kind: 'proposal', proposal });
       height.proposals.set(self.peerId, { proposal, state: 'waiting' });
       this.work(state);
@@ -93,7 +97,7 @@ export class OpenHeights {
     this.#links.task(`score ${proposal.version} of model ${state.model} at age ${height.age}`, async () => {
       let verdict: Verdict = 'later';
       try {
-        verdict = await this.#c.score(proposal);
+        verdict = await this.#options.score(proposal);
       } finally {
         held.state = verdict === 'accept' ? 'accepted' : verdict === 'reject' ? 'rejected' : 'waiting';
       }
@@ -112,11 +116,11 @@ export class OpenHeights {
     state.askedAge = Math.max(state.askedAge, age);
     state.own.set(age, version);
     this.#links.task(`sign a vote for ${version} of model ${model} at age ${age}`, async () => {
-      const fields = { network: this.#c.network, model, age, version, voter: this.#c.self.stakeKey };
+      const fields = { network: this.#options.network, model, age, version, voter: this.#options.self.stakeKey };
       const vote: Vote = set === undefined ? { v: 1, ...fields } : { v: 2, ...fields, set: set.digest };
       let signature: Uint8Array;
       try {
-        signature = await this.#c.sign(vote);
+        signature = await this.#options.sign(vote);
       } catch (error) {
         const refused = error instanceof Error && 'code' in error && error.code === 'DoubleVote';
         height.vote = refused ? 'refused' : 'none';
@@ -125,7 +129,7 @@ export class OpenHeights {
       }
       const signed = { vote, signature };
       height.vote = signed;
-      height.sentAt = this.#c.clock.now();
+      height.sentAt = this.#options.clock.now();
       state.votedAge = Math.max(state.votedAge, age);
       this.#links.send(voteMessage(signed));
       this.#links.onVoted(state, rules, signed);
@@ -134,7 +138,7 @@ export class OpenHeights {
 
   #votesOn(model: string, height: number): boolean {
     const rule = this.#links.rule(model, height);
-    return rule.kind === 'set' ? rule.set?.places.has(this.#c.self.stakeKey) === true : rule.kind === 'members';
+    return rule.kind === 'set' ? rule.set?.places.has(this.#options.self.stakeKey) === true : rule.kind === 'members';
   }
 
   #isOpen(state: ModelState, height: Height): boolean {

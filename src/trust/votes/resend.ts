@@ -16,15 +16,15 @@ export interface ResenderOptions {
 
 /** Sends messages again that peers may have missed: our proposals and votes, and the newest certificate. */
 export class Resender {
-  readonly #o: ResenderOptions;
+  readonly #options: ResenderOptions;
 
   constructor(options: ResenderOptions) {
-    this.#o = options;
+    this.#options = options;
   }
 
   /** Call it about once a second for each model. */
   check(state: ModelState): void {
-    const { clock, resendMs, send } = this.#o;
+    const { clock, resendMs, send } = this.#options;
     const now = clock.now();
     for (const height of state.heights.values()) {
       if (now - height.sentAt < resendMs) continue;
@@ -37,12 +37,12 @@ export class Resender {
 
   /** A peer works on a height that is certified already: send the certificate, unless it was sent just now. */
   catchUp(state: ModelState): void {
-    if (this.#o.clock.now() - state.toldAt >= this.#o.resendMs) this.#sendLatest(state);
+    if (this.#options.clock.now() - state.toldAt >= this.#options.resendMs) this.#sendLatest(state);
   }
 
   /** Members take turns, so that the network sees about one certificate every `announceMs`. */
   #announce(state: ModelState): void {
-    const { self, members, clock, announceMs } = this.#o;
+    const { self, members, clock, announceMs } = this.#options;
     const peers = members()
       .map(({ peerId }) => peerId)
       .sort();
@@ -54,7 +54,7 @@ export class Resender {
 
   #sendLatest(state: ModelState): void {
     if (state.latest === undefined) return;
-    state.toldAt = this.#o.clock.now();
-    this.#o.send(certificateMessage(state.latest));
+    state.toldAt = this.#options.clock.now();
+    this.#options.send(certificateMessage(state.latest));
   }
 }

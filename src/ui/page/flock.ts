@@ -4,7 +4,7 @@ import { certainPairs, sharers } from './connections.ts';
 import { describe } from './describe.ts';
 import { el, keepInStep, say, set, svg } from './dom.ts';
 import { drawDot, pulse } from './dot.ts';
-import { type Layout, layoutOf, mostInRing, nearest } from './layout.ts';
+import { type Layout, layoutOf, MAX_IN_RING, nearest } from './layout.ts';
 
 export interface Flock {
   readonly element: HTMLElement;
@@ -45,7 +45,7 @@ export function makeFlock(choose: (name: string | undefined) => void): Flock {
       if (from === undefined || to === undefined) return;
       parts.push(`M${from.x.toFixed(1)} ${from.y.toFixed(1)}L${to.x.toFixed(1)} ${to.y.toFixed(1)}`);
     };
-    const pairs = validators.length <= mostInRing ? certainPairs(validators) : [];
+    const pairs = validators.length <= MAX_IN_RING ? certainPairs(validators) : [];
     for (const [a, b] of pairs) line(a, b);
     const all = parts.splice(0).join('');
     const index = chosenIndex();

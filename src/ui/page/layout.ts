@@ -15,13 +15,13 @@ export interface Layout {
 }
 
 /** So many validators stand in a ring, with their names and connections. More form a flock. */
-export const mostInRing = 14;
+export const MAX_IN_RING = 14;
 /** Turn from one seed of a sunflower to the next. */
 const goldenAngle = Math.PI * (3 - Math.sqrt(5));
 
 /** @param width of the picture, in pixels */
 export function layoutOf(count: number, width: number): Layout {
-  return count <= mostInRing ? ring(count, width) : flock(count, width);
+  return count <= MAX_IN_RING ? ring(count, width) : flock(count, width);
 }
 
 function ring(count: number, width: number): Layout {

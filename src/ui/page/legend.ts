@@ -2,7 +2,7 @@
 import type { ShownNetwork } from '../page-state.ts';
 import { certainPairs, sharers } from './connections.ts';
 import { el, svg, whenChanged } from './dom.ts';
-import { mostInRing } from './layout.ts';
+import { MAX_IN_RING } from './layout.ts';
 
 interface Shown {
   readonly model: string | undefined;
@@ -30,7 +30,7 @@ export function makeLegend(): {
     redraw({
       model: models[0]?.name,
       states: [...new Set(validators.map(({ health }) => health))].sort(),
-      hasLinks: validators.length <= mostInRing && certainPairs(validators).length > 0,
+      hasLinks: validators.length <= MAX_IN_RING && certainPairs(validators).length > 0,
       isSharing: chosen !== undefined && sharers(chosen, models).size > 0,
     });
   return { element, show };

@@ -16,7 +16,7 @@ export interface List {
 }
 
 /** Rows that are shown at first. */
-const mostRows = 12;
+const MAX_ROWS = 12;
 
 interface Column {
   readonly title: string;
@@ -111,12 +111,12 @@ export function makeList(choose: (name: string) => void): List {
       return words.every((word) => text.includes(word));
     };
     const fitting = words.length === 0 ? rows : rows.filter(fits);
-    const shown = isWhole ? fitting : fitting.slice(0, mostRows);
+    const shown = isWhole ? fitting : fitting.slice(0, MAX_ROWS);
     keepInStep(body, shown, ({ validator }) => validator.name, makeRow, updateRow, made);
     say(found, words.length === 0 ? '' : `${plural(fitting.length, 'validator')} found.`);
     more.hidden = shown.length === fitting.length;
     say(more, `Show all ${count(fitting.length)}`);
-    search.hidden = rows.length <= mostRows;
+    search.hidden = rows.length <= MAX_ROWS;
   };
   search.addEventListener('input', draw);
   more.addEventListener('click', () => {

@@ -3,7 +3,7 @@ import type { ShownProblem } from '../page-state.ts';
 import { el, whenChanged } from './dom.ts';
 import { time } from './times.ts';
 
-const mostNames = 8;
+const MAX_NAMES = 8;
 
 export function makeProblems(): {
   readonly element: HTMLElement;
@@ -13,8 +13,8 @@ export function makeProblems(): {
   const show = whenChanged((problems: readonly ShownProblem[]) => {
     element.replaceChildren(
       ...problems.map(({ kind, names, reason, message, since }) => {
-        const more = names.length - mostNames;
-        const who = `${names.slice(0, mostNames).join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
+        const more = names.length - MAX_NAMES;
+        const who = `${names.slice(0, MAX_NAMES).join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
         return el(
           'li',
           {},

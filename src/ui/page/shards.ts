@@ -8,7 +8,7 @@ export interface Shards {
   show(shards: readonly ShownShard[]): void;
 }
 
-const mostOpen = 4;
+const MAX_OPEN = 4;
 
 /** What the states of copies mean. Verified is the normal one and needs no word. */
 const words: Readonly<Record<string, string>> = {
@@ -32,10 +32,10 @@ export function makeShards(): Shards {
     summary.textContent = textOf(shards, short.length);
     // Incomplete ones first, since somebody may look for them.
     const sorted = [...short, ...shards.filter((shard) => !short.includes(shard))];
-    open.replaceChildren(...sorted.slice(0, mostOpen).map(rowOf));
-    rest.replaceChildren(...sorted.slice(mostOpen).map(rowOf));
-    more.textContent = `${plural(shards.length - mostOpen, 'more shard')}`;
-    fold.hidden = shards.length <= mostOpen;
+    open.replaceChildren(...sorted.slice(0, MAX_OPEN).map(rowOf));
+    rest.replaceChildren(...sorted.slice(MAX_OPEN).map(rowOf));
+    more.textContent = `${plural(shards.length - MAX_OPEN, 'more shard')}`;
+    fold.hidden = shards.length <= MAX_OPEN;
   });
   return { element, show };
 }

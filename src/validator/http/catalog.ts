@@ -72,7 +72,7 @@ export interface CertificateAnswer {
   readonly holders: readonly Holder[];
 }
 
-export interface CatalogParts {
+export interface CatalogOptions {
   /** Own peer id. */
   readonly self: string;
   readonly charter: () => Charter | undefined;
@@ -93,10 +93,10 @@ export interface CatalogParts {
 
 /** Answers searches for the models of the network, their certificates and the validators that hold them. */
 export class Catalog {
-  readonly #parts: CatalogParts;
+  readonly #options: CatalogOptions;
 
-  constructor(parts: CatalogParts) {
-    this.#parts = parts;
+  constructor(options: CatalogOptions) {
+    this.#options = options;
   }
 
   /** Models that have all of these words in name, task, architecture or labels (`name=value`), in any letter case. */
@@ -105,7 +105,7 @@ export class Catalog {
       .toLowerCase()
       .split(/\s+/)
       .filter((word) => word !== '');
-    return (this.#parts.charter()?.models ?? [])
+    return (this.#options.charter()?.models ?? [])
       .filter((model) => {
         const text = searchText(model);
         return words.every((word) => text.includes(word));
@@ -115,7 +115,7 @@ export class Catalog {
 
   /** The newest certificate of a model, or that of one version; undefined where none is known here. */
   certificate(name: string, version?: string): CertificateAnswer | undefined {
-    const { charter, validators, latest, kept, task, votingSet } = this.#parts;
+    const { charter, validators, latest, kept, task, votingSet } = this.#options;
     const model = charter()?.models.find((one) => one.name === name);
     if (model === undefined) return undefined;
     const newest = latest(model.uid);
@@ -145,7 +145,7 @@ export class Catalog {
   }
 
   #indexed(model: CharterModel): IndexedModel {
-    const { task, validators, neighbours } = this.#parts;
+    const { task, validators, neighbours } = this.#options;
     const own = task(model.uid)?.progress;
     const reports = validators().flatMap(
       ({ peerId }) => neighbours.report(peerId)?.models.find(({ uid }) => uid === model.uid) ?? [],
@@ -177,7 +177,7 @@ export class Catalog {
 
   /** The newest certified version that this validator knows, else the newest that others report. */
   #certified(uid: string, reported: readonly CertifiedReport[]): IndexedModel['certified'] {
-    const { latest, certifiedAt } = this.#parts;
+    const { latest, certifiedAt } = this.#options;
     const own = latest(uid);
     const known =
       own === undefined
@@ -201,7 +201,7 @@ export class Catalog {
 
   /** Validators that hold at least one chunk of a version, by their last reports. */
   #holders(version: string): readonly { readonly member: Member; readonly map: BufferMap }[] {
-    const { self, validators, neighbours } = this.#parts;
+    const { self, validators, neighbours } = this.#options;
     const own = this.#holding(version)?.map;
     const chunks =
       own?.length ??
@@ -216,7 +216,7 @@ export class Catalog {
   }
 
   #holding(version: string): Holding | undefined {
-    return this.#parts.holdings.list().find(({ cid }) => cid.toString() === version);
+    return this.#options.holdings.list().find(({ cid }) => cid.toString() === version);
   }
 }
 

@@ -7,7 +7,7 @@ import type { Catalog } from './catalog.ts';
 import { createServer, refuse } from './json-server.ts';
 import { noSuchModel, type ServedModel, servePredictions } from './predictions.ts';
 
-export interface HttpParts {
+export interface HttpOptions {
   readonly metrics: Registry;
   /** Called before metrics are read, to update gauges. */
   readonly refresh: () => void;
@@ -33,20 +33,20 @@ const CertificateQuery = z.object({ version: z.string().max(128).optional() });
  * Health, metrics, status, search and serving of one validator.
  * Prediction follows TensorFlow Serving's REST API: `GET /v1/models/<name>`, `POST /v1/models/<name>:predict`.
  */
-export function createHttp(parts: HttpParts): FastifyInstance {
+export function createHttp(options: HttpOptions): FastifyInstance {
   const http = createServer();
   // Every body is read as JSON, as TensorFlow Serving does: `curl -d` declares it as a form.
   http.removeAllContentTypeParsers();
   http.addContentTypeParser('*', { parseAs: 'string' }, http.getDefaultJsonParser('error', 'error'));
-  serveState(http, parts);
-  serveCatalog(http, parts.catalog);
-  serveHistory(http, parts.history);
-  timePredictions(http, parts);
-  servePredictions(http, parts.model);
+  serveState(http, options);
+  serveCatalog(http, options.catalog);
+  serveHistory(http, options.history);
+  timePredictions(http, options);
+  servePredictions(http, options.model);
   return http;
 }
 
-function timePredictions(http: FastifyInstance, { model, predicted }: HttpParts): void {
+function timePredictions(http: FastifyInstance, { model, predicted }: HttpOptions): void {
   http.addHook<{ Params: { name?: string; call?: string } }>('onResponse', async (request, reply) => {
     const { name, call } = request.params;
     if (request.method !== 'POST' || call === undefined) return;
@@ -56,21 +56,21 @@ function timePredictions(http: FastifyInstance, { model, predicted }: HttpParts)
   });
 }
 
-function serveState(http: FastifyInstance, parts: HttpParts): void {
+function serveState(http: FastifyInstance, options: HttpOptions): void {
   http.get('/healthz', async () => 'ok\n');
   http.get('/readyz', async (_request, reply) => {
-    const why = parts.notReady();
+    const why = options.notReady();
     return why === undefined ? 'ok\n' : reply.code(503).send(`${why}\n`);
   });
   http.get('/metrics', async (_request, reply) => {
-    parts.refresh();
-    return reply.type(parts.metrics.contentType).send(await parts.metrics.metrics());
+    options.refresh();
+    return reply.type(options.metrics.contentType).send(await options.metrics.metrics());
   });
-  http.get('/status', async () => parts.status());
-  http.get('/v1/evidence', async () => ({ evidence: parts.evidence() }));
+  http.get('/status', async () => options.status());
+  http.get('/v1/evidence', async () => ({ evidence: options.evidence() }));
 }
 
-function serveCatalog(http: FastifyInstance, catalog: HttpParts['catalog']): void {
+function serveCatalog(http: FastifyInstance, catalog: HttpOptions['catalog']): void {
   http.get('/v1/models', async (request, reply) => {
     const query = SearchQuery.safeParse(request.query);
     if (!query.success) return refuse(reply, 400, 'q must be one text of at most 256 characters.');
@@ -89,7 +89,7 @@ function serveCatalog(http: FastifyInstance, catalog: HttpParts['catalog']): voi
 }
 
 /** `GET /v1/models/<name>/history`: how a model learned here, oldest first. */
-function serveHistory(http: FastifyInstance, history: HttpParts['history']): void {
+function serveHistory(http: FastifyInstance, history: HttpOptions['history']): void {
   http.get<{ Params: { name: string } }>('/v1/models/:name/history', async (request, reply) => {
     const { name } = request.params;
     const known = history(name);

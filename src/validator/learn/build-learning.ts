@@ -6,12 +6,12 @@ import type { UserRows } from '../users/index.ts';
 import type { Versions } from '../versions/versions.ts';
 import { LearningCurves } from './learning-curves.ts';
 import { loadFiles, watchFiles } from './load-files.ts';
-import { ModelTask, type ModelTaskParts } from './model-task.ts';
+import { ModelTask, type ModelTaskOptions } from './model-task.ts';
 import { ModelTasks } from './model-tasks.ts';
 import { TrainingPause } from './pause-training.ts';
 
 /** How long a neighbour may take to receive a model. */
-const SEND_MILLISECONDS = 10_000;
+const SEND_MS = 10_000;
 
 /** What trains the models of the charter. */
 export interface Learning {
@@ -53,7 +53,7 @@ function modelTaskParts(
   { options, backend, state, overlay, roster, neighbours, metrics, problems, world, log }: ValidatorContext,
   { versions, userRows }: LearningLinks,
   isPaused: (uid: string) => boolean,
-): ModelTaskParts {
+): ModelTaskOptions {
   const { reputation } = state;
   return {
     loadData: (model, signal, onProgress) => loadFiles(model, { ...options, onProgress }, signal),
@@ -79,7 +79,7 @@ function modelTaskParts(
     reports: (uid) => neighbours.reportsOf(uid),
     trust: (peer) => trustInModels(reputation, peer, roster.peers()),
     send: async (peer, { uid }, frame, signal) => {
-      const limits = { timeoutMs: SEND_MILLISECONDS, maxReplyBytes: 256, signal };
+      const limits = { timeoutMs: SEND_MS, maxReplyBytes: 256, signal };
       await overlay.request(peer, LEARN_PROTOCOL, encodeLearn(uid, frame), limits);
     },
     judged: (peer, gain) => reputation.mergeEffect(peer, gain),

@@ -2,11 +2,11 @@ import { DataError } from '../../data/index.ts';
 
 const second = 1000;
 /** How often the files are looked at, */
-export const LOOK_MILLISECONDS = 15 * second;
+export const LOOK_MS = 15 * second;
 /** but at most for this share of the time, because a folder can have many files. */
 const SHARE = 0.01;
 
-export interface DataWatchParts {
+export interface DataWatchOptions {
   /** Changes whenever the files may have changed; undefined if they cannot change, or cannot be read now. */
   readonly mark: () => Promise<string | undefined>;
   /** Digest of the files as they are now. @throws DataError */
@@ -16,19 +16,19 @@ export interface DataWatchParts {
 
 /** Notices when the files with a model's data change while it learns, so that they are read again. */
 export class DataWatch {
-  readonly #parts: DataWatchParts;
+  readonly #options: DataWatchOptions;
   /** The mark of the files that were read. */
   #read: string | undefined;
   /** The mark at the last look. */
   #last: string | undefined;
 
-  constructor(parts: DataWatchParts) {
-    this.#parts = parts;
+  constructor(options: DataWatchOptions) {
+    this.#options = options;
   }
 
   /** To be called before the files are read. */
   async begin(): Promise<void> {
-    this.#read = await this.#parts.mark();
+    this.#read = await this.#options.mark();
     this.#last = this.#read;
   }
 
@@ -44,7 +44,7 @@ export class DataWatch {
    * @throws DataError if the files have other content now
    */
   async look(digest: string | undefined, signal: AbortSignal): Promise<number> {
-    const { mark, monotonic } = this.#parts;
+    const { mark, monotonic } = this.#options;
     const started = monotonic();
     const now = await mark();
     const isStill = now === this.#last;
@@ -56,13 +56,13 @@ export class DataWatch {
       }
       if (found !== undefined) this.#read = now;
     }
-    return Math.max(LOOK_MILLISECONDS, (monotonic() - started) / SHARE);
+    return Math.max(LOOK_MS, (monotonic() - started) / SHARE);
   }
 
   /** Undefined if the files cannot be read now. The data that were read stay in use then. */
   async #digest(signal: AbortSignal): Promise<string | undefined> {
     try {
-      return await this.#parts.digest(signal);
+      return await this.#options.digest(signal);
     } catch (error) {
       if (error instanceof DataError) return undefined;
       throw error;

@@ -5,7 +5,7 @@ import type { Problems } from '../problems.ts';
 /** After how long without an accepted model this is reported. Neighbours restart faster than that. */
 const ALONE_MS = 60_000;
 
-export interface DeliveriesInit {
+export interface DeliveriesOptions {
   readonly model: { readonly uid: string; readonly name: string };
   readonly problems: Problems;
   /** Milliseconds, never going back. */
@@ -19,13 +19,13 @@ export interface DeliveriesInit {
 export class Deliveries {
   /** Where its problem is set. */
   readonly #place: string;
-  readonly #init: DeliveriesInit;
+  readonly #options: DeliveriesOptions;
   /** When the first send failed since the last one that succeeded. */
   #since: number | undefined;
 
-  constructor(init: DeliveriesInit) {
-    this.#init = init;
-    this.#place = `deliveries/${init.model.uid}`;
+  constructor(options: DeliveriesOptions) {
+    this.#options = options;
+    this.#place = `deliveries/${options.model.uid}`;
   }
 
   taken(): void {
@@ -35,11 +35,11 @@ export class Deliveries {
 
   /** To be called when the model is no longer trained here. */
   clearProblem(): void {
-    this.#init.problems.clear(this.#place);
+    this.#options.problems.clear(this.#place);
   }
 
   failed(error: unknown): void {
-    const { model, problems, monotonic } = this.#init;
+    const { model, problems, monotonic } = this.#options;
     this.#since ??= monotonic();
     const seconds = Math.round((monotonic() - this.#since) / 1000);
     if (seconds * 1000 < ALONE_MS) return;

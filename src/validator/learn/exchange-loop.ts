@@ -1,7 +1,7 @@
 import type { Learner, MergeOutcome, Pace, Routing, View } from '../../learning/index.ts';
 
 /** What the loop works with. */
-export interface ExchangeLoopParts {
+export interface ExchangeLoopOptions {
   readonly learner: Pick<Learner, 'message' | 'merge' | 'update'>;
   /** Decides whom to send to. */
   readonly routing: Routing;
@@ -37,7 +37,7 @@ export interface ExchangeLoopParts {
 }
 
 /** Least wait, where training takes as long as the time between two exchanges or longer. */
-const LEAST_WAIT_MILLISECONDS = 1;
+const LEAST_WAIT_MS = 1;
 
 /** A message and its receivers; undefined if there is nothing to send. */
 interface Sending {
@@ -51,30 +51,30 @@ interface Sending {
  * overlaps the next rounds, and of each neighbour only the newest model is kept until it is merged.
  */
 export class ExchangeLoop {
-  readonly #parts: ExchangeLoopParts;
+  readonly #options: ExchangeLoopOptions;
   readonly #inbox = new Map<string, Uint8Array>();
   /** Receivers of messages that are being made or sent. */
   readonly #sending = new Set<string>();
   /** Ends the wait early if the pace reacts to received models. */
   #arrived = new AbortController();
 
-  constructor(parts: ExchangeLoopParts) {
-    this.#parts = parts;
+  constructor(options: ExchangeLoopOptions) {
+    this.#options = options;
   }
 
   /** Takes a neighbour's model for the next round, in place of an older one of the same neighbour. */
   receive(from: string, message: Uint8Array): void {
     this.#inbox.set(from, message);
-    if (this.#parts.pace.reacts) this.#arrived.abort();
+    if (this.#options.pace.reacts) this.#arrived.abort();
   }
 
   /** Runs until aborted. Rejects when the learner stops. */
   async run(signal: AbortSignal): Promise<void> {
-    const { waitMilliseconds, random, monotonic } = this.#parts;
+    const { waitMilliseconds, random, monotonic } = this.#options;
     for (let began = monotonic(); !signal.aborted; ) {
       // Between 0.5 and 1.5 times the mean, so that validators that started together do not all send at once.
       const due = began + waitMilliseconds * (0.5 + random());
-      await this.#waitFor(Math.max(LEAST_WAIT_MILLISECONDS, due - monotonic()), signal);
+      await this.#waitFor(Math.max(LEAST_WAIT_MS, due - monotonic()), signal);
       if (signal.aborted) return;
       began = monotonic();
       await this.round(signal);
@@ -83,12 +83,12 @@ export class ExchangeLoop {
 
   /** One exchange at the end of a wait: merge, update, send. */
   async round(signal: AbortSignal): Promise<void> {
-    await this.#exchange(this.#parts.pace.proactive(), signal);
+    await this.#exchange(this.#options.pace.proactive(), signal);
   }
 
   /** Waits; where the pace reacts to received models, they are answered meanwhile. */
   async #waitFor(milliseconds: number, signal: AbortSignal): Promise<void> {
-    const { sleep, monotonic, pace } = this.#parts;
+    const { sleep, monotonic, pace } = this.#options;
     const due = monotonic() + milliseconds;
     for (let rest = milliseconds; rest > 0 && !signal.aborted; rest = due - monotonic()) {
       const until = pace.reacts ? AbortSignal.any([signal, this.#arrived.signal]) : signal;
@@ -105,7 +105,7 @@ export class ExchangeLoop {
    * @param proactive messages to send, whatever was received
    */
   async #exchange(proactive: number, signal: AbortSignal): Promise<void> {
-    const { routing, pace, learner, isPaused, monotonic, on } = this.#parts;
+    const { routing, pace, learner, isPaused, monotonic, on } = this.#options;
     const merging = this.#merge();
     const isAnswering = pace.reacts || routing.heard !== undefined;
     const messages = proactive + (isAnswering ? await merging : 0);
@@ -128,7 +128,7 @@ export class ExchangeLoop {
   }
 
   async #take(peer: string, message: Uint8Array): Promise<number> {
-    const { routing, pace, learner, trust, ages, monotonic, on } = this.#parts;
+    const { routing, pace, learner, trust, ages, monotonic, on } = this.#options;
     const relation = routing.relation(peer, this.#view());
     const { byteLength } = message; // merging takes the bytes away
     const outcome = await learner.merge(message, { relation, trust: trust(peer), ages: ages?.() ?? [] });
@@ -139,7 +139,7 @@ export class ExchangeLoop {
 
   /** Makes so many messages from the weights after the update, and chooses their receivers. */
   #prepare(messages: number): Promise<readonly Sending[]> {
-    const { routing, learner } = this.#parts;
+    const { routing, learner } = this.#options;
     const sendings: Promise<Sending>[] = [];
     for (let nth = 0; nth < messages; nth++) {
       for (const { way, to } of routing.next(this.#view())) {
@@ -151,7 +151,7 @@ export class ExchangeLoop {
   }
 
   #sendTo(peer: string, message: Uint8Array | undefined, signal: AbortSignal): void {
-    const { send, routing, monotonic, on } = this.#parts;
+    const { send, routing, monotonic, on } = this.#options;
     if (message === undefined) {
       this.#sending.delete(peer);
       return;
@@ -168,7 +168,7 @@ export class ExchangeLoop {
   }
 
   #view(): View {
-    const { members, monotonic, neighbours, now } = this.#parts;
+    const { members, monotonic, neighbours, now } = this.#options;
     return {
       members: members(),
       neighbours: neighbours(),

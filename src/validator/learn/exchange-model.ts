@@ -6,7 +6,7 @@ import type { Deliveries } from './deliveries.ts';
 import { ExchangeLoop } from './exchange-loop.ts';
 
 /** What an exchange of models with neighbours needs; the same for all models of a validator. */
-export interface NeighbourParts {
+export interface NeighbourOptions {
   /** This validator's peer id. */
   readonly self: string;
   /** All validators, this one included, in an order that all share; the same array until they change. */
@@ -45,10 +45,10 @@ export interface ExchangeEvents {
 export function exchangeLoopOf(
   model: CharterModel,
   learner: Learner,
-  parts: NeighbourParts,
+  options: NeighbourOptions,
   { deliveries, log, merged, updated }: ExchangeEvents,
 ): ExchangeLoop {
-  const { self, members, neighbours, trust, ages, random, sleep, monotonic, now, send, judged, metrics } = parts;
+  const { self, members, neighbours, trust, ages, random, sleep, monotonic, now, send, judged, metrics } = options;
   const { uid, name } = model;
   const { learning } = model.spec;
   const { waitMilliseconds, tokens } = learning;
@@ -57,7 +57,7 @@ export function exchangeLoopOf(
     routing: createRouting(learning, { self, uid, random, waitMilliseconds }),
     pace: tokens === undefined ? STEADY : new TokenAccount(tokens, random),
     waitMilliseconds,
-    isPaused: () => parts.isPaused?.(uid) ?? false,
+    isPaused: () => options.isPaused?.(uid) ?? false,
     members,
     neighbours,
     trust,

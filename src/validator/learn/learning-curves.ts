@@ -10,7 +10,7 @@ interface Kept {
   isSaved: boolean;
 }
 
-export interface LearningCurvesParts {
+export interface LearningCurvesOptions {
   /** File of a model's curve, beside its checkpoints. */
   readonly file: (uid: string) => string;
   readonly tasks: () => readonly Pick<ModelTask, 'model' | 'progress' | 'learner'>[];
@@ -23,18 +23,18 @@ export interface LearningCurvesParts {
 
 /** The learning curves of this validator's models. They are saved, and read again after a restart. */
 export class LearningCurves {
-  readonly #parts: LearningCurvesParts;
+  readonly #options: LearningCurvesOptions;
   readonly #disk: Disk;
   readonly #kept = new Map<string, Kept>();
 
-  constructor(parts: LearningCurvesParts) {
-    this.#parts = parts;
-    this.#disk = parts.disk ?? realDisk;
+  constructor(options: LearningCurvesOptions) {
+    this.#options = options;
+    this.#disk = options.disk ?? realDisk;
   }
 
   /** The curve of a model that is trained here; empty before its first measurement. @param name of the Model */
   of(name: string): { readonly uid: string; readonly points: readonly CurvePoint[] } | undefined {
-    const task = this.#parts.tasks().find(({ model }) => model.name === name);
+    const task = this.#options.tasks().find(({ model }) => model.name === name);
     if (task === undefined) return undefined;
     const { uid } = task.model;
     return { uid, points: this.#kept.get(uid)?.curve.points ?? [] };
@@ -42,7 +42,7 @@ export class LearningCurves {
 
   /** Adds a point for each model that was trained since the last call; drops models that are no longer trained here. */
   async look(): Promise<void> {
-    const tasks = this.#parts.tasks();
+    const tasks = this.#options.tasks();
     const uids = new Set(tasks.map(({ model }) => model.uid));
     for (const uid of this.#kept.keys()) if (!uids.has(uid)) this.#kept.delete(uid);
     for (const { model, progress, learner } of tasks) {
@@ -50,7 +50,7 @@ export class LearningCurves {
       const kept = this.#kept.get(model.uid) ?? (await this.#open(model.uid));
       this.#kept.set(model.uid, kept);
       const point = {
-        at: this.#parts.now(),
+        at: this.#options.now(),
         updates: progress.age,
         loss: known(progress.loss),
         accuracy: known(progress.accuracy),
@@ -68,7 +68,7 @@ export class LearningCurves {
       if (kept.isSaved) continue;
       kept.isSaved = true;
       try {
-        await replaceFile(this.#disk, this.#parts.file(uid), kept.curve.encode());
+        await replaceFile(this.#disk, this.#options.file(uid), kept.curve.encode());
       } catch (error) {
         kept.isSaved = false;
         throw error;
@@ -77,14 +77,14 @@ export class LearningCurves {
   }
 
   async #open(uid: string): Promise<Kept> {
-    const file = this.#parts.file(uid);
+    const file = this.#options.file(uid);
     try {
       const bytes = await readIfThere(this.#disk, file);
       if (bytes === undefined) return { curve: new LearningCurve(), isSaved: false };
       if (bytes.byteLength > MAX_BYTES) throw new Error(`it has ${bytes.byteLength} bytes, the limit is ${MAX_BYTES}`);
       return { curve: LearningCurve.decode(bytes), isSaved: true };
     } catch (error) {
-      this.#parts.onUnreadable(file, error);
+      this.#options.onUnreadable(file, error);
       return { curve: new LearningCurve(), isSaved: false };
     }
   }

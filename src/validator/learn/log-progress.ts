@@ -1,7 +1,7 @@
 import type { Logger } from 'pino';
 import type { DataProgress, OnDataProgress } from '../../data/index.ts';
 
-const EVERY_MILLISECONDS = 10_000;
+const EVERY_MS = 10_000;
 
 /**
  * Logs every ten seconds how far the data of a model are read, and passes all progress on.
@@ -11,7 +11,7 @@ export function progressLogger(log: Logger, monotonic: () => number, onProgress:
   let loggedAt = monotonic();
   return (progress) => {
     onProgress(progress);
-    if (monotonic() - loggedAt < EVERY_MILLISECONDS) return;
+    if (monotonic() - loggedAt < EVERY_MS) return;
     loggedAt = monotonic();
     log.info(progress, 'reading the data');
   };

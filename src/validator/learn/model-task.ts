@@ -13,32 +13,32 @@ import {
 import type { CharterModel } from '../../membership/index.ts';
 import type { ModelReport, ProblemReport } from '../../overlay/index.ts';
 import type { Problems } from '../problems.ts';
-import { type DataWatch, LOOK_MILLISECONDS } from './data-watch.ts';
+import { type DataWatch, LOOK_MS } from './data-watch.ts';
 import { Deliveries } from './deliveries.ts';
 import type { ExchangeLoop } from './exchange-loop.ts';
-import { exchangeLoopOf, type NeighbourParts } from './exchange-model.ts';
+import { exchangeLoopOf, type NeighbourOptions } from './exchange-model.ts';
 import { UserRowsLender, type UserRowsSource } from './lend-user-rows.ts';
 import { progressLogger } from './log-progress.ts';
 import { movedDivergence, reportedLoss } from './measurements.ts';
 import { SameData } from './same-data.ts';
 import { CheckpointSaver } from './save-checkpoints.ts';
-import { chooseStart, type LoadedData, type Origin, type StartLearnerParts, startLearner } from './start-learner.ts';
+import { chooseStart, type LoadedData, type Origin, type StartLearnerOptions, startLearner } from './start-learner.ts';
 
 const second = 1000;
 /** How often the model is evaluated: as often as a report is sent, */
-const EVALUATE_MILLISECONDS = 2 * second;
+const EVALUATE_MS = 2 * second;
 /** but at most for this share of the time, because evaluating on many rows takes long. */
 const EVALUATE_SHARE = 0.05;
 /** First and longest wait before data that could not be used are read again. */
-const RETRY_MILLISECONDS = 2 * second;
-const RETRY_MAX_MILLISECONDS = 15 * second;
+const RETRY_MS = 2 * second;
+const RETRY_MAX_MS = 15 * second;
 /** How soon a checkpoint that could not be written is written again, if that is sooner than the next. */
-const SAVE_AGAIN_MILLISECONDS = 15 * second;
+const SAVE_AGAIN_MS = 15 * second;
 
 /** What a model task needs; shared by all tasks of a validator. */
-export interface ModelTaskParts
-  extends Omit<StartLearnerParts, 'resume' | 'onUnusable' | 'onProgress'>,
-    NeighbourParts {
+export interface ModelTaskOptions
+  extends Omit<StartLearnerOptions, 'resume' | 'onUnusable' | 'onProgress'>,
+    NeighbourOptions {
   /** Where checkpoints of the model are kept; asked for once. */
   readonly checkpoints: (model: CharterModel) => Pick<CheckpointStore, 'save' | 'load'>;
   readonly loadData: (model: CharterModel, signal: AbortSignal, onProgress: OnDataProgress) => Promise<LoadedData>;
@@ -75,7 +75,7 @@ export interface ModelProgress {
 export class ModelTask {
   readonly model: CharterModel;
   readonly sameData: SameData;
-  readonly #parts: ModelTaskParts;
+  readonly #options: ModelTaskOptions;
   readonly #log: Logger;
   /** One for all learners: saves of the one that ends and of the next must not overlap. */
   readonly #checkpoints: CheckpointSaver;
@@ -93,21 +93,21 @@ export class ModelTask {
   #divergedAt: number | undefined;
   #running: Promise<void> = Promise.resolve();
 
-  constructor(model: CharterModel, partition: PartitionSlot, parts: ModelTaskParts) {
-    const { metrics, problems, monotonic } = parts;
+  constructor(model: CharterModel, partition: PartitionSlot, options: ModelTaskOptions) {
+    const { metrics, problems, monotonic } = options;
     this.model = model;
-    this.sameData = new SameData(model, parts.reports, parts.watchData?.(model));
+    this.sameData = new SameData(model, options.reports, options.watchData?.(model));
     this.#partition = partition;
-    this.#parts = parts;
-    this.#log = parts.log.child({ model: model.name });
+    this.#options = options;
+    this.#log = options.log.child({ model: model.name });
     this.#checkpoints = new CheckpointSaver(model, {
-      store: parts.checkpoints(model),
+      store: options.checkpoints(model),
       metrics,
       problems,
       log: this.#log,
     });
     this.#deliveries = new Deliveries({ model, problems, monotonic });
-    this.#userRows = new UserRowsLender(model.uid, parts.users, this.#log);
+    this.#userRows = new UserRowsLender(model.uid, options.users, this.#log);
   }
 
   get progress(): ModelProgress {
@@ -161,9 +161,9 @@ export class ModelTask {
       } catch (error) {
         if (signal.aborted) break;
         this.#report(error);
-        const wait = Math.min(RETRY_MILLISECONDS * 2 ** this.#failures, RETRY_MAX_MILLISECONDS);
+        const wait = Math.min(RETRY_MS * 2 ** this.#failures, RETRY_MAX_MS);
         this.#failures += 1;
-        await this.#parts.sleep(wait, signal).catch(() => undefined);
+        await this.#options.sleep(wait, signal).catch(() => undefined);
       }
     }
     this.#checkpoints.clearProblem();
@@ -172,7 +172,7 @@ export class ModelTask {
 
   /** From the start of one learner to its end; rejects when the data or the worker fail. */
   async #learn(signal: AbortSignal): Promise<void> {
-    const { parts, model } = { parts: this.#parts, model: this.model };
+    const { parts, model } = { parts: this.#options, model: this.model };
     const onProgress = progressLogger(this.#log, parts.monotonic, (data) => {
       this.#progress = { ...this.#progress, data };
     });
@@ -230,10 +230,10 @@ export class ModelTask {
         await this.#userRows.deleteIfDiverged(error);
         throw error;
       }),
-      this.#every(EVALUATE_MILLISECONDS, end, () => this.#evaluate(learner)),
-      ...(this.sameData.mayChange ? [this.#every(LOOK_MILLISECONDS, end, () => this.sameData.look(end))] : []),
+      this.#every(EVALUATE_MS, end, () => this.#evaluate(learner)),
+      ...(this.sameData.mayChange ? [this.#every(LOOK_MS, end, () => this.sameData.look(end))] : []),
       this.#every(saveEvery, end, async () =>
-        (await this.#checkpoints.save(learner)) ? saveEvery : Math.min(saveEvery, SAVE_AGAIN_MILLISECONDS),
+        (await this.#checkpoints.save(learner)) ? saveEvery : Math.min(saveEvery, SAVE_AGAIN_MS),
       ),
     ]);
   }
@@ -253,7 +253,7 @@ export class ModelTask {
   }
 
   #exchangeLoop(learner: Learner): ExchangeLoop {
-    return exchangeLoopOf(this.model, learner, this.#parts, {
+    return exchangeLoopOf(this.model, learner, this.#options, {
       deliveries: this.#deliveries,
       log: this.#log,
       merged: ({ age, distance }) => {
@@ -263,7 +263,7 @@ export class ModelTask {
       updated: (age) => {
         this.#progress = { ...this.#progress, age };
         if (this.#divergedAt !== undefined && age > this.#divergedAt) this.#clearProblem();
-        this.#parts.aged(this);
+        this.#options.aged(this);
       },
     });
   }
@@ -272,7 +272,7 @@ export class ModelTask {
   async #every(first: number, signal: AbortSignal, act: () => Promise<number>): Promise<void> {
     let wait = first;
     while (!signal.aborted) {
-      await this.#parts.sleep(wait, signal).catch(() => undefined);
+      await this.#options.sleep(wait, signal).catch(() => undefined);
       if (!signal.aborted) wait = await act();
     }
   }
@@ -281,8 +281,8 @@ export class ModelTask {
     this.sameData.check();
     const { loss, accuracy, milliseconds } = await learner.evaluate();
     this.#progress = { ...this.#progress, loss: reportedLoss(loss), accuracy };
-    if (this.#divergedAt !== undefined && this.#parts.isPaused?.(this.model.uid) === true) this.#clearProblem();
-    return Math.max(EVALUATE_MILLISECONDS, milliseconds / EVALUATE_SHARE - milliseconds);
+    if (this.#divergedAt !== undefined && this.#options.isPaused?.(this.model.uid) === true) this.#clearProblem();
+    return Math.max(EVALUATE_MS, milliseconds / EVALUATE_SHARE - milliseconds);
   }
 
   #report(error: unknown): void {

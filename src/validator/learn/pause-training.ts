@@ -5,7 +5,7 @@ import type { ModelReport, Report } from '../../overlay/index.ts';
 import type { ModelTask } from './model-task.ts';
 import type { SameData } from './same-data.ts';
 
-export interface TrainingPauseParts {
+export interface TrainingPauseOptions {
   /** Own peer id. */
   readonly self: string;
   /** All validators, this one included. */
@@ -43,11 +43,11 @@ interface Judged {
  * that has not reached the target.
  */
 export class TrainingPause {
-  readonly #parts: TrainingPauseParts;
+  readonly #options: TrainingPauseOptions;
   readonly #standings = new Map<string, Judged>();
 
-  constructor(parts: TrainingPauseParts) {
-    this.#parts = parts;
+  constructor(options: TrainingPauseOptions) {
+    this.#options = options;
   }
 
   isPaused(uid: string): boolean {
@@ -56,7 +56,7 @@ export class TrainingPause {
 
   /** Decides again for all models. */
   look(): void {
-    const { tasks, certifiedAge, monotonic, log } = this.#parts;
+    const { tasks, certifiedAge, monotonic, log } = this.#options;
     const all = tasks();
     const uids = new Set(all.map(({ model }) => model.uid));
     for (const uid of this.#standings.keys()) if (!uids.has(uid)) this.#standings.delete(uid);
@@ -94,7 +94,7 @@ export class TrainingPause {
 
   /** Ages of the model at the others, if they report one. */
   #ages({ uid }: CharterModel): readonly number[] {
-    const { self, members, report } = this.#parts;
+    const { self, members, report } = this.#options;
     return members().flatMap((peer) =>
       peer === self ? [] : (report(peer)?.models.find((model) => model.uid === uid)?.age ?? []),
     );
@@ -105,7 +105,7 @@ export class TrainingPause {
     own: number | undefined,
     metric: 'accuracy' | 'loss',
   ): readonly (number | null | undefined)[] {
-    const { self, members, report } = this.#parts;
+    const { self, members, report } = this.#options;
     const isCurrent = (model: ModelReport): boolean =>
       model.uid === uid && (model.generation ?? generation) >= generation;
     return members().map((peer) => (peer === self ? own : report(peer)?.models.find(isCurrent)?.[metric]));

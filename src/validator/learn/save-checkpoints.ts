@@ -13,7 +13,7 @@ import type { CharterModel } from '../../membership/index.ts';
 import type { Problems } from '../problems.ts';
 import type { ValidatorMetrics } from '../report/metrics.ts';
 
-export interface CheckpointSaverParts {
+export interface CheckpointSaverOptions {
   readonly store: Pick<CheckpointStore, 'save' | 'load'>;
   readonly metrics: ValidatorMetrics;
   readonly problems: Problems;
@@ -23,26 +23,26 @@ export interface CheckpointSaverParts {
 /** Saves and loads the checkpoints of one model. A disk that fails does not end learning: it is reported as a problem. */
 export class CheckpointSaver {
   readonly #model: CharterModel;
-  readonly #parts: CheckpointSaverParts;
+  readonly #options: CheckpointSaverOptions;
   /** Where its problem is set. */
   readonly #place: string;
   /** Saves that failed in a row. */
   #failed = 0;
 
-  constructor(model: CharterModel, parts: CheckpointSaverParts) {
+  constructor(model: CharterModel, options: CheckpointSaverOptions) {
     this.#model = model;
-    this.#parts = parts;
+    this.#options = options;
     this.#place = `checkpoint/${model.uid}`;
   }
 
   /** The newest checkpoint. @throws CheckpointsUnusableError if there are some and none can be used */
   load(): Promise<Snapshot | undefined> {
-    return this.#parts.store.load();
+    return this.#options.store.load();
   }
 
   /** Reports that no checkpoint could be used, until one is saved. */
   reportUnusable(error: CheckpointsUnusableError): void {
-    const { log, problems } = this.#parts;
+    const { log, problems } = this.#options;
     log.error({ err: error }, 'no checkpoint can be used; starting from the certified version or from neighbours');
     const message = `${error.message} Model ${this.#model.name} starts from the certified version or from its neighbours.`;
     problems.set(this.#place, { reason: REASONS.CheckpointUnusable, message });
@@ -50,7 +50,7 @@ export class CheckpointSaver {
 
   /** Gives whether the checkpoint was saved. Rejects only when the learner has stopped. */
   async save(learner: Learner): Promise<boolean> {
-    const { store, metrics } = this.#parts;
+    const { store, metrics } = this.#options;
     const snapshot = await learner.snapshot();
     const saved = await store.save(snapshot).then(
       () => true,
@@ -67,17 +67,17 @@ export class CheckpointSaver {
 
   /** To be called when the model is no longer trained here. */
   clearProblem(): void {
-    this.#parts.problems.clear(this.#place);
+    this.#options.problems.clear(this.#place);
   }
 
   #reportSuccess(age: number): void {
-    if (this.#failed > 0) this.#parts.log.info({ age, failed: this.#failed }, 'checkpoints can be saved again');
+    if (this.#failed > 0) this.#options.log.info({ age, failed: this.#failed }, 'checkpoints can be saved again');
     this.#failed = 0;
     this.clearProblem();
   }
 
   #reportFailure(age: number, error: unknown): void {
-    const { log, problems } = this.#parts;
+    const { log, problems } = this.#options;
     if (this.#failed === 0) log.error({ age, err: error }, 'could not save a checkpoint; learning goes on');
     this.#failed += 1;
     const why = errorMessage(error);

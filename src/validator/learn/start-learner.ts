@@ -28,7 +28,7 @@ export interface Origin {
   readonly age: number;
 }
 
-export interface StartLearnerParts {
+export interface StartLearnerOptions {
   readonly createLearner: (init: LearnerInit) => Learner;
   /** Loads the last checkpoint. Rejects with CheckpointsUnusableError if there are some and none can be used. */
   readonly resume: () => Promise<Snapshot | undefined>;
@@ -51,39 +51,39 @@ export async function startLearner(
   model: CharterModel,
   slot: PartitionSlot,
   loaded: LoadedData,
-  parts: StartLearnerParts,
+  options: StartLearnerOptions,
   signal: AbortSignal,
 ): Promise<{ readonly learner: Learner; readonly resumed: number | undefined }> {
-  const { backend, log } = parts;
+  const { backend, log } = options;
   const init = {
     model,
     partition: slot,
     data: loaded.data,
     ownData: loaded.ownData,
     start: loaded.start,
-    scratch: parts.scratch,
-    onProgress: parts.onProgress,
+    scratch: options.scratch,
+    onProgress: options.onProgress,
     backend,
     log: (level: 'debug' | 'info' | 'warn' | 'error', message: string, fields?: Readonly<Record<string, unknown>>) =>
       log[level](fields ?? {}, message),
   };
-  const resume = await parts.resume().catch((error: unknown) => {
+  const resume = await options.resume().catch((error: unknown) => {
     if (!(error instanceof CheckpointsUnusableError)) throw error;
-    parts.onUnusable(error);
+    options.onUnusable(error);
     return undefined;
   });
   try {
-    return { learner: await ready({ ...init, resume }, parts, signal), resumed: resume?.age };
+    return { learner: await ready({ ...init, resume }, options, signal), resumed: resume?.age };
   } catch (error) {
     if (resume === undefined || signal.aborted || !(error instanceof ModelError)) throw error;
     // Either the checkpoint has another architecture, or the spec cannot be run at all; then this throws again.
-    const learner = await ready(init, parts, signal);
+    const learner = await ready(init, options, signal);
     log.warn({ age: resume.age, why: error.message }, 'the checkpoint does not fit the changed spec and is not used');
     return { learner, resumed: undefined };
   }
 }
 
-async function ready(init: LearnerInit, { createLearner }: StartLearnerParts, signal: AbortSignal): Promise<Learner> {
+async function ready(init: LearnerInit, { createLearner }: StartLearnerOptions, signal: AbortSignal): Promise<Learner> {
   signal.throwIfAborted();
   const learner = createLearner(init);
   const close = () => void learner.close(); // stopping does not wait until a large table is read

@@ -1,6 +1,6 @@
 import { type ChunkStore, type Holding, type Holdings, shardRange } from '../../chunks/index.ts';
 import type { Member, Placement } from '../../membership/index.ts';
-import { maxProvidedKeys, type Overlay, providerKey } from '../../overlay/index.ts';
+import { MAX_PROVIDED_KEYS, type Overlay, providerKey } from '../../overlay/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import type { Versions } from '../versions/versions.ts';
 import { pinnedVersions } from './placement.ts';
@@ -35,7 +35,7 @@ export function keysOf(offer: Offer): readonly string[] {
     .filter((placement) => isComplete(placement, offer))
     .map(({ model, index, of }) => providerKey.shard(model, index, of));
   const keys = [providerKey.validators, ...offer.models.map(providerKey.model), ...data, ...versions, ...shards];
-  return [...new Set(keys)].slice(0, maxProvidedKeys);
+  return [...new Set(keys)].slice(0, MAX_PROVIDED_KEYS);
 }
 
 function isComplete({ model, index, of, versionCid }: Placement, { holdings, newest }: Offer): boolean {
@@ -47,7 +47,7 @@ function isComplete({ model, index, of, versionCid }: Placement, { holdings, new
   return to > from;
 }
 
-export interface DhtAnnouncerParts {
+export interface DhtAnnouncerOptions {
   readonly overlay: Pick<Overlay, 'peerId' | 'charter' | 'provide' | 'withhold'>;
   /** Validators of the charter in force. */
   readonly validators: () => readonly Member[];
@@ -61,17 +61,17 @@ export interface DhtAnnouncerParts {
 
 /** Announces in the DHT what this validator has, and withdraws what it no longer has. */
 export class DhtAnnouncer {
-  readonly #parts: DhtAnnouncerParts;
+  readonly #options: DhtAnnouncerOptions;
   #announced: ReadonlySet<string> = new Set();
   #announcing: Promise<void> = Promise.resolve();
 
-  constructor(parts: DhtAnnouncerParts) {
-    this.#parts = parts;
+  constructor(options: DhtAnnouncerOptions) {
+    this.#options = options;
   }
 
   /** Withdraws what is no longer here and starts to announce what is new, without waiting for the end of that. */
   async sync(): Promise<void> {
-    const { overlay } = this.#parts;
+    const { overlay } = this.#options;
     const keys = new Set(keysOf(this.#offer()));
     const gone = [...this.#announced].filter((key) => !keys.has(key));
     const fresh = [...keys].filter((key) => !this.#announced.has(key));
@@ -82,11 +82,11 @@ export class DhtAnnouncer {
 
   /** One after the other: each announcement is a walk through the DHT. */
   async #announce(key: string): Promise<void> {
-    if (this.#announced.has(key)) await this.#parts.overlay.provide(key);
+    if (this.#announced.has(key)) await this.#options.overlay.provide(key);
   }
 
   #offer(): Offer {
-    const { overlay, validators, tasks, wanted, versions, holdings, store } = this.#parts;
+    const { overlay, validators, tasks, wanted, versions, holdings, store } = this.#options;
     const { charter, peerId } = overlay;
     const lasting = new Set([
       ...versions.kept().map(({ cid }) => cid.toString()),

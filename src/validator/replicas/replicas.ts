@@ -16,7 +16,7 @@ import type { Problems } from '../problems.ts';
 import { assignedChunks, notYetElsewhere, pinnedVersions } from './placement.ts';
 
 /** Ends a fetch before it stalls for good: by then there may be a newer version, which matters more. */
-const FETCH_MILLISECONDS = 20_000;
+const FETCH_MS = 20_000;
 
 /** Blocks that are deleted before it is checked again which ones are in use. */
 const DELETED_AT_ONCE = 64;
@@ -29,7 +29,7 @@ export interface CertifiedVersion {
   readonly age: number;
 }
 
-export interface ReplicasParts {
+export interface ReplicasOptions {
   readonly self: string;
   readonly store: ChunkStore;
   readonly holdings: Holdings;
@@ -58,10 +58,10 @@ interface Wanted {
  * versions. It deletes a chunk that is placed elsewhere only when all validators that it is placed on report that they hold it.
  */
 export class Replicas {
-  readonly #parts: ReplicasParts;
+  readonly #options: ReplicasOptions;
 
-  constructor(parts: ReplicasParts) {
-    this.#parts = parts;
+  constructor(options: ReplicasOptions) {
+    this.#options = options;
   }
 
   /** How many chunks of the newest and of pinned versions are placed here, and how many of those are held. */
@@ -69,7 +69,7 @@ export class Replicas {
     let assigned = 0;
     let held = 0;
     for (const version of this.#complete()) {
-      const holding = this.#parts.holdings.get(version.cid);
+      const holding = this.#options.holdings.get(version.cid);
       if (holding === undefined) continue;
       for (const index of this.#assigned(version, holding)) {
         assigned += 1;
@@ -81,7 +81,7 @@ export class Replicas {
 
   /** Fetches missing chunks, then deletes those that may go, also where fetching failed. */
   async sync(signal: AbortSignal): Promise<void> {
-    const { problems } = this.#parts;
+    const { problems } = this.#options;
     try {
       await problems.writing('chunks', async () => {
         await this.#followKept();
@@ -95,7 +95,7 @@ export class Replicas {
 
   /** Versions whose placed chunks are fetched: the newest of each model, and pinned ones. */
   #complete(): readonly Wanted[] {
-    const { kept, charter } = this.#parts;
+    const { kept, charter } = this.#options;
     const certified = kept();
     const newest = certified.filter(({ model }, i) => certified.findIndex((other) => other.model === model) === i);
     const wanted = new Map(newest.map(({ cid, model }) => [cid.toString(), { cid, model, isCertified: true }]));
@@ -109,7 +109,7 @@ export class Replicas {
 
   /** Chunks of older versions are kept but not fetched: their manifests are read from the disk only. */
   async #followKept(): Promise<void> {
-    const { kept, holdings, store, fetcher } = this.#parts;
+    const { kept, holdings, store, fetcher } = this.#options;
     for (const { cid } of kept()) {
       if (holdings.get(cid) === undefined && (await store.check(cid)))
         holdings.follow(cid, await fetcher.manifest(cid, { sources: () => [] }));
@@ -117,10 +117,10 @@ export class Replicas {
   }
 
   async #fetch(version: Wanted, signal: AbortSignal): Promise<void> {
-    const { fetcher, holdings, peers: sources, log } = this.#parts;
+    const { fetcher, holdings, peers: sources, log } = this.#options;
     const { cid } = version;
     const name = cid.toString();
-    const deadline = AbortSignal.any([signal, AbortSignal.timeout(FETCH_MILLISECONDS)]);
+    const deadline = AbortSignal.any([signal, AbortSignal.timeout(FETCH_MS)]);
     try {
       const manifest = await fetcher.manifest(cid, { sources, signal: deadline });
       if (manifest.model !== version.model) {
@@ -144,7 +144,7 @@ export class Replicas {
   }
 
   async #drop(): Promise<void> {
-    const { store, holdings, inUse, charter, self, neighbours } = this.#parts;
+    const { store, holdings, inUse, charter, self, neighbours } = this.#options;
     const versions = this.#versions();
     // Without a charter, or without the manifest of a kept version, it is not known what may be deleted.
     if (charter() === undefined || versions === undefined) return;
@@ -179,7 +179,7 @@ export class Replicas {
 
   /** Every kept version with its manifest; undefined while a manifest is missing. */
   #versions(): readonly KeptVersion[] | undefined {
-    const { kept, holdings } = this.#parts;
+    const { kept, holdings } = this.#options;
     const versions: KeptVersion[] = [];
     for (const { cid, model, age } of kept()) {
       const manifest = holdings.get(cid)?.manifest;
@@ -196,6 +196,6 @@ export class Replicas {
 
   #assigned(version: Wanted, { manifest }: Holding): ReadonlySet<number> {
     const placed = { ...version, cid: version.cid.toString(), chunks: manifest.chunks.length };
-    return assignedChunks(this.#parts.charter(), placed, this.#parts.self);
+    return assignedChunks(this.#options.charter(), placed, this.#options.self);
   }
 }

@@ -6,13 +6,13 @@ import type { ValidatorContext } from '../start/context.ts';
 import { closedHeights } from '../versions/closed-heights.ts';
 import type { Versions } from '../versions/versions.ts';
 import { EvidenceExchange } from './evidence-exchange.ts';
-import { composeReport, type ReportParts } from './report.ts';
+import { composeReport, type ReportOptions } from './report.ts';
 import { encodeFitting } from './report-size.ts';
 import { Reporter } from './reporter.ts';
 
 /** What a validator reports, and what sends the reports. */
 export interface Reporting {
-  readonly facts: ReportParts;
+  readonly facts: ReportOptions;
   readonly reporter: Reporter;
   readonly evidence: EvidenceExchange;
 }
@@ -37,7 +37,7 @@ export function buildReporting(
   /** Neighbours first: their ratings count, and a report does not have room for all members of a large network. */
   const rated = (): ReadonlySet<string> =>
     new Set([...peers(), ...others().flatMap(({ peerId }) => (state.reputation.knows(peerId) ? [peerId] : []))]);
-  const facts: ReportParts = {
+  const facts: ReportOptions = {
     node: options.name,
     freeBytes: () => state.chunks.freeBytes(),
     charterSeq: () => overlay.charter?.seq ?? 0,

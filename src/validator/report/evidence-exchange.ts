@@ -8,7 +8,7 @@ import {
   type ReputationBook,
 } from '../../trust/index.ts';
 
-export interface EvidenceExchangeParts {
+export interface EvidenceExchangeOptions {
   readonly store: EvidenceStore;
   readonly reputation: Pick<ReputationBook, 'convict' | 'interaction'>;
   readonly charter: () => Charter | undefined;
@@ -23,12 +23,12 @@ export interface EvidenceExchangeParts {
  * validators becomes 0.
  */
 export class EvidenceExchange {
-  readonly #parts: EvidenceExchangeParts;
+  readonly #options: EvidenceExchangeOptions;
   readonly #inbox = new EvidenceInbox();
 
-  constructor(parts: EvidenceExchangeParts) {
-    this.#parts = parts;
-    parts.store.onAdded(() => this.#convict());
+  constructor(options: EvidenceExchangeOptions) {
+    this.#options = options;
+    options.store.onAdded(() => this.#convict());
   }
 
   /** A new charter applies: other stake keys may belong to members now. */
@@ -39,7 +39,7 @@ export class EvidenceExchange {
 
   /** Takes the evidence in a report of another member. */
   hear(from: string, reported: readonly Uint8Array[]): void {
-    const { store, reputation, charter, writing } = this.#parts;
+    const { store, reputation, charter, writing } = this.#options;
     const current = charter();
     for (const bytes of reported) {
       const evidence = this.#inbox.take(bytes);
@@ -51,7 +51,7 @@ export class EvidenceExchange {
 
   /** Evidence for the next report: some of it at random, if there is more than fits. */
   next(): readonly Uint8Array[] {
-    const { store, charter, random } = this.#parts;
+    const { store, charter, random } = this.#options;
     const keys = new Set(charter()?.members.map(({ stakeKey }) => stakeKey));
     const newest = new Map(store.list().map((evidence) => [evidence.a.vote.voter, evidence]));
     const all = [...newest.values()].filter(({ a }) => keys.has(a.vote.voter));
@@ -60,7 +60,7 @@ export class EvidenceExchange {
   }
 
   #convict(): void {
-    const { store, reputation, charter } = this.#parts;
+    const { store, reputation, charter } = this.#options;
     const guilty = (charter()?.members ?? []).filter(({ stakeKey }) => store.has(stakeKey));
     reputation.convict(new Set(guilty.map(({ peerId }) => peerId)));
   }

@@ -3,12 +3,12 @@ import type { Member } from '../../membership/index.ts';
 import type { Replicas } from '../replicas/replicas.ts';
 import type { UserRows } from '../users/index.ts';
 import type { ValidatorMetrics } from './metrics.ts';
-import type { ReportParts } from './report.ts';
+import type { ReportOptions } from './report.ts';
 
 /** Sets the gauges to the present values; called when metrics are read. */
 export function refreshMetrics(
   metrics: ValidatorMetrics,
-  parts: ReportParts & { readonly userRows: Pick<UserRows, 'count'> },
+  parts: ReportOptions & { readonly userRows: Pick<UserRows, 'count'> },
   replicas: Replicas,
   { store, swarm }: { readonly store: Pick<ChunkStore, 'scrubbed'>; readonly swarm: Pick<Swarm, 'traffic'> },
   others: readonly Member[],

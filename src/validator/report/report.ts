@@ -12,7 +12,7 @@ const MAX_HELD = 12;
 /** The newest version of votes that this release understands: those with a voting set. */
 const VOTES_VERSION = 2;
 
-export interface ReportParts {
+export interface ReportOptions {
   readonly node: string;
   /** Free bytes on the volume. */
   readonly freeBytes: () => Promise<number>;
@@ -41,27 +41,27 @@ export interface ReportParts {
  * @param fitting chooses the models that are named this time, at most as many as a report has room for
  */
 export async function composeReport(
-  parts: ReportParts,
+  options: ReportOptions,
   fitting: (tasks: readonly ModelTask[]) => readonly ModelTask[],
 ): Promise<Report> {
-  const freeBytes = await parts.freeBytes();
-  const closed = await parts.closed();
+  const freeBytes = await options.freeBytes();
+  const closed = await options.closed();
   // From here on nothing waits, so that all of the report is about one charter.
-  const charterSeq = parts.charterSeq();
+  const charterSeq = options.charterSeq();
   const heights = closed?.charterSeq === charterSeq ? closed.heights.slice(0, reportLimits.closed) : [];
-  const tasks = parts.tasks();
-  const evidence = parts.evidence();
+  const tasks = options.tasks();
+  const evidence = options.evidence();
   return {
     v: 1,
-    node: parts.node,
-    at: parts.clock(),
+    node: options.node,
+    at: options.clock(),
     charterSeq,
-    peers: parts.peers().length,
+    peers: options.peers().length,
     backend: tasks.find(({ progress }) => progress.backend !== undefined)?.progress.backend ?? 'none',
-    disk: { usedBytes: parts.usedBytes(), freeBytes },
-    models: fitting(tasks).map((task) => modelReport(task, parts)),
-    reputation: reputationReport(parts),
-    held: byImportance(parts)
+    disk: { usedBytes: options.usedBytes(), freeBytes },
+    models: fitting(tasks).map((task) => modelReport(task, options)),
+    reputation: reputationReport(options),
+    held: byImportance(options)
       .map(({ cid, manifest, map }) => ({
         model: manifest.model,
         cid: cid.toString(),
@@ -70,7 +70,7 @@ export async function composeReport(
       }))
       .filter(({ bitmap }) => bitmap.byteLength <= reportLimits.bitmapBytes)
       .slice(0, MAX_HELD),
-    problems: parts.problems
+    problems: options.problems
       .list()
       .slice(0, reportLimits.problems)
       .map(({ reason, message }) => ({ reason, message: message.slice(0, reportLimits.message) })),
@@ -81,7 +81,7 @@ export async function composeReport(
 }
 
 /** Held versions, most important first: the newest certified one of each model, then the newest of each, the second newest, ... */
-function byImportance({ holdings, latest }: ReportParts): readonly Holding[] {
+function byImportance({ holdings, latest }: ReportOptions): readonly Holding[] {
   const ranks = new Map<string, number>();
   return holdings
     .list()
@@ -98,7 +98,7 @@ function byImportance({ holdings, latest }: ReportParts): readonly Holding[] {
 
 function modelReport(
   { model, progress, learner, sameData }: ModelTask,
-  { latest, certifiedAt, holdings }: ReportParts,
+  { latest, certifiedAt, holdings }: ReportOptions,
 ): ModelReport {
   const certificate = latest(model.uid);
   const manifest = holdings.list().find(({ cid }) => cid.toString() === certificate?.version)?.manifest;
@@ -145,7 +145,7 @@ function fewOf(notes: readonly string[]): readonly string[] {
   return [...shown, `${short.length - shown.length} more are in the log of each validator.`];
 }
 
-function reputationReport({ reputation, members }: ReportParts): readonly ReputationReport[] {
+function reputationReport({ reputation, members }: ReportOptions): readonly ReputationReport[] {
   return [...members()]
     .slice(0, reportLimits.reputation)
     .map((peerId) => ({ peerId, ...reputation.of(peerId) }))

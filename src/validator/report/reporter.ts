@@ -4,13 +4,13 @@ import type { World } from '../world.ts';
 
 /** Wait between two reports, for each connected peer: in a larger fleet each validator reports less often. */
 const MILLISECONDS_A_PEER = 600;
-const LEAST_MILLISECONDS = 2_000;
+const LEAST_MS = 2_000;
 /** Longest wait. Only every third report reaches members without a direct line, and after 15 s of silence a validator counts as gone. */
-const MOST_MILLISECONDS = 4_000;
+const MAX_MS = 4_000;
 /** How long to wait after a change for others that come with it. */
-const GATHER_MILLISECONDS = 100;
+const GATHER_MS = 100;
 
-export interface ReporterParts {
+export interface ReporterOptions {
   /** Number of connected peers. */
   readonly peers: () => number;
   /** Composes a report and sends it to the other members. */
@@ -21,11 +21,11 @@ export interface ReporterParts {
 
 /** Sends a report to the other members every two to four seconds, and at once when a version or a chunk has arrived. */
 export class Reporter {
-  readonly #parts: ReporterParts;
+  readonly #options: ReporterOptions;
   #wake = new AbortController();
 
-  constructor(parts: ReporterParts) {
-    this.#parts = parts;
+  constructor(options: ReporterOptions) {
+    this.#options = options;
   }
 
   /** Reports at once: something has changed that others wait for. */
@@ -35,11 +35,11 @@ export class Reporter {
 
   /** Runs until aborted. */
   async run(signal: AbortSignal): Promise<void> {
-    const { peers, publish, sleep, onError } = this.#parts;
+    const { peers, publish, sleep, onError } = this.#options;
     while (!signal.aborted) {
-      const wait = Math.min(MOST_MILLISECONDS, Math.max(LEAST_MILLISECONDS, MILLISECONDS_A_PEER * peers()));
+      const wait = Math.min(MAX_MS, Math.max(LEAST_MS, MILLISECONDS_A_PEER * peers()));
       await sleep(wait, AbortSignal.any([signal, this.#wake.signal])).catch(() => undefined);
-      if (this.#wake.signal.aborted) await sleep(GATHER_MILLISECONDS, signal).catch(() => undefined);
+      if (this.#wake.signal.aborted) await sleep(GATHER_MS, signal).catch(() => undefined);
       this.#wake = new AbortController();
       if (signal.aborted) return;
       await publish().catch(onError);

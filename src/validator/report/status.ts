@@ -1,13 +1,13 @@
 import type { Overlay } from '../../overlay/index.ts';
 import type { Replicas } from '../replicas/replicas.ts';
 import type { UserRows } from '../users/index.ts';
-import type { ReportParts } from './report.ts';
+import type { ReportOptions } from './report.ts';
 
 /** The answer to `GET /status`: the content of the report to members, with names instead of keys. */
 export function describeStatus(
   name: string,
   overlay: Pick<Overlay, 'peerId' | 'charter'>,
-  parts: ReportParts & { readonly userRows: Pick<UserRows, 'count'> },
+  parts: ReportOptions & { readonly userRows: Pick<UserRows, 'count'> },
   replicas: Replicas,
 ) {
   return {

@@ -14,10 +14,10 @@ import type { World } from '../world.ts';
 
 const second = 1000;
 /** How long a received model waits until it is trained here too. In a new fleet some validators begin seconds before others. */
-const START_MILLISECONDS = 5 * second;
-const LOOK_MILLISECONDS = 100;
+const START_MS = 5 * second;
+const LOOK_MS = 100;
 
-export interface AnswerMembersParts {
+export interface AnswerMembersOptions {
   readonly store: ChunkStore;
   readonly responder: ChallengeResponder;
   readonly task: (uid: string) => ModelTask | undefined;
@@ -26,8 +26,8 @@ export interface AnswerMembersParts {
 }
 
 /** Answers members that ask for blocks, challenge the storage of a chunk, or send their model. */
-export function answerMembers(overlay: Pick<Overlay, 'handle'>, parts: AnswerMembersParts): void {
-  const { store, responder } = parts;
+export function answerMembers(overlay: Pick<Overlay, 'handle'>, options: AnswerMembersOptions): void {
+  const { store, responder } = options;
   overlay.handle(
     BLOCK_PROTOCOL,
     { maxRequestBytes: MAX_BLOCK_REQUEST_BYTES, timeoutMs: 10 * second, maxConcurrentPerPeer: 4 },
@@ -45,21 +45,21 @@ export function answerMembers(overlay: Pick<Overlay, 'handle'>, parts: AnswerMem
     { maxRequestBytes: MAX_LEARN_BYTES, timeoutMs: 30 * second, maxConcurrentPerPeer: 2, isFrequent: true },
     (request, from, signal) =>
       refusingMalformed(async () => {
-        if (!parts.isValidator(from)) throw new Refusal('not-allowed', 'only validators may send models');
+        if (!options.isValidator(from)) throw new Refusal('not-allowed', 'only validators may send models');
         const { model, frame } = decodeLearn(request);
-        if (parts.task(model)?.learner === undefined && !waiting.has(from)) {
+        if (options.task(model)?.learner === undefined && !waiting.has(from)) {
           waiting.add(from);
-          await untilStarted(model, parts, signal).finally(() => waiting.delete(from));
+          await untilStarted(model, options, signal).finally(() => waiting.delete(from));
         }
-        return takeModel(parts.task(model), from, frame);
+        return takeModel(options.task(model), from, frame);
       }),
   );
 }
 
-/** Resolves when the model is trained here, or after {@link START_MILLISECONDS}. */
-async function untilStarted(model: string, { task, sleep }: AnswerMembersParts, signal: AbortSignal): Promise<void> {
-  for (let waited = 0; waited < START_MILLISECONDS && task(model)?.learner === undefined; waited += LOOK_MILLISECONDS) {
-    await sleep(LOOK_MILLISECONDS, signal);
+/** Resolves when the model is trained here, or after {@link START_MS}. */
+async function untilStarted(model: string, { task, sleep }: AnswerMembersOptions, signal: AbortSignal): Promise<void> {
+  for (let waited = 0; waited < START_MS && task(model)?.learner === undefined; waited += LOOK_MS) {
+    await sleep(LOOK_MS, signal);
   }
 }
 

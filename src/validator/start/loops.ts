@@ -11,18 +11,18 @@ import type { ValidatorContext } from './context.ts';
 import { repeat } from './repeat.ts';
 
 const second = 1000;
-const CHARTER_FILE_MILLISECONDS = 2 * second;
-const VERSIONS_MILLISECONDS = 1 * second;
-const REPLICAS_MILLISECONDS = 1 * second;
-const CHALLENGE_MILLISECONDS = 5 * second;
-const ANNOUNCE_MILLISECONDS = 5 * second;
-const USERS_MILLISECONDS = 1 * second;
-const REPUTATION_MILLISECONDS = 30 * second;
+const CHARTER_FILE_MS = 2 * second;
+const VERSIONS_MS = 1 * second;
+const REPLICAS_MS = 1 * second;
+const CHALLENGE_MS = 5 * second;
+const ANNOUNCE_MS = 5 * second;
+const USERS_MS = 1 * second;
+const REPUTATION_MS = 30 * second;
 /** As often as models are evaluated. */
-const CURVES_MILLISECONDS = 2 * second;
-const SAVE_CURVES_MILLISECONDS = 30 * second;
+const CURVES_MS = 2 * second;
+const SAVE_CURVES_MS = 30 * second;
 
-export interface LoopsParts {
+export interface LoopsOptions {
   readonly chunks: Chunks;
   readonly learning: Learning;
   readonly versions: Versions;
@@ -33,7 +33,7 @@ export interface LoopsParts {
 }
 
 /** Runs a validator's periodic work, besides training, until aborted. Resolves when all of it has ended. */
-export async function runLoops(context: ValidatorContext, parts: LoopsParts, until: AbortSignal): Promise<void> {
+export async function runLoops(context: ValidatorContext, parts: LoopsOptions, until: AbortSignal): Promise<void> {
   const { options, overlay, roster, neighbours, state, world, log } = context;
   const { chunks, learning, versions, reporter, announcer, userRequests, save } = parts;
   const { replicas, holdings } = chunks;
@@ -46,7 +46,7 @@ export async function runLoops(context: ValidatorContext, parts: LoopsParts, unt
   const { chunks: store, reputation } = state;
   const challenged = { overlay, store, holdings, neighbours, peers: roster.peers, reputation, random, nonce };
   const mountedCharter = {
-    everyMilliseconds: CHARTER_FILE_MILLISECONDS,
+    everyMilliseconds: CHARTER_FILE_MS,
     sleep,
     onBytes: async (bytes: Uint8Array) => void (await overlay.adopt(decodeSignedCharter(bytes))),
     onError: (error: unknown) => log.error({ err: error }, 'the mounted charter cannot be used'),
@@ -54,14 +54,14 @@ export async function runLoops(context: ValidatorContext, parts: LoopsParts, unt
   await Promise.allSettled([
     reporter.run(until),
     followFile(options.charter, mountedCharter, until),
-    again(VERSIONS_MILLISECONDS, 'continue votes on versions', () => versions.tick()),
-    again(REPLICAS_MILLISECONDS, 'fetch or delete chunks as the charter places them', () => replicas.sync(until)),
-    again(ANNOUNCE_MILLISECONDS, 'announce in the DHT what is here', () => announcer.sync()),
-    again(USERS_MILLISECONDS, 'delete expired rows of users', () => userRequests.sweep()),
-    again(CHALLENGE_MILLISECONDS, 'challenge the storage of a neighbour', () => challengeSomebody(challenged, until)),
-    again(CURVES_MILLISECONDS, 'update learning curves', () => curves.look()),
-    again(CURVES_MILLISECONDS, 'decide whether to pause training', () => pause.look()),
-    again(SAVE_CURVES_MILLISECONDS, 'save learning curves', save.curves),
-    again(REPUTATION_MILLISECONDS, 'save reputation', save.reputation),
+    again(VERSIONS_MS, 'continue votes on versions', () => versions.tick()),
+    again(REPLICAS_MS, 'fetch or delete chunks as the charter places them', () => replicas.sync(until)),
+    again(ANNOUNCE_MS, 'announce in the DHT what is here', () => announcer.sync()),
+    again(USERS_MS, 'delete expired rows of users', () => userRequests.sweep()),
+    again(CHALLENGE_MS, 'challenge the storage of a neighbour', () => challengeSomebody(challenged, until)),
+    again(CURVES_MS, 'update learning curves', () => curves.look()),
+    again(CURVES_MS, 'decide whether to pause training', () => pause.look()),
+    again(SAVE_CURVES_MS, 'save learning curves', save.curves),
+    again(REPUTATION_MS, 'save reputation', save.reputation),
   ]);
 }

@@ -7,7 +7,7 @@ import { step } from '../start/start-error.ts';
 import { UserRequests } from './user-requests.ts';
 import { UserRows } from './user-rows.ts';
 
-export { UserRequests, type UserRequestsParts } from './user-requests.ts';
+export { UserRequests, type UserRequestsOptions } from './user-requests.ts';
 export { UserRows } from './user-rows.ts';
 
 const mib = 1024 * 1024;

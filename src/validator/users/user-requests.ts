@@ -27,7 +27,7 @@ const MODELS = [4, 1] as const;
 /** Requests that are answered at a time, of all users: each may take several MiB of memory. */
 const AT_ONCE = 8;
 
-export interface UserRequestsParts {
+export interface UserRequestsOptions {
   readonly overlay: Pick<Overlay, 'handle' | 'charter'>;
   readonly opener: Opener;
   readonly rows: UserRows;
@@ -52,13 +52,13 @@ interface Asking {
 
 /** Answers the requests of users. Everything that a user sends is checked. */
 export class UserRequests {
-  readonly #parts: UserRequestsParts;
+  readonly #options: UserRequestsOptions;
   readonly #questions: RateLimits;
   readonly #models = new Map<string, RateLimit>();
   #answering = 0;
 
-  constructor(parts: UserRequestsParts) {
-    this.#parts = parts;
+  constructor(parts: UserRequestsOptions) {
+    this.#options = parts;
     this.#questions = new RateLimits(...QUESTIONS, parts.monotonic);
     const options = { maxRequestBytes: MAX_USER_REQUEST_BYTES, timeoutMs: 30 * second, maxConcurrentPerPeer: 2 };
     parts.overlay.handle(USER_PROTOCOL, options, (request, from) => this.#answer(request, from));
@@ -66,7 +66,7 @@ export class UserRequests {
 
   /** uids of the models that have room for users' rows here; announced in the DHT. */
   wanted(): readonly string[] {
-    const { overlay, rows, task } = this.#parts;
+    const { overlay, rows, task } = this.#options;
     return (overlay.charter?.models ?? []).flatMap(({ uid, spec: { data } }) => {
       const columns = task(uid)?.learner?.input?.columns;
       const hasRoom = data.users && columns && rows.room(uid, data.users, '', columns) > 0;
@@ -76,14 +76,14 @@ export class UserRequests {
 
   /** Deletes expired rows, and trains without them from then on. */
   async sweep(): Promise<void> {
-    const { rows, overlay, task } = this.#parts;
+    const { rows, overlay, task } = this.#options;
     for (const uid of await rows.sweep(overlay.charter)) await task(uid)?.lendAgain();
   }
 
   async #answer(request: Uint8Array, from: string): Promise<Uint8Array> {
-    const { overlay } = this.#parts;
+    const { overlay } = this.#options;
     const member = overlay.charter?.members.find(({ peerId }) => peerId === from);
-    if (member?.role !== 'user' || !isCurrent(member, this.#parts.now() / second))
+    if (member?.role !== 'user' || !isCurrent(member, this.#options.now() / second))
       throw new Refusal('not-allowed', 'only users that the charter names may send this');
     if (!this.#questions.take(from))
       throw new Refusal('busy', 'too many requests from this user: try again in a second');
@@ -106,13 +106,13 @@ export class UserRequests {
   }
 
   #count(question: UserQuestion | undefined, outcome: string): void {
-    const { overlay, onAnswered } = this.#parts;
+    const { overlay, onAnswered } = this.#options;
     const model = overlay.charter?.models.find(({ uid }) => uid === question?.model);
     if (question !== undefined && model !== undefined) onAnswered(model.name, question.k, outcome);
   }
 
   async #reply(question: UserQuestion, member: Member): Promise<Uint8Array> {
-    const { rows } = this.#parts;
+    const { rows } = this.#options;
     if (question.k === 'forget') return this.#forget(question.model, member);
     const asking = this.#asking(question.model, member);
     const { learner, input, model, task, terms } = asking;
@@ -133,7 +133,7 @@ export class UserRequests {
         });
         // The learner may have been replaced meanwhile.
         if (task.learner !== learner) await task.lendAgain();
-        this.#parts.log.info({ user: member.peerId, model: model.name, ...taken }, 'received rows from a user');
+        this.#options.log.info({ user: member.peerId, model: model.name, ...taken }, 'received rows from a user');
         return userAnswer.data.encode(taken);
       }
       case 'model':
@@ -151,7 +151,7 @@ export class UserRequests {
   }
 
   #asking(uid: string, member: Member): Asking {
-    const { overlay, task: taskOf } = this.#parts;
+    const { overlay, task: taskOf } = this.#options;
     const model = overlay.charter?.models.find((one) => one.uid === uid);
     const task = taskOf(uid);
     if (model === undefined || task === undefined)
@@ -167,7 +167,7 @@ export class UserRequests {
   }
 
   #offer({ member, model, terms, input, task }: Asking): Uint8Array {
-    const { opener, rows } = this.#parts;
+    const { opener, rows } = this.#options;
     const { columns, shape, layers, scaling } = input;
     const { factor, offset } = scaling;
     const { accuracy, age } = task.progress;
@@ -190,7 +190,7 @@ export class UserRequests {
 
   /** Merges a user's model at once, so that it does not replace a neighbour's in the queue. */
   async #merge(frame: Uint8Array, { member, model, learner }: Asking): Promise<Uint8Array> {
-    const { monotonic, log } = this.#parts;
+    const { monotonic, log } = this.#options;
     const bucket = this.#models.get(model.uid) ?? new RateLimit(...MODELS, monotonic());
     this.#models.set(model.uid, bucket);
     if (!bucket.take(monotonic()))
@@ -207,7 +207,7 @@ export class UserRequests {
   }
 
   async #forget(uid: string, member: Member): Promise<Uint8Array> {
-    const { rows, task } = this.#parts;
+    const { rows, task } = this.#options;
     const forgotten = await rows.forget(uid, member.peerId);
     if (forgotten > 0) await task(uid)?.lendAgain();
     return userAnswer.forget.encode({ v: 1, rows: forgotten });

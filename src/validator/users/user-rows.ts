@@ -61,7 +61,7 @@ export interface Delivery {
   readonly lend: (rows: LentRows | undefined) => Promise<void>;
 }
 
-export interface UserRowsInit {
+export interface UserRowsOptions {
   /** On the validator's volume. No server reads it. */
   readonly folder: string;
   readonly disk: Disk;
@@ -81,21 +81,21 @@ export interface UserRowsInit {
  * until their time is over, their user is no longer a member, or the Model is deleted.
  */
 export class UserRows {
-  readonly #init: UserRowsInit;
+  readonly #options: UserRowsOptions;
   readonly #boxes = new Map<string, Box>();
   /** Files that could not be removed yet. */
   readonly #left = new Set<string>();
   /** Changes wait for each other, so that two requests together cannot exceed a limit. */
   readonly #inTurn = oneAtATime();
 
-  private constructor(init: UserRowsInit) {
-    this.#init = init;
+  private constructor(options: UserRowsOptions) {
+    this.#options = options;
   }
 
   /** Reads the rows from before a restart. What cannot be opened is deleted. */
-  static async open(init: UserRowsInit): Promise<UserRows> {
-    const rows = new UserRows(init);
-    for (const name of await namesIn(init.disk, init.folder)) await rows.#read(name);
+  static async open(options: UserRowsOptions): Promise<UserRows> {
+    const rows = new UserRows(options);
+    for (const name of await namesIn(options.disk, options.folder)) await rows.#read(name);
     return rows;
   }
 
@@ -111,7 +111,7 @@ export class UserRows {
 
   /** How many more rows of this user there is room for. */
   room(model: string, terms: ModelUsers, user: string, columns: number): number {
-    const bytes = Math.max(0, this.#init.maxBytes - this.#bytes());
+    const bytes = Math.max(0, this.#options.maxBytes - this.#bytes());
     const free = Math.min(
       terms.maxRows - this.count(model),
       terms.maxRowsPerUser - this.count(model, user),
@@ -140,7 +140,7 @@ export class UserRows {
 
   /** Deletes expired rows. @returns uids of the models that have fewer rows now */
   async sweep(charter: Charter | undefined): Promise<ReadonlySet<string>> {
-    const { disk, now } = this.#init;
+    const { disk, now } = this.#options;
     for (const file of this.#left) if (await this.#removed(disk, file)) this.#left.delete(file);
     const seconds = now() / second;
     const members = charter && currentMembers(charter, seconds);
@@ -160,7 +160,7 @@ export class UserRows {
   }
 
   async #take({ user, notAfter, model, terms, columns, sealed, lend }: Delivery): Promise<DataTaken> {
-    const { opener, network, self, now, disk } = this.#init;
+    const { opener, network, self, now, disk } = this.#options;
     const { uid } = model;
     const { classes } = model.spec.data;
     const opened = await opener.open(sealed, { network, model: uid, validator: self, user }).catch((error: unknown) => {
@@ -205,8 +205,8 @@ export class UserRows {
       );
     if (this.#of(model, user).length >= MAX_BOXES_PER_USER)
       throw new Refusal('quota', `a user can have ${MAX_BOXES_PER_USER} boxes here: send more rows in each`);
-    if (this.#bytes() + bytesOf(rows, columns) > this.#init.maxBytes)
-      throw full(`rows of users already take ${this.#bytes()} bytes here, the limit is ${this.#init.maxBytes}`);
+    if (this.#bytes() + bytesOf(rows, columns) > this.#options.maxBytes)
+      throw full(`rows of users already take ${this.#bytes()} bytes here, the limit is ${this.#options.maxBytes}`);
   }
 
   #drop(isOver: (box: Box) => boolean): Promise<number> {
@@ -216,7 +216,7 @@ export class UserRows {
         if (!isOver(box)) continue;
         this.#boxes.delete(name);
         rows += box.rows.labels.length;
-        if (!(await this.#removed(this.#init.disk, this.#file(name)))) this.#left.add(this.#file(name));
+        if (!(await this.#removed(this.#options.disk, this.#file(name)))) this.#left.add(this.#file(name));
       }
       return rows;
     });
@@ -227,13 +227,13 @@ export class UserRows {
       await removeIfThere(disk, file);
       return true;
     } catch (error) {
-      this.#init.log.warn({ file, err: error }, 'could not delete rows of a user; trying again');
+      this.#options.log.warn({ file, err: error }, 'could not delete rows of a user; trying again');
       return false;
     }
   }
 
   async #read(name: string): Promise<void> {
-    const { disk, folder, opener, network, self, log } = this.#init;
+    const { disk, folder, opener, network, self, log } = this.#options;
     const file = path.join(folder, name);
     try {
       if (!name.endsWith(SUFFIX)) throw new Error(`its name does not end in ${SUFFIX}`);
@@ -263,7 +263,7 @@ export class UserRows {
   }
 
   #file(name: string): string {
-    return path.join(this.#init.folder, `${name}${SUFFIX}`);
+    return path.join(this.#options.folder, `${name}${SUFFIX}`);
   }
 }
 

@@ -15,14 +15,14 @@ import {
 import { askLatest } from './ask-latest.ts';
 
 /** How long a starting validator waits for a certified version without any progress, */
-const PATIENCE_MILLISECONDS = 8_000;
+const PATIENCE_MS = 8_000;
 /** and how long where the charter names one: connecting to those that have it can take that long on a busy network. */
-const VOUCHED_PATIENCE_MILLISECONDS = 60_000;
-const POLL_MILLISECONDS = 200;
+const VOUCHED_PATIENCE_MS = 60_000;
+const POLL_MS = 200;
 /** After this time, a version that could not be fetched is not followed by another attempt. */
-const LAST_ATTEMPT_MILLISECONDS = 600_000;
+const LAST_ATTEMPT_MS = 600_000;
 
-export interface CatchUpParts {
+export interface CatchUpOptions {
   readonly overlay: Pick<Overlay, 'peerId' | 'request'>;
   /** The newest certificate of a model that is known here. */
   readonly latest: (uid: string) => Certificate | undefined;
@@ -48,15 +48,15 @@ export interface CatchUpParts {
 export async function catchUp(
   model: CharterModel,
   age: number,
-  parts: CatchUpParts,
+  options: CatchUpOptions,
   signal: AbortSignal,
 ): Promise<Snapshot | undefined> {
-  const { monotonic, sleep, open, log } = parts;
+  const { monotonic, sleep, open, log } = options;
   const isVouched = (model.certified?.age ?? 0) > age;
-  const lastAttempt = monotonic() + LAST_ATTEMPT_MILLISECONDS;
-  const patience = new Patience(isVouched ? VOUCHED_PATIENCE_MILLISECONDS : PATIENCE_MILLISECONDS, monotonic);
-  for (let known = parts.latest(model.uid); ; known = undefined) {
-    const certificate = await newest(model, { patience, isVouched, known }, parts, signal);
+  const lastAttempt = monotonic() + LAST_ATTEMPT_MS;
+  const patience = new Patience(isVouched ? VOUCHED_PATIENCE_MS : PATIENCE_MS, monotonic);
+  for (let known = options.latest(model.uid); ; known = undefined) {
+    const certificate = await newest(model, { patience, isVouched, known }, options, signal);
     if (certificate === undefined || certificate.age <= age) return undefined;
     try {
       return await open(certificate, signal);
@@ -69,7 +69,7 @@ export async function catchUp(
       log.warn({ err: error, version }, `could not fetch the certified version; ${then}`);
       if (isOver) return undefined;
     }
-    await sleep(POLL_MILLISECONDS, signal);
+    await sleep(POLL_MS, signal);
   }
 }
 
@@ -114,10 +114,10 @@ interface Search {
 async function newest(
   model: CharterModel,
   { patience, isVouched, known }: Search,
-  parts: CatchUpParts,
+  options: CatchUpOptions,
   signal: AbortSignal,
 ): Promise<Certificate | undefined> {
-  const { overlay, peers, validators, votingSet, latest, onNewer, sleep } = parts;
+  const { overlay, peers, validators, votingSet, latest, onNewer, sleep } = options;
   const answered = new Set<string>();
   for (;;) {
     const others = validators().filter(({ peerId }) => peerId !== overlay.peerId).length;
@@ -125,7 +125,7 @@ async function newest(
     for (const peer of connected) patience.saw(`connection to ${peer}`);
     const asked = connected.filter((peer) => !answered.has(peer));
     let best = latest(model.uid);
-    for (const answer of await Promise.all(asked.map((peer) => ask(peer, model, parts, signal)))) {
+    for (const answer of await Promise.all(asked.map((peer) => ask(peer, model, options, signal)))) {
       if (answer === undefined) continue;
       answered.add(answer.peer);
       patience.saw(`answer of ${answer.peer}`);
@@ -141,7 +141,7 @@ async function newest(
     }
     const isEnough = isVouched ? answered.size >= others : answered.size * 2 > others;
     if (others === 0 || isEnough || patience.isOver) return best;
-    await sleep(POLL_MILLISECONDS, signal);
+    await sleep(POLL_MS, signal);
   }
 }
 
@@ -172,7 +172,7 @@ function isTrusted(
 async function ask(
   peer: string,
   model: CharterModel,
-  { overlay, log }: CatchUpParts,
+  { overlay, log }: CatchUpOptions,
   signal: AbortSignal,
 ): Promise<{ readonly peer: string; readonly certificate: Certificate | undefined } | undefined> {
   try {

@@ -14,9 +14,9 @@ const LOSS_FACTOR = 1.5;
 const LOSS_MARGIN = 0.25;
 
 /** How long fetching a proposal may take; after that it is judged later. */
-export const JUDGE_MILLISECONDS = 10_000;
+export const JUDGE_MS = 10_000;
 
-export interface JudgeParts {
+export interface JudgeOptions {
   readonly model: (uid: string) => CharterModel | undefined;
   readonly learner: (uid: string) => Pick<Learner, 'score'> | undefined;
   /** Fetches a proposed version; undefined where the volume has no room for it. */
@@ -31,13 +31,13 @@ export interface OpenedVersion {
 }
 
 /** Judges a proposal: whether its content is what it says, and about as good as the own model. `later`: not possible yet. */
-export async function judge(proposal: Proposal, parts: JudgeParts): Promise<Verdict> {
-  const { log } = parts;
-  const model = parts.model(proposal.model);
-  const learner = parts.learner(proposal.model);
+export async function judge(proposal: Proposal, options: JudgeOptions): Promise<Verdict> {
+  const { log } = options;
+  const model = options.model(proposal.model);
+  const learner = options.learner(proposal.model);
   if (model === undefined || learner === undefined) return 'later';
   try {
-    const opened = await parts.open(proposal);
+    const opened = await options.open(proposal);
     if (opened === undefined) return 'later';
     if (!describes(opened.manifest, proposal)) return 'reject';
     const theirs = await learner.score(await opened.snapshot());

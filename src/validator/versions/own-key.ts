@@ -10,7 +10,7 @@ import type { VoteFloor } from './vote-floor.ts';
 const NEW_SECONDS = 600;
 const PROBLEM = 'stake key';
 
-export interface OwnKeyParts {
+export interface OwnKeyOptions {
   readonly signer: Pick<SignerClient, 'describe' | 'history' | 'sign'>;
   readonly floor: Pick<VoteFloor, 'of' | 'reset'>;
   readonly file: KeyPastFile;
@@ -51,7 +51,7 @@ type HeardVote = Pick<Vote, 'model' | 'age' | 'version'>;
  * validator stops voting until it is restarted. The same holds for every later vote that its signer has not made.
  */
 export class OwnKey {
-  readonly #parts: OwnKeyParts;
+  readonly #parts: OwnKeyOptions;
   #past: KeyPast | undefined;
   /** Whether the file has it too. A full volume may refuse it for a while. */
   #isSaved = true;
@@ -61,8 +61,8 @@ export class OwnKey {
   /** Models for which it was logged when this validator votes again. */
   readonly #announced = new Set<string>();
 
-  constructor(parts: OwnKeyParts) {
-    this.#parts = parts;
+  constructor(options: OwnKeyOptions) {
+    this.#parts = options;
   }
 
   /**

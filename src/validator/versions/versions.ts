@@ -37,7 +37,7 @@ import { askLatest } from './ask-latest.ts';
 import { catchUp } from './catch-up.ts';
 import type { CertificateStore } from './certificates.ts';
 import type { CertifiedTimes } from './certified-times.ts';
-import { JUDGE_MILLISECONDS, judge, type OpenedVersion } from './judge-version.ts';
+import { JUDGE_MS, judge, type OpenedVersion } from './judge-version.ts';
 import { NotVotingError } from './own-key.ts';
 import { ProtectedBlocks } from './protected-blocks.ts';
 
@@ -257,7 +257,7 @@ export class Versions {
       learner: (uid) => task(uid)?.learner,
       open: async () => {
         let opened: OpenedVersion | undefined;
-        const limit = AbortSignal.any([this.#stop.signal, AbortSignal.timeout(JUDGE_MILLISECONDS)]);
+        const limit = AbortSignal.any([this.#stop.signal, AbortSignal.timeout(JUDGE_MS)]);
         await problems.writing('proposal', async () => {
           // At first only the proposer has it; others are asked too, as they receive it.
           opened = await this.#open(proposal, [proposal.proposer], limit);

@@ -2,7 +2,7 @@ import type { Member } from '../../membership/index.ts';
 import type { Report } from '../../overlay/index.ts';
 import { believable, cappedWeights, weightOf } from '../../trust/index.ts';
 
-export interface VoteFloorParts {
+export interface VoteFloorOptions {
   /** Own peer id. */
   readonly self: string;
   /** The validators of the charter in force, this one included. */
@@ -22,14 +22,14 @@ export interface VoteFloorParts {
  * each time, so a wrong report has no effect once it is corrected or its sender has left.
  */
 export class VoteFloor {
-  readonly #parts: VoteFloorParts;
+  readonly #options: VoteFloorOptions;
   /** The lowest age that each peer has reported of each model. */
   readonly #reported = new Map<string, Map<string, number>>();
   /** What was certified when the model was first looked at. */
   readonly #certified = new Map<string, number>();
 
-  constructor(parts: VoteFloorParts) {
-    this.#parts = parts;
+  constructor(options: VoteFloorOptions) {
+    this.#options = options;
   }
 
   /** Takes in the first reports of others, which tell their ages at the start. */
@@ -48,16 +48,16 @@ export class VoteFloor {
 
   /** undefined as long as too few validators have reported. */
   of(uid: string): number | undefined {
-    const everyAge = this.#parts.everyAge(uid);
+    const everyAge = this.#options.everyAge(uid);
     const age = this.#fleetAge(uid);
     if (everyAge === undefined || age === undefined) return undefined;
-    const certified = this.#certified.get(uid) ?? this.#parts.certified(uid);
+    const certified = this.#certified.get(uid) ?? this.#options.certified(uid);
     this.#certified.set(uid, certified);
     return Math.max(age, certified) + everyAge;
   }
 
   #fleetAge(uid: string): number | undefined {
-    return vouchedFor(this.#reported.get(uid), this.#parts);
+    return vouchedFor(this.#reported.get(uid), this.#options);
   }
 }
 
@@ -68,7 +68,7 @@ export class VoteFloor {
  */
 export function vouchedFor(
   told: ReadonlyMap<string, number> | undefined,
-  { self, validators }: Pick<VoteFloorParts, 'self' | 'validators'>,
+  { self, validators }: Pick<VoteFloorOptions, 'self' | 'validators'>,
 ): number | undefined {
   const all = cappedWeights(validators());
   const total = weightOf(all);

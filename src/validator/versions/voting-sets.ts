@@ -23,11 +23,11 @@ import {
 /** Voting sets that are kept besides those that the charter names, to check older certificates. */
 const MAX_OLD = 32;
 /** Time between two searches for a set. */
-const SEARCH_MILLISECONDS = 2_000;
+const SEARCH_MS = 2_000;
 /** Peers that are asked in one search. */
 const ASKED_PEERS = 4;
 
-export interface VotingSetsParts {
+export interface VotingSetsOptions {
   readonly overlay: Pick<Overlay, 'charter' | 'peers' | 'request' | 'handle' | 'onCharter'>;
   readonly validators: () => readonly VotingMember[];
   /** Folder on the volume. */
@@ -47,15 +47,15 @@ export interface VotingSetsParts {
  * volume, from the mounted ConfigMap, or fetched from peers. It stays on the volume when its voters have left the network.
  */
 export class VotingSets {
-  readonly #parts: VotingSetsParts;
+  readonly #options: VotingSetsOptions;
   /** Oldest first. */
   readonly #known = new Map<string, VotingSet>();
   readonly #searchedAt = new Map<string, number>();
   readonly #searches = new Set<Promise<void>>();
 
-  private constructor(parts: VotingSetsParts) {
-    this.#parts = parts;
-    const { overlay } = parts;
+  private constructor(options: VotingSetsOptions) {
+    this.#options = options;
+    const { overlay } = options;
     overlay.handle(VOTING_SET_PROTOCOL, VOTING_SET_LIMITS, async (request) =>
       answerVotingSet((digest) => this.#known.get(digest), request),
     );
@@ -63,10 +63,10 @@ export class VotingSets {
   }
 
   /** Reads the sets on the volume. Files that cannot be read are ignored: others have the same sets. */
-  static async open(parts: VotingSetsParts): Promise<VotingSets> {
-    const sets = new VotingSets(parts);
-    for (const name of await namesIn(parts.disk, parts.folder)) {
-      const set = /^[0-9a-f]{64}$/.test(name) ? await sets.#read(path.join(parts.folder, name), name) : undefined;
+  static async open(options: VotingSetsOptions): Promise<VotingSets> {
+    const sets = new VotingSets(options);
+    for (const name of await namesIn(options.disk, options.folder)) {
+      const set = /^[0-9a-f]{64}$/.test(name) ? await sets.#read(path.join(options.folder, name), name) : undefined;
       if (set !== undefined) sets.#known.set(name, set);
     }
     return sets;
@@ -74,7 +74,7 @@ export class VotingSets {
 
   /** How votes for a height of a model are counted. */
   ruleOf(uid: string, height: number): VotingRule {
-    const model = this.#parts.overlay.charter?.models.find((one) => one.uid === uid);
+    const model = this.#options.overlay.charter?.models.find((one) => one.uid === uid);
     const rule = votingRuleAt(model?.voting, height);
     return rule.kind === 'set' ? { ...rule, set: this.get(rule.digest) } : rule;
   }
@@ -97,9 +97,9 @@ export class VotingSets {
   }
 
   #search(digest: string): void {
-    const { monotonic, log } = this.#parts;
+    const { monotonic, log } = this.#options;
     const now = monotonic();
-    if (now - (this.#searchedAt.get(digest) ?? Number.NEGATIVE_INFINITY) < SEARCH_MILLISECONDS) return;
+    if (now - (this.#searchedAt.get(digest) ?? Number.NEGATIVE_INFINITY) < SEARCH_MS) return;
     this.#searchedAt.set(digest, now);
     const search: Promise<void> = this.#find(digest)
       .then(async (set) => {
@@ -111,14 +111,14 @@ export class VotingSets {
   }
 
   async #find(digest: string): Promise<VotingSet | undefined> {
-    const { validators, mounted } = this.#parts;
+    const { validators, mounted } = this.#options;
     const present = votingSetOf(validators());
     if (present?.digest === digest) return present;
     return (await this.#read(path.join(mounted, `${SET_FILE}${digest}`), digest)) ?? (await this.#fetch(digest));
   }
 
   async #read(file: string, digest: string): Promise<VotingSet | undefined> {
-    const { disk, log } = this.#parts;
+    const { disk, log } = this.#options;
     try {
       const bytes = await readIfThere(disk, file);
       return bytes && votingSetWith(digest, bytes);
@@ -129,7 +129,7 @@ export class VotingSets {
   }
 
   async #fetch(digest: string): Promise<VotingSet | undefined> {
-    const { overlay, random, log } = this.#parts;
+    const { overlay, random, log } = this.#options;
     const peers = [...overlay.peers()];
     for (let asked = 0; asked < ASKED_PEERS && peers.length > 0; asked++) {
       const [peer = ''] = peers.splice(Math.floor(random() * peers.length), 1);
@@ -150,7 +150,7 @@ export class VotingSets {
 
   /** Keeps a set in memory at once, then on the volume. */
   async #keep(set: VotingSet): Promise<void> {
-    const { overlay, folder, disk } = this.#parts;
+    const { overlay, folder, disk } = this.#options;
     this.#known.set(set.digest, set);
     this.#searchedAt.delete(set.digest);
     const named = namedIn(overlay.charter);

@@ -9,7 +9,7 @@ import {
   keyText,
   Lease,
   Manager,
-  type ManagerInit,
+  type ManagerOptions,
   Wakeups,
 } from '../../../src/kube/index.ts';
 import { patient } from '../../pace.ts';
@@ -60,7 +60,7 @@ describe('a manager, with an API server', () => {
     return on.wakeups === undefined ? controller : controller.on(on.wakeups);
   }
 
-  async function manage(controller: Controller<Gadget>, init: Partial<ManagerInit> = {}, config = configFor(api)) {
+  async function manage(controller: Controller<Gadget>, init: Partial<ManagerOptions> = {}, config = configFor(api)) {
     const client = Client.from(config);
     const manager = new Manager({
       client,

@@ -1,5 +1,5 @@
 import { type Charter, openCharter } from '../../../src/membership/index.ts';
-import type { Channels, Overlay, OverlayInit, Report, Spoken, Topic } from '../../../src/overlay/index.ts';
+import type { Channels, Overlay, OverlayOptions, Report, Spoken, Topic } from '../../../src/overlay/index.ts';
 
 /** The report of a simulated validator. Missing fields get defaults. */
 export type Said = Partial<Omit<Report, 'v' | 'node' | 'at'>>;
@@ -10,7 +10,7 @@ export type Said = Partial<Omit<Report, 'v' | 'node' | 'at'>>;
 export class ScriptedOverlays {
   readonly #all = new Map<string, ScriptedOverlay>();
 
-  readonly create = (init: OverlayInit): Overlay => {
+  readonly create = (init: OverlayOptions): Overlay => {
     const overlay = new ScriptedOverlay(init);
     this.#all.set(init.network, overlay);
     return overlay;
@@ -33,11 +33,11 @@ export class ScriptedOverlay implements Overlay {
   readonly spoken: Charter[] = [];
   charter: Charter | undefined;
   running = false;
-  readonly #init: OverlayInit;
+  readonly #init: OverlayOptions;
   #reports: ((report: Report, from: string) => void) | undefined;
   readonly #charters = new Set<(charter: Charter) => void>();
 
-  constructor(init: OverlayInit) {
+  constructor(init: OverlayOptions) {
     this.#init = init;
   }
 

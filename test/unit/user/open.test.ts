@@ -9,7 +9,7 @@ import { type Learner, type LearnerInit, TrainingDivergedError } from '../../../
 import { type CharterModel, generateIdentity } from '../../../src/membership/index.ts';
 import { Refusal, RequestError } from '../../../src/overlay/index.ts';
 import { decodeRows, type Opener, openerOf, User, type UserInit, userQuestion } from '../../../src/user/index.ts';
-import { UserRequests, type UserRequestsParts } from '../../../src/validator/users/index.ts';
+import { UserRequests, type UserRequestsOptions } from '../../../src/validator/users/index.ts';
 import { png, zip } from '../data/data-files.ts';
 
 const network = 'test/default';
@@ -79,7 +79,7 @@ async function stage(file: string | Uint8Array, ways: readonly Way[] = ['today']
       rows: {
         room: () => 10,
         count: () => 0,
-        take: async ({ sealed, user, columns }: Parameters<UserRequestsParts['rows']['take']>[0]) => {
+        take: async ({ sealed, user, columns }: Parameters<UserRequestsOptions['rows']['take']>[0]) => {
           const box = { network, model: model.uid, validator: peerId, user };
           const { features, labels } = decodeRows(await opener.open(sealed, box), { columns, classes: 3 });
           taken.push({ features: [...features], labels: [...labels] });
@@ -91,7 +91,7 @@ async function stage(file: string | Uint8Array, ways: readonly Way[] = ['today']
       now: Date.now,
       monotonic: () => performance.now(),
       log: pino({ level: 'silent' }),
-    } as unknown as UserRequestsParts);
+    } as unknown as UserRequestsOptions);
   });
   const overlay = {
     peerId: 'me',

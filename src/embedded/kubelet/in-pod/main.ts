@@ -12,7 +12,7 @@ import { resolveInside } from './lookup.ts';
 import { LIFELINE, readInside } from './pod-parameters.ts';
 
 /** Interval at which the compile cache is written, ms. A killed process would lose it. */
-const compiledMs = 10_000;
+const COMPILED_MS = 10_000;
 
 const inside = readInside(import.meta.url);
 const network = new NetworkFiles(inside.network);
@@ -21,7 +21,7 @@ if (isMainThread) {
   lifeline.on('error', () => undefined);
   lifeline.on('close', () => process.kill(process.pid, 'SIGTERM'));
   lifeline.resume().unref();
-  setTimeout(flushCompileCache, compiledMs).unref();
+  setTimeout(flushCompileCache, COMPILED_MS).unref();
 }
 resolveInside(inside, network);
 listenInside(inside, network);

@@ -8,7 +8,7 @@ export type Stream = 'stdout' | 'stderr';
 /** Size at which a file is rotated. One old file is kept. */
 const usualBytes = 5 * 1024 * 1024;
 /** Longer lines are split. */
-const maxLineBytes = 16 * 1024;
+const MAX_LINE_BYTES = 16 * 1024;
 const newline = 10;
 
 export const logFile = (folder: string, run: number): string => join(folder, `${run}.log`);
@@ -59,8 +59,8 @@ export class LogWriter {
       lines.push(this.#line(stream, 'F', all.subarray(from, end)));
       from = end + 1;
     }
-    for (; all.length - from > maxLineBytes; from += maxLineBytes) {
-      lines.push(this.#line(stream, 'P', all.subarray(from, from + maxLineBytes)));
+    for (; all.length - from > MAX_LINE_BYTES; from += MAX_LINE_BYTES) {
+      lines.push(this.#line(stream, 'P', all.subarray(from, from + MAX_LINE_BYTES)));
     }
     this.#rest[stream] = Buffer.from(all.subarray(from));
     this.#append(lines);

@@ -20,7 +20,7 @@ export interface ProbeTarget {
   readonly start: (command: Command, onOutput: OnOutput) => Promise<Running>;
 }
 
-const maxOutput = 1024;
+const MAX_OUTPUT = 1024;
 
 export async function probe(wanted: Probe, target: ProbeTarget, signal: AbortSignal): Promise<Finding> {
   const { exec, httpGet, tcpSocket, grpc, timeoutSeconds = 1 } = wanted;
@@ -46,7 +46,7 @@ async function runs(
   let output = '';
   try {
     const running = await target.start(target.prepare(command), (_stream, bytes) => {
-      if (output.length < maxOutput) output += bytes.toString('utf8');
+      if (output.length < MAX_OUTPUT) output += bytes.toString('utf8');
     });
     const kill = (): void => running.kill('SIGKILL');
     if (limit.aborted) kill();
@@ -54,7 +54,7 @@ async function runs(
     const { exitCode } = await running.ended;
     limit.removeEventListener('abort', kill);
     if (limit.aborted) return `command timed out: "${command.join(' ')}" timed out after ${seconds}s`;
-    return exitCode === 0 ? undefined : output.slice(0, maxOutput);
+    return exitCode === 0 ? undefined : output.slice(0, MAX_OUTPUT);
   } catch (error) {
     return `exec: "${command[0] ?? ''}": ${(error as Error).message}`;
   }

@@ -4,7 +4,7 @@ import { pause } from '../wait.ts';
 import type { Finding } from './probe.ts';
 import type { Container, Probe } from './spec.ts';
 
-export interface ProberParts {
+export interface ProberOptions {
   readonly clock: Clock;
   readonly look: (probe: Probe) => Promise<Finding>;
   readonly onStarted: () => void;
@@ -17,30 +17,30 @@ export interface ProberParts {
 /** Runs until the signal is aborted. */
 export async function watchOver(
   { startupProbe, readinessProbe, livenessProbe }: Container,
-  parts: ProberParts,
+  options: ProberOptions,
   signal: AbortSignal,
 ): Promise<void> {
-  const { onStarted, onReady, onDead } = parts;
+  const { onStarted, onReady, onDead } = options;
   if (startupProbe !== undefined) {
-    const isUp = await untilSettled('Startup', startupProbe, parts, signal);
+    const isUp = await untilSettled('Startup', startupProbe, options, signal);
     if (signal.aborted) return;
     if (!isUp) return onDead('startup', startupProbe);
   }
   onStarted();
   if (readinessProbe === undefined) onReady(true);
   await Promise.all([
-    readinessProbe && judge('Readiness', readinessProbe, parts, signal, (isWell) => onReady(isWell)),
+    readinessProbe && judge('Readiness', readinessProbe, options, signal, (isWell) => onReady(isWell)),
     livenessProbe &&
-      judge('Liveness', livenessProbe, parts, signal, (isWell) => {
+      judge('Liveness', livenessProbe, options, signal, (isWell) => {
         if (!isWell) onDead('liveness', livenessProbe);
         return isWell;
       }),
   ]);
 }
 
-async function untilSettled(name: string, probe: Probe, parts: ProberParts, signal: AbortSignal): Promise<boolean> {
+async function untilSettled(name: string, probe: Probe, options: ProberOptions, signal: AbortSignal): Promise<boolean> {
   let is = false;
-  await judge(name, probe, parts, signal, (isWell) => {
+  await judge(name, probe, options, signal, (isWell) => {
     is = isWell;
     return false;
   });
@@ -51,7 +51,7 @@ async function untilSettled(name: string, probe: Probe, parts: ProberParts, sign
 async function judge(
   name: string,
   probe: Probe,
-  { clock, look, onFinding }: ProberParts,
+  { clock, look, onFinding }: ProberOptions,
   signal: AbortSignal,
   onVerdict: (isWell: boolean) => unknown,
 ): Promise<void> {

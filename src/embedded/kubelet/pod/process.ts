@@ -24,7 +24,7 @@ export interface Running {
 export type OnOutput = (stream: Stream, bytes: Buffer) => void;
 
 /** How long to wait for output after the process has ended, ms. */
-const lateOutputMs = 1000;
+const LATE_OUTPUT_MS = 1000;
 const numbers: Readonly<Record<string, number>> = {
   SIGHUP: 1,
   SIGINT: 2,
@@ -76,7 +76,7 @@ function endOf(child: ChildProcess): Promise<Ended> {
       const end = { exitCode: code ?? 128 + (number ?? 0), ...(number === undefined ? {} : { signal: number }) };
       const late = setTimeout(() => {
         for (const stream of child.stdio) stream?.destroy();
-      }, lateOutputMs);
+      }, LATE_OUTPUT_MS);
       child.once('close', () => {
         clearTimeout(late);
         resolve(end);

@@ -12,7 +12,7 @@ import { watchOver } from './prober.ts';
 import type { Command, Ended, Running } from './process.ts';
 import type { ContainerState, ContainerStatus, Probe, Container as Spec, Terminated } from './spec.ts';
 
-export interface ContainerParts extends Surroundings {
+export interface ContainerOptions extends Surroundings {
   readonly isInit: boolean;
   readonly restarts: 'Always' | 'OnFailure' | 'Never';
   /** `name_namespace(uid)` of the pod, for messages. */
@@ -38,12 +38,12 @@ const waiting = (reason: string, message?: string): ContainerState => ({
 });
 
 /** Length of the log excerpt in the message of a failed run, characters. */
-const maxMessage = 2048;
-const imageRetryMs = 3000;
+const MAX_MESSAGE = 2048;
+const IMAGE_RETRY_MS = 3000;
 
 export class Container {
   readonly spec: Spec;
-  readonly #parts: ContainerParts;
+  readonly #options: ContainerOptions;
   readonly #backOff = new BackOff();
   readonly #stop = new AbortController();
   /** Aborted when the grace period is over. */
@@ -54,14 +54,14 @@ export class Container {
   #writer: LogWriter | undefined;
 
   /** @param before its status before this kubelet started */
-  constructor(spec: Spec, parts: ContainerParts, before: ContainerStatus | undefined, firstReason: string) {
+  constructor(spec: Spec, options: ContainerOptions, before: ContainerStatus | undefined, firstReason: string) {
     this.spec = spec;
-    this.#parts = parts;
+    this.#options = options;
     const { running, terminated } = before?.state ?? {};
-    const last = running === undefined ? terminated : lost(running.startedAt, parts.clock.now());
+    const last = running === undefined ? terminated : lost(running.startedAt, options.clock.now());
     const lastState: ContainerState = last === undefined ? (before?.lastState ?? {}) : { terminated: last };
     // Init containers run again when their pod is restarted.
-    this.#isDone = !parts.isInit && last !== undefined && isFinal(parts.restarts, last);
+    this.#isDone = !options.isInit && last !== undefined && isFinal(options.restarts, last);
     const ranBefore = lastState.terminated !== undefined && !this.#isDone;
     this.#status = {
       name: spec.name,
@@ -96,7 +96,7 @@ export class Container {
 
   /** Resolves when it has ended for good, with its last state; undefined if it never ran. */
   async run(): Promise<Terminated | undefined> {
-    const { refusal, clock, restarts } = this.#parts;
+    const { refusal, clock, restarts } = this.#options;
     const stop = this.#stop.signal;
     if (this.#isDone) return this.#status.state.terminated;
     const why = refusal(this.spec.image ?? '');
@@ -129,11 +129,11 @@ export class Container {
 
   #set(change: Partial<ContainerStatus>): void {
     this.#status = { ...this.#status, ...change };
-    this.#parts.onChange();
+    this.#options.onChange();
   }
 
   #tell(type: Said['type'], reason: string, message: string): void {
-    this.#parts.tell({ type, reason, message, container: { name: this.spec.name, isInit: this.#parts.isInit } });
+    this.#options.tell({ type, reason, message, container: { name: this.spec.name, isInit: this.#options.isInit } });
   }
 
   /** Reports an image that cannot run here. There is no retry, since the embedded cluster cannot pull images. */
@@ -143,7 +143,7 @@ export class Container {
     this.#tell('Warning', 'Failed', `Failed to pull image "${image}": ${why}`);
     this.#tell('Warning', 'Failed', 'Error: ErrImagePull');
     this.#set({ state: waiting('ErrImagePull', why) });
-    await pause(this.#parts.clock, imageRetryMs, signal);
+    await pause(this.#options.clock, IMAGE_RETRY_MS, signal);
     if (signal.aborted) return;
     this.#tell('Normal', 'BackOff', `Back-off pulling image "${image}"`);
     this.#tell('Warning', 'Failed', 'Error: ImagePullBackOff');
@@ -153,7 +153,7 @@ export class Container {
 
   /** Waits for missing ConfigMaps and Secrets. Undefined if it is stopped meanwhile. */
   async #prepared(): Promise<Command | undefined> {
-    const { prepare, configChange } = this.#parts;
+    const { prepare, configChange } = this.#options;
     while (!this.#stop.signal.aborted) {
       try {
         return prepare();
@@ -169,7 +169,7 @@ export class Container {
   }
 
   async #once(command: Command): Promise<Terminated> {
-    const { clock, log, logFolder, target, onEnd } = this.#parts;
+    const { clock, log, logFolder, target, onEnd } = this.#options;
     const { name, image } = this.spec;
     const startedAt = timeText(clock.now());
     const { restartCount } = this.#status;
@@ -202,7 +202,7 @@ export class Container {
     await Promise.all([ending, watching]);
     const text =
       this.spec.terminationMessagePolicy === 'FallbackToLogsOnError' && end.exitCode !== 0
-        ? lastText(logFolder, restartCount, maxMessage)
+        ? lastText(logFolder, restartCount, MAX_MESSAGE)
         : '';
     return this.#ended(end, { startedAt, ...(text === '' ? {} : { message: text }) });
   }
@@ -213,14 +213,14 @@ export class Container {
   ): Terminated {
     const reason = end.exitCode === 0 ? 'Completed' : 'Error';
     const { containerID } = this.#status;
-    const finishedAt = timeText(this.#parts.clock.now());
+    const finishedAt = timeText(this.#options.clock.now());
     const terminated = { reason, ...end, ...more, finishedAt, ...(containerID === undefined ? {} : { containerID }) };
     this.#set({ state: { terminated }, lastState: {}, ready: false, started: false });
     return terminated;
   }
 
   async #wait(ms: number): Promise<void> {
-    const { podText, clock } = this.#parts;
+    const { podText, clock } = this.#options;
     const last = this.#status.state;
     if (ms > 0) {
       const { name } = this.spec;
@@ -233,7 +233,7 @@ export class Container {
 
   /** Runs the probes of one run. */
   async #watch(running: Running, over: AbortSignal): Promise<void> {
-    const { clock, target, graceSeconds } = this.#parts;
+    const { clock, target, graceSeconds } = this.#options;
     const { name } = this.spec;
     const look = (settings: Probe): Promise<Finding> => probe(settings, target, over);
     await watchOver(
@@ -271,13 +271,13 @@ export class Container {
     await this.#beforeStop(limit);
     if (!limit.aborted) running.kill('SIGTERM');
     if (ms === undefined) await aborted(limit);
-    else await pause(this.#parts.clock, ms, limit);
+    else await pause(this.#options.clock, ms, limit);
     if (!over.aborted) running.kill('SIGKILL');
   }
 
   async #beforeStop(limit: AbortSignal): Promise<void> {
     const { preStop } = this.spec.lifecycle ?? {};
-    const { clock, target, graceSeconds } = this.#parts;
+    const { clock, target, graceSeconds } = this.#options;
     if (preStop?.sleep !== undefined) await pause(clock, preStop.sleep.seconds * 1000, limit);
     if (preStop?.exec === undefined) return;
     const finding = await probe({ exec: preStop.exec, timeoutSeconds: graceSeconds }, target, limit);
@@ -286,7 +286,7 @@ export class Container {
 }
 
 /** Whether a container with this exit code is not restarted. */
-const isFinal = (restarts: ContainerParts['restarts'], { exitCode }: Ended): boolean =>
+const isFinal = (restarts: ContainerOptions['restarts'], { exitCode }: Ended): boolean =>
   restarts === 'Never' || (restarts === 'OnFailure' && exitCode === 0);
 
 /** The state of a run that ended while no kubelet was running. */

@@ -21,7 +21,7 @@ import {
 import { statusOf } from './status.ts';
 
 /** What the kubelet provides for running a pod. */
-export interface RunnerParts extends Surroundings {
+export interface RunnerOptions extends Surroundings {
   readonly folder: string;
   readonly podIp: string;
   readonly hostIp: string;
@@ -42,10 +42,10 @@ export interface RunnerParts extends Surroundings {
 }
 
 /** Shortest time for sidecars to end, ms, even if the grace period is used up. */
-const sidecarMs = 2000;
+const SIDECAR_MS = 2000;
 
 export class PodRunner {
-  readonly #parts: RunnerParts;
+  readonly #options: RunnerOptions;
   readonly #stop = new AbortController();
   readonly #init: readonly Container[];
   readonly #main: readonly Container[];
@@ -58,9 +58,9 @@ export class PodRunner {
   /** Time by which it has to have ended, ms. */
   #deadline = Number.POSITIVE_INFINITY;
 
-  constructor(pod: Pod, parts: RunnerParts) {
+  constructor(pod: Pod, options: RunnerOptions) {
     this.#pod = pod;
-    this.#parts = parts;
+    this.#options = options;
     const { initContainers = [], containers, restartPolicy = 'Always' } = pod.spec;
     const forInit = restartPolicy === 'Never' ? 'Never' : 'OnFailure';
     this.#init = initContainers.map((spec) => this.#container(spec, true, isSidecar(spec) ? 'Always' : forInit));
@@ -80,10 +80,10 @@ export class PodRunner {
   /** Updates mounted files after changes of ConfigMaps or Secrets. */
   #refresh(): void {
     try {
-      this.#parts.volumes.make(this.#pod, this.#volumes());
+      this.#options.volumes.make(this.#pod, this.#volumes());
     } catch (error) {
       // Keep the mounted files as they are.
-      if (!(error instanceof VolumeProblem)) this.#parts.log.warn({ err: error }, 'could not update mounted files');
+      if (!(error instanceof VolumeProblem)) this.#options.log.warn({ err: error }, 'could not update mounted files');
     }
   }
 
@@ -106,7 +106,7 @@ export class PodRunner {
 
   /** Stops it within `ms`. A later call can only shorten the time. */
   stop(ms: number): void {
-    const { clock } = this.#parts;
+    const { clock } = this.#options;
     const deadline = clock.now() + ms;
     if (deadline >= this.#deadline) return;
     this.#deadline = deadline;
@@ -117,7 +117,7 @@ export class PodRunner {
       for (const container of this.#main) container.kill();
       for (const container of this.#init) if (!isSidecar(container.spec)) container.kill();
     });
-    const latest = clock.after(ms === 0 ? 0 : Math.max(ms, sidecarMs), () => {
+    const latest = clock.after(ms === 0 ? 0 : Math.max(ms, SIDECAR_MS), () => {
       for (const container of this.#init) container.kill();
     });
     this.#timers.push(late, latest);
@@ -136,7 +136,7 @@ export class PodRunner {
   /** Waits for its volumes. False if it was stopped meanwhile. */
   async #mount(): Promise<boolean> {
     const { signal } = this.#stop;
-    const { volumes, configChange, tell } = this.#parts;
+    const { volumes, configChange, tell } = this.#options;
     while (!signal.aborted) {
       try {
         volumes.make(this.#pod, this.#volumes());
@@ -153,7 +153,7 @@ export class PodRunner {
   async #followConfig(): Promise<void> {
     const { signal } = this.#stop;
     while (!signal.aborted) {
-      await this.#parts.configChange(signal, false);
+      await this.#options.configChange(signal, false);
       if (!signal.aborted) this.#refresh();
     }
   }
@@ -175,12 +175,12 @@ export class PodRunner {
   async #endSidecars(
     sidecars: readonly { readonly container: Container; readonly ended: Promise<unknown> }[],
   ): Promise<void> {
-    const { clock } = this.#parts;
+    const { clock } = this.#options;
     for (const { container, ended } of sidecars.toReversed()) {
       container.stop();
       const done = new AbortController();
       const left = Math.min(this.#deadline - clock.now(), this.#graceMs());
-      const killing = pause(clock, Math.max(left, sidecarMs), done.signal).then(() => container.kill());
+      const killing = pause(clock, Math.max(left, SIDECAR_MS), done.signal).then(() => container.kill());
       await ended;
       done.abort();
       await killing;
@@ -192,12 +192,13 @@ export class PodRunner {
   }
 
   #container(spec: ContainerSpec, isInit: boolean, restarts: 'Always' | 'OnFailure' | 'Never'): Container {
-    const { clock, random, log, folder, podIp, refusal, locate, start, forgetPorts, tell, configChange } = this.#parts;
+    const { clock, random, log, folder, podIp, refusal, locate, start, forgetPorts, tell, configChange } =
+      this.#options;
     const { name, namespace, uid } = this.#pod.metadata;
     const statuses = isInit ? this.#pod.status?.initContainerStatuses : this.#pod.status?.containerStatuses;
     const root = join(folder, 'roots', spec.name);
     const setting = (): CommandSetting => ({
-      ...this.#parts.setting(),
+      ...this.#options.setting(),
       pod: this.#pod,
       root,
       mounts: this.#mounts(spec),
@@ -214,7 +215,7 @@ export class PodRunner {
         graceSeconds: this.#graceMs() / 1000,
         refusal,
         prepare: () => {
-          makeRoot(root, this.#mounts(spec), (volume) => this.#parts.volumes.folderOf(volume));
+          makeRoot(root, this.#mounts(spec), (volume) => this.#options.volumes.folderOf(volume));
           return commandOf(spec, setting());
         },
         target: {
@@ -250,7 +251,7 @@ export class PodRunner {
     queueMicrotask(() => {
       this.#isPending = false;
       if (this.#isQuiet) return;
-      const { podIp, hostIp, clock, write } = this.#parts;
+      const { podIp, hostIp, clock, write } = this.#options;
       const view = {
         init: this.#init.map(({ status }) => status),
         main: this.#main.map(({ status }) => status),

@@ -17,7 +17,7 @@ interface Claim extends KubeObject {
   readonly status?: { readonly phase?: string; readonly [field: string]: unknown };
 }
 
-export interface ClaimsParts {
+export interface ClaimsOptions {
   readonly objects: Objects;
   readonly claims: Resource;
   readonly events: Events;
@@ -33,15 +33,15 @@ const usualClass = 'standard';
 const protection = 'kubernetes.io/pvc-protection';
 
 export class Claims {
-  readonly #parts: ClaimsParts;
+  readonly #options: ClaimsOptions;
   #end: () => void = () => undefined;
 
-  constructor(parts: ClaimsParts) {
-    this.#parts = parts;
+  constructor(options: ClaimsOptions) {
+    this.#options = options;
   }
 
   start(): void {
-    const { objects, claims, folder } = this.#parts;
+    const { objects, claims, folder } = this.#options;
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     const known = new Set(objects.list(claims).items.map(({ metadata }) => metadata.uid));
     for (const uid of readdirSync(folder)) if (!known.has(uid)) this.#removeFolder(uid);
@@ -58,13 +58,13 @@ export class Claims {
 
   /** Folder of a claim, undefined if it does not exist or is not bound. */
   folderOf(ref: Ref): string | undefined {
-    const claim = this.#parts.objects.find(this.#parts.claims, ref) as Claim | undefined;
-    return claim?.status?.phase === 'Bound' ? join(this.#parts.folder, claim.metadata.uid ?? '') : undefined;
+    const claim = this.#options.objects.find(this.#options.claims, ref) as Claim | undefined;
+    return claim?.status?.phase === 'Bound' ? join(this.#options.folder, claim.metadata.uid ?? '') : undefined;
   }
 
   /** Handles a new or changed claim, or one whose pod has ended. */
   look(ref: Ref): void {
-    const { objects, claims, retries } = this.#parts;
+    const { objects, claims, retries } = this.#options;
     retries.run(`claim ${ref.namespace}/${ref.name}`, () => {
       const claim = objects.find(claims, ref);
       if (claim !== undefined) this.#settle(claim as Claim);
@@ -72,7 +72,7 @@ export class Claims {
   }
 
   #settle(claim: Claim): void {
-    const { objects, claims, isUsed } = this.#parts;
+    const { objects, claims, isUsed } = this.#options;
     const { name, namespace = '', deletionTimestamp } = claim.metadata;
     const ref = { namespace, name };
     if (deletionTimestamp === undefined) this.#bind(claim, ref);
@@ -80,7 +80,7 @@ export class Claims {
   }
 
   #bind(claim: Claim, ref: Ref): void {
-    const { objects, claims, events, folder } = this.#parts;
+    const { objects, claims, events, folder } = this.#options;
     const { uid = '', finalizers = [] } = claim.metadata;
     const { storageClassName = usualClass, accessModes = [], resources } = claim.spec ?? {};
     if (storageClassName !== usualClass) {
@@ -111,7 +111,7 @@ export class Claims {
   }
 
   #removeFolder(uid: string): void {
-    if (uid !== '') rmSync(join(this.#parts.folder, uid), { recursive: true, force: true });
+    if (uid !== '') rmSync(join(this.#options.folder, uid), { recursive: true, force: true });
   }
 }
 

@@ -5,7 +5,7 @@ import type { Pod, Volume } from '../pod/spec.ts';
 import { exchangeFiles, type Files } from './atomic-folder.ts';
 import { type ContentSetting, contentOf, VolumeProblem } from './content.ts';
 
-export interface VolumesParts {
+export interface VolumesOptions {
   readonly folder: string;
   readonly setting: () => Omit<ContentSetting, 'pod'>;
   /** Folder of a claim, undefined if it is not bound. */
@@ -30,13 +30,13 @@ export const accountFiles: Volume = {
 };
 
 export class Volumes {
-  readonly #parts: VolumesParts;
+  readonly #options: VolumesOptions;
   readonly #folders = new Map<string, string>();
   /** Content that was written last, by volume. */
   readonly #written = new Map<string, string>();
 
-  constructor(parts: VolumesParts) {
-    this.#parts = parts;
+  constructor(options: VolumesOptions) {
+    this.#options = options;
   }
 
   folderOf(volume: string): string | undefined {
@@ -56,14 +56,14 @@ export class Volumes {
   }
 
   #make(pod: Pod, volume: Volume): string {
-    const folder = join(this.#parts.folder, volume.name);
+    const folder = join(this.#options.folder, volume.name);
     const { persistentVolumeClaim: claim } = volume;
     if (claim !== undefined) {
-      const of = this.#parts.claimFolder(claim.claimName);
+      const of = this.#options.claimFolder(claim.claimName);
       if (of === undefined) throw new VolumeProblem(`persistentvolumeclaim "${claim.claimName}" is not bound`);
       return of;
     }
-    const files = contentOf(volume, { ...this.#parts.setting(), pod });
+    const files = contentOf(volume, { ...this.#options.setting(), pod });
     if (files !== undefined) this.#write(folder, files);
     else if (volume.emptyDir !== undefined) mkdirSync(folder, { recursive: true });
     else {

@@ -6,7 +6,7 @@ import { HeaderReader, HeaderWriter } from './headers.ts';
 import { SpdyStream, type Wire } from './stream.ts';
 
 /** Limit for open streams. A port-forward uses two per connection, and a browser opens dozens of connections. */
-const MOST_STREAMS = 4096;
+const MAX_STREAMS = 4096;
 
 /** Calls `onStream` for each stream that the client opens. Resolves when the connection has ended. @throws SpdyError */
 export async function serveSpdy(connection: Duplex, onStream: (stream: SpdyStream) => void): Promise<void> {
@@ -33,7 +33,7 @@ export async function serveSpdy(connection: Duplex, onStream: (stream: SpdyStrea
   const open = ({ stream: id, last, headers }: Extract<Frame, { type: 'open' }>): void => {
     // Read the headers of refused streams too, since all header blocks share one compression state.
     const named = reader.read(headers);
-    if (streams.size >= MOST_STREAMS || streams.has(id)) {
+    if (streams.size >= MAX_STREAMS || streams.has(id)) {
       write(resetFrame(id));
       return;
     }

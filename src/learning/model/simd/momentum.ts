@@ -1,4 +1,4 @@
-import type { MomentumTerms } from '../momentum.ts';
+import type { MomentumOptions } from '../momentum.ts';
 import { type Elementwise, type ElementwiseProgram, loadElementwise } from './elementwise.ts';
 import { LEAST, type Optimizer, type OptimizerSpace } from './optimizer.ts';
 import { eachPiece, type Placement } from './placement.ts';
@@ -32,21 +32,21 @@ type Space = OptimizerSpace & Pick<Placement, 'layers'>;
 /** Gradient descent with momentum; see MomentumTerms. */
 export class Momentum implements Optimizer {
   readonly #space: Space;
-  readonly #terms: MomentumTerms;
+  readonly #options: MomentumOptions;
   readonly #addGradients: ElementwiseProgram;
   readonly #sumOfSquares: SumOfSquares;
   readonly #move: ElementwiseProgram;
 
-  constructor(memory: WasmMemory, space: Space, terms: MomentumTerms) {
+  constructor(memory: WasmMemory, space: Space, options: MomentumOptions) {
     this.#space = space;
-    this.#terms = terms;
+    this.#options = options;
     this.#addGradients = loadElementwise(memory, ADD_GRADIENTS);
     this.#sumOfSquares = loadSumOfSquares(memory, space.factors);
     this.#move = loadElementwise(memory, MOVE);
   }
 
   begin(): void {
-    this.#space.numbers.set([this.#terms.momentum, LEAST], this.#space.factors);
+    this.#space.numbers.set([this.#options.momentum, LEAST], this.#space.factors);
   }
 
   move(weights: number, gradients: number, count: number): void {
@@ -60,7 +60,7 @@ export class Momentum implements Optimizer {
     eachPiece(layers, (position, start, end) => {
       squares += this.#sumOfSquares(kept + position, end - start);
     });
-    numbers.set([Math.min(1, this.#terms.maxVelocity / Math.sqrt(squares)), -rate], factors);
+    numbers.set([Math.min(1, this.#options.maxVelocity / Math.sqrt(squares)), -rate], factors);
     this.#move([0, kept], weights, factors);
   }
 

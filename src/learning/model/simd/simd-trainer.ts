@@ -1,4 +1,4 @@
-import type { MomentumTerms } from '../momentum.ts';
+import type { MomentumOptions } from '../momentum.ts';
 import type { Trainer } from '../trainer.ts';
 import { allFinite, mergeInto } from '../weight-layout.ts';
 import { Adam } from './adam.ts';
@@ -18,7 +18,7 @@ import { ComputedWeighted } from './weighted-layer.ts';
 const FLOAT_BYTES = Float32Array.BYTES_PER_ELEMENT;
 
 /** How a SimdTrainer learns. */
-export interface SimdTerms extends MomentumTerms {
+export interface SimdOptions extends MomentumOptions {
   readonly optimizer: 'sgd' | 'adam';
   /** Learning rate of the step that leads to this age. */
   readonly rate: (age: number) => number;
@@ -32,7 +32,7 @@ export interface SimdTerms extends MomentumTerms {
  * tensors and records how to compute its gradient.
  */
 export class SimdTrainer implements Trainer {
-  readonly #terms: SimdTerms;
+  readonly #options: SimdOptions;
   readonly #place: Placement;
   readonly #first: PlacedLayer;
   readonly #last: PlacedLayer;
@@ -42,8 +42,8 @@ export class SimdTrainer implements Trainer {
   /** Undefined: plain descent. */
   readonly #optimizer: Optimizer | undefined;
 
-  private constructor(place: Placement, terms: SimdTerms, space: Workspace, optimizer: Optimizer | undefined) {
-    this.#terms = terms;
+  private constructor(place: Placement, options: SimdOptions, space: Workspace, optimizer: Optimizer | undefined) {
+    this.#options = options;
     this.#place = place;
     this.#first = place.layers[0] as PlacedLayer;
     this.#last = place.layers.at(-1) as PlacedLayer;
@@ -56,10 +56,10 @@ export class SimdTrainer implements Trainer {
   }
 
   /** Undefined if the processor has no vector instructions for WebAssembly, or the model is too large for its memory. */
-  static create(layers: readonly Layer[], terms: SimdTerms): SimdTrainer | undefined {
-    const isAdam = terms.optimizer === 'adam';
-    const hasMomentum = !isAdam && terms.momentum > 0;
-    const place = placementOf(layers, terms.batchSize, isAdam ? 2 : Number(hasMomentum));
+  static create(layers: readonly Layer[], options: SimdOptions): SimdTrainer | undefined {
+    const isAdam = options.optimizer === 'adam';
+    const hasMomentum = !isAdam && options.momentum > 0;
+    const place = placementOf(layers, options.batchSize, isAdam ? 2 : Number(hasMomentum));
     const memory = createMemory(place.size * FLOAT_BYTES);
     if (memory === undefined) return undefined;
     const multiplyAdd = loadMultiplyAdd(memory, place.strip);
@@ -67,9 +67,9 @@ export class SimdTrainer implements Trainer {
     const numbers = new Float32Array(memory.buffer);
     numbers.fill(1, place.ones, place.ones + ROWS);
     const space = { ...place, numbers, multiplyAdd, pixels: loadPixelPrograms(memory), relu: loadRelu(memory) };
-    if (isAdam) return new SimdTrainer(place, terms, space, new Adam(memory, space));
-    const momentum = hasMomentum ? new Momentum(memory, space, terms) : undefined;
-    return new SimdTrainer(place, terms, space, momentum);
+    if (isAdam) return new SimdTrainer(place, options, space, new Adam(memory, space));
+    const momentum = hasMomentum ? new Momentum(memory, space, options) : undefined;
+    return new SimdTrainer(place, options, space, momentum);
   }
 
   write(flat: Float32Array): void {
@@ -83,7 +83,7 @@ export class SimdTrainer implements Trainer {
   }
 
   follow(from: Float32Array, to: Float32Array, share: number, age: number): void {
-    if (this.#optimizer instanceof Momentum) this.#optimizer.add(from, to, -share / this.#terms.rate(age));
+    if (this.#optimizer instanceof Momentum) this.#optimizer.add(from, to, -share / this.#options.rate(age));
   }
 
   read(into: Float32Array): boolean {
@@ -100,7 +100,7 @@ export class SimdTrainer implements Trainer {
 
   step(features: Float32Array, labels: Int32Array, age: number): number {
     const rows = labels.length;
-    const rate = this.#terms.rate(age);
+    const rate = this.#options.rate(age);
     this.#compute(features, rows);
     // Plain descent adds gradients to the weights while it computes them, so they must have the size of the step from the start.
     const scale = this.#optimizer === undefined ? -rate / rows : 1 / rows;

@@ -8,8 +8,8 @@ export type Revision = NonNullable<ValidatorFleetStatus['revisions']>[number];
 export type RevisionContent = Pick<Revision, 'hash' | 'image' | 'pod'>;
 
 /** Most earlier revisions that are kept, and most bytes of them, since they are part of the fleet's status. */
-const MOST_KEPT = 8;
-const MOST_BYTES = 128 * 1024;
+const MAX_KEPT = 8;
+const MAX_BYTES = 128 * 1024;
 
 type Spec = ValidatorNode['spec'];
 
@@ -58,7 +58,7 @@ export function kept(revisions: readonly Revision[], needed?: number): readonly 
     .filter((revision) => {
       bytes += revision.pod.length;
       count += 1;
-      return revision.number === needed || (count <= MOST_KEPT && bytes <= MOST_BYTES);
+      return revision.number === needed || (count <= MAX_KEPT && bytes <= MAX_BYTES);
     })
     .toReversed();
 }

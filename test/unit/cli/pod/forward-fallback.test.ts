@@ -1,6 +1,6 @@
 import { KubeConfig } from '@kubernetes/client-node';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { exchange, maxJsonBytes, parseJson } from '../../../../src/cli/pod/exchange.ts';
+import { exchange, MAX_JSON_BYTES, parseJson } from '../../../../src/cli/pod/exchange.ts';
 import { ForwardFallback } from '../../../../src/cli/pod/forward-fallback.ts';
 import { Tunnels } from '../../../../src/cli/pod/tunnels.ts';
 import { HttpTransport } from '../../../../src/kube/index.ts';
@@ -32,7 +32,7 @@ afterEach(async () => {
 
 async function ask(pod: string, more: { readonly body?: string; readonly signal?: AbortSignal } = {}) {
   const { signal } = new AbortController();
-  const wish = { path: '/v1/models?q=a', accept: 'application/json', maxBytes: maxJsonBytes, signal, ...more };
+  const wish = { path: '/v1/models?q=a', accept: 'application/json', maxBytes: MAX_JSON_BYTES, signal, ...more };
   const { status, bytes } = await exchange({ transport, namespace: 'test', pod }, wish);
   return { status, json: parseJson(bytes) };
 }

@@ -1,7 +1,7 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { KubeConfig } from '@kubernetes/client-node';
-import { Client, type ClientInit } from '../../../../src/kube/index.ts';
+import { Client, type ClientOptions } from '../../../../src/kube/index.ts';
 
 /** Answers one request in whatever way it likes: also badly, or never. */
 export type Act = (request: IncomingMessage, response: ServerResponse, body: string) => void;
@@ -65,7 +65,7 @@ export class ScriptedServer {
     return config;
   }
 
-  client(init: Partial<ClientInit> = {}): Client {
+  client(init: Partial<ClientOptions> = {}): Client {
     return Client.from(this.config(), { random: () => 0, ...init });
   }
 

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { ValidatorFleet, ValidatorNode } from '../../../../src/api/index.ts';
 import type { Pod } from '../../../../src/kube/index.ts';
 import { eventOf } from '../../../../src/operator/fleet/events.ts';
-import { MOST_NEW, planFleet } from '../../../../src/operator/fleet/plan.ts';
+import { MAX_NEW, planFleet } from '../../../../src/operator/fleet/plan.ts';
 import { Cluster, fleetOf, SETTING } from '../cluster.ts';
 import { fleetPass, nodePass, nodes, settle, up } from './passes.ts';
 
@@ -69,12 +69,12 @@ describe('the plan of a ValidatorFleet', () => {
     const cluster = new Cluster();
     cluster.put(fleetOf('flock', { replicas: 150 }));
     fleetPass(cluster);
-    expect(nodes(cluster)).toHaveLength(MOST_NEW);
+    expect(nodes(cluster)).toHaveLength(MAX_NEW);
     fleetPass(cluster);
-    expect(nodes(cluster)).toHaveLength(MOST_NEW);
+    expect(nodes(cluster)).toHaveLength(MAX_NEW);
     for (const name of nodes(cluster).slice(0, 10)) cluster.writeNodeStatus(name);
     fleetPass(cluster);
-    expect(nodes(cluster)).toHaveLength(MOST_NEW + 10);
+    expect(nodes(cluster)).toHaveLength(MAX_NEW + 10);
     settle(cluster);
     expect(nodes(cluster)).toHaveLength(150);
   });

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ModelShard } from '../../../../src/api/index.ts';
 import type { Pod } from '../../../../src/kube/index.ts';
-import { maxModelLabels } from '../../../../src/membership/index.ts';
+import { MAX_MODEL_LABELS } from '../../../../src/membership/index.ts';
 import {
   charterContent,
   contentDigest,
@@ -204,7 +204,7 @@ describe('the plan of a charter', () => {
     ]);
     expect(charterContent(labelled({})).models[0]).not.toHaveProperty('labels');
     const many = Object.fromEntries(Array.from({ length: 40 }, (_, i) => [`label-${i + 10}`, '']));
-    expect(Object.keys(charterContent(labelled(many)).models[0]?.labels ?? {})).toHaveLength(maxModelLabels);
+    expect(Object.keys(charterContent(labelled(many)).models[0]?.labels ?? {})).toHaveLength(MAX_MODEL_LABELS);
     const recordedContent = contentDigest(charterContent(labelled({ team: 'vision' })));
     const told = { recordedContent, recordedSeq: 4 };
     expect(planCharter({ ...labelled({ team: 'vision' }), ...told })).toMatchObject({ say: 'nothing' });

@@ -5,7 +5,7 @@ import { encode } from '../../../../src/codec/index.ts';
 import {
   type Certificate,
   Certifier,
-  type CertifierComponents,
+  type CertifierOptions,
   certificateOf,
   certify,
   decodeVotesMessage,
@@ -30,7 +30,7 @@ interface FleetOptions {
   readonly loss?: number;
   readonly random?: () => number;
   /** Change the components of one validator. */
-  readonly change?: (index: number, components: CertifierComponents) => Partial<CertifierComponents>;
+  readonly change?: (index: number, components: CertifierOptions) => Partial<CertifierOptions>;
   /** These neither hear nor speak. */
   readonly dead?: readonly number[];
 }
@@ -65,7 +65,7 @@ class Fleet {
     for (let index = 0; index < count; index++) {
       const certified: Certificate[] = [];
       const evidence: Evidence[] = [];
-      const base: CertifierComponents = {
+      const base: CertifierOptions = {
         network: 'testnet',
         self: this.members[index]!,
         members: () => this.members,

@@ -4,9 +4,9 @@ import { BadInputError } from '../../../../src/data/index.ts';
 import { featuresOf } from '../../../../src/data/instances.ts';
 import { LearnerStoppedError, TrainingDivergedError } from '../../../../src/learning/index.ts';
 import type { ServedModel } from '../../../../src/validator/http/predictions.ts';
-import { createHttp, type HttpParts } from '../../../../src/validator/http/server.ts';
+import { createHttp, type HttpOptions } from '../../../../src/validator/http/server.ts';
 
-function http(overrides: Partial<HttpParts> = {}, model: Partial<ServedModel> = {}) {
+function http(overrides: Partial<HttpOptions> = {}, model: Partial<ServedModel> = {}) {
   const digits: ServedModel = {
     name: 'digits',
     age: 1200,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type MergeOutcome, type Routing, STEADY } from '../../../../src/learning/index.ts';
-import { ExchangeLoop, type ExchangeLoopParts } from '../../../../src/validator/learn/exchange-loop.ts';
+import { ExchangeLoop, type ExchangeLoopOptions } from '../../../../src/validator/learn/exchange-loop.ts';
 import { gate, Sleeps } from '../fixtures.ts';
 
 const accepted: MergeOutcome = { age: 1, accepted: true, isNews: true, distance: 0, gain: 0 };
@@ -14,7 +14,7 @@ const first: Routing = {
 };
 
 /** A loop around a learner that writes down what is done with it. */
-function loop(overrides: Partial<ExchangeLoopParts> = {}) {
+function loop(overrides: Partial<ExchangeLoopOptions> = {}) {
   const done: string[] = [];
   const sleeps = new Sleeps();
   let now = 0;

@@ -12,8 +12,8 @@ import {
   TrainingDivergedError,
 } from '../../../../src/learning/index.ts';
 import type { ModelReport } from '../../../../src/overlay/index.ts';
-import { DataWatch, LOOK_MILLISECONDS } from '../../../../src/validator/learn/data-watch.ts';
-import { ModelTask, type ModelTaskParts } from '../../../../src/validator/learn/model-task.ts';
+import { DataWatch, LOOK_MS } from '../../../../src/validator/learn/data-watch.ts';
+import { ModelTask, type ModelTaskOptions } from '../../../../src/validator/learn/model-task.ts';
 import { Problems } from '../../../../src/validator/problems.ts';
 import { createValidatorMetrics } from '../../../../src/validator/report/metrics.ts';
 import { folder, gate, keptLog, Sleeps } from '../fixtures.ts';
@@ -60,7 +60,7 @@ function fakeLearner(init: LearnerInit, size: number, done: string[]): Learner {
 }
 
 /** A task whose sleeps never end by themselves; `begun` resolves when it has a learner. */
-function task(overrides: Partial<ModelTaskParts> = {}, options: { checkpoint?: Snapshot; size?: number } = {}) {
+function task(overrides: Partial<ModelTaskOptions> = {}, options: { checkpoint?: Snapshot; size?: number } = {}) {
   const done: string[] = [];
   const saved: Snapshot[] = [];
   const { log, lines } = keptLog();
@@ -168,15 +168,15 @@ it('reads the data again when they are changed while it learns', async () => {
     watchData: () => new DataWatch({ mark: async () => digest, digest: async () => digest, monotonic: () => 0 }),
   });
   changed.start();
-  await sleeps.until(LOOK_MILLISECONDS);
+  await sleeps.until(LOOK_MS);
   digest = 'b';
-  await sleeps.next(LOOK_MILLISECONDS);
-  await sleeps.next(LOOK_MILLISECONDS);
+  await sleeps.next(LOOK_MS);
+  await sleeps.next(LOOK_MS);
   await sleeps.until(2000, 2);
   expect(changed.progress.problem).toMatchObject({ reason: 'DataChanged' });
   expect([done, changed.sameData.digest]).toEqual([['close'], 'a']);
   await sleeps.next(2000);
-  await sleeps.until(LOOK_MILLISECONDS, 3);
+  await sleeps.until(LOOK_MS, 3);
   expect([changed.progress.problem, changed.sameData.digest]).toEqual([undefined, 'b']);
 });
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { BufferMap, type BuiltVersion, type Holding } from '../../../../src/chunks/index.ts';
 import type { Placement } from '../../../../src/membership/index.ts';
-import { maxProvidedKeys, providerKey } from '../../../../src/overlay/index.ts';
+import { MAX_PROVIDED_KEYS, providerKey } from '../../../../src/overlay/index.ts';
 import { DhtAnnouncer, keysOf, type Offer } from '../../../../src/validator/replicas/dht-announcer.ts';
 import { charterOf, member, peer, version } from '../fixtures.ts';
 import { digits } from '../flock.ts';
@@ -70,7 +70,7 @@ describe('the keys that a validator announces in the DHT', () => {
   it('are limited in number: old versions and shards are left out first', () => {
     const many = Array.from({ length: 100 }, (_, age) => version(1, age));
     const keys = keysOf(offer({ holdings: many.map((built) => holding(built, [0])) }));
-    expect(keys).toHaveLength(maxProvidedKeys);
+    expect(keys).toHaveLength(MAX_PROVIDED_KEYS);
     expect(keys.slice(0, 3)).toEqual(['validators', `model/${uid}`, `version/${many[99]!.cid}`]);
     expect(keys).not.toContain(`version/${many[0]!.cid}`);
   });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { RequestHandler } from '../../../../src/overlay/types.ts';
 import { encodeLearn, LEARN_PROTOCOL } from '../../../../src/validator/member-protocols.ts';
-import { type AnswerMembersParts, answerMembers } from '../../../../src/validator/start/answer-members.ts';
+import { type AnswerMembersOptions, answerMembers } from '../../../../src/validator/start/answer-members.ts';
 
 const uid = 'b9c1a2f0-0000-4000-8000-000000000001';
 const message = encodeLearn(uid, new Uint8Array(3));
@@ -22,7 +22,7 @@ function validator(startsAfterMs: number) {
     sleep: async (ms: number) => {
       now += ms;
     },
-  } as unknown as AnswerMembersParts);
+  } as unknown as AnswerMembersOptions);
   const send = (from: string) => handlers.get(LEARN_PROTOCOL)!(message, from, new AbortController().signal);
   return { taken, send };
 }

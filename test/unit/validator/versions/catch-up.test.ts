@@ -9,7 +9,7 @@ import {
   votingSetOf,
 } from '../../../../src/trust/index.ts';
 import { encodeLatestReply } from '../../../../src/validator/member-protocols.ts';
-import { type CatchUpParts, catchUp } from '../../../../src/validator/versions/catch-up.ts';
+import { type CatchUpOptions, catchUp } from '../../../../src/validator/versions/catch-up.ts';
 import { certify, keptLog, peer, staker, version } from '../fixtures.ts';
 import { digits } from '../flock.ts';
 
@@ -39,7 +39,7 @@ describe('catching up', () => {
     let looks = 0;
     const told: number[] = [];
     const asked: string[] = [];
-    const parts: CatchUpParts = {
+    const parts: CatchUpOptions = {
       overlay: {
         peerId: peer(0),
         request: async (who) => {
@@ -145,7 +145,7 @@ describe('catching up', () => {
   it('asks for the same version again when it was only slow', async () => {
     let [latest, opened] = [undefined as Certificate | undefined, 0];
     const { parts, waited } = starting({ [anna]: at200 }, [[anna]]);
-    const slow: CatchUpParts = {
+    const slow: CatchUpOptions = {
       ...parts,
       latest: () => latest,
       onNewer: () => {

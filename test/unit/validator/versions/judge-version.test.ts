@@ -3,7 +3,7 @@ import { FetchStalledError, type Manifest, WrongBytesError } from '../../../../s
 import { MalformedError } from '../../../../src/codec/index.ts';
 import { ModelError } from '../../../../src/data/index.ts';
 import type { Proposal } from '../../../../src/trust/index.ts';
-import { type JudgeParts, judge } from '../../../../src/validator/versions/judge-version.ts';
+import { type JudgeOptions, judge } from '../../../../src/validator/versions/judge-version.ts';
 import { keptLog, peer, version } from '../fixtures.ts';
 import { digits } from '../flock.ts';
 
@@ -18,7 +18,7 @@ const proposal: Proposal = {
 const ours = 0.4;
 
 /** How a proposal whose weights have this loss on the shared probe is judged. */
-function judged(theirs: number, overrides: Partial<JudgeParts> = {}, manifest: Manifest = built.manifest) {
+function judged(theirs: number, overrides: Partial<JudgeOptions> = {}, manifest: Manifest = built.manifest) {
   const { log, lines } = keptLog();
   const verdict = judge(proposal, {
     model: () => digits(),
@@ -31,7 +31,7 @@ function judged(theirs: number, overrides: Partial<JudgeParts> = {}, manifest: M
   });
   return { verdict, lines };
 }
-const failing = (error: Error): Partial<JudgeParts> => ({
+const failing = (error: Error): Partial<JudgeOptions> => ({
   open: async () => {
     throw error;
   },
