@@ -35,7 +35,7 @@ spec:
   template:
     spec:
       network: gpu
-      image: murmuration-gpu:0.1.0
+      image: murmuration-gpu:0.3.0
       resources:
         requests:
           cpu: "1"

@@ -2923,7 +2923,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: 0.3.0
 spec:
   podSelector:
     matchLabels:
@@ -2967,7 +2967,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: 0.3.0
 spec:
   podSelector:
     matchExpressions:
@@ -3005,7 +3005,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: 0.3.0
 spec:
   podSelector:
     matchExpressions:
@@ -3043,7 +3043,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: 0.3.0
 spec:
   minAvailable: 1
   selector:
@@ -3062,7 +3062,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: 0.3.0
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -3074,7 +3074,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: 0.3.0
 rules:
   - apiGroups:
       - murmuration.dev
@@ -3170,7 +3170,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: 0.3.0
 rules:
   - apiGroups:
       - murmuration.dev
@@ -3211,7 +3211,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: 0.3.0
     rbac.authorization.k8s.io/aggregate-to-view: "true"
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
@@ -3238,7 +3238,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: 0.3.0
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
@@ -3285,7 +3285,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: 0.3.0
 rules:
   - apiGroups:
       - murmuration.dev
@@ -3326,7 +3326,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: 0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -3345,7 +3345,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: 0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -3365,7 +3365,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: 0.3.0
 rules:
   - apiGroups:
       - coordination.k8s.io
@@ -3427,7 +3427,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: 0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -3447,7 +3447,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: 0.3.0
 spec:
   selector:
     app.kubernetes.io/name: murmuration
@@ -3469,7 +3469,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: 0.3.0
 spec:
   replicas: 2
   selector:
@@ -3488,7 +3488,7 @@ spec:
         app.kubernetes.io/instance: murmuration
         app.kubernetes.io/name: murmuration
         app.kubernetes.io/part-of: murmuration
-        app.kubernetes.io/version: 0.1.0
+        app.kubernetes.io/version: 0.3.0
     spec:
       serviceAccountName: murmuration
       automountServiceAccountToken: true
@@ -3502,7 +3502,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: murmuration:0.1.0
+          image: murmuration:0.3.0
           imagePullPolicy: IfNotPresent
           args:
             - operator
