@@ -1,5 +1,5 @@
 # All targets install what they need. See `make help`.
-.PHONY: help up down build lint unit apiserver-test fault-test e2e test test-cluster
+.PHONY: help up down build lint unit coverage apiserver-test fault-test e2e test test-cluster
 .DEFAULT_GOAL := help
 SHELL := bash
 
@@ -38,6 +38,10 @@ test-cluster: ## Run the other tests: long ones, real API server, fault injectio
 unit: ## Run the unit tests
 	@tools/deps.sh
 	@$(NODE) npx vitest run --project unit
+
+coverage: ## Run the unit tests, and report the lines of src/ that they run in coverage/index.html
+	@tools/deps.sh
+	@$(NODE) npx vitest run --project unit --coverage
 
 apiserver-test: ## Run the tests against a real kube-apiserver and etcd
 	@tools/deps.sh

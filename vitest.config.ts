@@ -50,6 +50,7 @@ export default defineConfig({
     // On two cores, Vitest would start a single worker, but many tests mostly wait.
     maxWorkers: 2,
     sequence: { sequencer: LongFilesFirst },
+    coverage: { include: ['src/**/*.ts'], reporter: ['text-summary', 'html'] },
     projects: [
       {
         test: {
