@@ -10,11 +10,16 @@ export const operatorAway = (): void => {
     const scale = (replicas: number) =>
       cluster.system.kubectl('scale', 'deployment', '-l', OPERATOR, `--replicas=${replicas}`);
 
-    test('the fleet keeps learning and serving for two minutes, and the operator continues to manage it afterwards', async () => {
+    test('the fleet keeps learning, serving and voting for two minutes, and the operator continues to manage it afterwards', async () => {
       const ages = async () =>
         Promise.all(
           ['flock-0', 'flock-1', 'flock-2', 'flock-3'].map(async (pod) => (await cluster.status(pod)).models[0]!.age),
         );
+      const certifiedAge = async () => (await cluster.status('flock-0')).models[0]?.certified?.age ?? 0;
+      const untilNewVersion = async (than: number) =>
+        eventually('a new version to be certified', 180, async () => (await certifiedAge()) > than);
+      // Only the operator can finish a change of the voting set, which earlier tests may have started.
+      await untilNewVersion(await certifiedAge());
       await scale(0);
       try {
         await eventually(
@@ -23,6 +28,7 @@ export const operatorAway = (): void => {
           async () => (await cluster.system.list('pod', OPERATOR)).length === 0,
         );
         let before = await ages();
+        const ageWithoutOperator = Math.max(...before);
         const end = performance.now() + AWAY_SECONDS * 1000;
         while (performance.now() < end) {
           await sleep(30_000);
@@ -32,6 +38,7 @@ export const operatorAway = (): void => {
           const [prediction] = await cluster.predict('flock-3', 'digits', [new Array<number>(64).fill(0)]);
           expect(prediction).toHaveLength(10);
         }
+        await untilNewVersion(ageWithoutOperator);
         expect((await cluster.status('flock-0')).peers).toHaveLength(3);
       } finally {
         await scale(2);

@@ -1,13 +1,12 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, describe, expect, it } from 'vitest';
 import { findCondition, MODEL_CONDITIONS } from '../../../src/api/index.ts';
-import type { Clock } from '../../../src/base/index.ts';
+import { type Clock, systemClock } from '../../../src/base/index.ts';
 import { Event, Node, Pod, PodDisruptionBudget } from '../../../src/kube/index.ts';
 import { Model, ModelShard, ValidatorNode } from '../../../src/operator/kinds.ts';
+import { STALE_MS } from '../../../src/operator/network/heard.ts';
 import { LISTEN_MS } from '../../../src/operator/network/validator-reports.ts';
 import { isPodReady } from '../../../src/operator/node/pod-state.ts';
 import { LOST_MS } from '../../../src/operator/shard/candidates.ts';
-import { patient } from '../../pace.ts';
 import { fleet, has, model, type Stage, setStage, untilSettled } from './stage.ts';
 
 let stage: Stage;
@@ -15,20 +14,40 @@ afterEach(() => stage.end());
 
 const CID = 'bafyreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy';
 const CHUNKS = 6;
-/** Speed of the operator's clock, for tests that wait for two minutes without reports. */
-const HURRY = 6;
+/** Time between two reports of a validator while time is skipped. */
+const REPORT_MS = 5_000;
 
-/** A clock that runs faster. */
-function hurried(times: number): Clock {
-  const start = Date.now();
-  return {
-    now: () => start + (Date.now() - start) * times,
-    monotonic: () => performance.now() * times,
-    after: (ms, run) => {
-      const timer = setTimeout(run, ms / times);
-      return () => clearTimeout(timer);
-    },
+/** The system's clock, plus the time that a test has skipped. */
+class SkippingClock implements Clock {
+  #skippedMs = 0;
+  readonly #timers = new Set<{ readonly at: number; readonly rearm: () => void }>();
+
+  now = (): number => systemClock.now() + this.#skippedMs;
+  monotonic = (): number => systemClock.monotonic() + this.#skippedMs;
+  after = (ms: number, run: () => void): (() => void) => {
+    let clear = (): void => undefined;
+    const cancel = (): void => {
+      clear();
+      this.#timers.delete(timer);
+    };
+    const fire = (): void => {
+      cancel();
+      run();
+    };
+    const rearm = (): void => {
+      clear();
+      clear = systemClock.after(timer.at - this.monotonic(), fire);
+    };
+    const timer = { at: this.monotonic() + ms, rearm };
+    this.#timers.add(timer);
+    rearm();
+    return cancel;
   };
+
+  skip(ms: number): void {
+    this.#skippedMs += ms;
+    for (const { rearm } of this.#timers) rearm();
+  }
 }
 
 const overlay = () => stage.overlays.of(`${stage.namespace}/default`);
@@ -42,7 +61,7 @@ const reasonOf = async (type: string): Promise<string | undefined> => {
 /** Simulated validators that report which chunks of a version they store. */
 class Flock {
   readonly held = new Map<string, number>();
-  readonly silent = new Map<string, number>();
+  readonly silent = new Set<string>();
   bytes = 9640;
   readonly #uid: string;
   readonly #spoken = new Set<string>();
@@ -74,16 +93,24 @@ class Flock {
 
   /** Stops the reports of a validator. */
   hush(name: string): void {
-    this.silent.set(name, performance.now());
+    this.silent.add(name);
+  }
+
+  /** Skips time in steps, each with a report of all validators that have not stopped. So a slow machine makes none of them stale. */
+  async skip(clock: SkippingClock, ms: number): Promise<void> {
+    for (let skipped = 0; skipped < ms; skipped += REPORT_MS) {
+      clock.skip(REPORT_MS);
+      for (const name of this.held.keys()) this.#report(name);
+      await shard(); // the operator runs in this process, and works during the request
+    }
   }
 }
 
 /**
  * Creates a fleet with one fully replicated shard, on its own nodes.
- * @param afterMs waits so long before the holders are chosen, since the operator first replaces early holders by better
- * placed ones
+ * @param clock if given, skips the time in which the operator replaces early holders by better placed ones
  */
-async function replicated(size: number, replicas: number, afterMs = 0): Promise<Flock> {
+async function replicated(size: number, replicas: number, clock?: SkippingClock): Promise<Flock> {
   stage.kubelet.machine = (index) => `${stage.namespace}-${index}`;
   await stage.apply(fleet('flock', size));
   await stage.apply(model('digits', { shards: { count: 1, replicas } }));
@@ -94,7 +121,7 @@ async function replicated(size: number, replicas: number, afterMs = 0): Promise<
     const found = await stage.get(Model, 'digits');
     return found !== undefined && has(found, MODEL_CONDITIONS.Replicated, 'True');
   });
-  await sleep(afterMs);
+  if (clock !== undefined) await flock.skip(clock, 2 * LISTEN_MS);
   const named = new Set(
     await stage.until('no holder is about to leave', async () => {
       const found = await holders();
@@ -117,25 +144,22 @@ async function row(): Promise<Readonly<Record<string, unknown>>> {
 }
 
 describe('a holder that stops reporting', () => {
-  // The clock runs six times as fast, and other tests run in parallel. If the machine stalls for a second, all validators can
-  // appear to have stopped.
-  it('is replaced within five seconds after its loss was detected, and the repair is reported and counted', {
-    retry: 2,
-  }, async () => {
-    stage = await setStage({ clock: hurried(HURRY) });
-    const flock = await replicated(4, 3, (2 * LISTEN_MS) / HURRY);
+  it('is replaced once it counts as lost, and the repair is reported and counted', async () => {
+    const clock = new SkippingClock();
+    stage = await setStage({ clock });
+    const flock = await replicated(4, 3, clock);
     const before = (await holders()).map(({ node }) => node);
     const [lost = ''] = before;
     const next = [...flock.held.keys()].find((name) => !before.includes(name)) ?? '';
     const peer = (await stage.get(ValidatorNode, next))?.status?.peerId ?? '';
     flock.hush(lost);
+    await flock.skip(clock, STALE_MS);
     await stage.until('it is Stale', async () => (await holders()).some(({ state }) => state === 'Stale'));
     expect(overlay()?.charter?.placements[0]?.holders).not.toContain(peer);
+    await flock.skip(clock, LOST_MS - STALE_MS);
     await stage.until('the charter names another one', async () =>
       overlay()?.charter?.placements[0]?.holders.includes(peer),
     );
-    const late = (performance.now() - (flock.silent.get(lost) ?? 0)) * HURRY - LOST_MS;
-    expect(late).toBeLessThan(patient(5_000));
     await stage.until('the shard says Repairing', async () => (await reasonOf('FullyReplicated')) === 'Repairing');
     expect((await shard())?.status?.repair?.lost).toEqual([lost]);
     expect(Object.fromEntries((await holders()).map(({ node, state }) => [node, state]))).toMatchObject({
