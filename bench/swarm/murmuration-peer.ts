@@ -2,9 +2,11 @@
  * A peer with the code of `src/chunks` and `src/overlay`, set up as in src/validator/replicas/build-chunks.ts, but
  * without training and votes.
  */
+
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pino } from 'pino';
+import { systemClock } from '../../src/base/index.ts';
 import { seeded } from '../../src/base/random.ts';
 import {
   answerBlock,
@@ -19,7 +21,6 @@ import {
   MAX_BLOCK_REQUEST_BYTES,
   MAX_CHUNKS_FRAME_BYTES,
   parseBlockCid,
-  realClock,
   Swarm,
 } from '../../src/chunks/index.ts';
 import {
@@ -135,7 +136,7 @@ export async function startOurs(config: PeerConfig): Promise<Ours> {
     holdings,
     channels: (events) =>
       overlay.channels(CHUNKS_PROTOCOL, { ...CHANNEL, maxFrameBytes: MAX_CHUNKS_FRAME_BYTES }, events),
-    clock: realClock,
+    clock: systemClock,
     random: Math.random,
     stallMs: 10_000,
     onMisbehaviour: (peer, why, detail) => log.warn({ peer, why, detail }, 'a peer sent wrong bytes and is avoided'),

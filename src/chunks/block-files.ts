@@ -1,3 +1,4 @@
+import { type Clock, sleep } from '../base/index.ts';
 import type { Disk, DiskFile } from '../disk/index.ts';
 import {
   errorCode,
@@ -9,7 +10,6 @@ import {
   VolumeFullError,
 } from '../disk/index.ts';
 import { isBlockName } from './cid.ts';
-import type { Clock } from './clock.ts';
 
 export interface BlockFilesOptions {
   /** Bytes of the volume to leave free for other files. */
@@ -39,10 +39,10 @@ export class BlockFiles {
   constructor(disk: Disk, dir: string, { minFreeBytes, maxUnsyncedBytes, clock }: BlockFilesOptions) {
     this.#disk = disk;
     this.#dir = dir;
-    this.#headroom = new Headroom(disk, dir, minFreeBytes, () => clock.now());
+    this.#headroom = new Headroom(disk, dir, minFreeBytes, () => clock.monotonic());
     this.#syncs = new GroupSync(disk, `${dir}/blocks`, {
       maxBytes: maxUnsyncedBytes,
-      gather: (signal) => clock.sleep(GATHER_MS, signal),
+      gather: (signal) => sleep(clock, GATHER_MS, signal),
     });
   }
 

@@ -1,9 +1,8 @@
 import type { CID } from 'multiformats/cid';
-import { errorMessage } from '../base/index.ts';
+import { type Clock, errorMessage, sleep, systemClock } from '../base/index.ts';
 import { MalformedError } from '../codec/index.ts';
 import { BLOCK_PROTOCOL, decodeBlockReply, encodeBlockRequest, MAX_BLOCK_REPLY_BYTES } from './block-protocol.ts';
 import { DAG_CBOR } from './cid.ts';
-import { type Clock, realClock } from './clock.ts';
 import { FetchStalledError, WrongBytesError } from './errors.ts';
 import type { Holdings } from './holdings.ts';
 import { chunkLength, decodeManifest, type Manifest } from './manifest.ts';
@@ -66,7 +65,7 @@ export class ChunkFetcher {
   constructor(options: ChunkFetcherOptions) {
     this.#options = {
       onFetched: () => undefined,
-      clock: realClock,
+      clock: systemClock,
       random: Math.random,
       timeoutMs: 10_000,
       stallMs: 60_000,
@@ -146,7 +145,7 @@ export class ChunkFetcher {
   /** Requests a block from several peers, one after another with a short pause, until one sends it. */
   async #block(cid: CID, { sources, signal }: Pick<FetchRequest, 'sources' | 'signal'>): Promise<void> {
     const { clock, random, stallMs, store, swarm } = this.#options;
-    const begun = clock.now();
+    const begun = clock.monotonic();
     const over = new AbortController();
     const until = signal === undefined ? over.signal : AbortSignal.any([signal, over.signal]);
     const asking = new Map<string, Promise<void>>();
@@ -157,7 +156,7 @@ export class ChunkFetcher {
       while (!store.has(cid)) {
         signal?.throwIfAborted();
         if (failure !== undefined) throw failure;
-        const ms = clock.now() - begun;
+        const ms = clock.monotonic() - begun;
         if (ms >= stallMs) throw new FetchStalledError(cid.toString(), 1, ms, [...asked]);
         const left = sources().filter((peer) => !round.has(peer) && !swarm.isAvoided(peer));
         const peer = asking.size < ASKED_AT_ONCE ? left[Math.floor(random() * left.length)] : undefined;
@@ -172,7 +171,7 @@ export class ChunkFetcher {
           asking.set(peer, answer);
         } else if (asking.size === 0) round = new Set();
         const pause = new AbortController();
-        const wait = clock.sleep(asking.size === 0 ? AGAIN_MS : NEXT_AFTER_MS, AbortSignal.any([until, pause.signal]));
+        const wait = sleep(clock, asking.size === 0 ? AGAIN_MS : NEXT_AFTER_MS, AbortSignal.any([until, pause.signal]));
         await Promise.race([wait.catch(() => undefined), ...asking.values()]);
         pause.abort();
       }

@@ -1,4 +1,4 @@
-import type { Clock } from './clock.ts';
+import { type Clock, sleep } from '../base/index.ts';
 
 /** Result of checking one file. `unreadable`: the disk returned an error. `passed over`: the file is gone or was checked already. */
 export type Look = 'sound' | 'corrupt' | 'unreadable' | 'passed over';
@@ -82,7 +82,7 @@ export class Scrub {
 
   constructor(options: ScrubOptions) {
     this.#options = options;
-    this.#roundStartedAt = options.clock.now();
+    this.#roundStartedAt = options.clock.monotonic();
     this.#placeKeptAt = this.#roundStartedAt;
   }
 
@@ -92,7 +92,7 @@ export class Scrub {
       corrupt: this.#corrupt,
       unreadable: this.#unreadable,
       rounds: this.#rounds,
-      sinceRoundMs: this.#roundEndedAt === undefined ? undefined : this.#options.clock.now() - this.#roundEndedAt,
+      sinceRoundMs: this.#roundEndedAt === undefined ? undefined : this.#options.clock.monotonic() - this.#roundEndedAt,
     };
   }
 
@@ -122,8 +122,8 @@ export class Scrub {
   async forever(): Promise<void> {
     const { clock, signal } = this.#options;
     while (!signal.aborted) {
-      await this.#sleep(this.#roundStartedAt + HOUR_SECONDS * 1000 - clock.now());
-      this.#roundStartedAt = clock.now();
+      await this.#sleep(this.#roundStartedAt + HOUR_SECONDS * 1000 - clock.monotonic());
+      this.#roundStartedAt = clock.monotonic();
       await this.#round();
       this.#isQuick = false;
       this.#endRound();
@@ -132,7 +132,7 @@ export class Scrub {
 
   /** A corrupt file was found: check all others at full speed. */
   alarm(): void {
-    const now = this.#options.clock.now();
+    const now = this.#options.clock.monotonic();
     if (now - this.#alarmedAt < ALARM_MS) return;
     this.#alarmedAt = now;
     this.#isQuick = true;
@@ -142,7 +142,7 @@ export class Scrub {
 
   /** Store the position of this process. */
   async keepPlace(): Promise<void> {
-    this.#placeKeptAt = this.#options.clock.now();
+    this.#placeKeptAt = this.#options.clock.monotonic();
     if (this.#place === undefined || this.#place === this.#keptPlace) return;
     this.#keptPlace = this.#place;
     await this.#options.keepPlace(this.#place);
@@ -150,14 +150,14 @@ export class Scrub {
 
   async #round(): Promise<void> {
     const { clock, signal, names, sizeOf, usedBytes, bytesPerSecond } = this.#options;
-    let due = clock.now();
+    let due = clock.monotonic();
     for (const name of names()) {
       if (signal.aborted) return;
       const bytes = sizeOf(name) ?? 0;
       await this.#look(name, 'again');
-      due = Math.max(due, clock.now() - CATCH_UP_MS);
+      due = Math.max(due, clock.monotonic() - CATCH_UP_MS);
       due += (1000 * bytes) / (bytesPerSecond ?? scrubRate(usedBytes()));
-      const wait = this.#isQuick ? 0 : due - clock.now();
+      const wait = this.#isQuick ? 0 : due - clock.monotonic();
       if (wait >= SHORTEST_SLEEP_MS) await this.#sleep(wait);
       else await turn();
     }
@@ -170,13 +170,13 @@ export class Scrub {
     if (found === 'corrupt') this.#corrupt++;
     if (found === 'unreadable') this.#unreadable++;
     this.#place = name;
-    if (clock.now() - this.#placeKeptAt >= PLACE_MS) await this.keepPlace();
+    if (clock.monotonic() - this.#placeKeptAt >= PLACE_MS) await this.keepPlace();
   }
 
   #endRound(): void {
     if (this.#options.signal.aborted) return;
     this.#rounds++;
-    this.#roundEndedAt = this.#options.clock.now();
+    this.#roundEndedAt = this.#options.clock.monotonic();
   }
 
   /** Ends early when there is an alarm. */
@@ -185,7 +185,7 @@ export class Scrub {
     if (milliseconds <= 0 || this.#isQuick || signal.aborted) return;
     const until = AbortSignal.any([signal, this.#wake.signal]);
     try {
-      await clock.sleep(milliseconds, until);
+      await sleep(clock, milliseconds, until);
     } catch (error) {
       if (!until.aborted) throw error;
     }

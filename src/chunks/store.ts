@@ -1,9 +1,9 @@
 import type { CID } from 'multiformats/cid';
+import { systemClock } from '../base/index.ts';
 import { errorCode, realDisk, VolumeFullError } from '../disk/index.ts';
 import { BlockCache } from './block-cache.ts';
 import { BlockFiles } from './block-files.ts';
 import { type Codec, cidOf, isBlockCid, matches, parseBlockCid, RAW } from './cid.ts';
-import { realClock } from './clock.ts';
 import { WrongBytesError } from './errors.ts';
 import { type Look, Scrub, type ScrubCounts, type Verification } from './scrub.ts';
 import type { ChunkStoreEvents, ChunkStoreOptions, Loss } from './store-options.ts';
@@ -61,7 +61,7 @@ export class ChunkStore {
   #reservedBytes = 0;
 
   private constructor(dir: string, options: ChunkStoreOptions) {
-    const clock = options.clock ?? realClock;
+    const clock = options.clock ?? systemClock;
     this.#dir = dir;
     this.#files = new BlockFiles(options.fs ?? realDisk, dir, {
       minFreeBytes: options.minFreeBytes ?? 0,

@@ -1,4 +1,5 @@
 import type { CID } from 'multiformats/cid';
+import { backoffMs } from '../../base/index.ts';
 import type { RefusalReason } from './messages.ts';
 
 /** Fewest and most open requests to one peer. */
@@ -198,7 +199,7 @@ export class ChunkRequests {
       if (peer.asked.size === 0 || now - peer.since < timeoutMs) continue;
       late.push(peer.id);
       peer.failures += 1;
-      peer.notBefore = now + Math.min(30_000, 250 * 2 ** peer.failures) * (0.5 + this.#options.random() / 2);
+      peer.notBefore = now + backoffMs(peer.failures, 250, 30_000) * (0.5 + this.#options.random() / 2);
       const at = [...peer.asked.keys()];
       this.#options.cancel(peer.id, at);
       for (const unit of peer.asked.values()) {

@@ -1,14 +1,14 @@
+import { backoffMs, type Clock } from '../../base/index.ts';
 import { MalformedError } from '../../codec/index.ts';
 import type { BufferMap } from '../buffer-map.ts';
-import type { Clock } from '../clock.ts';
 
 /** Versions that one peer may follow at a time. */
 const MAX_FOLLOWED = 256;
 /** How long a peer that broke the protocol is avoided. */
 const AVOID_MS = 5 * 60 * 1000;
 /** Pause before a peer is contacted again after its connection was lost. It doubles with each failure. */
-const MIN_PAUSE_MS = 500;
-const MAX_PAUSE_MS = 15_000;
+const MIN_BACKOFF_MS = 500;
+const MAX_BACKOFF_MS = 15_000;
 
 /** A version that a peer follows, and the chunks that it says it holds. */
 export interface PeerVersion {
@@ -128,23 +128,23 @@ export class Links {
     const link = this.#links.get(peer);
     if (link === undefined) return undefined;
     const failures = (this.#lost.get(peer)?.failures ?? 0) + 1;
-    const pause = Math.min(MAX_PAUSE_MS, MIN_PAUSE_MS * 2 ** (failures - 1)) * (0.5 + this.#random() / 2);
-    this.#lost.set(peer, { retryAt: this.#clock.now() + pause, failures });
+    const pause = backoffMs(failures - 1, MIN_BACKOFF_MS, MAX_BACKOFF_MS) * (0.5 + this.#random() / 2);
+    this.#lost.set(peer, { retryAt: this.#clock.monotonic() + pause, failures });
     this.#links.delete(peer);
     return link;
   }
 
   /** Do not contact a peer, and accept nothing from it, for five minutes. */
   avoid(peer: string): void {
-    this.#avoided.set(peer, this.#clock.now() + AVOID_MS);
+    this.#avoided.set(peer, this.#clock.monotonic() + AVOID_MS);
   }
 
   isAvoided(peer: string): boolean {
-    return (this.#avoided.get(peer) ?? 0) > this.#clock.now();
+    return (this.#avoided.get(peer) ?? 0) > this.#clock.monotonic();
   }
 
   /** Whether a peer may be contacted now. */
   mayContact(peer: string): boolean {
-    return !this.isAvoided(peer) && (this.#lost.get(peer)?.retryAt ?? 0) <= this.#clock.now();
+    return !this.isAvoided(peer) && (this.#lost.get(peer)?.retryAt ?? 0) <= this.#clock.monotonic();
   }
 }

@@ -1,6 +1,6 @@
 import type { CID } from 'multiformats/cid';
+import type { Clock } from '../../base/index.ts';
 import { MalformedError } from '../../codec/index.ts';
-import type { Clock } from '../clock.ts';
 import { FetchStalledError, WrongBytesError } from '../errors.ts';
 import { chunkLength } from '../manifest.ts';
 import type { FetchOutcome } from '../network.ts';
@@ -87,7 +87,7 @@ export class Receiver {
     const { key, n } = version;
     const requests = new ChunkRequests({
       units,
-      now: () => clock.now(),
+      now: () => clock.monotonic(),
       random,
       has: (peer, index) => links.get(peer)?.versionOf(key)?.map.has(index) === true,
       available: (index) => version.available[index] ?? 0,

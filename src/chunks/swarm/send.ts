@@ -1,5 +1,5 @@
 import type { CID } from 'multiformats/cid';
-import type { Clock } from '../clock.ts';
+import type { Clock } from '../../base/index.ts';
 import { chunkLength } from '../manifest.ts';
 import type { ChunkStore } from '../store.ts';
 import type { Link, Links, PeerVersion } from './links.ts';
@@ -36,7 +36,7 @@ export class Sender {
 
   constructor(options: SenderOptions) {
     this.#options = options;
-    this.#queue = new UploadQueue(() => options.clock.now(), options.weight);
+    this.#queue = new UploadQueue(() => options.clock.monotonic(), options.weight);
   }
 
   get sentBytes(): number {

@@ -1,7 +1,7 @@
 import type { CID } from 'multiformats/cid';
+import { type Clock, sleep } from '../../base/index.ts';
 import { MalformedError } from '../../codec/index.ts';
 import { BufferMap } from '../buffer-map.ts';
-import type { Clock } from '../clock.ts';
 import type { Holding, Holdings } from '../holdings.ts';
 import type { FetchOutcome, Misbehaviour } from '../network.ts';
 import type { ChunkStore } from '../store.ts';
@@ -194,7 +194,7 @@ export class Swarm {
   #tick(): void {
     if (this.#isTicking || this.#stop.signal.aborted) return;
     this.#isTicking = true;
-    this.#options.clock.sleep(TICK_MS, this.#stop.signal).then(
+    sleep(this.#options.clock, TICK_MS, this.#stop.signal).then(
       () => {
         this.#isTicking = false;
         this.#ticks += 1;
@@ -206,7 +206,7 @@ export class Swarm {
 
   /** @returns whether there is more to wait for */
   #doWhatIsDue(): boolean {
-    const isNewsWaiting = this.#outbox.due(this.#options.clock.now() + TICK_MS / 2);
+    const isNewsWaiting = this.#outbox.due(this.#options.clock.monotonic() + TICK_MS / 2);
     if (this.#ticks % SLOW_TICKS === 0) {
       for (const peer of this.#sender.stuck()) {
         this.#options.onOutcome?.(peer, 'timeout');

@@ -1,7 +1,7 @@
 import type { CID } from 'multiformats/cid';
+import type { Clock } from '../../base/index.ts';
 import { MalformedError } from '../../codec/index.ts';
 import { BufferMap } from '../buffer-map.ts';
-import type { Clock } from '../clock.ts';
 import type { Holding } from '../holdings.ts';
 import type { Manifest } from '../manifest.ts';
 import type { Link, Links, PeerVersion } from './links.ts';
@@ -220,7 +220,7 @@ export class Versions {
    */
   #announce(version: Followed, index: number): void {
     const available = version.available[index] ?? 0;
-    const at = this.#options.clock.now() + (available <= FEW ? RARE_MS : COMMON_MS);
+    const at = this.#options.clock.monotonic() + (available <= FEW ? RARE_MS : COMMON_MS);
     for (const [{ peer, opened }, { map }] of this.#options.links.following(version.key)) {
       if (!opened.has(version.key)) continue;
       if (map.has(index) && !map.complete && available > FEW) continue;

@@ -2,7 +2,7 @@ import type { TLSSocket } from 'node:tls';
 import type { Logger } from 'pino';
 import { shortErrorMessage, toError } from '../../base/index.ts';
 import { plain } from '../../codec/index.ts';
-import { deadline } from '../requests/deadline.ts';
+import { requestDeadline } from '../requests/deadline.ts';
 import { FrameReader, FrameTooLargeError, lengthPrefix } from '../requests/frame-reader.ts';
 import type { ChannelEvents, ChannelOptions, Channels, Interaction } from '../types.ts';
 
@@ -189,7 +189,7 @@ class Channel {
 
   async #open(): Promise<void> {
     const { protocol, open, log } = this.#init;
-    const limit = deadline(OPEN_TIMEOUT_MS);
+    const limit = requestDeadline(OPEN_TIMEOUT_MS);
     try {
       this.add(await open(this.#peer, limit.signal));
     } catch (error) {
@@ -197,7 +197,7 @@ class Channel {
       // The peer may have opened one meanwhile.
       if (this.#lines.length === 0) this.close(toError(error));
     } finally {
-      limit.clear();
+      limit.done();
     }
   }
 }

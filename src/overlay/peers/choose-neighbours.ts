@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { backoffMs } from '../../base/index.ts';
 import type { Member } from '../../membership/index.ts';
 
 /** In a network with up to this many others, a peer connects to all of them. */
@@ -7,7 +8,7 @@ export const connectAllUpTo = 16;
 /** In a larger network a peer chooses this many. Connections that others chose come on top, so the network stays connected. */
 export const neighboursBeyond = 8;
 
-const SHORTEST_BACKOFF_MS = 500;
+const MIN_BACKOFF_MS = 500;
 const MAX_BACKOFF_MS = 15_000;
 
 /** Of two peers that can dial each other, one waits this long. Otherwise both would dial and have two connections. */
@@ -17,9 +18,9 @@ export const SECOND_DIALER_DELAY_MS = 1500;
  * Pause before the next dial after a number of failures in a row (0: just disconnected). It grows from 0.5 to 15 s. Half of it is random, so
  * that the peers of a fleet do not all dial at the same time.
  */
-export function backoffMs(failures: number, random: () => number): number {
-  const most = Math.min(MAX_BACKOFF_MS, SHORTEST_BACKOFF_MS * 2 ** Math.min(failures + 1, 10));
-  return Math.max(SHORTEST_BACKOFF_MS, most / 2 + (random() * most) / 2);
+export function redialDelayMs(failures: number, random: () => number): number {
+  const limit = backoffMs(failures + 1, MIN_BACKOFF_MS, MAX_BACKOFF_MS);
+  return Math.max(MIN_BACKOFF_MS, limit / 2 + (random() * limit) / 2);
 }
 
 /** Sorts the others by a hash of each pair, so that every peer prefers different neighbours. */

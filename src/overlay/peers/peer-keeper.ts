@@ -1,7 +1,13 @@
 import type { Logger } from 'pino';
 import { shortErrorMessage } from '../../base/index.ts';
 import type { Member } from '../../membership/index.ts';
-import { backoffMs, type DialState, planDials, rankNeighbours, SECOND_DIALER_DELAY_MS } from './choose-neighbours.ts';
+import {
+  type DialState,
+  planDials,
+  rankNeighbours,
+  redialDelayMs,
+  SECOND_DIALER_DELAY_MS,
+} from './choose-neighbours.ts';
 
 export interface PeerKeeperOptions {
   readonly self: string;
@@ -86,7 +92,7 @@ export class PeerKeeper {
     if (this.#states.get(peer)?.dialing) return;
     const { now, random } = this.#options;
     const extra = this.#dialsSecond()(peer) ? SECOND_DIALER_DELAY_MS : 0;
-    this.#states.set(peer, { notBefore: now() + extra + backoffMs(0, random), dialing: false, failures: 0 });
+    this.#states.set(peer, { notBefore: now() + extra + redialDelayMs(0, random), dialing: false, failures: 0 });
     this.#look();
   }
 
@@ -131,11 +137,11 @@ export class PeerKeeper {
     try {
       await dial(member);
       this.#failedInARow = 0;
-      this.#states.set(member.peerId, { notBefore: now() + backoffMs(0, random), dialing: false, failures: 0 });
+      this.#states.set(member.peerId, { notBefore: now() + redialDelayMs(0, random), dialing: false, failures: 0 });
     } catch (error) {
       this.#failedInARow += 1;
       if (this.#failedInARow >= failuresToPause) this.#pausedUntil = now() + PAUSE_MS;
-      const wait = backoffMs(failures, random);
+      const wait = redialDelayMs(failures, random);
       const about = {
         peer: member.peerId,
         name: member.name,

@@ -2,7 +2,7 @@ import type { Connection, StreamHandler } from '@libp2p/interface';
 import type { Logger } from 'pino';
 import { shortErrorMessage, toError } from '../../base/index.ts';
 import type { HandleOptions, Interaction } from '../types.ts';
-import { deadline } from './deadline.ts';
+import { requestDeadline } from './deadline.ts';
 import { readFrame, writeFrame } from './frame.ts';
 import { FrameTooLargeError } from './frame-reader.ts';
 import { encodeReply, type Reply } from './reply.ts';
@@ -42,7 +42,7 @@ export class Answers {
   async take(asked: Asked): Promise<void> {
     const { options, isMember, onInteraction, log, protocol } = this.#service;
     const { peer, gone, say } = asked;
-    const limit = deadline(options.timeoutMs, gone);
+    const limit = requestDeadline(options.timeoutMs, gone);
     const count = this.#running.get(peer) ?? 0;
     this.#running.set(peer, count + 1);
     try {
@@ -53,11 +53,11 @@ export class Answers {
       if (!isMember(peer)) throw new Error('the peer is no longer a member');
       await say(encodeReply(reply), limit.signal);
     } catch (error) {
-      if (limit.expired) onInteraction(peer, 'timeout');
+      if (limit.isExpired()) onInteraction(peer, 'timeout');
       log.debug({ peer, protocol, reason: shortErrorMessage(error) }, 'request not answered');
       throw error;
     } finally {
-      limit.clear();
+      limit.done();
       const left = (this.#running.get(peer) ?? 1) - 1;
       if (left > 0) this.#running.set(peer, left);
       else this.#running.delete(peer);

@@ -1,7 +1,7 @@
 import type { Connection, Stream } from '@libp2p/interface';
 import { shortErrorMessage, toError } from '../../base/index.ts';
 import type { Interaction, RequestOptions } from '../types.ts';
-import { deadline } from './deadline.ts';
+import { requestDeadline } from './deadline.ts';
 import { readFrame, writeFrame } from './frame.ts';
 import { FrameTooLargeError } from './frame-reader.ts';
 import { decodeReply, MAX_REFUSAL_BYTES, type Reply, replyOverheadBytes } from './reply.ts';
@@ -27,7 +27,7 @@ export interface Question {
 export async function ask(question: Question): Promise<Uint8Array> {
   const { peer, protocol, options, onInteraction } = question;
   const at = { peer, protocol };
-  const limit = deadline(options.timeoutMs, options.signal);
+  const limit = requestDeadline(options.timeoutMs, options.signal);
   try {
     const reply = await exchange(question, limit.signal);
     switch (reply.kind) {
@@ -48,12 +48,12 @@ export async function ask(question: Question): Promise<Uint8Array> {
     if (error instanceof RequestError) throw error;
     if (limit.signal.aborted) {
       // If the caller gave up, it is not the fault of the peer.
-      if (limit.expired) onInteraction('timeout');
+      if (limit.isExpired()) onInteraction('timeout');
       throw new RequestError('timeout', at, shortErrorMessage(limit.signal.reason), error);
     }
     throw new RequestError('unreachable', at, shortErrorMessage(error), error);
   } finally {
-    limit.clear();
+    limit.done();
   }
 }
 

@@ -1,30 +1,15 @@
-/** A deadline combined with the signal of the caller. Call `clear` when the work is done. */
-export interface Deadline {
-  readonly signal: AbortSignal;
-  /** Whether the time ran out, rather than the caller giving up. */
-  readonly expired: boolean;
-  clear(): void;
+import { type Deadline, deadline, systemClock } from '../../base/index.ts';
+
+/** A deadline that tells a timeout, which is the peer's fault, from a cancellation by the caller. */
+export interface RequestDeadline extends Deadline {
+  isExpired(): boolean;
 }
 
-/** @param ms milliseconds from now */
-export function deadline(ms: number, outer?: AbortSignal): Deadline {
-  const controller = new AbortController();
-  let expired = false;
-  const timer = setTimeout(() => {
-    expired = true;
-    controller.abort(new Error(`timed out after ${ms} ms`));
-  }, ms);
-  const giveUp = () => controller.abort(outer?.reason ?? new Error('the caller gave up'));
-  if (outer?.aborted) giveUp();
-  else outer?.addEventListener('abort', giveUp, { once: true });
-  return {
-    signal: controller.signal,
-    get expired() {
-      return expired;
-    },
-    clear() {
-      clearTimeout(timer);
-      outer?.removeEventListener('abort', giveUp);
-    },
-  };
+export function requestDeadline(ms: number, parent?: AbortSignal): RequestDeadline {
+  let isExpired = false;
+  const limit = deadline(systemClock, [parent], ms, () => {
+    isExpired = true;
+    return new Error(`timed out after ${ms} ms`);
+  });
+  return { ...limit, isExpired: () => isExpired };
 }

@@ -1,3 +1,4 @@
+import * as varint from 'uint8-varint';
 import type { Uint8ArrayList } from 'uint8arraylist';
 
 /** A peer announced a frame that is larger than the limit. Nothing of it was kept. */
@@ -14,16 +15,13 @@ const MAX_LENGTH_BYTES = 4;
 
 /** The length of a frame, encoded as an unsigned varint. */
 export function lengthPrefix(length: number): Uint8Array {
-  const bytes: number[] = [];
-  let left = length;
-  for (; left >= 0x80; left >>>= 7) bytes.push((left & 0x7f) | 0x80);
-  return Uint8Array.from([...bytes, left]);
+  return varint.encode(length);
 }
 
 /** Splits received data into frames: an unsigned varint length, then the body. The length is checked before any of the body is kept. */
 export class FrameReader {
   readonly #maxBytes: number;
-  /** The length that is being read: its value so far, and its number of bytes. */
+  /** The length that is being read: its value so far, and its number of bytes. It may be split between two reads. */
   #length = 0;
   #lengthBytes = 0;
   /** A body of which only a part has arrived, and the size of that part. */
@@ -79,12 +77,10 @@ export function bodyOf(
   bytes: Uint8ArrayList,
   maxBytes: number,
 ): { readonly from: number; readonly to: number } | undefined {
-  let length = 0;
   for (let i = 0; i < MAX_LENGTH_BYTES; i++) {
     if (i >= bytes.byteLength) return undefined;
-    const byte = bytes.get(i);
-    length |= (byte & 0x7f) << (7 * i);
-    if (byte >= 0x80) continue;
+    if (bytes.get(i) >= 0x80) continue;
+    const length = varint.decode(bytes);
     if (length > maxBytes) break;
     return { from: i + 1, to: i + 1 + length };
   }

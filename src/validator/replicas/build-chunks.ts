@@ -1,11 +1,5 @@
-import {
-  CHUNKS_PROTOCOL,
-  ChunkFetcher,
-  Holdings,
-  MAX_CHUNKS_FRAME_BYTES,
-  realClock,
-  Swarm,
-} from '../../chunks/index.ts';
+import { systemClock } from '../../base/index.ts';
+import { CHUNKS_PROTOCOL, ChunkFetcher, Holdings, MAX_CHUNKS_FRAME_BYTES, Swarm } from '../../chunks/index.ts';
 import { reportChunks } from '../report/reporter.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import type { Versions } from '../versions/versions.ts';
@@ -47,7 +41,7 @@ export function buildChunks(
     holdings,
     channels: (events) =>
       overlay.channels(CHUNKS_PROTOCOL, { ...CHANNEL, maxFrameBytes: MAX_CHUNKS_FRAME_BYTES }, events),
-    clock: realClock,
+    clock: systemClock,
     random,
     weight: (peer) => reputation.of(peer).score,
     stallMs: STALL_MS,

@@ -1,5 +1,6 @@
 import { mkdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
+import type { Clock } from '../../base/index.ts';
 import { ChunkStore } from '../../chunks/index.ts';
 import { type CharterStore, fileCharterStore } from '../../membership/index.ts';
 import { EvidenceStore, type ReputationBook } from '../../trust/index.ts';
@@ -26,7 +27,6 @@ export interface ValidatorState {
   readonly curve: (uid: string) => string;
 }
 
-const forGood = new AbortController().signal;
 const MEBIBYTE = 1024 * 1024;
 
 /**
@@ -41,6 +41,18 @@ export const leftToOthers = (totalBytes: number): number =>
  * hostPath) do not limit this themselves. No limit if no size was requested.
  */
 export const quotaOf = (storage = Number.POSITIVE_INFINITY): number => storage - leftToOthers(storage);
+
+function clockOf({ now, monotonic, sleep }: World): Clock {
+  return {
+    now,
+    monotonic,
+    after(ms, run) {
+      const timer = new AbortController();
+      sleep(ms, timer.signal).then(run, () => undefined);
+      return () => timer.abort();
+    },
+  };
+}
 
 /** Reads the identity key and opens the state folder. What has to be closed is left in `opened`. @throws StartError */
 export async function openState(
@@ -63,7 +75,7 @@ export async function openState(
       const { totalBytes } = await world.disk.space(stateDir);
       const chunks = await ChunkStore.open(path.join(stateDir, 'chunks'), {
         fs: world.disk,
-        clock: { now: world.monotonic, sleep: (ms, signal = forGood) => world.sleep(ms, signal) },
+        clock: clockOf(world),
         minFreeBytes: leftToOthers(totalBytes),
       });
       opened.defer(() => chunks.close());

@@ -2,14 +2,9 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
+import { type Clock, sleep, systemClock } from '../../../src/base/index.ts';
 import { seeded } from '../../../src/base/random.ts';
-import {
-  type BuiltVersion,
-  buildVersion,
-  type ChunkNetwork,
-  type ChunkStore,
-  type Clock,
-} from '../../../src/chunks/index.ts';
+import { type BuiltVersion, buildVersion, type ChunkNetwork, type ChunkStore } from '../../../src/chunks/index.ts';
 
 export { seeded };
 
@@ -54,7 +49,7 @@ export function inProcessNetwork(
       asked.push(peer);
       const answer = peers[peer];
       if (answer !== undefined) return answer(bytes, protocol);
-      await clock.sleep(timeoutMs, signal);
+      await sleep(clock, timeoutMs, signal ?? new AbortController().signal);
       throw new Error(`${peer} did not answer within ${timeoutMs} ms`);
     },
   };
@@ -63,16 +58,6 @@ export function inProcessNetwork(
 /** A clock whose sleeps last a hundredth of what they say. */
 export function fastClock(): Clock {
   const start = performance.now();
-  return {
-    now: () => (performance.now() - start) * 100,
-    sleep: (ms, signal) =>
-      new Promise((resolve, reject) => {
-        signal?.throwIfAborted();
-        const timer = setTimeout(resolve, ms / 100);
-        signal?.addEventListener('abort', () => {
-          clearTimeout(timer);
-          reject(signal.reason);
-        });
-      }),
-  };
+  const elapsed = () => (performance.now() - start) * 100;
+  return { now: elapsed, monotonic: elapsed, after: (ms, run) => systemClock.after(ms / 100, run) };
 }

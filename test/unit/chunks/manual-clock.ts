@@ -1,27 +1,26 @@
-import type { Clock } from '../../../src/chunks/index.ts';
+import type { Clock } from '../../../src/base/index.ts';
 
 /** A clock that stands still until it is told to go on. */
 export class ManualClock implements Clock {
   #now = 0;
   readonly #sleepers = new Set<{ readonly until: number; readonly wake: () => void }>();
 
+  /** Stands still, so that code which measures time with the wall clock fails its tests. */
   now(): number {
+    return 0;
+  }
+
+  monotonic(): number {
     return this.#now;
   }
 
-  sleep(ms: number, signal?: AbortSignal): Promise<void> {
-    return new Promise((resolve, reject) => {
-      signal?.throwIfAborted();
-      const sleeper = { until: this.#now + ms, wake: resolve };
-      this.#sleepers.add(sleeper);
-      signal?.addEventListener('abort', () => {
-        this.#sleepers.delete(sleeper);
-        reject(signal.reason);
-      });
-    });
+  after(ms: number, wake: () => void): () => void {
+    const sleeper = { until: this.#now + ms, wake };
+    this.#sleepers.add(sleeper);
+    return () => void this.#sleepers.delete(sleeper);
   }
 
-  /** Lets so much time pass; whoever sleeps wakes in time and does what it does, as long as that needs no real disk. */
+  /** Advances by `ms`. Timers fire in order, and their work finishes unless it needs a real disk. */
   async pass(ms: number): Promise<void> {
     const end = this.#now + ms;
     for (;;) {

@@ -150,7 +150,7 @@ describe('the background check', () => {
     disk.before = (step) => {
       if (step !== 'read' || !isAsleep) return undefined;
       isAsleep = false;
-      return clock.sleep(hour);
+      return new Promise<void>((resolve) => clock.after(hour, resolve));
     };
     await clock.pass(hour);
     await settled();

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { ChunkStore, type Clock, cidOf, type Loss, WrongBytesError } from '../../../src/chunks/index.ts';
+import type { Clock } from '../../../src/base/index.ts';
+import { ChunkStore, cidOf, type Loss, WrongBytesError } from '../../../src/chunks/index.ts';
 import { VolumeFullError } from '../../../src/disk/index.ts';
 import { seeded } from './fixtures.ts';
 import { ManualClock, settled } from './manual-clock.ts';

@@ -1,3 +1,4 @@
+import { systemClock } from '../../../../src/base/index.ts';
 import {
   answerBlock,
   ChunkFetcher,
@@ -5,7 +6,6 @@ import {
   type ChunkNetwork,
   type ChunkStore,
   Holdings,
-  realClock,
   Swarm,
   type SwarmEvents,
   type SwarmOptions,
@@ -26,7 +26,7 @@ export class Hub {
     const swarm = new Swarm({
       store,
       holdings,
-      clock: realClock,
+      clock: systemClock,
       random: Math.random,
       channels: (events) => {
         this.#ends.set(name, events);

@@ -1,7 +1,7 @@
+import type { Clock } from '../../../../src/base/index.ts';
 import {
   type BuiltVersion,
   ChunkStore,
-  type Clock,
   Holdings,
   Swarm,
   type SwarmOptions,
@@ -19,12 +19,19 @@ export class VirtualTime implements Clock {
 
   now = (): number => this.#now;
 
-  sleep = (ms: number, signal?: AbortSignal): Promise<void> =>
-    new Promise((resolve, reject) => {
-      if (signal?.aborted) reject(signal.reason);
-      signal?.addEventListener('abort', () => reject(signal.reason), { once: true });
-      this.at(this.#now + ms, resolve);
+  monotonic = (): number => this.#now;
+
+  after(ms: number, run: () => void): () => void {
+    let isCancelled = false;
+    this.at(this.#now + ms, () => {
+      if (!isCancelled) run();
     });
+    return () => {
+      isCancelled = true;
+    };
+  }
+
+  sleep = (ms: number): Promise<void> => new Promise((resolve) => this.at(this.#now + ms, resolve));
 
   at(when: number, run: () => void): void {
     const entry = { at: Math.max(when, this.#now), order: this.#order++, run };

@@ -1,11 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
-  backoffMs,
   connectAllUpTo,
   neighboursBeyond,
   planDials,
   rankNeighbours,
+  redialDelayMs,
 } from '../../../../src/overlay/peers/choose-neighbours.ts';
 import { memberOf } from '../fleet.ts';
 
@@ -17,14 +17,14 @@ describe('back-off', () => {
   it('is between 0.5 and 15 s and grows', () => {
     fc.assert(
       fc.property(fc.nat(1000), fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true }), (failures, chance) => {
-        const wait = backoffMs(failures, () => chance);
+        const wait = redialDelayMs(failures, () => chance);
         expect(wait).toBeGreaterThanOrEqual(500);
         expect(wait).toBeLessThanOrEqual(15_000);
       }),
     );
-    expect(backoffMs(0, () => 0)).toBe(500);
-    expect(backoffMs(9, () => 0)).toBe(7500);
-    expect(backoffMs(9, () => 0.999)).toBeGreaterThan(14_900);
+    expect(redialDelayMs(0, () => 0)).toBe(500);
+    expect(redialDelayMs(9, () => 0)).toBe(7500);
+    expect(redialDelayMs(9, () => 0.999)).toBeGreaterThan(14_900);
   });
 });
 
