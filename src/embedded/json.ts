@@ -1,5 +1,7 @@
 /** Types of Kubernetes objects. Objects in the store are shared, so they must never be changed in place. */
 
+import { isRecord } from '../base/index.ts';
+
 export type Fields = Readonly<Record<string, unknown>>;
 
 /** Namespace and name of an object. The namespace is empty for cluster-scoped objects. */
@@ -51,3 +53,12 @@ export interface KubeObject {
   readonly metadata: Metadata;
   readonly [field: string]: unknown;
 }
+
+/** Formats a time for objects: RFC 3339, whole seconds. */
+export const timeText = (ms: number): string => `${new Date(ms).toISOString().slice(0, 19)}Z`;
+
+/** The value if it is an object, else an empty one. */
+export const asRecord = (value: unknown): Fields => (isRecord(value) ? value : {});
+
+/** The objects in a list. Empty if the value is not a list. */
+export const recordsIn = (value: unknown): readonly Fields[] => (Array.isArray(value) ? value.filter(isRecord) : []);

@@ -1,6 +1,6 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Clock } from './clock-and-log.ts';
+import type { Clock } from './dependencies.ts';
 import { Processes } from './kubelet/processes.ts';
 
 /** Deletes a cluster whose process has ended, and ends remaining pods if it was killed. */

@@ -61,6 +61,17 @@ export interface Scale {
   readonly labelSelectorPath?: string;
 }
 
+export const ALL_VERBS: readonly string[] = [
+  'create',
+  'delete',
+  'deletecollection',
+  'get',
+  'list',
+  'patch',
+  'update',
+  'watch',
+];
+
 export interface Resource {
   readonly group: string;
   readonly version: string;

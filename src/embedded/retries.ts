@@ -1,4 +1,4 @@
-import type { Log, Surroundings } from './clock-and-log.ts';
+import type { Dependencies, Log } from './dependencies.ts';
 import { Refusal } from './refusal.ts';
 
 /** Interval at which a failed task is repeated, ms. */
@@ -9,7 +9,7 @@ const AGAIN_MS = 5_000;
  * current state when they run.
  */
 export class Retries {
-  readonly #clock: Surroundings['clock'];
+  readonly #clock: Dependencies['clock'];
   readonly #log: Log;
   /** Failed tasks by name, with functions that cancel their next attempt. */
   readonly #failed = new Map<string, () => void>();
@@ -17,7 +17,7 @@ export class Retries {
   readonly #told = new Set<string>();
   #isOver = false;
 
-  constructor({ clock, log }: Pick<Surroundings, 'clock' | 'log'>) {
+  constructor({ clock, log }: Pick<Dependencies, 'clock' | 'log'>) {
     this.#clock = clock;
     this.#log = log;
   }

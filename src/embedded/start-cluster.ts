@@ -1,14 +1,14 @@
 /** Starts the whole cluster in this process: object store, API server, kubelet and controllers. */
 import { join } from 'node:path';
-import type { Surroundings } from './clock-and-log.ts';
 import { startCollector } from './controllers/index.ts';
+import type { Dependencies } from './dependencies.ts';
 import { kubernetesResources, ownDefinitions, resourcesOf } from './kinds/index.ts';
 import { type Program, startKubelet } from './kubelet/index.ts';
 import { accountToken, credentialsOf, keepAccess, openAccess } from './saved-credentials.ts';
 import { type RunningServer, type ServerOptions, startServer } from './server/index.ts';
 import { openObjects } from './store/index.ts';
 
-export interface ClusterOptions extends Surroundings {
+export interface ClusterOptions extends Dependencies {
   /** Folder for everything that the cluster stores. */
   readonly folder: string;
   /** The program that all containers run. */
@@ -29,11 +29,11 @@ export interface RunningCluster {
 }
 
 /** Starts the cluster stored in the folder, or a new one. */
-export async function startCluster({ folder, program, env, ...surroundings }: ClusterOptions): Promise<RunningCluster> {
-  const { clock } = surroundings;
+export async function startCluster({ folder, program, env, ...dependencies }: ClusterOptions): Promise<RunningCluster> {
+  const { clock } = dependencies;
   const access = await openAccess(folder, clock.now());
   const objects = await openObjects({
-    ...surroundings,
+    ...dependencies,
     folder: join(folder, 'objects'),
     resources: kubernetesResources(),
     resourcesOf,
@@ -41,9 +41,9 @@ export async function startCluster({ folder, program, env, ...surroundings }: Cl
   });
   const { resources } = objects;
   const api = Promise.withResolvers<{ readonly host: string; readonly port: number }>();
-  const endCollector = startCollector(objects, resources, surroundings);
+  const endCollector = startCollector(objects, resources, dependencies);
   const kubelet = await startKubelet({
-    ...surroundings,
+    ...dependencies,
     objects,
     resources,
     folder: join(folder, 'pods'),
@@ -57,7 +57,7 @@ export async function startCluster({ folder, program, env, ...surroundings }: Cl
   });
   const server = await serve(
     {
-      ...surroundings,
+      ...dependencies,
       objects,
       resources,
       pods: kubelet,

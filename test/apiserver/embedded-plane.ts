@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { cp, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Surroundings } from '../../src/embedded/clock-and-log.ts';
+import type { Dependencies } from '../../src/embedded/dependencies.ts';
 import type { KubeObject, Ref } from '../../src/embedded/json.ts';
 import { kubernetesResources, resourcesOf } from '../../src/embedded/kinds/index.ts';
 import type { Pods } from '../../src/embedded/pod-access.ts';
@@ -20,7 +20,7 @@ import { type ControlPlane, kubeconfig } from './control-plane.ts';
 
 const complain = (fields: object, message: string): void => console.error('embedded API server:', message, fields);
 
-const surroundings: Surroundings = {
+const dependencies: Dependencies = {
   clock: {
     now: Date.now,
     after: (ms, run) => {
@@ -83,7 +83,7 @@ export async function startEmbeddedPlane(): Promise<ControlPlane> {
   });
   const startApiServer = async (): Promise<void> => {
     objects = await openObjects({
-      ...surroundings,
+      ...dependencies,
       resources: kubernetesResources(),
       resourcesOf,
       definitions: [DEPLOYMENTS],
@@ -91,7 +91,7 @@ export async function startEmbeddedPlane(): Promise<ControlPlane> {
     });
     const { resources } = objects;
     const access = { credentials, tokenOf, certificate, port };
-    server = await startServer({ ...surroundings, ...access, objects, resources, pods: noPods });
+    server = await startServer({ ...dependencies, ...access, objects, resources, pods: noPods });
     port = server.port;
   };
   const stopApiServer = async (): Promise<void> => {

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { mkdir, rm } from 'node:fs/promises';
-import { clock } from '../cluster/clock.ts';
+import { systemClock } from '../../base/index.ts';
 import { placeOf } from '../cluster/embedded-paths.ts';
 import { fileLog } from '../cluster/file-log.ts';
 import { ownImage, ownImageEnv, ownRepository } from '../cluster/own-image.ts';
@@ -41,7 +41,7 @@ export async function cluster({ name, debug }: ClusterCommandFlags, io: Io): Pro
       images: (name) => name.split(/[:@]/)[0] === ownRepository,
     },
     env: io.env,
-    clock,
+    clock: systemClock,
     random: Math.random,
     log,
   });

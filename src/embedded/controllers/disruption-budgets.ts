@@ -1,7 +1,9 @@
 import { deepEqual, isRecord } from '../../base/index.ts';
-import type { Clock } from '../clock-and-log.ts';
+import type { Clock } from '../dependencies.ts';
 import type { Fields, KubeObject } from '../json.ts';
+import { asRecord, timeText } from '../json.ts';
 import type { Change, Objects } from '../objects.ts';
+import { isReady } from '../pod.ts';
 import { type Resource, type Resources, resourceText } from '../resource.ts';
 import { refOf } from './owner-graph.ts';
 import type { Queue } from './queue.ts';
@@ -45,8 +47,8 @@ export class Budgets {
   }
 
   #statusOf(budget: KubeObject): Fields {
-    const spec = isRecord(budget.spec) ? budget.spec : {};
-    const old = isRecord(budget.status) ? budget.status : {};
+    const spec = asRecord(budget.spec);
+    const old = asRecord(budget.status);
     const { generation: observedGeneration } = budget.metadata;
     const { namespace } = refOf(budget);
     const podKind = this.#resources.find('', 'v1', 'pods');
@@ -58,7 +60,7 @@ export class Budgets {
     ];
     try {
       const { expectedPods, desiredHealthy } = this.#wanted(spec, pods);
-      const currentHealthy = pods.filter(isWell).length;
+      const currentHealthy = pods.filter(isReady).length;
       const disruptionsAllowed = expectedPods === 0 ? 0 : Math.max(0, currentHealthy - desiredHealthy);
       const conditions = allowed(
         disruptionsAllowed > 0,
@@ -77,7 +79,7 @@ export class Budgets {
       ? old.conditions.filter(isRecord).find((one) => one.type === type)
       : {};
     const isSame = present?.status === said.status;
-    const since = `${new Date(this.#clock.now()).toISOString().slice(0, 19)}Z`;
+    const since = timeText(this.#clock.now());
     return { type, ...said, lastTransitionTime: isSame ? present?.lastTransitionTime : since };
   }
 
@@ -111,10 +113,4 @@ export class Budgets {
     }
     return [...scales.values()].reduce((sum, count) => sum + count, 0);
   }
-}
-
-function isWell({ metadata, status }: KubeObject): boolean {
-  if (metadata.deletionTimestamp !== undefined) return false;
-  const conditions = isRecord(status) && Array.isArray(status.conditions) ? status.conditions.filter(isRecord) : [];
-  return conditions.some(({ type, status: is }) => type === 'Ready' && is === 'True');
 }

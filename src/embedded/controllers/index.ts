@@ -1,7 +1,7 @@
 // The controllers of Kubernetes that our kinds need: garbage collection by owner references, deletion of namespaces,
 // the status of PodDisruptionBudgets, and default service accounts.
 
-import type { Surroundings } from '../clock-and-log.ts';
+import type { Dependencies } from '../dependencies.ts';
 import type { Objects } from '../objects.ts';
 import type { Resources } from '../resource.ts';
 import { Budgets } from './disruption-budgets.ts';
@@ -15,13 +15,13 @@ import { Accounts } from './service-accounts.ts';
 export function startCollector(
   objects: Objects,
   resources: Resources,
-  surroundings: Pick<Surroundings, 'clock' | 'log'>,
+  dependencies: Pick<Dependencies, 'clock' | 'log'>,
 ): () => void {
-  const queue = new Queue(surroundings);
+  const queue = new Queue(dependencies);
   const controllers = [
     new Owners(objects, resources, queue),
     new Namespaces(objects, resources, queue),
-    new Budgets(objects, resources, queue, surroundings.clock),
+    new Budgets(objects, resources, queue, dependencies.clock),
     new Accounts(objects, resources, queue),
   ];
   const end = followAll(objects, resources, (resource, change) => {

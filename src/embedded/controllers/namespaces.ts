@@ -1,5 +1,5 @@
-import { isRecord } from '../../base/index.ts';
 import type { Fields } from '../json.ts';
+import { asRecord } from '../json.ts';
 import type { Change, Objects } from '../objects.ts';
 import { type Resource, type Resources, resourceText } from '../resource.ts';
 import type { Queue } from './queue.ts';
@@ -50,7 +50,7 @@ export class Namespaces {
     }
     if (!isEmpty) return;
     this.#objects.amend(namespaces, { namespace: '', name: namespace }, (present) => {
-      const spec: Fields = isRecord(present.spec) ? present.spec : {};
+      const spec: Fields = asRecord(present.spec);
       const finalizers = Array.isArray(spec.finalizers) ? spec.finalizers.filter((one) => one !== FINALIZER) : [];
       return { ...present, spec: { ...spec, finalizers } };
     });

@@ -1,4 +1,4 @@
-import type { Surroundings } from '../clock-and-log.ts';
+import type { Dependencies } from '../dependencies.ts';
 import { Retries } from '../retries.ts';
 
 /** Number of tasks that run before the event loop continues. */
@@ -9,15 +9,15 @@ const SLICE = 100;
  * that deletes an owner gets its answer first.
  */
 export class Queue {
-  readonly #clock: Surroundings['clock'];
+  readonly #clock: Dependencies['clock'];
   readonly #retries: Retries;
   #tasks = new Map<string, () => void>();
   #cancel: (() => void) | undefined;
   #isOver = false;
 
-  constructor(surroundings: Pick<Surroundings, 'clock' | 'log'>) {
-    this.#clock = surroundings.clock;
-    this.#retries = new Retries(surroundings);
+  constructor(dependencies: Pick<Dependencies, 'clock' | 'log'>) {
+    this.#clock = dependencies.clock;
+    this.#retries = new Retries(dependencies);
   }
 
   /** @param name waiting tasks with the same name run once */

@@ -1,4 +1,5 @@
 import { isRecord } from '../../base/index.ts';
+import { recordsIn } from '../json.ts';
 
 const SIGNS: Readonly<Record<string, (key: string, values: string) => string>> = {
   In: (key, values) => `${key} in (${values})`,
@@ -12,7 +13,7 @@ export function selectorText(selector: unknown): string | undefined {
   if (!isRecord(selector)) return undefined;
   const { matchLabels = {}, matchExpressions = [] } = selector;
   const labels = isRecord(matchLabels) ? Object.entries(matchLabels).map(([key, value]) => `${key}=${value}`) : [];
-  const expressions = Array.isArray(matchExpressions) ? matchExpressions.filter(isRecord) : [];
+  const expressions = recordsIn(matchExpressions);
   const written = expressions.map(({ key, operator, values }) =>
     SIGNS[String(operator)]?.(String(key), Array.isArray(values) ? values.join(',') : ''),
   );

@@ -1,5 +1,6 @@
 import { deepEqual, isRecord } from '../../base/index.ts';
 import type { Fields } from '../json.ts';
+import { asRecord } from '../json.ts';
 import type { Schema } from '../resource.ts';
 import { itemsByStep } from './list-items.ts';
 import { type FieldSet, fieldSet, type Path } from './owners/field-set.ts';
@@ -52,7 +53,7 @@ function partsOrLeaf(shape: Shape, schema: Schema, before: unknown, after: unkno
     compareItems(shape, before, after, path, found);
     return false;
   }
-  const [old, now]: readonly Fields[] = [isRecord(before) ? before : {}, isRecord(after) ? after : {}];
+  const [old, now]: readonly Fields[] = [asRecord(before), asRecord(after)];
   for (const name of new Set([...Object.keys(old ?? {}), ...Object.keys(now ?? {})])) {
     compareAt(fieldSchema(schema, name) ?? {}, old?.[name], now?.[name], [...path, fieldStep(name)], found);
   }

@@ -1,4 +1,5 @@
 import { isRecord } from '../../base/index.ts';
+import { asRecord } from '../json.ts';
 import { Refusal } from '../refusal.ts';
 import type { Schema } from '../resource.ts';
 import { itemKey } from './item-key.ts';
@@ -22,8 +23,8 @@ const WANTED: Readonly<Record<string, string>> = {
 export function checkConfiguration(schema: Schema, config: unknown): void {
   const problems = [...problemsOf(schema, config)];
   if (problems.length === 0) return;
-  const { apiVersion = '', kind = '', metadata = {} } = isRecord(config) ? config : {};
-  const { namespace = '', name = '' } = isRecord(metadata) ? metadata : {};
+  const { apiVersion = '', kind = '', metadata = {} } = asRecord(config);
+  const { namespace = '', name = '' } = asRecord(metadata);
   const version = String(apiVersion).includes('/') ? apiVersion : `/${apiVersion}`;
   const [first = '', ...more] = problems;
   const said = more.length === 0 ? first : ['errors:', ...problems.map((problem) => `  ${problem}`)].join('\n');

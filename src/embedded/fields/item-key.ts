@@ -1,4 +1,4 @@
-import { isRecord } from '../../base/index.ts';
+import { asRecord } from '../json.ts';
 import type { Schema } from '../resource.ts';
 
 /**
@@ -8,7 +8,7 @@ import type { Schema } from '../resource.ts';
  */
 export function itemKey(item: unknown, keys: readonly string[] | undefined, items?: Schema): unknown {
   if (keys === undefined) return item;
-  const fields = isRecord(item) ? item : {};
+  const fields = asRecord(item);
   const given = keys.toSorted().map((key) => [key, fields[key] ?? items?.properties?.[key]?.default] as const);
   return Object.fromEntries(given.filter(([, value]) => value !== undefined));
 }

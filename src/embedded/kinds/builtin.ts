@@ -2,6 +2,7 @@ import type { Cause } from '../cause.ts';
 import { check, complete } from '../fields/index.ts';
 import type { KubeObject } from '../json.ts';
 import type { Column, Resource } from '../resource.ts';
+import { ALL_VERBS } from '../resource.ts';
 import { AGE, as, NAME, text } from './columns.ts';
 import { definitionWarnings } from './custom/custom-resources.ts';
 import { checkDefinition, completeDefinition, definitionColumns } from './custom-resource-definition.ts';
@@ -32,8 +33,6 @@ import { admitService, checkService, completeService, serviceColumns } from './s
 import { storedForm } from './stored-form.ts';
 import { checkClaim, claimColumns, completeClaim } from './volume-claim.ts';
 
-const VERBS = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'update', 'watch'];
-
 interface Lease {
   readonly spec?: { readonly holderIdentity?: string };
 }
@@ -56,7 +55,7 @@ const KINDS: readonly Own[] = [
     shortNames: ['ns'],
     namespaced: false,
     hasStatus: true,
-    verbs: VERBS.filter((verb) => verb !== 'deletecollection'),
+    verbs: ALL_VERBS.filter((verb) => verb !== 'deletecollection'),
     columns: namespaceColumns,
     selectable: ['status.phase'],
     complete: completeNamespace,
@@ -160,7 +159,7 @@ function resourceOf({ apiVersion = 'v1', complete: completeKind, check: checkKin
     shortNames: [],
     categories: [],
     namespaced: true,
-    verbs: VERBS,
+    verbs: ALL_VERBS,
     hasStatus: false,
     schema,
     ...own,

@@ -1,11 +1,11 @@
 /** Writes the events of the kubelet and the scheduler, which `kubectl describe` shows. */
 
-import type { Surroundings } from '../clock-and-log.ts';
+import type { Dependencies } from '../dependencies.ts';
 import type { KubeObject } from '../json.ts';
+import { timeText } from '../json.ts';
 import type { Objects } from '../objects.ts';
 import { Refusal } from '../refusal.ts';
 import { apiVersionOf, type Resource } from '../resource.ts';
-import { timeText } from './wait.ts';
 
 export interface Said {
   readonly type: 'Normal' | 'Warning';
@@ -29,7 +29,7 @@ interface Known {
   writtenAt: number;
 }
 
-export interface EventsOptions extends Surroundings {
+export interface EventsOptions extends Dependencies {
   readonly objects: Objects;
   readonly events: Resource;
   readonly nodeName: string;

@@ -1,9 +1,10 @@
 /** Gives the API server access to the logs and ports of running pods. */
 import { existsSync } from 'node:fs';
 import { connect } from 'node:net';
-import type { Clock } from '../clock-and-log.ts';
+import type { Clock } from '../dependencies.ts';
 import type { Ref } from '../json.ts';
 import type { Objects } from '../objects.ts';
+import type { Pod } from '../pod.ts';
 import type { Pods } from '../pod-access.ts';
 import { badRequest, notFound, Refusal } from '../refusal.ts';
 import type { Kinds } from './kinds.ts';
@@ -12,7 +13,6 @@ import { readLog } from './logs/reader.ts';
 import { logFile } from './logs/writer.ts';
 import { whyNot } from './pod/probe.ts';
 import { logFolder } from './pod/run-pod.ts';
-import type { Pod } from './pod/spec.ts';
 
 const CONNECT_MS = 10_000;
 

@@ -1,11 +1,12 @@
 /** The Node object of the cluster's only node. */
+
 import { arch, availableParallelism, platform, release, totalmem } from 'node:os';
 import type { KubeObject } from '../json.ts';
+import { timeText } from '../json.ts';
 import type { Objects } from '../objects.ts';
+import type { Condition } from '../pod.ts';
 import type { Resource } from '../resource.ts';
-import type { Condition } from './pod/spec.ts';
 import { merged } from './pod/status.ts';
-import { timeText } from './wait.ts';
 
 export interface NodeOptions {
   readonly objects: Objects;

@@ -1,4 +1,4 @@
-import type { Surroundings } from '../clock-and-log.ts';
+import type { Dependencies } from '../dependencies.ts';
 import type { Objects } from '../objects.ts';
 import type { Resources } from '../resource.ts';
 
@@ -24,7 +24,7 @@ export interface ApiAccess {
   readonly token: (account: { readonly namespace: string; readonly name: string }) => string;
 }
 
-export interface KubeletOptions extends Surroundings {
+export interface KubeletOptions extends Dependencies {
   readonly objects: Objects;
   readonly resources: Resources;
   /** Folder for all files of the kubelet. */

@@ -1,7 +1,7 @@
 /** Checks whether a pod fits on the node, with the messages of the Kubernetes scheduler. */
 import { parseQuantity } from '../../base/index.ts';
 import type { KubeObject } from '../json.ts';
-import { type Amounts, isSidecar, type NodeTerm, type Pod } from './pod/spec.ts';
+import { type Amounts, isSidecar, type NodeTerm, type Pod } from '../pod.ts';
 
 export interface Machine extends KubeObject {
   readonly spec?: {

@@ -5,7 +5,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Clock } from '../clock-and-log.ts';
+import type { Clock } from '../dependencies.ts';
 import { type Command, type OnOutput, type Running, startProcess } from './pod/process.ts';
 import { identityOf, killGroup } from './system-process.ts';
 import { pause } from './wait.ts';

@@ -1,10 +1,10 @@
 /** Binds pods to the node, or reports why they do not fit. */
 
-import type { Clock } from '../clock-and-log.ts';
+import type { Clock } from '../dependencies.ts';
 import type { Objects } from '../objects.ts';
+import { type Condition, isOver, type Pod } from '../pod.ts';
 import type { Events } from './events.ts';
 import type { Kinds } from './kinds.ts';
-import { type Condition, isOver, type Pod } from './pod/spec.ts';
 import { merged } from './pod/status.ts';
 import { type Machine, whyNotThere } from './pod-fits.ts';
 

@@ -1,4 +1,4 @@
-import type { Clock } from '../clock-and-log.ts';
+import type { Clock } from '../dependencies.ts';
 
 /** Resolves after `ms` or when the signal is aborted. The caller checks the signal. */
 export function pause(clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
@@ -21,6 +21,3 @@ export function aborted(signal: AbortSignal): Promise<void> {
     else signal.addEventListener('abort', () => resolve(), { once: true });
   });
 }
-
-/** Formats a time for objects: RFC 3339, whole seconds. */
-export const timeText = (ms: number): string => `${new Date(ms).toISOString().slice(0, 19)}Z`;

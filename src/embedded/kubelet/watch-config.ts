@@ -1,8 +1,8 @@
 /** Reads ConfigMaps and Secrets for pods, and reports their changes. */
 
-import { isRecord } from '../../base/index.ts';
-import type { Clock } from '../clock-and-log.ts';
+import type { Clock } from '../dependencies.ts';
 import type { KubeObject } from '../json.ts';
+import { asRecord } from '../json.ts';
 import type { Objects } from '../objects.ts';
 import type { Kinds } from './kinds.ts';
 import type { Config } from './pod/environment.ts';
@@ -72,6 +72,6 @@ function dataOf(
 ): ReadonlyMap<string, Buffer> | undefined {
   if (object === undefined) return undefined;
   const read = (data: unknown, as: 'base64' | 'utf8'): readonly (readonly [string, Buffer])[] =>
-    Object.entries(isRecord(data) ? data : {}).map(([key, value]) => [key, Buffer.from(String(value), as)]);
+    Object.entries(asRecord(data)).map(([key, value]) => [key, Buffer.from(String(value), as)]);
   return new Map([...read(object.data, encoding), ...read(object[other], otherEncoding)]);
 }

@@ -1,6 +1,8 @@
 /** Reads and parses request bodies, with limits for size and depth. */
+
 import type { Readable } from 'node:stream';
 import { parseDocument } from 'yaml';
+import { errorMessage } from '../../base/index.ts';
 import { badRequest, Refusal } from '../refusal.ts';
 
 /** The limit of the Kubernetes API server. bytes */
@@ -35,7 +37,7 @@ function parseJson(bytes: Buffer): unknown {
   try {
     return JSON.parse(bytes.toString('utf8'));
   } catch (error) {
-    throw badRequest(`the body is not valid JSON: ${(error as Error).message}`);
+    throw badRequest(`the body is not valid JSON: ${errorMessage(error)}`);
   }
 }
 
@@ -46,7 +48,7 @@ function parseYaml(bytes: Buffer): unknown {
   try {
     return document.toJS({ maxAliasCount: 100 });
   } catch (error) {
-    throw badRequest(`error parsing YAML: ${(error as Error).message}`);
+    throw badRequest(`error parsing YAML: ${errorMessage(error)}`);
   }
 }
 

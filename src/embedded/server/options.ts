@@ -1,5 +1,7 @@
 /** Parses options from the query and body of requests. */
+
 import { isRecord } from '../../base/index.ts';
+import { asRecord } from '../json.ts';
 import type { DeleteOptions, ListOptions, Selection, WatchOptions, WriteOptions } from '../objects.ts';
 import { badRequest } from '../refusal.ts';
 
@@ -103,7 +105,7 @@ export function deleteOptions(query: URLSearchParams, body: unknown): DeleteOpti
   if (!isRecord(body) || (body.kind !== undefined && body.kind !== 'DeleteOptions'))
     throw badRequest('the body of a deletion must be a DeleteOptions');
   const { dryRun, gracePeriodSeconds, propagationPolicy, preconditions, orphanDependents } = body;
-  const wanted = isRecord(preconditions) ? preconditions : {};
+  const wanted = asRecord(preconditions);
   return given({
     dryRun: dryRunOf([...(Array.isArray(dryRun) ? dryRun.map(String) : []), ...query.getAll('dryRun')]),
     gracePeriodSeconds: graceOf(gracePeriodSeconds ?? undefined),

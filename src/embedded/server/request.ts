@@ -1,6 +1,6 @@
 /** A request with its parsed path, user and reply, and functions that all handlers use. */
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import type { Surroundings } from '../clock-and-log.ts';
+import type { Dependencies } from '../dependencies.ts';
 import type { Fields, Ref } from '../json.ts';
 import type { Objects } from '../objects.ts';
 import type { Pods } from '../pod-access.ts';
@@ -13,7 +13,7 @@ import type { Asked } from './path.ts';
 import { decodeObject, PROTOBUF } from './protobuf/decode.ts';
 
 /** The parts of the cluster that the server uses. */
-export interface Cluster extends Surroundings {
+export interface Cluster extends Dependencies {
   readonly objects: Objects;
   readonly resources: Resources;
   readonly pods: Pods;

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { rm } from 'node:fs/promises';
 import { connect, createServer, type Server } from 'node:net';
 import { join } from 'node:path';
-import type { Log } from '../clock-and-log.ts';
+import type { Log } from '../dependencies.ts';
 
 /**
  * Locks a folder for this process, since two processes would corrupt its files. The lock is a Unix socket: the system

@@ -1,7 +1,7 @@
 import { closeSync, ftruncateSync, openSync, renameSync, rmSync, writeSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { errorMessage } from '../../base/index.ts';
-import type { Log } from '../clock-and-log.ts';
+import type { Log } from '../dependencies.ts';
 import { Refusal } from '../refusal.ts';
 import type { Entry } from './history.ts';
 import type { Keeper, State } from './state.ts';

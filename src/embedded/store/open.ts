@@ -1,5 +1,5 @@
 import { deepEqual } from '../../base/index.ts';
-import type { Surroundings } from '../clock-and-log.ts';
+import type { Dependencies } from '../dependencies.ts';
 import type { KubeObject, Ref } from '../json.ts';
 import type { Change, Objects } from '../objects.ts';
 import type { Resource, Resources } from '../resource.ts';
@@ -19,7 +19,7 @@ import { patch } from './write/patch.ts';
 import { patchScale, replaceScale, scaleOf } from './write/scale.ts';
 import { existing, replace } from './write/update.ts';
 
-export interface OpenOptions extends Surroundings, Partial<Beginning> {
+export interface OpenOptions extends Dependencies, Partial<Beginning> {
   /** Built-in kinds. */
   readonly resources: readonly Resource[];
   /** Returns the resources of a CustomResourceDefinition. */

@@ -1,7 +1,7 @@
 import { mkdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorMessage, isRecord } from '../../base/index.ts';
-import type { Log } from '../clock-and-log.ts';
+import type { Log } from '../dependencies.ts';
 import type { KubeObject } from '../json.ts';
 import { claim } from './folder-lock.ts';
 import { FORMAT, type Head, Journal, type Line } from './journal.ts';

@@ -1,7 +1,8 @@
-import { deepEqual, isRecord } from '../../base/index.ts';
+import { deepEqual } from '../../base/index.ts';
 import type { Fields, KubeObject } from '../json.ts';
+import { asRecord, recordsIn, timeText } from '../json.ts';
 import type { Resource } from '../resource.ts';
-import { type Core, timeText } from './core.ts';
+import type { Core } from './core.ts';
 import { removeAll } from './delete/delete.ts';
 import { CLEANUP } from './delete/plan.ts';
 import type { Entry } from './history.ts';
@@ -41,11 +42,11 @@ export function serveDefinitions(core: Core, resourcesOf: ResourcesOf): void {
 
 /** Sets the conditions of a served definition. */
 function accept({ state, clock }: Core, definition: KubeObject): void {
-  const spec = isRecord(definition.spec) ? definition.spec : {};
-  const status = isRecord(definition.status) ? definition.status : {};
-  const versions = (Array.isArray(spec.versions) ? spec.versions : []).filter(isRecord);
+  const spec = asRecord(definition.spec);
+  const status = asRecord(definition.status);
+  const versions = recordsIn(spec.versions);
   const storage = versions.filter((version) => version.storage === true).map((version) => version.name);
-  const present = (Array.isArray(status.conditions) ? status.conditions : []).filter(isRecord);
+  const present = recordsIn(status.conditions);
   const condition = (type: string, reason: string, message: string): Fields =>
     present.find((one) => one.type === type && one.status === 'True') ?? {
       type,

@@ -1,4 +1,4 @@
-import type { Log } from '../clock-and-log.ts';
+import type { Log } from '../dependencies.ts';
 import type { KubeObject } from '../json.ts';
 import { type Entry, History } from './history.ts';
 import { keyOfObject, Table } from './table.ts';

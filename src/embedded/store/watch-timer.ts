@@ -1,4 +1,4 @@
-import type { Clock } from '../clock-and-log.ts';
+import type { Clock } from '../dependencies.ts';
 import type { State } from './state.ts';
 
 /** Why a watch wakes up: its table changed, a bookmark is due, its time is over, or the client disconnected. */

@@ -1,4 +1,4 @@
-import type { Clock } from '../clock-and-log.ts';
+import type { Clock } from '../dependencies.ts';
 import type { KubeObject } from '../json.ts';
 import type { WatchEvent, WatchOptions } from '../objects.ts';
 import { expired } from '../refusal.ts';

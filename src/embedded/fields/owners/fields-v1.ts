@@ -1,5 +1,6 @@
 import { isRecord } from '../../../base/index.ts';
 import type { Fields } from '../../json.ts';
+import { asRecord } from '../../json.ts';
 import { type FieldSet, fieldSet, type Path } from './field-set.ts';
 
 /** The step to a field of an object. */
@@ -23,7 +24,7 @@ export function toFieldsV1(set: FieldSet): Fields {
 }
 
 /** Reads the format of `managedFields`. Ignores unknown kinds of steps. */
-export const fromFieldsV1 = (fields: unknown): FieldSet => fieldSet(pathsIn(isRecord(fields) ? fields : {}, []));
+export const fromFieldsV1 = (fields: unknown): FieldSet => fieldSet(pathsIn(asRecord(fields), []));
 
 function* pathsIn(fields: Fields, above: Path): Generator<Path> {
   for (const [name, below] of Object.entries(fields)) {

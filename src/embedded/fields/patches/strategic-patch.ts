@@ -1,5 +1,6 @@
 import { isRecord } from '../../../base/index.ts';
 import type { Fields } from '../../json.ts';
+import { asRecord } from '../../json.ts';
 import { badRequest } from '../../refusal.ts';
 import type { Schema } from '../../resource.ts';
 import { fieldSchema } from '../schema/shape.ts';
@@ -18,7 +19,7 @@ const DELETE = '$deleteFromPrimitiveList/';
  */
 export function strategicPatch(schema: Schema, value: unknown, patch: unknown): unknown {
   if (!isRecord(patch)) throw badRequest('error decoding patch: a strategic merge patch must be an object');
-  return mergeObject(schema, isRecord(value) ? value : {}, patch);
+  return mergeObject(schema, asRecord(value), patch);
 }
 
 function mergeObject(schema: Schema, value: Fields, patch: Fields): Fields {

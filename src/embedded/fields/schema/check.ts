@@ -64,8 +64,8 @@ function textCauses(schema: Schema, value: string, path: string): readonly Cause
 function numberCauses(schema: Schema, value: number, path: string): readonly Cause[] {
   const { minimum, maximum } = schema;
   const says = (text: string): readonly Cause[] => [invalidValue(path, value, inBody(path, text))];
-  if (minimum !== undefined && value < minimum) return says(`should be greater than or deepEqual to ${minimum}`);
-  if (maximum !== undefined && value > maximum) return says(`should be less than or deepEqual to ${maximum}`);
+  if (minimum !== undefined && value < minimum) return says(`should be greater than or equal to ${minimum}`);
+  if (maximum !== undefined && value > maximum) return says(`should be less than or equal to ${maximum}`);
   return [];
 }
 

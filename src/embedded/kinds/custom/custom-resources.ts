@@ -4,12 +4,11 @@ import { repeated } from '../../fields/index.ts';
 import { invalidValue } from '../../fields/schema/causes.ts';
 import type { Fields, KubeObject } from '../../json.ts';
 import type { Resource, Scale, Schema } from '../../resource.ts';
+import { ALL_VERBS } from '../../resource.ts';
 import { metadataSchema } from '../schemas/schemas.ts';
 import { customColumns } from './custom-columns.ts';
 import { jsonPath } from './json-path.ts';
 import { ownCheck } from './murmuration-kinds.ts';
-
-const VERBS = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'update', 'watch'];
 
 interface Names {
   readonly plural: string;
@@ -55,7 +54,7 @@ export function resourcesOf(definition: KubeObject): readonly Resource[] {
         shortNames: names.shortNames ?? [],
         categories: names.categories ?? [],
         namespaced: scope === 'Namespaced',
-        verbs: VERBS,
+        verbs: ALL_VERBS,
         schema,
         columns: customColumns(version.additionalPrinterColumns),
         hasStatus: status !== undefined,

@@ -1,7 +1,7 @@
 import { deepEqual } from '../../../base/index.ts';
 import type { Cause } from '../../cause.ts';
 import { forbiddenChange, invalidValue } from '../../fields/schema/causes.ts';
-import type { Container, Pod, PodSpec } from './pod.ts';
+import type { Container, Pod, PodSpec } from '../../pod.ts';
 
 const CHANGEABLE = [
   '`spec.containers[*].image`',
@@ -22,7 +22,7 @@ export function changeCauses({ spec }: Pod, { spec: before }: Pod): readonly Cau
   }
   const [deadline, was] = [spec.activeDeadlineSeconds, before.activeDeadlineSeconds];
   if (typeof was === 'number' && (typeof deadline !== 'number' || deadline > was)) {
-    const why = 'must be less than or deepEqual to previous value';
+    const why = 'must be less than or equal to previous value';
     causes.push(invalidValue('spec.activeDeadlineSeconds', deadline ?? null, why));
   }
   const [now, old] = [fixed(spec), fixed(before)];

@@ -1,10 +1,10 @@
 import type { Cause } from '../../cause.ts';
 import { duplicate, invalidValue, required, unsupported } from '../../fields/schema/causes.ts';
 import type { KubeObject } from '../../json.ts';
+import type { Container, Pod, Volume } from '../../pod.ts';
 import { labelProblems } from '../../store/write/names.ts';
 import { changeCauses } from './change.ts';
 import { containerCauses } from './container-check.ts';
-import type { Container, Pod, Volume } from './pod.ts';
 
 const RESTARTS = ['Always', 'OnFailure', 'Never'];
 const DNS = ['ClusterFirstWithHostNet', 'ClusterFirst', 'Default', 'None'];

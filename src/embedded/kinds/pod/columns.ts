@@ -1,8 +1,8 @@
 import type { KubeObject } from '../../json.ts';
+import { isTrue, type Pod } from '../../pod.ts';
 import type { Column } from '../../resource.ts';
 import { ageText } from '../age.ts';
 import { AGE, NAME, text, wide } from '../columns.ts';
-import { isTrue, type Pod } from './pod.ts';
 import { stateOf } from './state.ts';
 
 const of = (cell: (pod: Pod, now: number) => string) => (object: KubeObject, now: number) => cell(object as Pod, now);

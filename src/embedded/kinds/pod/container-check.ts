@@ -1,12 +1,12 @@
 import { compareQuantities, isRecord } from '../../../base/index.ts';
 import type { Cause } from '../../cause.ts';
 import { duplicate, invalidValue, required, tooLong, unsupported } from '../../fields/schema/causes.ts';
+import type { Container, EnvVar, Port, Resources, Volume } from '../../pod.ts';
 import { labelProblems } from '../../store/write/names.ts';
-import type { Container, EnvVar, Port, Resources, Volume } from './pod.ts';
 
 const PULL_POLICIES = ['Always', 'IfNotPresent', 'Never'];
 const PROTOCOLS = ['SCTP', 'TCP', 'UDP'];
-const PROBES = ['livenessProbe', 'readinessProbe', 'startupProbe'];
+const PROBES = ['livenessProbe', 'readinessProbe', 'startupProbe'] as const;
 const PROBE_ACTIONS = ['exec', 'grpc', 'httpGet', 'tcpSocket'];
 const MAX_PORT = 65_535;
 

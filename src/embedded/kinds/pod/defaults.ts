@@ -1,6 +1,6 @@
 import { compareQuantities } from '../../../base/index.ts';
 import type { KubeObject } from '../../json.ts';
-import type { Container, Pod, PodSpec, Resources, Toleration, Volume } from './pod.ts';
+import type { Amounts, Container, Pod, PodSpec, Resources, Toleration, Volume } from '../../pod.ts';
 
 /** Fills in defaults of a pod that depend on its other fields. */
 export function completePod(object: KubeObject, before: KubeObject | undefined): KubeObject {
@@ -51,7 +51,7 @@ function completeVolume(volume: Volume): Volume {
 /** The quality of service class: Guaranteed, Burstable or BestEffort. */
 function qosOf({ containers = [], initContainers = [] }: PodSpec): string {
   const all = [...containers, ...initContainers].map(({ resources }) => resources ?? {});
-  const counted = (list: Readonly<Record<string, string>> = {}): readonly (readonly [string, string])[] =>
+  const counted = (list: Amounts = {}): readonly (readonly [string, string | number])[] =>
     ['cpu', 'memory'].flatMap((name) =>
       compareQuantities(list[name], 0) > 0 ? [[name, list[name] ?? ''] as const] : [],
     );

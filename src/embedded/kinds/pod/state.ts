@@ -1,4 +1,4 @@
-import { type ContainerStatus, isSidecar, isTrue, type Pod, type PodStatus } from './pod.ts';
+import { type ContainerStatus, isSidecar, isTrue, type Pod, type PodStatus } from '../../pod.ts';
 
 /** What `kubectl get pods` shows of a pod. */
 export interface PodState {

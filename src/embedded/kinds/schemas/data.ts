@@ -53,3 +53,12 @@ export function refsIn(value: unknown): readonly string[] {
   const name = refName(value);
   return [...(name === undefined ? [] : [name]), ...Object.values(value).flatMap(refsIn)];
 }
+
+/** The given schema names, and the names of all schemas that they refer to, directly or not. */
+export function reachableSchemas(start: readonly string[]): ReadonlySet<string> {
+  const { schemas } = kubernetesData();
+  const names = new Set(start);
+  // Iteration also visits the names that are added meanwhile.
+  for (const name of names) for (const next of refsIn(schemas[name])) names.add(next);
+  return names;
+}

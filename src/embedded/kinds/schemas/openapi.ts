@@ -1,5 +1,5 @@
 import type { Fields } from '../../json.ts';
-import { kubernetesData, refsIn } from './data.ts';
+import { kubernetesData, reachableSchemas } from './data.ts';
 
 /**
  * The OpenAPI document of Kubernetes for a group and version, reduced to the served kinds. Undefined for other groups.
@@ -9,13 +9,7 @@ export function openApiOf(group: string, version: string): Fields | undefined {
   const apiVersion = group === '' ? version : `${group}/${version}`;
   const kinds = roots[apiVersion];
   if (kinds === undefined) return undefined;
-  const used = new Set<string>();
-  const open = Object.values(kinds);
-  for (let name = open.pop(); name !== undefined; name = open.pop()) {
-    if (used.has(name)) continue;
-    used.add(name);
-    open.push(...refsIn(schemas[name]));
-  }
+  const used = reachableSchemas(Object.values(kinds));
   return {
     openapi: '3.0.0',
     info: { title: 'Kubernetes', version: release },

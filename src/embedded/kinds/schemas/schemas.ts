@@ -1,8 +1,9 @@
 import { isRecord } from '../../../base/index.ts';
 import type { Fields } from '../../json.ts';
+import { asRecord } from '../../json.ts';
 import type { Schema } from '../../resource.ts';
 import { STANDARDS } from './code-defaults.ts';
-import { kubernetesData, refName, refsIn } from './data.ts';
+import { kubernetesData, reachableSchemas, refName, refsIn } from './data.ts';
 
 const QUANTITY = 'io.k8s.apimachinery.pkg.api.resource.Quantity';
 const INT_OR_STRING = 'io.k8s.apimachinery.pkg.util.intstr.IntOrString';
@@ -91,31 +92,21 @@ function isOfStatus(name: string): boolean {
 
 function statusSchemas(): ReadonlySet<string> {
   const { roots, schemas } = kubernetesData();
-  const found = (start: readonly string[]): ReadonlySet<string> => {
-    const names = new Set<string>();
-    const open = [...start];
-    for (let name = open.pop(); name !== undefined; name = open.pop()) {
-      if (names.has(name)) continue;
-      names.add(name);
-      open.push(...refsIn(schemas[name]));
-    }
-    return names;
-  };
   const kinds = Object.values(roots).flatMap((byKind) => Object.values(byKind));
   const wanted = kinds.flatMap((kind) => {
     const properties = schemas[kind]?.properties;
-    const { status: _, ...others } = isRecord(properties) ? properties : {};
+    const { status: _, ...others } = asRecord(properties);
     return refsIn(others);
   });
-  const inSpecs = found(wanted);
-  return new Set([...found(kinds)].filter((name) => !inSpecs.has(name)));
+  const inSpecs = reachableSchemas(wanted);
+  return new Set([...reachableSchemas(kinds)].filter((name) => !inSpecs.has(name)));
 }
 
 /**
  * An empty object of the kind as Go encodes it: empty structs, and zeros and nulls for fields without `omitempty`.
  */
 function blankOf({ properties, required }: Fields): Fields {
-  const fields = Object.entries(isRecord(properties) ? properties : {}).flatMap(([name, field]) => {
+  const fields = Object.entries(asRecord(properties)).flatMap(([name, field]) => {
     if (!isRecord(field)) return [];
     if (isRecord(field.default)) return [[name, blankOf(referred(field))] as const];
     if (field.default !== undefined) return [[name, field.default] as const];

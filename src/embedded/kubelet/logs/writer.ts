@@ -1,7 +1,7 @@
 /** Writes the log of one run of a container, in the format of kubelets: `time stream F|P text`. */
 import { appendFileSync, closeSync, fstatSync, ftruncateSync, mkdirSync, openSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Clock, Log } from '../../clock-and-log.ts';
+import type { Clock, Log } from '../../dependencies.ts';
 
 export type Stream = 'stdout' | 'stderr';
 

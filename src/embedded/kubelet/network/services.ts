@@ -1,6 +1,8 @@
 /** Names and addresses of services, in place of the cluster's DNS and kube-proxy. */
+
 import type { Fields, KubeObject } from '../../json.ts';
-import type { Pod } from '../pod/spec.ts';
+import type { Pod } from '../../pod.ts';
+import { isOver, isReady } from '../../pod.ts';
 import type { NetworkFiles } from './files.ts';
 
 interface ServicePort {
@@ -24,9 +26,6 @@ type Names = ReadonlyMap<string, readonly string[]>;
 /** From `address/port` of a service to `address/port` of a pod. */
 type Ways = ReadonlyMap<string, string>;
 
-export const isReady = ({ status }: Pod): boolean =>
-  status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True') === true;
-
 const selects = (selector: Readonly<Record<string, string>>, labels: Fields = {}): boolean =>
   Object.entries(selector).every(([key, value]) => labels[key] === value);
 
@@ -36,8 +35,8 @@ function podsOf({ metadata, spec = {} }: Service, pods: readonly Pod[]): readonl
   if (Object.keys(selector).length === 0) return [];
   return pods.filter((pod) => {
     if (pod.metadata.namespace !== metadata.namespace || !selects(selector, pod.metadata.labels)) return false;
-    if (!pod.status?.podIP || pod.status.phase === 'Succeeded' || pod.status.phase === 'Failed') return false;
-    return publishNotReadyAddresses || (isReady(pod) && pod.metadata.deletionTimestamp === undefined);
+    if (!pod.status?.podIP || isOver(pod)) return false;
+    return publishNotReadyAddresses || isReady(pod);
   });
 }
 

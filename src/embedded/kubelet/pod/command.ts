@@ -1,12 +1,12 @@
 /** Converts a container of a pod spec to the command that runs on this machine. */
 import { join } from 'node:path';
+import type { Container, Mount } from '../../pod.ts';
 import { insideUrl } from '../in-pod/pod-parameters.ts';
 import type { ApiAccess, Program } from '../options.ts';
 import { accountPath } from '../volumes/volumes.ts';
 import { type Paths, pathsOf } from './container-paths.ts';
 import { environmentOf, expand, type Setting } from './environment.ts';
 import type { Command } from './process.ts';
-import type { Container, Mount } from './spec.ts';
 
 export interface CommandSetting extends Setting {
   readonly program: Program;

@@ -1,7 +1,7 @@
 /** Computes the environment variables of a container. */
 import { parseQuantity } from '../../../base/index.ts';
 import type { Fields } from '../../json.ts';
-import type { Container, EnvVar, KeyRef, Pod } from './spec.ts';
+import type { Container, EnvVar, KeyRef, Pod } from '../../pod.ts';
 
 /** A container refers to a ConfigMap, Secret or key that does not exist. */
 export class MissingConfig extends Error {

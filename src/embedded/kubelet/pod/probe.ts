@@ -1,10 +1,12 @@
 /** Runs one probe: a command, an HTTP request or a TCP connection. */
+
 import { request } from 'node:http';
 import { request as requestSecurely } from 'node:https';
 import { connect } from 'node:net';
+import { errorMessage } from '../../../base/index.ts';
+import type { Container, Probe } from '../../pod.ts';
 import type { Endpoint } from '../network/files.ts';
 import type { Command, OnOutput, Running } from './process.ts';
-import type { Container, Probe } from './spec.ts';
 
 /** The failure message of a probe, undefined for success. */
 export type Finding = string | undefined;
@@ -56,7 +58,7 @@ async function runs(
     if (limit.aborted) return `command timed out: "${command.join(' ')}" timed out after ${seconds}s`;
     return exitCode === 0 ? undefined : output.slice(0, MAX_OUTPUT);
   } catch (error) {
-    return `exec: "${command[0] ?? ''}": ${(error as Error).message}`;
+    return `exec: "${command[0] ?? ''}": ${errorMessage(error)}`;
   }
 }
 

@@ -1,8 +1,8 @@
 /** Runs the startup, liveness and readiness probes of a container. */
-import type { Clock } from '../../clock-and-log.ts';
+import type { Clock } from '../../dependencies.ts';
+import type { Container, Probe } from '../../pod.ts';
 import { pause } from '../wait.ts';
 import type { Finding } from './probe.ts';
-import type { Container, Probe } from './spec.ts';
 
 export interface ProberOptions {
   readonly clock: Clock;

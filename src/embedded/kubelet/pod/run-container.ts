@@ -1,18 +1,20 @@
 /** Runs one container, with its probes and restarts. */
 
-import type { Surroundings } from '../../clock-and-log.ts';
+import { errorMessage } from '../../../base/index.ts';
+import type { Dependencies } from '../../dependencies.ts';
+import { timeText } from '../../json.ts';
+import type { ContainerState, ContainerStatus, Probe, Container as Spec, Terminated } from '../../pod.ts';
 import type { Said } from '../events.ts';
 import { lastText } from '../logs/reader.ts';
 import { LogWriter } from '../logs/writer.ts';
-import { aborted, pause, timeText } from '../wait.ts';
+import { aborted, pause } from '../wait.ts';
 import { BackOff } from './back-off.ts';
 import { MissingConfig } from './environment.ts';
 import { type Finding, type ProbeTarget, probe } from './probe.ts';
 import { watchOver } from './prober.ts';
 import type { Command, Ended, Running } from './process.ts';
-import type { ContainerState, ContainerStatus, Probe, Container as Spec, Terminated } from './spec.ts';
 
-export interface ContainerOptions extends Surroundings {
+export interface ContainerOptions extends Dependencies {
   readonly isInit: boolean;
   readonly restarts: 'Always' | 'OnFailure' | 'Never';
   /** `name_namespace(uid)` of the pod, for messages. */
@@ -181,7 +183,7 @@ export class Container {
       running = await target.start(command, (stream, bytes) => writer.write(stream, bytes));
     } catch (error) {
       writer.end();
-      const message = `failed to start container "${name}": ${(error as Error).message}`;
+      const message = `failed to start container "${name}": ${errorMessage(error)}`;
       this.#tell('Warning', 'Failed', `Error: ${message}`);
       return this.#ended({ exitCode: 128 }, { startedAt, reason: 'StartError', message });
     }

@@ -1,6 +1,16 @@
 /** Runs one pod: volumes, init containers, containers, and shutdown. */
+
 import { join } from 'node:path';
-import type { Surroundings } from '../../clock-and-log.ts';
+import { errorMessage } from '../../../base/index.ts';
+import type { Dependencies } from '../../dependencies.ts';
+import {
+  type Container as ContainerSpec,
+  isSidecar,
+  type Mount,
+  type Pod,
+  type PodStatus,
+  type Volume,
+} from '../../pod.ts';
 import type { Said } from '../events.ts';
 import type { Endpoint } from '../network/files.ts';
 import { VolumeProblem } from '../volumes/content.ts';
@@ -10,18 +20,10 @@ import { aborted, pause } from '../wait.ts';
 import { type CommandSetting, commandOf, probeCommand } from './command.ts';
 import type { ProbeTarget } from './probe.ts';
 import { Container } from './run-container.ts';
-import {
-  type Container as ContainerSpec,
-  isSidecar,
-  type Mount,
-  type Pod,
-  type PodStatus,
-  type Volume,
-} from './spec.ts';
 import { statusOf } from './status.ts';
 
 /** What the kubelet provides for running a pod. */
-export interface RunnerOptions extends Surroundings {
+export interface RunnerOptions extends Dependencies {
   readonly folder: string;
   readonly podIp: string;
   readonly hostIp: string;
@@ -143,7 +145,7 @@ export class PodRunner {
         this.#isMounted = true;
         return true;
       } catch (error) {
-        tell(this.#pod, { type: 'Warning', reason: 'FailedMount', message: (error as Error).message });
+        tell(this.#pod, { type: 'Warning', reason: 'FailedMount', message: errorMessage(error) });
         await configChange(signal, true);
       }
     }

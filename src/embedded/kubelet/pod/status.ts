@@ -1,6 +1,6 @@
 /** Computes the status of a pod from the states of its containers. */
-import { timeText } from '../wait.ts';
-import { type Condition, type ContainerStatus, isSidecar, type Pod, type PodStatus } from './spec.ts';
+import { timeText } from '../../json.ts';
+import { type Condition, type ContainerStatus, isSidecar, type Pod, type PodStatus } from '../../pod.ts';
 
 export interface PodView {
   readonly init: readonly ContainerStatus[];

@@ -1,6 +1,7 @@
 /** Computes the files of ConfigMap, Secret, downward API and projected volumes. */
+
+import type { DownwardItem, Item, Pod, Projected, Volume } from '../../pod.ts';
 import { type Config, fieldOf } from '../pod/environment.ts';
-import type { DownwardItem, Item, Pod, Projected, Volume } from '../pod/spec.ts';
 import type { FileContent, Files } from './atomic-folder.ts';
 
 /** A volume cannot be set up, or not yet. */

@@ -1,8 +1,8 @@
 /** Creates the folder in which a container starts, with links to its mounts. */
 import { existsSync, lstatSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import type { Mount } from '../../pod.ts';
 import { plainPath } from '../pod/container-paths.ts';
-import type { Mount } from '../pod/spec.ts';
 import { VolumeProblem } from './content.ts';
 
 /** @param folderOf returns the folder of a volume. @throws VolumeProblem */

@@ -1,7 +1,7 @@
 /** Sets up and updates the volumes of one pod. */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Pod, Volume } from '../pod/spec.ts';
+import type { Pod, Volume } from '../../pod.ts';
 import { exchangeFiles, type Files } from './atomic-folder.ts';
 import { type ContentSetting, contentOf, VolumeProblem } from './content.ts';
 

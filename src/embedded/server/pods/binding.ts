@@ -1,5 +1,7 @@
 /** `pods/NAME/binding`: assigns a pod to a node, for external schedulers. */
+
 import { isRecord } from '../../../base/index.ts';
+import { asRecord, recordsIn, timeText } from '../../json.ts';
 import { badRequest, conflict, notFound } from '../../refusal.ts';
 import { writeOptions } from '../options.ts';
 import { answer, type ObjectCall, objectIn } from '../request.ts';
@@ -11,20 +13,20 @@ export async function bind(call: ObjectCall): Promise<void> {
   if (typeof node !== 'string' || node === '') throw badRequest('target.name: Required value');
   const { dryRun } = writeOptions(query, undefined, undefined);
   const bound = cluster.objects.amend(resource, ref, (pod) => {
-    const spec = isRecord(pod.spec) ? pod.spec : {};
+    const spec = asRecord(pod.spec);
     const refuse = (why: string) => conflict({ group: '', plural: 'pods/binding', kind: 'Binding' }, ref.name, why);
     if (pod.metadata.deletionTimestamp !== undefined)
       throw refuse(`pod ${ref.name} is being deleted, cannot be assigned to a host`);
     if (spec.nodeName !== undefined && spec.nodeName !== '')
       throw refuse(`pod ${ref.name} is already assigned to node "${spec.nodeName}"`);
     if (dryRun === true) return pod;
-    const status = isRecord(pod.status) ? pod.status : {};
-    const conditions = Array.isArray(status.conditions) ? status.conditions.filter(isRecord) : [];
+    const status = asRecord(pod.status);
+    const conditions = recordsIn(status.conditions);
     const scheduled = {
       type: 'PodScheduled',
       status: 'True',
       lastProbeTime: null,
-      lastTransitionTime: new Date(cluster.clock.now()).toISOString().replace(/\.\d+Z$/, 'Z'),
+      lastTransitionTime: timeText(cluster.clock.now()),
     };
     const others = conditions.filter(({ type }) => type !== scheduled.type);
     return { ...pod, spec: { ...spec, nodeName: node }, status: { ...status, conditions: [...others, scheduled] } };

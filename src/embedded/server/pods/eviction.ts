@@ -1,19 +1,17 @@
 /** `pods/NAME/eviction`: deletes a pod if its PodDisruptionBudget allows it. Used by `kubectl drain`. */
 
-import { isRecord } from '../../../base/index.ts';
 import { selectorText } from '../../controllers/selector.ts';
-import type { Fields, KubeObject } from '../../json.ts';
+import type { KubeObject } from '../../json.ts';
+import { asRecord } from '../../json.ts';
+import { isReady } from '../../pod.ts';
 import { Refusal } from '../../refusal.ts';
 import type { Resource } from '../../resource.ts';
 import { deleteOptions } from '../options.ts';
 import { answer, type Cluster, type ObjectCall, objectIn } from '../request.ts';
-import { isReady } from './target.ts';
-
-const fieldsOf = (value: unknown): Fields => (isRecord(value) ? value : {});
 
 export async function evict(call: ObjectCall): Promise<void> {
   const { cluster, reply, query, resource, ref } = call;
-  const body = fieldsOf(await objectIn(call));
+  const body = asRecord(await objectIn(call));
   const options = deleteOptions(query, body.deleteOptions ?? undefined);
   const pod = cluster.objects.get(resource, ref);
   const budgets = cluster.resources.find('policy', 'v1', 'poddisruptionbudgets');
@@ -26,18 +24,18 @@ export async function evict(call: ObjectCall): Promise<void> {
 function spend({ objects }: Cluster, budgets: Resource, pods: Resource, pod: KubeObject, isTrial: boolean): void {
   const { namespace = '', name } = pod.metadata;
   const covers = ({ spec }: KubeObject): boolean => {
-    const labelSelector = selectorText(fieldsOf(spec).selector);
+    const labelSelector = selectorText(asRecord(spec).selector);
     if (labelSelector === undefined) return false;
     return objects.list(pods, { namespace, labelSelector, fieldSelector: `metadata.name=${name}` }).items.length > 0;
   };
   for (const budget of objects.list(budgets, { namespace }).items.filter(covers)) {
-    const status = fieldsOf(budget.status);
+    const status = asRecord(budget.status);
     const [allowed, needed, healthy] = [status.disruptionsAllowed, status.desiredHealthy, status.currentHealthy].map(
       Number,
     );
     // An unhealthy pod may be evicted if there are enough healthy ones.
     const isFree =
-      fieldsOf(budget.spec).unhealthyPodEvictionPolicy === 'AlwaysAllow' || Number(healthy) >= Number(needed);
+      asRecord(budget.spec).unhealthyPodEvictionPolicy === 'AlwaysAllow' || Number(healthy) >= Number(needed);
     if (!isReady(pod) && isFree) continue;
     if (!(Number(allowed) > 0)) throw spent(budget.metadata.name, Number(needed), Number(healthy));
     // Count it now, since the next eviction may come before the controller updates the status.

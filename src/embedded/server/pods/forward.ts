@@ -1,6 +1,8 @@
 /** Connects a client's stream with a port of a pod, and reports errors on a second stream. */
+
 import type { Duplex, Writable } from 'node:stream';
 import { finished } from 'node:stream/promises';
+import { errorMessage } from '../../../base/index.ts';
 import type { Ref } from '../../json.ts';
 import type { Cluster } from '../request.ts';
 
@@ -15,7 +17,7 @@ export async function forward(
   try {
     target = await pods.open(pod, port);
   } catch (error) {
-    errors.end(`error forwarding port ${port} to pod ${pod.name}: ${(error as Error).message}`);
+    errors.end(`error forwarding port ${port} to pod ${pod.name}: ${errorMessage(error)}`);
     data.end();
     return;
   }

@@ -1,7 +1,8 @@
 /** Finds the pod and port of a proxied request: `pods/NAME:PORT/proxy` or `services/NAME:PORT/proxy`. */
 
-import { isRecord } from '../../../base/index.ts';
 import type { Fields, KubeObject, Ref } from '../../json.ts';
+import { asRecord, recordsIn } from '../../json.ts';
+import { isReady } from '../../pod.ts';
 import { badRequest, notFound, Refusal } from '../../refusal.ts';
 import type { Cluster } from '../request.ts';
 
@@ -24,10 +25,8 @@ function partsOf(text: string): { readonly name: string; readonly port: string }
 
 export const isPort = (port: number): boolean => Number.isInteger(port) && port > 0 && port < 65_536;
 
-const listOf = (value: unknown): readonly Fields[] => (Array.isArray(value) ? value.filter(isRecord) : []);
-const fieldsOf = (value: unknown): Fields => (isRecord(value) ? value : {});
 const portsOf = (pod: KubeObject): readonly Fields[] =>
-  listOf(fieldsOf(pod.spec).containers).flatMap(({ ports }) => listOf(ports));
+  recordsIn(asRecord(pod.spec).containers).flatMap(({ ports }) => recordsIn(ports));
 
 /** Finds a port by number or name. Default: the pod's first port. */
 function portOf(pod: KubeObject, wanted: unknown): number {
@@ -48,23 +47,19 @@ export function podTarget({ resources, objects }: Cluster, namespace: string, te
   return { pod, port: portOf(objects.get(pods, pod), port) };
 }
 
-export const isReady = ({ metadata, status }: KubeObject): boolean =>
-  metadata.deletionTimestamp === undefined &&
-  listOf(fieldsOf(status).conditions).some(({ type, status: is }) => type === 'Ready' && is === 'True');
-
 /** Chooses a ready pod of a service. @throws Refusal if there is none */
 export function serviceTarget({ resources, objects, random }: Cluster, namespace: string, text: string): Target {
   const { name, port } = partsOf(text);
   const [services, pods] = [resources.find('', 'v1', 'services'), resources.find('', 'v1', 'pods')];
   if (services === undefined || pods === undefined)
     throw notFound({ group: '', plural: 'services', kind: 'Service' }, name);
-  const spec = fieldsOf(objects.get(services, { namespace, name }).spec);
-  const ports = listOf(spec.ports);
+  const spec = asRecord(objects.get(services, { namespace, name }).spec);
+  const ports = recordsIn(spec.ports);
   const found = ports.find((one) =>
     port === '' ? ports.length === 1 : one.name === port || String(one.port) === port,
   );
   if (found === undefined) throw unavailable(`no service port "${port}" found for service "${name}"`);
-  const labels = Object.entries(fieldsOf(spec.selector)).map(([label, value]) => `${label}=${value}`);
+  const labels = Object.entries(asRecord(spec.selector)).map(([label, value]) => `${label}=${value}`);
   const ready =
     labels.length === 0 ? [] : objects.list(pods, { namespace, labelSelector: labels.join(',') }).items.filter(isReady);
   const pod = ready[Math.floor(random() * ready.length)];

@@ -1,8 +1,8 @@
 import { isRecord } from '../../../base/index.ts';
 import type { Fields, KubeObject, Metadata } from '../../json.ts';
+import { asRecord, timeText } from '../../json.ts';
 import type { DeleteOptions } from '../../objects.ts';
 import { type Resource, resourceText } from '../../resource.ts';
-import { timeText } from '../core.ts';
 
 /** Finalizers that the garbage collector handles, by propagation policy. */
 const COLLECTORS = { Foreground: 'foregroundDeletion', Orphan: 'orphan' } as const;
@@ -86,9 +86,8 @@ function podGrace({ metadata, spec, status }: KubeObject, options: DeleteOptions
     return until >= now ? { seconds: asked, until } : { seconds: Math.min(asked, 1), until: now };
   }
   if (deletionTimestamp !== undefined) return { seconds: 0, until: now };
-  const of = (value: unknown): Fields => (isRecord(value) ? value : {});
-  const { nodeName, terminationGracePeriodSeconds: usual } = of(spec);
-  const { phase } = of(status);
+  const { nodeName, terminationGracePeriodSeconds: usual } = asRecord(spec);
+  const { phase } = asRecord(status);
   const runsNowhere = !nodeName || phase === 'Succeeded' || phase === 'Failed';
   const seconds = runsNowhere ? 0 : (asked ?? (typeof usual === 'number' ? atLeastOne(usual) : 0));
   return { seconds, until: now + seconds * 1000 };
@@ -98,7 +97,7 @@ const atLeastOne = (seconds: number): number => (seconds < 0 ? 1 : seconds);
 
 /** Sets the status of a namespace or definition that is being deleted and still has contents. */
 function termination(resource: Resource, object: KubeObject, now: number): KubeObject | undefined {
-  const status = isRecord(object.status) ? object.status : {};
+  const status = asRecord(object.status);
   if (resourceText(resource) === 'namespaces') return { ...object, status: { ...status, phase: 'Terminating' } };
   if (resourceText(resource) !== 'customresourcedefinitions.apiextensions.k8s.io') return undefined;
   const { finalizers = [] } = object.metadata;

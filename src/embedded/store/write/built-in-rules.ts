@@ -1,5 +1,5 @@
-import { isRecord } from '../../../base/index.ts';
 import type { KubeObject } from '../../json.ts';
+import { asRecord } from '../../json.ts';
 import { type Resource, resourceText } from '../../resource.ts';
 
 /** Rules for writes that differ between built-in kinds. */
@@ -24,6 +24,6 @@ export const takesStatusAtFirst = (resource: Resource): boolean => resourceText(
 /** Adds the finalizer of new namespaces, which is removed when they are empty. */
 export function heldByCluster(resource: Resource, object: KubeObject): KubeObject {
   if (resourceText(resource) !== 'namespaces') return object;
-  const spec = isRecord(object.spec) ? object.spec : {};
+  const spec = asRecord(object.spec);
   return { ...object, spec: { ...spec, finalizers: spec.finalizers ?? ['kubernetes'] } };
 }

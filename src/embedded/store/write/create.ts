@@ -1,9 +1,10 @@
 import { check, complete, track } from '../../fields/index.ts';
 import type { KubeObject, ManagedFields, Metadata } from '../../json.ts';
+import { timeText } from '../../json.ts';
 import type { WriteOptions, Written } from '../../objects.ts';
 import { alreadyExists, forbidden, notFound, Refusal } from '../../refusal.ts';
 import type { Resource } from '../../resource.ts';
-import { type Core, timeText } from '../core.ts';
+import type { Core } from '../core.ts';
 import { formOf } from '../stored-version.ts';
 import { keyOfObject } from '../table.ts';
 import { countsGenerations, heldByCluster, takesStatusAtFirst } from './built-in-rules.ts';

@@ -1,7 +1,8 @@
 import type { Writer } from '../../field-functions.ts';
+import { timeText } from '../../json.ts';
 import type { WriteOptions } from '../../objects.ts';
 import { apiVersionOf, type Resource } from '../../resource.ts';
-import { type Core, timeText } from '../core.ts';
+import type { Core } from '../core.ts';
 
 /** The owner of the fields that a write changes. */
 export const writerOf = (

@@ -1,6 +1,7 @@
 import { isRecord } from '../../../base/index.ts';
 import { invalidValue } from '../../fields/schema/causes.ts';
 import type { Fields, KubeObject, Ref } from '../../json.ts';
+import { asRecord } from '../../json.ts';
 import type { Patch, WriteOptions, Written } from '../../objects.ts';
 import { badRequest, invalid, notFound } from '../../refusal.ts';
 import type { Resource } from '../../resource.ts';
@@ -33,7 +34,7 @@ export function scaleOf(resource: Resource, object: KubeObject): KubeObject {
 export function replaceScale(core: Core, resource: Resource, ref: Ref, body: unknown, options: WriteOptions): Written {
   const before = existing(core, resource, ref);
   if (!isRecord(body)) throw badRequest('the object provided is unrecognized (must be of type Scale)');
-  const metadata = isRecord(body.metadata) ? body.metadata : {};
+  const metadata = asRecord(body.metadata);
   const replicas = isRecord(body.spec) ? (body.spec.replicas ?? 0) : 0;
   if (typeof replicas !== 'number' || !Number.isInteger(replicas) || replicas < 0) {
     const path = resource.scale?.specReplicasPath ?? 'spec.replicas';
@@ -62,6 +63,6 @@ function valueAt(object: unknown, steps: readonly string[]): unknown {
 
 function withValueAt(object: unknown, [step, ...rest]: readonly string[], value: unknown): unknown {
   if (step === undefined) return value;
-  const fields: Fields = isRecord(object) ? object : {};
+  const fields: Fields = asRecord(object);
   return { ...fields, [step]: withValueAt(fields[step], rest, value) };
 }

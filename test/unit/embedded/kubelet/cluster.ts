@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Fields, KubeObject } from '../../../../src/embedded/json.ts';
 import { kubernetesResources } from '../../../../src/embedded/kinds/index.ts';
 import { type KubeletOptions, type RunningKubelet, startKubelet } from '../../../../src/embedded/kubelet/index.ts';
-import type { Pod, PodSpec } from '../../../../src/embedded/kubelet/pod/spec.ts';
+import type { Pod, PodSpec } from '../../../../src/embedded/pod.ts';
 import type { Resource } from '../../../../src/embedded/resource.ts';
 import { type OpenObjects, openObjects } from '../../../../src/embedded/store/index.ts';
 
@@ -98,12 +98,12 @@ export async function startCluster(
   options: Partial<KubeletOptions> & { readonly objects?: OpenObjects } = {},
 ): Promise<TestCluster> {
   const folder = options.folder ?? (await realpath(await mkdtemp(join(tmpdir(), 'kubelet-'))));
-  const surroundings = { clock, random: Math.random, log: { debug() {}, info() {}, warn: complain, error: complain } };
+  const dependencies = { clock, random: Math.random, log: { debug() {}, info() {}, warn: complain, error: complain } };
   const objects =
     options.objects ??
-    (await openObjects({ resources: kubernetesResources(), resourcesOf: () => [], ...surroundings }));
+    (await openObjects({ resources: kubernetesResources(), resourcesOf: () => [], ...dependencies }));
   const kubelet = await startKubelet({
-    ...surroundings,
+    ...dependencies,
     objects,
     resources: objects.resources,
     program: {

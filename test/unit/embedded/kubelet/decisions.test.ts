@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { BackOff } from '../../../../src/embedded/kubelet/pod/back-off.ts';
-import type { ContainerState, ContainerStatus, Pod, PodSpec } from '../../../../src/embedded/kubelet/pod/spec.ts';
 import { statusOf } from '../../../../src/embedded/kubelet/pod/status.ts';
 import { type Machine, whyNotThere } from '../../../../src/embedded/kubelet/pod-fits.ts';
+import type { ContainerState, ContainerStatus, Pod, PodSpec } from '../../../../src/embedded/pod.ts';
 
 const podOf = (spec: Partial<PodSpec>): Pod => ({
   apiVersion: 'v1',

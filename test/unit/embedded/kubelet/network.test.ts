@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { afterEach, describe, expect, it } from 'vitest';
 import { directory } from '../../../../src/embedded/kubelet/network/services.ts';
-import type { Pod } from '../../../../src/embedded/kubelet/pod/spec.ts';
+import type { Pod } from '../../../../src/embedded/pod.ts';
 import { image, isReady, startCluster, type TestCluster } from './cluster.ts';
 
 const server = `import http from 'node:http';

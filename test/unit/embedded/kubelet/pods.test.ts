@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Pod, PodSpec } from '../../../../src/embedded/kubelet/pod/spec.ts';
+import type { Pod, PodSpec } from '../../../../src/embedded/pod.ts';
 import { complaints, image, isReady, startCluster, type TestCluster } from './cluster.ts';
 
 const isOver = (pod: Pod | undefined): boolean => ['Succeeded', 'Failed'].includes(pod?.status?.phase ?? '');

@@ -1,4 +1,4 @@
-import type { Clock } from '../../../../src/embedded/clock-and-log.ts';
+import type { Clock } from '../../../../src/embedded/dependencies.ts';
 import type { OpenObjects, OpenOptions } from '../../../../src/embedded/store/index.ts';
 import { openObjects } from '../../../../src/embedded/store/index.ts';
 import { builtIn, resourcesOf } from './kinds.ts';

@@ -1,5 +1,6 @@
-/** Types for the parts of a pod that the kubelet reads. Stored objects match their schemas, so they are not checked again. */
-import type { KubeObject } from '../../json.ts';
+/** Types for the parts of a pod that the cluster reads. Objects are checked against their schemas first. */
+
+import { asRecord, type KubeObject, recordsIn } from './json.ts';
 
 export interface KeyRef {
   readonly name?: string;
@@ -54,16 +55,29 @@ export interface Mount {
 
 export type Amounts = Readonly<Record<string, string | number>>;
 
+export interface Resources {
+  readonly requests?: Amounts;
+  readonly limits?: Amounts;
+}
+
+export interface Port {
+  readonly name?: string;
+  readonly containerPort: number;
+  readonly hostPort?: number;
+  readonly protocol?: string;
+}
+
 export interface Container {
   readonly name: string;
   readonly image?: string;
+  readonly imagePullPolicy?: string;
   readonly command?: readonly string[];
   readonly args?: readonly string[];
   readonly workingDir?: string;
   readonly env?: readonly EnvVar[];
   readonly envFrom?: readonly EnvFrom[];
-  readonly ports?: readonly { readonly name?: string; readonly containerPort: number }[];
-  readonly resources?: { readonly requests?: Amounts; readonly limits?: Amounts };
+  readonly ports?: readonly Port[];
+  readonly resources?: Resources;
   readonly restartPolicy?: 'Always';
   readonly startupProbe?: Probe;
   readonly readinessProbe?: Probe;
@@ -121,6 +135,14 @@ export interface NodeTerm {
   readonly matchFields?: readonly Requirement[];
 }
 
+export interface Toleration {
+  readonly key?: string;
+  readonly operator?: string;
+  readonly value?: string;
+  readonly effect?: string;
+  readonly tolerationSeconds?: number;
+}
+
 export interface PodSpec {
   readonly nodeName?: string;
   readonly nodeSelector?: Readonly<Record<string, string>>;
@@ -129,12 +151,7 @@ export interface PodSpec {
       readonly requiredDuringSchedulingIgnoredDuringExecution?: { readonly nodeSelectorTerms?: readonly NodeTerm[] };
     };
   };
-  readonly tolerations?: readonly {
-    readonly key?: string;
-    readonly operator?: string;
-    readonly value?: string;
-    readonly effect?: string;
-  }[];
+  readonly tolerations?: readonly Toleration[];
   readonly schedulerName?: string;
   readonly schedulingGates?: readonly { readonly name: string }[];
   readonly resourceClaims?: readonly { readonly name: string; readonly resourceClaimName?: string }[];
@@ -143,7 +160,13 @@ export interface PodSpec {
   readonly subdomain?: string;
   readonly restartPolicy?: 'Always' | 'OnFailure' | 'Never';
   readonly terminationGracePeriodSeconds?: number;
+  readonly activeDeadlineSeconds?: number;
+  readonly dnsPolicy?: string;
+  readonly hostNetwork?: boolean;
+  readonly priority?: number;
+  readonly preemptionPolicy?: string;
   readonly serviceAccountName?: string;
+  readonly serviceAccount?: string;
   readonly automountServiceAccountToken?: boolean;
   readonly enableServiceLinks?: boolean;
   readonly initContainers?: readonly Container[];
@@ -197,6 +220,7 @@ export interface PodStatus {
   readonly conditions?: readonly Condition[];
   readonly startTime?: string;
   readonly podIP?: string;
+  readonly nominatedNodeName?: string;
   readonly initContainerStatuses?: readonly ContainerStatus[];
   readonly containerStatuses?: readonly ContainerStatus[];
   readonly [field: string]: unknown;
@@ -212,3 +236,11 @@ export const isSidecar = ({ restartPolicy }: Container): boolean => restartPolic
 
 /** Whether a pod has ended for good. */
 export const isOver = ({ status }: Pod): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed';
+
+/** Whether a pod is ready and is not being deleted. */
+export const isReady = ({ metadata, status }: KubeObject): boolean =>
+  metadata.deletionTimestamp === undefined &&
+  recordsIn(asRecord(status).conditions).some(({ type, status: is }) => type === 'Ready' && is === 'True');
+
+export const isTrue = (conditions: readonly Condition[] | undefined, type: string): boolean =>
+  conditions?.some((condition) => condition.type === type && condition.status === 'True') ?? false;
