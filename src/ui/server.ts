@@ -1,11 +1,8 @@
 /** What every server of the page does: its headers, its files, and the stream of events that keeps it up to date. */
 import Fastify, { type FastifyInstance, type FastifyReply } from 'fastify';
 import type { Clock } from '../base/index.ts';
+import { documentText, moduleText, staticText } from './assets.ts';
 import type { Broadcast } from './broadcast.ts';
-import { documentText } from './document.ts';
-import { icon } from './icon.ts';
-import { moduleText, scriptEnding } from './page-modules.ts';
-import { styleSheet } from './style-sheet.ts';
 
 /** Messages by the name of their event. */
 export type Feeds = Readonly<Record<string, Broadcast>>;
@@ -36,9 +33,11 @@ export function pageServer(bodyLimit: number): FastifyInstance {
   http.get<{ Params: { place: string } }>('/:place', ({ params }, reply) =>
     reply.redirect(`./${encodeURIComponent(params.place)}/`),
   );
-  http.get('/:place/', (_, reply) => reply.type('text/html; charset=utf-8').send(documentText(scriptEnding)));
-  http.get('/:place/style.css', (_, reply) => reply.type('text/css; charset=utf-8').send(styleSheet));
-  http.get('/:place/icon.svg', (_, reply) => reply.type('image/svg+xml').send(icon));
+  http.get('/:place/', async (_, reply) => reply.type('text/html; charset=utf-8').send(await documentText()));
+  http.get('/:place/style.css', async (_, reply) =>
+    reply.type('text/css; charset=utf-8').send(await staticText('style.css')),
+  );
+  http.get('/:place/icon.svg', async (_, reply) => reply.type('image/svg+xml').send(await staticText('icon.svg')));
   http.get<{ Params: { file: string } }>('/:place/page/:file', async ({ params }, reply) => {
     const text = await moduleText(params.file);
     if (text === undefined) return reply.code(404).type('text/plain').send('There is no such file.\n');

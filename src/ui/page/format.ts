@@ -1,4 +1,5 @@
 /** Numbers, sizes and times as people read them. Pure; the server uses it too. */
+import { durationText } from './duration.ts';
 
 const group = (digits: string): string => digits.replace(/\B(?=(\d{3})+(?!\d))/g, '\u202f');
 
@@ -32,25 +33,10 @@ export function bytes(value: number): string {
   return value < 104_858 ? `${measure(value / 1024)} KiB` : `${measure(value / 1_048_576)} MiB`;
 }
 
-const units = [
-  ['d', 86_400],
-  ['h', 3600],
-  ['min', 60],
-  ['s', 1],
-] as const;
-
-/** `58 s`, `4 min 12 s`, `2 d 4 h`: two units at most. @param milliseconds 0 or more */
+/** A duration in whole seconds: `0 s`, `58 s`, `4 min 12 s`. */
 export function duration(milliseconds: number): string {
-  let rest = Math.round(Math.max(0, milliseconds) / 1000);
-  const first = units.findIndex(([, seconds]) => rest >= seconds);
-  if (first < 0) return '0 s';
-  const parts: string[] = [];
-  for (const [unit, seconds] of units.slice(first, first + 2)) {
-    const whole = Math.floor(rest / seconds);
-    rest -= whole * seconds;
-    if (whole > 0) parts.push(`${whole} ${unit}`);
-  }
-  return parts.join(' ');
+  const seconds = Math.round(milliseconds / 1000);
+  return seconds > 0 ? durationText(seconds * 1000) : '0 s';
 }
 
 /** `now`, `12 s ago`, `4 min ago`, `2 d ago` */

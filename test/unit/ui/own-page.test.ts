@@ -47,6 +47,18 @@ describe('the server of the page', () => {
     }
   });
 
+  it('serves every file that the document and its modules refer to', async () => {
+    const links = [...(await get('')).text.matchAll(/(?:href|src)="([^"#]+)"/g)];
+    const urls = new Set(links.map(([, path]) => new URL(path!, page.url).href));
+    for (const url of urls) {
+      const { code, text } = await get(url);
+      expect(code, url).toBe(200);
+      for (const [, path] of text.matchAll(/ from '([^']+)';/g)) urls.add(new URL(path!, url).href);
+    }
+    const paths = [...urls].map((url) => url.slice(page.url.length));
+    expect(paths).toEqual(expect.arrayContaining(['style.css', 'icon.svg', 'page/main.ts', 'page/duration.ts']));
+  });
+
   it('sends the present state at once, and then each new one', async () => {
     states.send('state', '"first"');
     const signal = AbortSignal.timeout(patient(5000));
