@@ -1,4 +1,5 @@
 /** Draws learning curves as SVG. Pure. */
+import { linearScale, linePath, px, roundUp, timeTicks } from '../../ui/index.ts';
 import { duration } from '../render/duration.ts';
 import { plural } from '../render/numbers.ts';
 import type { Curve, Sample } from './fetch-curves.ts';
@@ -101,7 +102,7 @@ function panelOf(
   const highest = lines.map(({ spots }) => Math.max(...spots.map(({ y }) => y)));
   const usual = highest.toSorted((a, b) => a - b)[highest.length >> 1] ?? 1;
   const wanted = target?.metric === metric ? target.value : 0;
-  return [{ metric, lines, top: round(Math.max(Math.min(Math.max(...highest), 2 * usual), wanted * 1.1, 1e-6)) }];
+  return [{ metric, lines, top: roundUp(Math.max(Math.min(Math.max(...highest), 2 * usual), wanted * 1.1), 2) }];
 }
 
 function drawPanel(
@@ -111,10 +112,12 @@ function drawPanel(
   index: number,
   target: PlotOptions['target'],
 ): readonly string[] {
-  const x = (t: number): number => box.left + (t / span) * (box.right - box.left);
-  const y = (value: number): number => box.bottom - (value / top) * (box.bottom - box.top);
-  const path = (spots: readonly Spot[]): string =>
-    spots.map((spot, nth) => `${nth === 0 ? 'M' : 'L'}${px(x(spot.t))} ${px(y(spot.y))}`).join('');
+  const x = linearScale([0, span], [box.left, box.right]);
+  const y = linearScale([0, top], [box.bottom, box.top]);
+  const path = (spots: readonly Spot[]): string => {
+    const points = spots.map((spot) => [spot.t, spot.y] as const);
+    return linePath(points, x, y);
+  };
   const ticks = [0, 0.25, 0.5, 0.75, 1].map((share) => share * top);
   const clip = `clip${index}`;
   const aim = target?.metric === metric ? target.value : undefined;
@@ -159,28 +162,14 @@ export function meanOf(lines: readonly Line[], span: number): readonly Spot[] {
 }
 
 function timeAxis(span: number, { left, right, top }: Box): readonly string[] {
-  const step = timeSteps.find((one) => span / one <= 6) ?? niceAbove(span / 6);
-  const count = Math.floor(span / step);
-  const places = Array.from({ length: count + 1 }, (_, index) => index * step);
+  const x = linearScale([0, span], [left, right]);
   return [
-    ...places.map((t) => {
-      const x = px(left + (t / span) * (right - left));
-      return `<text x="${x}" y="${px(top + 16)}" text-anchor="middle">${t === 0 ? '0' : duration(t)}</text>`;
-    }),
+    ...timeTicks(span, 6).map(
+      (t) => `<text x="${px(x(t))}" y="${px(top + 16)}" text-anchor="middle">${t === 0 ? '0' : duration(t)}</text>`,
+    ),
     `<text x="${px((left + right) / 2)}" y="${px(top + 32)}" text-anchor="middle">time since the first point</text>`,
   ];
 }
-
-const second = 1000;
-const minute = 60 * second;
-const hour = 60 * minute;
-const timeSteps = [
-  ...[1, 2, 5, 10, 15, 30].map((n) => n * second),
-  ...[1, 2, 5, 10, 15, 30].map((n) => n * minute),
-  ...[1, 2, 4, 8, 12, 24].map((n) => n * hour),
-];
-/** Whole days. */
-const niceAbove = (ms: number): number => Math.ceil(ms / (24 * hour)) * 24 * hour;
 
 function legendOf(curves: readonly Curve[], aims: boolean, width: number) {
   const named = curves.slice(0, namedLines);
@@ -219,13 +208,7 @@ function describe(curves: readonly Curve[], panels: readonly Panel[], span: numb
 }
 
 const colourOf = (nth: number): string => colours[nth % colours.length] as string;
-const px = (value: number): string => String(Math.round(value * 10) / 10);
 const tickText = (value: number): string => String(Number(value.toPrecision(3)));
-/** Up to two significant digits. */
-const round = (value: number): number => {
-  const unit = 10 ** (Math.floor(Math.log10(value)) - 1);
-  return Math.ceil(value / unit) * unit;
-};
 
 /** Escapes text for XML. Characters that XML does not allow become spaces. */
 export const escaped = (text: string): string =>

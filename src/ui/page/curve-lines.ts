@@ -1,6 +1,7 @@
 /** What the chart of a model draws: lines in pixels, their mean, and the ticks. Pure. */
 import type { ModelCurves } from '../page-state.ts';
 import { duration } from './format.ts';
+import { linearScale, linePath, roundUp, timeTicks } from './geometry.ts';
 
 export type Metric = 'accuracy' | 'loss';
 
@@ -23,10 +24,8 @@ export interface Drawing {
 
 /** Room for the numbers at the left, the times below, and the end of the lines. */
 const edge = { left: 34, right: 12, top: 12, bottom: 24 };
-const second = 1000;
-const spans = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 14_400, 43_200, 86_400].map(
-  (seconds) => seconds * second,
-);
+/** Minimum distance between two ticks of the time axis, in pixels. */
+const TICK_WIDTH = 90;
 
 /** Undefined if there are not two points yet. */
 export function drawingOf(
@@ -43,23 +42,22 @@ export function drawingOf(
   if (!(to > from)) return undefined;
   const aim = target?.metric === metric ? target.value : undefined;
   const values = known.flatMap((points) => points.map((point) => point[column] ?? 0));
-  const top = metric === 'accuracy' ? 1 : roundUp(Math.max(aim ?? 0, -smallest(values.map((value) => -value))));
-  const x = (at: number): number => edge.left + ((at - from) / (to - from)) * (width - edge.left - edge.right);
-  const y = (value: number): number => height - edge.bottom - (value / top) * (height - edge.top - edge.bottom);
-  const path = (points: readonly (readonly [number, number])[]): string =>
-    points.map(([at, value], index) => `${index === 0 ? 'M' : 'L'}${x(at).toFixed(1)} ${y(value).toFixed(1)}`).join('');
+  const top = metric === 'accuracy' ? 1 : roundUp(Math.max(aim ?? 0, -smallest(values.map((value) => -value))), 1);
+  const x = linearScale([from, to], [edge.left, width - edge.right]);
+  const y = linearScale([0, top], [height - edge.bottom, edge.top]);
+  const ticks = timeTicks(to - from, Math.max(2, Math.floor(width / TICK_WIDTH)));
   const series = known.map((points) =>
     points.map((point): readonly [number, number] => [point[0], point[column] ?? 0]),
   );
   const mean = meanOf(series, from, to);
   const last = mean.at(-1);
   return {
-    single: series.length > 1 ? series.map(path) : [],
-    mean: path(mean),
+    single: series.length > 1 ? series.map((points) => linePath(points, x, y)) : [],
+    mean: linePath(mean, x, y),
     ...(aim === undefined ? {} : { target: { y: y(aim), text: `target ${aim}` } }),
     ...(last === undefined ? {} : { end: { x: x(last[0]), y: y(last[1]), value: last[1] } }),
     rows: [0, top / 2, top].map((value) => ({ y: y(value), text: String(Number(value.toPrecision(2))) })),
-    columns: ticks(to - from, width).map((after) => ({ x: x(from + after), text: duration(after) })),
+    columns: ticks.map((after) => ({ x: x(from + after), text: duration(after) })),
     span: to - from,
   };
 }
@@ -93,17 +91,6 @@ function meanOf(
   }
   return mean;
 }
-
-function ticks(span: number, width: number): readonly number[] {
-  const most = Math.max(2, Math.floor(width / 90));
-  const step = spans.find((one) => span / one <= most) ?? 86_400_000 * Math.ceil(span / 86_400_000 / most);
-  return Array.from({ length: Math.floor(span / step) + 1 }, (_, index) => index * step);
-}
-
-const roundUp = (value: number): number => {
-  const unit = 10 ** Math.floor(Math.log10(Math.max(value, 1e-6)));
-  return Math.ceil(value / unit) * unit;
-};
 
 const smallest = (values: readonly number[]): number =>
   values.reduce((least, value) => Math.min(least, value), Number.POSITIVE_INFINITY);
