@@ -1,4 +1,5 @@
 import {
+  backoffMs,
   type Clock,
   deadline,
   errorMessage,
@@ -178,7 +179,7 @@ export class Exchange {
           if (guard.signal.aborted) throw guard.signal.reason;
           if (!(error instanceof KubeError) || tries >= (this.#options.attempts ?? 5) || !this.#mayRetry(call, error))
             throw error;
-          const delay = error.retryAfterMs ?? Math.min(5000, 100 * 2 ** (tries - 1));
+          const delay = error.retryAfterMs ?? backoffMs(tries - 1, 100, 5000);
           this.#log.debug({ attempt, tries, delay, err: errorMessage(error) }, 'the request failed, retrying');
           await sleep(this.#clock, delay * (1 + 0.5 * this.#random()), guard.signal);
         }

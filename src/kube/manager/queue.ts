@@ -1,4 +1,4 @@
-import type { Clock, Random } from '../../base/index.ts';
+import { backoffMs, type Clock, type Random } from '../../base/index.ts';
 
 /** `high`: after a change. `low`: for the reconcile of all objects at the start, which must not delay changes by users. */
 export type Priority = 'high' | 'low';
@@ -139,7 +139,8 @@ export class WorkQueue {
     const { backoffBaseMs = 5, backoffMaxMs = 16 * 60_000, random } = this.#options;
     const failures = this.#failures.get(key) ?? 0;
     this.#failures.set(key, failures + 1);
-    const afterMs = Math.min(mostMs, backoffMaxMs, backoffBaseMs * 2 ** Math.min(failures, 40)) * (1 + 0.5 * random());
+    const afterMs =
+      backoffMs(Math.min(failures, 40), backoffBaseMs, Math.min(mostMs, backoffMaxMs)) * (1 + 0.5 * random());
     this.#options.meter?.retried();
     this.add(key, { afterMs, priority });
     return afterMs;
