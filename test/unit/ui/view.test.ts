@@ -49,6 +49,16 @@ describe('the view of a namespace', () => {
     });
   });
 
+  it('says that the validators are scaled to zero only if every fleet is', () => {
+    const models = [model(converged)];
+    expect(view({ fleets: [fleet(0, 0)], models }).verdict).toEqual({
+      mood: 'good',
+      title: 'The validators are scaled to zero.',
+      text: 'Their volumes and keys are kept.',
+    });
+    expect(view({ fleets: [fleet(0, 0), fleet(2, 2)], models }).verdict?.text).toContain('0 of 2 validators');
+  });
+
   it('names a problem once for all validators that have it', () => {
     const full = { conditions: [condition('Ready', 'False', 'VolumeFull')] };
     const nodes = [node('flock-0', full), node('flock-1', full), readyNode('flock-2')];
