@@ -17,6 +17,7 @@ export {
   type Reputation,
 } from './reputation/reputation.ts';
 export { type Interaction, ReputationBook } from './reputation/reputation-book.ts';
+export { stakePublicKey } from './signer/key-file.ts';
 export { readLastVotes } from './signer/last-votes.ts';
 export * from './signer/protection.ts';
 export * from './signer/protection-errors.ts';
@@ -28,7 +29,6 @@ export * from './signer/signer-client.ts';
 export { type SignerServerOptions, type Signing, signerServer } from './signer/signer-server.ts';
 export * from './signer/stake-key.ts';
 export * from './signer/vote-history.ts';
-export { stakePublicKey } from './signer/vote-signer.ts';
 export * from './votes/certificate.ts';
 export * from './votes/certifier.ts';
 export * from './votes/certifier-options.ts';

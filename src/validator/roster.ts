@@ -1,3 +1,4 @@
+import { deepEqual } from '../base/index.ts';
 import type { PartitionSlot } from '../data/index.ts';
 import { type Charter, isCurrent, type Member } from '../membership/index.ts';
 import type { Overlay } from '../overlay/index.ts';
@@ -44,8 +45,7 @@ export class Roster {
   /** The peer ids of all, in the same order; the same array until they change. */
   readonly ids = (): readonly string[] => {
     const ids = this.validators().map(({ peerId }) => peerId);
-    const isSame = ids.length === this.#ids.length && ids.every((id, at) => id === this.#ids[at]);
-    if (!isSame) this.#ids = ids;
+    if (!deepEqual(ids, this.#ids)) this.#ids = ids;
     return this.#ids;
   };
 

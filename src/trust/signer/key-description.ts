@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { isRecord } from '../../base/index.ts';
 import { canonicalPublicKey } from './public-key.ts';
 import { MalformedKeyError } from './stake-key.ts';
 
@@ -48,7 +49,7 @@ export function parseKeyDescription(bytes: Uint8Array, where: string): KeyDescri
   } catch {
     throw new MalformedKeyError(where, 'it begins like JSON, but is not valid');
   }
-  const isPkcs11 = typeof json === 'object' && json !== null && 'pkcs11' in json;
+  const isPkcs11 = isRecord(json) && 'pkcs11' in json;
   const parsed = (isPkcs11 ? pkcs11Schema : web3SignerSchema).safeParse(json);
   if (parsed.success) return parsed.data;
   const issue = parsed.error.issues[0];

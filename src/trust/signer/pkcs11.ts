@@ -3,8 +3,8 @@ import { errorMessage, oneAtATime } from '../../base/index.ts';
 import { type Vote, verifyVote, voteDigest } from '../votes/vote.ts';
 import type { Pkcs11Description } from './key-description.ts';
 import type { PinGuard } from './pin-guard.ts';
-import { RemoteSignerError } from './remote-signer-error.ts';
 import type { VoteSigner } from './vote-signer.ts';
+import { RemoteSignerError } from './vote-signer.ts';
 
 type Handle = Uint8Array;
 interface Attribute {

@@ -26,13 +26,13 @@ export function announceKey(secret: Uint8Array, to: string): string {
 
 /** The key that has named `to` as its successor; undefined if the text is not a valid statement about `to`. */
 export function announcedBy(text: string, to: string): string | undefined {
-  const statement = statementSchema.safeParse(jsonOf(text)).data;
+  const statement = statementSchema.safeParse(parseJson(text)).data;
   if (statement?.to !== to) return undefined;
   const { from, signature } = statement;
   return verifySignature(digestOf(from, to), Buffer.from(signature, 'hex'), from) ? from : undefined;
 }
 
-function jsonOf(text: string): unknown {
+function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {

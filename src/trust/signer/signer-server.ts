@@ -3,7 +3,6 @@ import { errorMessage } from '../../base/index.ts';
 import type { Vote } from '../votes/vote.ts';
 import type { ProtectionStore } from './protection.ts';
 import { DoubleVoteError, ProtectionTakenError, TooFarError } from './protection-errors.ts';
-import { RemoteSignerError } from './remote-signer-error.ts';
 import {
   MAX_BODY_BYTES,
   type SignerHistory,
@@ -12,6 +11,7 @@ import {
   voteBodySchema,
 } from './signer-api.ts';
 import type { VoteSigner } from './vote-signer.ts';
+import { RemoteSignerError } from './vote-signer.ts';
 
 /** A key and its slashing protection. */
 export interface Signing {
@@ -54,8 +54,7 @@ export function signerServer({ signing, log, onVote }: SignerServerOptions): Fas
 
   server.setErrorHandler((error, _request, reply) => {
     const status = error instanceof Error && 'statusCode' in error ? error.statusCode : undefined;
-    if (typeof status === 'number' && status < 500)
-      return refuse(reply, 'BadRequest', error instanceof Error ? error.message : 'the request could not be read');
+    if (typeof status === 'number' && status < 500) return refuse(reply, 'BadRequest', errorMessage(error));
     log.error({ err: error }, 'could not answer a request');
     return refuse(reply, 'ProtectionFailed', 'internal error of the signer, nothing was signed; see its log');
   });

@@ -6,13 +6,13 @@ import type { FastifyBaseLogger } from 'fastify';
 import { errorMessage } from '../../base/index.ts';
 import { errorCode, realDisk, removeIfThere } from '../../disk/index.ts';
 import type { Vote } from '../votes/vote.ts';
+import { openVoteSigner } from './key-file.ts';
 import { LastVotes } from './last-votes.ts';
 import type { Cryptoki } from './pkcs11.ts';
 import { ProtectionStore } from './protection.ts';
 import { protectionFolder } from './protection-folder.ts';
 import { type Signing, signerServer } from './signer-server.ts';
 import { MalformedKeyError } from './stake-key.ts';
-import { openVoteSigner } from './vote-signer.ts';
 
 export interface SignerOptions {
   /** File with the stake key, from a mounted Secret. */

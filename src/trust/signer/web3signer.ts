@@ -3,9 +3,9 @@ import { errorMessage } from '../../base/index.ts';
 import { errorCode } from '../../disk/index.ts';
 import { type Vote, verifyVote, votePreimage } from '../votes/vote.ts';
 import type { Web3SignerDescription } from './key-description.ts';
-import { RemoteSignerError } from './remote-signer-error.ts';
 import { uncompressedKey } from './stake-key.ts';
 import type { VoteSigner } from './vote-signer.ts';
+import { RemoteSignerError } from './vote-signer.ts';
 
 /** Bytes of an answer that are read, and characters of it that an error shows. */
 const MAX_BYTES = 4096;

@@ -1,3 +1,4 @@
+import { errorCode } from '../../disk/index.ts';
 import type { CertifierOptions, ModelRules, Verdict, VotingRule } from './certifier-options.ts';
 import {
   dueHeight,
@@ -122,7 +123,7 @@ export class OpenHeights {
       try {
         signature = await this.#options.sign(vote);
       } catch (error) {
-        const refused = error instanceof Error && 'code' in error && error.code === 'DoubleVote';
+        const refused = errorCode(error) === 'DoubleVote';
         height.vote = refused ? 'refused' : 'none';
         if (refused) state.votedAge = Math.max(state.votedAge, age);
         throw error;

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { decodeChecked, encode, MalformedError } from '../../codec/index.ts';
 import { publicKeySchema } from '../shapes.ts';
 import { cappedWeights } from './fault-tolerance.ts';
-import type { VotingMember } from './quorum.ts';
+import { type VotingMember, weightOf } from './quorum.ts';
 import { addressOf, keccak, stringWord, uintWord } from './typed-data.ts';
 
 /** Most voters of a set: as many as a charter has members. */
@@ -89,6 +89,6 @@ function withDigest(voters: readonly VotingMember[]): VotingSet {
     digest: Buffer.from(keccak(VOTING_SET_TYPE, keccak(...hashes))).toString('hex'),
     voters,
     places: new Map(voters.map(({ stakeKey }, place) => [stakeKey, place])),
-    total: voters.reduce((sum, { weight }) => sum + BigInt(weight), 0n),
+    total: weightOf(voters),
   };
 }

@@ -1,3 +1,4 @@
+import { isRecord } from '../../base/index.ts';
 import { BadInputError } from '../../data/index.ts';
 
 /** Dimensions of the largest tensor that is accepted. */
@@ -23,7 +24,7 @@ export function flattened(instance: unknown, i: number, shape: readonly number[]
 }
 
 function unnamed(instance: unknown): unknown {
-  if (typeof instance !== 'object' || instance === null || Array.isArray(instance)) return instance;
+  if (!isRecord(instance)) return instance;
   const values = Object.values(instance);
   return values.length === 1 && Array.isArray(values[0]) ? values[0] : instance;
 }

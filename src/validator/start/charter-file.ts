@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { errorCode } from '../../disk/index.ts';
+import type { World } from '../world.ts';
 
 /**
  * Polls a file and passes on its bytes whenever they have changed. The kubelet replaces a mounted ConfigMap by renaming a link,
@@ -9,7 +10,7 @@ export async function followFile(
   path: string,
   parts: {
     readonly everyMilliseconds: number;
-    readonly sleep: (milliseconds: number, signal: AbortSignal) => Promise<void>;
+    readonly sleep: World['sleep'];
     readonly onBytes: (bytes: Uint8Array) => Promise<void>;
     readonly onError: (error: unknown) => void;
   },

@@ -4,9 +4,9 @@ import { secp256k1 } from '@noble/curves/secp256k1.js';
 import { describe, expect, it } from 'vitest';
 import { realDisk } from '../../../../src/disk/index.ts';
 import { MalformedKeyError, type Vote, verifyVote } from '../../../../src/trust/index.ts';
+import { stakePublicKey } from '../../../../src/trust/signer/key-file.ts';
 import { PinGuard, type PinSource } from '../../../../src/trust/signer/pin-guard.ts';
 import { type Cryptoki, pkcs11Signer } from '../../../../src/trust/signer/pkcs11.ts';
-import { stakePublicKey } from '../../../../src/trust/signer/vote-signer.ts';
 import { folder, versionCid } from '../fixtures.ts';
 
 const secret = new Uint8Array(32).fill(7);

@@ -13,7 +13,7 @@ import {
   verifyVote,
   voteDigest,
 } from '../../../../src/trust/index.ts';
-import { openVoteSigner, stakePublicKey } from '../../../../src/trust/signer/vote-signer.ts';
+import { openVoteSigner, stakePublicKey } from '../../../../src/trust/signer/key-file.ts';
 import { key, versionCid, vote } from '../fixtures.ts';
 
 const text = (value: string): Uint8Array => new TextEncoder().encode(value);

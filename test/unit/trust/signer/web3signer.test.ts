@@ -5,7 +5,7 @@ import { secp256k1 } from '@noble/curves/secp256k1.js';
 import { keccak_256 } from '@noble/hashes/sha3.js';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { MalformedKeyError, type Vote, verifyVote } from '../../../../src/trust/index.ts';
-import { openVoteSigner, stakePublicKey } from '../../../../src/trust/signer/vote-signer.ts';
+import { openVoteSigner, stakePublicKey } from '../../../../src/trust/signer/key-file.ts';
 import { versionCid } from '../fixtures.ts';
 
 const secret = new Uint8Array(32).fill(7);
