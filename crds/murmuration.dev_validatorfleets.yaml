@@ -264,7 +264,7 @@ spec:
                           properties:
                             size:
                               default: 1Gi
-                              description: Size of the volume, which holds model chunks, checkpoints and the signing history.
+                              description: Size of the volume, which holds model chunks, checkpoints and the slashing protection history.
                               type: string
                               maxLength: 32
                               x-kubernetes-validations:
@@ -439,7 +439,7 @@ spec:
                           format: int32
                     onRegression:
                       default: Pause
-                      description: "What happens when an update makes validators worse. Pause: no more validators are updated. Rollback: all return to what they ran before."
+                      description: "What happens when an update causes a regression. Pause: no more validators are updated. Rollback: all return to the previous revision."
                       type: string
                       enum:
                         - Pause
@@ -563,7 +563,7 @@ spec:
                   type: string
                   maxLength: 512
                 revisions:
-                  description: What the template has asked for, oldest first. `murmur upgrade undo` returns to an earlier one.
+                  description: Revision history of the template, oldest first. `murmur upgrade undo` returns to an earlier one.
                   maxItems: 10
                   type: array
                   items:
@@ -656,9 +656,9 @@ spec:
                         required:
                           - model
                           - generation
-                      description: How the models of the network did before the update.
+                      description: Metrics of the models of the network before the update.
                     regression:
-                      description: What has got worse. The update is stopped or undone if it lasts.
+                      description: The regression that was detected. The update is paused or rolled back if it persists.
                       type: object
                       properties:
                         reason:

@@ -239,7 +239,7 @@ spec:
                   properties:
                     size:
                       default: 1Gi
-                      description: Size of the volume, which holds model chunks, checkpoints and the signing history.
+                      description: Size of the volume, which holds model chunks, checkpoints and the slashing protection history.
                       type: string
                       maxLength: 32
                       x-kubernetes-validations:
@@ -472,7 +472,7 @@ spec:
                   type: string
                   maxLength: 64
                 volumeSize:
-                  description: Size that its volume was last asked to have.
+                  description: Last requested size of its volume.
                   type: string
                   maxLength: 32
                 peers:
@@ -549,7 +549,7 @@ spec:
                     score:
                       type: string
                       maxLength: 32
-                      description: All of it in one number.
+                      description: Overall score.
                     storage:
                       description: Whether it proves that it holds its chunks.
                       type: string
@@ -577,7 +577,7 @@ spec:
                   required:
                     - reserved
                 evidence:
-                  description: Proof that its stake key broke a rule of voting. Absent if there is none.
+                  description: Evidence that its stake key cast a double vote. Absent if there is none.
                   type: object
                   properties:
                     reason:
@@ -591,7 +591,7 @@ spec:
                     publicKey:
                       type: string
                       maxLength: 132
-                      description: The stake key that is proven guilty, in hex.
+                      description: The stake key that cast the double vote, in hex.
                     model:
                       type: string
                       maxLength: 253

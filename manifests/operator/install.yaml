@@ -239,7 +239,7 @@ spec:
                   properties:
                     size:
                       default: 1Gi
-                      description: Size of the volume, which holds model chunks, checkpoints and the signing history.
+                      description: Size of the volume, which holds model chunks, checkpoints and the slashing protection history.
                       type: string
                       maxLength: 32
                       x-kubernetes-validations:
@@ -472,7 +472,7 @@ spec:
                   type: string
                   maxLength: 64
                 volumeSize:
-                  description: Size that its volume was last asked to have.
+                  description: Last requested size of its volume.
                   type: string
                   maxLength: 32
                 peers:
@@ -549,7 +549,7 @@ spec:
                     score:
                       type: string
                       maxLength: 32
-                      description: All of it in one number.
+                      description: Overall score.
                     storage:
                       description: Whether it proves that it holds its chunks.
                       type: string
@@ -577,7 +577,7 @@ spec:
                   required:
                     - reserved
                 evidence:
-                  description: Proof that its stake key broke a rule of voting. Absent if there is none.
+                  description: Evidence that its stake key cast a double vote. Absent if there is none.
                   type: object
                   properties:
                     reason:
@@ -591,7 +591,7 @@ spec:
                     publicKey:
                       type: string
                       maxLength: 132
-                      description: The stake key that is proven guilty, in hex.
+                      description: The stake key that cast the double vote, in hex.
                     model:
                       type: string
                       maxLength: 253
@@ -890,7 +890,7 @@ spec:
                           properties:
                             size:
                               default: 1Gi
-                              description: Size of the volume, which holds model chunks, checkpoints and the signing history.
+                              description: Size of the volume, which holds model chunks, checkpoints and the slashing protection history.
                               type: string
                               maxLength: 32
                               x-kubernetes-validations:
@@ -1065,7 +1065,7 @@ spec:
                           format: int32
                     onRegression:
                       default: Pause
-                      description: "What happens when an update makes validators worse. Pause: no more validators are updated. Rollback: all return to what they ran before."
+                      description: "What happens when an update causes a regression. Pause: no more validators are updated. Rollback: all return to the previous revision."
                       type: string
                       enum:
                         - Pause
@@ -1189,7 +1189,7 @@ spec:
                   type: string
                   maxLength: 512
                 revisions:
-                  description: What the template has asked for, oldest first. `murmur upgrade undo` returns to an earlier one.
+                  description: Revision history of the template, oldest first. `murmur upgrade undo` returns to an earlier one.
                   maxItems: 10
                   type: array
                   items:
@@ -1282,9 +1282,9 @@ spec:
                         required:
                           - model
                           - generation
-                      description: How the models of the network did before the update.
+                      description: Metrics of the models of the network before the update.
                     regression:
-                      description: What has got worse. The update is stopped or undone if it lasts.
+                      description: The regression that was detected. The update is paused or rolled back if it persists.
                       type: object
                       properties:
                         reason:
@@ -1673,7 +1673,7 @@ spec:
                       type: object
                       properties:
                         separator:
-                          description: What separates cells.
+                          description: The delimiter between cells.
                           type: string
                           enum:
                             - comma
@@ -1740,7 +1740,7 @@ spec:
                           format: int32
                     partition:
                       default: iid
-                      description: "Which rows a validator trains on. iid: equal random parts. byLabel: parts with few labels each. own: the validator's own data; then data.source is used for testing only."
+                      description: "Which rows a validator trains on. iid: equal random parts. byLabel: parts with few labels each. With both, every validator reads the whole file. own: the validator's local data; then data.source is used for validation and testing only."
                       type: string
                       enum:
                         - iid
@@ -1759,14 +1759,14 @@ spec:
                           format: int32
                         maxRows:
                           default: 10000
-                          description: Largest number of rows that a validator keeps for all users together.
+                          description: Maximum number of rows that a validator keeps for all users together.
                           type: integer
                           minimum: 1
                           maximum: 1000000
                           format: int32
                         maxRowsPerUser:
                           default: 1000
-                          description: Largest number of rows that a validator keeps for one user.
+                          description: Maximum number of rows that a validator keeps for one user.
                           type: integer
                           minimum: 1
                           maximum: 1000000
@@ -1872,7 +1872,7 @@ spec:
                             - rule: self.matches(r'^0([.][0-9]*)?$') || !self.matches(r'^[0-9.]+$')
                               message: learning.optimizer.momentum must be below "1" such as "0.9".
                         maxVelocity:
-                          description: 'With momentum: largest norm of the velocity, as decimal text. No step is longer than learningRate times this. Default: "5".'
+                          description: 'With momentum: maximum norm of the velocity, as decimal text. No step is longer than learningRate times this. Default: "5".'
                           type: string
                           maxLength: 25
                           x-kubernetes-validations:
@@ -1888,14 +1888,14 @@ spec:
                           format: int32
                     merge:
                       default: ageWeighted
-                      description: "For strategy: gossip. How a received model is merged with the own one. ageWeighted: weighted by the number of updates in each. mean: unweighted. limited: as ageWeighted, but if the numbers differ by more than mergeLimit, the model with more updates is used as it is."
+                      description: "For strategy: gossip. How a received model is merged with the local model. ageWeighted: weighted by the number of updates in each. mean: unweighted. limited: as ageWeighted, but if the numbers differ by more than mergeLimit, the model with more updates is used as it is."
                       type: string
                       enum:
                         - ageWeighted
                         - mean
                         - limited
                     mergeLimit:
-                      description: "For merge: limited. Largest difference, in updates."
+                      description: "For merge: limited. Maximum difference, in updates."
                       type: integer
                       minimum: 1
                       maximum: 1000000000
@@ -1921,7 +1921,7 @@ spec:
                       properties:
                         capacity:
                           default: 20
-                          description: Largest number of tokens, which is the largest burst of messages.
+                          description: Maximum number of tokens, which is the largest burst of messages.
                           type: integer
                           minimum: 1
                           maximum: 1000
@@ -1939,7 +1939,7 @@ spec:
                           fieldPath: .reserve
                     clip:
                       default: auto
-                      description: "Protection against malicious models. ball: a received model that is far from the own one is moved closer before it is merged. auto: ball if data.partition is iid, since honest models differ a lot otherwise. With other partitions, both let a model count less if it is much further away than most (strategies gossip and outer, without compression.partitions). none: the distance does not matter."
+                      description: "Protection against malicious models. ball: norm clipping. A received model that is far from the local model is moved closer before it is merged. auto: ball if data.partition is iid, since honest models differ a lot otherwise. With other partitions, both let a model count less if it is much further away than most (strategies gossip and outer, without compression.partitions). none: the distance does not matter."
                       type: string
                       enum:
                         - auto
@@ -2067,7 +2067,7 @@ spec:
                           message: 'learning.target.value is an accuracy and must be from "0" to "1": write "0.95" for 95 %.'
                           fieldPath: .value
                     stopAtTarget:
-                      description: "true: stop training when every validator has reached the target, and resume if one is clearly below it for 30 seconds. Validators go on serving predictions, voting and holding chunks. Default: false."
+                      description: "true: stop training when every validator has reached the target, and resume if one is clearly below it for 30 seconds. Validators keep serving predictions, voting and holding chunks. Default: false."
                       type: boolean
                   x-kubernetes-validations:
                     - rule: (has(self.merge) && self.merge == 'limited') == has(self.mergeLimit)
@@ -2128,7 +2128,7 @@ spec:
                           message: 'versions.quorum must be more than 1/2 and at most 1/1, or two versions could be certified at once: use "2/3".'
                     minimumVoters:
                       default: 1
-                      description: Smallest number of validators that can certify a version.
+                      description: Minimum number of validators needed to certify a version.
                       type: integer
                       minimum: 1
                       maximum: 1000

@@ -47,13 +47,13 @@ export const NODE_CONDITIONS = {
   Learning: 'Learning',
   /** Checkpoints can be written and read, so a restart loses at most one checkpoint interval of training. */
   Checkpointed: 'Checkpointed',
-  /** The volume has the size of the spec. If it cannot get that size, the validator goes on with the one that it has. */
+  /** The volume has the size of the spec. If it cannot get that size, the validator keeps its current volume. */
   VolumeSized: 'VolumeSized',
   /** The validator trains on a GPU, or none was asked for. */
   BackendReady: 'BackendReady',
   /** The validator is cordoned or being deleted, and others hold copies of all its chunks. */
   Drained: 'Drained',
-  /** There is no evidence that the validator broke a rule of voting. */
+  /** There is no evidence that the validator cast a double vote. */
   Trusted: 'Trusted',
 } as const;
 export type NodeConditionType = (typeof NODE_CONDITIONS)[keyof typeof NODE_CONDITIONS];
@@ -127,7 +127,7 @@ export const REASONS = {
   CrashLooping: 'CrashLooping',
   /** The container was killed for using more memory than its limit. */
   OutOfMemory: 'OutOfMemory',
-  /** Several pods in a row have failed, for example because the kubelet rejects them. The next one follows after a pause. */
+  /** Several pods in a row have failed, for example because the kubelet rejects them. The next one is created after a backoff. */
   PodFailed: 'PodFailed',
   /** The pod runs but does not answer its readiness probe. */
   PodNotReady: 'PodNotReady',
@@ -139,7 +139,7 @@ export const REASONS = {
   VolumeNotResized: 'VolumeNotResized',
   /** The volume is full, so nothing more is written. */
   VolumeFull: 'VolumeFull',
-  /** A checkpoint cannot be written, although the volume is not full. Training goes on, but a restart would lose more of it. */
+  /** A checkpoint cannot be written, although the volume is not full. Training continues, but a restart would lose more of it. */
   CheckpointFailed: 'CheckpointFailed',
   /** No checkpoint of a model can be read. The validator continues from the models of others. */
   CheckpointUnusable: 'CheckpointUnusable',
@@ -155,7 +155,7 @@ export const REASONS = {
   KeyInUse: 'KeyInUse',
   /** The stake key has signed two versions of a model for one height. */
   DoubleVote: 'DoubleVote',
-  /** Another signer votes with the stake key of this validator, perhaps in another cluster. The validator has stopped voting. */
+  /** Doppelganger detected: another signer votes with this stake key, perhaps in another cluster. The validator has stopped voting. */
   KeyUsedElsewhere: 'KeyUsedElsewhere',
   /** The stake key was revoked with `murmur key revoke`. */
   KeyRevoked: 'KeyRevoked',
@@ -176,7 +176,7 @@ export const REASONS = {
   DataFormatUnknown: 'DataFormatUnknown',
   /** The data file or its uncompressed content is larger than the limit. */
   DataTooLarge: 'DataTooLarge',
-  /** A label is not a whole number from 0 to classes - 1. */
+  /** A label is not an integer from 0 to classes - 1. */
   LabelOutOfRange: 'LabelOutOfRange',
   /** The architecture cannot be built, or does not fit the data. */
   ArchitectureInvalid: 'ArchitectureInvalid',
@@ -209,9 +209,9 @@ export const REASONS = {
   Repairing: 'Repairing',
   /** The volumes of the validators are too small for the required copies. */
   CapacityExceeded: 'CapacityExceeded',
-  /** An update made validators worse, and was stopped. The message says what was seen. */
+  /** An update caused a regression and was paused. The message describes it. */
   UpgradePaused: 'UpgradePaused',
-  /** An update made validators worse, so all run what they ran before. The spec still asks for the update. */
+  /** An update caused a regression, so all validators run the previous revision. The spec still asks for the update. */
   UpgradeRolledBack: 'UpgradeRolledBack',
   /** Some validators are not ready. */
   ValidatorsNotReady: 'ValidatorsNotReady',

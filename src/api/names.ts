@@ -28,7 +28,7 @@ export const ANNOTATIONS = {
   /** Hash of the pod that the operator planned. A pod with another hash is replaced. */
   podHash: 'murmuration.dev/pod-hash',
   /**
-   * Set by a user to confirm that a pod on a lost node has stopped for good, so that it can be replaced. Value: the pod's
+   * Set by a user to confirm that a pod on a lost node has stopped permanently, so that it can be replaced. Value: the pod's
    * uid.
    */
   podIsGone: 'murmuration.dev/pod-is-gone',
@@ -37,7 +37,7 @@ export const ANNOTATIONS = {
   /** On a StakeKeyReservation: when the key was revoked (RFC 3339). No validator can use it any more. */
   revoked: 'murmuration.dev/revoked',
   /**
-   * Set by a user on a ValidatorFleet to go on with an update that waits, was paused or was rolled back. Value: its
+   * Set by a user on a ValidatorFleet to resume an update that waits, was paused or was rolled back. Value: its
    * status.upgrade.since, so that it counts only for what the user has seen.
    */
   resumeUpgrade: 'murmuration.dev/resume-upgrade',
@@ -58,11 +58,11 @@ export const AUTHORITY_RECORD = 'murmuration-authority-record';
 export const RECORD_FIELDS = { authority: 'authorityPeerId', overlay: 'overlayPeerId' } as const;
 
 /**
- * Longest name of a ValidatorNode or Model: names of their children have suffixes and must fit into the 63 characters of a
+ * Maximum name length of a ValidatorNode or Model: names of their children have suffixes and must fit into the 63 characters of a
  * label.
  */
 export const NAME_MAX = 52;
-/** Longest name of a ValidatorFleet: names of its ValidatorNodes have `-` and up to four digits more. */
+/** Maximum name length of a ValidatorFleet: names of its ValidatorNodes have `-` and up to four digits more. */
 export const FLEET_NAME_MAX = 47;
 
 /** Name of the ValidatorNode with this ordinal in a fleet: `flock-0`. */

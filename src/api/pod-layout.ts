@@ -35,7 +35,7 @@ export const FILES = {
   signerSocket: `${MOUNTS.run}/signer.sock`,
 } as const;
 
-/** Keys of the data of these Secrets with a statement: the key before has signed that this one is its successor. */
+/** Data keys of the rotation statements in these Secrets. In one, the previous key names this key as its successor. */
 export const ROTATION_FILE = { identity: 'identity.rotation', stake: 'stake.rotation' } as const;
 
 /** Environment variable of the signer: the public stake key that is reserved for its pod, in lower-case hex. */

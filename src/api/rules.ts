@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { deepEqual, isRecord } from '../base/index.ts';
 
 /**
  * A validation rule that both zod and the API server check: the same condition in TypeScript and in CEL, with one message.
@@ -102,23 +103,10 @@ export function immutable(path: string, instead: string): Transition {
     cel: `has(self.${path}) == has(oldSelf.${path}) && (!has(self.${path}) || self.${path} == oldSelf.${path})`,
     at: `.${path}`,
     says: `${path} cannot be changed once set. ${instead}`,
-    holds: (self, before) => JSON.stringify(sorted(pick(self, steps))) === JSON.stringify(sorted(pick(before, steps))),
+    holds: (self, before) => deepEqual(pick(self, steps), pick(before, steps)),
   };
 }
-
-const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** The value at a path of field names, or undefined. */
 export const pick = (value: unknown, steps: readonly string[]): unknown =>
   steps.reduce<unknown>((at, step) => (isRecord(at) ? at[step] : undefined), value);
-
-function sorted(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(sorted);
-  if (!isRecord(value)) return value;
-  return Object.fromEntries(
-    Object.keys(value)
-      .sort()
-      .map((key) => [key, sorted(value[key])]),
-  );
-}

@@ -31,7 +31,7 @@ const updateStrategy = z.object({
     .enum(['Pause', 'Rollback'])
     .default('Pause')
     .describe(
-      'What happens when an update makes validators worse. Pause: no more validators are updated. Rollback: all return to what they ran before.',
+      'What happens when an update causes a regression. Pause: no more validators are updated. Rollback: all return to the previous revision.',
     ),
   paused: z
     .boolean()
@@ -46,7 +46,7 @@ export const fleetTransitions: readonly Transition[] = [
   immutable('ordinals.start', 'Create a new ValidatorFleet with the other numbering.'),
 ];
 
-/** Such rules that also depend on the status. */
+/** Transition rules that also depend on the status. */
 export const fleetObjectTransitions: readonly Transition[] = [storageGrows('template.spec.')];
 
 /** Spec of a fleet. */
@@ -106,7 +106,7 @@ const revision = z.object({
   pod: z.string().max(1_048_576).describe('The fields of the template that pods are made from, as JSON.'),
 });
 
-/** What can get worse by an update. */
+/** Kinds of regression that an update can cause. */
 export const REGRESSIONS = ['PodsCrash', 'PodsNotReady', 'AccuracyFell', 'ModelsDiverge', 'NotCertified'] as const;
 
 const upgrade = z.object({
@@ -130,7 +130,7 @@ const upgrade = z.object({
       }),
     )
     .max(64)
-    .describe('How the models of the network did before the update.'),
+    .describe('Metrics of the models of the network before the update.'),
   regression: z
     .object({
       reason: z.enum(REGRESSIONS),
@@ -138,7 +138,7 @@ const upgrade = z.object({
       since: time,
     })
     .optional()
-    .describe('What has got worse. The update is stopped or undone if it lasts.'),
+    .describe('The regression that was detected. The update is paused or rolled back if it persists.'),
 });
 
 const fleetStatus = z.object({
@@ -158,7 +158,7 @@ const fleetStatus = z.object({
     .array(revision)
     .max(10)
     .optional()
-    .describe('What the template has asked for, oldest first. `murmur upgrade undo` returns to an earlier one.'),
+    .describe('Revision history of the template, oldest first. `murmur upgrade undo` returns to an earlier one.'),
   upgrade: upgrade.optional().describe('The last update of the validators.'),
 });
 

@@ -122,7 +122,7 @@ const isBrought = (spec: unknown): boolean => pick(spec, ['stake', 'keySecretRef
 const storage = z.object({
   size: size
     .default('1Gi')
-    .describe('Size of the volume, which holds model chunks, checkpoints and the signing history.'),
+    .describe('Size of the volume, which holds model chunks, checkpoints and the slashing protection history.'),
   storageClassName: text(
     /^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*)?$/,
     253,
@@ -170,7 +170,7 @@ export const nodeTransitions: readonly Transition[] = [
   immutable('storage.storageClassName', 'Create a new ValidatorNode to move to another storage class.'),
   staysBrought,
 ];
-/** Such rules that also depend on the status. */
+/** Transition rules that also depend on the status. */
 export const nodeObjectTransitions: readonly Transition[] = [storageGrows()];
 
 const nodeFields = z.object({
@@ -265,7 +265,7 @@ const nodeStatus = z.object({
     .max(64)
     .optional()
     .describe('Backend that it trains with: tensorflow-gpu, tensorflow, wasm or cpu.'),
-  volumeSize: z.string().max(32).optional().describe('Size that its volume was last asked to have.'),
+  volumeSize: z.string().max(32).optional().describe('Last requested size of its volume.'),
   peers: count.optional().describe('Number of validators that it is connected to.'),
   updates: count.optional().describe('Age of its model: the number of training updates in it.'),
   chunks: z
@@ -292,7 +292,7 @@ const nodeStatus = z.object({
     .describe('Progress of each model that it trains.'),
   reputation: z
     .object({
-      score: measured.describe('All of it in one number.'),
+      score: measured.describe('Overall score.'),
       storage: measured.optional().describe('Whether it proves that it holds its chunks.'),
       learning: measured.optional().describe('Whether its models improve those of others.'),
       interactions: measured.optional().describe('Whether it answers requests.'),
@@ -309,13 +309,13 @@ const nodeStatus = z.object({
     .object({
       reason: z.string().max(64).describe('DoubleVote: the key has signed two versions for one height.'),
       id: z.string().max(64).describe('`murmur evidence get ID` shows the proof.'),
-      publicKey: z.string().max(132).describe('The stake key that is proven guilty, in hex.'),
+      publicKey: z.string().max(132).describe('The stake key that cast the double vote, in hex.'),
       model: z.string().max(253).describe('Name of the Model.'),
       height: count.describe('The height: a number of training updates.'),
       versions: z.array(z.string().max(128)).max(2).describe('CIDs of the two versions.'),
     })
     .optional()
-    .describe('Proof that its stake key broke a rule of voting. Absent if there is none.'),
+    .describe('Evidence that its stake key cast a double vote. Absent if there is none.'),
 });
 
 /** One validator: a pod, a volume, an identity key and a stake key. */

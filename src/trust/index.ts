@@ -1,6 +1,6 @@
 // Stake keys and their signer, slashing protection, votes and certificates of versions, evidence of double votes, and reputation.
-// It imports codec and disk; network and time are passed in.
-// Other rooms import this file only.
+// It imports base, codec and disk; network and time are passed in.
+// Other modules import this file only.
 
 export * from './reputation/evidence.ts';
 export { EvidenceInbox } from './reputation/evidence-inbox.ts';

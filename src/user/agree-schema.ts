@@ -7,15 +7,15 @@ import { UserError } from './errors.ts';
 import type { FoundValidator } from './find-validators.ts';
 import { type UserOffer, userAnswer } from './protocol.ts';
 
-/** Validators that are asked: one alone could have rows encoded so that they spoil the model of the others. */
+/** Number of validators to ask. A single one could send a false schema, and the wrongly encoded rows would poison the model. */
 const ASKED = 5;
-/** Older validators do not know the question; a very large schema does not fit into an answer. */
+/** Older validators do not know this request, and a very large schema does not fit into a response. */
 const HAVE_NONE: readonly string[] = ['malformed', 'too-large'];
 
 /**
- * What the columns and classes of a model's table mean, as most validators say.
- * @param ranked the first are asked, and count more if there is a tie
- * @returns undefined if they are numbers in their order, or no validator can say
+ * The schema of a model's table, by majority of the validators.
+ * @param ranked the first ones are asked, and the order breaks ties
+ * @returns undefined if columns and classes are positional numbers, or no validator can provide a schema
  * @throws UserError `no-validator` where none answers
  */
 export async function agreedSchema(
@@ -49,7 +49,7 @@ export async function agreedSchema(
   throw new UserError('no-validator', `No validator says which columns model ${name} has: ${refusals.join('; ')}.`);
 }
 
-/** @throws Error if a schema is not that of the rows which the same validator takes */
+/** @throws Error if a schema does not match the offer of the same validator */
 function checkFits({ columns, classes = [] }: TableSchema, offer: UserOffer): void {
   const features = columns.reduce((sum, { categories }) => sum + (categories?.length ?? 1), 0);
   if (columns.length > 0 && features !== offer.columns)

@@ -5,7 +5,7 @@ import { MAX_USER_REPLY_BYTES, USER_PROTOCOL, type UserQuestion, userQuestion } 
 
 const ASK_MS = 20_000;
 
-/** A way from here to a validator. */
+/** How to connect to validators. */
 export interface Way {
   readonly overlay: Pick<Overlay, 'peers' | 'dial' | 'request'>;
   /** An address at which a validator can be dialed from here; its charter addresses if it gives none. */
@@ -25,7 +25,7 @@ export async function connectTo({ overlay, reach }: Way, member: Member, signal:
   if (address !== undefined) await overlay.dial(`${address}/p2p/${member.peerId}`);
 }
 
-/** Sends one question and gives the bytes of the answer. @throws RequestError */
+/** Sends one request and returns the bytes of the response. @throws RequestError */
 export function askValidator(
   overlay: Way['overlay'],
   peer: string,
@@ -36,7 +36,7 @@ export function askValidator(
   return overlay.request(peer, USER_PROTOCOL, userQuestion.encode(question), limits);
 }
 
-/** Why a validator did not do what it was asked, for a terminal: without control characters, at most 300 characters. */
+/** Why a request failed, as text for a terminal: without control characters, at most 300 characters. */
 export function whyNot(error: unknown): string {
   const message = errorMessage(error);
   const isRefusal = error instanceof RequestError && error.kind === 'refused';

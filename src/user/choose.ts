@@ -7,18 +7,18 @@ export interface Candidate {
   readonly peerId: string;
   /** 0..1, see `reputationsOf`. */
   readonly reputation: number;
-  /** Rows that it has room for, from this user. */
+  /** Remaining row quota of this user. */
   readonly rowsFree: number;
   /** Rows of this user that it already has. */
   readonly rowsHeld: number;
 }
 
-/** Reputations that differ by less count as equal. Free room decides then, or all users would choose the same few. */
+/** Reputations that differ by less count as equal. Free capacity decides then, or all users would choose the same few. */
 const STEP = 0.05;
 
 /**
- * Validators in the order in which a user sends to them: those that have its rows already, then by reputation, then by free room.
- * @param rows whether rows are to be sent: validators without room for any are left out then
+ * Validators in the order in which a user sends to them: those that have its rows already, then by reputation, then by free capacity.
+ * @param rows whether rows are to be sent: validators without capacity are left out then
  */
 export function rankValidators<T extends Candidate>(candidates: readonly T[], rows: boolean): readonly T[] {
   const step = ({ reputation }: Candidate): number => Math.round(reputation / STEP);
@@ -52,8 +52,8 @@ export function reputationsOf(
       judged.set(peerId, [...(judged.get(peerId) ?? []), { ...one, weight: weights.get(from) ?? 1 }]);
     }
   }
-  return new Map([...judged].map(([peer, judgements]) => [peer, aggregate(judgements).score]));
+  return new Map([...judged].map(([peer, ratings]) => [peer, aggregate(ratings).score]));
 }
 
-/** The reputation of a validator that nobody has judged yet. */
+/** The reputation of a validator that nobody has rated yet. */
 export const neutralReputation = NEUTRAL;

@@ -13,7 +13,7 @@ const LOOK_UP_MS = 5 * second;
 const PATIENCE_MS = 60 * second;
 /** Validators to connect to before the DHT is asked: a single one may know of no others. */
 const ENOUGH_PEERS = 3;
-/** Validators that are asked what they offer, of those found. */
+/** Maximum number of validators to ask for an offer. */
 const MAX_ASKED = 16;
 
 export interface FinderOptions extends Way {
@@ -94,7 +94,7 @@ export class ValidatorFinder {
     }
   }
 
-  /** Connects to a few validators, starting with a random one, so that there is somebody to ask. */
+  /** Connects to a few validators, starting with a random one, to bootstrap DHT queries. */
   async #connect(signal: AbortSignal): Promise<void> {
     const { overlay, now, log } = this.#options;
     const members = validatorsOf(overlay.charter, now());

@@ -1,7 +1,6 @@
 // The user's side of a network: finds validators, trains on the user's own rows, and sends validators compressed models or
 // sealed rows; and the messages that users and validators exchange. A library: `murmur user` and other programs use it.
-// Of ours it imports api, codec, learning and overlay, and how reputation is computed; import it through this file, or as
-// `murmuration/user`.
+// Import it through this file, or as `murmuration/user`.
 
 // Types that the signatures below name, for programs that use the library from outside.
 export type { ModelSpec } from '../api/index.ts';

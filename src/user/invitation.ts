@@ -17,7 +17,7 @@ import { startPeer, type UserPeer } from './peer.ts';
 const VERSION = 'murmuration.dev/invitation/v1';
 
 /**
- * All that a person without rights in the cluster needs to be a user of a model. It contains the user's private key: whoever has
+ * All that a person without permissions in the cluster needs to be a user of a model. It contains the user's private key: anyone who has
  * the invitation is that user, until it expires or the ConfigMap of the user is deleted.
  */
 export interface Invitation {
@@ -52,7 +52,7 @@ const shape = z.object({
 
 /** The text of an invitation, for a file. It is secret. */
 export function invitationText({ identity, charter, until, ...plain }: Invitation): string {
-  const words: z.input<typeof shape> = {
+  const json: z.input<typeof shape> = {
     apiVersion: VERSION,
     kind: 'Invitation',
     ...plain,
@@ -60,7 +60,7 @@ export function invitationText({ identity, charter, until, ...plain }: Invitatio
     identity: Buffer.from(identity).toString('base64'),
     charter: Buffer.from(encodeSignedCharter(charter)).toString('base64'),
   };
-  return `${JSON.stringify(words, null, 2)}\n`;
+  return `${JSON.stringify(json, null, 2)}\n`;
 }
 
 /** @throws UserError `invitation` if the text is not an invitation; the message contains no part of it */

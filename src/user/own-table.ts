@@ -3,7 +3,7 @@ import { DataError, type DataFile, type Dataset, readTable, type TableSchema } f
 import type { CharterModel } from '../membership/index.ts';
 import { UserError } from './errors.ts';
 
-/** The user's file, and what is to be done with it. */
+/** The user's file, and how it is shared. */
 export interface OwnFile {
   readonly data: DataFile;
   /** Name of the file, for messages. */
@@ -24,14 +24,14 @@ export interface OwnRows {
   readonly schema: TableSchema | undefined;
 }
 
-/** What the file says without the schema of the model: rows, or why it has none that mean the same to everybody. */
+/** The file as read without the model's schema: its rows, or why they cannot be encoded without one. */
 export type ByPosition =
   | { readonly rows: OwnRows; readonly problem?: undefined }
   | { readonly problem: DataError | UserError; readonly rows?: undefined };
 
 /**
  * Reads the file without knowing the model's table: columns in their order, and labels from 0 on.
- * Names and categories are a problem then, for their numbers follow from all names in a table, and users have few of them.
+ * Class names and categories cannot be encoded this way: their indexes depend on all values in a table, and a user has only some.
  */
 export async function readByPosition(own: OwnFile, model: CharterModel): Promise<ByPosition> {
   try {
@@ -51,7 +51,7 @@ export async function readByPosition(own: OwnFile, model: CharterModel): Promise
 }
 
 /**
- * The rows as validators encode their own: by the names of columns and classes, if they say what these are.
+ * Encodes the rows as validators do: by column and class names, if there is a schema.
  * @param schema undefined where columns and labels are numbers in their order
  * @throws DataError, UserError with the reason `data`
  */
@@ -99,7 +99,7 @@ function specOf(own: OwnFile, { spec }: CharterModel, usualLabel: string | undef
   return { ...data, format: 'auto', ...(label === undefined ? {} : { label }) };
 }
 
-/** Whether a table means the same to everybody who does not know the model's. */
+/** Whether a table has plain numbers only, so that it needs no schema. */
 function isOfNumbers({ schema }: Dataset): boolean {
   if (schema === undefined || schema.columns.length === 0) return true;
   return (

@@ -4,17 +4,17 @@ import { bytesUpTo, decodeChecked, encodeChecked } from '../codec/index.ts';
 import { tableSchema } from '../data/index.ts';
 import { count, uidText } from '../membership/index.ts';
 
-/** The protocol between users and validators: one question, one answer. */
+/** The protocol between users and validators: one request, one response. */
 export const USER_PROTOCOL = '/murmuration/user/1.0.0';
 
 const mib = 1024 * 1024;
 const kib = 1024;
 
-/** Largest question. It is read into memory before the quota of its sender is checked. */
+/** Maximum size of a request. It is read into memory before the quota of its sender is checked. */
 export const MAX_USER_REQUEST_BYTES = 4 * mib;
-/** Largest sealed box or compressed model within a question. */
+/** Maximum size of a sealed box or compressed model in a request. */
 export const MAX_USER_PAYLOAD_BYTES = MAX_USER_REQUEST_BYTES - 4 * kib;
-/** Largest answer: an offer can have a scaling for each column, and `weights` is a compressed model. */
+/** Maximum size of a response: an offer can have a scaling for each column, and `weights` is a compressed model. */
 export const MAX_USER_REPLY_BYTES = 4 * mib + 4 * kib;
 
 const v = z.literal(1);
@@ -43,7 +43,7 @@ const question = z.discriminatedUnion('k', [
   z.strictObject({ v, k: z.literal('weights'), model: uidText }),
   z.strictObject({ v, k: z.literal('forget'), model: uidText }),
 ]);
-/** A question of a user. */
+/** A request of a user. */
 export type UserQuestion = z.output<typeof question>;
 
 const finite = z.number().refine(Number.isFinite, 'is not a finite number');
@@ -67,7 +67,7 @@ const offer = z.strictObject({
     z.strictObject({ factor: finite }),
     z.strictObject({ factor: z.array(finite).max(1_000_000), offset: z.array(finite).max(1_000_000) }),
   ]),
-  /** Rows that it has room for from this user, and rows of this user that it already has. */
+  /** This user's remaining row quota, and the number of its rows that the validator already holds. */
   rowsFree: count,
   rowsHeld: count,
   /** Rows are deleted after this time at the latest. Seconds. */
@@ -83,11 +83,11 @@ const described = z.strictObject({
 });
 
 const taken = z.strictObject({ v, rows: count, until: count });
-/** The answer to data: the number of rows that are kept, and until when (unix seconds). */
+/** The response to `data`: the number of rows that are kept, and until when (unix seconds). */
 export type DataTaken = z.output<typeof taken>;
 
 const merged = z.strictObject({ v, age: count, accepted: z.boolean(), reason: z.string().max(300).optional() });
-/** The answer to a model: whether it was merged. */
+/** The response to `model`: whether it was merged. */
 export type ModelTaken = z.output<typeof merged>;
 
 const weights = z.strictObject({ v, frame: bytesUpTo(MAX_USER_REPLY_BYTES) });
@@ -103,7 +103,7 @@ const codec = <S extends z.ZodType>(shape: S, limit: typeof asked) => ({
 });
 
 export const userQuestion = codec(question, asked);
-/** Answers, by the question that they belong to. */
+/** Response codecs, by kind of request. */
 export const userAnswer = {
   offer: codec(offer, said),
   schema: codec(described, said),

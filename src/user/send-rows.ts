@@ -25,7 +25,7 @@ export class RowSender {
     return [...this.#kept.keys()];
   }
 
-  /** Sends as many rows as a validator has room for, unless it still has them. */
+  /** Sends rows up to a validator's quota, unless it still has them. */
   async send(
     model: string,
     table: Dataset,

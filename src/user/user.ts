@@ -12,7 +12,7 @@ import { type DataTaken, type ModelTaken, userAnswer } from './protocol.ts';
 import { RowSender } from './send-rows.ts';
 import { OwnModel } from './train-model.ts';
 
-/** What a user gives: rows, sealed; models, trained on them here; or both. */
+/** What a user shares: encrypted rows, models that are trained on them locally, or both. */
 export type Share = 'data' | 'model' | 'both';
 
 /** How a user is set up. */
@@ -24,7 +24,7 @@ export interface UserInit {
   /** Name of the Model. */
   readonly model: string;
   readonly share: Share;
-  /** Most validators that are sent to in a round. */
+  /** Maximum number of validators to send to in a round. */
   readonly to: number;
   /** The user's table as stored, in any format that a Model's data may have. */
   readonly data: DataFile;
@@ -41,7 +41,7 @@ export interface UserInit {
   readonly now?: (() => number) | undefined;
   /** Milliseconds to wait for the first validator that takes users of the model. Default: 60 000. */
   readonly patienceMilliseconds?: number | undefined;
-  /** Ends `open` early, if that waits for a validator. */
+  /** Aborts `open` while it waits for a validator. */
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -62,7 +62,7 @@ export interface Sent {
 export interface Round {
   /** Rows of the user's table. */
   readonly rows: number;
-  /** The user's own model after its update; absent if only data are shared. */
+  /** The local model after its update; absent if only data are shared. */
   readonly own?: { readonly age: number; readonly loss: number };
   readonly sent: readonly Sent[];
   /** Validators that take users of this model, as found in this round. */
@@ -78,7 +78,7 @@ export interface Round {
  */
 export class User {
   readonly #init: UserInit;
-  /** What the file says without the schema of the model, which validators are asked for later. */
+  /** The file as read without the model's schema, which is fetched from validators later. */
   readonly #byPosition: ByPosition;
   readonly #finder: ValidatorFinder;
   readonly #rows: RowSender;
@@ -149,14 +149,14 @@ export class User {
     return forgetAt(this.#init, modelOf(this.#init).uid, signal);
   }
 
-  /** Ends the learner and stops listening. Validators keep what they were sent until its time is over. */
+  /** Ends the learner and stops listening. Validators keep what they were sent until it expires. */
   async close(): Promise<void> {
     this.#finder.close();
     (this.#own ?? this.#byPosition.rows)?.table.close();
     await this.#ownModel.close();
   }
 
-  /** The table as the validators read theirs; the first time they are asked how that is. */
+  /** The table, encoded by the model's schema. The first call fetches the schema. */
   async #read(model: CharterModel, found: readonly FoundValidator[], signal: AbortSignal): Promise<OwnRows> {
     if (this.#own !== undefined) return this.#own;
     const schema = await agreedSchema(this.#init.overlay, model, rankValidators(found, false), signal);
@@ -170,14 +170,14 @@ export class User {
       await this.#read(model, await this.#finder.find(model, [], signal), signal);
     } catch (error) {
       if (!(error instanceof UserError) || error.reason !== 'no-validator') throw error;
-      const message = `${problem.message} How the model's own table is read could not be asked. ${error.message}`;
+      const message = `${problem.message} Could not fetch the model's schema from a validator. ${error.message}`;
       throw problem instanceof DataError
         ? new DataError(problem.reason, message)
         : new UserError(problem.reason, message);
     }
   }
 
-  /** The validators that take rows of this length. @throws UserError if most take others, for then the table is wrong */
+  /** The validators that take rows of this length. @throws UserError if most expect another length, since the table is then wrong */
   #fitting(
     { name }: CharterModel,
     { table: { columns } }: OwnRows,

@@ -23,7 +23,7 @@ export const encodeLearned = (age: number): Uint8Array =>
 
 /** Asks for the newest certificate of a model: `{v, model}` in, `{v, certificate?}` back. */
 export const VERSIONS_PROTOCOL = '/murmuration/versions/1.0.0';
-/** Leaves room for later releases: the largest certificate of this one has 144 KiB. */
+/** Leaves headroom for later releases: the largest certificate of this one has 144 KiB. */
 export const MAX_CERTIFICATE_BYTES = mib;
 const latest = z.object({ v: z.literal(1), model: uidText });
 const latestReply = z.object({ v: z.literal(1), certificate: bytesUpTo(MAX_CERTIFICATE_BYTES).optional() });

@@ -10,7 +10,7 @@ export class Neighbours {
   readonly #heard = new Map<string, { readonly report: Report; readonly models: ModelsInTurn; readonly at: number }>();
   readonly #clock: () => number;
 
-  /** @param clock milliseconds, never going back */
+  /** @param clock monotonic milliseconds */
   constructor(clock: () => number) {
     this.#clock = clock;
   }
@@ -31,12 +31,12 @@ export class Neighbours {
     return heard !== undefined && this.#clock() - heard.at <= STALE_MS ? heard.report : undefined;
   }
 
-  /** What all members reported lately of a model. */
+  /** The recent reports of all members about a model. */
   reportsOf(uid: string): readonly ModelReport[] {
     return [...this.#heard.keys()].flatMap((peer) => this.report(peer)?.models.find((one) => one.uid === uid) ?? []);
   }
 
-  /** Ages of a model, of all members that reported one lately. */
+  /** Ages of a model, from the recent reports of all members. */
   agesOf(uid: string): readonly number[] {
     return this.reportsOf(uid).map(({ age }) => age);
   }

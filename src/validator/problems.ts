@@ -2,7 +2,7 @@ import { REASONS } from '../api/index.ts';
 import { isVolumeFull } from '../disk/index.ts';
 import type { ProblemReport } from '../overlay/index.ts';
 
-/** Longest message, in characters. */
+/** Maximum length of a message, in characters. */
 const MAX_LENGTH = 500;
 
 /** Problems of this validator that its status shows, each under the place where it occurred; a success there clears it. */

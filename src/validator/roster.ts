@@ -5,10 +5,10 @@ import type { Overlay } from '../overlay/index.ts';
 
 /** Compares numbers within names as numbers. */
 const byName = new Intl.Collator('en', { numeric: true });
-/** Sorted validators of each charter, members whose time is over included. A charter never changes and is asked often. */
+/** Sorted validators of each charter, including expired members. Cached, since a charter is immutable and read often. */
 const ordered = new WeakMap<Charter, readonly Member[]>();
 
-/** The validators of a charter in force, in the order of their names with numbers counted as numbers. */
+/** The validators of an active charter, in natural sort order of their names. */
 export function validatorsOf(charter: Charter | undefined, nowSeconds: number): readonly Member[] {
   if (charter === undefined) return [];
   let all = ordered.get(charter);
@@ -25,7 +25,7 @@ export function slotOf(validators: readonly Member[], peerId: string): Partition
   return index === -1 ? { index: 0, of: 1 } : { index, of: validators.length };
 }
 
-/** The validators of the charter in force. */
+/** The validators of the active charter. */
 export class Roster {
   readonly #overlay: Pick<Overlay, 'peerId' | 'charter' | 'peers'>;
   readonly #now: () => number;
@@ -49,10 +49,10 @@ export class Roster {
     return this.#ids;
   };
 
-  /** Whether a peer is one of the others. */
+  /** Whether a peer is another validator. */
   readonly isValidator = (peer: string): boolean => this.others().some(({ peerId }) => peerId === peer);
 
-  /** The connected ones of the others. */
+  /** The other validators that are connected. */
   readonly peers = (): readonly string[] => {
     const known = new Set(this.others().map(({ peerId }) => peerId));
     return this.#overlay.peers().filter((peer) => known.has(peer));

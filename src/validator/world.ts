@@ -7,9 +7,9 @@ import { createLearner, type Learner, type LearnerInit } from '../learning/index
 export interface World {
   /** Unix milliseconds. */
   readonly now: () => number;
-  /** Milliseconds, never going back. */
+  /** Monotonic clock, in milliseconds. */
   readonly monotonic: () => number;
-  /** Resolves after so many milliseconds, rejects when aborted. */
+  /** Resolves after the given time, rejects when aborted. */
   readonly sleep: (milliseconds: number, signal: AbortSignal) => Promise<void>;
   /** 0 <= x < 1. */
   readonly random: () => number;

@@ -48,7 +48,10 @@ const columnNames = z.array(z.string().min(1).max(253)).min(1).max(1000);
 
 /** The format of a table. Fields that are not set are detected from the first lines. */
 const dialect = z.object({
-  separator: z.enum(['comma', 'semicolon', 'tab', 'pipe', 'blanks']).optional().describe('What separates cells.'),
+  separator: z
+    .enum(['comma', 'semicolon', 'tab', 'pipe', 'blanks'])
+    .optional()
+    .describe('The delimiter between cells.'),
   decimal: z.enum(['point', 'comma']).optional().describe('The decimal mark: 3.5 or 3,5.'),
   header: z.enum(['present', 'absent']).optional().describe('Whether the first row has the column names.'),
   dates: z
@@ -144,8 +147,9 @@ export const data = ruled(
       .enum(['iid', 'byLabel', 'own'])
       .default('iid')
       .describe(
-        'Which rows a validator trains on. iid: equal random parts. byLabel: parts with few labels each. ' +
-          "own: the validator's own data; then data.source is used for testing only.",
+        'Which rows a validator trains on. iid: equal random parts. byLabel: parts with few labels each. With both, every ' +
+          'validator reads the whole file. ' +
+          "own: the validator's local data; then data.source is used for validation and testing only.",
       ),
     users: users
       .optional()

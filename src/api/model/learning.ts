@@ -80,7 +80,7 @@ const compression = ruled(
 
 const tokens = ruled(
   z.object({
-    capacity: whole(1, 1000).default(20).describe('Largest number of tokens, which is the largest burst of messages.'),
+    capacity: whole(1, 1000).default(20).describe('Maximum number of tokens, which is the largest burst of messages.'),
     reserve: whole(1, 1000)
       .default(10)
       .describe('With fewer tokens than this, a validator sends only in response to a received model.'),
@@ -146,11 +146,11 @@ export const learning = ruled(
       .enum(['ageWeighted', 'mean', 'limited'])
       .default('ageWeighted')
       .describe(
-        'For strategy: gossip. How a received model is merged with the own one. ageWeighted: weighted by the number of ' +
+        'For strategy: gossip. How a received model is merged with the local model. ageWeighted: weighted by the number of ' +
           'updates in each. mean: unweighted. limited: as ageWeighted, but if the numbers differ by more than mergeLimit, ' +
           'the model with more updates is used as it is.',
       ),
-    mergeLimit: whole(1, 1_000_000_000).optional().describe('For merge: limited. Largest difference, in updates.'),
+    mergeLimit: whole(1, 1_000_000_000).optional().describe('For merge: limited. Maximum difference, in updates.'),
     peers: z
       .enum(['random', 'exponential', 'permutation'])
       .default('random')
@@ -170,7 +170,7 @@ export const learning = ruled(
       .enum(['auto', 'ball', 'none'])
       .default('auto')
       .describe(
-        'Protection against malicious models. ball: a received model that is far from the own one is moved closer before it ' +
+        'Protection against malicious models. ball: norm clipping. A received model that is far from the local model is moved closer before it ' +
           'is merged. auto: ball if data.partition is iid, since honest models differ a lot otherwise. With other partitions, both let a ' +
           'model count less if it is much further away than most (strategies gossip and outer, without compression.partitions). ' +
           'none: the distance does not matter.',
@@ -186,7 +186,7 @@ export const learning = ruled(
       .optional()
       .describe(
         'true: stop training when every validator has reached the target, and resume if one is clearly below it for 30 ' +
-          'seconds. Validators go on serving predictions, voting and holding chunks. Default: false.',
+          'seconds. Validators keep serving predictions, voting and holding chunks. Default: false.',
       ),
   }),
   [

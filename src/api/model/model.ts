@@ -30,7 +30,7 @@ const versions = z.object({
     .describe('A new version is proposed after this many training updates.'),
   keep: whole(1, 100).default(3).describe('Number of certified versions to keep.'),
   quorum: quorum.default('2/3').describe('Share of the stake that must vote for a version to certify it.'),
-  minimumVoters: whole(1, 1000).default(1).describe('Smallest number of validators that can certify a version.'),
+  minimumVoters: whole(1, 1000).default(1).describe('Minimum number of validators needed to certify a version.'),
 });
 
 const shards = z.object({

@@ -24,7 +24,7 @@ export const optimizer = z.object({
   maxVelocity: positiveDecimal('learning.optimizer.maxVelocity', DEFAULT_MAX_VELOCITY)
     .optional()
     .describe(
-      'With momentum: largest norm of the velocity, as decimal text. No step is longer than learningRate times this. ' +
+      'With momentum: maximum norm of the velocity, as decimal text. No step is longer than learningRate times this. ' +
         `Default: "${DEFAULT_MAX_VELOCITY}".`,
     ),
   decaySteps: whole(1, 1_000_000_000)
@@ -46,11 +46,11 @@ export interface StepSize {
   readonly learningRate: number;
   /** Share of the last step that is added to the next one. */
   readonly momentum: number;
-  /** With momentum, a step is at most so many times as long as the learning rate. */
+  /** With momentum, a step is at most this multiple of the learning rate. */
   readonly maxVelocity: number;
 }
 
-/** The numbers of an optimizer, with what is used where the spec has none. */
+/** The hyperparameters of an optimizer, with defaults filled in. */
 export function stepSizeOf({
   learningRate,
   momentum = '0',

@@ -4,13 +4,13 @@ import type { Target } from './learning.ts';
 const ACCURACY_SLACK = 0.01;
 /** A loss is clearly short of the target if it is above it by this share of the target. */
 const LOSS_SLACK = 0.05;
-/** A target that was reached counts as lost when a validator has been clearly short of it for this long. ms */
+/** A target that was reached counts as lost when a validator has been clearly short of it for this long. */
 export const SHORT_FOR_MS = 30_000;
 
 /** A measured value; null or undefined if it was not measured or not reported. */
 type Measured = number | null | undefined;
 
-/** State of a target, which the next judgement needs. */
+/** State of a target, carried from one evaluation to the next. */
 export interface Standing {
   /** The target counts as reached. */
   readonly reached: boolean;

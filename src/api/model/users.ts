@@ -11,10 +11,10 @@ export const users = ruled(
       ),
     maxRows: whole(1, 1_000_000)
       .default(10_000)
-      .describe('Largest number of rows that a validator keeps for all users together.'),
+      .describe('Maximum number of rows that a validator keeps for all users together.'),
     maxRowsPerUser: whole(1, 1_000_000)
       .default(1000)
-      .describe('Largest number of rows that a validator keeps for one user.'),
+      .describe('Maximum number of rows that a validator keeps for one user.'),
   }),
   [
     {

@@ -3,14 +3,14 @@ import { MalformedError } from '../../codec/index.ts';
 import { isFromLaterRelease } from '../votes/messages.ts';
 import { decodeEvidence, type Evidence, SameVersionError } from './evidence.ts';
 
-/** Most messages whose digest is remembered. */
+/** Maximum number of message digests to remember. */
 const MAX_SEEN = 4096;
 
-/** Evidence as peers report it again and again. Each message is verified once, because signatures take much time. */
+/** Deduplicates the evidence that peers report. Each message is verified once, because signature checks are expensive. */
 export class EvidenceInbox {
   readonly #seen = new Set<string>();
 
-  /** Decodes and verifies evidence that was not taken before. What honest validators of other releases may send counts as seen. */
+  /** Decodes and verifies evidence that is new. Messages that honest validators of other releases may send count as seen. */
   take(bytes: Uint8Array): Evidence | 'seen' | 'malformed' {
     const digest = createHash('sha256').update(bytes).digest('base64');
     if (this.#seen.has(digest)) return 'seen';
@@ -25,7 +25,7 @@ export class EvidenceInbox {
     }
   }
 
-  /** Takes everything again, because other things count now. */
+  /** Clears the seen set. Call it when the members change, since ignored evidence may count now. */
   reset(): void {
     this.#seen.clear();
   }

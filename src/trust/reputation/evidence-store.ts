@@ -3,12 +3,12 @@ import { MalformedError } from '../../codec/index.ts';
 import { type Disk, realDisk, replaceFile } from '../../disk/index.ts';
 import { decodeEvidence, type Evidence, encodeEvidence, evidenceId, verifyEvidence } from './evidence.ts';
 
-/** Most double votes that are stored. */
+/** Maximum number of stored double votes. */
 const MAX_KEPT = 1_000;
-/** Most double votes of one key that are stored. One is enough to convict it. */
+/** Maximum number of stored double votes per key. One is enough to convict it. */
 const MAX_OF_KEY = 3;
 
-/** Stores evidence on disk, one file for each double vote. There is always room for a key without evidence. */
+/** Stores evidence on disk, one file for each double vote. The first evidence against a key is always stored. */
 export class EvidenceStore {
   readonly #dir: string;
   readonly #fs: Disk;
@@ -23,7 +23,7 @@ export class EvidenceStore {
     this.#maxKept = maxKept;
   }
 
-  /** Open the store in a folder, which is created if needed. Invalid and incomplete files are ignored. */
+  /** Opens the store in a folder, which is created if needed. Invalid and incomplete files are ignored. */
   static async open(
     dir: string,
     { fs = realDisk, maxKept = MAX_KEPT }: { readonly fs?: Disk; readonly maxKept?: number } = {},
@@ -42,7 +42,7 @@ export class EvidenceStore {
   }
 
   /**
-   * Store evidence; false when there is evidence for this double vote already, or enough against this key. Throws RangeError when it is not valid.
+   * Stores evidence. Returns false if there is evidence for this double vote already, or enough against this key. Throws RangeError when it is not valid.
    */
   async add(evidence: Evidence): Promise<boolean> {
     if (!verifyEvidence(evidence)) throw new RangeError('the two votes do not contradict each other');
@@ -88,7 +88,7 @@ export class EvidenceStore {
     if (ofKey?.size === 0) this.#kept.delete(voter);
   }
 
-  /** Drops evidence against the key with the most of it; of several, the one whose evidence is oldest. */
+  /** Evicts one entry of the key with the most evidence. Ties go to the key with the oldest evidence. */
   async #dropOne(): Promise<void> {
     let most: readonly [voter: string, ofKey: ReadonlyMap<string, Evidence>] | undefined;
     for (const entry of this.#kept) if (entry[1].size > (most?.[1].size ?? 0)) most = entry;

@@ -3,7 +3,7 @@ import { MalformedError } from '../../codec/index.ts';
 import { type SignedVote, storedVoteSchema } from '../votes/vote.ts';
 import { checkedEvidence, type Evidence } from './evidence.ts';
 
-/** Evidence as JSON: all that is needed to verify it, and nothing that would have to be believed. */
+/** Evidence as JSON: everything needed to verify it, and nothing that must be taken on trust. */
 export interface ShownEvidence {
   readonly reason: 'DoubleVote';
   /** Signatures are in hex. */
@@ -23,7 +23,7 @@ export const showEvidence = ({ a, b }: Evidence): ShownEvidence => ({
 
 /**
  * Reads the result of {@link showEvidence}, and verifies it.
- * @throws MalformedError when it is something else, or proves nothing
+ * @throws MalformedError if it is malformed or proves no double vote
  */
 export function readEvidence(json: unknown): Evidence {
   const shown = shownSchema.safeParse(json);

@@ -42,7 +42,7 @@ export const areTwoVersions = (one: string, other: string): boolean =>
   (canonicalVersion(one) ?? one) !== (canonicalVersion(other) ?? other);
 
 /**
- * Whether evidence is against a member of a network, for a vote in that network. Only such evidence counts, because anybody can make keys that vote
+ * Whether evidence is against a member of a network, for a vote in that network. Only such evidence counts, because anybody can generate keys that vote
  * twice.
  */
 export function isAgainstMember({ a }: Evidence, charter: MembersOfNetwork | undefined): boolean {
@@ -69,7 +69,7 @@ export function encodeEvidence(evidence: Evidence): Uint8Array {
   return encode(evidence);
 }
 
-/** Both votes are for one version. Release 0.2.0 took two spellings of one vote for evidence, and passes it on in good faith. */
+/** Both votes are for one version. Release 0.2.0 took two spellings of one vote for evidence, and passes it on unchanged. */
 export class SameVersionError extends MalformedError {
   constructor() {
     super('evidence', 'the two votes do not contradict each other: both are for the same version');

@@ -3,7 +3,7 @@ import { type ReputationBook, WELL_KNOWN } from './reputation-book.ts';
 
 /**
  * How far to move towards a peer's model, 0..1. A peer with a learning reputation below neutral counts less, in proportion. So does a newcomer among
- * well-known neighbours, until some of its models were judged: otherwise a new identity would be better than a bad name. In a young fleet nobody is
+ * well-known neighbours, until some of its models were judged: otherwise a new identity would be better than a bad record. In a new fleet nobody is
  * well known, so all count fully. A peer with evidence against it always counts as a newcomer.
  * @param neighbours validators that this one exchanges models with, the peer included
  */

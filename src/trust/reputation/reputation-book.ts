@@ -5,7 +5,7 @@ import { clamp, convicted, NEUTRAL, type Reputation, scoreOf } from './reputatio
 export type Interaction = 'ok' | 'malformed' | 'timeout' | 'refused' | 'oversize' | 'wrong-bytes';
 
 /**
- * The value of each event (0 bad, 1 good), and how far it moves the part towards that value. Refusals are allowed and timeouts may be the fault of
+ * The value of each event (0 bad, 1 good), and how far it moves the component towards that value. Refusals are allowed and timeouts may be the fault of
  * the network, so both count little. Wrong or malformed bytes are always the fault of the peer: three of them ruin a good reputation.
  */
 const INTERACTIONS: Readonly<Record<Interaction, { readonly value: number; readonly step: number }>> = {
@@ -23,9 +23,9 @@ const MERGE_STEP = 0.05;
 const MERGE_SCALE = 0.5;
 /** Without events, half of the distance to neutral is lost in six hours. */
 const HALF_LIFE_MS = 6 * 60 * 60 * 1000;
-/** A peer is well known after so many judged models. */
+/** A peer is well known after this number of evaluated models. */
 export const WELL_KNOWN = 20;
-/** Most peers with a reputation. Those with the oldest last event are dropped first. */
+/** Maximum number of peers with a reputation. Those with the oldest last event are dropped first. */
 const MAX_PEERS = 10_000;
 
 interface Parts {
@@ -33,7 +33,7 @@ interface Parts {
   learning: number;
   interactions: number;
   at: number;
-  /** Number of its models that were judged, up to {@link WELL_KNOWN}. */
+  /** Number of its models that were evaluated, up to {@link WELL_KNOWN}. */
   judged: number;
 }
 
@@ -49,15 +49,15 @@ const snapshotSchema = z.strictObject({
 });
 
 /**
- * Reputation of all peers with this validator: moving averages of the events that it saw itself. Evidence against a peer is stronger: it does not
- * fade, see {@link ReputationBook.convict}.
+ * This validator's peer scores: moving averages of the events that it observed. Evidence against a peer is stronger: it does not
+ * decay, see {@link ReputationBook.convict}.
  */
 export class ReputationBook {
   readonly #clock: { now(): number };
   readonly #peers = new Map<string, Parts>();
   #convicted: ReadonlySet<string> = new Set();
 
-  /** @param clock milliseconds, never going back */
+  /** @param clock monotonic milliseconds */
   constructor(clock: { now(): number }) {
     this.#clock = clock;
   }
@@ -90,7 +90,7 @@ export class ReputationBook {
     return this.#convicted.has(peer);
   }
 
-  /** How many models of a peer were judged, up to {@link WELL_KNOWN}. */
+  /** How many models of a peer were evaluated, up to {@link WELL_KNOWN}. */
   judged(peer: string): number {
     return this.#peers.get(peer)?.judged ?? 0;
   }
@@ -122,7 +122,7 @@ export class ReputationBook {
   /** Restores the result of {@link ReputationBook.toJSON}. Throws z.ZodError when the JSON is not valid; use an empty book then. */
   static fromJSON(json: unknown, clock: { now(): number }): ReputationBook {
     const book = new ReputationBook(clock);
-    // The file does not say how many models were judged: older releases refuse further fields.
+    // The file does not say how many models were evaluated: older releases refuse further fields.
     for (const [peer, { ageMs, ...parts }] of Object.entries(snapshotSchema.parse(json).peers))
       book.#peers.set(peer, {
         ...parts,

@@ -1,4 +1,4 @@
-/** The three parts of a reputation and the score that combines them. Each is between 0 and 1. */
+/** The three components of a reputation and the score that combines them. Each is between 0 and 1. */
 export interface Reputation {
   readonly score: number;
   /** From storage challenges. */
@@ -9,7 +9,7 @@ export interface Reputation {
   readonly interactions: number;
 }
 
-/** What one validator says about a peer. */
+/** One validator's rating of a peer. */
 export interface Rating extends Omit<Reputation, 'score'> {
   /** Stake of the validator. Default: 1. */
   readonly weight?: number;
@@ -18,12 +18,12 @@ export interface Rating extends Omit<Reputation, 'score'> {
 /** Value of a new peer. Without events, values slowly return to it. */
 export const NEUTRAL = 0.5;
 /**
- * Weights of the score, a weighted geometric mean: storage^0.3 * learning^0.4 * interactions^0.3. With it, a peer that is bad in one part has a
+ * Weights of the score, a weighted geometric mean: storage^0.3 * learning^0.4 * interactions^0.3. With it, a peer that is bad in one component has a
  * bad score, however good it is in the others.
  */
 export const PART_WEIGHTS = { storage: 0.3, learning: 0.4, interactions: 0.3 } as const;
 
-/** The score of a reputation, from its parts. */
+/** The score of a reputation, from its components. */
 export function scoreOf(parts: Omit<Reputation, 'score'>): number {
   const { storage, learning, interactions } = PART_WEIGHTS;
   return clamp(
@@ -38,8 +38,8 @@ export const convicted = (parts: Omit<Reputation, 'score'>): Reputation => {
 };
 
 /**
- * Combines what many validators say about one peer: the median of each part, in which every rating has the weight of its author's stake. So liars
- * move the result past no more honest stake than they have themselves, and where the honest ones agree, not at all.
+ * Combines the ratings of one peer: the stake-weighted median of each component. Dishonest raters can move the result past no more
+ * honest stake than they hold, and not at all if the honest raters agree.
  */
 export function aggregate(ratings: readonly Rating[]): Reputation {
   const part = (name: keyof typeof PART_WEIGHTS): number =>
@@ -53,7 +53,7 @@ export interface WeightedValue {
   readonly weight: number;
 }
 
-/** The value with half of the weight on each side; between two such values, their mean. Without any weight, all count equally. */
+/** Weighted median: the value with half of the weight on each side; between two such values, their mean. Without any weight, all count equally. */
 export function median(values: readonly WeightedValue[]): number {
   const total = values.reduce((sum, { weight }) => sum + weight, 0);
   if (total === 0) return values.length === 0 ? NEUTRAL : median(values.map(({ value }) => ({ value, weight: 1 })));

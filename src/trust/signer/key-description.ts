@@ -35,10 +35,10 @@ const pkcs11Schema = z.strictObject({
 });
 export type Pkcs11Description = z.infer<typeof pkcs11Schema>;
 
-/** What a key file contains, as JSON, if the private key is elsewhere. */
+/** The JSON content of a key file whose private key is in a remote signer. */
 export type KeyDescription = Web3SignerDescription | Pkcs11Description;
 
-/** Reads the description of a key that is elsewhere. Returns undefined for bytes that are not a JSON object. @throws MalformedKeyError */
+/** Parses the description of a remote key. Returns undefined for bytes that are not a JSON object. @throws MalformedKeyError */
 export function parseKeyDescription(bytes: Uint8Array, where: string): KeyDescription | undefined {
   if (bytes.byteLength === 32) return undefined; // a private key: one in 256 begins with the byte of a brace
   const text = Buffer.from(bytes).toString('utf8').trim();

@@ -7,9 +7,9 @@ import type { VoteSigner } from './vote-signer.ts';
 import { web3Signer } from './web3signer.ts';
 
 /**
- * Opens what a key file contains: a private key, or the description of a Web3Signer or PKCS #11 device that has it.
+ * Opens a key file, which holds a private key, or the description of a Web3Signer or PKCS #11 device that has it.
  * @param where named in errors
- * @param source lets the refusal of a PIN last beyond this process
+ * @param source persists PIN refusals across restarts
  * @param load see {@link pkcs11Signer}
  * @throws MalformedKeyError
  */
@@ -26,7 +26,7 @@ export function openVoteSigner(
   return { publicKey: key.publicKey, formats: [1, 2], sign: async (vote) => key.sign(voteDigest(vote)) };
 }
 
-/** The public key of what a key file contains. @throws MalformedKeyError */
+/** The public key of a key file. @throws MalformedKeyError */
 export function stakePublicKey(bytes: Uint8Array, where: string): string {
   return parseKeyDescription(bytes, where)?.publicKey ?? publicKeyOf(parseStakeKey(bytes, where));
 }

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { oneAtATime } from '../../base/index.ts';
 import { errorCode } from '../../disk/index.ts';
 
-/** Kubernetes keeps 4096 bytes of what a container leaves behind. Of more models, those voted on last are named. */
+/** Kubernetes limits a termination message to 4096 bytes, so only the models with the most recent votes are listed. */
 const MAX_MODELS = 50;
 const MAX_BYTES = 4096;
 
@@ -14,7 +14,7 @@ const schema = z.strictObject({
 });
 
 /**
- * What a signer leaves behind when it ends, however it ends: the last height of each model that it has voted on. Kubernetes puts the content of the
+ * The signer's termination message, also after a crash: the last height of each model that it has voted on. Kubernetes puts the content of the
  * file into the status of the pod. The operator needs it to change a voting set whose members have stopped.
  *
  * It names only votes of this process. A signer that has lost its volume does not know the earlier ones, but they were for lower heights.
@@ -29,7 +29,7 @@ export class LastVotes {
     this.#file = file;
   }
 
-  /** To be called for each vote before its signature is given away. @throws the file system's error */
+  /** To be called for each vote before its signature is returned. @throws the file system's error */
   async add(model: string, height: number): Promise<void> {
     await this.#inTurn(async () => {
       const last = Math.max(height, this.#votes.get(model) ?? 0);
@@ -41,7 +41,7 @@ export class LastVotes {
   }
 }
 
-/** Outside of a pod, the file does not exist, or it is not for this program. */
+/** Outside of a pod, the file does not exist, or is not writable. */
 const NOT_OURS: readonly unknown[] = ['ENOENT', 'EACCES', 'EPERM', 'EROFS'];
 
 async function overwrite(path: string, text: string): Promise<void> {
@@ -58,13 +58,13 @@ async function overwrite(path: string, text: string): Promise<void> {
   }
 }
 
-/** Reads what a signer has left behind. @returns the last heights by uid of the model; undefined if it is nothing of that kind */
+/** Parses a signer's termination message. @returns the last heights by uid of the model; undefined for any other text */
 export function readLastVotes(text: string): ReadonlyMap<string, number> | undefined {
   if (text.length > MAX_BYTES) return undefined;
   try {
     const read = schema.safeParse(JSON.parse(text));
     return read.success ? new Map(Object.entries(read.data.votes)) : undefined;
   } catch {
-    return undefined; // a signer of an earlier release, or one that ended while it wrote
+    return undefined; // a signer of an earlier release, or one that was killed during the write
   }
 }

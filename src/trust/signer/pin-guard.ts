@@ -76,7 +76,7 @@ export class PinGuard {
       login();
     } catch (error) {
       await this.stopIfRefused(error);
-      await this.#save(before); // the device did not judge the PIN, and an outage must not stop the signer for good
+      await this.#save(before); // the device did not check the PIN, and an outage must not stop the signer permanently
       throw error;
     }
     await this.#save({ failures: 0 });

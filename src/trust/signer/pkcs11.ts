@@ -22,13 +22,13 @@ export interface Cryptoki {
   C_CloseSession(session: Handle): void;
   C_Login(session: Handle, user: number, pin: string): void;
   C_FindObjectsInit(session: Handle, template: Attribute[]): void;
-  C_FindObjects(session: Handle, most: number): Handle[];
+  C_FindObjects(session: Handle, maxCount: number): Handle[];
   C_FindObjectsFinal(session: Handle): void;
   C_SignInit(session: Handle, mechanism: { readonly mechanism: number }, key: Handle): void;
-  C_SignAsync(session: Handle, data: Uint8Array, room: Uint8Array): Promise<Uint8Array>;
+  C_SignAsync(session: Handle, data: Uint8Array, output: Uint8Array): Promise<Uint8Array>;
 }
 
-/** Numbers of the standard. */
+/** Constants of the PKCS #11 standard. */
 const CK = {
   sessionFlags: 0x4, // CKF_SERIAL_SESSION
   finalTry: 0x20000, // CKF_USER_PIN_FINAL_TRY
@@ -41,7 +41,7 @@ const CK = {
   alreadyInitialized: 0x191, // CKR_CRYPTOKI_ALREADY_INITIALIZED
 } as const;
 
-/** The package with the native add-on. It is not among the dependencies: installing it takes a compiler, and few need it. */
+/** The package with the native add-on. It is not among the dependencies: installing it takes a compiler, and few users need it. */
 const PACKAGE = 'pkcs11js';
 
 async function loadPackage(): Promise<Cryptoki> {
@@ -66,7 +66,7 @@ interface Session {
 /**
  * Signs with a key on a PKCS #11 device, such as a hardware security module. The device is opened for the first vote, and again after an error.
  * @param guard decides whether the PIN may be tried
- * @param load makes the interface to the device. Default: by the package `pkcs11js`
+ * @param load loads the PKCS #11 binding. Default: the package `pkcs11js`
  */
 export function pkcs11Signer(
   { pkcs11, publicKey }: Pkcs11Description,
@@ -109,7 +109,7 @@ export function pkcs11Signer(
         try {
           signature = withLowS(await sign(voteDigest(vote)));
         } catch (cause) {
-          // The next vote starts anew: the device may be back by then.
+          // The next vote reconnects: the device may be back by then.
           cryptoki = undefined;
           try {
             close();
@@ -167,7 +167,7 @@ async function openKey(
   }
 }
 
-/** Calls a function that may fail with this code of PKCS #11. */
+/** Calls a function and ignores this PKCS #11 error code. */
 function unless(code: number, call: () => void): void {
   try {
     call();

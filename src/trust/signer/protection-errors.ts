@@ -27,7 +27,7 @@ function refusalOf({ model, age, version }: Intent, signed: SignedAge): string {
   return `${at}: it has signed a vote for the later age ${signed.age}`;
 }
 
-/** The vote is too far from the last ones, or for one new model too many. Nothing was signed; the same vote may be possible later. */
+/** The vote is too far from the last ones, or exceeds the limit on new models. Nothing was signed; the same vote may be possible later. */
 export class TooFarError extends Error {
   override readonly name = 'TooFarError';
   readonly code = 'TooFar';

@@ -5,7 +5,7 @@ import { readState } from './protection-state.ts';
 import { keyDigest } from './stake-key.ts';
 
 /**
- * Folder of a key's protection store. The first key of a volume has the folder itself, as in release 0.1.0, and every later one a subfolder. So
+ * Folder of a key's protection store. The first key of a volume uses the folder itself, as in release 0.1.0, and every later one a subfolder. So
  * the history of each key stays when a validator changes its key, and after a rollback 0.1.0 either finds the history of the key or signs nothing.
  */
 export async function protectionFolder(

@@ -4,7 +4,7 @@ import { publicKeySchema, storedVersionSchema, versionFields } from '../shapes.t
 import type { Intent } from './protection-errors.ts';
 import { type SignedAges, union } from './signed-ages.ts';
 
-/** Content of a state file. Release 0.1.0 reads it too and refuses further fields, so new facts are in the text of `owner`. */
+/** Content of a state file. Release 0.1.0 reads it too and refuses further fields, so new data goes into the text of `owner`. */
 const stateSchema = z.strictObject({
   v: z.literal(1),
   /** Who wrote it, see {@link Stamp}. */
@@ -39,7 +39,7 @@ function checksum(line: string): string {
 
 /** When a state was written, and by whom. */
 export interface Stamp {
-  /** Identifies a record without gaps: it is kept when a signer continues the record of one that was stopped properly. */
+  /** Identifies a record without gaps: it is kept when a signer continues the record of one that was shut down cleanly. */
   readonly record: string;
   /** Unix milliseconds. */
   readonly at: number;
@@ -57,13 +57,13 @@ export function readStamp(owner: string): Stamp | undefined {
   return record === undefined ? undefined : { record, at: Number(at), stopped: state === 'stopped' };
 }
 
-/** A signer that starts later than this after the last one has stopped does not continue its record. ms */
+/** A signer that starts later than this after the last one has stopped does not continue its record. */
 const MAX_STOP = 10 * 60_000;
-/** Clocks of two machines may differ by this. ms */
+/** Tolerated clock skew between two nodes. */
 const CLOCK_DIFFERENCE = 60_000;
 
 /**
- * Whether a record can be continued: it ends with a proper stop a short time ago. A volume that was restored from a snapshot ends with a running
+ * Whether a record can be continued: it ends with a recent clean shutdown. A volume that was restored from a snapshot ends with a running
  * signer, or with a stop that was long ago, so later votes may be missing in it.
  */
 export const canContinue = (last: Stamp | undefined, now: number): last is Stamp =>

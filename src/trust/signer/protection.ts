@@ -28,7 +28,7 @@ export type ProtectionDisk = Pick<Disk, 'mkdir' | 'open' | 'readdir' | 'readFile
 /** Number of state files that are kept. */
 const KEPT = 8;
 
-/** For how many new models a key can vote within an hour, and in all. A compromised validator could invent models to fill the store. */
+/** Maximum number of new models per hour, and of models in total. A compromised validator could invent models to fill the store. */
 const NEW_MODELS_IN_AN_HOUR = 300;
 const MAX_MODELS = 10_000;
 const HOUR = 3_600_000;
@@ -51,8 +51,8 @@ export interface ProtectionOptions {
  *   never signed, because it was not synced, so the state before it is used.
  * - When a complete file has a wrong checksum, it was damaged later. Then nothing is signed ({@link ProtectionCorruptError}).
  * - Two stores on one folder cannot both sign. Opening a store writes a state with a new owner. A store that finds a newer state of another owner
- *   stops for good with {@link ProtectionTakenError}. If two write the same number, O_EXCL makes one of them fail.
- * - One vote, at whatever age, makes no other age useless ({@link withVote}).
+ *   stops permanently with {@link ProtectionTakenError}. If two write the same number, O_EXCL makes one of them fail.
+ * - A single vote far ahead does not block the ages below it ({@link withVote}).
  * - A store that may lack votes, because its folder is new or was restored from a snapshot, has a new {@link ProtectionStore.record}. The caller
  *   then finds out for which ages the key may have voted, and passes them as `unsureUpTo`.
  *
@@ -82,7 +82,7 @@ export class ProtectionStore {
   }
 
   /**
-   * Open the store of a key in a folder, which is created if needed. Earlier processes that use it stop signing.
+   * Opens the store of a key in a folder, which is created if needed. Earlier processes that use it stop signing.
    * @throws ProtectionCorruptError when the state is damaged or belongs to another key
    */
   static async open(dir: string, publicKey: string, options: ProtectionOptions = {}): Promise<ProtectionStore> {
@@ -104,7 +104,7 @@ export class ProtectionStore {
     return store;
   }
 
-  /** What is recorded for a key, without opening the store: its signer can go on. @throws ProtectionCorruptError */
+  /** What is recorded for a key, without opening the store: its signer keeps running. @throws ProtectionCorruptError */
   static async read(dir: string, publicKey: string, options: ProtectionOptions = {}): Promise<readonly Intent[]> {
     const store = new ProtectionStore(dir, publicKey, options);
     await store.#load();
@@ -112,7 +112,7 @@ export class ProtectionStore {
   }
 
   /**
-   * Record a vote on disk, then call `sign`. A recorded vote can be signed again.
+   * Records a vote on disk, then calls `sign`. A recorded vote can be signed again.
    * @param unsureUpTo the key may have voted up to this age with another store, or with a later state of this one that was lost
    * @throws DoubleVoteError, TooFarError, ProtectionTakenError, or the disk's error; in each case nothing was signed
    */
@@ -129,14 +129,14 @@ export class ProtectionStore {
   }
 
   /**
-   * Identifies a record without gaps. It is the same as at the last start if the signer was stopped properly a short time ago. Otherwise it is new:
+   * Identifies a record without gaps. It is the same as at the last start if the signer shut down cleanly a short time ago. Otherwise it is new:
    * the key may have signed votes that are not in this store.
    */
   get record(): string {
     return this.#record;
   }
 
-  /** Whether the votes were recorded by release 0.1.0, which did not mark a proper stop. */
+  /** Whether the votes were recorded by release 0.1.0, which did not mark a clean shutdown. */
   get unmarked(): boolean {
     return this.#unmarked;
   }
@@ -152,7 +152,7 @@ export class ProtectionStore {
     return entriesOf(this.#signed);
   }
 
-  /** Add votes that the key has signed with another store. @throws ProtectionTakenError or the disk's error */
+  /** Imports votes that the key has signed with another store. @throws ProtectionTakenError or the disk's error */
   async learn(history: readonly Intent[]): Promise<void> {
     await this.#inTurn(async () => {
       if (this.#taken) throw new ProtectionTakenError(this.#dir);
@@ -164,7 +164,7 @@ export class ProtectionStore {
     });
   }
 
-  /** Record that nothing more is signed, so that the next signer can continue this record. Does nothing if another signer uses the folder. */
+  /** Records that nothing more is signed, so that the next signer can continue this record. Does nothing if another signer uses the folder. */
   async stop(): Promise<void> {
     await this.#inTurn(async () => {
       if (this.#taken) return;
@@ -225,7 +225,7 @@ export class ProtectionStore {
     this.#openedAt = Math.min(last?.at ?? now, now);
   }
 
-  /** Write and sync the next state, and check that no other signer wrote one. */
+  /** Writes and syncs the next state, and checks that no other signer wrote one. */
   async #append(signed: ReadonlyMap<string, SignedAges>, stopped = false): Promise<void> {
     const mine = ++this.#seq;
     const path = this.#path(mine);
@@ -242,7 +242,7 @@ export class ProtectionStore {
     if ((await this.#sequenceNumbers()).at(-1) !== mine) throw this.#lost();
   }
 
-  /** Remove old states. */
+  /** Removes old states. */
   async #sweep(): Promise<void> {
     for (const old of (await this.#sequenceNumbers()).slice(0, -KEPT))
       await this.#fs.unlink(this.#path(old)).catch(() => undefined); // tried again next time
@@ -258,7 +258,7 @@ export class ProtectionStore {
   }
 
   /**
-   * Read all states on disk and combine their votes. Returns the newest file number, whether there was any new vote, and the owner in the newest
+   * Reads all states on disk and merges their votes. Returns the newest file number, whether there was any new vote, and the owner in the newest
    * complete state.
    */
   async #load(): Promise<{ readonly newest: number; readonly taught: boolean; readonly owner: string | undefined }> {

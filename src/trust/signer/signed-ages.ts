@@ -6,21 +6,21 @@ export interface SignedAge {
 }
 
 /**
- * What a key has signed for one model, in ascending order. Everything up to the first entry is closed: no other vote is signed there. Above it
- * only the entries are. Usually there is one entry, the last vote.
+ * What a key has signed for one model, in ascending order. The first entry is the low watermark: all ages up to it are closed to other
+ * votes. Above it, only the listed ages are closed. Usually there is one entry, the last vote.
  */
 export type SignedAges = readonly SignedAge[];
 
 /** Stands for a vote where only its age is known, or 0 for none. It is the CID of the DAG-CBOR value null, which is never a manifest. */
 export const UNKNOWN_VERSION = 'bafyreifqwkmiw256ojf2zws6tzjeonw6bpd5vza4i22ccpcq4hjv2ts7cm';
 
-/** Most entries for one model. */
+/** Maximum number of entries per model. */
 const MAX_SIGNED_AGES = 8;
-/** Updates in a second that are usual at most: a vote that is this near to the last one closes all ages between them. */
+/** Upper bound of the usual update rate. A vote that a fleet at this rate could have reached closes all ages below it. */
 const USUAL_PACE = 100;
-/** Updates in a second that no fleet exceeds. */
+/** An update rate that no fleet exceeds. */
 const FASTEST_PACE = 10_000;
-/** The first vote for a model closes the ages below it if it is at most for this one. */
+/** The first vote for a model closes the ages below it only if its age is at most this. */
 const FIRST_AGE = 10_000;
 
 /** The entry that contradicts a vote: one for the same age and another version, or a later one that has closed the age. */
@@ -43,8 +43,8 @@ export function withVote(signed: SignedAges, vote: SignedAge, seconds: number): 
   const from = all[0]?.age ?? 0;
   const usual = closedUpTo(all, from === 0 ? FIRST_AGE : from + seconds * USUAL_PACE);
   if (usual.length <= MAX_SIGNED_AGES) return usual;
-  const most = closedUpTo(all, from === 0 ? (all[1]?.age ?? 0) : from + seconds * FASTEST_PACE);
-  return most.length <= MAX_SIGNED_AGES ? most : undefined;
+  const fastest = closedUpTo(all, from === 0 ? (all[1]?.age ?? 0) : from + seconds * FASTEST_PACE);
+  return fastest.length <= MAX_SIGNED_AGES ? fastest : undefined;
 }
 
 /** Everything that is closed or signed in one of the two. */
@@ -59,7 +59,7 @@ export const sameAges = (one: SignedAges, other: SignedAges): boolean =>
 
 const byAge = (a: SignedAge, b: SignedAge): number => a.age - b.age;
 
-/** Without the entries below the last one up to `age`. */
+/** Raises the low watermark to the last entry at or below `age`. */
 function closedUpTo(all: SignedAges, age: number): SignedAges {
   return all.slice(
     Math.max(

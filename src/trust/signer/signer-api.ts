@@ -17,11 +17,11 @@ export const voteBodySchema = z
 export const identityReplySchema = z.object({
   publicKey: publicKeySchema,
   /**
-   * Identifies a record of votes without gaps. It is new when the signer cannot vouch that it knows all votes of the key: at the first start, after
+   * Identifies a record of votes without gaps. It is new when the signer cannot be sure that it knows all votes of the key: at the first start, after
    * a crash, and with a volume that was lost or restored from a snapshot. Absent: release 0.1.0.
    */
   record: z.string().max(64).optional(),
-  /** The record was written by release 0.1.0, which leaves no trace of a proper stop. */
+  /** The record was written by release 0.1.0, which does not mark a clean shutdown. */
   unmarked: z.boolean().optional(),
 });
 export type SignerIdentity = z.infer<typeof identityReplySchema>;
@@ -38,7 +38,7 @@ export const voteReplySchema = z.object({ signature: z.string().regex(/^[0-9a-f]
 
 /**
  * Why the signer did not sign:
- * - `DoubleVote` (409): the key has signed, or may have signed, a contradicting vote. Trying again does not help.
+ * - `DoubleVote` (409): the key has signed, or may have signed, a contradicting vote. Retrying does not help.
  * - `TooFar` (409): the vote is too far ahead of the recorded ones. It may be possible later.
  * - `OtherKey` (409): the signer has another key than the one that should sign.
  * - `NotReady` (503): the key cannot be used yet.
@@ -60,7 +60,7 @@ const refusalReasons = [
 export type SignerRefusal = (typeof refusalReasons)[number];
 export const refusalSchema = z.object({ reason: z.enum(refusalReasons), message: z.string() });
 
-/** Largest body of a request, in bytes. */
+/** Maximum size of a request body, in bytes. */
 export const MAX_BODY_BYTES = 4 * 1024;
-/** Largest reply, in bytes: the history of many models. */
+/** Maximum size of a reply, in bytes: the history of many models. */
 export const MAX_REPLY_BYTES = 32 * 1024 * 1024;

@@ -13,7 +13,7 @@ import {
   voteReplySchema,
 } from './signer-api.ts';
 
-/** The signer refused to sign; `code` says why. Try again later, except after `DoubleVote`. */
+/** The signer refused to sign; `code` says why. Retry later, except after `DoubleVote`. */
 export class SignerRefusedError extends Error {
   override readonly name = 'SignerRefusedError';
   readonly code: SignerRefusal;
@@ -75,7 +75,7 @@ export class SignerClient {
   }
 
   /**
-   * Request the signature of a vote, and verify it.
+   * Requests the signature of a vote and verifies it.
    * @param unsureUpTo the key may have voted for the model up to this age without the signer knowing it
    * @throws SignerRefusedError, SignerUnavailableError
    */

@@ -23,7 +23,7 @@ export interface SignerServerOptions {
   /** The key, or the reason why it cannot be used yet. */
   readonly signing: () => Signing | { readonly waiting: string };
   readonly log: FastifyBaseLogger;
-  /** Told of each vote before its signature is sent. If it fails, the signature is not sent. */
+  /** Called with each vote before its signature is sent. If it fails, the signature is not sent. */
   readonly onVote?: (vote: Vote) => Promise<void>;
 }
 

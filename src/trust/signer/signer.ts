@@ -21,7 +21,7 @@ export interface SignerOptions {
   readonly socket: string;
   /** Folder of the slashing protection. It must be on a persistent volume. */
   readonly protectionDir: string;
-  /** File for what the signer leaves behind, see {@link LastVotes}. */
+  /** File for the termination message, see {@link LastVotes}. */
   readonly lastVotesFile?: string;
   /** The only public key to sign with: the one that is reserved for this signer. Default: any. */
   readonly only?: string | undefined;
@@ -33,7 +33,7 @@ export interface SignerOptions {
   readonly retryMs?: number;
   /** How often the key file is read again, in case it has another key now. Default 10 s. */
   readonly recheckMs?: number;
-  /** Makes the interface to a PKCS #11 device. Default: by the package `pkcs11js`. */
+  /** Loads the PKCS #11 binding. Default: the package `pkcs11js`. */
   readonly loadCryptoki?: () => Promise<Cryptoki>;
 }
 
@@ -42,7 +42,7 @@ export interface Signer {
   readonly ready: Promise<string>;
   /** Resolves when the signer has stopped. */
   readonly closed: Promise<void>;
-  /** Finish running requests, stop, and remove the socket. */
+  /** Finishes running requests, stops, and removes the socket. */
   close(): Promise<void>;
 }
 
@@ -69,7 +69,7 @@ class OtherKeyError extends Error {
 }
 
 /**
- * Run a signer. It listens at once, and signs as soon as the key file has a valid key. While the file is missing or malformed, the log and /healthz
+ * Runs a signer. It listens at once, and signs as soon as the key file has a valid key. While the file is missing or malformed, the log and /healthz
  * say so, and it is read again regularly. When the file gets another key, the signer changes to that key and its own history.
  * @throws SocketInUseError, or the file system's error when the socket cannot be created
  */

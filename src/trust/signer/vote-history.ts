@@ -26,7 +26,7 @@ const historySchema = z.strictObject({
     .max(1000),
 });
 
-/** What stake keys have signed, as a JSON file. The format is described in docs/protocols.md. */
+/** The slashing protection interchange file: what stake keys have signed. The format is described in docs/protocols.md. */
 export type VoteHistory = z.infer<typeof historySchema>;
 
 /** The text is not a vote history. */
@@ -53,7 +53,7 @@ export function parseHistory(text: string, where: string): VoteHistory {
   );
 }
 
-/** The history of all keys in a protection folder. A signer can go on using it. @throws ProtectionCorruptError */
+/** The history of all keys in a protection folder. A running signer is not affected. @throws ProtectionCorruptError */
 export async function exportHistory(protectionDir: string): Promise<VoteHistory> {
   const keys = [];
   for (const { dir, publicKey } of await protectionFolders(protectionDir))
@@ -61,7 +61,7 @@ export async function exportHistory(protectionDir: string): Promise<VoteHistory>
   return { format: 'murmuration-vote-history', v: 1, keys };
 }
 
-/** Adds a history to that in a protection folder. A signer that uses the folder stops signing. @throws ProtectionCorruptError */
+/** Merges a history into a protection folder. A signer that uses the folder stops signing. @throws ProtectionCorruptError */
 export async function importHistory(protectionDir: string, { keys }: VoteHistory): Promise<void> {
   for (const { publicKey, votes } of keys) {
     const store = await ProtectionStore.open(await protectionFolder(protectionDir, publicKey), publicKey);

@@ -1,6 +1,6 @@
 import type { Vote } from '../votes/vote.ts';
 
-/** Signs votes with a stake key, wherever the key is. It does not protect against double votes: the signer records each vote before. */
+/** Signs votes with a stake key, wherever the key is. It has no slashing protection: the caller records each vote first. */
 export interface VoteSigner {
   /** Compressed secp256k1 public key, hex. */
   readonly publicKey: string;
@@ -11,7 +11,7 @@ export interface VoteSigner {
   close?(): Promise<void>;
 }
 
-/** A key that is elsewhere did not sign. The vote is recorded and can be signed later. */
+/** A remote signer did not sign. The vote is recorded and can be signed later. */
 export class RemoteSignerError extends Error {
   override readonly name = 'RemoteSignerError';
   readonly code = 'KeyUnavailable';

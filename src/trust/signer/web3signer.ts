@@ -7,7 +7,7 @@ import { uncompressedKey } from './stake-key.ts';
 import type { VoteSigner } from './vote-signer.ts';
 import { RemoteSignerError } from './vote-signer.ts';
 
-/** Bytes of an answer that are read, and characters of it that an error shows. */
+/** Maximum number of response bytes to read, and of characters to quote in an error. */
 const MAX_BYTES = 4096;
 const MAX_SHOWN = 160;
 

@@ -12,7 +12,7 @@ import {
 import { type SignedVote, type Vote, verifyVote } from './vote.ts';
 import type { VotingSet } from './voting-set.ts';
 
-/** Most signatures in a certificate of version 1, so that it fits into a gossip message. Those with the most weight are used. */
+/** Maximum number of signatures in a certificate of version 1, so that it fits into a gossip message. Those with the most weight are used. */
 export const MAX_SIGNATURES = 96;
 /** A certificate of version 2 has 64 bytes and a few for each of up to 2000 voters. */
 export const MAX_CERTIFICATE_BYTES = 144 * 1024;
@@ -50,7 +50,7 @@ export interface VerifyOptions {
   readonly verify?: (signed: SignedVote) => boolean;
 }
 
-/** Makes a certificate of version 1 from votes for one version, if they reach the quorum. Repeated votes, and those of strangers or with wrong signatures, do not count. */
+/** Makes a certificate of version 1 from votes for one version, if they reach the quorum. Repeated votes, and those of non-members or with invalid signatures, do not count. */
 export function certify(
   votes: readonly SignedVote[],
   members: readonly VotingMember[],

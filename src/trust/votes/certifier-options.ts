@@ -26,7 +26,7 @@ export type VotingRule =
   | { readonly kind: 'members' | 'closed' }
   | { readonly kind: 'set'; readonly digest: string; readonly set: VotingSet | undefined };
 
-/** Result of scoring a proposal. `later`: its chunks could not be fetched yet, try again. */
+/** Result of scoring a proposal. `later`: its chunks could not be fetched yet, retry. */
 export type Verdict = 'accept' | 'reject' | 'later';
 
 export interface CertifierOptions {
@@ -46,20 +46,20 @@ export interface CertifierOptions {
   readonly publish: (bytes: Uint8Array) => Promise<void>;
   /** Builds a version from the current weights and stores its blocks. Returns its CID, or `undefined` when there is nothing to propose. */
   readonly propose: (model: string, height: number) => Promise<string | undefined>;
-  /** Fetches the proposed version and scores it on the probe. */
+  /** Fetches the proposed version and scores it on the validation set. */
   readonly score: (proposal: Proposal) => Promise<Verdict>;
-  /** Milliseconds, never going back. */
+  /** Monotonic clock, in milliseconds. */
   readonly clock: { now(): number };
   /** Called once for each certified height of a model, in ascending order. */
   readonly onCertified: (certificate: Certificate) => void;
-  /** Gets the newest certificate of a model from a peer. Used for those that are too large for gossip. */
+  /** Fetches the newest certificate of a model from a peer. Used for those that are too large for gossip. */
   readonly fetch?: (peer: string, model: string) => Promise<Certificate | undefined>;
   readonly onEvidence?: (evidence: Evidence) => void;
   /** A valid vote of our stake key came from others, alone or in a certificate, and this certifier did not request it. */
   readonly onOwnVote?: (vote: Pick<Vote, 'model' | 'age' | 'version'>) => void;
   /** A peer answered a request with a certificate that has wrong signatures. */
   readonly onForged?: (peer: string) => void;
-  /** A task failed. It is tried again at the next tick. */
+  /** A task failed. It is retried at the next tick. */
   readonly onFailure?: (what: string, error: unknown) => void;
   /** How long a proposer's turn lasts before the next in order may propose. Default 10 s. */
   readonly slotMs?: number;

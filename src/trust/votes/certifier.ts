@@ -27,18 +27,18 @@ import type { VotingSet } from './voting-set.ts';
 
 /**
  * Certifies versions on one validator: proposes them, scores proposals of others, votes, and collects votes until they make a certificate.
- * Messages come in by `handle`, time by `tick`, and the age of our own model by `advance`.
+ * Messages come in by `handle`, time by `tick`, and the age of the local model by `advance`.
  *
  * Rules
- * - A height is a multiple of `everyAge`. It opens when our model reaches this age or a peer proposes a version for it.
+ * - A height is a multiple of `everyAge`. It opens when the local model reaches this age or a peer proposes a version for it.
  * - Peers take turns of `slotMs` to propose, in the order of a rendezvous hash. An early proposal waits for the turn of its proposer.
  * - A validator votes once for each height, for the first proposal that it accepts. It never votes for a height below one that it has voted for,
- *   nor for one that is more than one above its own age. Otherwise a liar could propose a far height and block all those below.
+ *   nor for one that is more than one above its own age. Otherwise an attacker could propose a far height and block all those below.
  * - A height that is not certified in time is skipped. Certified ages only grow.
  * - Certificates of peers are accepted when they are valid.
  * - The charter says whose votes count for a height, before it opens: see `VotingRule`.
  *
- * Two certificates for one height are impossible because the signer signs one vote for each height, a quorum is more than half of the weight, and no
+ * Two certificates for one height are impossible because slashing protection allows one vote per height, a quorum is more than half of the weight, and no
  * height is counted with two voting sets.
  */
 export class Certifier {
@@ -88,7 +88,7 @@ export class Certifier {
     return this.#models.get(model)?.askedAge ?? 0;
   }
 
-  /** Our own model has reached this age. */
+  /** The local model has reached this age. */
   advance(model: string, age: number): void {
     if (this.#stopped || this.#options.rules(model) === undefined) return;
     const state = this.#state(model);
@@ -226,13 +226,13 @@ export class Certifier {
     return 'taken';
   }
 
-  /** Count a vote, and make the certificate when there are enough. */
+  /** Counts a vote, and builds the certificate once there is a quorum. */
   #count(state: ModelState, rules: ModelRules, signed: SignedVote): MessageOutcome {
     const { age, version } = signed.vote;
     const rule = this.#rule(state.model, age);
     const members = this.#options.members();
     const weight = weightOf(signed.vote, rule, members);
-    if (weight === 'stranger') return 'ignored';
+    if (weight === 'non-member') return 'ignored';
     const outcome = state.tally.add(signed, weight);
     if (outcome.kind === 'bad-signature') return 'forged';
     if (outcome.kind === 'double-vote') this.#options.onEvidence?.(outcome.evidence);
@@ -302,11 +302,15 @@ export class Certifier {
   }
 }
 
-/** The weight with which a vote counts. Undefined: only as a possible half of a double vote. `stranger`: the key is not known. */
-function weightOf(vote: Vote, rule: VotingRule, members: readonly CertifyingMember[]): number | undefined | 'stranger' {
+/** The weight with which a vote counts. Undefined: it is kept only to detect double votes. `non-member`: the key is not known. */
+function weightOf(
+  vote: Vote,
+  rule: VotingRule,
+  members: readonly CertifyingMember[],
+): number | undefined | 'non-member' {
   if (rule.kind === 'set' && rule.set?.places.has(vote.voter) === true)
     return vote.v === 2 && vote.set === rule.digest ? weightIn(rule.set, vote.voter) : undefined;
   const member = members.find(({ stakeKey }) => stakeKey === vote.voter);
-  if (member === undefined) return 'stranger';
+  if (member === undefined) return 'non-member';
   return rule.kind === 'members' && vote.v === 1 ? member.weight : undefined;
 }

@@ -7,7 +7,7 @@ import { Tally } from './tally.ts';
 import type { SignedVote } from './vote.ts';
 import type { VotingSet } from './voting-set.ts';
 
-/** Messages for heights further away than this from our own are ignored. */
+/** Messages for heights further than this from the local age are ignored. */
 const HEIGHTS_BACK = 8;
 const HEIGHTS_AHEAD = 32;
 
@@ -36,7 +36,7 @@ export interface ModelState {
   readonly model: string;
   readonly tally: Tally;
   readonly heights: Map<number, Height>;
-  /** Age of our own model. */
+  /** Age of the local model. */
   age: number;
   latest: Certificate | undefined;
   /** A certificate that refers to a newer charter than ours. */
@@ -151,7 +151,7 @@ export function dueHeight(state: ModelState, { everyAge }: ModelRules): number |
 }
 
 /**
- * Whether to give up a height: every member had a turn, or our model has reached the next height and four had one. Two are enough once we have
+ * Whether to give up a height: every member had a turn, or the local model has reached the next height and four had one. Two are enough once we have
  * voted, or must not vote, because then others may be waiting for the next height, too. Later votes of others still count.
  */
 export function hasFailed(state: ModelState, height: Height, at: Situation): boolean {

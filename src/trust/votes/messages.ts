@@ -8,7 +8,7 @@ import { type SignedVote, signedVoteV1Schema, signedVoteV2Schema } from './vote.
 /** The gossip topic of proposals, votes and certificates. */
 export const VOTES_TOPIC = 'votes';
 export const MAX_VOTES_MESSAGE_BYTES = 16 * 1024;
-/** Most signatures, of 66 bytes each, of a certificate of version 2 in a message. The rest of it has less than 1 KiB. */
+/** Maximum number of signatures (66 bytes each) of a version 2 certificate in a message. The other fields take less than 1 KiB. */
 const MAX_SENT_SIGNATURES = 224;
 /** The newest format of messages that this release knows. */
 const NEWEST = 2;
@@ -77,7 +77,7 @@ export function decodeVotesMessage(bytes: Uint8Array): VotesMessage {
 
 const laterSchema = z.looseObject({ v: z.int().min(NEWEST + 1) });
 
-/** Whether bytes that cannot be decoded are a message in a format of a later release. Its sender is not to blame for that. */
+/** Whether bytes that cannot be decoded are a message in a format of a later release. Its sender is not penalised. */
 export function isFromLaterRelease(bytes: Uint8Array): boolean {
   try {
     decodeChecked(bytes, laterSchema, { what: 'a votes message', maxBytes: MAX_VOTES_MESSAGE_BYTES });

@@ -3,7 +3,7 @@ import type { CertifierOptions, MessageOutcome } from './certifier-options.ts';
 import type { ModelState } from './heights.ts';
 import type { VotesMessage } from './messages.ts';
 
-/** Most peers that are remembered because they have a newer certificate. */
+/** Maximum number of peers to remember as having a newer certificate. */
 const MAX_AHEAD = 8;
 
 type CertifiedMessage = Extract<VotesMessage, { readonly kind: 'certified' }>;

@@ -13,20 +13,20 @@ import { type Proposal, type VotesMessage, voteMessage } from './messages.ts';
 import type { SignedVote, Vote } from './vote.ts';
 import type { VotingSet } from './voting-set.ts';
 
-/** What the work on open heights needs from its certifier. */
+/** What {@link OpenHeights} needs from its certifier. */
 export interface OpenHeightsLinks {
   /** How long a proposer's turn lasts before the next in order may propose. */
   readonly slotMs: number;
   readonly isStopped: () => boolean;
   readonly rule: (model: string, height: number) => VotingRule;
   readonly send: (message: VotesMessage) => void;
-  /** Runs a task in the background. A failure is reported, and the task is tried again at the next tick. */
+  /** Runs a task in the background. A failure is reported, and the task is retried at the next tick. */
   readonly task: (what: string, run: () => Promise<void>) => void;
   /** This validator has voted. */
   readonly onVoted: (state: ModelState, rules: ModelRules, signed: SignedVote) => void;
 }
 
-/** The own part of certifying: opens heights, proposes versions for them, scores the proposals of others, and votes. */
+/** This validator's duties: opens heights, proposes versions for them, scores the proposals of others, and votes. */
 export class OpenHeights {
   readonly #options: CertifierOptions;
   readonly #links: OpenHeightsLinks;
@@ -36,7 +36,7 @@ export class OpenHeights {
     this.#links = links;
   }
 
-  /** Open the height of our age, and do the next step for each open height. */
+  /** Opens the height of the local age, and runs the next step for each open height. */
   work(state: ModelState): void {
     const rules = this.#options.rules(state.model);
     const members = this.#options.members();

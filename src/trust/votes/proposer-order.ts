@@ -11,7 +11,7 @@ export function proposerOrder(model: string, height: number, peers: readonly str
     .map(({ peer }) => peer);
 }
 
-/** A peer whose turns are as frequent as its weight is great. */
+/** A proposer, chosen in proportion to its weight. */
 export interface WeighedPeer {
   readonly peerId: string;
   /** Above 0. */
@@ -19,7 +19,7 @@ export interface WeighedPeer {
 }
 
 /**
- * The same, but each peer is the first as often as its share of the weight: the hash is turned into an exponentially distributed waiting time,
+ * Weighted proposer order. Each peer comes first in proportion to its weight: the hash is turned into an exponentially distributed waiting time,
  * which is divided by the weight.
  */
 export function proposerOrderByWeight(model: string, height: number, peers: readonly WeighedPeer[]): readonly string[] {

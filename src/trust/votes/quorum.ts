@@ -61,7 +61,7 @@ export function isEnough({ weight, voters }: VoteSum, total: bigint, { quorum, m
   return weight >= quorumWeight(total, quorum) && total > 0n && voters >= Math.max(1, minimumVoters);
 }
 
-/** The least weight that reaches a quorum. @param total weight of all that can vote */
+/** The minimum weight that reaches a quorum. @param total weight of all that can vote */
 export function quorumWeight(total: bigint, quorum: string): bigint {
   const { numerator, denominator } = parseQuorum(quorum);
   return (total * BigInt(numerator) + BigInt(denominator - 1)) / BigInt(denominator);
@@ -72,15 +72,15 @@ export const weightOf = (voters: readonly Pick<VotingMember, 'weight'>[]): bigin
   voters.reduce((sum, { weight }) => sum + BigInt(weight), 0n);
 
 /**
- * The highest value that more than a third of the weight reaches, so that at least one honest validator does. Undefined if too few have told one.
+ * The highest value that more than a third of the weight reaches, so that at least one honest validator does. Undefined if too few have reported one.
  * @param total weight of all that can vote
  */
 export function believable(
-  told: readonly { readonly value: number; readonly weight: number }[],
+  reported: readonly { readonly value: number; readonly weight: number }[],
   total: bigint,
 ): number | undefined {
   let sum = 0n;
-  for (const { value, weight } of told.toSorted((a, b) => b.value - a.value)) {
+  for (const { value, weight } of reported.toSorted((a, b) => b.value - a.value)) {
     sum += BigInt(weight);
     if (sum * 3n > total) return value;
   }

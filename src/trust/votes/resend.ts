@@ -5,7 +5,7 @@ import { certificateMessage, type VotesMessage, voteMessage } from './messages.t
 export interface ResenderOptions {
   readonly self: string;
   readonly members: () => readonly CertifyingMember[];
-  /** Milliseconds, never going back. */
+  /** Monotonic clock, in milliseconds. */
   readonly clock: { now(): number };
   readonly send: (message: VotesMessage) => void;
   /** How often proposals and votes of an uncertified height are sent again. */

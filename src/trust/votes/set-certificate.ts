@@ -45,7 +45,7 @@ export function certificateOf(votes: readonly SignedVote[], set: VotingSet): Set
   };
 }
 
-/** The votes in a certificate; undefined when it is for another set, or its bitmap does not fit to the set or to the signatures. */
+/** The votes in a certificate; undefined when it is for another set, or its bitmap does not match the set or the signatures. */
 export function votesInSet(
   { network, model, age, version, set: digest, voters: bits, signatures }: SetCertificate,
   set: VotingSet,

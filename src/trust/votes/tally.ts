@@ -37,7 +37,7 @@ export class Tally {
     this.#verify = verify;
   }
 
-  /** Add a vote. @param weight with which it counts; undefined when it counts for nothing, but may be half of a double vote */
+  /** Adds a vote. @param weight its voting weight; undefined if it is kept only to detect double votes */
   add(signed: SignedVote, weight: number | undefined): VoteOutcome {
     const { vote } = signed;
     const height = this.#heights.get(vote.age) ?? { votes: new Map(), doubles: new Set(), sums: new Map() };
@@ -96,7 +96,7 @@ export class Tally {
     return certificateOf(this.votes(age, version), set);
   }
 
-  /** Forget all ages below this one. */
+  /** Drops all ages below this one. */
   prune(below: number): void {
     for (const age of this.#heights.keys()) if (age < below) this.#heights.delete(age);
   }

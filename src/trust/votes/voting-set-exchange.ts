@@ -6,7 +6,7 @@ import { decodeVotingSet, encodeVotingSet, MAX_VOTING_SET_BYTES, type VotingSet 
 /** Requests a voting set by its digest. */
 export const VOTING_SET_PROTOCOL = '/murmuration/voting-set/1.0.0';
 const MAX_REQUEST_BYTES = 128;
-/** Limits for those who answer. */
+/** Limits of the request handler. */
 export const VOTING_SET_LIMITS = {
   maxRequestBytes: MAX_REQUEST_BYTES,
   timeoutMs: 5_000,

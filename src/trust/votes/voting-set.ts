@@ -5,18 +5,18 @@ import { cappedWeights } from './fault-tolerance.ts';
 import { type VotingMember, weightOf } from './quorum.ts';
 import { addressOf, keccak, stringWord, uintWord } from './typed-data.ts';
 
-/** Most voters of a set: as many as a charter has members. */
+/** Maximum number of voters in a set: the member limit of a charter. */
 export const MAX_VOTERS = 2_000;
 /** An encoded voter has up to 45 bytes. */
 export const MAX_VOTING_SET_BYTES = 128 * 1024;
 
-/** The stake keys that vote on some heights, with their weights. It never changes: other voters are another set. */
+/** The stake keys that vote on some heights, with their weights. It never changes: different voters make a different set. */
 export interface VotingSet {
   /** EIP-712 hash of the struct `VotingSet`, 64 hex digits. Votes name it. */
   readonly digest: string;
   /** Sorted by stake key. Weights are integers above 0. */
   readonly voters: readonly VotingMember[];
-  /** The place of each stake key in `voters`. */
+  /** The index of each stake key in `voters`. */
   readonly places: ReadonlyMap<string, number>;
   /** Sum of the weights. */
   readonly total: bigint;
@@ -66,7 +66,7 @@ const blockSchema = z.strictObject({
     .refine((voters) => voters.every(([key], at) => at === 0 || (voters[at - 1]?.[0] ?? '') < key), 'is not sorted'),
 });
 
-/** Throws MalformedError. Whoever asked for a set must compare the digest with the one that was wanted. */
+/** Throws MalformedError. The caller must compare the digest with the requested one. */
 export function decodeVotingSet(bytes: Uint8Array): VotingSet {
   const what = 'a voting set';
   const { voters } = decodeChecked(bytes, blockSchema, { what, maxBytes: MAX_VOTING_SET_BYTES });

@@ -4,7 +4,7 @@ import { isBlockCid } from '../../chunks/index.ts';
 import { createServer } from './json-server.ts';
 
 const RAW_BLOCK = 'application/vnd.ipld.raw';
-/** Blocks that are read and hashed at a time, for all clients: a manifest has up to 4 MiB. */
+/** Maximum number of blocks that are read and hashed concurrently, over all clients: a manifest has up to 4 MiB. */
 const MAX_IN_FLIGHT = 16;
 /** A CID in base32 has 59 characters, in other bases somewhat more or less. */
 const MAX_CID_LENGTH = 128;

@@ -13,7 +13,7 @@ import { Catalog } from './catalog.ts';
 import { served } from './served-model.ts';
 import { createHttp } from './server.ts';
 
-/** The parts whose state the servers show. */
+/** The components whose state the servers show. */
 export interface Served {
   readonly chunks: Chunks;
   readonly learning: Learning;

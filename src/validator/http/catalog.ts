@@ -6,7 +6,7 @@ import { type Certificate, type ShownCertificate, showCertificate, type VotingSe
 import type { ModelTask } from '../learn/model-task.ts';
 import type { Neighbours } from '../neighbours.ts';
 
-/** Most ranges of chunks that are listed for a holder; with more of them only the number of chunks is given. */
+/** Maximum number of chunk ranges listed for a holder. Above it, only the chunk count is given. */
 const MAX_RANGES = 64;
 
 /** A model as this validator sees it, by its own state and the last reports of the others. */
@@ -59,7 +59,7 @@ export interface CertificateAnswer {
   /** The stake keys whose signatures count, and their weights, for a certificate of version 2; absent while this validator does not have them. */
   readonly votingSet?: Pick<VotingSet, 'digest' | 'voters'>;
   readonly rules: { readonly quorum: string; readonly minimumVoters: number };
-  /** Sequence number of the charter in force here, and its validators with the weight of their signatures. */
+  /** Sequence number of the active charter here, and its validators with the weight of their signatures. */
   readonly charterSeq: number;
   readonly members: readonly {
     readonly name: string;
@@ -73,10 +73,10 @@ export interface CertificateAnswer {
 }
 
 export interface CatalogOptions {
-  /** Own peer id. */
+  /** Local peer id. */
   readonly self: string;
   readonly charter: () => Charter | undefined;
-  /** Of the charter in force, this one included. */
+  /** Of the active charter, this one included. */
   readonly validators: () => readonly Member[];
   readonly task: (uid: string) => Pick<ModelTask, 'progress' | 'learner'> | undefined;
   /** The newest certificate of a model. */
@@ -220,7 +220,7 @@ export class Catalog {
   }
 }
 
-/** The last moment that a Date can be. */
+/** The maximum value of a Date. */
 const LAST_DATE = 8.64e15;
 
 const searchText = (model: CharterModel): string =>

@@ -12,11 +12,11 @@ export interface ServedModel {
   readonly age: number;
   /** Why it cannot answer yet; absent: it can. */
   readonly unavailable?: string;
-  /** Class probabilities, one row an instance. @throws BadInputError, TrainingDivergedError */
+  /** Class probabilities, one row per instance. @throws BadInputError, TrainingDivergedError */
   predict(instances: readonly Instance[]): Promise<number[][]>;
   /** Shape of an instance that is not a flat row, such as `[28, 28, 1]`. */
   readonly shape?: readonly number[] | undefined;
-  /** Whether rows may have texts, and be objects with the columns of the model's table. */
+  /** Whether rows may contain text, and be objects with the columns of the model's table. */
   readonly hasColumns?: boolean;
   /** Names of the classes that the probabilities are of, if they have some. */
   readonly classes?: readonly string[] | undefined;

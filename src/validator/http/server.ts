@@ -51,7 +51,7 @@ function timePredictions(http: FastifyInstance, { model, predicted }: HttpOption
     const { name, call } = request.params;
     if (request.method !== 'POST' || call === undefined) return;
     const asked = name ?? call.replace(/:[a-z]*$/, '');
-    // Names that clients make up must not become series.
+    // Model names from clients must not create new time series.
     predicted?.(model(asked) === undefined ? '' : asked, reply.statusCode, reply.elapsedTime / 1000);
   });
 }

@@ -34,7 +34,7 @@ export function buildReporting(
         .catch((error: unknown) => log.error({ err: error }, 'could not save evidence')),
     random: world.random,
   });
-  /** Neighbours first: their ratings count, and a report does not have room for all members of a large network. */
+  /** Neighbours first: their ratings count, and a report cannot hold all members of a large network. */
   const rated = (): ReadonlySet<string> =>
     new Set([...peers(), ...others().flatMap(({ peerId }) => (state.reputation.knows(peerId) ? [peerId] : []))]);
   const facts: ReportOptions = {

@@ -4,7 +4,7 @@ import { dropOldest } from '../../base/index.ts';
 /** A height that is not certified is skipped, so that no more than this are open for one model. */
 const MAX_OPEN = 16;
 
-/** Measures how long it takes from the first proposal of a version that this validator makes or judges until one is certified. */
+/** Measures how long it takes from the first proposal of a version that this validator makes or evaluates until one is certified. */
 export class CertificationTime {
   readonly #seconds: Histogram<'model'>;
   /** When the first version of each height was proposed, by the model's uid. Monotonic ms. */

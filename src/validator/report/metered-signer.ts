@@ -5,7 +5,7 @@ import {
   SignerUnavailableError,
 } from '../../trust/index.ts';
 
-/** A {@link SignerClient} that tells how each request for a signature ended: `signed`, or the code of the refusal. */
+/** A {@link SignerClient} that reports how each request for a signature ended: `signed`, or the code of the refusal. */
 export class MeteredSigner extends SignerClient {
   readonly #onAnswer: (outcome: string) => void;
 

@@ -8,7 +8,7 @@ import { CertificationTime } from './certification-time.ts';
  */
 export type ValidatorMetrics = ReturnType<typeof createValidatorMetrics>;
 
-/** Makes the metrics of one validator on a registry of their own. @param release that this process runs, such as `0.1.0` */
+/** Creates the metrics of one validator in a separate registry. @param release that this process runs, such as `0.1.0` */
 export function createValidatorMetrics(release?: string) {
   const registry = new Registry();
   processMetrics(registry, release);

@@ -6,7 +6,7 @@ import type { ModelTask } from '../learn/model-task.ts';
 import type { Problems } from '../problems.ts';
 import type { ClosedHeights } from '../versions/closed-heights.ts';
 
-/** Most versions whose buffer maps are reported; of long maps fewer fit, see report-size.ts. */
+/** Maximum number of versions whose buffer maps are reported. Fewer fit if the maps are long, see report-size.ts. */
 const MAX_HELD = 12;
 
 /** The newest version of votes that this release understands: those with a voting set. */
@@ -38,7 +38,7 @@ export interface ReportOptions {
 
 /**
  * The report of this validator's present state.
- * @param fitting chooses the models that are named this time, at most as many as a report has room for
+ * @param fitting chooses the models that are named this time, up to the limit of a report
  */
 export async function composeReport(
   options: ReportOptions,
@@ -46,7 +46,7 @@ export async function composeReport(
 ): Promise<Report> {
   const freeBytes = await options.freeBytes();
   const closed = await options.closed();
-  // From here on nothing waits, so that all of the report is about one charter.
+  // From here on nothing is awaited, so that all of the report is about one charter.
   const charterSeq = options.charterSeq();
   const heights = closed?.charterSeq === charterSeq ? closed.heights.slice(0, reportLimits.closed) : [];
   const tasks = options.tasks();
@@ -135,7 +135,7 @@ function modelReport(
   };
 }
 
-/** As many notes as a report has room for. The last one says how many are missing. */
+/** Truncates notes to the limits of a report. The last one says how many are missing. */
 function fewOf(notes: readonly string[]): readonly string[] {
   const short = notes.map((note) =>
     note.length > reportLimits.note ? `${note.slice(0, reportLimits.note - 1)}…` : note,

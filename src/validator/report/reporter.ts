@@ -2,12 +2,12 @@ import type { CID } from 'multiformats/cid';
 import type { HoldingsEvents, Swarm } from '../../chunks/index.ts';
 import type { World } from '../world.ts';
 
-/** Wait between two reports, for each connected peer: in a larger fleet each validator reports less often. */
+/** Interval between two reports, per connected peer: in a larger fleet each validator reports less often. */
 const MILLISECONDS_A_PEER = 600;
 const LEAST_MS = 2_000;
-/** Longest wait. Only every third report reaches members without a direct line, and after 15 s of silence a validator counts as gone. */
+/** Maximum interval. Only every third report reaches members without a direct channel, and after 15 s of silence a validator counts as gone. */
 const MAX_MS = 4_000;
-/** How long to wait after a change for others that come with it. */
+/** Debounce time: changes that come together go into one report. */
 const GATHER_MS = 100;
 
 export interface ReporterOptions {

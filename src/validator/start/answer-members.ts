@@ -13,7 +13,7 @@ import { CHALLENGE_PROTOCOL } from '../replicas/storage-challenges.ts';
 import type { World } from '../world.ts';
 
 const second = 1000;
-/** How long a received model waits until it is trained here too. In a new fleet some validators begin seconds before others. */
+/** How long a received model waits for local training to start. In a new fleet some validators begin seconds before others. */
 const START_MS = 5 * second;
 const LOOK_MS = 100;
 
@@ -38,7 +38,7 @@ export function answerMembers(overlay: Pick<Overlay, 'handle'>, options: AnswerM
     { maxRequestBytes: 256, timeoutMs: 5 * second, maxConcurrentPerPeer: 2 },
     (request) => refusingMalformed(() => responder.answer(request)),
   );
-  /** Peers of which a model waits. One of each may, so that their other models are still taken. */
+  /** Peers with a waiting model. Only one per peer may wait, so that its other models are still accepted. */
   const waiting = new Set<string>();
   overlay.handle(
     LEARN_PROTOCOL,

@@ -27,7 +27,7 @@ export interface Reach {
 }
 
 /**
- * Builds the parts of one validator, connects them and starts it. Stopping is left to `opened`, which closes in the reverse
+ * Builds the components of one validator, connects them and starts it. Stopping is left to `opened`, which closes in the reverse
  * order: first periodic work and training, then the network, then the disk.
  * @throws StartError
  */
@@ -36,7 +36,7 @@ export async function assemble(options: ValidatorOptions, world: World, opened: 
   const { overlay, state, problems, log } = context;
   const users = await openUserRows(context);
 
-  // These need each other: what is built later is passed as a function.
+  // These depend on each other: what is built later is passed as a function.
   const onNews = (): void => reporting.reporter.hurry();
   const chunks = buildChunks(context, { versions: () => versions, onHeld: onNews }, opened);
   const learning = buildLearning(context, { versions: () => versions, userRows: users.rows });
@@ -66,7 +66,7 @@ export async function assemble(options: ValidatorOptions, world: World, opened: 
   });
   const { http, gateway } = buildServers(context, { chunks, learning, versions, reporting, userRows: users.rows });
 
-  // Now the parts are started. What is deferred last is stopped first.
+  // Start the components. What is deferred last is stopped first.
   opened.defer(() => overlay.stop());
   opened.defer(() => http.close());
   opened.defer(() => gateway.close());
@@ -98,7 +98,7 @@ export async function assemble(options: ValidatorOptions, world: World, opened: 
   return { peerId: overlay.peerId, url, blocksUrl, addresses: overlay.addresses };
 }
 
-/** Follows new charters, and takes in the reports of members. */
+/** Follows new charters, and handles the reports of members. */
 function follow(
   { overlay, roster, neighbours, state, metrics }: ValidatorContext,
   { tasks }: Pick<Learning, 'tasks'>,

@@ -15,7 +15,7 @@ import type { ValidatorOptions } from './options.ts';
 import { step } from './start-error.ts';
 import { openState, type ValidatorState } from './volume.ts';
 
-/** What all parts of a validator are built on. */
+/** What all components of a validator share. */
 export interface ValidatorContext {
   readonly options: ValidatorOptions;
   readonly world: World;
@@ -36,7 +36,7 @@ export interface ValidatorContext {
   readonly problems: Problems;
 }
 
-/** Opens keys, volume and network of a validator. What has to be closed is left in `opened`. @throws StartError */
+/** Opens keys, volume and network of a validator. Cleanup is registered in `opened`. @throws StartError */
 export async function openContext(
   options: ValidatorOptions,
   world: World,

@@ -19,7 +19,7 @@ export interface ValidatorOptions {
   readonly signer: string;
   /** Multiaddr to listen on. */
   readonly listen: string;
-  /** Port for lines, the direct connections between members. Default: the one after that of `listen`. */
+  /** Port for direct channels between members. Default: the one after that of `listen`. */
   readonly linesPort?: number;
   /** `host:port` of health, metrics, status and serving. */
   readonly http: string;
@@ -27,9 +27,9 @@ export interface ValidatorOptions {
   readonly blocks: string;
   /** Folder under which data volumes are mounted (`configmap/<name>`, `claim/<name>`, `own`). */
   readonly mounts: string;
-  /** File with this validator's own data, for models with `partition: own`. */
+  /** File with this validator's local data, for models with `partition: own`. */
   readonly ownData?: string;
-  /** Environment: `MURMURATION_BACKEND` chooses the tensor backend, `HTTP_PROXY` and its relatives the way to data files. */
+  /** Environment: `MURMURATION_BACKEND` chooses the tensor backend, `HTTP_PROXY` and related variables set the proxy for data files. */
   readonly env?: Readonly<Record<string, string | undefined>>;
   /** Release that this process runs, such as `0.1.0`, for its metrics. */
   readonly release?: string;
@@ -38,7 +38,7 @@ export interface ValidatorOptions {
   /** Folder for data that are too large for memory; default: the system's temporary folder. */
   readonly scratch?: string;
   readonly log: Logger;
-  /** Time, randomness and disk, if they are not those of the machine. */
+  /** Time, randomness and disk, to replace the real ones in tests. */
   readonly world?: Partial<World>;
   /** Aborted to stop the validator. */
   readonly signal: AbortSignal;

@@ -1,6 +1,6 @@
 import type { World } from '../world.ts';
 
-/** Calls `act` every so many milliseconds until aborted. A failure goes to `onError` and does not end the loop. */
+/** Calls `act` at a fixed interval until aborted. A failure goes to `onError` and does not end the loop. */
 export async function repeat(
   milliseconds: number,
   act: () => Promise<void> | void,

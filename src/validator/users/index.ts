@@ -11,7 +11,7 @@ export { UserRequests, type UserRequestsOptions } from './user-requests.ts';
 export { UserRows } from './user-rows.ts';
 
 const mib = 1024 * 1024;
-/** Rows of users take at most a hundredth of the volume, and no more than this of volume and memory. */
+/** User rows take at most 1 % of the volume, and at most this many bytes on disk and in memory. */
 const MAX_BYTES = 64 * mib;
 
 /** The rows that users have sent, and the key that opens them. */
@@ -35,7 +35,7 @@ export async function openUserRows({ options, state, overlay, world, log }: Vali
   });
 }
 
-/** Answers users from now on. */
+/** Starts handling user requests. */
 export function answerUsers(
   { overlay, metrics, world, log }: ValidatorContext,
   { opener, rows }: OpenedRows,

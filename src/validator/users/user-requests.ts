@@ -18,13 +18,13 @@ import { RateLimit, RateLimits } from './rate-limit.ts';
 import type { UserRows } from './user-rows.ts';
 
 const second = 1000;
-/** Largest share that a user's model can have in a merge, whatever its age: users have no stake to lose. */
+/** Maximum weight of a user's model in a merge, whatever its age: users have no stake to lose. */
 const USER_SHARE = 0.2;
-/** Requests of one user: so many at once, so many a second. */
+/** Rate limit of one user's requests: burst, and rate per second. */
 const QUESTIONS = [40, 2] as const;
-/** Models sent by all users of one Model: fewer than validators exchange among themselves. */
+/** Rate limit of the models that all users of a Model send. It is below the rate of exchanges between validators. */
 const MODELS = [4, 1] as const;
-/** Requests that are answered at a time, of all users: each may take several MiB of memory. */
+/** Maximum number of concurrent requests of all users. Each may take several MiB of memory. */
 const AT_ONCE = 8;
 
 export interface UserRequestsOptions {
@@ -36,7 +36,7 @@ export interface UserRequestsOptions {
   readonly onAnswered: (model: string, question: UserQuestion['k'], outcome: string) => void;
   /** Unix milliseconds. */
   readonly now: () => number;
-  /** Milliseconds, never going back. */
+  /** Monotonic clock, in milliseconds. */
   readonly monotonic: () => number;
   readonly log: Logger;
 }
@@ -64,7 +64,7 @@ export class UserRequests {
     parts.overlay.handle(USER_PROTOCOL, options, (request, from) => this.#answer(request, from));
   }
 
-  /** uids of the models that have room for users' rows here; announced in the DHT. */
+  /** uids of the models that have capacity for user rows here; announced in the DHT. */
   wanted(): readonly string[] {
     const { overlay, rows, task } = this.#options;
     return (overlay.charter?.models ?? []).flatMap(({ uid, spec: { data } }) => {
@@ -214,7 +214,7 @@ export class UserRequests {
   }
 }
 
-/** What the columns and classes of the model's table mean, so that users write theirs alike. */
+/** What the columns and classes of the model's table mean, so that users encode their rows the same way. */
 function schemaAnswer({ model, input }: Asking): Uint8Array {
   const { schema } = input;
   try {

@@ -21,7 +21,7 @@ import {
 } from '../../user/index.ts';
 
 const second = 1000;
-/** Most boxes of one user and model: many small ones would take more room than their rows. */
+/** Maximum number of sealed boxes per user and model. Many small ones would cost more space than their rows. */
 const MAX_BOXES_PER_USER = 64;
 const SUFFIX = '.sealed';
 
@@ -78,14 +78,14 @@ export interface UserRowsOptions {
 
 /**
  * The rows that users have sent. On the volume they stay sealed, with a key that is not on the volume. Models are trained on them
- * until their time is over, their user is no longer a member, or the Model is deleted.
+ * until they expire, their user is no longer a member, or the Model is deleted.
  */
 export class UserRows {
   readonly #options: UserRowsOptions;
   readonly #boxes = new Map<string, Box>();
   /** Files that could not be removed yet. */
   readonly #left = new Set<string>();
-  /** Changes wait for each other, so that two requests together cannot exceed a limit. */
+  /** Changes are serialised, so that two requests together cannot exceed a limit. */
   readonly #inTurn = oneAtATime();
 
   private constructor(options: UserRowsOptions) {
@@ -109,7 +109,7 @@ export class UserRows {
     return this.#of(model, user).reduce((sum, { rows }) => sum + rows.labels.length, 0);
   }
 
-  /** How many more rows of this user there is room for. */
+  /** The remaining row quota of this user. */
   room(model: string, terms: ModelUsers, user: string, columns: number): number {
     const bytes = Math.max(0, this.#options.maxBytes - this.#bytes());
     const free = Math.min(

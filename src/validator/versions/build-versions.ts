@@ -60,7 +60,9 @@ export function buildVersions(
     },
     sign: (vote) => ownKey.sign(vote),
     onOwnVote: (vote) => {
-      ownKey.heard(vote).catch((error: unknown) => log.warn({ err: error }, 'could not check a vote of the own key'));
+      ownKey
+        .heard(vote)
+        .catch((error: unknown) => log.warn({ err: error }, 'could not check a vote of the local stake key'));
     },
     store: state.chunks,
     holdings,
@@ -81,7 +83,7 @@ export function buildVersions(
   return versions;
 }
 
-/** Heights at which a validator that cannot vouch for its key listens before it votes. @throws RangeError */
+/** Number of heights that doppelganger protection listens at before the validator votes. @throws RangeError */
 function listenHeightsOf(text = '2'): number {
   if (/^\d{1,3}$/.test(text)) return Number(text);
   throw new RangeError(`MURMURATION_LISTEN_HEIGHTS must be a whole number from 0 to 999, not "${text}"`);

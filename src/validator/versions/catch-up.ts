@@ -14,12 +14,12 @@ import {
 } from '../../trust/index.ts';
 import { askLatest } from './ask-latest.ts';
 
-/** How long a starting validator waits for a certified version without any progress, */
+/** How long a starting validator waits for a certified version without any progress. */
 const PATIENCE_MS = 8_000;
-/** and how long where the charter names one: connecting to those that have it can take that long on a busy network. */
+/** The same if the charter names a version. Connecting to its holders can take that long on a busy network. */
 const VOUCHED_PATIENCE_MS = 60_000;
 const POLL_MS = 200;
-/** After this time, a version that could not be fetched is not followed by another attempt. */
+/** After this time, a failed fetch is not retried. */
 const LAST_ATTEMPT_MS = 600_000;
 
 export interface CatchUpOptions {
@@ -35,7 +35,7 @@ export interface CatchUpOptions {
   /** Fetches a version and assembles its weights. Rejects when nothing arrives any more. */
   readonly open: (certificate: Certificate, signal: AbortSignal) => Promise<Snapshot>;
   readonly sleep: (milliseconds: number, signal: AbortSignal) => Promise<void>;
-  /** Milliseconds, never going back. */
+  /** Monotonic clock, in milliseconds. */
   readonly monotonic: () => number;
   readonly log: Logger;
 }
@@ -73,7 +73,7 @@ export async function catchUp(
   }
 }
 
-/** Ends a wait after some time without progress. */
+/** A timeout that restarts whenever there is progress. */
 class Patience {
   readonly #milliseconds: number;
   readonly #monotonic: () => number;
@@ -90,7 +90,7 @@ class Patience {
     return this.#monotonic() >= this.#end;
   }
 
-  /** Something has happened. It counts as progress once. */
+  /** Records an event. Each distinct event counts as progress once. */
   saw(what: string): void {
     if (this.#seen.has(what)) return;
     this.#seen.add(what);
@@ -108,7 +108,7 @@ interface Search {
 
 /**
  * The newest certificate that can be trusted. Asks neighbours until one knows a newer certificate, or enough of them know none, or
- * the time is over: the first neighbours of a new validator may be new too. Enough are more than half, because two thirds know a
+ * the timeout expires: the first neighbours of a new validator may be new too. Enough are more than half, because two thirds know a
  * certified version; or all, where the charter names a version and half of the fleet may be new.
  */
 async function newest(
@@ -147,7 +147,7 @@ async function newest(
 
 /**
  * Whether a validator may start from this version: the quorum signed it, or, after the fleet has grown, validators with more than
- * a third of today's weight did. Then at least one honest validator has judged it, as long as less than a third are dishonest.
+ * a third of today's weight did. Then at least one honest validator has evaluated it, as long as less than a third are dishonest.
  * A certificate of version 2 does not depend on today's members.
  */
 function isTrusted(

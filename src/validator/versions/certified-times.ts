@@ -8,7 +8,7 @@ const stored = z.record(z.string().max(128), z.int().min(0));
 export class CertifiedTimes {
   readonly #file: string;
   readonly #times: Map<string, number>;
-  /** Saves wait for each other: they write one file. */
+  /** Saves are serialised, since they write one file. */
   readonly #inTurn = oneAtATime();
 
   private constructor(file: string, times: ReadonlyMap<string, number>) {

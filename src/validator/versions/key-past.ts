@@ -17,10 +17,10 @@ const shape = z.object({
   elsewhere: z.object({ model: z.string().max(128), age: z.int().min(0) }).optional(),
 });
 
-/** What a validator knows about the earlier votes of its stake key that its signer has not recorded. */
+/** State of doppelganger protection: what is known about earlier votes of the stake key that the signer has not recorded. */
 export type KeyPast = z.infer<typeof shape>;
 
-/** Keeps it in a small file. */
+/** Persists the doppelganger state in a small file. */
 export interface KeyPastFile {
   /** undefined when there is none, or none that can be read. */
   load(): Promise<KeyPast | undefined>;
@@ -35,7 +35,7 @@ export function keyPastFile(disk: Disk, path: string): KeyPastFile {
       try {
         return shape.parse(JSON.parse(Buffer.from(bytes).toString('utf8')));
       } catch {
-        return undefined; // damaged: the past is then found out again
+        return undefined; // damaged: the state is then rebuilt
       }
     },
     save: (past) => replaceFile(disk, path, Buffer.from(JSON.stringify(past))),

@@ -2,14 +2,14 @@ import type { Report } from '../../overlay/index.ts';
 import { type VoteFloorOptions, vouchedFor } from './vote-floor.ts';
 
 export interface OtherClocksOptions extends Pick<VoteFloorOptions, 'self' | 'validators'> {
-  /** Unix milliseconds on the own clock. */
+  /** Unix milliseconds on the local clock. */
   readonly now: () => number;
 }
 
-/** Compares the own clock with those of the other validators, by the dates of their reports. */
+/** Estimates network time from the timestamps in the reports of other validators. */
 export class OtherClocks {
   readonly #options: OtherClocksOptions;
-  /** How far the clock of each peer is ahead of the own one, in milliseconds. */
+  /** How far the clock of each peer is ahead of the local one, in milliseconds. */
   readonly #ahead = new Map<string, number>();
 
   constructor(options: OtherClocksOptions) {
@@ -20,7 +20,7 @@ export class OtherClocks {
     this.#ahead.set(peer, at - this.#options.now());
   }
 
-  /** Unix milliseconds as the others tell it, rather too late than too early; undefined as long as too few have reported. */
+  /** Network time in unix milliseconds, biased late. Undefined while too few have reported. */
   now(): number | undefined {
     const ahead = vouchedFor(this.#ahead, this.#options);
     return ahead === undefined ? undefined : this.#options.now() + ahead;

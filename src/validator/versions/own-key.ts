@@ -19,9 +19,9 @@ export interface OwnKeyOptions {
   readonly model: (uid: string) => { readonly name: string; readonly everyAge: number } | undefined;
   /** Unix seconds since this validator may have used its key, from the charter; undefined where it does not matter. */
   readonly since: () => number | undefined;
-  /** Unix milliseconds on the own clock, */
+  /** Unix milliseconds on the local clock. */
   readonly now: () => number;
-  /** and on those of the other validators; undefined as long as too few have reported. */
+  /** Network time in unix milliseconds. Undefined while too few have reported. */
   readonly othersNow: () => number | undefined;
   /** Number of heights at which the validator listens for its own key before it votes. */
   readonly listenHeights: number;
@@ -32,7 +32,7 @@ export interface OwnKeyOptions {
 /** The validator does not vote for this height, or not yet. */
 export class NotVotingError extends Error {
   override readonly name = 'NotVotingError';
-  /** The certifier gives up a height after `DoubleVote`, and tries again after any other code. */
+  /** The certifier gives up a height after `DoubleVote`, and retries after any other code. */
   readonly code: 'DoubleVote' | 'NotYet';
 
   constructor(code: 'DoubleVote' | 'NotYet', message: string) {
@@ -44,16 +44,16 @@ export class NotVotingError extends Error {
 type HeardVote = Pick<Vote, 'model' | 'age' | 'version'>;
 
 /**
- * Uses the stake key only where no other vote of it can exist.
+ * Doppelganger protection: signs with the stake key only where no other vote of it can exist.
  *
- * If the signer cannot vouch that it knows all votes of the key, this validator first skips the heights for which the key may have voted before
+ * If the signer cannot be sure that it knows all votes of the key, this validator first skips the heights for which the key may have voted before
  * ({@link VoteFloor}). At the next heights it only listens. If it then hears a vote of its own key, the key is in use elsewhere, and the
  * validator stops voting until it is restarted. The same holds for every later vote that its signer has not made.
  */
 export class OwnKey {
   readonly #parts: OwnKeyOptions;
   #past: KeyPast | undefined;
-  /** Whether the file has it too. A full volume may refuse it for a while. */
+  /** Whether the state is on disk. A full volume can delay that. */
   #isSaved = true;
   readonly #inTurn = oneAtATime();
   /** The last vote of each model that was signed or looked up. */
@@ -80,7 +80,7 @@ export class OwnKey {
   }
 
   /**
-   * Finds out the past of the key before there is something to sign, so that fewer heights are skipped, and saves it again if that has
+   * Determines the key's possible earlier votes before there is something to sign, so that fewer heights are skipped, and saves it again if that has
    * failed. To be called about once a second.
    */
   async prepare(voter: string): Promise<void> {
@@ -89,7 +89,7 @@ export class OwnKey {
     else if (!this.#isSaved) await this.#inTurn(async () => this.#past && this.#save(this.#past));
   }
 
-  /** A valid vote of the own key has come from others. */
+  /** Handles a valid vote of the local stake key that came from a peer. */
   async heard(vote: HeardVote): Promise<void> {
     if (isKnown(this.#last.get(vote.model), vote)) return;
     await this.#inTurn(() => this.#check(vote));
@@ -133,7 +133,7 @@ export class OwnKey {
     return listening;
   }
 
-  /** What is known about the past of a key; finds it out for a new key or record. */
+  /** The doppelganger state of a key. It is rebuilt for a new key or record. */
   async #pastOf(voter: string): Promise<KeyPast> {
     if (this.#past?.publicKey === voter) return this.#past;
     const { signer, file, listenHeights, log } = this.#parts;
@@ -165,7 +165,7 @@ export class OwnKey {
     if (time === undefined)
       throw new NotVotingError(
         'NotYet',
-        'too few validators have reported, so the own clock may be wrong; waiting for more reports',
+        'too few validators have reported, so the local clock may be wrong; waiting for more reports',
       );
     return isNewAt(time);
   }
@@ -192,7 +192,10 @@ export class OwnKey {
     if (past.elsewhere !== undefined) return;
     const recorded = past.models[vote.model];
     if (recorded === undefined) {
-      log.warn(vote, 'heard a vote of the own key that its signer does not know: listening before voting again');
+      log.warn(
+        vote,
+        'heard a vote of the local stake key that its signer does not know: listening before voting again',
+      );
       await this.#doubt(past, listenHeights);
       return;
     }

@@ -1,12 +1,12 @@
 import { dropOldest } from '../../base/index.ts';
 
 /**
- * Ages of a model whose blocks are protected at a time, more than there are open votes. Nothing reports that a vote was given
+ * Maximum number of heights per model with protected blocks, more than can be open. Nothing reports that a vote was given
  * up, so the oldest ones are dropped.
  */
 const MAX_AGES = 8;
 
-/** Blocks of versions that are being built, judged or fetched and have no certificate yet. They must not be deleted. */
+/** Blocks of versions that are being built, evaluated or fetched and have no certificate yet. They must not be deleted. */
 export class ProtectedBlocks {
   /** model -> age -> blocks; the age that was used last comes last. */
   readonly #models = new Map<string, Map<number, ReadonlySet<string>>>();

@@ -44,13 +44,13 @@ import { ProtectedBlocks } from './protected-blocks.ts';
 export interface VersionsParts {
   readonly overlay: Overlay;
   readonly network: string;
-  /** Stake public key of this validator in the charter in force; empty while it is not a member. */
+  /** Stake public key of this validator in the active charter; empty while it is not a member. */
   readonly stakeKey: () => string;
   /** Whose votes count for a height. Default: always those of the members. */
   readonly votingSet?: (uid: string, height: number) => VotingRule;
   /** Highest age of a model for which the stake key may have voted before this start; undefined while that is not known. */
   readonly votedBefore: (uid: string) => Promise<number | undefined>;
-  /** A vote of the own stake key has come from others. */
+  /** A vote of the local stake key came from a peer. */
   readonly onOwnVote?: (vote: Pick<Vote, 'model' | 'age' | 'version'>) => void;
   /** Called about once a second, before there is a vote to sign. */
   readonly prepareKey: () => void;
@@ -62,7 +62,7 @@ export interface VersionsParts {
   readonly certificates: CertificateStore;
   readonly times: CertifiedTimes;
   readonly evidence: EvidenceStore;
-  /** Gets worse for the author of invalid messages about votes. */
+  /** Penalises the authors of invalid vote messages. */
   readonly reputation: Pick<ReputationBook, 'interaction'>;
   readonly task: (uid: string) => ModelTask | undefined;
   readonly validators: () => readonly CertifyingMember[];
@@ -74,7 +74,7 @@ export interface VersionsParts {
   readonly log: Logger;
 }
 
-/** Versions of this validator's models: proposes them, judges and votes on those of others, and fetches certified ones. */
+/** Versions of this validator's models: proposes them, evaluates and votes on those of others, and fetches certified ones. */
 export class Versions {
   readonly #parts: VersionsParts;
   readonly #certifier: Certifier;
@@ -113,7 +113,7 @@ export class Versions {
       fetch: (peer, uid) => askLatest(overlay, peer, uid, this.#stop.signal),
       onForged: (peer) => parts.reputation.interaction(peer, 'malformed'),
       onFailure: (what, error) => {
-        // That this validator does not vote yet was logged once.
+        // Doppelganger protection has already logged why the validator does not vote.
         const level = error instanceof NotVotingError ? 'debug' : 'warn';
         log[level]({ err: error }, `could not ${what}; trying again`);
       },
@@ -149,7 +149,7 @@ export class Versions {
     return this.#certifier.votedAge(uid);
   }
 
-  /** The same for all times; undefined while it is not known what was voted for before the start. */
+  /** The highest height ever voted for; undefined while it is not known what was voted for before the start. */
   async votedUpTo(uid: string): Promise<number | undefined> {
     const before = await this.#parts.votedBefore(uid);
     return before === undefined ? undefined : Math.max(before, this.votedAge(uid));

@@ -3,9 +3,9 @@ import type { Report } from '../../overlay/index.ts';
 import { believable, cappedWeights, weightOf } from '../../trust/index.ts';
 
 export interface VoteFloorOptions {
-  /** Own peer id. */
+  /** Local peer id. */
   readonly self: string;
-  /** The validators of the charter in force, this one included. */
+  /** The validators of the active charter, this one included. */
   readonly validators: () => readonly Pick<Member, 'peerId' | 'weight'>[];
   /** Age of the newest version of a model that is known to be certified; 0 if there is none. */
   readonly certified: (uid: string) => number;
@@ -32,7 +32,7 @@ export class VoteFloor {
     this.#options = options;
   }
 
-  /** Takes in the first reports of others, which tell their ages at the start. */
+  /** Records the lowest age that each peer reports, which is its age at the start. */
   hear(peer: string, { models }: Pick<Report, 'models'>): void {
     for (const { uid, age } of models) {
       const ages = this.#reported.get(uid) ?? new Map<string, number>();
@@ -40,7 +40,7 @@ export class VoteFloor {
     }
   }
 
-  /** Forget all reports: from now on, earlier votes are those before this moment. */
+  /** Drops all reports: from now on, earlier votes are those before this moment. */
   reset(): void {
     this.#reported.clear();
     this.#certified.clear();
@@ -62,23 +62,23 @@ export class VoteFloor {
 }
 
 /**
- * The highest value that the other validators can vouch for, so that at least one honest validator has told it or a higher one; undefined as long
- * as too few have told theirs.
- * @param told values by peer id
+ * The highest value that enough other validators report, so that at least one honest validator has reported it or a higher one. Undefined
+ * while too few have reported.
+ * @param reported values by peer id
  */
 export function vouchedFor(
-  told: ReadonlyMap<string, number> | undefined,
+  reported: ReadonlyMap<string, number> | undefined,
   { self, validators }: Pick<VoteFloorOptions, 'self' | 'validators'>,
 ): number | undefined {
   const all = cappedWeights(validators());
   const total = weightOf(all);
   const others = all.flatMap(({ peerId, weight }) => {
-    const value = peerId === self ? undefined : told?.get(peerId);
+    const value = peerId === self ? undefined : reported?.get(peerId);
     return value === undefined ? [] : [{ value, weight }];
   });
   const value = believable(others, total);
   if (value !== undefined) return value;
-  // The others have too little weight to vouch for anything, but enough to certify versions with this validator.
+  // The others have at most a third of the weight, but enough to certify versions with this validator.
   const known = weightOf([...others, ...all.filter(({ peerId }) => peerId === self)]);
   return known * 3n >= total * 2n ? Math.max(0, ...others.map((one) => one.value)) : undefined;
 }

@@ -20,11 +20,11 @@ import {
   votingSetWith,
 } from '../../trust/index.ts';
 
-/** Voting sets that are kept besides those that the charter names, to check older certificates. */
+/** Maximum number of voting sets kept besides those that the charter names, to check older certificates. */
 const MAX_OLD = 32;
 /** Time between two searches for a set. */
 const SEARCH_MS = 2_000;
-/** Peers that are asked in one search. */
+/** Number of peers to ask in one search. */
 const ASKED_PEERS = 4;
 
 export interface VotingSetsOptions {
@@ -35,7 +35,7 @@ export interface VotingSetsOptions {
   /** Folder where the operator's ConfigMap is mounted: it has the sets of its charter. */
   readonly mounted: string;
   readonly disk: Disk;
-  /** Milliseconds, never going back. */
+  /** Monotonic clock, in milliseconds. */
   readonly monotonic: () => number;
   /** 0 <= x < 1 */
   readonly random: () => number;

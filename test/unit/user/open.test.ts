@@ -223,7 +223,9 @@ describe('what the columns of a model mean', () => {
     const { schema } = await read(pets);
     const short = { ...schema!, columns: schema!.columns.slice(1) };
     const { open } = await stage(pets, [short]);
-    await expect(open(mine)).rejects.toThrow(/could not be asked.* flock-0: it describes 4 features, and takes 5/);
+    await expect(open(mine)).rejects.toThrow(
+      /Could not fetch the model's schema.* flock-0: it describes 4 features, and takes 5/,
+    );
   });
 
   it('is not spoiled by one validator that takes other rows', async () => {

@@ -352,7 +352,7 @@ spec:
                       type: object
                       properties:
                         separator:
-                          description: What separates cells.
+                          description: The delimiter between cells.
                           type: string
                           enum:
                             - comma
@@ -419,7 +419,7 @@ spec:
                           format: int32
                     partition:
                       default: iid
-                      description: "Which rows a validator trains on. iid: equal random parts. byLabel: parts with few labels each. own: the validator's own data; then data.source is used for testing only."
+                      description: "Which rows a validator trains on. iid: equal random parts. byLabel: parts with few labels each. With both, every validator reads the whole file. own: the validator's local data; then data.source is used for validation and testing only."
                       type: string
                       enum:
                         - iid
@@ -438,14 +438,14 @@ spec:
                           format: int32
                         maxRows:
                           default: 10000
-                          description: Largest number of rows that a validator keeps for all users together.
+                          description: Maximum number of rows that a validator keeps for all users together.
                           type: integer
                           minimum: 1
                           maximum: 1000000
                           format: int32
                         maxRowsPerUser:
                           default: 1000
-                          description: Largest number of rows that a validator keeps for one user.
+                          description: Maximum number of rows that a validator keeps for one user.
                           type: integer
                           minimum: 1
                           maximum: 1000000
@@ -551,7 +551,7 @@ spec:
                             - rule: self.matches(r'^0([.][0-9]*)?$') || !self.matches(r'^[0-9.]+$')
                               message: learning.optimizer.momentum must be below "1" such as "0.9".
                         maxVelocity:
-                          description: 'With momentum: largest norm of the velocity, as decimal text. No step is longer than learningRate times this. Default: "5".'
+                          description: 'With momentum: maximum norm of the velocity, as decimal text. No step is longer than learningRate times this. Default: "5".'
                           type: string
                           maxLength: 25
                           x-kubernetes-validations:
@@ -567,14 +567,14 @@ spec:
                           format: int32
                     merge:
                       default: ageWeighted
-                      description: "For strategy: gossip. How a received model is merged with the own one. ageWeighted: weighted by the number of updates in each. mean: unweighted. limited: as ageWeighted, but if the numbers differ by more than mergeLimit, the model with more updates is used as it is."
+                      description: "For strategy: gossip. How a received model is merged with the local model. ageWeighted: weighted by the number of updates in each. mean: unweighted. limited: as ageWeighted, but if the numbers differ by more than mergeLimit, the model with more updates is used as it is."
                       type: string
                       enum:
                         - ageWeighted
                         - mean
                         - limited
                     mergeLimit:
-                      description: "For merge: limited. Largest difference, in updates."
+                      description: "For merge: limited. Maximum difference, in updates."
                       type: integer
                       minimum: 1
                       maximum: 1000000000
@@ -600,7 +600,7 @@ spec:
                       properties:
                         capacity:
                           default: 20
-                          description: Largest number of tokens, which is the largest burst of messages.
+                          description: Maximum number of tokens, which is the largest burst of messages.
                           type: integer
                           minimum: 1
                           maximum: 1000
@@ -618,7 +618,7 @@ spec:
                           fieldPath: .reserve
                     clip:
                       default: auto
-                      description: "Protection against malicious models. ball: a received model that is far from the own one is moved closer before it is merged. auto: ball if data.partition is iid, since honest models differ a lot otherwise. With other partitions, both let a model count less if it is much further away than most (strategies gossip and outer, without compression.partitions). none: the distance does not matter."
+                      description: "Protection against malicious models. ball: norm clipping. A received model that is far from the local model is moved closer before it is merged. auto: ball if data.partition is iid, since honest models differ a lot otherwise. With other partitions, both let a model count less if it is much further away than most (strategies gossip and outer, without compression.partitions). none: the distance does not matter."
                       type: string
                       enum:
                         - auto
@@ -746,7 +746,7 @@ spec:
                           message: 'learning.target.value is an accuracy and must be from "0" to "1": write "0.95" for 95 %.'
                           fieldPath: .value
                     stopAtTarget:
-                      description: "true: stop training when every validator has reached the target, and resume if one is clearly below it for 30 seconds. Validators go on serving predictions, voting and holding chunks. Default: false."
+                      description: "true: stop training when every validator has reached the target, and resume if one is clearly below it for 30 seconds. Validators keep serving predictions, voting and holding chunks. Default: false."
                       type: boolean
                   x-kubernetes-validations:
                     - rule: (has(self.merge) && self.merge == 'limited') == has(self.mergeLimit)
@@ -807,7 +807,7 @@ spec:
                           message: 'versions.quorum must be more than 1/2 and at most 1/1, or two versions could be certified at once: use "2/3".'
                     minimumVoters:
                       default: 1
-                      description: Smallest number of validators that can certify a version.
+                      description: Minimum number of validators needed to certify a version.
                       type: integer
                       minimum: 1
                       maximum: 1000

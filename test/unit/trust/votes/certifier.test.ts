@@ -673,7 +673,7 @@ describe('heights with a voting set', () => {
     expect(certified).toEqual([good]);
   });
 
-  it('tell when a vote of the own key comes from others, unless this certifier has asked for it', async () => {
+  it('tell when a vote of the local stake key comes from others, unless this certifier has asked for it', async () => {
     const heard: number[] = [];
     const fleet = new Fleet({
       count: 5,
