@@ -3,7 +3,8 @@ import { type Dataset, TableBuilder, type TableRoom } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { ClassFolders, type Folder } from './class-folders.ts';
 import { copyPixels } from './copy-pixels.ts';
-import { decoded, headerOf, type ImageHeader, type Picture } from './picture.ts';
+import { decoded, headerOf } from './decode.ts';
+import type { ImageHeader, Picture } from './picture.ts';
 
 /** The form of pixels in a table, if the spec does not set it. It depends on the images read so far. */
 export interface PixelForm {
