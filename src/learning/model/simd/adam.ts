@@ -1,6 +1,6 @@
 import { type Elementwise, type ElementwiseProgram, loadElementwise } from './elementwise.ts';
 import { LEAST, type Optimizer, type OptimizerSpace } from './optimizer.ts';
-import { add4, divide4, get, load4, multiply4, multiplyAdd4, root4, set, store4, unlessTiny4 } from './wasm-code.ts';
+import { f32x4, flushToZero, local, v128 } from './wasm-code.ts';
 import type { WasmMemory } from './wasm-engine.ts';
 
 /** Constants of Adam (Kingma and Ba 2015), as in TensorFlow.js. */
@@ -17,13 +17,26 @@ const MOVE: Elementwise = {
     [beta1 = [], rest1 = [], beta2 = [], rest2 = [], minusPace = [], spread = [], epsilon = [], least = []],
     [gradient = 0, first = 0, second = 0],
   ) => [
-    ...set(gradient, load4(gradients, 0)),
-    ...set(first, multiplyAdd4(load4(mean, 0), beta1, multiply4(get(gradient), rest1))),
-    ...set(second, multiplyAdd4(load4(square, 0), beta2, multiply4(multiply4(get(gradient), get(gradient)), rest2))),
-    ...store4(mean, 0, unlessTiny4(first, least)),
-    ...store4(square, 0, unlessTiny4(second, least)),
-    ...set(first, divide4(multiply4(get(first), minusPace), add4(root4(multiply4(get(second), spread)), epsilon))),
-    ...store4(weight, 0, add4(load4(weight, 0), get(first))),
+    ...local.set(gradient, v128.load(gradients, 0)),
+    ...local.set(first, f32x4.relaxed_madd(v128.load(mean, 0), beta1, f32x4.mul(local.get(gradient), rest1))),
+    ...local.set(
+      second,
+      f32x4.relaxed_madd(
+        v128.load(square, 0),
+        beta2,
+        f32x4.mul(f32x4.mul(local.get(gradient), local.get(gradient)), rest2),
+      ),
+    ),
+    ...v128.store(mean, 0, flushToZero(first, least)),
+    ...v128.store(square, 0, flushToZero(second, least)),
+    ...local.set(
+      first,
+      f32x4.div(
+        f32x4.mul(local.get(first), minusPace),
+        f32x4.add(f32x4.sqrt(f32x4.mul(local.get(second), spread)), epsilon),
+      ),
+    ),
+    ...v128.store(weight, 0, f32x4.add(v128.load(weight, 0), local.get(first))),
   ],
 };
 

@@ -1,4 +1,4 @@
-import { add, type Code, get, type Local, number, programOf, repeat, set, spread4 } from './wasm-code.ts';
+import { type Code, i32, type Local, local, programOf, repeat, v128 } from './wasm-code.ts';
 import { loadProgram, type WasmMemory } from './wasm-engine.ts';
 
 const BYTES = Float32Array.BYTES_PER_ELEMENT;
@@ -35,11 +35,11 @@ export function loadElementwise(
   const same = vectors(factors, 0);
   const program = programOf(
     { parameters, numbers: 0, vectors: factors + variables },
-    same.flatMap((factor, i) => set(factor, spread4(get(fromFactors), i * BYTES))),
+    same.flatMap((factor, i) => local.set(factor, v128.load32_splat(local.get(fromFactors), i * BYTES))),
     repeat(
       left,
-      body(pointers.map(get), same.map(get), vectors(variables, factors)),
-      pointers.flatMap((pointer) => set(pointer, add(get(pointer), number(VECTOR * BYTES)))),
+      body(pointers.map(local.get), same.map(local.get), vectors(variables, factors)),
+      pointers.flatMap((pointer) => local.set(pointer, i32.add(local.get(pointer), i32.const(VECTOR * BYTES)))),
     ),
   );
   const run = loadProgram(program, memory) as (...parameters: readonly number[]) => void;

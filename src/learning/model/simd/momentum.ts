@@ -3,7 +3,7 @@ import { type Elementwise, type ElementwiseProgram, loadElementwise } from './el
 import { LEAST, type Optimizer, type OptimizerSpace } from './optimizer.ts';
 import { eachPiece, type Placement } from './placement.ts';
 import { loadSumOfSquares, type SumOfSquares } from './sum-of-squares.ts';
-import { get, load4, multiply4, multiplyAdd4, set, store4, unlessTiny4 } from './wasm-code.ts';
+import { f32x4, flushToZero, local, v128 } from './wasm-code.ts';
 import type { WasmMemory } from './wasm-engine.ts';
 
 const ADD_GRADIENTS: Elementwise = {
@@ -11,8 +11,8 @@ const ADD_GRADIENTS: Elementwise = {
   factors: 2,
   variables: 1,
   body: ([velocity = [], gradient = []], [momentum = [], least = []], [speed = 0]) => [
-    ...set(speed, multiplyAdd4(load4(velocity, 0), momentum, load4(gradient, 0))),
-    ...store4(velocity, 0, unlessTiny4(speed, least)),
+    ...local.set(speed, f32x4.relaxed_madd(v128.load(velocity, 0), momentum, v128.load(gradient, 0))),
+    ...v128.store(velocity, 0, flushToZero(speed, least)),
   ],
 };
 
@@ -21,9 +21,9 @@ const MOVE: Elementwise = {
   factors: 2,
   variables: 1,
   body: ([weight = [], velocity = []], [kept = [], minusRate = []], [speed = 0]) => [
-    ...set(speed, multiply4(load4(velocity, 0), kept)),
-    ...store4(velocity, 0, get(speed)),
-    ...store4(weight, 0, multiplyAdd4(get(speed), minusRate, load4(weight, 0))),
+    ...local.set(speed, f32x4.mul(v128.load(velocity, 0), kept)),
+    ...v128.store(velocity, 0, local.get(speed)),
+    ...v128.store(weight, 0, f32x4.relaxed_madd(local.get(speed), minusRate, v128.load(weight, 0))),
   ],
 };
 

@@ -1,18 +1,4 @@
-import {
-  add,
-  type Code,
-  get,
-  type Local,
-  load4,
-  multiplyAdd4,
-  number,
-  programOf,
-  repeat,
-  set,
-  spread4,
-  store4,
-  unlessZero,
-} from './wasm-code.ts';
+import { type Code, f32x4, i32, ifNonZero, type Local, local, programOf, repeat, v128 } from './wasm-code.ts';
 import { loadProgram, type WasmMemory } from './wasm-engine.ts';
 
 /** Rows and columns of the result that are computed together: as many as the registers of a processor hold. */
@@ -70,72 +56,80 @@ function program(isTransposed: boolean): Uint8Array<ArrayBuffer> {
   const sums = Array.from({ length: ROWS }, () => several(VECTORS));
   const vectors = last - parameters - numbers;
 
-  const move = (pointer: Local, distance: Code): Code => set(pointer, add(get(pointer), distance));
+  const move = (pointer: Local, distance: Code): Code => local.set(pointer, i32.add(local.get(pointer), distance));
   const each = (make: (row: number, vector: number) => Code): Code =>
     sums.flatMap((line, row) => line.flatMap((_, vector) => make(row, vector)));
   const sum = (row: number, vector: number): Local => sums[row]?.[vector] as Local;
-  const place = (row: number): Code => get(intoC[row] as Local);
+  const place = (row: number): Code => local.get(intoC[row] as Local);
 
   const rowsOfBlock = [
     ...fromA.flatMap((from) => [
-      ...set(from, get(nextA)),
-      ...move(nextA, isTransposed ? number(ROWS * BYTES) : get(aStep)),
+      ...local.set(from, local.get(nextA)),
+      ...move(nextA, isTransposed ? i32.const(ROWS * BYTES) : local.get(aStep)),
     ]),
-    ...intoC.flatMap((into) => [...set(into, get(nextC)), ...move(nextC, get(cRow))]),
+    ...intoC.flatMap((into) => [...local.set(into, local.get(nextC)), ...move(nextC, local.get(cRow))]),
   ];
   /** Adds up so many products. */
   const multiplyAdd = (steps: number): Code => [
     ...[...Array(steps).keys()].flatMap((step) => [
-      ...factors.flatMap((into, vector) => set(into, load4(get(fromB), step * STRIP_BYTES + vector * VECTOR_BYTES))),
+      ...factors.flatMap((into, vector) =>
+        local.set(into, v128.load(local.get(fromB), step * STRIP_BYTES + vector * VECTOR_BYTES)),
+      ),
       ...sums.flatMap((_, row) => [
-        ...set(factor, spread4(get(fromA[isTransposed ? 0 : row] as Local), (isTransposed ? row : step) * BYTES)),
+        ...local.set(
+          factor,
+          v128.load32_splat(local.get(fromA[isTransposed ? 0 : row] as Local), (isTransposed ? row : step) * BYTES),
+        ),
         ...factors.flatMap((other, vector) =>
-          set(sum(row, vector), multiplyAdd4(get(factor), get(other), get(sum(row, vector)))),
+          local.set(
+            sum(row, vector),
+            f32x4.relaxed_madd(local.get(factor), local.get(other), local.get(sum(row, vector))),
+          ),
         ),
       ]),
-      ...(isTransposed ? move(fromA[0] as Local, get(aStep)) : []),
+      ...(isTransposed ? move(fromA[0] as Local, local.get(aStep)) : []),
     ]),
-    ...(isTransposed ? [] : fromA.flatMap((from) => move(from, number(steps * BYTES)))),
-    ...move(fromB, number(steps * STRIP_BYTES)),
+    ...(isTransposed ? [] : fromA.flatMap((from) => move(from, i32.const(steps * BYTES)))),
+    ...move(fromB, i32.const(steps * STRIP_BYTES)),
   ];
   // The rows of a wide `b` are so far apart that its blocks would not stay in the cache. So each is copied to one place first.
   const copyStrip = [
-    ...set(source, get(strip)),
-    ...set(fromB, get(b)),
-    ...set(intoStrip, get(strip)),
-    ...set(innerLeft, get(inner)),
+    ...local.set(source, local.get(strip)),
+    ...local.set(fromB, local.get(b)),
+    ...local.set(intoStrip, local.get(strip)),
+    ...local.set(innerLeft, local.get(inner)),
     ...repeat(
       innerLeft,
       factors.flatMap((_, vector) =>
-        store4(get(intoStrip), vector * VECTOR_BYTES, load4(get(fromB), vector * VECTOR_BYTES)),
+        v128.store(local.get(intoStrip), vector * VECTOR_BYTES, v128.load(local.get(fromB), vector * VECTOR_BYTES)),
       ),
-      move(fromB, get(bRow)),
-      move(intoStrip, number(STRIP_BYTES)),
+      move(fromB, local.get(bRow)),
+      move(intoStrip, i32.const(STRIP_BYTES)),
     ),
   ];
   return programOf(
     { parameters, numbers, vectors },
     repeat(
       columns,
-      set(source, get(b)),
-      set(isWide, add(get(bRow), number(-STRIP_BYTES))),
-      unlessZero(isWide, copyStrip),
-      set(nextA, get(a)),
-      set(nextC, get(c)),
-      set(rowsLeft, get(rows)),
+      local.set(source, local.get(b)),
+      local.set(isWide, i32.add(local.get(bRow), i32.const(-STRIP_BYTES))),
+      ifNonZero(isWide, copyStrip),
+      local.set(nextA, local.get(a)),
+      local.set(nextC, local.get(c)),
+      local.set(rowsLeft, local.get(rows)),
       repeat(
         rowsLeft,
         rowsOfBlock,
-        each((row, vector) => set(sum(row, vector), load4(place(row), vector * VECTOR_BYTES))),
-        set(fromB, get(source)),
-        set(innerLeft, get(blocks)),
-        unlessZero(innerLeft, repeat(innerLeft, multiplyAdd(STEPS))),
-        set(innerLeft, get(rest)),
-        unlessZero(innerLeft, repeat(innerLeft, multiplyAdd(1))),
-        each((row, vector) => store4(place(row), vector * VECTOR_BYTES, get(sum(row, vector)))),
+        each((row, vector) => local.set(sum(row, vector), v128.load(place(row), vector * VECTOR_BYTES))),
+        local.set(fromB, local.get(source)),
+        local.set(innerLeft, local.get(blocks)),
+        ifNonZero(innerLeft, repeat(innerLeft, multiplyAdd(STEPS))),
+        local.set(innerLeft, local.get(rest)),
+        ifNonZero(innerLeft, repeat(innerLeft, multiplyAdd(1))),
+        each((row, vector) => v128.store(place(row), vector * VECTOR_BYTES, local.get(sum(row, vector)))),
       ),
-      move(b, number(STRIP_BYTES)),
-      move(c, number(STRIP_BYTES)),
+      move(b, i32.const(STRIP_BYTES)),
+      move(c, i32.const(STRIP_BYTES)),
     ),
   );
 }

@@ -1,24 +1,4 @@
-import {
-  add,
-  add4,
-  type Code,
-  get,
-  greater4,
-  isEqual4,
-  type Local,
-  load1,
-  load4,
-  loadNumber,
-  multiply,
-  number,
-  programOf,
-  repeat,
-  set,
-  store1,
-  store4,
-  where4,
-  whereNot4,
-} from './wasm-code.ts';
+import { type Code, f32x4, i32, type Local, local, programOf, repeat, v128 } from './wasm-code.ts';
 import { loadProgram, type WasmMemory } from './wasm-engine.ts';
 
 const BYTES = Float32Array.BYTES_PER_ELEMENT;
@@ -65,38 +45,38 @@ interface Lanes {
   readonly store: (address: Code, value: Code) => Code;
 }
 
-const ONE: Lanes = { count: 1, load: load1, store: store1 };
+const ONE: Lanes = { count: 1, load: v128.load32_zero, store: v128.store32_lane };
 const FOUR: Lanes = {
   count: 4,
-  load: (address) => load4(address, 0),
-  store: (address, value) => store4(address, 0, value),
+  load: (address) => v128.load(address, 0),
+  store: (address, value) => v128.store(address, 0, value),
 };
 
-const [a, b] = [get(A), get(B)];
-const [fromGradient, intoGradient] = [add(a, get(TO_FROM_GRADIENT)), add(b, get(TO_INTO_GRADIENT))];
+const [a, b] = [local.get(A), local.get(B)];
+const [fromGradient, intoGradient] = [i32.add(a, local.get(TO_FROM_GRADIENT)), i32.add(b, local.get(TO_INTO_GRADIENT))];
 
 const BODIES: Readonly<Record<keyof PixelPrograms, (lanes: Lanes) => Code>> = {
   copy: ({ load, store }) => store(b, load(a)),
-  addBack: ({ load, store }) => store(a, add4(load(a), load(b))),
-  raise: ({ load, store }) => store(b, greater4(load(b), load(a))),
+  addBack: ({ load, store }) => store(a, f32x4.add(load(a), load(b))),
+  raise: ({ load, store }) => store(b, f32x4.max(load(b), load(a))),
   passBack: ({ load, store }) => [
-    ...set(ARE_EQUAL, isEqual4(load(a), load(b))),
-    ...set(MOVED, load(intoGradient)),
-    ...store(fromGradient, add4(load(fromGradient), where4(get(MOVED), get(ARE_EQUAL)))),
-    ...store(intoGradient, whereNot4(get(MOVED), get(ARE_EQUAL))),
+    ...local.set(ARE_EQUAL, f32x4.eq(load(a), load(b))),
+    ...local.set(MOVED, load(intoGradient)),
+    ...store(fromGradient, f32x4.add(load(fromGradient), v128.and(local.get(MOVED), local.get(ARE_EQUAL)))),
+    ...store(intoGradient, v128.andnot(local.get(MOVED), local.get(ARE_EQUAL))),
   ],
 };
 
-const move = (pointer: Local, bytes: number): Code => set(pointer, add(get(pointer), number(bytes)));
+const move = (pointer: Local, bytes: number): Code => local.set(pointer, i32.add(local.get(pointer), i32.const(bytes)));
 
 const program = (body: Code, lanes: number): Uint8Array<ArrayBuffer> =>
   programOf(
     VARIABLES,
     repeat(
       COUNT,
-      set(A, add(get(FROM), loadNumber(get(PAIRS), 0))),
-      set(B, add(get(INTO), loadNumber(get(PAIRS), BYTES))),
-      set(LEFT, multiply(get(STEPS), loadNumber(get(PAIRS), 2 * BYTES))),
+      local.set(A, i32.add(local.get(FROM), i32.load(local.get(PAIRS), 0))),
+      local.set(B, i32.add(local.get(INTO), i32.load(local.get(PAIRS), BYTES))),
+      local.set(LEFT, i32.mul(local.get(STEPS), i32.load(local.get(PAIRS), 2 * BYTES))),
       move(PAIRS, PAIR * BYTES),
       repeat(LEFT, body, move(A, lanes * BYTES), move(B, lanes * BYTES)),
     ),

@@ -1,5 +1,5 @@
 import { type Elementwise, type ElementwiseProgram, loadElementwise } from './elementwise.ts';
-import { greater4, isGreater4, load4, store4, where4, ZEROS } from './wasm-code.ts';
+import { f32x4, v128 } from './wasm-code.ts';
 import type { WasmMemory } from './wasm-engine.ts';
 
 export interface ReluPrograms {
@@ -13,7 +13,7 @@ const RECTIFY: Elementwise = {
   arrays: 1,
   factors: 0,
   variables: 0,
-  body: ([result = []]) => store4(result, 0, greater4(load4(result, 0), ZEROS)),
+  body: ([result = []]) => v128.store(result, 0, f32x4.max(v128.load(result, 0), v128.const(0))),
 };
 
 const PASS_BACK: Elementwise = {
@@ -21,7 +21,7 @@ const PASS_BACK: Elementwise = {
   factors: 0,
   variables: 0,
   body: ([result = [], gradient = []]) =>
-    store4(gradient, 0, where4(load4(gradient, 0), isGreater4(load4(result, 0), ZEROS))),
+    v128.store(gradient, 0, v128.and(v128.load(gradient, 0), f32x4.gt(v128.load(result, 0), v128.const(0)))),
 };
 
 /** The processor must have vector instructions. */

@@ -1,5 +1,5 @@
 import { loadElementwise, VECTOR } from './elementwise.ts';
-import { get, load4, multiplyAdd4, number, set, store4 } from './wasm-code.ts';
+import { f32x4, i32, local, v128 } from './wasm-code.ts';
 import type { WasmMemory } from './wasm-engine.ts';
 
 /** Fewer numbers are added sooner than a program is called. */
@@ -17,8 +17,8 @@ export function loadSumOfSquares(memory: WasmMemory, scratch: number): SumOfSqua
     factors: 0,
     variables: 1,
     body: ([values = []], _, [sum = 0]) => [
-      ...set(sum, multiplyAdd4(load4(values, 0), load4(values, 0), get(sum))),
-      ...store4(number(0), sums.byteOffset, get(sum)),
+      ...local.set(sum, f32x4.relaxed_madd(v128.load(values, 0), v128.load(values, 0), local.get(sum))),
+      ...v128.store(i32.const(0), sums.byteOffset, local.get(sum)),
     ],
   });
   return (position, count) => {

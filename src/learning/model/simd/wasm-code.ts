@@ -1,84 +1,91 @@
-/** Instructions of WebAssembly in binary form. */
+/**
+ * A minimal WebAssembly assembler. Instructions have their names from the specification, and take their operands as arguments, as in
+ * the folded text format: `i32.add(local.get(0), i32.const(4))`.
+ */
+
+/** Encoded instructions. */
 export type Code = readonly number[];
 
-/** A parameter or local variable of a function, by index. */
+/** The index of a parameter or local variable. */
 export type Local = number;
 
 const I32 = 0x7f;
 const V128 = 0x7b;
-const NO_VALUE = 0x40;
+const EMPTY_BLOCK_TYPE = 0x40;
 const FUNCTION = 0x60;
 const MEMORY = 0x02;
-const VECTOR_PREFIX = 0xfd;
+const SIMD_PREFIX = 0xfd;
+const LOOP = 0x03;
+const IF = 0x04;
+const END = 0x0b;
+const BR_IF = 0x0d;
 
-export const get = (local: Local): Code => [0x20, ...unsigned(local)];
-export const set = (local: Local, value: Code): Code => [...value, 0x21, ...unsigned(local)];
-export const add = (a: Code, b: Code): Code => [...a, ...b, 0x6a];
-export const multiply = (a: Code, b: Code): Code => [...a, ...b, 0x6c];
-export const number = (value: number): Code => [0x41, ...signed(value)];
+const simd = (opcode: number): Code => [SIMD_PREFIX, ...unsigned(opcode)];
+/** An alignment of four bytes, and an offset that is added to the address. */
+const memarg = (offset: number): Code => [2, ...unsigned(offset)];
 
-/** Runs the body as often as the variable says, at least once, and leaves the variable at 0. */
-export const repeat = (times: Local, ...body: readonly Code[]): Code => [
-  ...[0x03, NO_VALUE],
+export const local = {
+  get: (index: Local): Code => [0x20, ...unsigned(index)],
+  set: (index: Local, value: Code): Code => [...value, 0x21, ...unsigned(index)],
+};
+
+export const i32 = {
+  const: (value: number): Code => [0x41, ...signed(value)],
+  load: (address: Code, offset: number): Code => [...address, 0x28, ...memarg(offset)],
+  add: (a: Code, b: Code): Code => [...a, ...b, 0x6a],
+  mul: (a: Code, b: Code): Code => [...a, ...b, 0x6c],
+};
+
+export const v128 = {
+  /** Sets all 16 bytes to `byte`. */
+  const: (byte: number): Code => [...simd(0x0c), ...Array<number>(16).fill(byte)],
+  load: (address: Code, offset: number): Code => [...address, ...simd(0x00), ...memarg(offset)],
+  load32_splat: (address: Code, offset: number): Code => [...address, ...simd(0x09), ...memarg(offset)],
+  load32_zero: (address: Code): Code => [...address, ...simd(0x5c), ...memarg(0)],
+  store: (address: Code, offset: number, value: Code): Code => [...address, ...value, ...simd(0x0b), ...memarg(offset)],
+  /** Stores lane 0. */
+  store32_lane: (address: Code, value: Code): Code => [...address, ...value, ...simd(0x5a), ...memarg(0), 0],
+  and: (a: Code, b: Code): Code => [...a, ...b, ...simd(0x4e)],
+  andnot: (a: Code, b: Code): Code => [...a, ...b, ...simd(0x4f)],
+};
+
+export const f32x4 = {
+  eq: (a: Code, b: Code): Code => [...a, ...b, ...simd(0x41)],
+  gt: (a: Code, b: Code): Code => [...a, ...b, ...simd(0x44)],
+  abs: (a: Code): Code => [...a, ...simd(0xe0)],
+  sqrt: (a: Code): Code => [...a, ...simd(0xe3)],
+  add: (a: Code, b: Code): Code => [...a, ...b, ...simd(0xe4)],
+  mul: (a: Code, b: Code): Code => [...a, ...b, ...simd(0xe6)],
+  div: (a: Code, b: Code): Code => [...a, ...b, ...simd(0xe7)],
+  max: (a: Code, b: Code): Code => [...a, ...b, ...simd(0xe9)],
+  /** a * b + c, fused or not, depending on the processor. */
+  relaxed_madd: (a: Code, b: Code, c: Code): Code => [...a, ...b, ...c, ...simd(0x105)],
+};
+
+/** A do-while loop that counts `counter` down to 0. The counter must start above 0. */
+export const repeat = (counter: Local, ...body: readonly Code[]): Code => [
+  ...[LOOP, EMPTY_BLOCK_TYPE],
   ...body.flat(),
-  ...set(times, add(get(times), number(-1))),
-  ...get(times),
-  ...[0x0d, 0],
-  0x0b,
+  ...local.set(counter, i32.add(local.get(counter), i32.const(-1))),
+  ...local.get(counter),
+  ...[BR_IF, 0],
+  END,
 ];
 
-/** Runs the body if the variable is not 0. */
-export const unlessZero = (local: Local, ...body: readonly Code[]): Code => [
-  ...get(local),
-  ...[0x04, NO_VALUE],
+/** Runs the body if `condition` is not 0. */
+export const ifNonZero = (condition: Local, ...body: readonly Code[]): Code => [
+  ...local.get(condition),
+  ...[IF, EMPTY_BLOCK_TYPE],
   ...body.flat(),
-  0x0b,
+  END,
 ];
 
-const vector = (operation: number): Code => [VECTOR_PREFIX, ...unsigned(operation)];
-/** Alignment of four bytes, and an offset that is added to the address. */
-const at = (offset: number): Code => [2, ...unsigned(offset)];
-
-/** Four float32 numbers at an address. */
-export const load4 = (address: Code, offset: number): Code => [...address, ...vector(0x00), ...at(offset)];
-/** The float32 number at an address, four times. */
-export const spread4 = (address: Code, offset: number): Code => [...address, ...vector(0x09), ...at(offset)];
-export const store4 = (address: Code, offset: number, value: Code): Code => [
-  ...address,
-  ...value,
-  ...vector(0x0b),
-  ...at(offset),
-];
-/** The whole number at an address. */
-export const loadNumber = (address: Code, offset: number): Code => [...address, 0x28, ...at(offset)];
-/** The float32 number at an address, and three zeros. */
-export const load1 = (address: Code): Code => [...address, ...vector(0x5c), ...at(0)];
-export const store1 = (address: Code, value: Code): Code => [...address, ...value, ...vector(0x5a), ...at(0), 0];
-
-export const ZEROS: Code = [...vector(0x0c), ...Array<number>(16).fill(0)];
-export const add4 = (a: Code, b: Code): Code => [...a, ...b, ...vector(0xe4)];
-export const multiply4 = (a: Code, b: Code): Code => [...a, ...b, ...vector(0xe6)];
-export const divide4 = (a: Code, b: Code): Code => [...a, ...b, ...vector(0xe7)];
-export const root4 = (a: Code): Code => [...a, ...vector(0xe3)];
 /**
- * Replaces four numbers by 0 if they are closer to it than `least`. Processors need a hundred times longer for numbers below 1e-38, and
- * numbers that only become smaller stay there.
+ * Zeroes the lanes whose magnitude is at most `threshold`. Decaying values would otherwise become subnormal and stay so, and arithmetic
+ * on subnormals is about a hundred times slower.
  */
-export const unlessTiny4 = (value: Local, least: Code): Code => [
-  ...get(value),
-  ...[...get(value), ...vector(0xe0)],
-  ...[...least, ...vector(0x44)],
-  ...vector(0x4e),
-];
-export const greater4 = (a: Code, b: Code): Code => [...a, ...b, ...vector(0xe9)];
-/** For each of four numbers, whether it is equal or greater: all bits are 1 or 0. */
-export const isEqual4 = (a: Code, b: Code): Code => [...a, ...b, ...vector(0x41)];
-export const isGreater4 = (a: Code, b: Code): Code => [...a, ...b, ...vector(0x44)];
-/** The numbers for which the bits are 1, or for which they are 0. The others become 0. */
-export const where4 = (a: Code, bits: Code): Code => [...a, ...bits, ...vector(0x4e)];
-export const whereNot4 = (a: Code, bits: Code): Code => [...a, ...bits, ...vector(0x4f)];
-/** a * b + c, rounded once or twice, whichever is faster on this processor. */
-export const multiplyAdd4 = (a: Code, b: Code, c: Code): Code => [...a, ...b, ...c, ...vector(0x105)];
+export const flushToZero = (value: Local, threshold: Code): Code =>
+  v128.and(local.get(value), f32x4.gt(f32x4.abs(local.get(value)), threshold));
 
 /** Variables of a function. */
 export interface Variables {
@@ -99,7 +106,7 @@ export function programOf(
     [...unsigned(numbers), I32],
     [...unsigned(vectors), V128],
   ]);
-  const code = [...locals, ...body.flat(), 0x0b];
+  const code = [...locals, ...body.flat(), END];
   const type = [FUNCTION, ...list(Array<Code>(parameters).fill([I32])), 0];
   return Uint8Array.from([
     ...[0, ...text('asm').slice(1), 1, 0, 0, 0],
