@@ -8,8 +8,8 @@ import { judgedRows, partitionRows, probeRows, type Scaling, scalingOf, splitRow
 import { prepareData, type Tables } from '../../src/data/tables.ts';
 import type { Trainee } from '../../src/learning/exchange/trainee.ts';
 import { buildModel } from '../../src/learning/model/architecture.ts';
-import { type Backend, loadBackend } from '../../src/learning/model/backend.ts';
 import { Network } from '../../src/learning/model/network.ts';
+import { type Backend, loadBackend } from '../../src/learning/runtime/tensorflow/backend.ts';
 import type { LearnableModelSpec } from '../../src/learning/spec.ts';
 import { Evaluator } from '../../src/learning/worker/evaluator.ts';
 import { uidOf } from './processes/runs.ts';
@@ -79,12 +79,7 @@ export class NetworkTask {
     const trained = await Promise.all(Array.from({ length: of }, build));
     const start = new Float32Array(network.layout.size);
     network.read(start);
-    const evaluator = new Evaluator(network, classes, {
-      uid: 'simulated',
-      name: 'simulated',
-      spec,
-      probeSeed: VALIDATION_SEED,
-    });
+    const evaluator = new Evaluator(network);
     const validationRows = judgedRows(probeRows(train, VALIDATION_SEED), partition, network.isConvolutional);
     const [validation, held] = [validationRows, test].map((rows) => new Sample(shared, rows, this.#scaling)) as [
       Sample,
@@ -97,7 +92,7 @@ export class NetworkTask {
       const batches = new Batches(table, rows, this.#scaling, spec.learning.batchSize, random);
       return {
         layout: network.layout,
-        guessing: evaluator.guessing,
+        guessing: network.task.baselineLoss,
         probe: (weights) => evaluator.evaluate(weights, validation).loss,
         followMerge: (...merge) => own.followMerge(...merge),
         train: trainerOf(own, batches, localSteps),

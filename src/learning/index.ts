@@ -17,6 +17,7 @@ export type { Way } from './exchange/strategy.ts';
 export { type LayersModelParts, layersModelOf } from './model/layers-model.ts';
 export { loadStart, type StartContext } from './model/start-files.ts';
 export type { LearnableModelSpec } from './spec.ts';
+export { taskOf } from './task/tasks.ts';
 export type {
   BackendName,
   BlendTerms,

@@ -1,7 +1,7 @@
 import type { Dataset, Tables } from '../../data/index.ts';
 import { DataError, isToken, ModelError } from '../../data/index.ts';
 import type { LearnableModelSpec } from '../spec.ts';
-import { vocabularyOf } from './architecture.ts';
+import { vocabularyOf } from './topology.ts';
 
 /** Rows that are read at once. */
 const ROWS = 256;

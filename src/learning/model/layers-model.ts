@@ -1,8 +1,9 @@
 import type { Architecture } from '../../api/index.ts';
 import { ModelError } from '../../data/index.ts';
+import { taskOf } from '../task/tasks.ts';
 import type { ModelInput, NamedTensor } from '../types.ts';
-import { topologyOf } from './architecture.ts';
 import type { LayerJson, Topology } from './layer-json.ts';
+import { topologyOf } from './topology.ts';
 
 const SCALING = 'input_scaling';
 
@@ -26,7 +27,8 @@ export function layersModelOf(architecture: Architecture, classes: number, input
     );
   }
   const layered = input.layers === undefined ? architecture : { layers: input.layers };
-  const { class_name, config } = topologyOf(layered, input, classes);
+  const { output } = taskOf({ architecture, classes });
+  const { class_name, config } = topologyOf(layered, input, output);
   const [first, ...rest] = config.layers;
   const { batch_input_shape, ...own } = first?.config ?? {};
   const front = scalingOf(input, { name: SCALING, batch_input_shape: batch_input_shape ?? null });
@@ -34,7 +36,7 @@ export function layersModelOf(architecture: Architecture, classes: number, input
     front.layer,
     ...(first === undefined ? [] : [{ ...first, config: own }]),
     ...rest,
-    { class_name: 'Activation', config: { name: 'probabilities', activation: 'softmax' } },
+    { class_name: 'Activation', config: { name: 'probabilities', activation: output.activation } },
   ];
   return { topology: { class_name, config: { ...config, layers } }, scaling: front.weights };
 }

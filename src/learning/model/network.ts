@@ -1,22 +1,22 @@
 import type { LayersModel } from '@tensorflow/tfjs-layers';
 import { stepSizeOf } from '../../api/index.ts';
+import { createTrainer } from '../runtime/runtimes.ts';
+import type { Backend } from '../runtime/tensorflow/backend.ts';
 import type { LearnableModelSpec } from '../spec.ts';
-import type { Backend } from './backend.ts';
+import type { Task } from '../task/task.ts';
+import { taskOf } from '../task/tasks.ts';
 import { rateAt } from './learning-rate.ts';
 import { followedShare } from './momentum.ts';
-import { layersOf } from './simd/layers.ts';
-import { SimdTrainer } from './simd/simd-trainer.ts';
-import { TensorFlowTrainer } from './tensorflow-trainer.ts';
 import type { Trainer } from './trainer.ts';
 import { type Layout, layoutOf } from './weight-layout.ts';
 
-/**
- * The model of a validator: its weights, training steps and logits. Models that have only fully connected layers, convolutions and
- * pooling are computed by SimdTrainer, which is faster than the WebAssembly backend of TensorFlow.js at all sizes that were measured.
- * Everything else is computed by TensorFlow.js, and so is everything if native TensorFlow is installed.
- */
+/** A neural network with its task and optimizer, computed by the first runtime that supports it. */
 export class Network implements Omit<Trainer, 'follow'> {
+  /** The tensors that are exchanged, checkpointed and certified. Nothing else of a model leaves the runtime. */
   readonly layout: Layout;
+  readonly task: Task;
+  /** Name of the runtime that computes it. */
+  readonly runtime: string;
   /** Whether the model has convolutions. */
   readonly isConvolutional: boolean;
   readonly #trainer: Trainer;
@@ -26,7 +26,7 @@ export class Network implements Omit<Trainer, 'follow'> {
   constructor(
     backend: Backend,
     model: LayersModel,
-    spec: Pick<LearnableModelSpec, 'architecture' | 'learning'>,
+    { architecture, learning }: Pick<LearnableModelSpec, 'architecture' | 'learning'>,
     columns: number,
     classes: number,
   ) {
@@ -39,8 +39,24 @@ export class Network implements Omit<Trainer, 'follow'> {
       ),
     );
     this.isConvolutional = model.layers.some((layer) => layer.getClassName().includes('Conv'));
-    this.#trainer = this.#trainerOf(backend, model, spec, columns, classes);
-    this.#followed = followedShare(stepSizeOf(spec.learning.optimizer).momentum, spec.learning.localSteps);
+    this.task = taskOf({ architecture, classes });
+    const { learningRate, momentum, maxVelocity } = stepSizeOf(learning.optimizer);
+    const { runtime, trainer } = createTrainer({
+      backend,
+      architecture,
+      model,
+      layout: this.layout,
+      task: this.task,
+      columns,
+      batchSize: learning.batchSize,
+      optimizer: learning.optimizer.name,
+      momentum,
+      maxVelocity,
+      rate: (age) => rateAt(learningRate, learning.optimizer.decaySteps, age - 1),
+    });
+    this.runtime = runtime;
+    this.#trainer = trainer;
+    this.#followed = followedShare(momentum, learning.localSteps);
   }
 
   write(flat: Float32Array): void {
@@ -70,31 +86,5 @@ export class Network implements Omit<Trainer, 'follow'> {
 
   dispose(): void {
     this.#trainer.dispose();
-  }
-
-  #trainerOf(
-    backend: Backend,
-    model: LayersModel,
-    { architecture, learning }: Pick<LearnableModelSpec, 'architecture' | 'learning'>,
-    columns: number,
-    classes: number,
-  ): Trainer {
-    const { batchSize } = learning;
-    const { name, decaySteps } = learning.optimizer;
-    const { learningRate, momentum, maxVelocity } = stepSizeOf(learning.optimizer);
-    const rate = (age: number): number => rateAt(learningRate, decaySteps, age - 1);
-    const terms = { momentum, maxVelocity, rate };
-    const isPegasos = architecture.preset === 'pegasos';
-    const optimizer = isPegasos ? { lambda: architecture.lambda } : name;
-    const tensorFlow = new TensorFlowTrainer(backend, model, this.layout, { optimizer, ...terms, columns, classes });
-    const isNative = backend.name.startsWith('tensorflow');
-    const layers = isPegasos || isNative ? undefined : layersOf(model);
-    const simd = layers && SimdTrainer.create(layers, { optimizer: name, ...terms, batchSize });
-    if (simd === undefined) return tensorFlow;
-    const start = new Float32Array(this.layout.size);
-    tensorFlow.read(start);
-    tensorFlow.dispose();
-    simd.write(start);
-    return simd;
   }
 }

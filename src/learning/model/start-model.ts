@@ -2,9 +2,9 @@ import { z } from 'zod';
 import type { Architecture } from '../../api/index.ts';
 import { ModelError } from '../../data/index.ts';
 import type { NamedTensor, StartModel } from '../types.ts';
-import { plainLayer } from './architecture.ts';
 import type { LayerJson } from './layer-json.ts';
 import { jsonOf } from './start-files.ts';
+import { plainLayer } from './topology.ts';
 import { fromTensors, type Layout } from './weight-layout.ts';
 
 const layerShape = z.object({

@@ -28,12 +28,13 @@ import { Participant } from '../exchange/participant.ts';
 import { createStrategy, guardTermsOf, isDrifting, outliersOf, packingOf } from '../exchange/strategies.ts';
 import type { Way } from '../exchange/strategy.ts';
 import type { Trainee } from '../exchange/trainee.ts';
-import { buildModel, vocabularyOf } from '../model/architecture.ts';
-import type { Backend } from '../model/backend.ts';
+import { buildModel } from '../model/architecture.ts';
 import { checkTokens } from '../model/check-tokens.ts';
 import { Network } from '../model/network.ts';
 import { type Start, startOf } from '../model/start-model.ts';
+import { vocabularyOf } from '../model/topology.ts';
 import { allFinite, fromTensors, toTensors } from '../model/weight-layout.ts';
+import type { Backend } from '../runtime/tensorflow/backend.ts';
 import type {
   BlendTerms,
   Evaluation,
@@ -88,7 +89,7 @@ export class Engine {
     this.#model = options.model;
     this.#network = network;
     this.#vocabulary = vocabularyOf(spec.architecture);
-    const evaluator = new Evaluator(network, shared.classes, options.model);
+    const evaluator = new Evaluator(network);
     this.#evaluator = evaluator;
 
     const split = splitRows(shared.rows, spec.data.split);
@@ -115,7 +116,7 @@ export class Engine {
     network.read(start);
     const trainee: Trainee = {
       layout: network.layout,
-      guessing: evaluator.guessing,
+      guessing: network.task.baselineLoss,
       train: (weights, age) => this.#train(weights, age),
       followMerge: (...merge) => network.followMerge(...merge),
       probe: (weights) => evaluator.evaluate(weights, judged).loss,
@@ -160,6 +161,11 @@ export class Engine {
 
   get age(): number {
     return this.#participant.own.age;
+  }
+
+  /** Name of the runtime that computes the model. */
+  get runtime(): string {
+    return this.#network.runtime;
   }
 
   get maxMessageBytes(): number {

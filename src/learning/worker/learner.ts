@@ -9,6 +9,7 @@ import {
   type Arguments,
   fromWire,
   memoryOf,
+  OPERATIONS,
   type Operation,
   type Report,
   type Request,
@@ -40,7 +41,9 @@ export type TrainingThread = Pick<Worker, 'postMessage' | 'terminate'> & Pick<Ev
 
 /** Starts the training worker of one model. The caller awaits `ready` and, in the end, `close`. */
 export function createLearner(init: LearnerInit, startThread = startWorker): Learner {
-  return new WorkerLearner(init, startThread);
+  const client = new WorkerClient(init, startThread);
+  const methods = OPERATIONS.map((name) => [name, (...given: Arguments<Operation>) => client.call(name, given)]);
+  return Object.assign(client, Object.fromEntries(methods) as Pick<Learner, Operation>);
 }
 
 function startWorker(name: string, workerData: WorkerOptions): TrainingThread {
@@ -56,7 +59,8 @@ function startWorker(name: string, workerData: WorkerOptions): TrainingThread {
   });
 }
 
-class WorkerLearner implements Learner {
+/** Sends calls to the worker, and stops it if it hangs. */
+class WorkerClient implements Omit<Learner, Operation> {
   readonly #worker: TrainingThread;
   readonly #name: string;
   readonly #log: LearnerLog;
@@ -116,64 +120,12 @@ class WorkerLearner implements Learner {
     return this.#ready.promise;
   }
 
-  update(): Promise<Result<'update'>> {
-    return this.#call('update', []);
-  }
-
-  message(...given: Arguments<'message'>): Promise<Result<'message'>> {
-    return this.#call('message', given);
-  }
-
-  merge(...given: Arguments<'merge'>): Promise<Result<'merge'>> {
-    return this.#call('merge', given);
-  }
-
-  frame(): Promise<Result<'frame'>> {
-    return this.#call('frame', []);
-  }
-
-  blend(...given: Arguments<'blend'>): Promise<Result<'blend'>> {
-    return this.#call('blend', given);
-  }
-
-  adopt(...given: Arguments<'adopt'>): Promise<void> {
-    return this.#call('adopt', given);
-  }
-
-  evaluate(): Promise<Result<'evaluate'>> {
-    return this.#call('evaluate', []);
-  }
-
-  snapshot(): Promise<Result<'snapshot'>> {
-    return this.#call('snapshot', []);
-  }
-
-  load(...given: Arguments<'load'>): Promise<void> {
-    return this.#call('load', given);
-  }
-
-  score(...given: Arguments<'score'>): Promise<Result<'score'>> {
-    return this.#call('score', given);
-  }
-
-  predict(...given: Arguments<'predict'>): Promise<number[][]> {
-    return this.#call('predict', given);
-  }
-
-  repartition(...given: Arguments<'repartition'>): Promise<void> {
-    return this.#call('repartition', given);
-  }
-
-  lend(...given: Arguments<'lend'>): Promise<void> {
-    return this.#call('lend', given);
-  }
-
   async close(): Promise<void> {
     this.#stop('was closed');
     await this.#worker.terminate();
   }
 
-  #call<O extends Operation>(operation: O, given: Arguments<O>): Promise<Result<O>> {
+  call<O extends Operation>(operation: O, given: Arguments<O>): Promise<Result<O>> {
     if (this.#stopped !== undefined) return Promise.reject(this.#stopped);
     const id = this.#nextId++;
     return new Promise<Result<O>>((resolve, reject) => {

@@ -1,26 +1,33 @@
 import type { DataProgress } from '../../data/index.ts';
 import { BadInputError, DataError, type DataReason, ModelError } from '../../data/index.ts';
 import { BackendUnavailableError, LearnerStoppedError, TrainingDivergedError } from '../errors.ts';
-import type { BackendName, Learner, LearnerInit, LearnerLog, ModelInput, Snapshot } from '../types.ts';
+import type { BackendName, Evaluation, Learner, LearnerInit, LearnerLog, ModelInput, Snapshot } from '../types.ts';
 
-/** The learner's methods that the worker carries out, by name. */
-export type Operation =
-  | 'update'
-  | 'message'
-  | 'merge'
-  | 'frame'
-  | 'blend'
-  | 'adopt'
-  | 'evaluate'
-  | 'snapshot'
-  | 'load'
-  | 'score'
-  | 'predict'
-  | 'repartition'
-  | 'lend';
+/** The methods of Learner that the worker runs. Each calls the method of Engine with the same name. */
+export const OPERATIONS = [
+  'update',
+  'message',
+  'merge',
+  'frame',
+  'blend',
+  'adopt',
+  'evaluate',
+  'snapshot',
+  'load',
+  'score',
+  'predict',
+  'repartition',
+  'lend',
+] as const satisfies readonly (keyof Learner)[];
+export type Operation = (typeof OPERATIONS)[number];
 
 export type Arguments<O extends Operation> = Parameters<Learner[O]>;
 export type Result<O extends Operation> = Awaited<ReturnType<Learner[O]>>;
+
+/** The operations as the worker implements them: synchronously. The worker adds the duration of `evaluate`. */
+export type Operations = {
+  readonly [O in Operation]: (...given: Arguments<O>) => O extends 'evaluate' ? Evaluation : Result<O>;
+};
 
 /** `workerData`: a LearnerInit without what stays on the main thread. */
 export type WorkerOptions = Omit<

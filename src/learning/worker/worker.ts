@@ -1,10 +1,10 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import type { DataProgress, OnDataProgress } from '../../data/index.ts';
-import { loadBackend } from '../model/backend.ts';
+import { loadBackend } from '../runtime/tensorflow/backend.ts';
 import type { Evaluation, LearnerLog, TimedEvaluation } from '../types.ts';
 import { Engine } from './engine.ts';
 import { garbageCollector } from './free-memory.ts';
-import { memoryOf, type Report, type Request, toWire, type WorkerOptions } from './protocol.ts';
+import { memoryOf, type Operations, type Report, type Request, toWire, type WorkerOptions } from './protocol.ts';
 
 const PROGRESS_MS = 1000;
 
@@ -15,35 +15,9 @@ if (port === null) throw new Error('worker.ts runs as a worker thread only: use 
 const report = (...what: readonly Report[]): void => port.postMessage(what);
 const log: LearnerLog = (...entry) => report({ kind: 'log', entry });
 
-function perform(engine: Engine, request: Request): unknown {
-  switch (request.operation) {
-    case 'update':
-      return engine.update();
-    case 'message':
-      return engine.message(...request.arguments);
-    case 'merge':
-      return engine.merge(...request.arguments);
-    case 'frame':
-      return engine.frame();
-    case 'blend':
-      return engine.blend(...request.arguments);
-    case 'adopt':
-      return engine.adopt(...request.arguments);
-    case 'evaluate':
-      return timed(() => engine.evaluate());
-    case 'snapshot':
-      return engine.snapshot();
-    case 'load':
-      return engine.load(...request.arguments);
-    case 'score':
-      return engine.score(...request.arguments);
-    case 'predict':
-      return engine.predict(...request.arguments);
-    case 'repartition':
-      return engine.repartition(...request.arguments);
-    case 'lend':
-      return engine.lend(...request.arguments);
-  }
+function perform(engine: Operations, request: Request): unknown {
+  if (request.operation === 'evaluate') return timed(() => engine.evaluate());
+  return Reflect.apply(engine[request.operation], engine, request.arguments);
 }
 
 /** CPU time of this thread so far. */
@@ -88,6 +62,7 @@ try {
   const init = workerData as WorkerOptions;
   const backend = await loadBackend(init.backend, log);
   const engine = await Engine.create(backend, { ...init, onProgress: progressReporter() });
+  log('debug', 'runtime selected', { model: init.model.name, runtime: engine.runtime });
   const { notes = [], ownNotes = [] } = engine.input;
   for (const note of [...notes, ...ownNotes.map((own) => `Own data: ${own}`)]) {
     log('info', note, { model: init.model.name });

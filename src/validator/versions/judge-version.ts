@@ -2,16 +2,15 @@ import type { Logger } from 'pino';
 import { FetchStalledError, type Manifest, WrongBytesError } from '../../chunks/index.ts';
 import { MalformedError } from '../../codec/index.ts';
 import { ModelError } from '../../data/index.ts';
-import type { Learner, Snapshot } from '../../learning/index.ts';
+import { type Learner, type Snapshot, taskOf } from '../../learning/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import type { Proposal, Verdict } from '../../trust/index.ts';
 
 /**
- * A proposal is accepted when its loss on the shared probe is at most loss * factor + margin of the own model. Honest models
- * differ by what they were trained on last, most where each validator has only some labels; bad ones differ far more.
+ * A proposal is accepted when its loss on the shared probe is at most the local model's loss times this factor, plus the
+ * task's margin. Honest models differ by what they were trained on last, most where each validator has only some labels; bad ones differ far more.
  */
 const LOSS_FACTOR = 1.5;
-const LOSS_MARGIN = 0.25;
 
 /** How long fetching a proposal may take; after that it is judged later. */
 export const JUDGE_MS = 10_000;
@@ -42,8 +41,9 @@ export async function judge(proposal: Proposal, options: JudgeOptions): Promise<
     if (!describes(opened.manifest, proposal)) return 'reject';
     const theirs = await learner.score(await opened.snapshot());
     const ours = await learner.score();
+    const { lossMargin } = taskOf({ architecture: model.spec.architecture, classes: model.spec.data.classes });
     // NaN is above every limit.
-    if (theirs.loss <= ours.loss * LOSS_FACTOR + LOSS_MARGIN) return 'accept';
+    if (theirs.loss <= ours.loss * LOSS_FACTOR + lossMargin) return 'accept';
     log.warn(
       { model: model.name, age: proposal.age, proposer: proposal.proposer, theirs: theirs.loss, ours: ours.loss },
       'rejected a version: its loss is far above that of the own model',

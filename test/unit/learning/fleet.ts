@@ -8,7 +8,7 @@ import type { DataFile } from '../../../src/data/files/data-file.ts';
 import { DEFAULT_DATA_LIMITS } from '../../../src/data/files/limits.ts';
 import type { PartitionSlot } from '../../../src/data/split.ts';
 import { readCsv } from '../../../src/data/text/csv.ts';
-import { type Backend, loadBackend } from '../../../src/learning/model/backend.ts';
+import { type Backend, loadBackend } from '../../../src/learning/runtime/tensorflow/backend.ts';
 import type { LearnableModelSpec } from '../../../src/learning/spec.ts';
 import type { BackendName, ModelInput, Snapshot, StartModel } from '../../../src/learning/types.ts';
 import { Engine } from '../../../src/learning/worker/engine.ts';

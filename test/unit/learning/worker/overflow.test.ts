@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { softmax } from '../../../../src/learning/model/logits.ts';
+import { softmax } from '../../../../src/learning/task/logits.ts';
 import { digitsSpec, engine } from '../fleet.ts';
 
 const row = (value: number): number[] => Array(64).fill(value);

@@ -1,6 +1,6 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { loadBackend } from '../../../../src/learning/model/backend.ts';
-import { runTrialStep } from '../../../../src/learning/model/trial-step.ts';
+import { loadBackend } from '../../../../src/learning/runtime/tensorflow/backend.ts';
+import { runTrialStep } from '../../../../src/learning/runtime/tensorflow/trial-step.ts';
 import { wasm } from '../fleet.ts';
 
 /** As native TensorFlow says it on a GPU without libdevice or ptxas. */

@@ -3,7 +3,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { type Architecture, LAYERS } from '../../../../src/api/index.ts';
 import { seeded } from '../../../../src/base/random.ts';
 import { buildModel } from '../../../../src/learning/model/architecture.ts';
-import { patchWasmKernels } from '../../../../src/learning/model/wasm-kernels.ts';
+import { patchWasmKernels } from '../../../../src/learning/runtime/tensorflow/wasm-kernels.ts';
 import { wasm } from '../fleet.ts';
 
 let core: typeof Core;

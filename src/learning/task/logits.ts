@@ -1,12 +1,12 @@
 /** Index of the greatest logit, which is the predicted class. */
-export function greatest(logits: Float32Array): number {
+export function argMax(logits: Float32Array): number {
   let at = 0;
   for (let i = 1; i < logits.length; i++) if ((logits[i] as number) > (logits[at] as number)) at = i;
   return at;
 }
 
 function logSumExp(logits: Float32Array): number {
-  const top = logits[greatest(logits)] as number;
+  const top = logits[argMax(logits)] as number;
   let sum = 0;
   for (const logit of logits) sum += Math.exp(logit - top);
   return top + Math.log(sum);
@@ -26,7 +26,7 @@ export function hinge(logits: Float32Array, label: number): number {
 
 /** Class probabilities. They add up to 1 also for logits so large that `logSumExp` is rounded to the greatest of them. */
 export function softmax(logits: Float32Array): number[] {
-  const top = logits[greatest(logits)] as number;
+  const top = logits[argMax(logits)] as number;
   const powers = Array.from(logits, (logit) => Math.exp(logit - top));
   const sum = powers.reduce((total, power) => total + power, 0);
   return powers.map((power) => power / sum);

@@ -1,6 +1,6 @@
 import type { NamedTensorMap, Variable } from '@tensorflow/tfjs-core';
+import type { MomentumOptions } from '../../model/momentum.ts';
 import type { Backend } from './backend.ts';
-import type { MomentumOptions } from './momentum.ts';
 
 /** Gradient descent with momentum; see MomentumTerms. The optimizer of TensorFlow.js can neither limit its velocity nor add to it. */
 export class TensorFlowMomentum {

@@ -1,20 +1,17 @@
-import type { GradSaveFunc, Optimizer, Scalar, Tensor, Variable } from '@tensorflow/tfjs-core';
+import type { Optimizer, Tensor, Variable } from '@tensorflow/tfjs-core';
 import type { LayersModel } from '@tensorflow/tfjs-layers';
+import type { Trainer } from '../../model/trainer.ts';
+import { allFinite, type Layout, mergeInto, type Slot } from '../../model/weight-layout.ts';
+import type { Task } from '../../task/task.ts';
+import type { Runtime, TrainerOptions } from '../runtime.ts';
 import type { Backend } from './backend.ts';
-import type { MomentumOptions } from './momentum.ts';
 import { TensorFlowMomentum } from './tensorflow-momentum.ts';
-import type { Trainer } from './trainer.ts';
-import { allFinite, type Layout, mergeInto, type Slot } from './weight-layout.ts';
 
-/** How a TensorFlowTrainer learns. */
-export interface TensorFlowOptions extends MomentumOptions {
-  readonly optimizer: 'sgd' | 'adam' | { readonly lambda: string | undefined };
-  /** Learning rate of the step that leads to this age. */
-  readonly rate: (age: number) => number;
-  /** How many numbers a record has. */
-  readonly columns: number;
-  readonly classes: number;
-}
+/** Supports every model. */
+export const tensorFlowRuntime: Runtime = {
+  name: 'tensorflow',
+  createTrainer: (options) => new TensorFlowTrainer(options),
+};
 
 /** Computes with TensorFlow.js. All tensors besides the variables of the model are disposed of. */
 export class TensorFlowTrainer implements Trainer {
@@ -26,19 +23,19 @@ export class TensorFlowTrainer implements Trainer {
   readonly #optimizer: Optimizer | TensorFlowMomentum | Pegasos;
   readonly #rate: (age: number) => number;
   readonly #columns: number;
-  readonly #classes: number;
+  readonly #task: Task;
 
-  constructor(backend: Backend, model: LayersModel, layout: Layout, options: TensorFlowOptions) {
-    const { optimizer, momentum, rate, columns, classes } = options;
+  constructor(options: TrainerOptions) {
+    const { backend, architecture, model, layout, task, optimizer, momentum, rate, columns } = options;
     this.#backend = backend;
     this.#model = model;
     this.#columns = columns;
-    this.#classes = classes;
+    this.#task = task;
     this.#layout = layout;
     this.#variables = model.layers.flatMap(({ weights }) => weights.map((weight) => weight.read() as Variable));
     this.#trainable = model.trainableWeights.map((weight) => weight.read() as Variable);
     this.#rate = rate;
-    if (typeof optimizer === 'object') this.#optimizer = new Pegasos(backend, optimizer.lambda);
+    if (architecture.preset === 'pegasos') this.#optimizer = new Pegasos(backend, architecture.lambda);
     else if (optimizer === 'sgd' && momentum > 0) this.#optimizer = new TensorFlowMomentum(backend, options);
     else this.#optimizer = backend.core.train[optimizer](rate(1));
   }
@@ -79,12 +76,10 @@ export class TensorFlowTrainer implements Trainer {
     const rows = labels.length;
     return core.tidy(() => {
       const inputs = core.tensor2d(features, [rows, this.#columns]);
-      const targets = core.tensor2d(this.#oneHot(labels), [rows, this.#classes]);
+      const targets = core.tensor2d(this.#task.targets(labels), [rows, this.#task.output.units]);
       const { value, grads } = core.variableGrads(() => {
         const logits = this.#model.apply(inputs, { training: true }) as Tensor;
-        return this.#optimizer instanceof Pegasos
-          ? this.#optimizer.loss(logits, targets)
-          : this.#crossEntropy(logits, targets);
+        return this.#task.batchLoss(core, logits, targets);
       }, this.#trainable);
       if (this.#optimizer instanceof Pegasos) this.#optimizer.step(this.#trainable, grads, age);
       else if (this.#optimizer instanceof TensorFlowMomentum)
@@ -113,22 +108,6 @@ export class TensorFlowTrainer implements Trainer {
     this.#model.dispose();
   }
 
-  /** Mean cross-entropy, with its gradient softmax - targets. Automatic differentiation would take a fifth of a small network's step. */
-  #crossEntropy(logits: Tensor, targets: Tensor): Scalar {
-    const { core } = this.#backend;
-    const rows = targets.shape[0] as number;
-    return core.customGrad<Scalar>((...given) => {
-      const [x, save] = given as [Tensor, GradSaveFunc];
-      const logs = core.logSoftmax(x);
-      save([logs]);
-      return {
-        value: core.div(core.sum(core.mul(targets, logs)), -rows),
-        // The first argument is always 1, since nothing is computed from the loss.
-        gradFunc: (_, [kept]) => core.div(core.sub(core.exp(kept as Tensor), targets), rows),
-      };
-    })(logits);
-  }
-
   /** Gives each variable new values. */
   #assign(valuesOf: (slot: Slot, variable: Variable) => Float32Array): void {
     this.#layout.slots.forEach((slot, i) => {
@@ -145,14 +124,6 @@ export class TensorFlowTrainer implements Trainer {
     const rate = this.#rate(age);
     if (settable.setLearningRate === undefined) settable.learningRate = rate;
     else if (settable.learningRate !== rate) settable.setLearningRate(rate);
-  }
-
-  #oneHot(labels: Int32Array): Float32Array {
-    const targets = new Float32Array(labels.length * this.#classes);
-    labels.forEach((label, i) => {
-      targets[i * this.#classes + label] = 1;
-    });
-    return targets;
   }
 }
 
@@ -171,14 +142,6 @@ class Pegasos {
   constructor({ core }: Backend, lambda: string = DEFAULT_LAMBDA) {
     this.#core = core;
     this.#lambda = Number(lambda);
-  }
-
-  /** Mean hinge loss of records with two logits each. @param targets one-hot labels */
-  loss(logits: Tensor, targets: Tensor): Scalar {
-    const core = this.#core;
-    // +1 for the label, -1 for the other class.
-    const margins = core.sum(core.mul(logits, core.sub(core.mul(targets, 2), 1)), -1);
-    return core.mean(core.relu(core.sub(1, margins))) as Scalar;
   }
 
   step(weights: readonly Variable[], gradients: Readonly<Record<string, Tensor>>, age: number): void {

@@ -1,0 +1,30 @@
+import type { LayersModel } from '@tensorflow/tfjs-layers';
+import type { Architecture } from '../../api/index.ts';
+import type { MomentumOptions } from '../model/momentum.ts';
+import type { Trainer } from '../model/trainer.ts';
+import type { Layout } from '../model/weight-layout.ts';
+import type { Task } from '../task/task.ts';
+import type { Backend } from './tensorflow/backend.ts';
+
+/** A model and its hyperparameters. */
+export interface TrainerOptions extends MomentumOptions {
+  readonly backend: Backend;
+  readonly architecture: Architecture;
+  /** The layers with their initial weights. The trainer that is created owns them. */
+  readonly model: LayersModel;
+  readonly layout: Layout;
+  readonly task: Task;
+  /** Number of features in a record. */
+  readonly columns: number;
+  readonly batchSize: number;
+  readonly optimizer: 'sgd' | 'adam';
+  /** Learning rate of the step that leads to this age. */
+  readonly rate: (age: number) => number;
+}
+
+/** Computes models. To add a runtime, implement this and list it in runtimes.ts. */
+export interface Runtime {
+  readonly name: string;
+  /** Returns undefined, and leaves the model as it is, if this runtime does not support it. */
+  createTrainer(options: TrainerOptions): Trainer | undefined;
+}

@@ -1,0 +1,26 @@
+import { layersOf } from '../model/simd/layers.ts';
+import { SimdTrainer } from '../model/simd/simd-trainer.ts';
+import type { Runtime } from './runtime.ts';
+import { TensorFlowTrainer } from './tensorflow/tensorflow-trainer.ts';
+
+/**
+ * Computes models that have only dense layers, convolutions and pooling with WebAssembly SIMD. It is faster than the WebAssembly backend
+ * of TensorFlow.js at all sizes that were measured. It is not used if native TensorFlow is installed.
+ */
+export const simdRuntime: Runtime = {
+  name: 'simd',
+  createTrainer(options) {
+    const { backend, model, layout, task, optimizer, momentum, maxVelocity, rate, batchSize } = options;
+    if (task.lossName !== 'crossEntropy' || backend.name.startsWith('tensorflow')) return undefined;
+    const layers = layersOf(model);
+    const trainer = layers && SimdTrainer.create(layers, { optimizer, momentum, maxVelocity, rate, batchSize });
+    if (trainer === undefined) return undefined;
+    // TensorFlow.js has initialized the weights, so they are the same in every runtime.
+    const initial = new TensorFlowTrainer(options);
+    const weights = new Float32Array(layout.size);
+    initial.read(weights);
+    initial.dispose();
+    trainer.write(weights);
+    return trainer;
+  },
+};

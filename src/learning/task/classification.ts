@@ -1,0 +1,57 @@
+import type * as Core from '@tensorflow/tfjs-core';
+import { argMax, crossEntropy, hinge, softmax } from './logits.ts';
+import type { Task, TaskOptions } from './task.ts';
+
+/** Predicts one of `classes` classes. The loss is the cross-entropy, or the hinge loss for the preset pegasos. */
+export function classification({ architecture, classes }: TaskOptions): Task {
+  const isHinge = architecture.preset === 'pegasos';
+  const loss = isHinge ? hinge : crossEntropy;
+  return {
+    output: {
+      units: classes,
+      activation: 'softmax',
+      description: 'one number for each class',
+      purpose: 'predict classes',
+    },
+    lossName: isHinge ? 'hinge' : 'crossEntropy',
+    // All classes are equally likely: ln(classes) for the cross-entropy, 1 for the hinge loss.
+    baselineLoss: loss(new Float32Array(classes), 0),
+    // Not a share of the baseline loss: validators of all releases must vote alike for any number of classes.
+    lossMargin: 0.25,
+    targets: (labels) => oneHot(labels, classes),
+    batchLoss: isHinge ? meanHinge : meanCrossEntropy,
+    loss,
+    accuracy: (logits, label) => Number(argMax(logits) === label),
+    predict: softmax,
+  };
+}
+
+function oneHot(labels: Int32Array, classes: number): Float32Array {
+  const targets = new Float32Array(labels.length * classes);
+  labels.forEach((label, i) => {
+    targets[i * classes + label] = 1;
+  });
+  return targets;
+}
+
+/** Mean cross-entropy, with its gradient softmax - targets. Automatic differentiation would take a fifth of a small network's step. */
+function meanCrossEntropy(core: typeof Core, logits: Core.Tensor, targets: Core.Tensor): Core.Scalar {
+  const rows = targets.shape[0] as number;
+  return core.customGrad<Core.Scalar>((...inputs) => {
+    const [x, save] = inputs as [Core.Tensor, Core.GradSaveFunc];
+    const logs = core.logSoftmax(x);
+    save([logs]);
+    return {
+      value: core.div(core.sum(core.mul(targets, logs)), -rows),
+      // The first argument is always 1, since nothing is computed from the loss.
+      gradFunc: (_, [saved]) => core.div(core.sub(core.exp(saved as Core.Tensor), targets), rows),
+    };
+  })(logits);
+}
+
+/** Mean hinge loss of records with two logits each. */
+function meanHinge(core: typeof Core, logits: Core.Tensor, targets: Core.Tensor): Core.Scalar {
+  // +1 for the label, -1 for the other class.
+  const margins = core.sum(core.mul(logits, core.sub(core.mul(targets, 2), 1)), -1);
+  return core.mean(core.relu(core.sub(1, margins))) as Core.Scalar;
+}

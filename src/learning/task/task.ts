@@ -1,0 +1,40 @@
+import type * as Core from '@tensorflow/tfjs-core';
+import type { Architecture } from '../../api/index.ts';
+
+/** What selects and configures the task of a model. */
+export interface TaskOptions {
+  readonly architecture: Architecture;
+  readonly classes: number;
+}
+
+/** What a model learns: its output, targets, loss and metric. To add a task, implement this and list it in tasks.ts. */
+export interface Task {
+  readonly output: TaskOutput;
+  /** Name of the loss function. A runtime with built-in loss functions checks it. */
+  readonly lossName: string;
+  /** Loss of a model that has learned nothing. The limits for received models are multiples of it. */
+  readonly baselineLoss: number;
+  /** Difference in loss that is too small to reject a proposed version for. */
+  readonly lossMargin: number;
+  /** The targets of a mini-batch: `output.units` numbers for each label. */
+  targets(labels: Int32Array): Float32Array;
+  /** Mean loss of a mini-batch, as a differentiable tensor. */
+  batchLoss(core: typeof Core, outputs: Core.Tensor, targets: Core.Tensor): Core.Scalar;
+  /** Loss of one record. */
+  loss(outputs: Float32Array, label: number): number;
+  /** Accuracy on one record, 0..1. */
+  accuracy(outputs: Float32Array, label: number): number;
+  /** The prediction for one record: its outputs after `output.activation`. */
+  predict(outputs: Float32Array): number[];
+}
+
+/** The last layer that a task needs. */
+export interface TaskOutput {
+  readonly units: number;
+  /** Keras name of the final activation. It is removed from the model and applied in the loss and in `predict`, which is more accurate. */
+  readonly activation: string;
+  /** Completes "The output must be ..." in error messages. */
+  readonly description: string;
+  /** Completes "Models must ..." in error messages. */
+  readonly purpose: string;
+}
