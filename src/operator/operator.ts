@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import type { Logger } from 'pino';
 import { FIELD_MANAGER } from '../api/index.ts';
 import { type Clock, errorMessage, sleep, systemClock } from '../base/index.ts';
@@ -7,6 +8,7 @@ import {
   Client,
   type ClusterConfig,
   type Health,
+  keyOf,
   Manager,
   type ManagerOptions,
   Pod,
@@ -22,6 +24,7 @@ import { modelController } from './model/controller.ts';
 import { AuthorityKeeper } from './network/authority-keeper.ts';
 import { CharteredPeers } from './network/chartered-peers.ts';
 import { networkController } from './network/controller.ts';
+import { networkKey } from './network/network-key.ts';
 import { type CreateOverlay, Overlays } from './network/overlays.ts';
 import { StoppedSigners } from './network/stopped-signers.ts';
 import { ValidatorReports } from './network/validator-reports.ts';
@@ -34,7 +37,6 @@ import { reservationController } from './reservation/controller.ts';
 import { ReleasedKeys } from './reservation/released-keys.ts';
 import { shardController } from './shard/controller.ts';
 import { forgetMetrics } from './watch/forget-metrics.ts';
-import { keysOf } from './watch/watched.ts';
 
 /** Options of the operator. `murmur operator` takes them from its flags. */
 export interface OperatorOptions {
@@ -249,9 +251,7 @@ async function keepAuthority(
 
 /** Leaves every overlay when this process no longer leads. The next leader does not wait for that. */
 async function leaveAtEnd({ overlays, chartered }: Dependencies, term: AbortSignal): Promise<void> {
-  if (!term.aborted) {
-    await new Promise<void>((resolve) => term.addEventListener('abort', () => resolve(), { once: true }));
-  }
+  if (!term.aborted) await once(term, 'abort');
   chartered.forgetAll();
   void overlays.leaveAll();
 }
@@ -269,10 +269,9 @@ function updateMetrics(manager: Manager, { reports, metrics, now }: Dependencies
 /** Reconciles every validator and network, since their pods and charters depend on the authority key. */
 function wakeAll(manager: Manager, reports: ValidatorReports): void {
   for (const node of manager.caches.of(ValidatorNode).list()) {
-    const [key] = keysOf([node]);
-    if (key === undefined) continue;
+    const key = keyOf(node);
     reports.nodes.wake(key);
-    reports.networks.wake({ namespace: key.namespace, name: `${node.spec.network}-charter` });
+    reports.networks.wake(networkKey(key.namespace, node.spec.network));
   }
 }
 

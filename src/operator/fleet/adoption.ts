@@ -1,8 +1,9 @@
 import { LABELS } from '../../api/index.ts';
-import { type AnyKind, controllerOf, type Existing, type KubeObject, keyOf, ownerReference } from '../../kube/index.ts';
+import { controllerOf, type Existing, type KubeObject } from '../../kube/index.ts';
 import { type ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { isManaged } from '../labels.ts';
 import type { Action } from '../reconcile/action.ts';
+import { adoption } from '../reconcile/action.ts';
 import type { FleetWorld } from './world.ts';
 
 /**
@@ -22,10 +23,3 @@ export function isRestored(
 /** Makes the fleet the owner of its restored validators. They keep their keys, volumes and status. */
 export const planAdoption = ({ fleet, restored }: FleetWorld): readonly Action[] =>
   restored.map((node) => adoption(ValidatorNode, node, fleet));
-
-export const adoption = (kind: AnyKind, object: Existing<KubeObject>, fleet: Existing<ValidatorFleet>): Action => ({
-  do: 'patch',
-  kind,
-  key: keyOf(object),
-  patch: { metadata: { ownerReferences: [ownerReference(fleet)] } },
-});

@@ -22,6 +22,7 @@ import { checkUnchanged } from '../reconcile/check-unchanged.ts';
 import { conditionEvents } from '../reconcile/condition-events.ts';
 import { perform } from '../reconcile/perform.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
+import { requeueAfter } from '../reconcile/requeue.ts';
 import { StatusWriter } from '../reconcile/status-writer.ts';
 import { throttled } from '../reconcile/throttle.ts';
 import { candidatesOf } from '../shard/candidates.ts';
@@ -144,10 +145,7 @@ async function reconcileFleet(
     context.events.record(after.fleet, { type: 'Warning', reason, action: 'Apply', note: message });
     return { requeueAfterMs: RETRY_MS };
   }
-  const waits = [afterMs, after.fleet.spec.replicas > 0 && isInProgress(status) ? LOOK_MS : undefined].filter(
-    (wait) => wait !== undefined,
-  );
-  return waits.length === 0 ? {} : { requeueAfterMs: Math.min(...waits) };
+  return requeueAfter(afterMs, after.fleet.spec.replicas > 0 && isInProgress(status) ? LOOK_MS : undefined);
 }
 
 /** An update depends on time, on reports, and on validators of other fleets, which cause no reconcile. */
@@ -181,7 +179,7 @@ function observeFleet({ stores, key }: ReconcileContext, deps: Dependencies): Fl
   const restored = others.filter((node) => isWanted(fleet, node) && isRestored(node, fleet));
   const { network } = fleet.spec.template.spec;
   const setting = deps.settings.of(stores, namespace, network);
-  const isCordoned = (node: string): boolean => isOnCordoned(stores, namespace, node);
+  const isCordoned = (node: string): boolean => lookup.isOnCordonedNode(stores, namespace, node);
   return {
     fleet,
     now: deps.now(),
@@ -199,10 +197,4 @@ function observeFleet({ stores, key }: ReconcileContext, deps: Dependencies): Fl
     heard: (node) => deps.reports.heard(`${namespace}/${network}`, node),
     electorate: () => electorateOf(stores, namespace, network, deps.leaving, deps.now()),
   };
-}
-
-function isOnCordoned(stores: Stores, namespace: string, node: string): boolean {
-  const machine = lookup.machineOf(stores, namespace, node);
-  if (machine === undefined) return false;
-  return stores.of(Node).get({ namespace: '', name: machine })?.spec?.unschedulable === true;
 }

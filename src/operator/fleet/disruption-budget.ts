@@ -1,10 +1,12 @@
 import { findCondition, isTrue, maxUnavailableOf, REASONS, SHARD_CONDITIONS } from '../../api/index.ts';
 import { controllerOf, difference, PodDisruptionBudget } from '../../kube/index.ts';
 import type { ModelShard } from '../kinds.ts';
+import { isUnschedulable } from '../node/pod-state.ts';
 import { mustStop } from '../node/stopped.ts';
 import type { Action } from '../reconcile/action.ts';
+import { adoption } from '../reconcile/action.ts';
 import { isCertified, isWanted } from '../shard/holders.ts';
-import { adoption, isRestored } from './adoption.ts';
+import { isRestored } from './adoption.ts';
 import { buildBudget } from './children/disruption-budget.ts';
 import { disruptionsAllowed } from './votes.ts';
 import type { FleetMember, FleetWorld } from './world.ts';
@@ -35,8 +37,7 @@ export function minAvailable(world: FleetWorld): number {
 /** A validator that cannot be scheduled and holds no chunks does not count, so that it does not block the next eviction. */
 function isCounted({ shards }: FleetWorld, { node, pod }: FleetMember): boolean {
   if (node.metadata.deletionTimestamp !== undefined || (mustStop(node) && pod === undefined)) return false;
-  const scheduled = pod?.status?.conditions?.find(({ type }) => type === 'PodScheduled');
-  return scheduled?.status !== 'False' || shards.some((shard) => holds(shard, node.metadata.name));
+  return !isUnschedulable(pod) || shards.some((shard) => holds(shard, node.metadata.name));
 }
 
 const holds = ({ status }: ModelShard, node: string): boolean =>

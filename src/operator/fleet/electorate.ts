@@ -1,11 +1,11 @@
 import { findCondition, LABELS, maxUnavailableOf, NODE_CONDITIONS } from '../../api/index.ts';
-import { type Existing, Node, Pod, type Stores } from '../../kube/index.ts';
+import { type Existing, Pod, type Stores } from '../../kube/index.ts';
 import { cappedWeights } from '../../trust/index.ts';
 import { ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { REPLACE_POD } from '../labels.ts';
 import { isConvicted, minimumVotersOf, trustedVoters } from '../network/weights.ts';
 import { podHashOf } from '../node/children/pod.ts';
-import { isPodReady } from '../node/pod-state.ts';
+import { isPodReady, isUnschedulable } from '../node/pod-state.ts';
 import { isStopped } from '../node/stopped.ts';
 import type { Action } from '../reconcile/action.ts';
 import { lookup } from '../watch/watched.ts';
@@ -83,7 +83,6 @@ function voterOf(
 ): Omit<Voter, 'weight'> {
   const { name, namespace = '', labels, annotations } = node.metadata;
   const pod = stores.of(Pod).get({ namespace, name });
-  const machine = pod?.spec?.nodeName;
   const permission = annotations?.[REPLACE_POD];
   const isReplaced =
     leaving.has(`${namespace}/${name}`) ||
@@ -94,8 +93,7 @@ function voterOf(
     fleet: labels?.[LABELS.fleet],
     online: isPodReady(pod) && !isReplaced,
     silent: isSilent(node, now),
-    homeless:
-      pod?.status?.conditions?.some(({ type, status }) => type === 'PodScheduled' && status === 'False') ?? false,
-    going: machine !== undefined && stores.of(Node).get({ namespace: '', name: machine })?.spec?.unschedulable === true,
+    homeless: isUnschedulable(pod),
+    going: lookup.isOnCordonedNode(stores, namespace, name),
   };
 }

@@ -1,10 +1,10 @@
 import { isTrue, LABELS, NODE_CONDITIONS, ordinalOf } from '../../api/index.ts';
+import { deepEqual } from '../../base/index.ts';
 import type { Existing } from '../../kube/index.ts';
 import type { ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { CORDONED_BY_FLEET, REPLACE_POD, REVISION } from '../labels.ts';
 import { podHashOf } from '../node/children/pod.ts';
 import { isPodReady } from '../node/pod-state.ts';
-import { same } from '../reconcile/digest.ts';
 import { buildNode, templateHash } from './children/node.ts';
 import type { Revision } from './upgrade/revision.ts';
 import type { FleetMember, FleetWorld } from './world.ts';
@@ -94,7 +94,7 @@ const compared = new WeakMap<object, WeakMap<object, boolean>>();
 function isAsTemplate(fleet: ValidatorFleet, { spec }: ValidatorNode, wanted: ValidatorNode): boolean {
   const ofSpec = compared.get(spec) ?? new WeakMap<object, boolean>();
   compared.set(spec, ofSpec);
-  const is = ofSpec.get(fleet.spec.template) ?? same(spec, withOwnSwitches(spec, wanted.spec));
+  const is = ofSpec.get(fleet.spec.template) ?? deepEqual(spec, withOwnSwitches(spec, wanted.spec));
   ofSpec.set(fleet.spec.template, is);
   return is;
 }

@@ -4,6 +4,7 @@ import { type ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { CORDONED_BY_FLEET, SCALED_TO_ZERO } from '../labels.ts';
 import { mustStop } from '../node/stopped.ts';
 import type { Action } from '../reconcile/action.ts';
+import { deletion } from '../reconcile/action.ts';
 import { planAdoption } from './adoption.ts';
 import { buildNode } from './children/node.ts';
 import { planBudget } from './disruption-budget.ts';
@@ -116,7 +117,7 @@ function planShrink(world: FleetWorld): readonly Action[] {
     .map(({ node }) => ({ do: 'apply', kind: ValidatorNode, object: cordoned(world, node) }));
   const [highest] = leaving;
   if (!isZero && highest?.node.spec.cordon && !mustStop(highest.node) && isDrained(highest.node)) {
-    actions.push({ do: 'delete', kind: ValidatorNode, key: keyOf(highest.node), uid: highest.node.metadata.uid });
+    actions.push(deletion(ValidatorNode, highest.node));
   }
   return actions;
 }

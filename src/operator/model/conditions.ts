@@ -1,5 +1,6 @@
 import { findCondition, meets, REASONS } from '../../api/index.ts';
 import type { ModelShard } from '../kinds.ts';
+import { STUCK_MS } from '../network/heard.ts';
 import { DELETION_WARNING } from '../node/drain.ts';
 import { type Judgement, kstatusOf, no, unknown, yes } from '../reconcile/conditions.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
@@ -9,9 +10,6 @@ import { reportingVotes } from './reporting-votes.ts';
 import { isTrainingStopped, reachedOf, type TargetProgress } from './target-progress.ts';
 import type { VersionStatus } from './version-status.ts';
 import { counts, currentReports, isScaledToZero, type ModelWorld, type RecentReport, recentReports } from './world.ts';
-
-/** A validator whose model has got no update for this long is not training. ms */
-const STUCK_MS = 60_000;
 
 /** The world, and the parts of the new status that the conditions follow from. */
 export interface Findings extends ModelWorld {

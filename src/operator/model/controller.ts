@@ -13,6 +13,7 @@ import { isStopped } from '../node/stopped.ts';
 import { checkUnchanged } from '../reconcile/check-unchanged.ts';
 import { conditionEvents } from '../reconcile/condition-events.ts';
 import { perform } from '../reconcile/perform.ts';
+import { requeueAfter } from '../reconcile/requeue.ts';
 import { StatusWriter } from '../reconcile/status-writer.ts';
 import { throttled } from '../reconcile/throttle.ts';
 import { keysOf, lookup, watched } from '../watch/watched.ts';
@@ -119,5 +120,5 @@ async function reconcileModel(
     context.events.record(model, { type: 'Warning', reason: refusal.reason, action: 'Apply', note: refusal.message });
     return { requeueAfterMs: 10_000 };
   }
-  return afterMs === undefined ? {} : { requeueAfterMs: afterMs };
+  return requeueAfter(afterMs);
 }

@@ -1,10 +1,11 @@
 import { API_VERSION, LABELS, ordinalOf, shardName } from '../../api/index.ts';
-import { controllerOf, type Existing, keyOf, ownerReference } from '../../kube/index.ts';
+import { deepEqual } from '../../base/index.ts';
+import { controllerOf, type Existing, ownerReference } from '../../kube/index.ts';
 import { type Model, ModelShard } from '../kinds.ts';
 import { isManaged, managed } from '../labels.ts';
 import { fittingModels, MODELS_BYTES } from '../network/plan.ts';
 import type { Action } from '../reconcile/action.ts';
-import { same } from '../reconcile/digest.ts';
+import { adoption, deletion } from '../reconcile/action.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 
 /** A Model and its shards at one moment. */
@@ -28,13 +29,14 @@ export function planModel({ model, shards, namespaceTerminating }: ModelShards):
     const wanted = buildShard(model, index);
     const there = shards.find(({ metadata }) => metadata.name === wanted.metadata.name);
     if (there === undefined) actions.push({ do: 'apply', kind: ModelShard, object: wanted });
-    else if (isRestored(there, model)) actions.push(adoption(there, wanted));
+    else if (isRestored(there, model)) actions.push(adoption(ModelShard, there, model));
     else if (!mine.includes(there) || there.metadata.deletionTimestamp !== undefined) continue;
-    else if (there.spec.of !== count) actions.push(deletion(there));
-    else if (!same(pick(there), pick(wanted))) actions.push({ do: 'apply', kind: ModelShard, object: wanted });
+    else if (there.spec.of !== count) actions.push(deletion(ModelShard, there));
+    else if (!deepEqual(pick(there), pick(wanted))) actions.push({ do: 'apply', kind: ModelShard, object: wanted });
   }
   for (const shard of mine) {
-    if (shard.spec.index >= count && shard.metadata.deletionTimestamp === undefined) actions.push(deletion(shard));
+    if (shard.spec.index >= count && shard.metadata.deletionTimestamp === undefined)
+      actions.push(deletion(ModelShard, shard));
   }
   return actions;
 }
@@ -51,14 +53,6 @@ function isRestored(shard: Existing<ModelShard>, model: Existing<Model>): boolea
   const { labels = {} } = shard.metadata;
   return isManaged(labels) && labels[LABELS.model] === model.metadata.name && LABELS.shard in labels;
 }
-
-/** Makes the Model the owner of a shard, whose status is kept. */
-const adoption = (shard: Existing<ModelShard>, { metadata: { ownerReferences } }: ModelShard): Action => ({
-  do: 'patch',
-  kind: ModelShard,
-  key: keyOf(shard),
-  patch: { metadata: { ownerReferences } },
-});
 
 /** Shards that cannot be created because a user has created others with the same names. */
 export function takenNames({ model, shards }: ModelShards): readonly Refusal[] {
@@ -96,13 +90,6 @@ const pick = ({ spec, metadata }: ModelShard): unknown => [
   spec.replicas,
   metadata.labels?.[LABELS.network],
 ];
-
-const deletion = (shard: Existing<ModelShard>): Action => ({
-  do: 'delete',
-  kind: ModelShard,
-  key: keyOf(shard),
-  uid: shard.metadata.uid,
-});
 
 /** The ModelShard for one part of a model's versions. */
 function buildShard(model: Model, index: number): ModelShard {

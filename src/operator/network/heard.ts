@@ -2,6 +2,8 @@ import type { FullReport, ModelReport } from '../../overlay/index.ts';
 
 /** A validator whose last report is older than this counts as silent. ms */
 export const STALE_MS = 15_000;
+/** A model without an update for this long is not being trained. */
+export const STUCK_MS = 60_000;
 
 /** How the other validators rate one, 0..1. */
 export interface Reputation {

@@ -4,6 +4,7 @@ import { type Charter, memoryCharterStore, type SignedCharter } from '../../memb
 import { createOverlay as createRealOverlay, type Overlay, type OverlayOptions } from '../../overlay/index.ts';
 import { answerVotingSet, VOTING_SET_LIMITS, VOTING_SET_PROTOCOL, type VotingSet } from '../../trust/index.ts';
 import type { Authority } from './authority-keeper.ts';
+import { networkKey } from './network-key.ts';
 import type { ValidatorReports } from './validator-reports.ts';
 
 /** Time between two attempts to connect to validators. ms */
@@ -180,7 +181,7 @@ export class Overlays {
       joined.heardSeq = charter.seq;
       joined.heard = charter;
       const [namespace = '', name = ''] = network.split('/');
-      reports.networks.wake({ namespace, name: `${name}-charter` });
+      reports.networks.wake(networkKey(namespace, name));
     });
     this.#joined.set(network, joined);
     return joined;

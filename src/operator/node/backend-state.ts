@@ -1,6 +1,7 @@
 import { findCondition, NODE_CONDITIONS, REASONS } from '../../api/index.ts';
 import { type Judgement, no, unknown, yes } from '../reconcile/conditions.ts';
 import { gpuAskedBy } from './gpu.ts';
+import { validatorImage } from './pod-state.ts';
 import type { NodeWorld } from './world.ts';
 
 const TYPE = NODE_CONDITIONS.BackendReady;
@@ -28,7 +29,7 @@ export function judgeBackend({ node, pod, heard }: Pick<NodeWorld, 'node' | 'pod
   if (backend === 'tensorflow-gpu') return yes(TYPE, REASONS.Reconciled, 'The validator trains on a GPU.');
   const problem = `A GPU was asked for (${askedBy}), but the validator trains on the CPU (backend ${backend})`;
   if (backend !== 'tensorflow') {
-    const image = pod?.spec?.containers.find(({ name }) => name === 'validator')?.image ?? 'the image';
+    const image = validatorImage(pod) ?? 'the image';
     return no(
       TYPE,
       REASONS.GpuNotUsed,

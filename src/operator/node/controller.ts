@@ -24,6 +24,7 @@ import { conditionEvents } from '../reconcile/condition-events.ts';
 import { canonical } from '../reconcile/digest.ts';
 import { perform } from '../reconcile/perform.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
+import { requeueAfter } from '../reconcile/requeue.ts';
 import { StatusWriter } from '../reconcile/status-writer.ts';
 import { keysOf, labelledNode, lookup, watched } from '../watch/watched.ts';
 import { changedField } from './changed-field.ts';
@@ -237,14 +238,12 @@ async function finish(
   const status = statusOf(context, world);
   const afterMs = await writer.write(context, world.node, status, deps.now());
   deps.metrics.observeNode(world.node, status);
-  const waits = [
+  return requeueAfter(
     afterMs,
     again || waitsForPerson(status.conditions) ? RETRY_MS : undefined,
     isBroughtKey(world.node, 'stake') || isBroughtKey(world.node, 'identity') ? BROUGHT_MS : undefined,
     soonAgain(world),
-  ];
-  const next = waits.filter((wait) => wait !== undefined);
-  return next.length === 0 ? {} : { requeueAfterMs: Math.min(...next) };
+  );
 }
 
 /** The operator does not watch Secrets that users provide, so it has to look again. */

@@ -2,7 +2,7 @@ import { KEY_FILE, LABELS, ROTATION_FILE, reservationName } from '../../api/inde
 import { errorMessage } from '../../base/index.ts';
 import {
   type Existing,
-  Node,
+  type Node,
   PersistentVolumeClaim,
   Pod,
   type ReconcileContext,
@@ -43,7 +43,7 @@ export async function observeNode(
   const pod = stores.of(Pod).get(key);
   const machine = pod?.spec?.nodeName;
   const now = deps.now();
-  const findMachine = (name: string): Existing<Node> | undefined => stores.of(Node).get({ namespace: '', name });
+  const findMachine = (name: string): Existing<Node> | undefined => lookup.kubeNode(stores, name);
   const reservation =
     publicKey === undefined
       ? undefined

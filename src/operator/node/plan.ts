@@ -1,11 +1,9 @@
 import { ANNOTATIONS, FINALIZER } from '../../api/index.ts';
 import { parseQuantity, sameQuantity } from '../../base/index.ts';
 import {
-  type AnyKind,
   controllerOf,
   difference,
   type Existing,
-  type KubeObject,
   keyOf,
   PersistentVolumeClaim,
   Pod,
@@ -15,6 +13,7 @@ import {
 import { StakeKeyReservation, ValidatorNode } from '../kinds.ts';
 import { INSTANCE, REPLACE_POD } from '../labels.ts';
 import type { Action, KeyKind } from '../reconcile/action.ts';
+import { deletion } from '../reconcile/action.ts';
 import { buildKeySecret, isBroughtKey, keySecretName } from './children/key-secret.ts';
 import { buildPod, peerIdOf, plannedPodHash, podHashOf, stakeKeyOf } from './children/pod.ts';
 import { lacksPullSecret } from './children/pull-secrets.ts';
@@ -24,7 +23,7 @@ import { buildVolume } from './children/volume.ts';
 import { drainOf } from './drain.ts';
 import { judgeKey, type KeySecret } from './keys.ts';
 import { isFromPredecessor, isLabelled, isOurs } from './ownership.ts';
-import { hasEnded, isPodReady } from './pod-state.ts';
+import { hasEnded, isPodReady, validatorImage } from './pod-state.ts';
 import { mustStop } from './stopped.ts';
 import { isVolumeTaken } from './taken-names.ts';
 import { sizeOf } from './volume-state.ts';
@@ -184,7 +183,7 @@ function mayReplace(world: NodeWorld, wanted: string): boolean {
  */
 export function whyUpdateWaits({ node, pod, setting, whyMustStay }: NodeWorld): string | undefined {
   if (controllerOf(node)?.kind === 'ValidatorFleet' || node.spec.image !== undefined) return undefined;
-  const image = pod?.spec?.containers.find(({ name }) => name === 'validator')?.image;
+  const image = validatorImage(pod);
   if (setting === undefined || image === undefined || image === setting.image || !isPodReady(pod)) return undefined;
   const isOnlyImage = pod !== undefined && plannedPodHash(node, { ...setting, image }) === podHashOf(pod);
   return isOnlyImage ? whyMustStay() : undefined;
@@ -195,16 +194,6 @@ function confirmedGone(node: ValidatorNode, pod: Existing<Pod>): readonly Action
   const isConfirmed = node.metadata.annotations?.[ANNOTATIONS.podIsGone] === pod.metadata.uid;
   return isConfirmed ? [deletion(Pod, pod, 0)] : [];
 }
-
-type Deletion = Extract<Action, { do: 'delete' }>;
-
-const deletion = (kind: AnyKind, object: Existing<KubeObject>, graceSeconds?: number): Deletion => ({
-  do: 'delete',
-  kind,
-  key: keyOf(object),
-  uid: object.metadata.uid,
-  ...(graceSeconds === undefined ? {} : { graceSeconds }),
-});
 
 function planRemoval(world: NodeWorld): readonly Action[] {
   const { node, pod } = world;

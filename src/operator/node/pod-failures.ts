@@ -1,5 +1,5 @@
 import { REASONS } from '../../api/index.ts';
-import { dropOldest } from '../../base/index.ts';
+import { backoffMs, dropOldest } from '../../base/index.ts';
 import type { Existing, Pod } from '../../kube/index.ts';
 import { type Judgement, no } from '../reconcile/conditions.ts';
 
@@ -54,7 +54,7 @@ export class PodFailures {
     }
     const hasWorked = now - Date.parse(creationTimestamp) >= WORKED_MS;
     const failures = hasWorked ? 1 : (last?.failures ?? 0) + 1;
-    const pause = failures === 1 ? 0 : Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** (failures - 2));
+    const pause = failures === 1 ? 0 : backoffMs(failures - 2, FIRST_PAUSE_MS, MAX_PAUSE_MS);
     const failed = { pod: uid, failures, replaceAt: now + pause, dueAt: this.#monotonic() + pause };
     this.#last.delete(validator);
     this.#last.set(validator, failed);

@@ -49,6 +49,14 @@ export const isPodReady = (pod: Pod | undefined): boolean =>
   pod?.metadata.deletionTimestamp === undefined &&
   (pod?.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') ?? false);
 
+/** Whether the scheduler has found no node for the pod. */
+export const isUnschedulable = (pod: Pod | undefined): boolean =>
+  pod?.status?.conditions?.some(({ type, status }) => type === 'PodScheduled' && status === 'False') ?? false;
+
+/** Image of the pod's validator container. */
+export const validatorImage = (pod: Pod | undefined): string | undefined =>
+  pod?.spec?.containers.find(({ name }) => name === 'validator')?.image;
+
 /** Whether all containers of a pod have stopped for good. A kubelet lets the object go only after it has reported this. */
 export const hasEnded = ({ status }: Pod): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed';
 

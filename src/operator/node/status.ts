@@ -8,7 +8,7 @@ import {
 } from '../../api/index.ts';
 import { shardRange } from '../../chunks/index.ts';
 import type { ModelShard } from '../kinds.ts';
-import { type Heard, isFresh } from '../network/heard.ts';
+import { type Heard, isFresh, STUCK_MS } from '../network/heard.ts';
 import { type Judgement, judged, kstatusOf, no, unknown, yes } from '../reconcile/conditions.ts';
 import { measured } from '../reconcile/numbers.ts';
 import { kept, knownReason } from '../reconcile/reported-conditions.ts';
@@ -22,15 +22,13 @@ import { judgeKey } from './keys.ts';
 import { judgeKeys } from './keys-state.ts';
 import { whyUpdateWaits } from './plan.ts';
 import { judgeFailed } from './pod-failures.ts';
-import { judgePod } from './pod-state.ts';
+import { judgePod, validatorImage } from './pod-state.ts';
 import { mustStop } from './stopped.ts';
 import { judgeStray } from './stray-pod.ts';
 import { takenName } from './taken-names.ts';
 import { isAboutSize, judgeVolume, sizeOf } from './volume-state.ts';
 import type { NodeWorld } from './world.ts';
 
-/** A validator whose models have got no update for this long is not training. ms */
-const STUCK_MS = 60_000;
 /** ShardsHeld stays True for this long after a new version was certified, so that it does not flap. ms */
 const FETCH_GRACE_MS = 20_000;
 
@@ -60,7 +58,7 @@ export function nodeStatus(
   const conditions = judged(before?.conditions, judgements, node.metadata.generation, now);
   const chunks = chunksOf(world);
   const report = heard?.report;
-  const release = releaseOf(pod?.spec?.containers.find(({ name }) => name === 'validator')?.image);
+  const release = releaseOf(validatorImage(pod));
   return {
     observedGeneration: node.metadata.generation,
     ready: readyText(conditions.find(({ type }) => type === 'Ready')),

@@ -1,4 +1,5 @@
 import type { AnyKind, KubeObject, ObjectKey } from '../../kube/index.ts';
+import { type Existing, keyOf, ownerReference } from '../../kube/index.ts';
 
 /**
  * A change that a plan asks for, as data. The actions of a plan do not depend on each other: they can run at the same time,
@@ -31,3 +32,24 @@ export type Action =
 
 /** The keys of a validator. */
 export type KeyKind = 'identity' | 'stake';
+
+/** The action that deletes exactly this object. */
+export const deletion = (
+  kind: AnyKind,
+  object: Existing<KubeObject>,
+  graceSeconds?: number,
+): Extract<Action, { do: 'delete' }> => ({
+  do: 'delete',
+  kind,
+  key: keyOf(object),
+  uid: object.metadata.uid,
+  ...(graceSeconds === undefined ? {} : { graceSeconds }),
+});
+
+/** The action that makes `owner` the controller of an object. The object keeps its status. */
+export const adoption = (kind: AnyKind, object: Existing<KubeObject>, owner: Existing<KubeObject>): Action => ({
+  do: 'patch',
+  kind,
+  key: keyOf(object),
+  patch: { metadata: { ownerReferences: [ownerReference(owner)] } },
+});

@@ -21,6 +21,3 @@ function sorted(value: unknown): unknown {
 export function digestOf(value: unknown): string {
   return createHash('sha256').update(canonical(value)).digest('hex').slice(0, 16);
 }
-
-/** Whether two values have the same JSON. */
-export const same = (a: unknown, b: unknown): boolean => a === b || canonical(a) === canonical(b);

@@ -4,7 +4,6 @@ import {
   controllerOf,
   type Existing,
   keyOf,
-  Node,
   Pod,
   type ReconcileContext,
   type ReconcileResult,
@@ -17,7 +16,7 @@ import { revokedAt } from '../node/children/reservation.ts';
 import { confirmedBy, judgeStray, STRAY_EVERY_MS, type StrayPod, strayPod } from '../node/stray-pod.ts';
 import { judged, kstatusOf, no, yes } from '../reconcile/conditions.ts';
 import { perform } from '../reconcile/perform.ts';
-import { keysOf, relevant, watched } from '../watch/watched.ts';
+import { keysOf, lookup, relevant, watched } from '../watch/watched.ts';
 import { type HolderNow, planReservation } from './plan.ts';
 
 /** Least age of a reservation before it is released, so that the caches have caught up with its creation. ms */
@@ -97,7 +96,7 @@ async function look(
       ? undefined
       : strayPod(last, undefined, {
           ended: deps.endedPods,
-          machine: (machine) => stores.of(Node).get({ namespace: '', name: machine }),
+          machine: (machine) => lookup.kubeNode(stores, machine),
         });
   return {
     nodeUid: node?.metadata.uid,

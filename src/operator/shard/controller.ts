@@ -162,7 +162,7 @@ const orphans = (stores: Stores, namespace: string): readonly Existing<ModelShar
     .filter(({ spec }) => stores.of(Model).get({ namespace, name: spec.modelRef.name }) === undefined);
 
 function machineOf(stores: Stores, name: string): Machine | undefined {
-  const found = stores.of(Node).get({ namespace: '', name });
+  const found = lookup.kubeNode(stores, name);
   if (found === undefined) return undefined;
   const { labels } = found.metadata;
   return { name, labels, isCordoned: found.spec?.unschedulable === true, isLost: isLost(found) };

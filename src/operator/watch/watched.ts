@@ -2,8 +2,9 @@ import { findCondition, LABELS, USER_ENTRY_LABELS } from '../../api/index.ts';
 import {
   ConfigMap,
   type KubeObject,
+  keyOf,
   Namespace,
-  type Node,
+  Node,
   type ObjectKey,
   type PersistentVolumeClaim,
   Pod,
@@ -150,6 +151,12 @@ export const lookup = {
   /** Name of the Node that a validator's pod runs on. */
   machineOf: (stores: Stores, namespace: string, node: string): string | undefined =>
     stores.of(Pod).get({ namespace, name: node })?.spec?.nodeName,
+  kubeNode: (stores: Stores, name: string) => stores.of(Node).get({ namespace: '', name }),
+  /** Whether a validator's pod runs on a cordoned Node. */
+  isOnCordonedNode: (stores: Stores, namespace: string, node: string): boolean => {
+    const nodeName = lookup.machineOf(stores, namespace, node);
+    return nodeName !== undefined && lookup.kubeNode(stores, nodeName)?.spec?.unschedulable === true;
+  },
   podsOn: (stores: Stores, { metadata }: Node) => stores.of(Pod).byIndex('machine', metadata.name),
   /** Whether a namespace is being deleted. */
   isTerminating: (stores: Stores, namespace: string): boolean => {
@@ -158,8 +165,7 @@ export const lookup = {
   },
 };
 
-export const keysOf = (objects: readonly KubeObject[]): readonly ObjectKey[] =>
-  objects.map(({ metadata }) => ({ namespace: metadata.namespace ?? '', name: metadata.name }));
+export const keysOf = (objects: readonly KubeObject[]): readonly ObjectKey[] => objects.map(keyOf);
 
 /** The object in the same namespace that a label names. */
 const labelled =

@@ -1,6 +1,7 @@
 import { LABELS, type ValidatorFleetStatus } from '../../../api/index.ts';
 import type { ValidatorNode } from '../../kinds.ts';
 import { REVISION } from '../../labels.ts';
+import { validatorImage } from '../../node/pod-state.ts';
 import { timeText } from '../../reconcile/time-text.ts';
 import { templateHash } from '../children/node.ts';
 import type { FleetMember, FleetWorld } from '../world.ts';
@@ -85,5 +86,5 @@ function observedRevision({ fleet, members, image, now }: FleetWorld): readonly 
 function imageOf({ node, pod }: FleetMember): string | undefined {
   const patched = node.spec.podTemplate?.spec?.containers;
   if (Array.isArray(patched) && patched.some((container) => 'image' in Object(container))) return undefined;
-  return pod?.spec?.containers.find(({ name }) => name === 'validator')?.image;
+  return validatorImage(pod);
 }

@@ -1,7 +1,4 @@
-type Json = Readonly<Record<string, unknown>>;
-
-const isRecord = (value: unknown): value is Json =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
+import { isRecord } from '../../../base/index.ts';
 
 /**
  * The key by which Kubernetes merges the items of each list (`patchMergeKey` in its types). Other lists are replaced as a
