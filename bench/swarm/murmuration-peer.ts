@@ -40,8 +40,8 @@ const MODEL = 'bench-model';
 /** The same values as in src/validator/replicas/build-chunks.ts. */
 const CHANNEL = { frameTimeoutMs: 60_000, maxFramesPerSecond: 20_000, maxBufferedBytes: 2 * 1024 * 1024 };
 /** Up to this number of members all are connected with each other, see src/overlay/peers/choose-neighbours.ts. */
-const ALL_UP_TO = 16;
-const NEIGHBOURS_BEYOND = 8;
+const MAX_FULL_MESH_PEERS = 16;
+const TARGET_NEIGHBOURS = 8;
 
 /** Identity and charter of a peer. Bytes are in base64. */
 export interface OursConfig {
@@ -165,7 +165,7 @@ export async function startOurs(config: PeerConfig): Promise<Ours> {
     async meet() {
       await overlay.adopt(decodeSignedCharter(Buffer.from(charter, 'base64')));
       const others = config.addresses.length - 1;
-      const wanted = others <= ALL_UP_TO ? others : NEIGHBOURS_BEYOND;
+      const wanted = others <= MAX_FULL_MESH_PEERS ? others : TARGET_NEIGHBOURS;
       while (overlay.peers().length < wanted) await sleep(50);
     },
     publish() {

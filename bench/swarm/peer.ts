@@ -29,7 +29,7 @@ async function run(path: string): Promise<void> {
     await peer.fetch(config.version ?? '');
     tell({ event: 'done', ms: monotonicMs() - at });
   };
-  const obey = async (command: PeerCommand): Promise<void> => {
+  const execute = async (command: PeerCommand): Promise<void> => {
     switch (command.do) {
       case 'meet':
         await peer.meet();
@@ -54,7 +54,7 @@ async function run(path: string): Promise<void> {
     }
   };
   commands.on('line', (line) => {
-    obey(JSON.parse(line) as PeerCommand).catch((error: unknown) => {
+    execute(JSON.parse(line) as PeerCommand).catch((error: unknown) => {
       tell({ event: 'failed', why: error instanceof Error ? (error.stack ?? error.message) : String(error) });
     });
   });

@@ -23,7 +23,7 @@ export interface RelayConfig {
 }
 
 /** Limit for buffered data per direction. bytes */
-const MOST_UNDER_WAY = 8 * 2 ** 20;
+const MAX_BUFFERED_BYTES = 8 * 2 ** 20;
 
 if (import.meta.main) {
   process.stdin.resume().once('close', () => process.exit(0));
@@ -60,11 +60,11 @@ function later(from: Socket, to: Socket, delayMs: number): void {
   let underWay = 0;
   from.on('data', (bytes: Buffer) => {
     underWay += bytes.byteLength;
-    if (underWay > MOST_UNDER_WAY) from.pause();
+    if (underWay > MAX_BUFFERED_BYTES) from.pause();
     setTimeout(() => {
       to.write(bytes, () => {
         underWay -= bytes.byteLength;
-        if (underWay <= MOST_UNDER_WAY) from.resume();
+        if (underWay <= MAX_BUFFERED_BYTES) from.resume();
       });
     }, delayMs);
   });

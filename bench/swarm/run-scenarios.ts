@@ -6,7 +6,7 @@ import { inWords, type Measures, measure, slowest } from './measures.ts';
 import { type Part, swarm } from './run-swarm.ts';
 import { boundMs, crowd, leavers, liars, pair, type Size, slow, staggered } from './scenarios.ts';
 
-export interface RaceInit {
+export interface RaceOptions {
   readonly rounds: number;
   readonly libtorrent: readonly LibtorrentSetting[];
   /** Folder for the files of the peers. */
@@ -20,13 +20,13 @@ const PAIR_LIMIT_MS = 300_000;
 
 /** Runs the scenarios with all programs in turn. Figures are medians of all rounds. */
 export class Race {
-  readonly #init: RaceInit;
+  readonly #init: RaceOptions;
   readonly #ours = ours();
   #engines: readonly Engine[] | undefined;
   /** Results without disturbances, by size, for comparison. */
   readonly #undisturbed = new Map<string, readonly Measures[]>();
 
-  constructor(init: RaceInit) {
+  constructor(init: RaceOptions) {
     this.#init = init;
   }
 

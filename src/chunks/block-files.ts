@@ -20,7 +20,7 @@ export interface BlockFilesOptions {
 }
 
 /** Files whose size is read in parallel when the store is opened. */
-const SIZES_AT_ONCE = 64;
+const STAT_CONCURRENCY = 64;
 /** How long a written block waits for others, so that they are synced together. */
 const GATHER_MS = 1000;
 
@@ -58,7 +58,7 @@ export class BlockFiles {
     const worker = async (): Promise<void> => {
       for (const name of rest) found.set(name, await this.#disk.size(this.#path(name)));
     };
-    await Promise.all(Array.from({ length: SIZES_AT_ONCE }, worker));
+    await Promise.all(Array.from({ length: STAT_CONCURRENCY }, worker));
     return found;
   }
 
@@ -105,9 +105,9 @@ export class BlockFiles {
     return removeIfThere(this.#disk, this.#path(name));
   }
 
-  /** Sync written blocks now, because somebody waits for it. */
-  hurry(): void {
-    this.#syncs.hurry();
+  /** Sync written blocks now, because a caller is waiting. */
+  syncNow(): void {
+    this.#syncs.syncNow();
   }
 
   /** Resolves when all blocks that were written before are synced. @throws VolumeFullError or the disk's error when one is not */
@@ -121,7 +121,7 @@ export class BlockFiles {
   }
 
   /** The block at which the check of an earlier process stopped. Only a hint: the file may be damaged or missing. */
-  async place(): Promise<string | undefined> {
+  async loadCursor(): Promise<string | undefined> {
     try {
       const bytes = await readIfThere(this.#disk, `${this.#dir}/scrub`);
       return bytes && Buffer.from(bytes).toString();
@@ -131,7 +131,7 @@ export class BlockFiles {
     }
   }
 
-  async keepPlace(name: string): Promise<void> {
+  async saveCursor(name: string): Promise<void> {
     try {
       const file = await this.#disk.open(`${this.#dir}/scrub`, 'w');
       await file.writeFile(Buffer.from(name)).finally(() => file.close());

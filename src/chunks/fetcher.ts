@@ -31,7 +31,7 @@ export interface ChunkFetcherOptions {
 export interface FetchRequest {
   /** Indexes of the chunks to get. Chunks in the store are not fetched again. */
   readonly chunks: 'all' | readonly number[];
-  /** Peers that may hold them. Called again and again while the fetch runs, so peers may come and go. */
+  /** Peers that may hold them. Called repeatedly while the fetch runs, so peers may come and go. */
   readonly sources: () => readonly string[];
   readonly signal?: AbortSignal;
   /** A chunk is in the store. Called once for each index, also for chunks that were there before. */
@@ -51,11 +51,11 @@ export interface FetchResult {
 }
 
 /** Another peer is asked when the last one has not answered for this long. */
-const NEXT_AFTER_MS = 500;
+const HEDGE_DELAY_MS = 500;
 /** Peers that are asked at the same time. */
-const ASKED_AT_ONCE = 3;
+const MAX_CONCURRENT_REQUESTS = 3;
 /** Pause before the same peers are asked again when none had the manifest. */
-const AGAIN_MS = 250;
+const RETRY_MS = 250;
 
 /** Fetches versions: the manifest from one peer, then the chunks through the swarm. */
 export class ChunkFetcher {
@@ -94,7 +94,7 @@ export class ChunkFetcher {
       if (unit === undefined) wanted.set(cid.toString(), { cid, index, indexes: [index] });
       else unit.indexes.push(index);
     }
-    return this.#alone(manifestCid, signal, async () => {
+    return this.#exclusively(manifestCid, signal, async () => {
       const units: Unit[] = [];
       let [present, fetched] = [0, 0];
       for (const unit of wanted.values()) {
@@ -129,7 +129,7 @@ export class ChunkFetcher {
   }
 
   /** Allows one fetch of a version at a time. The second finds the chunks that the first has fetched. */
-  async #alone<T>(version: CID, signal: AbortSignal | undefined, work: () => Promise<T>): Promise<T> {
+  async #exclusively<T>(version: CID, signal: AbortSignal | undefined, work: () => Promise<T>): Promise<T> {
     const key = version.toString();
     for (let before = this.#underWay.get(key); before !== undefined; before = this.#underWay.get(key)) {
       await untilAborted(
@@ -159,7 +159,7 @@ export class ChunkFetcher {
         const ms = clock.monotonic() - begun;
         if (ms >= stallMs) throw new FetchStalledError(cid.toString(), 1, ms, [...asked]);
         const left = sources().filter((peer) => !round.has(peer) && !swarm.isAvoided(peer));
-        const peer = asking.size < ASKED_AT_ONCE ? left[Math.floor(random() * left.length)] : undefined;
+        const peer = asking.size < MAX_CONCURRENT_REQUESTS ? left[Math.floor(random() * left.length)] : undefined;
         if (peer !== undefined) {
           round.add(peer);
           asked.add(peer);
@@ -171,7 +171,11 @@ export class ChunkFetcher {
           asking.set(peer, answer);
         } else if (asking.size === 0) round = new Set();
         const pause = new AbortController();
-        const wait = sleep(clock, asking.size === 0 ? AGAIN_MS : NEXT_AFTER_MS, AbortSignal.any([until, pause.signal]));
+        const wait = sleep(
+          clock,
+          asking.size === 0 ? RETRY_MS : HEDGE_DELAY_MS,
+          AbortSignal.any([until, pause.signal]),
+        );
         await Promise.race([wait.catch(() => undefined), ...asking.values()]);
         pause.abort();
       }

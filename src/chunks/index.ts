@@ -1,6 +1,6 @@
 // Versions of models in chunks: the store on disk, manifests, the swarm that exchanges chunks, storage challenges, and the choice of
-// blocks to delete. It imports codec and disk; the network is passed in.
-// Other rooms import this file only.
+// blocks to delete. It imports base, codec and disk; the network is passed in.
+// Other modules import this file only.
 
 export * from './block-protocol.ts';
 export * from './buffer-map.ts';

@@ -5,9 +5,9 @@ import { cidOf, cidSchema, DAG_CBOR, RAW } from './cid.ts';
 
 /** Largest manifest block, bytes. A manifest of {@link MAX_CHUNKS} chunks is about 2.7 MiB. */
 export const MAX_MANIFEST_BYTES = 4 * 1024 * 1024;
-/** Most chunks of a version: 8 GiB in chunks of 128 KiB. Its buffer map has 8 KiB, which fits into a gossip message. */
+/** Maximum number of chunks of a version: 8 GiB in chunks of 128 KiB. Its buffer map has 8 KiB, which fits into a gossip message. */
 export const MAX_CHUNKS = 65_536;
-/** Most tensors of a version. */
+/** Maximum number of tensors of a version. */
 export const MAX_TENSORS = 4_096;
 export const MIN_CHUNK_BYTES = 1_024;
 export const MAX_CHUNK_BYTES = 1_024 * 1_024;

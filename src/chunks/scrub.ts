@@ -1,7 +1,7 @@
 import { type Clock, sleep } from '../base/index.ts';
 
-/** Result of checking one file. `unreadable`: the disk returned an error. `passed over`: the file is gone or was checked already. */
-export type Look = 'sound' | 'corrupt' | 'unreadable' | 'passed over';
+/** Result of checking one file. `unreadable`: the disk returned an error. `skipped`: the file is gone or was checked already. */
+export type CheckResult = 'valid' | 'corrupt' | 'unreadable' | 'skipped';
 
 /** Result of the first check of all files. */
 export interface Verification {
@@ -33,11 +33,11 @@ export interface ScrubOptions {
   /** Size of a file in bytes; undefined when it is gone. */
   readonly sizeOf: (name: string) => number | undefined;
   /** Reads and hashes a file, and removes it when it is corrupt. */
-  readonly look: (name: string, when: 'first' | 'again') => Promise<Look>;
+  readonly check: (name: string, when: 'first' | 'again') => Promise<CheckResult>;
   /** Bytes per second to check after the first round; undefined: {@link scrubRate}. */
   readonly bytesPerSecond: number | undefined;
   /** Stores the name of the last checked file for the next process. Must not throw. */
-  readonly keepPlace: (name: string) => Promise<void>;
+  readonly saveCursor: (name: string) => Promise<void>;
 }
 
 const HOUR_SECONDS = 3_600;
@@ -46,9 +46,9 @@ const GIBIBYTE = 1024 ** 3;
 /** Files that are read in parallel in the first round, so that one is hashed while others are read. */
 const FIRST_READERS = 4;
 /** How often the position is stored. */
-const PLACE_MS = 60_000;
+const SAVE_CURSOR_MS = 60_000;
 /** Shorter pauses are added up. */
-const SHORTEST_SLEEP_MS = 10;
+const MIN_SLEEP_MS = 10;
 /** After a pause that was too long, the check may run faster for at most this much time. */
 const CATCH_UP_MS = 1_000;
 /** Alarms within this time count as one. */
@@ -58,7 +58,7 @@ const ALARM_MS = 600_000;
 export const scrubRate = (usedBytes: number): number => Math.max(GIBIBYTE / HOUR_SECONDS, usedBytes / DAY_SECONDS);
 
 /**
- * Checks the hash of every file, again and again. The first round runs at full speed, because chunks are announced only after it. Later rounds
+ * Checks the hash of every file, repeatedly. The first round runs at full speed, because chunks are announced only after it. Later rounds
  * are slow and start at most once an hour, except after a corrupt file was found: then all others are checked at once. The first round starts
  * where the last process stopped, so that every file is checked even if no process lives long enough for a full round.
  *
@@ -76,14 +76,14 @@ export class Scrub {
   #isQuick = false;
   #alarmedAt = Number.NEGATIVE_INFINITY;
   #wake = new AbortController();
-  #place: string | undefined;
-  #keptPlace: string | undefined;
-  #placeKeptAt: number;
+  #cursor: string | undefined;
+  #savedCursor: string | undefined;
+  #cursorSavedAt: number;
 
   constructor(options: ScrubOptions) {
     this.#options = options;
     this.#roundStartedAt = options.clock.monotonic();
-    this.#placeKeptAt = this.#roundStartedAt;
+    this.#cursorSavedAt = this.#roundStartedAt;
   }
 
   get counts(): ScrubCounts {
@@ -98,17 +98,17 @@ export class Scrub {
 
   /**
    * The first round. Files that were read since the start are skipped, because reading checks them too.
-   * @param place the last file that an earlier process checked
+   * @param cursor the last file that an earlier process checked
    */
-  async first(place?: string): Promise<Verification> {
+  async first(cursor?: string): Promise<Verification> {
     const { names, signal } = this.#options;
     const all = names();
-    const from = place === undefined ? 0 : Math.max(0, all.indexOf(place));
+    const from = cursor === undefined ? 0 : Math.max(0, all.indexOf(cursor));
     const rest = [...all.slice(from), ...all.slice(0, from)].values();
     const reader = async (): Promise<void> => {
       for (const name of rest) {
         if (signal.aborted) return;
-        await this.#look(name, 'first');
+        await this.#check(name, 'first');
         await turn();
       }
     };
@@ -141,11 +141,11 @@ export class Scrub {
   }
 
   /** Store the position of this process. */
-  async keepPlace(): Promise<void> {
-    this.#placeKeptAt = this.#options.clock.monotonic();
-    if (this.#place === undefined || this.#place === this.#keptPlace) return;
-    this.#keptPlace = this.#place;
-    await this.#options.keepPlace(this.#place);
+  async saveCursor(): Promise<void> {
+    this.#cursorSavedAt = this.#options.clock.monotonic();
+    if (this.#cursor === undefined || this.#cursor === this.#savedCursor) return;
+    this.#savedCursor = this.#cursor;
+    await this.#options.saveCursor(this.#cursor);
   }
 
   async #round(): Promise<void> {
@@ -154,23 +154,23 @@ export class Scrub {
     for (const name of names()) {
       if (signal.aborted) return;
       const bytes = sizeOf(name) ?? 0;
-      await this.#look(name, 'again');
+      await this.#check(name, 'again');
       due = Math.max(due, clock.monotonic() - CATCH_UP_MS);
       due += (1000 * bytes) / (bytesPerSecond ?? scrubRate(usedBytes()));
       const wait = this.#isQuick ? 0 : due - clock.monotonic();
-      if (wait >= SHORTEST_SLEEP_MS) await this.#sleep(wait);
+      if (wait >= MIN_SLEEP_MS) await this.#sleep(wait);
       else await turn();
     }
   }
 
-  async #look(name: string, when: 'first' | 'again'): Promise<void> {
-    const { clock, look } = this.#options;
-    const found = await look(name, when);
-    if (found === 'sound' || found === 'corrupt') this.#checked++;
+  async #check(name: string, when: 'first' | 'again'): Promise<void> {
+    const { clock, check } = this.#options;
+    const found = await check(name, when);
+    if (found === 'valid' || found === 'corrupt') this.#checked++;
     if (found === 'corrupt') this.#corrupt++;
     if (found === 'unreadable') this.#unreadable++;
-    this.#place = name;
-    if (clock.monotonic() - this.#placeKeptAt >= PLACE_MS) await this.keepPlace();
+    this.#cursor = name;
+    if (clock.monotonic() - this.#cursorSavedAt >= SAVE_CURSOR_MS) await this.saveCursor();
   }
 
   #endRound(): void {

@@ -5,7 +5,7 @@ import { BlockCache } from './block-cache.ts';
 import { BlockFiles } from './block-files.ts';
 import { type Codec, cidOf, isBlockCid, matches, parseBlockCid, RAW } from './cid.ts';
 import { WrongBytesError } from './errors.ts';
-import { type Look, Scrub, type ScrubCounts, type Verification } from './scrub.ts';
+import { type CheckResult, Scrub, type ScrubCounts, type Verification } from './scrub.ts';
 import type { ChunkStoreEvents, ChunkStoreOptions, Loss } from './store-options.ts';
 
 export type { ScrubCounts, Verification } from './scrub.ts';
@@ -34,7 +34,7 @@ interface Entry {
  *   synced. Files are synced in groups in the background; writers wait when too many bytes are not synced. {@link ChunkStore.put},
  *   {@link ChunkStore.putAll} and {@link ChunkStore.flush} resolve when blocks are durable.
  * - Files from before the start are listed only after their hash was checked, in the background or when they are first read. A power cut may
- *   have left empty or incomplete ones, which this check removes. Later all files are checked again and again, slowly.
+ *   have left empty or incomplete ones, which this check removes. Later all files are scrubbed: checked repeatedly, at a low rate.
  *
  * Assumptions: one process uses the folder. Callers do not change bytes that they put or got, because they are shared.
  *
@@ -42,7 +42,7 @@ interface Entry {
  * before the process was killed is there after the restart, but it may not be durable yet.
  */
 export class ChunkStore {
-  /** Most bytes of all blocks together. A write beyond that fails with VolumeFullError; blocks in the store stay when it is lowered. */
+  /** Maximum total size of all blocks in bytes. A write beyond that fails with VolumeFullError; blocks in the store stay when it is lowered. */
   maxBytes: number;
   readonly #dir: string;
   readonly #files: BlockFiles;
@@ -76,9 +76,9 @@ export class ChunkStore {
       names: () => [...this.#entries.keys()],
       usedBytes: () => this.#usedBytes,
       sizeOf: (name) => this.#entries.get(name)?.bytes,
-      look: (name, when) => this.#look(name, when),
+      check: (name, when) => this.#scrubBlock(name, when),
       bytesPerSecond: options.scrubBytesPerSecond,
-      keepPlace: (name) => this.#files.keepPlace(name),
+      saveCursor: (name) => this.#files.saveCursor(name),
     });
   }
 
@@ -87,7 +87,7 @@ export class ChunkStore {
     const store = new ChunkStore(dir, options);
     for (const [name, bytes] of await store.#files.load())
       store.#add(name, { bytes, checked: false, durable: undefined });
-    store.#verification = store.#scrub.first(await store.#files.place());
+    store.#verification = store.#scrub.first(await store.#files.loadCursor());
     store.#scrubbing = store.#verification.then(() => store.#scrub.forever());
     return store;
   }
@@ -167,8 +167,8 @@ export class ChunkStore {
     const key = cid.toString();
     const cached = this.#cache.get(key);
     if (cached !== undefined) return cached;
-    const underWay = this.#reading.get(key);
-    if (underWay !== undefined) return underWay;
+    const pending = this.#reading.get(key);
+    if (pending !== undefined) return pending;
     if (!this.#entries.has(key)) return undefined;
     const reading = this.#readAndCache(cid, key).finally(() => this.#reading.delete(key));
     this.#reading.set(key, reading);
@@ -211,27 +211,27 @@ export class ChunkStore {
   async close(): Promise<void> {
     this.#closed.abort();
     await Promise.allSettled([this.#verification, this.#scrubbing, ...this.#writing.values()]);
-    this.#files.hurry();
+    this.#files.syncNow();
     await Promise.allSettled([...this.#entries.values()].flatMap(({ durable }) => durable ?? []));
     await Promise.allSettled(this.#removing.values());
     await this.#files.close();
-    await this.#scrub.keepPlace();
+    await this.#scrub.saveCursor();
     this.#listeners.clear();
     this.#cache.clear();
   }
 
   async #untilDurable(entries: readonly Entry[]): Promise<void> {
     const waiting = entries.flatMap(({ durable }) => durable ?? []);
-    if (waiting.length > 0) this.#files.hurry();
+    if (waiting.length > 0) this.#files.syncNow();
     await Promise.all(waiting);
   }
 
-  async #look(name: string, when: 'first' | 'again'): Promise<Look> {
+  async #scrubBlock(name: string, when: 'first' | 'again'): Promise<CheckResult> {
     const cid = parseBlockCid(name);
-    if (cid === undefined || (when === 'first' && this.#entries.get(name)?.checked === true)) return 'passed over';
+    if (cid === undefined || (when === 'first' && this.#entries.get(name)?.checked === true)) return 'skipped';
     try {
       const found = await this.#read(cid, name);
-      return found instanceof Uint8Array ? 'sound' : found === 'corrupt' ? 'corrupt' : 'passed over';
+      return found instanceof Uint8Array ? 'valid' : found === 'corrupt' ? 'corrupt' : 'skipped';
     } catch (error) {
       if (errorCode(error) === undefined) throw error;
       return 'unreadable'; // the file stays; get() reports the error to its caller
@@ -242,15 +242,15 @@ export class ChunkStore {
     if (!isBlockCid(cid)) throw new WrongBytesError(cid.toString(), bytes.byteLength);
     const key = cid.toString();
     for (;;) {
-      const underWay = this.#writing.get(key);
-      if (underWay !== undefined) return underWay;
+      const pending = this.#writing.get(key);
+      if (pending !== undefined) return pending;
       const entry = this.#entries.get(key);
       if (entry?.checked === true) return entry;
       const removing = this.#removing.get(key);
       if (removing === undefined) break;
       await removing;
     }
-    const written = this.#keep(cid, key, bytes).finally(() => this.#writing.delete(key));
+    const written = this.#writeBlock(cid, key, bytes).finally(() => this.#writing.delete(key));
     this.#writing.set(key, written);
     return written;
   }
@@ -278,7 +278,7 @@ export class ChunkStore {
       });
   }
 
-  async #keep(cid: CID, key: string, bytes: Uint8Array): Promise<Entry> {
+  async #writeBlock(cid: CID, key: string, bytes: Uint8Array): Promise<Entry> {
     const size = bytes.byteLength;
     this.#checkQuota(size);
     let written: { readonly durable: Promise<void> };
@@ -298,7 +298,7 @@ export class ChunkStore {
       (error: unknown) => this.#notDurable(cid, key, entry, error),
     );
     entry.durable.catch(() => undefined); // onLost and flush report it too
-    this.#tell((events) => events.onHave?.(cid));
+    this.#emit((events) => events.onHave?.(cid));
     return entry;
   }
 
@@ -326,7 +326,7 @@ export class ChunkStore {
       if (bytes !== undefined && matches(cid, bytes)) {
         if (!entry.checked && this.#entries.get(key) === entry) {
           entry.checked = true;
-          this.#tell((events) => events.onHave?.(cid));
+          this.#emit((events) => events.onHave?.(cid));
         }
         return bytes;
       }
@@ -356,11 +356,11 @@ export class ChunkStore {
       key,
       removed.catch(() => undefined), // thrown below
     );
-    this.#tell((events) => (error === undefined ? events.onLost?.(cid, why) : events.onLost?.(cid, why, error)));
+    this.#emit((events) => (error === undefined ? events.onLost?.(cid, why) : events.onLost?.(cid, why, error)));
     await removed;
   }
 
-  #tell(call: (events: ChunkStoreEvents) => void): void {
+  #emit(call: (events: ChunkStoreEvents) => void): void {
     for (const events of this.#listeners) call(events);
   }
 }

@@ -1,6 +1,6 @@
 // Encodes and decodes DAG-CBOR, with a size limit and a schema, for all data of peers and most files. Also bitmaps and the type of
 // a named tensor.
-// Every room may import this file. It imports no other room, and no other room imports a CBOR library.
+// Every module may import this file. It imports no other module, and no other module imports a CBOR library.
 
 export * from './bitmap.ts';
 export * from './checked.ts';

@@ -9,7 +9,7 @@ export interface GroupSyncOptions {
   /** Files that are synced in parallel. Default 4, the number of Node's threads for files. */
   readonly parallel?: number;
   /**
-   * Waits for more files before a group is synced, unless somebody waits for it. Syncing files one by one costs a write to the journal of the
+   * Waits for more files before a group is synced, unless a caller is waiting. Syncing files one by one costs a write to the journal of the
    * file system for each. Resolves when the time is over; it need not settle when aborted. Default: no wait.
    */
   readonly gather?: (signal: AbortSignal) => Promise<void>;
@@ -52,7 +52,7 @@ export class GroupSync {
   #bytes = 0;
   #files = 0;
   /** Aborted to sync the waiting group now. */
-  #hurry = new AbortController();
+  #syncNow = new AbortController();
   #running: Promise<void> | undefined;
   /** The open folder. */
   #handle: DiskFile | undefined;
@@ -70,7 +70,7 @@ export class GroupSync {
   /** Waits until a file of this size may be written. Call {@link GroupSync.add} or {@link GroupSync.release} afterwards. */
   async reserve(bytes: number): Promise<void> {
     if (this.#waiting.length > 0 || !this.#fits(bytes)) {
-      this.hurry();
+      this.syncNow();
       await new Promise<void>((go) => this.#waiting.push({ bytes, go }));
     } else this.#take(bytes);
   }
@@ -88,7 +88,7 @@ export class GroupSync {
 
   /**
    * Takes over an open file that was written and renamed. Settles when the file was synced or could not be, and is closed. Call
-   * {@link GroupSync.hurry} if you wait for it.
+   * {@link GroupSync.syncNow} if you wait for it.
    */
   add(file: DiskFile, bytes: number): Promise<void> {
     const { promise, resolve, reject } = Promise.withResolvers<void>();
@@ -101,8 +101,8 @@ export class GroupSync {
   }
 
   /** Sync all added files now. */
-  hurry(): void {
-    this.#hurry.abort();
+  syncNow(): void {
+    this.#syncNow.abort();
   }
 
   /**
@@ -110,7 +110,7 @@ export class GroupSync {
    * @throws VolumeFullError or the disk's error when a file could not be synced since the last flush
    */
   async flush(): Promise<void> {
-    this.hurry();
+    this.syncNow();
     const outcomes = await Promise.allSettled([...this.#outstanding]);
     const rejected = outcomes.find((outcome) => outcome.status === 'rejected');
     const failure = rejected === undefined ? this.#failure : { error: rejected.reason };
@@ -121,7 +121,7 @@ export class GroupSync {
   /** Waits until every file is synced or has failed, and closes the folder. */
   async close(): Promise<void> {
     while (this.#running !== undefined) {
-      this.hurry();
+      this.syncNow();
       await this.#running;
     }
     await this.#handle?.close();
@@ -138,13 +138,13 @@ export class GroupSync {
 
   /** Waits until the group should be synced. */
   async #gatherGroup(): Promise<void> {
-    const { signal } = this.#hurry;
+    const { signal } = this.#syncNow;
     if (this.#gather !== undefined && !signal.aborted && this.#waiting.length === 0) {
       const { promise: hurried, resolve } = Promise.withResolvers<void>();
       signal.addEventListener('abort', () => resolve(), { once: true });
       await Promise.race([hurried, this.#gather(signal).catch(() => undefined)]);
     }
-    this.#hurry = new AbortController();
+    this.#syncNow = new AbortController();
   }
 
   async #sync(group: readonly Unsynced[]): Promise<void> {

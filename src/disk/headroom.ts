@@ -2,9 +2,9 @@ import type { Disk } from './disk.ts';
 import { VolumeFullError } from './volume-full.ts';
 
 /** Free space is measured again after this many bytes were written. */
-const LOOK_BYTES = 64 * 1024 * 1024;
+const MEASURE_EVERY_BYTES = 64 * 1024 * 1024;
 /** It is also measured again after this time, because others write to the volume too. */
-const LOOK_MS = 5_000;
+const MEASURE_EVERY_MS = 5_000;
 
 /**
  * Keeps some space of a volume free for other files. Free space is measured now and then, and whenever it seems to be used up, so freed space can
@@ -18,13 +18,13 @@ export class Headroom {
   /** Bytes that may be taken before free space is measured again. */
   #left = 0;
   /** Bytes that were taken and may not be written yet. */
-  #underWay = 0;
-  #lookedAt = Number.NEGATIVE_INFINITY;
-  #looking: Promise<void> | undefined;
+  #pending = 0;
+  #measuredAt = Number.NEGATIVE_INFINITY;
+  #measuring: Promise<void> | undefined;
 
   /**
    * @param keepFreeBytes bytes to keep free; 0 or less: nothing is checked
-   * @param now milliseconds, never going back
+   * @param now monotonic time in milliseconds
    */
   constructor(disk: Pick<Disk, 'space'>, folder: string, keepFreeBytes: number, now: () => number) {
     this.#disk = disk;
@@ -36,13 +36,13 @@ export class Headroom {
   /** Takes space for a file. Call {@link Headroom.release} when it was written or has failed. @throws VolumeFullError, or the disk's error */
   async take(bytes: number): Promise<void> {
     if (this.#keepFreeBytes <= 0) return;
-    if (bytes > this.#left || this.#now() - this.#lookedAt >= LOOK_MS) {
-      this.#looking ??= this.#look();
-      await this.#looking;
+    if (bytes > this.#left || this.#now() - this.#measuredAt >= MEASURE_EVERY_MS) {
+      this.#measuring ??= this.#measure();
+      await this.#measuring;
     }
     if (bytes > this.#left) throw this.#full(bytes, this.#left);
     this.#left -= bytes;
-    this.#underWay += bytes;
+    this.#pending += bytes;
   }
 
   /** Checks that there is space for a number of bytes now, without taking it. @throws as {@link Headroom.take} */
@@ -53,23 +53,23 @@ export class Headroom {
   }
 
   release(bytes: number): void {
-    if (this.#keepFreeBytes > 0) this.#underWay -= bytes;
+    if (this.#keepFreeBytes > 0) this.#pending -= bytes;
   }
 
-  async #look(): Promise<void> {
+  async #measure(): Promise<void> {
     try {
       const left = await this.free();
-      this.#lookedAt = this.#now();
-      this.#left = Math.min(left, LOOK_BYTES);
+      this.#measuredAt = this.#now();
+      this.#left = Math.min(left, MEASURE_EVERY_BYTES);
     } finally {
-      this.#looking = undefined;
+      this.#measuring = undefined;
     }
   }
 
   /** Bytes that could be taken now; negative when others use what should stay free. */
   async free(): Promise<number> {
     const { freeBytes } = await this.#disk.space(this.#folder);
-    return freeBytes - this.#keepFreeBytes - this.#underWay;
+    return freeBytes - this.#keepFreeBytes - this.#pending;
   }
 
   #full(bytes: number, left: number): VolumeFullError {

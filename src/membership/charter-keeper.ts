@@ -5,8 +5,8 @@ import { type Head, replaces } from './charter.ts';
 import type { CharterStore } from './charter-store.ts';
 import { cidOf, openCharter, type SignedCharter } from './signed-charter.ts';
 
-/** The charter that is in force here. */
-export interface Obeyed {
+/** The active charter. */
+export interface ActiveCharter {
   readonly charter: Charter;
   readonly signed: SignedCharter;
   readonly head: Head;
@@ -17,8 +17,8 @@ export interface CharterKeeperOptions {
   readonly authority: string;
   readonly store: CharterStore;
   readonly log: Logger;
-  /** Called once for each charter that comes into force, in order. */
-  readonly apply: (obeyed: Obeyed) => void;
+  /** Called once for each charter that becomes active, in order. */
+  readonly apply: (active: ActiveCharter) => void;
 }
 
 /**
@@ -27,22 +27,22 @@ export interface CharterKeeperOptions {
  */
 export class CharterKeeper {
   readonly #options: CharterKeeperOptions;
-  #obeyed: Obeyed | undefined;
+  #active: ActiveCharter | undefined;
   #unsaved = false;
   /** Charters are verified one after another, because two may arrive at the same time. */
-  readonly #inTurn = oneAtATime();
+  readonly #serially = oneAtATime();
 
   constructor(options: CharterKeeperOptions) {
     this.#options = options;
   }
 
-  get obeyed(): Obeyed | undefined {
-    return this.#obeyed;
+  get active(): ActiveCharter | undefined {
+    return this.#active;
   }
 
-  /** Whether the charter in force is stored, so that it will be obeyed after a restart too. */
+  /** Whether the active charter is stored, so that it applies after a restart too. */
   get isSaved(): boolean {
-    return this.#obeyed !== undefined && !this.#unsaved;
+    return this.#active !== undefined && !this.#unsaved;
   }
 
   /** Apply the stored charter, if there is one and it is valid. */
@@ -51,7 +51,7 @@ export class CharterKeeper {
     const signed = await store.load();
     if (signed === undefined) return;
     try {
-      await this.#inTurn(() => this.#take(signed, false));
+      await this.#serially(() => this.#accept(signed, false));
     } catch (error) {
       log.warn(
         { reason: shortErrorMessage(error) },
@@ -62,18 +62,18 @@ export class CharterKeeper {
 
   /** @throws InvalidCharterError */
   async adopt(signed: SignedCharter): Promise<'adopted' | 'known' | 'older'> {
-    return this.#inTurn(() => this.#take(signed, true));
+    return this.#serially(() => this.#accept(signed, true));
   }
 
   async retrySave(): Promise<void> {
-    if (this.#unsaved) await this.#inTurn(() => this.#save());
+    if (this.#unsaved) await this.#serially(() => this.#save());
   }
 
-  async #take(signed: SignedCharter, save: boolean): Promise<'adopted' | 'known' | 'older'> {
+  async #accept(signed: SignedCharter, save: boolean): Promise<'adopted' | 'known' | 'older'> {
     const { network, authority, apply, log } = this.#options;
     const charter = await openCharter(signed, { authority, network });
     const head = { seq: charter.seq, charter: (await cidOf(signed.root)).toString() };
-    const present = this.#obeyed?.head;
+    const present = this.#active?.head;
     if (present?.charter === head.charter) return 'known';
     if (!replaces(head, present)) return 'older';
     if (present?.seq === head.seq) {
@@ -82,22 +82,22 @@ export class CharterKeeper {
         'the authority signed two charters with the same number',
       );
     }
-    this.#obeyed = { charter, signed, head };
+    this.#active = { charter, signed, head };
     this.#unsaved = save;
-    apply(this.#obeyed);
+    apply(this.#active);
     if (save) await this.#save();
     return 'adopted';
   }
 
   async #save(): Promise<void> {
     const { store, log } = this.#options;
-    if (this.#obeyed === undefined) return;
+    if (this.#active === undefined) return;
     try {
-      await store.save(this.#obeyed.signed);
+      await store.save(this.#active.signed);
       this.#unsaved = false;
     } catch (error) {
       log.error(
-        { seq: this.#obeyed.head.seq, reason: shortErrorMessage(error) },
+        { seq: this.#active.head.seq, reason: shortErrorMessage(error) },
         'the charter is in force but could not be stored, trying again; is the volume full?',
       );
     }

@@ -34,7 +34,7 @@ export interface CharterModel {
   readonly name: string;
   readonly generation: number;
   readonly spec: ModelSpec;
-  /** Seed that selects the shared probe: the rows on which validators score updates. */
+  /** Seed that selects the validation set: the rows on which validators score updates. */
   readonly probeSeed: number;
   /** Labels of the Model object, to find it by; absent where it has none. */
   readonly labels?: Readonly<Record<string, string>>;
@@ -53,7 +53,7 @@ export const isVouchedFor = (
   { certified }: CharterModel,
 ): boolean => certified?.version === version && certified.age === age;
 
-/** Most labels of a model in a charter. */
+/** Maximum number of labels of a model in a charter. */
 export const MAX_MODEL_LABELS = 32;
 
 /** Who holds shard `index` of `of` of a model's versions. */
@@ -99,7 +99,7 @@ export function currentMembers(charter: Charter, nowSeconds: number): ReadonlyMa
   return new Map(charter.members.filter((m) => isCurrent(m, nowSeconds)).map((m) => [m.peerId, m]));
 }
 
-/** Identifies the charter that a peer obeys. */
+/** Identifies the charter that a peer uses. */
 export interface Head {
   readonly seq: number;
   /** CID of the root, as text. */

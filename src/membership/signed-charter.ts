@@ -8,12 +8,12 @@ import { bytesUpTo, DAG_CBOR, decodeChecked, encode, encodeChecked, MalformedErr
 import type { Charter } from './charter.ts';
 import {
   encodedModels,
-  membersShape,
-  modelsShape,
-  placementsShape,
+  membersSchema,
+  modelsSchema,
+  placementsSchema,
   readableModels,
-  rootShape,
-} from './charter-shapes.ts';
+  rootSchema,
+} from './charter-schemas.ts';
 import { parseIdentity } from './identity.ts';
 
 /** A signed charter as one file. It has to fit into one ConfigMap of 1 MiB, with its metadata. */
@@ -49,7 +49,7 @@ const block = (what: string) => ({ what: `charter ${what}`, maxBytes: MAX_CHARTE
 const file = { what: 'charter', maxBytes: MAX_CHARTER_BYTES } as const;
 const MAX_ROOT_BYTES = 2048;
 
-const fileShape = z.object({
+const fileSchema = z.object({
   root: bytesUpTo(MAX_ROOT_BYTES),
   signature: bytesUpTo(64),
   blocks: z.array(bytesUpTo(MAX_CHARTER_BYTES)).max(3),
@@ -63,9 +63,9 @@ const fileShape = z.object({
 export async function signCharter(charter: Charter, authorityKey: Uint8Array): Promise<SignedCharter> {
   const { privateKey } = parseIdentity(authorityKey);
   return refusing(async () => {
-    const members = encodeChecked(charter.members, membersShape, block('members'));
-    const models = encodeChecked(encodedModels(charter.models), modelsShape, block('models'));
-    const placements = encodeChecked(charter.placements, placementsShape, block('placements'));
+    const members = encodeChecked(charter.members, membersSchema, block('members'));
+    const models = encodeChecked(encodedModels(charter.models), modelsSchema, block('models'));
+    const placements = encodeChecked(charter.placements, placementsSchema, block('placements'));
     const [membersCid, modelsCid, placementsCid] = await Promise.all([members, models, placements].map(cidOf));
     const root = encodeChecked(
       {
@@ -77,7 +77,7 @@ export async function signCharter(charter: Charter, authorityKey: Uint8Array): P
         models: modelsCid,
         placements: placementsCid,
       },
-      rootShape,
+      rootSchema,
       { what: 'charter root', maxBytes: MAX_ROOT_BYTES },
     );
     const signature = plain(await privateKey.sign(signedBytes(root)));
@@ -88,7 +88,7 @@ export async function signCharter(charter: Charter, authorityKey: Uint8Array): P
 }
 
 /**
- * Verifies the signature, every block's CID, the shapes and the network.
+ * Verifies the signature, every block's CID, the schemas and the network.
  * @throws InvalidCharterError
  */
 export async function openCharter(
@@ -96,11 +96,11 @@ export async function openCharter(
   expected: { readonly authority: string; readonly network: string },
 ): Promise<Charter> {
   return refusing(async () => {
-    const { root: rootBytes, signature, blocks } = fileShape.parse({ ...signed, blocks: [...signed.blocks] });
+    const { root: rootBytes, signature, blocks } = fileSchema.parse({ ...signed, blocks: [...signed.blocks] });
     if (!(await isSignedBy(authorityKeyOf(expected.authority), rootBytes, signature))) {
       throw new InvalidCharterError('WrongSignature', `it is not signed by the authority ${expected.authority}`);
     }
-    const root = decodeChecked(rootBytes, rootShape, { what: 'charter root', maxBytes: MAX_ROOT_BYTES });
+    const root = decodeChecked(rootBytes, rootSchema, { what: 'charter root', maxBytes: MAX_ROOT_BYTES });
     if (root.network !== expected.network) {
       throw new InvalidCharterError('WrongNetwork', `it is for network ${root.network}, this is ${expected.network}`);
     }
@@ -110,21 +110,21 @@ export async function openCharter(
       if (bytes === undefined) throw new MalformedError('charter', `block ${root[what]} (${what}) is missing`);
       return bytes;
     };
-    const { models, unreadable } = readableModels(decodeChecked(blockOf('models'), modelsShape, block('models')));
+    const { models, unreadable } = readableModels(decodeChecked(blockOf('models'), modelsSchema, block('models')));
     return {
       network: root.network,
       seq: root.seq,
       issuedAt: root.issuedAt,
-      members: decodeChecked(blockOf('members'), membersShape, block('members')),
+      members: decodeChecked(blockOf('members'), membersSchema, block('members')),
       models,
-      placements: decodeChecked(blockOf('placements'), placementsShape, block('placements')),
+      placements: decodeChecked(blockOf('placements'), placementsSchema, block('placements')),
       unreadable,
     };
   });
 }
 
 /**
- * Encodes a charter as one file of at most `maxCharterBytes` (1 MiB less 16 KiB), which fits into a ConfigMap.
+ * Encodes a charter as one file of at most `MAX_CHARTER_BYTES` (1 MiB less 16 KiB), which fits into a ConfigMap.
  * @throws InvalidCharterError when it is larger
  */
 export function encodeSignedCharter(signed: SignedCharter): Uint8Array {
@@ -145,7 +145,7 @@ export function decodeSignedCharter(bytes: Uint8Array): SignedCharter {
     throw new InvalidCharterError('TooLarge', `it has ${bytes.byteLength} bytes, ${MAX_CHARTER_BYTES} are allowed`);
   }
   try {
-    return decodeChecked(bytes, fileShape, file);
+    return decodeChecked(bytes, fileSchema, file);
   } catch (error) {
     throw new InvalidCharterError('Malformed', shortErrorMessage(error));
   }

@@ -7,7 +7,7 @@ export interface VotingEntry {
   readonly stopped?: number;
 }
 
-/** Most entries of a model. */
+/** Maximum number of entries of a model. */
 export const MAX_VOTING_ENTRIES = 12;
 
 /** How votes for a height are counted. */

@@ -17,8 +17,8 @@ export const CHARTER_TIMEOUT_MS = 20 * second;
 /** A peer whose clock differs by more than this is logged, because `notAfter` is compared across machines. */
 export const CLOCK_SKEW_WARNING_MS = 30 * second;
 
-/** Requests and replies of the line protocol. */
-export const maxLineMessageBytes = kib;
+/** Maximum size of a ticket request and its reply. */
+export const MAX_TICKET_MESSAGE_BYTES = kib;
 
-/** Time from getting the key for a line to the end of its handshake. */
-export const LINE_TIMEOUT_MS = 10 * second;
+/** Time from getting the ticket for a direct channel to the end of its handshake. */
+export const TICKET_TIMEOUT_MS = 10 * second;

@@ -20,7 +20,7 @@ export class Listeners<A extends readonly unknown[]> {
     };
   }
 
-  tell(...args: A): void {
+  emit(...args: A): void {
     for (const f of [...this.#all]) {
       try {
         f(...args);

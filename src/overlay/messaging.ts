@@ -1,12 +1,12 @@
 import type { Connection } from '@libp2p/interface';
 import type { Multiaddr } from '@multiformats/multiaddr';
 import type { Logger } from 'pino';
-import { LINE_TIMEOUT_MS, maxLineMessageBytes } from './limits.ts';
-import { ChannelSet } from './lines/channels.ts';
-import { LineRequests } from './lines/line-requests.ts';
-import { Lines, lineProtocol } from './lines/lines.ts';
+import { ChannelSet } from './direct-channels/channels.ts';
+import { DirectRequests } from './direct-channels/requests.ts';
+import { DirectSockets, TICKET_PROTOCOL } from './direct-channels/sockets.ts';
+import { MAX_TICKET_MESSAGE_BYTES, TICKET_TIMEOUT_MS } from './limits.ts';
 import type { OverlayNode } from './peers/libp2p-node.ts';
-import { ask, byStream } from './requests/ask.ts';
+import { sendRequest, streamTransport } from './requests/ask.ts';
 import { type Answer, Protocols } from './requests/protocols.ts';
 import type {
   ChannelEvents,
@@ -28,33 +28,33 @@ export interface MessagingOptions {
   readonly log: Logger;
 }
 
-/** Requests and channels between members. Channels and frequent requests use lines, other requests use libp2p streams. */
+/** Requests and channels between members. Frequent requests use direct channels, other requests use libp2p streams. */
 export class Messaging {
   readonly #options: MessagingOptions;
   readonly #protocols: Protocols;
-  readonly #lines: Lines;
+  readonly #sockets: DirectSockets;
   /** By protocol. */
   readonly #channels = new Map<string, ChannelSet>();
-  readonly #lineRequests = new Map<string, LineRequests>();
+  readonly #directRequests = new Map<string, DirectRequests>();
   #isAttached = false;
 
   constructor(init: MessagingOptions) {
     this.#options = init;
     const { isMember, hostsOf, onInteraction, log } = init;
     this.#protocols = new Protocols({ isMember, onInteraction, log });
-    this.#lines = new Lines({
-      ask: (peer, request, signal) => {
-        const options = { timeoutMs: LINE_TIMEOUT_MS, maxReplyBytes: maxLineMessageBytes, signal };
-        return this.request(peer, lineProtocol, request, options);
+    this.#sockets = new DirectSockets({
+      request: (peer, request, signal) => {
+        const options = { timeoutMs: TICKET_TIMEOUT_MS, maxReplyBytes: MAX_TICKET_MESSAGE_BYTES, signal };
+        return this.request(peer, TICKET_PROTOCOL, request, options);
       },
       hostsOf,
       isServed: (protocol) => this.#channels.has(protocol),
-      onLine: (protocol, peer, line) => this.#channels.get(protocol)?.add(peer, line),
+      onSocket: (protocol, peer, socket) => this.#channels.get(protocol)?.add(peer, socket),
       log,
       now: () => performance.now(),
     });
-    const options = { maxRequestBytes: maxLineMessageBytes, timeoutMs: LINE_TIMEOUT_MS };
-    this.handle(lineProtocol, options, (request, peer) => this.#lines.answer(request, peer));
+    const options = { maxRequestBytes: MAX_TICKET_MESSAGE_BYTES, timeoutMs: TICKET_TIMEOUT_MS };
+    this.handle(TICKET_PROTOCOL, options, (request, peer) => this.#sockets.answer(request, peer));
   }
 
   /** Call it before the node starts. */
@@ -63,15 +63,15 @@ export class Messaging {
     await this.#protocols.attach(node);
   }
 
-  /** Accept lines. See `Lines.listen`. */
-  listen(address: Multiaddr, linesPort?: number): Promise<void> {
-    return this.#lines.listen(address, linesPort);
+  /** Accept direct channels. See `DirectSockets.listen`. */
+  listen(address: Multiaddr, directPort?: number): Promise<void> {
+    return this.#sockets.listen(address, directPort);
   }
 
   stop(): void {
     this.#isAttached = false;
     this.#protocols.detach();
-    this.#lines.stop();
+    this.#sockets.stop();
     for (const channels of this.#channels.values()) channels.stop();
   }
 
@@ -92,7 +92,7 @@ export class Messaging {
     if (options.isFrequent !== true) return;
     const channels = (more: ChannelOptions, events: ChannelEvents) => this.channels(protocol, more, events);
     const now = () => performance.now();
-    this.#lineRequests.set(protocol, new LineRequests({ options, channels, answers, handler, now }));
+    this.#directRequests.set(protocol, new DirectRequests({ options, channels, answers, handler, now }));
   }
 
   channels(protocol: string, options: ChannelOptions, events: ChannelEvents): Channels {
@@ -103,7 +103,7 @@ export class Messaging {
       protocol,
       options,
       events,
-      open: (peer, signal) => this.#lines.open(peer, protocol, signal),
+      open: (peer, signal) => this.#sockets.open(peer, protocol, signal),
       isMember,
       onInteraction,
       log,
@@ -114,13 +114,13 @@ export class Messaging {
 
   async request(peer: string, protocol: string, bytes: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
     const { connect, onInteraction } = this.#options;
-    const overLine = this.#lineRequests.get(protocol)?.way(peer, bytes);
-    return ask({
+    const direct = this.#directRequests.get(protocol)?.transport(peer, bytes);
+    return sendRequest({
       peer,
       protocol,
       bytes,
       options,
-      way: overLine ?? byStream(protocol, (signal) => connect(peer, signal)),
+      transport: direct ?? streamTransport(protocol, (signal) => connect(peer, signal)),
       onInteraction: (event) => onInteraction(peer, event),
     });
   }

@@ -1,7 +1,7 @@
 import { multiaddr } from '@multiformats/multiaddr';
 import { shortErrorMessage } from '../base/index.ts';
 import type { Charter, SignedCharter } from '../membership/index.ts';
-import { CharterKeeper, type Obeyed, parseIdentity } from '../membership/index.ts';
+import { type ActiveCharter, CharterKeeper, parseIdentity } from '../membership/index.ts';
 import { Providers } from './dht/providers.ts';
 import { Gossip, topicName, topics } from './gossip/gossip.ts';
 import { Reports, reportChannel, reportProtocol } from './gossip/reports.ts';
@@ -66,13 +66,19 @@ class Peer implements Overlay {
     this.#onCharter = new Listeners('charter', log);
     this.#onPeers = new Listeners('peers', log);
     this.#onInteraction = new Listeners('interaction', log);
-    const onInteraction = (peer: string, event: Interaction) => this.#onInteraction.tell(peer, event);
+    const onInteraction = (peer: string, event: Interaction) => this.#onInteraction.emit(peer, event);
     const membership = new Membership(clock);
     const member = (peer: string) => membership.current(peer);
     const isMember = (peer: string) => member(peer) !== undefined;
 
     this.#membership = membership;
-    this.#charters = new CharterKeeper({ network, authority, store, log, apply: (obeyed) => this.#obey(obeyed) });
+    this.#charters = new CharterKeeper({
+      network,
+      authority,
+      store,
+      log,
+      apply: (active) => this.#applyCharter(active),
+    });
     this.#sync = new CharterSync({
       charters: this.#charters,
       request: (peer, protocol, bytes, options) => this.request(peer, protocol, bytes, options),
@@ -83,7 +89,7 @@ class Peer implements Overlay {
       self,
       network,
       membership,
-      head: () => this.#charters.obeyed?.head,
+      head: () => this.#charters.active?.head,
       heard: (peer, head) => this.#sync.heard(peer, head),
       changed: () => this.#peersChanged(),
       lost: (peer) => {
@@ -110,9 +116,9 @@ class Peer implements Overlay {
       peers: () => this.peers(),
       members: () => membership.all(),
       member,
-      hear: (report, peer) => {
+      onReport: (report, peer) => {
         this.#connections.heardReport(peer, report.charterSeq);
-        this.#gossip.tellReport(report, peer);
+        this.#gossip.deliverReport(report, peer);
       },
     });
     this.#providers = new Providers({ network, isMember, log });
@@ -123,7 +129,7 @@ class Peer implements Overlay {
   }
 
   get charter(): Charter | undefined {
-    return this.#charters.obeyed?.charter;
+    return this.#charters.active?.charter;
   }
 
   get isCharterSaved(): boolean {
@@ -206,7 +212,7 @@ class Peer implements Overlay {
     else await this.#gossip.publish(topic, bytes);
   }
 
-  subscribe<T extends Topic>(topic: T, f: (said: Spoken[T], from: string) => void): () => void {
+  subscribe<T extends Topic>(topic: T, f: (payload: Spoken[T], from: string) => void): () => void {
     return this.#gossip.subscribe(topic, f);
   }
 
@@ -238,25 +244,25 @@ class Peer implements Overlay {
     return this.#providers.find(key, signal);
   }
 
-  /** A charter comes into force: first disconnect removed members, then tell everyone else. */
-  #obey({ charter, head }: Obeyed): void {
+  /** A charter becomes active: first disconnect removed members, then tell everyone else. */
+  #applyCharter({ charter, head }: ActiveCharter): void {
     const { log } = this.#options;
-    this.#membership.obey(charter);
-    const cutOff = this.#connections.cutOff();
+    this.#membership.apply(charter);
+    const disconnected = this.#connections.disconnectNonMembers();
     log.info(
-      { seq: head.seq, members: charter.members.length, models: charter.models.length, cutOff },
+      { seq: head.seq, members: charter.members.length, models: charter.models.length, cutOff: disconnected },
       'charter in force',
     );
     for (const { name, message } of charter.unreadable ?? [])
       log.warn({ model: name, reason: message }, 'ignoring a model whose spec this version cannot read; upgrade it');
     this.#connections.charterChanged();
-    this.#onCharter.tell(charter);
+    this.#onCharter.emit(charter);
   }
 
   #peersChanged(): void {
     this.#askForReports();
     this.#providers.peersChanged();
-    this.#onPeers.tell(this.peers());
+    this.#onPeers.emit(this.peers());
   }
 
   #check(): void {
@@ -265,7 +271,7 @@ class Peer implements Overlay {
     void this.#charters.retrySave();
   }
 
-  /** A peer that cannot be dialed gets reports only over lines that it opens itself. */
+  /** A peer that cannot be dialed gets reports only over direct channels that it opens itself. */
   #askForReports(): void {
     if (this.#options.listen.length === 0) this.#reports.listen();
   }

@@ -25,7 +25,7 @@ export interface OverlayOptions {
   readonly authority: string;
   /** Multiaddrs to listen on. Empty: this peer only dials, as the operator does. */
   readonly listen: readonly string[];
-  /** Port for lines. Default: the port of the first address in `listen`, plus one. */
+  /** Port for direct channels. Default: the port of the first address in `listen`, plus one. */
   readonly linesPort?: number | undefined;
   readonly charters: CharterStore;
   readonly log: Logger;
@@ -47,7 +47,7 @@ export interface HandleOptions {
   /** Requests of one peer that are answered at the same time. More are refused as `busy`. Default: 16. */
   readonly maxConcurrentPerPeer?: number;
   /**
-   * For protocols with many requests: they are sent over lines, where possible. Set it up before `start()`. Replies may then not be larger than
+   * For protocols with many requests: they are sent over direct channels, where possible. Set it up before `start()`. Replies may then not be larger than
    * `maxRequestBytes`.
    */
   readonly isFrequent?: boolean;
@@ -73,16 +73,16 @@ export interface ChannelEvents {
   readonly onClosed: (peer: string) => void;
 }
 
-/** Sends frames of one protocol to members, over one long-lived line for each. */
+/** Sends frames of one protocol to members, over one long-lived direct channel for each. */
 export interface Channels {
   /**
-   * Send one frame to a member. A line is opened if there is none.
+   * Send one frame to a member. A channel is opened if there is none.
    * @returns whether there is room for more; if not, wait for `onDrain` before you send large frames
    */
   send(peer: string, parts: readonly Uint8Array[]): boolean;
-  /** Open a line if there is none. A peer that cannot be dialed does this, so that others can send to it. */
+  /** Open a channel if there is none. A peer that cannot be dialed does this, so that others can send to it. */
   open(peer: string): void;
-  /** Whether a line to the peer is open. */
+  /** Whether a channel to the peer is open. */
   isOpen(peer: string): boolean;
   /** Close the channel to a peer, if there is one. */
   close(peer: string, reason: Error): void;
@@ -99,7 +99,7 @@ export interface RequestOptions {
 export interface Overlay {
   readonly peerId: string;
   readonly charter: Charter | undefined;
-  /** Whether the charter in force is stored, so that it will be obeyed after a restart too. */
+  /** Whether the active charter is stored, so that it applies after a restart too. */
   readonly isCharterSaved: boolean;
   /** Multiaddrs that it listens on, with the real port. Empty before `start()`. */
   readonly addresses: readonly string[];
@@ -112,14 +112,14 @@ export interface Overlay {
   adopt(signed: SignedCharter): Promise<'adopted' | 'known' | 'older'>;
   /** Called after each new charter. Returns a function that unsubscribes. */
   onCharter(f: (charter: Charter) => void): () => void;
-  /** Peer ids of members that are connected and have said hello. */
+  /** Peer ids of members that are connected and have payload hello. */
   peers(): readonly string[];
   /** Called when `peers()` changes. */
   onPeers(f: (peers: readonly string[]) => void): () => void;
   /** Publish a message. It is no error when no peer is connected. @throws RangeError when it has 16 KiB or more */
   publish(topic: Topic, bytes: Uint8Array): Promise<void>;
   /** Listen to a topic. `from` is the verified signer, who is a member. Own messages are left out. */
-  subscribe<T extends Topic>(topic: T, f: (said: Spoken[T], from: string) => void): () => void;
+  subscribe<T extends Topic>(topic: T, f: (payload: Spoken[T], from: string) => void): () => void;
   /** Answer requests of members for a protocol, `/murmuration/<name>/1.0.0`. */
   handle(protocol: string, options: HandleOptions, f: RequestHandler): void;
   /** Use channels for a protocol. Call it before `start()`. */
@@ -130,7 +130,7 @@ export interface Overlay {
   dial(address: string): Promise<void>;
   /**
    * Announce in the DHT that this peer provides `key` (see `providerKey`), and repeat it until `withhold` or `stop`. With more than
-   * `maxProvidedKeys` the oldest key is withheld. Never rejects: a failed announcement is repeated later.
+   * `MAX_PROVIDED_KEYS` the oldest key is withheld. Never rejects: a failed announcement is repeated later.
    */
   provide(key: string): Promise<void>;
   /** Stop announcing a key. Records that other peers store expire within minutes. */

@@ -1,6 +1,6 @@
 /**
- * Hostile members against a validator that runs: whatever they send on whatever protocol, it stays up, its memory bounded, and
- * goes on serving the others; whoever sent nonsense is cut off and thought less of.
+ * Fuzzes a running validator with malicious members. Whatever they send on any protocol, it stays up with bounded memory and
+ * keeps serving the others. Peers that send malformed data are disconnected and lose reputation.
  */
 
 import { readFile } from 'node:fs/promises';
@@ -22,11 +22,11 @@ import {
 } from '../../src/chunks/index.ts';
 import { encodeMessages as encodeWords, type Message } from '../../src/chunks/swarm/messages.ts';
 import { decodeSignedCharter, type Member, openCharter } from '../../src/membership/index.ts';
+import { DirectSockets, TICKET_PROTOCOL } from '../../src/overlay/direct-channels/sockets.ts';
 import { reportProtocol } from '../../src/overlay/gossip/reports.ts';
-import { Lines, lineProtocol } from '../../src/overlay/lines/lines.ts';
 import { encodeHello } from '../../src/overlay/peers/hello.ts';
 import { createNode, type OverlayNode } from '../../src/overlay/peers/libp2p-node.ts';
-import { ask, byStream } from '../../src/overlay/requests/ask.ts';
+import { sendRequest, streamTransport } from '../../src/overlay/requests/ask.ts';
 import { lengthPrefix } from '../../src/overlay/requests/frame-reader.ts';
 import { ReputationBook } from '../../src/trust/index.ts';
 import { USER_PROTOCOL } from '../../src/user/index.ts';
@@ -46,13 +46,13 @@ const PROTOCOLS = [
   LEARN_PROTOCOL,
   USER_PROTOCOL,
   VERSIONS_PROTOCOL,
-  lineProtocol,
+  TICKET_PROTOCOL,
   reportProtocol,
 ];
-/** Spoken over lines alone; models over both, the others over streams of libp2p. */
-const ON_LINES = [CHUNKS_PROTOCOL, reportProtocol];
+/** Protocols that use only direct channels. Models use both, and the others use libp2p streams. */
+const ON_DIRECT_CHANNELS = [CHUNKS_PROTOCOL, reportProtocol];
 const TOPICS = ['reports', 'votes'].map((topic) => `/murmuration/${NETWORK}/${topic}/1`);
-/** Whoever is caught is avoided for minutes: there have to be others. */
+/** A peer that is caught is avoided for minutes, so several are needed. */
 const HOSTILE = 24;
 
 export interface CampaignOptions {
@@ -64,12 +64,12 @@ export interface CampaignOptions {
 
 export interface Outcome {
   readonly attacks: Readonly<Record<string, number>>;
-  /** Of this process, with everybody in it, MB: before, and the most while attacked. */
+  /** Memory of this process with all its peers, in MB: before the campaign, and the peak during it. */
   readonly rssMb: { readonly before: number; readonly most: number };
-  /** Hostile peers whose interactions the victim thinks less of than of one that it never met. */
+  /** Malicious peers whose `interactions` score is below that of an unknown peer. */
   readonly thoughtLessOf: number;
   readonly hostile: number;
-  /** What escaped everybody's care. */
+  /** Uncaught errors. */
   readonly escaped: readonly string[];
 }
 
@@ -86,7 +86,7 @@ export async function campaign({ seed, forMs, tell = () => undefined }: Campaign
   const onEscape = (error: unknown): void =>
     void escaped.push(error instanceof Error ? `${error.stack}` : String(error));
   process.on('uncaughtException', onEscape).on('unhandledRejection', onEscape);
-  // Also where this throws: the one who called is to hear of it.
+  // Also if this throws, so that the caller gets the error.
   using _ = {
     [Symbol.dispose]: () => void process.off('uncaughtException', onEscape).off('unhandledRejection', onEscape),
   };
@@ -131,7 +131,7 @@ export async function campaign({ seed, forMs, tell = () => undefined }: Campaign
     const enemy = enemies[Math.floor(random() * enemies.length)];
     if (weapon === undefined || enemy === undefined) break;
     attacks[weapon.name] = (attacks[weapon.name] ?? 0) + 1;
-    await weapon.fire(enemy, victim.member).catch(() => undefined); // it is for the victim to bear, not for us
+    await weapon.fire(enemy, victim.member).catch(() => undefined); // only failures of the victim count
     most = Math.max(most, process.memoryUsage().rss / 1e6);
     if (performance.now() - told > 10_000) {
       told = performance.now();
@@ -201,26 +201,26 @@ function weapons(
     await hello.close({ signal: AbortSignal.timeout(1_000) }).catch(() => undefined);
     return connection;
   };
-  const lineTo = async (enemy: Enemy, victim: Member, protocol: string) => {
+  const socketTo = async (enemy: Enemy, victim: Member, protocol: string) => {
     const connection = await connectionOf(enemy, victim);
-    const lines = new Lines({
-      ask: (peer, bytes, signal) =>
-        ask({
+    const sockets = new DirectSockets({
+      request: (peer, bytes, signal) =>
+        sendRequest({
           peer,
-          protocol: lineProtocol,
+          protocol: TICKET_PROTOCOL,
           bytes,
           options: { timeoutMs: 2_000, maxReplyBytes: 1_024, signal },
-          way: byStream(lineProtocol, async () => connection),
+          transport: streamTransport(TICKET_PROTOCOL, async () => connection),
           onInteraction: () => undefined,
         }),
       hostsOf: () => ['127.0.0.1'],
       isServed: () => false,
-      onLine: () => undefined,
+      onSocket: () => undefined,
       log: pino({ level: 'silent' }),
       now: () => performance.now(),
     });
-    const line = await lines.open(victim.peerId, protocol, AbortSignal.timeout(3_000));
-    return line.on('error', () => undefined);
+    const socket = await sockets.open(victim.peerId, protocol, AbortSignal.timeout(3_000));
+    return socket.on('error', () => undefined);
   };
   const say = async (
     enemy: Enemy,
@@ -229,12 +229,12 @@ function weapons(
     pieces: readonly Uint8Array[],
     lingerMs = 20,
   ): Promise<void> => {
-    if (ON_LINES.includes(protocol) || (protocol === LEARN_PROTOCOL && random() < 0.5)) {
-      const line = await lineTo(enemy, victim, protocol);
-      for (const piece of pieces) line.write(piece);
+    if (ON_DIRECT_CHANNELS.includes(protocol) || (protocol === LEARN_PROTOCOL && random() < 0.5)) {
+      const socket = await socketTo(enemy, victim, protocol);
+      for (const piece of pieces) socket.write(piece);
       await sleep(whole(lingerMs));
-      if (random() < 0.5) line.resetAndDestroy();
-      else line.end();
+      if (random() < 0.5) socket.resetAndDestroy();
+      else socket.end();
       return;
     }
     const connection = await connectionOf(enemy, victim);
@@ -253,7 +253,7 @@ function weapons(
     length,
     bits: new Uint8Array(Math.ceil(length / 8)).fill(255),
   });
-  /** Words of which a few bytes are others. */
+  /** Valid messages with a few mutated bytes. */
   const mangled = (...messages: readonly Message[]) => {
     const bytes = Buffer.concat(encodeWords(messages));
     for (let i = 0; i < 3; i++) bytes[1 + whole(bytes.length - 1)] = whole(256);
@@ -365,7 +365,7 @@ function weapons(
         const began = performance.now();
         for (let passed = 0; passed < 1_000; passed = performance.now() - began) {
           while (sockets.length < passed) {
-            const socket = connect(Number(port) + (sockets.length % 2), host); // libp2p's port, and that for lines
+            const socket = connect(Number(port) + (sockets.length % 2), host); // libp2p's port, and that for direct channels
             const words = random() < 0.5 ? junk(200) : new Uint8Array(); // or says nothing, and stays
             sockets.push(socket.on('error', () => undefined).on('connect', () => socket.write(words)));
           }

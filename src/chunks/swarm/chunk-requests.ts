@@ -2,7 +2,7 @@ import type { CID } from 'multiformats/cid';
 import { backoffMs } from '../../base/index.ts';
 import type { RefusalReason } from './messages.ts';
 
-/** Fewest and most open requests to one peer. */
+/** Minimum and maximum depth of the request queue to one peer. */
 const MIN_DEPTH = 3;
 const MAX_DEPTH = 64;
 /** A peer has as many open requests as it answers in this time, so that a fast peer never waits for our next request. */
@@ -11,7 +11,7 @@ const DEPTH_MS = 250;
 const RANDOM_CHUNKS = 2;
 /** The rarest of this many candidates is requested. A limit keeps the choice fast for 65 536 chunks too. */
 const SAMPLE = 128;
-/** Most peers that are asked for the same chunk when every missing chunk is requested already. */
+/** Maximum number of peers that are asked for the same chunk when every missing chunk is requested already. */
 const ENDGAME_SOURCES = 2;
 /** Chunks that a peer may still send after we stopped waiting for them. */
 const MAX_LATE = 1_024;
@@ -26,7 +26,7 @@ export interface Unit {
 
 export interface ChunkRequestsOptions {
   readonly units: readonly Unit[];
-  /** Milliseconds, never going back. */
+  /** Monotonic time in milliseconds. */
   readonly now: () => number;
   /** Uniform in [0, 1). */
   readonly random: () => number;
@@ -48,7 +48,7 @@ interface Missing extends Unit {
 
 interface Peer {
   readonly id: string;
-  readonly asked: Map<number, Missing>;
+  readonly inFlight: Map<number, Missing>;
   /** Chunks that were requested and are no longer waited for. */
   readonly late: Set<number>;
   /** Chunks that it refused because it does not hold them, or may not give them to us. */
@@ -60,8 +60,8 @@ interface Peer {
   failures: number;
   arrivals: number;
   arrivalsSince: number;
-  /** Most open requests. */
-  depth: number;
+  /** Maximum number of open requests. */
+  queueDepth: number;
 }
 
 /** Decides which chunk is requested from which peer, for one download. It sends and stores nothing itself. */
@@ -69,7 +69,7 @@ export class ChunkRequests {
   readonly #options: ChunkRequestsOptions;
   /** Chunks that are not in the store yet, by index. */
   readonly #missing = new Map<number, Missing>();
-  /** Missing chunks that are not requested from anybody, in no order. */
+  /** Missing chunks that are not requested from any peer, in no order. */
   readonly #free: Missing[];
   readonly #peers = new Map<string, Peer>();
   #stored = 0;
@@ -98,38 +98,38 @@ export class ChunkRequests {
     const now = this.#options.now();
     if (peer.notBefore > now) return;
     const at: number[] = [];
-    while (peer.asked.size < peer.depth) {
+    while (peer.inFlight.size < peer.queueDepth) {
       const unit = this.#pick(peer);
       if (unit === undefined) break;
-      if (peer.asked.size === 0) peer.since = now;
+      if (peer.inFlight.size === 0) peer.since = now;
       unit.sources.add(peer);
-      peer.asked.set(unit.index, unit);
+      peer.inFlight.set(unit.index, unit);
       at.push(unit.index);
     }
     if (at.length > 0) this.#options.want(id, at);
   }
 
   /**
-   * A chunk arrived. `wanted`: write it, then call `stored` or `failed`. `late`: it is not needed any more. `unasked`: it was never
+   * A chunk arrived. `wanted`: write it, then call `stored` or `failed`. `late`: it is not needed any more. `unsolicited`: it was never
    * requested.
    * @param isLate whether an earlier download may have requested it from this peer
    */
-  took(
+  received(
     id: string,
     index: number,
     isLate: () => boolean,
-  ): { readonly is: 'wanted'; readonly cid: CID } | { readonly is: 'late' | 'unasked' } {
+  ): { readonly is: 'wanted'; readonly cid: CID } | { readonly is: 'late' | 'unsolicited' } {
     const peer = this.#peers.get(id);
-    const unit = peer?.asked.get(index);
+    const unit = peer?.inFlight.get(index);
     if (peer === undefined || unit === undefined) {
-      if (peer?.late.delete(index) !== true && !isLate()) return { is: 'unasked' };
+      if (peer?.late.delete(index) !== true && !isLate()) return { is: 'unsolicited' };
       const missing = this.#missing.get(index);
       if (missing === undefined || missing.isWriting) return { is: 'late' };
       this.#accept(missing);
       return { is: 'wanted', cid: missing.cid };
     }
     this.#arrived(peer);
-    peer.asked.delete(index);
+    peer.inFlight.delete(index);
     unit.sources.delete(peer);
     this.#accept(unit);
     return { is: 'wanted', cid: unit.cid };
@@ -156,9 +156,9 @@ export class ChunkRequests {
   /** A peer refused to send a chunk. */
   refused(id: string, index: number, why: RefusalReason): void {
     const peer = this.#peers.get(id);
-    const unit = peer?.asked.get(index);
+    const unit = peer?.inFlight.get(index);
     if (peer === undefined || unit === undefined) return;
-    peer.asked.delete(index);
+    peer.inFlight.delete(index);
     unit.sources.delete(peer);
     if (why === 'busy') peer.notBefore = this.#options.now() + 100 + 200 * this.#options.random();
     else peer.lacks.add(index);
@@ -176,19 +176,19 @@ export class ChunkRequests {
     const peer = this.#peers.get(id);
     if (peer === undefined) return 0;
     this.#peers.delete(id);
-    for (const unit of peer.asked.values()) {
+    for (const unit of peer.inFlight.values()) {
       unit.sources.delete(peer);
       this.#release(unit);
     }
-    return peer.asked.size + peer.late.size;
+    return peer.inFlight.size + peer.late.size;
   }
 
   /** The download has ended: cancel the requests to a peer. Returns how many chunks it may still send. */
   abandon(id: string): number {
     const peer = this.#peers.get(id);
     if (peer === undefined) return 0;
-    if (peer.asked.size > 0) this.#options.cancel(id, [...peer.asked.keys()]);
-    return peer.asked.size + peer.late.size;
+    if (peer.inFlight.size > 0) this.#options.cancel(id, [...peer.inFlight.keys()]);
+    return peer.inFlight.size + peer.late.size;
   }
 
   /** Peers that have sent nothing for this long after a request. Their requests are cancelled, and they are not asked for a while. */
@@ -196,17 +196,17 @@ export class ChunkRequests {
     const now = this.#options.now();
     const late: string[] = [];
     for (const peer of this.#peers.values()) {
-      if (peer.asked.size === 0 || now - peer.since < timeoutMs) continue;
+      if (peer.inFlight.size === 0 || now - peer.since < timeoutMs) continue;
       late.push(peer.id);
       peer.failures += 1;
       peer.notBefore = now + backoffMs(peer.failures, 250, 30_000) * (0.5 + this.#options.random() / 2);
-      const at = [...peer.asked.keys()];
+      const at = [...peer.inFlight.keys()];
       this.#options.cancel(peer.id, at);
-      for (const unit of peer.asked.values()) {
+      for (const unit of peer.inFlight.values()) {
         unit.sources.delete(peer);
         this.#release(unit);
       }
-      peer.asked.clear();
+      peer.inFlight.clear();
       this.#expectLate(peer, at);
     }
     return late;
@@ -218,10 +218,10 @@ export class ChunkRequests {
     peer.failures = 0;
     peer.arrivals += 1;
     if (now - peer.arrivalsSince < DEPTH_MS) {
-      peer.depth = Math.min(MAX_DEPTH, Math.max(peer.depth, peer.arrivals));
+      peer.queueDepth = Math.min(MAX_DEPTH, Math.max(peer.queueDepth, peer.arrivals));
       return;
     }
-    peer.depth = Math.min(
+    peer.queueDepth = Math.min(
       MAX_DEPTH,
       Math.max(MIN_DEPTH, Math.round((peer.arrivals * DEPTH_MS) / (now - peer.arrivalsSince))),
     );
@@ -234,7 +234,7 @@ export class ChunkRequests {
     unit.isWriting = true;
     this.#take(unit);
     for (const other of unit.sources) {
-      other.asked.delete(unit.index);
+      other.inFlight.delete(unit.index);
       this.#expectLate(other, [unit.index]);
       this.#options.cancel(other.id, [unit.index]);
     }
@@ -254,6 +254,7 @@ export class ChunkRequests {
     return unit;
   }
 
+  /** Rarest first, after a few random chunks. */
   #rarest(peer: Peer): Missing | undefined {
     const { available, random } = this.#options;
     const free = this.#free;
@@ -273,7 +274,7 @@ export class ChunkRequests {
     return best;
   }
 
-  /** Every missing chunk is requested already: ask a second peer for one. */
+  /** Endgame mode: every missing chunk is requested already, so ask a second peer for one. */
   #endgame(peer: Peer): Missing | undefined {
     let best: Missing | undefined;
     let bestRank = Number.POSITIVE_INFINITY;
@@ -308,7 +309,7 @@ export class ChunkRequests {
     const now = this.#options.now();
     const peer: Peer = {
       id,
-      asked: new Map(),
+      inFlight: new Map(),
       late: new Set(),
       lacks: new Set(),
       since: now,
@@ -316,7 +317,7 @@ export class ChunkRequests {
       failures: 0,
       arrivals: 0,
       arrivalsSince: now,
-      depth: MIN_DEPTH,
+      queueDepth: MIN_DEPTH,
     };
     this.#peers.set(id, peer);
     return peer;

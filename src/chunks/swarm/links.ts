@@ -2,11 +2,11 @@ import { backoffMs, type Clock } from '../../base/index.ts';
 import { MalformedError } from '../../codec/index.ts';
 import type { BufferMap } from '../buffer-map.ts';
 
-/** Versions that one peer may follow at a time. */
+/** Maximum number of versions that one peer may follow. */
 const MAX_FOLLOWED = 256;
 /** How long a peer that broke the protocol is avoided. */
 const AVOID_MS = 5 * 60 * 1000;
-/** Pause before a peer is contacted again after its connection was lost. It doubles with each failure. */
+/** Backoff before a peer is contacted again after its connection was lost. It doubles with each failure. */
 const MIN_BACKOFF_MS = 500;
 const MAX_BACKOFF_MS = 15_000;
 

@@ -4,15 +4,15 @@ import { encodeMessages, inFrames, inMessages, join, type Message } from './mess
 interface Waiting {
   /** Sent at the end of this turn of the event loop. */
   readonly messages: Message[];
-  /** Chunks to announce, by our number for the version. They go with the next frame, or alone when `newsAt` has come. */
-  readonly news: Map<number, number[]>;
+  /** Chunks to announce, by our number for the version. They go with the next frame, or alone when `havesDueAt` has come. */
+  readonly haves: Map<number, number[]>;
   /** Latest time to announce them. */
-  newsAt: number;
+  havesDueAt: number;
 }
 
 export interface OutboxOptions {
   /** Whether a peer is connected. Messages to other peers are dropped. */
-  readonly isThere: (peer: string) => boolean;
+  readonly isConnected: (peer: string) => boolean;
   readonly send: (peer: string, frame: readonly Uint8Array[]) => void;
 }
 
@@ -31,30 +31,30 @@ export class Outbox {
   }
 
   /** Send a message at the end of this turn. */
-  tell(peer: string, message: Message): void {
-    if (!this.#options.isThere(peer)) return;
+  enqueue(peer: string, message: Message): void {
+    if (!this.#options.isConnected(peer)) return;
     const waiting = this.#of(peer);
-    if (message.k === 'shut') waiting.news.delete(message.n);
+    if (message.k === 'shut') waiting.haves.delete(message.n);
     if (message.k === 'lost') gather(waiting); // the peer must hear first that we held it
     add(waiting.messages, message);
     this.#sendSoon(peer);
   }
 
   /** Announce a chunk that we hold now. @param at the latest time to do so */
-  news(peer: string, n: number, index: number, at: number): void {
+  announce(peer: string, n: number, index: number, at: number): void {
     const waiting = this.#of(peer);
-    const news = waiting.news.get(n);
-    if (news === undefined) waiting.news.set(n, [index]);
-    else news.push(index);
-    waiting.newsAt = Math.min(waiting.newsAt, at);
+    const haves = waiting.haves.get(n);
+    if (haves === undefined) waiting.haves.set(n, [index]);
+    else haves.push(index);
+    waiting.havesDueAt = Math.min(waiting.havesDueAt, at);
   }
 
   /** Send the announcements that are due. @returns whether others still wait */
   due(now: number): boolean {
     let isWaiting = false;
-    for (const [peer, { news, newsAt }] of this.#waiting) {
-      if (news.size === 0) continue;
-      if (newsAt <= now) this.#sendSoon(peer);
+    for (const [peer, { haves, havesDueAt }] of this.#waiting) {
+      if (haves.size === 0) continue;
+      if (havesDueAt <= now) this.#sendSoon(peer);
       else isWaiting = true;
     }
     return isWaiting;
@@ -68,7 +68,7 @@ export class Outbox {
   #of(peer: string): Waiting {
     const known = this.#waiting.get(peer);
     if (known !== undefined) return known;
-    const waiting = { messages: [], news: new Map(), newsAt: Number.POSITIVE_INFINITY };
+    const waiting = { messages: [], haves: new Map(), havesDueAt: Number.POSITIVE_INFINITY };
     this.#waiting.set(peer, waiting);
     return waiting;
   }
@@ -83,7 +83,7 @@ export class Outbox {
     this.#turn.clear();
     for (const peer of peers) {
       const waiting = this.#waiting.get(peer);
-      if (waiting === undefined || !this.#options.isThere(peer)) continue;
+      if (waiting === undefined || !this.#options.isConnected(peer)) continue;
       gather(waiting);
       for (const messages of inFrames(waiting.messages.splice(0))) this.#options.send(peer, encodeMessages(messages));
     }
@@ -92,10 +92,10 @@ export class Outbox {
 
 /** Turns announcements into messages. */
 function gather(waiting: Waiting): void {
-  for (const [n, indexes] of waiting.news)
+  for (const [n, indexes] of waiting.haves)
     for (const at of inMessages(indexes)) add(waiting.messages, { k: 'have', n, at });
-  waiting.news.clear();
-  waiting.newsAt = Number.POSITIVE_INFINITY;
+  waiting.haves.clear();
+  waiting.havesDueAt = Number.POSITIVE_INFINITY;
 }
 
 function add(messages: Message[], message: Message): void {

@@ -13,13 +13,13 @@ import type { FollowedVersion, Versions } from './versions.ts';
 
 /** While more bytes than this are being written, a chunk is acknowledged only when it is in the store. */
 const MAX_WRITING_BYTES = 16 * 1024 * 1024;
-/** Most peers that are contacted because others named them as holders. */
+/** Maximum number of peers that are contacted because others named them as holders. */
 const MAX_HINTED = 16;
 
 export interface DownloadRequest {
   /** The chunks to get. Chunks that are in the store already must not be among them. */
   readonly units: readonly Unit[];
-  /** Peers that may hold them. Called again and again while the download runs. */
+  /** Peers that may hold them. Called repeatedly while the download runs. */
   readonly sources: () => readonly string[];
   readonly signal?: AbortSignal | undefined;
   readonly onChunk?: ((index: number, cid: CID) => void) | undefined;
@@ -39,7 +39,7 @@ export interface ReceiverOptions {
   readonly random: () => number;
   readonly links: Links;
   readonly versions: Pick<Versions, 'byNumber' | 'open'>;
-  readonly outbox: Pick<Outbox, 'tell'>;
+  readonly outbox: Pick<Outbox, 'enqueue'>;
   readonly onOutcome: (peer: string, outcome: FetchOutcome) => void;
   readonly onWrongBytes: (peer: string, detail: string) => void;
   /** A peer that sends nothing for this long after a request is not asked for a while. */
@@ -91,8 +91,8 @@ export class Receiver {
       random,
       has: (peer, index) => links.get(peer)?.versionOf(key)?.map.has(index) === true,
       available: (index) => version.available[index] ?? 0,
-      want: (peer, at) => outbox.tell(peer, { k: 'want', n, at }),
-      cancel: (peer, at) => outbox.tell(peer, { k: 'cancel', n, at }),
+      want: (peer, at) => outbox.enqueue(peer, { k: 'want', n, at }),
+      cancel: (peer, at) => outbox.enqueue(peer, { k: 'cancel', n, at }),
     });
     const finished = Promise.withResolvers<void>();
     const end = (failure?: unknown): void => (failure === undefined ? finished.resolve() : finished.reject(failure));
@@ -182,9 +182,9 @@ export class Receiver {
       link.lateChunks -= 1;
       return true;
     };
-    const taken = download?.requests.took(link.peer, index, isLate) ?? { is: isLate() ? 'late' : 'unasked' };
-    if (taken.is === 'unasked') throw new MalformedError(`chunk ${index}`, 'it was not requested');
-    const acknowledge = (): void => this.#options.outbox.tell(link.peer, { k: 'got', n, at: [index] });
+    const taken = download?.requests.received(link.peer, index, isLate) ?? { is: isLate() ? 'late' : 'unsolicited' };
+    if (taken.is === 'unsolicited') throw new MalformedError(`chunk ${index}`, 'it was not requested');
+    const acknowledge = (): void => this.#options.outbox.enqueue(link.peer, { k: 'got', n, at: [index] });
     if (download !== undefined) download.bytes += bytes.byteLength;
     if (download === undefined || taken.is !== 'wanted') {
       if (download !== undefined) download.duplicateBytes += bytes.byteLength;
@@ -198,13 +198,13 @@ export class Receiver {
     }
     const isDiskBehind = this.#writingBytes > MAX_WRITING_BYTES;
     if (!isDiskBehind) acknowledge();
-    void this.#keep(link, download, index, taken.cid, bytes).then(() => {
+    void this.#store(link, download, index, taken.cid, bytes).then(() => {
       if (isDiskBehind) acknowledge();
     });
     download.requests.plan(link.peer);
   }
 
-  async #keep(link: Link, download: Download, index: number, cid: CID, bytes: Uint8Array): Promise<void> {
+  async #store(link: Link, download: Download, index: number, cid: CID, bytes: Uint8Array): Promise<void> {
     this.#writingBytes += bytes.byteLength;
     try {
       await this.#options.store.putVerified(cid, bytes, { durable: false });

@@ -9,14 +9,14 @@ import { UploadQueue, type Wanted } from './upload-queue.ts';
 import type { FollowedVersion, Versions } from './versions.ts';
 
 /** A peer that acknowledges nothing for this long is disconnected. A chunk of 1 MiB takes less at 0.3 Mbit/s. */
-const ACKNOWLEDGE_MS = 30_000;
+const ACK_TIMEOUT_MS = 30_000;
 
 export interface SenderOptions {
   readonly store: Pick<ChunkStore, 'get'>;
   readonly clock: Clock;
   readonly links: Links;
   readonly versions: Pick<Versions, 'get'>;
-  readonly outbox: Pick<Outbox, 'tell'>;
+  readonly outbox: Pick<Outbox, 'enqueue'>;
   /** Sends a frame. @returns whether there is room for more */
   readonly send: (peer: string, frame: readonly Uint8Array[]) => boolean;
   /** A peer's share of our uplink against others', above 0. */
@@ -55,7 +55,7 @@ export class Sender {
 
   /** Peers that have not acknowledged a chunk for too long. They take up room that others could use. */
   stuck(): readonly string[] {
-    return this.#queue.stuck(ACKNOWLEDGE_MS);
+    return this.#queue.stuck(ACK_TIMEOUT_MS);
   }
 
   /** A peer requests chunks. Those that it cannot have are refused at once. */
@@ -145,13 +145,13 @@ export class Sender {
   #refuse(link: Link, { key, n }: PeerVersion, index: number, why: RefusalReason): void {
     const holders = why === 'not-here' ? this.#holders(link, key, index) : [];
     const hint = holders.length === 0 ? {} : { holders };
-    this.#options.outbox.tell(link.peer, { k: 'no', n, at: index, why, ...hint });
+    this.#options.outbox.enqueue(link.peer, { k: 'no', n, at: index, why, ...hint });
   }
 
   /** Other peers that hold a chunk. */
-  #holders(asker: Link, key: string, index: number): readonly string[] {
+  #holders(requester: Link, key: string, index: number): readonly string[] {
     return [...this.#options.links.following(key)]
-      .filter(([other, { map }]) => other !== asker && map.has(index))
+      .filter(([other, { map }]) => other !== requester && map.has(index))
       .slice(0, MAX_HOLDERS)
       .map(([{ peer }]) => peer);
   }

@@ -100,7 +100,7 @@ export class Swarm {
     const send = (peer: string, frame: readonly Uint8Array[]): boolean => this.#channels.send(peer, frame);
     const links = new Links(clock, random);
     const outbox = new Outbox({
-      isThere: (peer) => links.get(peer) !== undefined && !this.#stop.signal.aborted,
+      isConnected: (peer) => links.get(peer) !== undefined && !this.#stop.signal.aborted,
       send,
     });
     const versions = new Versions({ links, outbox, clock, random });
@@ -168,7 +168,7 @@ export class Swarm {
     }
   }
 
-  /** A peer did what no honest peer does: disconnect it and avoid it for five minutes. */
+  /** A peer violated the protocol: disconnect it and avoid it for five minutes. */
   report(peer: string, why: Misbehaviour, detail: string): void {
     this.#options.onOutcome?.(peer, why);
     this.#disconnect(peer, why, detail);
@@ -206,7 +206,7 @@ export class Swarm {
 
   /** @returns whether there is more to wait for */
   #doWhatIsDue(): boolean {
-    const isNewsWaiting = this.#outbox.due(this.#options.clock.monotonic() + TICK_MS / 2);
+    const hasPendingHaves = this.#outbox.due(this.#options.clock.monotonic() + TICK_MS / 2);
     if (this.#ticks % SLOW_TICKS === 0) {
       for (const peer of this.#sender.stuck()) {
         this.#options.onOutcome?.(peer, 'timeout');
@@ -215,7 +215,7 @@ export class Swarm {
       this.#receiver.check();
     }
     const isSeeding = this.#versions.seedMore(this.#sender.isIdle);
-    return isNewsWaiting || isSeeding || this.#sender.isBusy || this.#receiver.isBusy;
+    return hasPendingHaves || isSeeding || this.#sender.isBusy || this.#receiver.isBusy;
   }
 
   #send(): void {

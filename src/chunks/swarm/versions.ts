@@ -93,7 +93,7 @@ export class Versions {
     this.#byKey.delete(key);
     this.#byNumber.delete(version.n);
     for (const { peer, opened } of this.#options.links.all())
-      if (opened.delete(key)) this.#options.outbox.tell(peer, { k: 'shut', n: version.n });
+      if (opened.delete(key)) this.#options.outbox.enqueue(peer, { k: 'shut', n: version.n });
   }
 
   /** A chunk came into the store or left it. */
@@ -107,7 +107,7 @@ export class Versions {
     if (!version.map.clear(index)) return;
     this.#stopSeeding(version);
     for (const { peer, opened } of this.#options.links.all())
-      if (opened.has(key)) this.#options.outbox.tell(peer, { k: 'lost', n: version.n, at: [index] });
+      if (opened.has(key)) this.#options.outbox.enqueue(peer, { k: 'lost', n: version.n, at: [index] });
   }
 
   /** Tell a peer that we follow a version, and which chunks we hold. Does nothing when it was told before. */
@@ -124,14 +124,14 @@ export class Versions {
             ...(theirs === undefined ? [] : nextOffers(version, link, theirs)),
           ]);
     const { cid, n } = version;
-    this.#options.outbox.tell(link.peer, { k: 'open', n, version: cid, length: map.length, bits: map.bits() });
+    this.#options.outbox.enqueue(link.peer, { k: 'open', n, version: cid, length: map.length, bits: map.bits() });
   }
 
   /** A peer follows a version, too. */
   peerOpened(link: Link, theirs: PeerVersion): void {
     const version = this.#byKey.get(theirs.key);
     if (version === undefined) return;
-    if (link.opened.has(theirs.key)) this.#tell(link, version, nextOffers(version, link, theirs));
+    if (link.opened.has(theirs.key)) this.#sendHave(link, version, nextOffers(version, link, theirs));
     else this.open(link, theirs.key);
   }
 
@@ -152,7 +152,7 @@ export class Versions {
       // A peer that held a chunk may not have been told that we hold it too (see #announce).
       if (!isHeld && link.opened.has(version.key)) {
         const ours = at.filter((index) => version.map.has(index));
-        this.#tell(link, version, ours);
+        this.#sendHave(link, version, ours);
       }
       return;
     }
@@ -162,7 +162,7 @@ export class Versions {
     for (const peer of ready) {
       const other = this.#options.links.get(peer);
       const map = other?.versionOf(version.key);
-      if (other !== undefined && map !== undefined) this.#tell(other, version, nextOffers(version, other, map));
+      if (other !== undefined && map !== undefined) this.#sendHave(other, version, nextOffers(version, other, map));
     }
   }
 
@@ -200,8 +200,8 @@ export class Versions {
       );
       version.loneTicks = lacking.length === 1 ? version.loneTicks + 1 : 0;
       for (const [link, theirs] of lacking) {
-        if (version.loneTicks >= LONE_TICKS) this.#tell(link, version, seeding.rest(link.peer, theirs.map));
-        else if (isUplinkIdle) this.#tell(link, version, nextOffers(version, link, theirs, 1));
+        if (version.loneTicks >= LONE_TICKS) this.#sendHave(link, version, seeding.rest(link.peer, theirs.map));
+        else if (isUplinkIdle) this.#sendHave(link, version, nextOffers(version, link, theirs, 1));
       }
       if (lacking.length > 0) isAnyLacking = true;
     }
@@ -224,12 +224,12 @@ export class Versions {
     for (const [{ peer, opened }, { map }] of this.#options.links.following(version.key)) {
       if (!opened.has(version.key)) continue;
       if (map.has(index) && !map.complete && available > FEW) continue;
-      this.#options.outbox.news(peer, version.n, index, at);
+      this.#options.outbox.announce(peer, version.n, index, at);
     }
   }
 
-  #tell(link: Link, { n }: Followed, indexes: readonly number[]): void {
-    for (const at of inMessages(indexes)) this.#options.outbox.tell(link.peer, { k: 'have', n, at });
+  #sendHave(link: Link, { n }: Followed, indexes: readonly number[]): void {
+    for (const at of inMessages(indexes)) this.#options.outbox.enqueue(link.peer, { k: 'have', n, at });
   }
 }
 

@@ -12,5 +12,5 @@ export const providerKey = {
   validators: 'validators',
 } as const;
 
-/** Most keys that one peer announces. Each is sent again to up to 20 peers every few minutes. */
+/** Maximum number of keys that one peer announces. Each is sent again to up to 20 peers every few minutes. */
 export const MAX_PROVIDED_KEYS = 64;

@@ -10,7 +10,7 @@ import { MAX_PROVIDED_KEYS } from './provider-keys.ts';
 const second = 1000;
 
 /** How often records are announced again, so that they do not expire while the peer is up. */
-const PROVIDE_AGAIN_MS = PROVIDER_VALIDITY_MS / 3;
+const REPROVIDE_MS = PROVIDER_VALIDITY_MS / 3;
 
 /** Pause after a peer connected, in case more follow, before all keys are announced again. */
 const SETTLE_MS = 3 * second;
@@ -21,7 +21,7 @@ export interface ProvidersOptions {
   readonly network: string;
   readonly isMember: (peer: string) => boolean;
   readonly log: Logger;
-  /** Most keys that are announced. Default: `maxProvidedKeys`. */
+  /** Maximum number of keys that are announced. Default: `MAX_PROVIDED_KEYS`. */
   readonly maxKeys?: number;
 }
 
@@ -120,7 +120,7 @@ export class Providers {
       if (round !== this.#round) return;
     }
     // Unless a peer connected meanwhile and the next round is planned already.
-    if (this.#timer === undefined) this.#schedule(PROVIDE_AGAIN_MS);
+    if (this.#timer === undefined) this.#schedule(REPROVIDE_MS);
   }
 
   async #announce(key: string): Promise<void> {

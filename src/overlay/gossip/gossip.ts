@@ -25,7 +25,7 @@ export interface GossipOptions {
   readonly log: Logger;
 }
 
-type Listener = (said: Spoken[Topic], from: string) => void;
+type Listener = (payload: Spoken[Topic], from: string) => void;
 
 /**
  * Signed gossip between members. A message is delivered and passed on only when its signer is a member with another role than `user`, it has
@@ -55,8 +55,8 @@ export class Gossip {
       if (topic === undefined || detail.type !== 'signed') return;
       const from = detail.from.toString();
       const report = this.#decoded.get(detail);
-      if (report === undefined) this.#tell(topic, plain(detail.data), from);
-      else this.tellReport(report, from);
+      if (report === undefined) this.#deliver(topic, plain(detail.data), from);
+      else this.deliverReport(report, from);
     });
   }
 
@@ -79,7 +79,7 @@ export class Gossip {
     await this.#pubsub.publish(topicName(this.#options.network, topic), bytes);
   }
 
-  subscribe<T extends Topic>(topic: T, f: (said: Spoken[T], from: string) => void): () => void {
+  subscribe<T extends Topic>(topic: T, f: (payload: Spoken[T], from: string) => void): () => void {
     this.#listeners.get(topic)?.add(f as Listener);
     return () => this.#listeners.get(topic)?.delete(f as Listener);
   }
@@ -111,14 +111,14 @@ export class Gossip {
   }
 
   /** Call the subscribers of reports, unless this one came before or is older than the last one. Also used for those that did not come by gossip. */
-  tellReport(report: Report, from: string): void {
-    if (this.#order.isNew(from, report)) this.#tell('reports', report, from);
+  deliverReport(report: Report, from: string): void {
+    if (this.#order.isNew(from, report)) this.#deliver('reports', report, from);
   }
 
-  #tell(topic: Topic, said: Spoken[Topic], from: string): void {
+  #deliver(topic: Topic, payload: Spoken[Topic], from: string): void {
     for (const f of this.#listeners.get(topic) ?? []) {
       try {
-        f(said, from);
+        f(payload, from);
       } catch (error) {
         this.#options.log.error(
           { topic, peer: from, reason: shortErrorMessage(error) },

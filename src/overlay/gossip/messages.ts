@@ -94,7 +94,7 @@ export interface Report {
   readonly evidence?: readonly Uint8Array[];
 }
 
-/** Most entries of each list in a report, and its other limits. The whole report must have less than 16 KiB. */
+/** Maximum number of entries of each list in a report, and its other limits. The whole report must have less than 16 KiB. */
 export const reportLimits = {
   models: 16,
   reputation: 64,

@@ -15,14 +15,14 @@ interface Named {
   readonly at: number;
 }
 
-/** Chooses what a report has room for, so that everything has its turn. @param most how many fit */
-export function inTurn<T>(most: number): (all: readonly T[]) => readonly T[] {
+/** Selects the items that fit into a report, round-robin. @param max number of items that fit */
+export function inTurn<T>(max: number): (all: readonly T[]) => readonly T[] {
   let next = 0;
   return (all) => {
-    if (all.length <= most) return all;
+    if (all.length <= max) return all;
     const from = next % all.length;
-    next = from + most;
-    return [...all.slice(from), ...all.slice(0, from)].slice(0, most);
+    next = from + max;
+    return [...all.slice(from), ...all.slice(0, from)].slice(0, max);
   };
 }
 
@@ -39,7 +39,7 @@ export class ModelsInTurn {
     this.#keptMs = keptMs;
   }
 
-  /** Adds the models of earlier reports to a new one. @param now ms, never going back */
+  /** Adds the models of earlier reports to a new one. @param now monotonic time in milliseconds */
   complete(report: Report, now: number): FullReport {
     const { models, charterSeq } = report;
     if (models.length < reportLimits.models) this.#named.clear();

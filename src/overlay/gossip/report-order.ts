@@ -1,9 +1,9 @@
 import { dropOldest } from '../../base/index.ts';
 import type { Report } from './messages.ts';
 
-/** Most senders that are remembered: more than a charter can have members. */
+/** Maximum number of senders that are remembered: more than a charter can have members. */
 const MAX_SENDERS = 4_096;
-/** Most starts of a sender that are remembered. */
+/** Maximum number of starts of a sender that are remembered. */
 const MAX_RUNS = 32;
 /** A report without a number counts, whatever its date, when the last one was heard longer ago than this. ms */
 const OUTDATED_MS = 20_000;
@@ -19,7 +19,7 @@ export class ReportOrder {
   /** The last date of senders without numbers, and when it was heard. */
   readonly #dates = new Map<string, { readonly date: number; readonly heardAt: number }>();
 
-  /** @param now milliseconds, never going back */
+  /** @param now monotonic time in milliseconds */
   constructor(now: () => number) {
     this.#now = now;
   }

@@ -1,6 +1,6 @@
 import type { Member } from '../../membership/index.ts';
 import { MAX_GOSSIP_BYTES } from '../limits.ts';
-import { connectAllUpTo } from '../peers/choose-neighbours.ts';
+import { MAX_FULL_MESH_PEERS } from '../peers/choose-neighbours.ts';
 import type { ChannelEvents, ChannelOptions, Channels } from '../types.ts';
 import { decodeReport, type Report } from './messages.ts';
 
@@ -17,8 +17,8 @@ export const reportChannel: ChannelOptions = {
   maxBufferedBytes: 64 * kib,
 };
 
-/** How often a report is also sent by gossip when some members have no line: every third in small networks, where that is rare, else every second. */
-const gossipEvery = { one: 3, most: 2 } as const;
+/** How often a report is also sent by gossip when some members have no direct channel: every third in small networks, where that is rare, else every second. */
+const gossipEvery = { small: 3, large: 2 } as const;
 
 export interface ReportsOptions {
   readonly self: string;
@@ -28,11 +28,11 @@ export interface ReportsOptions {
   readonly peers: () => Iterable<string>;
   readonly members: () => readonly Member[];
   readonly member: (peer: string) => Member | undefined;
-  readonly hear: (report: Report, from: string) => void;
+  readonly onReport: (report: Report, from: string) => void;
 }
 
 /**
- * Sends reports directly to connected peers over lines, without signatures or relaying. Some of them also go by gossip, for members
+ * Sends reports directly to connected peers over direct channels, without signatures or relaying. Some of them also go by gossip, for members
  * that are not connected.
  */
 export class Reports {
@@ -49,7 +49,7 @@ export class Reports {
     });
   }
 
-  /** Open lines to all peers. A peer that cannot be dialed does this to get their reports. */
+  /** Open direct channels to all peers. A peer that cannot be dialed does this to get their reports. */
   listen(): void {
     for (const peer of this.#options.peers()) this.#channels.open(peer);
   }
@@ -59,14 +59,14 @@ export class Reports {
     for (const peer of peers()) this.#channels.send(peer, [bytes]);
     const others = members().filter(({ peerId, role }) => peerId !== self && role !== 'user');
     if (others.every(({ peerId }) => this.#channels.isOpen(peerId))) return;
-    const every = others.length > connectAllUpTo ? gossipEvery.most : gossipEvery.one;
+    const every = others.length > MAX_FULL_MESH_PEERS ? gossipEvery.large : gossipEvery.small;
     if (this.#published % every === 0) await gossip(bytes);
     this.#published += 1;
   }
 
   #onFrame(peer: string, frame: Uint8Array): void {
-    const { member, hear } = this.#options;
+    const { member, onReport } = this.#options;
     const role = member(peer)?.role;
-    if (role !== undefined && role !== 'user') hear(decodeReport(frame), peer);
+    if (role !== undefined && role !== 'user') onReport(decodeReport(frame), peer);
   }
 }

@@ -19,7 +19,7 @@ export const charterProtocol = '/murmuration/charter/1.0.0';
 const MAX_PULLS = 3;
 
 export interface CharterSyncOptions {
-  readonly charters: Pick<CharterKeeper, 'obeyed' | 'adopt'>;
+  readonly charters: Pick<CharterKeeper, 'active' | 'adopt'>;
   readonly request: (peer: string, protocol: string, bytes: Uint8Array, options: RequestOptions) => Promise<Uint8Array>;
   /** A peer sent a charter that is not valid. */
   readonly onInvalid: (peer: string) => void;
@@ -32,7 +32,7 @@ export interface CharterSyncOptions {
  */
 export class CharterSync {
   readonly #options: CharterSyncOptions;
-  /** The charter that each connected peer obeys. */
+  /** The charter that each connected peer uses. */
   readonly #heads = new Map<string, Head>();
   readonly #pulling = new Set<string>();
 
@@ -40,7 +40,7 @@ export class CharterSync {
     this.#options = options;
   }
 
-  /** A peer said which charter it obeys. */
+  /** A peer said which charter it uses. */
   heard(peer: string, head: Head): void {
     this.#heads.set(peer, head);
     this.#pullNewer();
@@ -52,15 +52,15 @@ export class CharterSync {
 
   /** Answers {@link charterProtocol}. */
   async answer(): Promise<Uint8Array> {
-    const { obeyed } = this.#options.charters;
-    if (obeyed === undefined) throw new Refusal('not-here', 'this peer has no charter yet');
-    return encodeSignedCharter(obeyed.signed);
+    const { active } = this.#options.charters;
+    if (active === undefined) throw new Refusal('not-here', 'this peer has no charter yet');
+    return encodeSignedCharter(active.signed);
   }
 
   #pullNewer(): void {
     for (const [peer, head] of this.#heads) {
       if (this.#pulling.size >= MAX_PULLS) return;
-      const isNewer = replaces(head, this.#options.charters.obeyed?.head);
+      const isNewer = replaces(head, this.#options.charters.active?.head);
       if (isNewer && !this.#pulling.has(peer)) void this.#pull(peer, head);
     }
   }

@@ -3,10 +3,10 @@ import { backoffMs } from '../../base/index.ts';
 import type { Member } from '../../membership/index.ts';
 
 /** In a network with up to this many others, a peer connects to all of them. */
-export const connectAllUpTo = 16;
+export const MAX_FULL_MESH_PEERS = 16;
 
 /** In a larger network a peer chooses this many. Connections that others chose come on top, so the network stays connected. */
-export const neighboursBeyond = 8;
+export const TARGET_NEIGHBOURS = 8;
 
 const MIN_BACKOFF_MS = 500;
 const MAX_BACKOFF_MS = 15_000;
@@ -25,7 +25,7 @@ export function redialDelayMs(failures: number, random: () => number): number {
 
 /** Sorts the others by a hash of each pair, so that every peer prefers different neighbours. */
 export function rankNeighbours(self: string, others: readonly Member[]): readonly Member[] {
-  if (others.length <= connectAllUpTo) return others;
+  if (others.length <= MAX_FULL_MESH_PEERS) return others;
   const rank = new Map(others.map((m) => [m.peerId, pairHash(self, m.peerId)]));
   return [...others].sort((a, b) => ((rank.get(a.peerId) ?? '') < (rank.get(b.peerId) ?? '') ? -1 : 1));
 }
@@ -41,11 +41,11 @@ export interface DialState {
 export interface DialPlan {
   readonly dial: readonly Member[];
   /** On the same clock; undefined: when something changes. */
-  readonly nextLook: number | undefined;
+  readonly nextPlanAt: number | undefined;
 }
 
 /**
- * Chooses members to dial: goes through the ranking until enough are connected, being dialed, or chosen. Members in back-off are skipped, so
+ * Chooses members to dial: goes through the ranking until enough are connected, being dialed, or chosen. Members in backoff are skipped, so
  * that unreachable ones are replaced by others.
  * @param ranked other members, preferred ones first. Members without addresses are not dialed, but they can dial us.
  */
@@ -55,10 +55,10 @@ export function planDials(
   connected: ReadonlySet<string>,
   now: number,
 ): DialPlan {
-  const enough = ranked.length <= connectAllUpTo ? ranked.length : neighboursBeyond;
+  const enough = ranked.length <= MAX_FULL_MESH_PEERS ? ranked.length : TARGET_NEIGHBOURS;
   const dial: Member[] = [];
   let had = 0;
-  let nextLook: number | undefined;
+  let nextPlanAt: number | undefined;
   for (const member of ranked) {
     if (had >= enough) break;
     const state = states.get(member.peerId);
@@ -70,11 +70,11 @@ export function planDials(
         dial.push(member);
         had += 1;
       } else {
-        nextLook = Math.min(nextLook ?? notBefore, notBefore);
+        nextPlanAt = Math.min(nextPlanAt ?? notBefore, notBefore);
       }
     }
   }
-  return { dial, nextLook };
+  return { dial, nextPlanAt };
 }
 
 /** 64 hex digits, the same from both sides. */

@@ -9,18 +9,18 @@ import { Liveness } from './liveness.ts';
 import { hostOf, type Membership } from './membership.ts';
 import { PeerKeeper } from './peer-keeper.ts';
 
-/** Peers that obey another charter are greeted again every this many checks, in case they missed an announcement. */
-const checksPerGreeting = 6;
+/** Peers that use another charter are greeted again every this many checks, in case they missed an announcement. */
+const CHECKS_PER_GREETING = 6;
 /** The address book is written again every this many checks (15 minutes), because libp2p forgets an address after an hour. */
-const checksPerAddressBook = 180;
+const CHECKS_PER_ADDRESS_BOOK = 180;
 
 export interface ConnectionsOptions {
   readonly self: string;
   readonly network: string;
   readonly membership: Membership;
-  /** The charter in force here. */
+  /** The active charter. */
   readonly head: () => Head | undefined;
-  /** A peer said which charter it obeys. */
+  /** A peer said which charter it uses. */
   readonly heard: (peer: string, head: Head) => void;
   /** `peers()` has changed. */
   readonly changed: () => void;
@@ -140,14 +140,14 @@ export class Connections {
     return this.#greeter.answer(request, connection);
   }
 
-  /** A report of a peer came. @param seq of the charter that the peer obeys */
+  /** A report of a peer came. @param seq of the charter that the peer uses */
   heardReport(peer: string, seq: number): void {
     this.#liveness.heard(peer, seq);
   }
 
   /** Disconnect peers that are no longer members. Returns who they were. */
-  cutOff(): readonly string[] {
-    return this.#greeter.cutOff();
+  disconnectNonMembers(): readonly string[] {
+    return this.#greeter.disconnectNonMembers();
   }
 
   /** Tell peers about a new charter, and connect to its members. */
@@ -161,19 +161,19 @@ export class Connections {
   /** Call it every few seconds: disconnects expired members and silent peers, and repeats what may have been lost. */
   check(): void {
     this.#checks += 1;
-    const gone = this.cutOff();
+    const gone = this.disconnectNonMembers();
     if (gone.length > 0) this.#options.log.info({ peers: gone }, 'membership has expired, peers are disconnected');
     for (const peer of this.#liveness.silent()) this.#greeter.probe(peer);
-    if (this.#checks % checksPerGreeting !== 0) return;
+    if (this.#checks % CHECKS_PER_GREETING !== 0) return;
     this.#greeter.announce(this.#liveness.withOtherCharter(this.#options.head()?.seq ?? 0));
     this.#keeper.peersChanged();
-    void this.#dialer.rememberAddresses({ again: this.#checks % checksPerAddressBook === 0 });
+    void this.#dialer.rememberAddresses({ again: this.#checks % CHECKS_PER_ADDRESS_BOOK === 0 });
   }
 
   readonly #opened = ({ detail: connection }: Libp2pEvents['connection:open']): void => {
     this.#greeter.opened(connection);
     // The connection was let in under the charter of that moment. A newer one may have come since.
-    this.#greeter.cutOff();
+    this.#greeter.disconnectNonMembers();
   };
 
   readonly #closed = ({ detail: connection }: Libp2pEvents['connection:close']): void => {

@@ -3,7 +3,7 @@ import type { Logger } from 'pino';
 import { shortErrorMessage, toError } from '../../base/index.ts';
 import { type Head, replaces } from '../../membership/index.ts';
 import { CLOCK_SKEW_WARNING_MS, HELLO_TIMEOUT_MS, MAX_HELLO_BYTES } from '../limits.ts';
-import { ask, byStream } from '../requests/ask.ts';
+import { sendRequest, streamTransport } from '../requests/ask.ts';
 import { Refusal, RequestError } from '../requests/request-error.ts';
 import type { Interaction } from '../types.ts';
 import { decodeHello, encodeHello, type Hello, mismatch, wireVersions } from './hello.ts';
@@ -14,14 +14,14 @@ export const helloProtocol = '/murmuration/hello/1.0.0';
 const MAX_CONNECTIONS_PER_PEER = 4;
 
 /** Time for a refused peer to read the reason before its connection is closed. */
-const FAREWELL_MS = 1000;
+const CLOSE_DELAY_MS = 1000;
 
 export interface GreeterOptions {
   readonly network: string;
-  /** The charter in force here; undefined when there is none yet. */
+  /** The active charter; undefined when there is none yet. */
   readonly head: () => Head | undefined;
   readonly isMember: (peer: string) => boolean;
-  /** A peer said which charter it obeys. */
+  /** A peer said which charter it uses. */
   readonly heard: (peer: string, head: Head) => void;
   /** The set of greeted peers has changed. */
   readonly changed: () => void;
@@ -143,7 +143,7 @@ export class Greeter {
   }
 
   /** Close all connections of peers that are no longer members, at once. Returns the peers. */
-  cutOff(): readonly string[] {
+  disconnectNonMembers(): readonly string[] {
     const gone = [...this.#greetings.keys()].filter((c) => !this.#options.isMember(c.remotePeer.toString()));
     for (const connection of gone) connection.abort(new Error('the peer is no longer a member of the charter'));
     return [...new Set(gone.map((c) => c.remotePeer.toString()))];
@@ -174,12 +174,12 @@ export class Greeter {
     const { head, onInteraction } = this.#options;
     const peer = connection.remotePeer.toString();
     const mine = this.#hello();
-    const reply = await ask({
+    const reply = await sendRequest({
       peer,
       protocol: helloProtocol,
       bytes: encodeHello(mine),
       options: { timeoutMs: HELLO_TIMEOUT_MS, maxReplyBytes: MAX_HELLO_BYTES },
-      way: byStream(helloProtocol, async () => connection),
+      transport: streamTransport(helloProtocol, async () => connection),
       onInteraction: (event) => onInteraction(peer, event),
     });
     const theirs = decodeHello(reply);
@@ -212,7 +212,7 @@ export class Greeter {
   }
 
   #closeSoon(connection: Connection): void {
-    setTimeout(() => connection.abort(new Error('the hello was refused')), FAREWELL_MS).unref();
+    setTimeout(() => connection.abort(new Error('the hello was refused')), CLOSE_DELAY_MS).unref();
   }
 
   #hello(): Hello {

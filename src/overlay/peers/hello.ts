@@ -8,7 +8,7 @@ export interface Hello {
   /** Protocol versions that the sender supports. The highest common one is used. */
   readonly versions: readonly number[];
   readonly network: string;
-  /** Number of the charter that the sender obeys. */
+  /** Number of the charter that the sender uses. */
   readonly seq: number;
   /** CID of the root of that charter. */
   readonly charter: string;
@@ -19,7 +19,7 @@ export interface Hello {
 /** Protocol versions that this version supports. */
 export const wireVersions: readonly number[] = [1];
 
-const shape = z.object({
+const helloSchema = z.object({
   versions: z.array(count.max(1000)).min(1).max(16),
   // Less strict than in a charter, so that a peer of another network gets the right error.
   network: z.string().max(600),
@@ -30,12 +30,12 @@ const shape = z.object({
 const limit = { what: 'hello', maxBytes: MAX_HELLO_BYTES } as const;
 
 export function encodeHello(hello: Hello): Uint8Array {
-  return encodeChecked(hello, shape, limit);
+  return encodeChecked(hello, helloSchema, limit);
 }
 
 /** @throws MalformedError */
 export function decodeHello(bytes: Uint8Array): Hello {
-  return decodeChecked(bytes, shape, limit);
+  return decodeChecked(bytes, helloSchema, limit);
 }
 
 /** Why two peers cannot work together; undefined when they can. */

@@ -1,17 +1,17 @@
 /** Validators send a report every two seconds, but may be late while they train on few cores. */
 const SILENCE_MS = 15_000;
 
-/** Keeps track of when each connected peer last sent something, and of the charter that it obeys. */
+/** Keeps track of when each connected peer last sent something, and of the charter that it uses. */
 export class Liveness {
   readonly #now: () => number;
   readonly #heard = new Map<string, { readonly at: number; readonly seq: number }>();
 
-  /** @param now milliseconds, never going back */
+  /** @param now monotonic time in milliseconds */
   constructor(now: () => number) {
     this.#now = now;
   }
 
-  /** @param seq number of the charter that the peer obeys */
+  /** @param seq number of the charter that the peer uses */
   heard(peer: string, seq: number): void {
     this.#heard.set(peer, { at: this.#now(), seq });
   }
@@ -26,7 +26,7 @@ export class Liveness {
     return [...this.#heard].flatMap(([peer, { at }]) => (at < since ? [peer] : []));
   }
 
-  /** Peers that obeyed another charter than this one in their last message. */
+  /** Peers that used another charter than this one in their last message. */
   withOtherCharter(seq: number): readonly string[] {
     return [...this.#heard].flatMap(([peer, { seq: theirs }]) => (theirs === seq ? [] : [peer]));
   }

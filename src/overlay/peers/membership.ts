@@ -20,7 +20,7 @@ export class Membership {
     this.#now = now;
   }
 
-  obey(charter: Charter): void {
+  apply(charter: Charter): void {
     this.#members = new Map(charter.members.map((m) => [m.peerId, m]));
     this.#addresses = new Map(
       charter.members.map((m) => [m.peerId, new Set(m.addresses.map((a) => withoutPeer(multiaddr(a))))]),
@@ -58,16 +58,16 @@ export class Membership {
 
   /** These rules as a connection gater for libp2p. */
   gater(): ConnectionGater {
-    const denyStranger = (peer: PeerId) => this.current(peer.toString()) === undefined;
+    const denyNonMember = (peer: PeerId) => this.current(peer.toString()) === undefined;
     return {
-      denyDialPeer: denyStranger,
+      denyDialPeer: denyNonMember,
       denyDialMultiaddr: (address) => !this.#mayDial(address),
-      denyOutboundConnection: denyStranger,
-      denyInboundEncryptedConnection: denyStranger,
-      denyOutboundEncryptedConnection: denyStranger,
+      denyOutboundConnection: denyNonMember,
+      denyInboundEncryptedConnection: denyNonMember,
+      denyOutboundEncryptedConnection: denyNonMember,
       // Checked again after the muxer was negotiated, because a new charter may have come.
-      denyInboundUpgradedConnection: denyStranger,
-      denyOutboundUpgradedConnection: denyStranger,
+      denyInboundUpgradedConnection: denyNonMember,
+      denyOutboundUpgradedConnection: denyNonMember,
       denyInboundRelayReservation: () => true,
       denyOutboundRelayedConnection: () => true,
       denyInboundRelayedConnection: () => true,

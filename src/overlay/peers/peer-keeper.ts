@@ -18,26 +18,26 @@ export interface PeerKeeperOptions {
   /** Dials the member and says hello; rejects when either fails. */
   readonly dial: (member: Member) => Promise<void>;
   readonly log: Logger;
-  /** Milliseconds, never going back. */
+  /** Monotonic time in milliseconds. */
   readonly now: () => number;
   readonly random: () => number;
 }
 
 /** After this many failures in a row, the failure is logged at level info, once. */
-const failuresToReport = 5;
+const FAILURES_TO_REPORT = 5;
 
 /**
  * When this many dials in a row have failed, whichever members they went to, this peer has no network or the others are not up yet. Then there is
  * a pause between rounds of dials.
  */
-const failuresToPause = 32;
+const FAILURES_TO_PAUSE = 32;
 const PAUSE_MS = 5000;
 
 /**
- * Keeps this peer connected to its neighbours: dials them again and again, with back-off. Host names are resolved at every dial, because a pod
+ * Keeps this peer connected to its neighbours: dials them again and again, with backoff. Host names are resolved at every dial, because a pod
  * comes back with another IP address.
  *
- * Guarantee: every neighbour that has an address, is not connected and not in back-off is being dialed.
+ * Guarantee: every neighbour that has an address, is not connected and not in backoff is being dialed.
  * Caveat: a dial has succeeded only after the hello. A peer that is refused sees an open connection for a moment.
  */
 export class PeerKeeper {
@@ -46,7 +46,7 @@ export class PeerKeeper {
   /** The last ranking and its input. Hashing thousands of members each time would take a whole core. */
   #ranking: { readonly others: readonly Member[]; readonly ranked: readonly Member[] } = { others: [], ranked: [] };
   /** Failed dials to any member since the last success. */
-  #failedInARow = 0;
+  #consecutiveFailures = 0;
   #pausedUntil = 0;
   #timer: NodeJS.Timeout | undefined;
   #running = false;
@@ -57,20 +57,20 @@ export class PeerKeeper {
 
   start(): void {
     this.#running = true;
-    this.#look();
+    this.#reconcile();
   }
 
   stop(): void {
     this.#running = false;
     clearTimeout(this.#timer);
-    this.#failedInARow = 0;
+    this.#consecutiveFailures = 0;
     this.#pausedUntil = 0;
     this.#states.clear();
   }
 
   /** Dial all members again: with the new charter they may accept us. */
   charterChanged(): void {
-    this.#failedInARow = 0;
+    this.#consecutiveFailures = 0;
     this.#pausedUntil = 0;
     for (const [peer, state] of this.#states) if (!state.dialing) this.#states.delete(peer);
     const waits = this.#dialsSecond();
@@ -79,12 +79,12 @@ export class PeerKeeper {
       if (!this.#states.has(peerId) && waits(peerId))
         this.#states.set(peerId, { notBefore, dialing: false, failures: 0 });
     }
-    this.#look();
+    this.#reconcile();
   }
 
   /** A peer was connected or lost. */
   peersChanged(): void {
-    this.#look();
+    this.#reconcile();
   }
 
   /** The last connection to a peer is closed. */
@@ -93,7 +93,7 @@ export class PeerKeeper {
     const { now, random } = this.#options;
     const extra = this.#dialsSecond()(peer) ? SECOND_DIALER_DELAY_MS : 0;
     this.#states.set(peer, { notBefore: now() + extra + redialDelayMs(0, random), dialing: false, failures: 0 });
-    this.#look();
+    this.#reconcile();
   }
 
   /** Of two peers that can dial each other, the one with the greater peer id waits. A peer that cannot be dialed never waits. */
@@ -103,7 +103,7 @@ export class PeerKeeper {
     return (peer) => canBeDialed && self > peer;
   }
 
-  #look(): void {
+  #reconcile(): void {
     if (!this.#running) return;
     clearTimeout(this.#timer);
     const { self, members, connected } = this.#options;
@@ -113,13 +113,13 @@ export class PeerKeeper {
     const others = all.filter((m) => m.peerId !== self);
     const now = this.#options.now();
     if (now < this.#pausedUntil) {
-      this.#timer = setTimeout(() => this.#look(), Math.max(10, this.#pausedUntil - now));
+      this.#timer = setTimeout(() => this.#reconcile(), Math.max(10, this.#pausedUntil - now));
       return;
     }
     const plan = planDials(this.#rank(others), this.#states, connected(), now);
     for (const member of plan.dial) void this.#dial(member);
-    if (plan.nextLook !== undefined) {
-      this.#timer = setTimeout(() => this.#look(), Math.max(10, plan.nextLook - now));
+    if (plan.nextPlanAt !== undefined) {
+      this.#timer = setTimeout(() => this.#reconcile(), Math.max(10, plan.nextPlanAt - now));
     }
   }
 
@@ -136,11 +136,11 @@ export class PeerKeeper {
     this.#states.set(member.peerId, { notBefore: 0, dialing: true, failures });
     try {
       await dial(member);
-      this.#failedInARow = 0;
+      this.#consecutiveFailures = 0;
       this.#states.set(member.peerId, { notBefore: now() + redialDelayMs(0, random), dialing: false, failures: 0 });
     } catch (error) {
-      this.#failedInARow += 1;
-      if (this.#failedInARow >= failuresToPause) this.#pausedUntil = now() + PAUSE_MS;
+      this.#consecutiveFailures += 1;
+      if (this.#consecutiveFailures >= FAILURES_TO_PAUSE) this.#pausedUntil = now() + PAUSE_MS;
       const wait = redialDelayMs(failures, random);
       const about = {
         peer: member.peerId,
@@ -148,10 +148,10 @@ export class PeerKeeper {
         addresses: member.addresses,
         reason: shortErrorMessage(error),
       };
-      if (failures + 1 === failuresToReport) log.info(about, 'cannot connect to a member, will keep trying');
+      if (failures + 1 === FAILURES_TO_REPORT) log.info(about, 'cannot connect to a member, will keep trying');
       else log.debug({ ...about, waitMs: Math.round(wait) }, 'could not connect to a member, trying again');
       this.#states.set(member.peerId, { notBefore: now() + wait, dialing: false, failures: failures + 1 });
     }
-    this.#look();
+    this.#reconcile();
   }
 }

@@ -1,4 +1,4 @@
-import { connectAllUpTo, neighboursBeyond, pairHash } from './choose-neighbours.ts';
+import { MAX_FULL_MESH_PEERS, pairHash, TARGET_NEIGHBOURS } from './choose-neighbours.ts';
 
 /** Ranks vary, so pairs with a somewhat greater hash than most neighbours count too. */
 const MARGIN = 1.5;
@@ -12,7 +12,7 @@ const MARGIN = 1.5;
 export function isRater(rater: string, rated: string, validators: number): boolean {
   if (rater === rated) return false;
   const others = validators - 1;
-  if (others <= connectAllUpTo) return true;
+  if (others <= MAX_FULL_MESH_PEERS) return true;
   const drawn = Number.parseInt(pairHash(rater, rated).slice(0, 8), 16) / 2 ** 32;
-  return drawn * others < MARGIN * neighboursBeyond;
+  return drawn * others < MARGIN * TARGET_NEIGHBOURS;
 }

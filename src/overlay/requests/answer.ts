@@ -8,7 +8,7 @@ import { FrameTooLargeError } from './frame-reader.ts';
 import { encodeReply, type Reply } from './reply.ts';
 import { Refusal } from './request-error.ts';
 
-const defaultMaxConcurrentPerPeer = 16;
+const DEFAULT_MAX_CONCURRENT_PER_PEER = 16;
 
 /** A protocol whose requests are answered. */
 export interface Service {
@@ -19,18 +19,18 @@ export interface Service {
   readonly log: Logger;
 }
 
-/** One request, over a stream or a line. */
-export interface Asked {
+/** One request, over a stream or a direct channel. */
+export interface InboundRequest {
   readonly peer: string;
   /** Aborted when the peer disconnects, so that work for it stops. */
   readonly gone: AbortSignal;
   readonly read: (signal: AbortSignal) => Promise<Uint8Array>;
   readonly answer: (request: Uint8Array, signal: AbortSignal) => Promise<Uint8Array>;
-  readonly say: (reply: Uint8Array, signal: AbortSignal) => Promise<void>;
+  readonly send: (reply: Uint8Array, signal: AbortSignal) => Promise<void>;
 }
 
 /** Answers requests of one protocol within a deadline. The number of requests that one peer may have open is limited. */
-export class Answers {
+export class Responder {
   readonly #service: Service;
   readonly #running = new Map<string, number>();
 
@@ -39,19 +39,19 @@ export class Answers {
   }
 
   /** @throws the reason why the request was not answered, which was logged */
-  async take(asked: Asked): Promise<void> {
+  async respond(inbound: InboundRequest): Promise<void> {
     const { options, isMember, onInteraction, log, protocol } = this.#service;
-    const { peer, gone, say } = asked;
+    const { peer, gone, send } = inbound;
     const limit = requestDeadline(options.timeoutMs, gone);
     const count = this.#running.get(peer) ?? 0;
     this.#running.set(peer, count + 1);
     try {
       const reply =
-        count >= (options.maxConcurrentPerPeer ?? defaultMaxConcurrentPerPeer)
+        count >= (options.maxConcurrentPerPeer ?? DEFAULT_MAX_CONCURRENT_PER_PEER)
           ? refused('busy', `${count} requests of this peer are being answered; try again later`)
-          : await this.#reply(asked, limit.signal);
+          : await this.#reply(inbound, limit.signal);
       if (!isMember(peer)) throw new Error('the peer is no longer a member');
-      await say(encodeReply(reply), limit.signal);
+      await send(encodeReply(reply), limit.signal);
     } catch (error) {
       if (limit.isExpired()) onInteraction(peer, 'timeout');
       log.debug({ peer, protocol, reason: shortErrorMessage(error) }, 'request not answered');
@@ -64,7 +64,7 @@ export class Answers {
     }
   }
 
-  async #reply({ peer, read, answer }: Asked, signal: AbortSignal): Promise<Reply> {
+  async #reply({ peer, read, answer }: InboundRequest, signal: AbortSignal): Promise<Reply> {
     const { options, onInteraction, log, protocol } = this.#service;
     let request: Uint8Array;
     try {
@@ -88,12 +88,12 @@ export class Answers {
 
 /** Streams of one protocol that libp2p accepts on a connection: more than are answered at the same time, so that the others get `busy`. */
 export function maxStreams(options: HandleOptions): number {
-  return 2 * (options.maxConcurrentPerPeer ?? defaultMaxConcurrentPerPeer) + 16;
+  return 2 * (options.maxConcurrentPerPeer ?? DEFAULT_MAX_CONCURRENT_PER_PEER) + 16;
 }
 
 /** Answers requests that come over libp2p streams: one stream for each request. */
 export function answerStreams(
-  answers: Answers,
+  answers: Responder,
   { maxRequestBytes }: HandleOptions,
   answer: (request: Uint8Array, connection: Connection, signal: AbortSignal) => Promise<Uint8Array>,
 ): StreamHandler {
@@ -102,12 +102,12 @@ export function answerStreams(
     const onClose = () => gone.abort(new Error('the peer closed the stream'));
     stream.addEventListener('close', onClose);
     try {
-      await answers.take({
+      await answers.respond({
         peer: connection.remotePeer.toString(),
         gone: gone.signal,
         read: (signal) => readFrame(stream, maxRequestBytes, signal),
         answer: (request, signal) => answer(request, connection, signal),
-        say: (reply, signal) => writeFrame(stream, reply, signal),
+        send: (reply, signal) => writeFrame(stream, reply, signal),
       });
     } catch (error) {
       stream.abort(toError(error));

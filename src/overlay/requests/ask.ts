@@ -4,19 +4,19 @@ import type { Interaction, RequestOptions } from '../types.ts';
 import { requestDeadline } from './deadline.ts';
 import { readFrame, writeFrame } from './frame.ts';
 import { FrameTooLargeError } from './frame-reader.ts';
-import { decodeReply, MAX_REFUSAL_BYTES, type Reply, replyOverheadBytes } from './reply.ts';
+import { decodeReply, MAX_REFUSAL_BYTES, REPLY_OVERHEAD_BYTES, type Reply } from './reply.ts';
 import { RequestError } from './request-error.ts';
 
 /** Sends a request to a peer and returns the frame of the reply. @throws FrameTooLargeError, or the reason why there is no reply */
-export type Way = (bytes: Uint8Array, maxFrameBytes: number, signal: AbortSignal) => Promise<Uint8Array>;
+export type Transport = (bytes: Uint8Array, maxFrameBytes: number, signal: AbortSignal) => Promise<Uint8Array>;
 
 /** One request to one peer. */
-export interface Question {
+export interface OutboundRequest {
   readonly peer: string;
   readonly protocol: string;
   readonly bytes: Uint8Array;
   readonly options: RequestOptions;
-  readonly way: Way;
+  readonly transport: Transport;
   readonly onInteraction: (event: Interaction) => void;
 }
 
@@ -24,12 +24,12 @@ export interface Question {
  * Sends a request and waits for the reply, within one deadline.
  * @throws RequestError
  */
-export async function ask(question: Question): Promise<Uint8Array> {
-  const { peer, protocol, options, onInteraction } = question;
+export async function sendRequest(request: OutboundRequest): Promise<Uint8Array> {
+  const { peer, protocol, options, onInteraction } = request;
   const at = { peer, protocol };
   const limit = requestDeadline(options.timeoutMs, options.signal);
   try {
-    const reply = await exchange(question, limit.signal);
+    const reply = await exchange(request, limit.signal);
     switch (reply.kind) {
       case 'ok':
         onInteraction('ok');
@@ -57,17 +57,17 @@ export async function ask(question: Question): Promise<Uint8Array> {
   }
 }
 
-async function exchange(question: Question, signal: AbortSignal): Promise<Reply> {
-  const { peer, protocol, bytes, options, way, onInteraction } = question;
+async function exchange(request: OutboundRequest, signal: AbortSignal): Promise<Reply> {
+  const { peer, protocol, bytes, options, transport, onInteraction } = request;
   let frame: Uint8Array;
   try {
-    frame = await way(bytes, replyOverheadBytes + Math.max(options.maxReplyBytes, MAX_REFUSAL_BYTES), signal);
+    frame = await transport(bytes, REPLY_OVERHEAD_BYTES + Math.max(options.maxReplyBytes, MAX_REFUSAL_BYTES), signal);
   } catch (error) {
     if (!(error instanceof FrameTooLargeError)) throw error;
     onInteraction('oversize');
     throw new RequestError('too-large', { peer, protocol }, shortErrorMessage(error), error);
   }
-  const reply = readReply(frame, question);
+  const reply = readReply(frame, request);
   if (reply.kind === 'ok' && reply.bytes.byteLength > options.maxReplyBytes) {
     onInteraction('oversize');
     throw new RequestError('too-large', { peer, protocol }, `the reply has ${reply.bytes.byteLength} bytes`);
@@ -75,7 +75,7 @@ async function exchange(question: Question, signal: AbortSignal): Promise<Reply>
   return reply;
 }
 
-function readReply(frame: Uint8Array, { peer, protocol, onInteraction }: Question): Reply {
+function readReply(frame: Uint8Array, { peer, protocol, onInteraction }: OutboundRequest): Reply {
   try {
     return decodeReply(frame);
   } catch (error) {
@@ -85,7 +85,7 @@ function readReply(frame: Uint8Array, { peer, protocol, onInteraction }: Questio
 }
 
 /** Sends a request over a libp2p stream of its own. @param connection connects to the peer if needed */
-export function byStream(protocol: string, connection: (signal: AbortSignal) => Promise<Connection>): Way {
+export function streamTransport(protocol: string, connection: (signal: AbortSignal) => Promise<Connection>): Transport {
   return async (bytes, maxFrameBytes, signal) => {
     let stream: Stream | undefined;
     try {

@@ -34,7 +34,7 @@ export class FrameReader {
   }
 
   /** Whether only a part of the next frame has arrived. */
-  get isWithin(): boolean {
+  get hasPartialFrame(): boolean {
     return this.#body !== undefined || this.#lengthBytes > 0;
   }
 

@@ -3,7 +3,7 @@ import type { Logger } from 'pino';
 import { shortErrorMessage } from '../../base/index.ts';
 import type { OverlayNode } from '../peers/libp2p-node.ts';
 import type { HandleOptions, Interaction } from '../types.ts';
-import { Answers, answerStreams, maxStreams } from './answer.ts';
+import { answerStreams, maxStreams, Responder } from './answer.ts';
 
 /** Open requests of one protocol that we may have to one peer. */
 const MAX_REQUESTS_PER_PEER = 256;
@@ -19,7 +19,7 @@ export type Answer = (request: Uint8Array, connection: Connection, signal: Abort
 interface Served {
   readonly options: HandleOptions;
   readonly answer: Answer;
-  readonly answers: Answers;
+  readonly answers: Responder;
 }
 
 /** The protocols that this peer answers. They are registered again when the node is restarted. */
@@ -33,9 +33,9 @@ export class Protocols {
   }
 
   /** @returns the object that answers requests, for those that do not come over libp2p streams */
-  add(protocol: string, options: HandleOptions, answer: Answer): Answers {
+  add(protocol: string, options: HandleOptions, answer: Answer): Responder {
     if (this.#served.has(protocol)) throw new Error(`${protocol} is already served`);
-    const served = { options, answer, answers: new Answers({ ...this.#options, protocol, options }) };
+    const served = { options, answer, answers: new Responder({ ...this.#options, protocol, options }) };
     this.#served.set(protocol, served);
     if (this.#node !== undefined) {
       this.#register(this.#node, protocol, served).catch((error: unknown) => {

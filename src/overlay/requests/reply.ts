@@ -11,14 +11,14 @@ export type Reply =
   | { readonly kind: 'failed'; readonly message: string };
 
 /** Bytes of a reply in addition to those of the handler: the kind. */
-export const replyOverheadBytes = 1;
+export const REPLY_OVERHEAD_BYTES = 1;
 
 /** Size of a refusal, which is allowed even if the caller expects a smaller reply. */
 export const MAX_REFUSAL_BYTES = 1024;
 
-const okByte = 0;
-const refusedByte = 1;
-const failedByte = 2;
+const OK = 0;
+const REFUSED = 1;
+const FAILED = 2;
 
 const reason = z.object({ code: z.string().max(64), message: z.string().max(300) });
 const limit = { what: 'refusal', maxBytes: MAX_REFUSAL_BYTES } as const;
@@ -26,20 +26,20 @@ const limit = { what: 'refusal', maxBytes: MAX_REFUSAL_BYTES } as const;
 export function encodeReply(reply: Reply): Uint8Array {
   switch (reply.kind) {
     case 'ok':
-      return tagged(okByte, reply.bytes);
+      return tagged(OK, reply.bytes);
     case 'refused':
-      return tagged(refusedByte, encodeReason(reply.code, reply.message));
+      return tagged(REFUSED, encodeReason(reply.code, reply.message));
     case 'failed':
-      return tagged(failedByte, encodeReason('', reply.message));
+      return tagged(FAILED, encodeReason('', reply.message));
   }
 }
 
 /** @throws MalformedError */
 export function decodeReply(frame: Uint8Array): Reply {
   const body = frame.subarray(1);
-  if (frame[0] === okByte) return { kind: 'ok', bytes: body };
+  if (frame[0] === OK) return { kind: 'ok', bytes: body };
   const { code, message } = decodeChecked(body, reason, limit);
-  return frame[0] === refusedByte ? { kind: 'refused', code, message } : { kind: 'failed', message };
+  return frame[0] === REFUSED ? { kind: 'refused', code, message } : { kind: 'failed', message };
 }
 
 function encodeReason(code: string, message: string): Uint8Array {

@@ -10,7 +10,7 @@ const mib = 1024 * 1024;
 
 /** Limits for the channel of chunks with one peer: what it may send, and what may wait here to be sent to it. */
 const CHANNEL = { frameTimeoutMs: 60 * second, maxFramesPerSecond: 20_000, maxBufferedBytes: 2 * mib };
-/** A transfer that brings nothing for so long is given up. */
+/** A transfer without progress for this long is aborted. */
 const STALL_MS = 10 * second;
 
 /** The parts that store, fetch and send chunks of versions. */

@@ -7,7 +7,7 @@ import { pinnedVersions } from './placement.ts';
 
 /** What a validator can announce now. */
 export interface Offer {
-  /** Whether it is a validator of the charter in force. */
+  /** Whether it is a validator of the active charter. */
   readonly isValidator: boolean;
   /** uids of the models that are trained here. */
   readonly models: readonly string[];
@@ -49,7 +49,7 @@ function isComplete({ model, index, of, versionCid }: Placement, { holdings, new
 
 export interface DhtAnnouncerOptions {
   readonly overlay: Pick<Overlay, 'peerId' | 'charter' | 'provide' | 'withhold'>;
-  /** Validators of the charter in force. */
+  /** Validators of the active charter. */
   readonly validators: () => readonly Member[];
   readonly tasks: () => readonly Pick<ModelTask, 'model'>[];
   /** uids of the models that users may send to here. */

@@ -15,11 +15,11 @@ import type { Neighbours } from '../neighbours.ts';
 import type { Problems } from '../problems.ts';
 import { assignedChunks, notYetElsewhere, pinnedVersions } from './placement.ts';
 
-/** Ends a fetch before it stalls for good: by then there may be a newer version, which matters more. */
-const FETCH_MS = 20_000;
+/** Time limit of a fetch. After it there may be a newer version, which matters more. */
+const FETCH_TIMEOUT_MS = 20_000;
 
 /** Blocks that are deleted before it is checked again which ones are in use. */
-const DELETED_AT_ONCE = 64;
+const DELETE_BATCH_SIZE = 64;
 
 /** A version that is kept here. */
 export interface CertifiedVersion {
@@ -68,7 +68,7 @@ export class Replicas {
   standing(): { readonly assigned: number; readonly held: number } {
     let assigned = 0;
     let held = 0;
-    for (const version of this.#complete()) {
+    for (const version of this.#wanted()) {
       const holding = this.#options.holdings.get(version.cid);
       if (holding === undefined) continue;
       for (const index of this.#assigned(version, holding)) {
@@ -85,7 +85,7 @@ export class Replicas {
     try {
       await problems.writing('chunks', async () => {
         await this.#followKept();
-        const fetches = this.#complete().map((version) => this.#fetch(version, signal));
+        const fetches = this.#wanted().map((version) => this.#fetch(version, signal));
         for (const fetch of await Promise.allSettled(fetches)) if (fetch.status === 'rejected') throw fetch.reason;
       });
     } finally {
@@ -94,7 +94,7 @@ export class Replicas {
   }
 
   /** Versions whose placed chunks are fetched: the newest of each model, and pinned ones. */
-  #complete(): readonly Wanted[] {
+  #wanted(): readonly Wanted[] {
     const { kept, charter } = this.#options;
     const certified = kept();
     const newest = certified.filter(({ model }, i) => certified.findIndex((other) => other.model === model) === i);
@@ -120,7 +120,7 @@ export class Replicas {
     const { fetcher, holdings, peers: sources, log } = this.#options;
     const { cid } = version;
     const name = cid.toString();
-    const deadline = AbortSignal.any([signal, AbortSignal.timeout(FETCH_MS)]);
+    const deadline = AbortSignal.any([signal, AbortSignal.timeout(FETCH_TIMEOUT_MS)]);
     try {
       const manifest = await fetcher.manifest(cid, { sources, signal: deadline });
       if (manifest.model !== version.model) {
@@ -132,7 +132,7 @@ export class Replicas {
       }
       holdings.follow(cid, manifest);
       const holding = holdings.get(cid);
-      if (holding === undefined || !this.#complete().some((wanted) => wanted.cid.equals(cid))) return;
+      if (holding === undefined || !this.#wanted().some((wanted) => wanted.cid.equals(cid))) return;
       const missing = [...this.#assigned(version, holding)].filter((index) => !holding.map.has(index));
       if (missing.length > 0) await fetcher.fetch(cid, { chunks: missing, sources, signal: deadline });
     } catch (error) {
@@ -167,9 +167,9 @@ export class Replicas {
       held: store.names(),
       inUse: inUse(),
     });
-    for (let at = 0; at < plan.drop.length; at += DELETED_AT_ONCE) {
-      const begunMeanwhile = inUse(); // since the plan: a proposal may have the same bytes in it
-      const gone = plan.drop.slice(at, at + DELETED_AT_ONCE).filter((name) => !begunMeanwhile.has(name));
+    for (let at = 0; at < plan.drop.length; at += DELETE_BATCH_SIZE) {
+      const nowInUse = inUse(); // a proposal made since the plan may contain the same chunks
+      const gone = plan.drop.slice(at, at + DELETE_BATCH_SIZE).filter((name) => !nowInUse.has(name));
       await Promise.all(gone.flatMap((name) => parseBlockCid(name) ?? []).map((cid) => store.delete(cid)));
     }
     for (const { cid } of holdings.list()) {
@@ -186,7 +186,7 @@ export class Replicas {
       if (manifest === undefined) return undefined;
       versions.push({ cid: cid.toString(), model, age, manifest });
     }
-    for (const { cid, model, isCertified } of this.#complete()) {
+    for (const { cid, model, isCertified } of this.#wanted()) {
       const manifest = holdings.get(cid)?.manifest;
       if (isCertified || manifest === undefined) continue; // of a pinned version without a manifest nothing is here yet
       versions.push({ cid: cid.toString(), model, age: manifest.age, manifest, pinned: true });

@@ -10,7 +10,7 @@ export { CHALLENGE_PROTOCOL };
  * storage part of its reputation; no answer changes nothing.
  */
 export async function challengeSomebody(
-  parts: {
+  options: {
     readonly overlay: Pick<Overlay, 'request'>;
     readonly store: ChunkStore;
     readonly holdings: Holdings;
@@ -22,7 +22,7 @@ export async function challengeSomebody(
   },
   signal: AbortSignal,
 ): Promise<void> {
-  const { overlay, store, holdings, neighbours, peers, reputation, random, nonce } = parts;
+  const { overlay, store, holdings, neighbours, peers, reputation, random, nonce } = options;
   const pick = <T>(from: readonly T[]): T | undefined => from[Math.floor(random() * from.length)];
   const peer = pick(peers());
   const holding = pick(holdings.list());

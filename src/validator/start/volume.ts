@@ -33,14 +33,14 @@ const MEBIBYTE = 1024 * 1024;
  * Bytes of a volume that chunks leave free for checkpoints, certificates, evidence and reputation: 5 %, at least 64 MiB and at
  * most 4 GiB (three of the largest checkpoints), but never more than half.
  */
-export const leftToOthers = (totalBytes: number): number =>
+export const reservedBytes = (totalBytes: number): number =>
   Math.floor(Math.min(Math.max(totalBytes / 20, 64 * MEBIBYTE), 4096 * MEBIBYTE, totalBytes / 2));
 
 /**
- * Bytes that chunks may take of a volume of the requested size. Volumes that are folders of a machine's disk (local-path,
+ * Bytes that chunks may take of a volume of the requested size. Volumes that are folders on a Kubernetes node's disk (local-path,
  * hostPath) do not limit this themselves. No limit if no size was requested.
  */
-export const quotaOf = (storage = Number.POSITIVE_INFINITY): number => storage - leftToOthers(storage);
+export const quotaOf = (storage = Number.POSITIVE_INFINITY): number => storage - reservedBytes(storage);
 
 function clockOf({ now, monotonic, sleep }: World): Clock {
   return {
@@ -65,7 +65,8 @@ export async function openState(
     'check that the Secret of the identity exists and is mounted',
     () => readFile(identity),
   );
-  const leftOut = (file: string, error: unknown) => log.warn({ file, err: error }, 'cannot be read and is ignored');
+  const onUnreadable = (file: string, error: unknown) =>
+    log.warn({ file, err: error }, 'cannot be read and is ignored');
   const reputationFile = path.join(stateDir, 'reputation.json');
   return step(
     `open the state folder ${stateDir}`,
@@ -76,14 +77,14 @@ export async function openState(
       const chunks = await ChunkStore.open(path.join(stateDir, 'chunks'), {
         fs: world.disk,
         clock: clockOf(world),
-        minFreeBytes: leftToOthers(totalBytes),
+        minFreeBytes: reservedBytes(totalBytes),
       });
       opened.defer(() => chunks.close());
       return {
         identity: key,
         chunks,
-        certificates: await CertificateStore.open(path.join(stateDir, 'certificates'), leftOut),
-        times: await CertifiedTimes.open(path.join(stateDir, 'certified-at.json'), leftOut),
+        certificates: await CertificateStore.open(path.join(stateDir, 'certificates'), onUnreadable),
+        times: await CertifiedTimes.open(path.join(stateDir, 'certified-at.json'), onUnreadable),
         evidence: await EvidenceStore.open(path.join(stateDir, 'evidence')),
         charters: fileCharterStore(path.join(stateDir, 'charter.bin')),
         reputation: await loadReputation(reputationFile, world.monotonic, log),

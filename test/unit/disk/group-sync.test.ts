@@ -102,7 +102,7 @@ describe('files that are synced in groups', () => {
     expect(done.filter((one) => one === 'sync folder')).toHaveLength(1);
     const next = await add('c');
     expect(done).not.toContain('sync c');
-    syncs.hurry();
+    syncs.syncNow();
     await next.durable;
     await add('d');
     await add('e');

@@ -76,7 +76,7 @@ export class Fleet {
     );
   }
 
-  /** Peers that all obey one charter and are connected to each other. */
+  /** Peers that all use one charter and are connected to each other. */
   async flock(
     size: number,
     setUp: (overlay: Overlay, index: number) => void = () => undefined,

@@ -87,7 +87,7 @@ describe('a gossip message', () => {
   });
 
   it('reaches a peer without a direct connection', async () => {
-    // A line: the ends do not know each other's address and do not dial each other.
+    // A chain: the ends do not know each other's address and do not dial each other.
     const [left, middle, right] = (await Promise.all(['left', 'middle', 'right'].map((n) => fleet.peer(n)))) as [
       TestPeer,
       TestPeer,

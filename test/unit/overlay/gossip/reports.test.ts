@@ -5,8 +5,8 @@ import { encodeReport } from '../../../../src/overlay/index.ts';
 import type { ChannelEvents } from '../../../../src/overlay/types.ts';
 import { eventually, Fleet, memberOf, report } from '../fleet.ts';
 
-/** Reports of `self` among members of whom some are connected, with or without a line. */
-function reports(others: readonly Member[], connected: readonly string[], lines = connected) {
+/** Reports of `self` among members of whom some are connected, with or without a direct channel. */
+function reports(others: readonly Member[], connected: readonly string[], direct = connected) {
   const send = vi.fn((_peer: string) => true);
   const gossip = vi.fn(async () => undefined);
   const hear = vi.fn();
@@ -16,13 +16,13 @@ function reports(others: readonly Member[], connected: readonly string[], lines 
     self: 'self',
     channels: (given) => {
       events = given;
-      return { send, open: () => undefined, isOpen: (peer) => lines.includes(peer), close: () => undefined };
+      return { send, open: () => undefined, isOpen: (peer) => direct.includes(peer), close: () => undefined };
     },
     gossip,
     peers: () => connected,
     members: () => all,
     member: (peer) => all.find(({ peerId }) => peerId === peer),
-    hear,
+    onReport: hear,
   });
   return { speaker, send, gossip, hear, events: events! };
 }
@@ -54,14 +54,14 @@ describe('a report', () => {
     },
   );
 
-  it('is also sent by gossip when the port for lines is closed', async () => {
+  it('is also sent by gossip when the port for direct channels is closed', async () => {
     const others = ids(named(3));
     const { speaker, gossip } = reports(named(3), others, others.slice(1));
     for (let i = 0; i < 10; i++) await speaker.publish(new Uint8Array(1));
     expect(gossip).toHaveBeenCalledTimes(4);
   });
 
-  it('of a user is ignored, and a malformed one closes the line', () => {
+  it('of a user is ignored, and a malformed one closes the direct channel', () => {
     const user: Member = { ...memberOf('ann', 'ann', []), role: 'user' };
     const { events, hear } = reports([...named(1), user], []);
     const bytes = encodeReport(report('v0'));
@@ -81,7 +81,7 @@ describe('a peer that cannot be dialed', () => {
   });
   afterEach(() => fleet.stop());
 
-  it('gets reports over lines that it opens', async () => {
+  it('gets reports over direct channels that it opens', async () => {
     const validator = await fleet.peer('flock-0');
     const listener = await fleet.peer('operator', { listen: [] });
     const heard: string[] = [];

@@ -1,11 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
-  connectAllUpTo,
-  neighboursBeyond,
+  MAX_FULL_MESH_PEERS,
   planDials,
   rankNeighbours,
   redialDelayMs,
+  TARGET_NEIGHBOURS,
 } from '../../../../src/overlay/peers/choose-neighbours.ts';
 import { memberOf } from '../fleet.ts';
 
@@ -13,7 +13,7 @@ const crowd = (size: number) =>
   Array.from({ length: size }, (_, i) => memberOf(`n-${i}`, `peer-${i}`, ['/ip4/10.0.0.1/tcp/1']));
 const nobody: ReadonlySet<string> = new Set();
 
-describe('back-off', () => {
+describe('backoff', () => {
   it('is between 0.5 and 15 s and grows', () => {
     fc.assert(
       fc.property(fc.nat(1000), fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true }), (failures, chance) => {
@@ -30,21 +30,21 @@ describe('back-off', () => {
 
 describe('the members to dial', () => {
   it('are all, with up to sixteen others', () => {
-    const others = crowd(connectAllUpTo);
-    expect(planDials(rankNeighbours('me', others), new Map(), nobody, 0).dial).toHaveLength(connectAllUpTo);
+    const others = crowd(MAX_FULL_MESH_PEERS);
+    expect(planDials(rankNeighbours('me', others), new Map(), nobody, 0).dial).toHaveLength(MAX_FULL_MESH_PEERS);
   });
 
   it('are eight in a larger network', () => {
     const plan = planDials(rankNeighbours('me', crowd(40)), new Map(), nobody, 0);
-    expect(plan.dial).toHaveLength(neighboursBeyond);
+    expect(plan.dial).toHaveLength(TARGET_NEIGHBOURS);
   });
 
-  it('do not include members in back-off, which are replaced by others', () => {
+  it('do not include members in backoff, which are replaced by others', () => {
     const ranked = rankNeighbours('me', crowd(40));
     const states = new Map(ranked.slice(0, 20).map((m, i) => [m.peerId, { notBefore: 1000 + i, dialing: false }]));
     const plan = planDials(ranked, states, nobody, 500);
     expect(plan.dial).toEqual(ranked.slice(20, 28));
-    expect(plan.nextLook).toBe(1000);
+    expect(plan.nextPlanAt).toBe(1000);
   });
 
   it('do not include those that are connected, being dialed, or without an address', () => {
@@ -56,7 +56,7 @@ describe('the members to dial', () => {
       0,
     );
     expect(plan.dial).toEqual([d]);
-    expect(plan.nextLook).toBeUndefined();
+    expect(plan.nextPlanAt).toBeUndefined();
   });
 
   it('connect all peers of a large network', () => {

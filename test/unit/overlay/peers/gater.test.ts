@@ -13,7 +13,7 @@ const noConnection = {} as MultiaddrConnection;
 
 function membership(nowSeconds = 100) {
   const made = new Membership(() => nowSeconds * 1000);
-  made.obey({
+  made.apply({
     network,
     seq: 1,
     issuedAt: 0,

@@ -38,7 +38,7 @@ it('disconnects a peer that does not answer, but not one that is busy', async ()
     clock: () => 0,
   });
   const abort = vi.fn();
-  const newStream = vi.fn(() => Promise.reject(new Error('the line is dead')));
+  const newStream = vi.fn(() => Promise.reject(new Error('the connection is dead')));
   const remotePeer = peerIdFromString(peerId);
   const connection = { remotePeer, direction: 'inbound', status: 'open', abort, newStream } as unknown as Connection;
   greeter.opened(connection);

@@ -216,11 +216,7 @@ describe('a charter', () => {
       fleet.charter(members, { seq: 7, issuedAt: 2 }),
     ]);
     await Promise.all([peers[0]!.overlay.adopt(one), peers[1]!.overlay.adopt(two)]);
-    await eventually(
-      'all obey the same',
-      5000,
-      () => new Set(peers.map((p) => p.overlay.charter?.issuedAt)).size === 1,
-    );
+    await eventually('all use the same', 5000, () => new Set(peers.map((p) => p.overlay.charter?.issuedAt)).size === 1);
   });
 });
 

@@ -3,7 +3,7 @@ import path from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type Disk, realDisk, replaceFile, VolumeFullError } from '../../../../src/disk/index.ts';
 import { CheckpointStore } from '../../../../src/learning/worker/checkpoint.ts';
-import { leftToOthers, openState } from '../../../../src/validator/start/volume.ts';
+import { openState, reservedBytes } from '../../../../src/validator/start/volume.ts';
 import { realWorld } from '../../../../src/validator/world.ts';
 import { folder, silent } from '../fixtures.ts';
 
@@ -82,6 +82,6 @@ describe('the volume of a validator', () => {
     [10_240 * mebibyte, 512],
     [1_048_576 * mebibyte, 4096],
   ])('of %d bytes leaves %d MiB free of chunks', (total, mebibytes) => {
-    expect(leftToOthers(total)).toBe(mebibytes * mebibyte);
+    expect(reservedBytes(total)).toBe(mebibytes * mebibyte);
   });
 });

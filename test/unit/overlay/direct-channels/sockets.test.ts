@@ -2,31 +2,31 @@ import { connect, type TLSSocket } from 'node:tls';
 import { decode, encode } from '@ipld/dag-cbor';
 import { multiaddr } from '@multiformats/multiaddr';
 import { afterEach, expect, it, onTestFinished } from 'vitest';
-import { Lines } from '../../../../src/overlay/lines/lines.ts';
+import { DirectSockets } from '../../../../src/overlay/direct-channels/sockets.ts';
 import { eventually, log } from '../fleet.ts';
 
 const PROTOCOL = '/murmuration/echo/1.0.0';
 const signal = AbortSignal.timeout(60_000);
 
-const opened: Lines[] = [];
+const opened: DirectSockets[] = [];
 afterEach(() => {
-  for (const lines of opened.splice(0)) lines.stop();
+  for (const sockets of opened.splice(0)) sockets.stop();
 });
 
 /** Two ends, b listening; `through` is what becomes of a's questions on their way. */
 async function ends({ through = (bytes: Uint8Array) => bytes, now = (): number => 0 } = {}) {
-  const arrived: { readonly peer: string; readonly line: TLSSocket }[] = [];
+  const arrived: { readonly peer: string; readonly socket: TLSSocket }[] = [];
   const init = { log, isServed: (protocol: string) => protocol === PROTOCOL, hostsOf: () => ['127.0.0.1'], now };
-  const b = new Lines({
+  const b = new DirectSockets({
     ...init,
-    ask: () => Promise.reject(new Error('b asks nobody')),
-    onLine: (_protocol, peer, line) => arrived.push({ peer, line: line.on('error', () => undefined) }),
+    request: () => Promise.reject(new Error('b asks nobody')),
+    onSocket: (_protocol, peer, socket) => arrived.push({ peer, socket: socket.on('error', () => undefined) }),
   });
   await b.listen(multiaddr('/ip4/127.0.0.1/tcp/0'));
-  const a = new Lines({
+  const a = new DirectSockets({
     ...init,
-    ask: async (_peer, bytes) => through(await b.answer(bytes, 'a')),
-    onLine: () => undefined,
+    request: async (_peer, bytes) => through(await b.answer(bytes, 'a')),
+    onSocket: () => undefined,
   });
   opened.push(a, b);
   return { a, b, arrived };
@@ -34,14 +34,14 @@ async function ends({ through = (bytes: Uint8Array) => bytes, now = (): number =
 
 it('connect two peers that know each other, and carry bytes in both directions', async () => {
   const { a, arrived } = await ends();
-  const line = await a.open('b', PROTOCOL, signal);
-  onTestFinished(() => void line.destroy());
-  expect(line.getProtocol()).toBe('TLSv1.3');
+  const socket = await a.open('b', PROTOCOL, signal);
+  onTestFinished(() => void socket.destroy());
+  expect(socket.getProtocol()).toBe('TLSv1.3');
   await eventually('it has arrived', 5_000, () => arrived.length === 1);
   expect(arrived[0]!.peer).toBe('a');
   const heard: Buffer[] = [];
-  line.on('data', (bytes) => heard.push(bytes));
-  arrived[0]!.line.write('good morning');
+  socket.on('data', (bytes) => heard.push(bytes));
+  arrived[0]!.socket.write('good morning');
   await eventually('it is heard', 5_000, () => Buffer.concat(heard).toString() === 'good morning');
 });
 
@@ -55,10 +55,10 @@ it('cannot be opened with a wrong or used key', async () => {
     },
   });
   wrong.now = true;
-  await expect(a.open('b', PROTOCOL, signal)).rejects.toThrow('could not open a line to 127.0.0.1');
+  await expect(a.open('b', PROTOCOL, signal)).rejects.toThrow('could not open a direct channel to 127.0.0.1');
   wrong.now = false;
-  const line = await a.open('b', PROTOCOL, signal);
-  onTestFinished(() => void line.destroy());
+  const socket = await a.open('b', PROTOCOL, signal);
+  onTestFinished(() => void socket.destroy());
   const { port, id, key } = seen!;
   const again = connect({
     host: '127.0.0.1',

@@ -52,7 +52,7 @@ async function ends(size: number, more: Partial<ChannelOptions> = {}): Promise<r
 const bytes = (length: number, value = 1) => new Uint8Array(length).fill(value);
 
 describe('a channel', () => {
-  it('carries frames of all sizes in order, in both directions over one line', async () => {
+  it('carries frames of all sizes in order, in both directions over one socket', async () => {
     const [a, b] = (await ends(2)) as [End, End];
     const sizes = [0, 1, 127, 128, 16 * kib, 65_535, 65_536, 128 * kib + 9, 256 * kib];
     for (const [i, size] of sizes.entries())
@@ -88,7 +88,7 @@ describe('a channel', () => {
   it('does not report that it is full while the socket buffers everything', async () => {
     const [a, b] = (await ends(2, { maxBufferedBytes: 100 })) as [End, End];
     a.channels.send(b.key.peerId, [bytes(80)]);
-    await eventually('there is a line', 15_000, () => a.channels.isOpen(b.key.peerId));
+    await eventually('there is a direct channel', 15_000, () => a.channels.isOpen(b.key.peerId));
     const rooms = Array.from({ length: 50 }, () => a.channels.send(b.key.peerId, [bytes(80)]));
     expect(rooms).not.toContain(false);
     await eventually('all are heard', 15_000, () => b.heard.length === 51);

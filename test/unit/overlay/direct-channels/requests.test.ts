@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { DirectRequests } from '../../../../src/overlay/direct-channels/requests.ts';
 import type { Channels, Interaction, RequestHandler } from '../../../../src/overlay/index.ts';
 import { Refusal } from '../../../../src/overlay/index.ts';
-import { LineRequests } from '../../../../src/overlay/lines/line-requests.ts';
-import { Answers } from '../../../../src/overlay/requests/answer.ts';
-import { ask } from '../../../../src/overlay/requests/ask.ts';
+import { Responder } from '../../../../src/overlay/requests/answer.ts';
+import { sendRequest } from '../../../../src/overlay/requests/ask.ts';
 import { eventually, Fleet, log, type TestPeer } from '../fleet.ts';
 
 const protocol = '/murmuration/echo/1.0.0';
@@ -11,7 +11,7 @@ const kib = 1024;
 const options = { maxRequestBytes: 256 * kib, timeoutMs: 5_000, maxConcurrentPerPeer: 32 };
 
 interface End extends TestPeer {
-  readonly questions: LineRequests;
+  readonly questions: DirectRequests;
   readonly channels: Channels;
   readonly seen: Interaction[];
 }
@@ -28,18 +28,18 @@ beforeEach(async () => {
     const seen: Interaction[] = [];
     overlay.onInteraction((_, event) => seen.push(event));
     let channels: Channels | undefined;
-    const questions = new LineRequests({
+    const questions = new DirectRequests({
       options,
       channels: (more, events) => (channels = overlay.channels(protocol, more, events)),
-      answers: new Answers({ protocol, options, isMember: () => true, onInteraction: () => undefined, log }),
+      answers: new Responder({ protocol, options, isMember: () => true, onInteraction: () => undefined, log }),
       handler: (...asked) => handler(...asked),
       now: () => performance.now(),
     });
     made[index] = { questions, channels: channels as unknown as Channels, seen };
   });
   [asker, server] = peers.map((peer, index) => Object.assign(made[index]!, peer)) as [End, End];
-  expect(asker.questions.way(server.key.peerId, new Uint8Array())).toBeUndefined();
-  await eventually('there is a line', 5_000, () => asker.channels.isOpen(server.key.peerId));
+  expect(asker.questions.transport(server.key.peerId, new Uint8Array())).toBeUndefined();
+  await eventually('there is a direct channel', 5_000, () => asker.channels.isOpen(server.key.peerId));
 });
 afterEach(async () => {
   await fleet.stop();
@@ -47,9 +47,9 @@ afterEach(async () => {
 
 function question(bytes: Uint8Array, timeoutMs = 3_000): Promise<Uint8Array> {
   const peer = server.key.peerId;
-  const way = asker.questions.way(peer, bytes)!;
+  const way = asker.questions.transport(peer, bytes)!;
   const limits = { timeoutMs, maxReplyBytes: 256 * kib };
-  return ask({ peer, protocol, bytes, options: limits, way, onInteraction: () => undefined });
+  return sendRequest({ peer, protocol, bytes, options: limits, transport: way, onInteraction: () => undefined });
 }
 
 it('sends requests and replies of all sizes, in parallel and out of order', async () => {
@@ -86,7 +86,7 @@ it('times out, and ignores the late reply', async () => {
   await expect(question(Uint8Array.of(2))).resolves.toEqual(Uint8Array.of(2));
 });
 
-it('fails on both sides when the line is closed', async () => {
+it('fails on both sides when the direct channel is closed', async () => {
   const stopped = Promise.withResolvers<unknown>();
   const begun = Promise.withResolvers<void>();
   handler = (_bytes, _from, signal) => {
@@ -98,14 +98,14 @@ it('fails on both sides when the line is closed', async () => {
   await begun.promise;
   asker.channels.close(server.key.peerId, new Error('enough'));
   await expect(asked).rejects.toMatchObject({ kind: 'unreachable' });
-  await expect(stopped.promise).resolves.toMatchObject({ message: 'the line was closed' });
+  await expect(stopped.promise).resolves.toMatchObject({ message: 'the direct channel was closed' });
 });
 
 it('does not send requests that are too large; libp2p does, and returns the refusal', () => {
-  expect(asker.questions.way(server.key.peerId, new Uint8Array(256 * kib + 1))).toBeUndefined();
+  expect(asker.questions.transport(server.key.peerId, new Uint8Array(256 * kib + 1))).toBeUndefined();
 });
 
-it('closes the line when a frame is neither a request nor a reply', async () => {
+it('closes the direct channel when a frame is neither a request nor a reply', async () => {
   asker.channels.send(server.key.peerId, [Uint8Array.of(7, 0, 0, 0, 0)]);
   await eventually('it is cut off', 5_000, () => !asker.channels.isOpen(server.key.peerId));
   expect(server.seen).toContain('malformed');

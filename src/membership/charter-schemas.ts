@@ -9,7 +9,7 @@ import { MAX_VOTING_ENTRIES } from './voting.ts';
 
 const cidLink = z.custom<CID>((value) => CID.asCID(value) !== null, 'is not a CID link');
 
-export const rootShape = z.object({
+export const rootSchema = z.object({
   v: z.literal(1),
   network: networkText,
   seq: count,
@@ -34,7 +34,7 @@ const member = z
   })
   .refine((m) => m.weight === 0 || m.stakeKey !== '', 'has a weight but no stake key');
 
-export const membersShape = z
+export const membersSchema = z
   .array(member)
   .max(2000)
   .refine((members) => isDistinct(members.map((m) => m.peerId)), 'contains a peer id twice');
@@ -56,7 +56,7 @@ const votingEntries = z
   .refine((entries) => entries.slice(0, -1).every(({ set }) => set !== ''), 'closes heights below open ones')
   .readonly();
 
-export const modelsShape = z
+export const modelsSchema = z
   .array(
     z.object({
       uid: uidText,
@@ -76,7 +76,7 @@ export const modelsShape = z
   .max(256)
   .refine((models) => isDistinct(models.map((m) => m.uid)), 'contains a model twice');
 
-export const placementsShape = z
+export const placementsSchema = z
   .array(
     z
       .object({
@@ -92,7 +92,7 @@ export const placementsShape = z
   .max(8192);
 
 /** Prepares models for encoding: fields of a spec that are undefined are removed, as in JSON. */
-export function encodedModels(models: readonly CharterModel[]): z.input<typeof modelsShape> {
+export function encodedModels(models: readonly CharterModel[]): z.input<typeof modelsSchema> {
   return models.map((m) => ({ ...m, spec: JSON.parse(JSON.stringify(m.spec)) as Record<string, unknown> }));
 }
 
@@ -100,7 +100,7 @@ export function encodedModels(models: readonly CharterModel[]): z.input<typeof m
  * Separates models whose spec this version can read from the others, which a newer operator wrote. Those must not make the whole charter
  * invalid, because its list of members still has to be applied.
  */
-export function readableModels(entries: z.output<typeof modelsShape>): {
+export function readableModels(entries: z.output<typeof modelsSchema>): {
   readonly models: readonly CharterModel[];
   readonly unreadable: readonly UnreadableModel[];
 } {

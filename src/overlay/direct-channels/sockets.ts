@@ -9,28 +9,28 @@ import { listenHost } from '../../api/index.ts';
 import { shortErrorMessage, toError } from '../../base/index.ts';
 import { bytesUpTo, decodeChecked, encodeChecked } from '../../codec/index.ts';
 import { errorCode } from '../../disk/index.ts';
-import { LINE_TIMEOUT_MS, maxLineMessageBytes } from '../limits.ts';
+import { MAX_TICKET_MESSAGE_BYTES, TICKET_TIMEOUT_MS } from '../limits.ts';
 import { hostOf } from '../peers/membership.ts';
 import { Refusal } from '../requests/request-error.ts';
 
-/** Requests the key for a line. */
-export const lineProtocol = '/murmuration/line/1.0.0';
+/** Requests the ticket (port and pre-shared key) for a direct channel. */
+export const TICKET_PROTOCOL = '/murmuration/line/1.0.0';
 
-const question = z.object({ v: z.literal(1), protocol: z.string().max(128) });
-const keyBytes = 32;
-const ticket = z.object({
+const requestSchema = z.object({ v: z.literal(1), protocol: z.string().max(128) });
+const KEY_BYTES = 32;
+const ticketSchema = z.object({
   v: z.literal(1),
   port: z.int().min(1).max(65_535),
   id: z.string().regex(/^[0-9a-f]{32}$/),
-  key: bytesUpTo(keyBytes).refine(({ byteLength }) => byteLength === keyBytes, `does not have ${keyBytes} bytes`),
+  key: bytesUpTo(KEY_BYTES).refine(({ byteLength }) => byteLength === KEY_BYTES, `does not have ${KEY_BYTES} bytes`),
 });
 
 /** AES-128-GCM has hardware support. TLS 1.3 adds a key exchange to the shared key, which gives forward secrecy. */
 const security = { minVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256' } as const;
 
-/** Unused tickets of one peer. */
+/** Maximum number of unused tickets of one peer. */
 const MAX_TICKETS_PER_PEER = 8;
-/** Most open sockets: lines of members, and connections of strangers until their handshake fails. */
+/** Maximum number of open sockets: those of members, and those of other peers until their handshake fails. */
 const MAX_SOCKETS = 4096;
 
 interface Ticket {
@@ -40,61 +40,61 @@ interface Ticket {
   readonly until: number;
 }
 
-export interface LinesOptions {
-  /** Sends a request of `lineProtocol` to a member. */
-  readonly ask: (peer: string, request: Uint8Array, signal: AbortSignal) => Promise<Uint8Array>;
+export interface DirectSocketsOptions {
+  /** Sends a request of `TICKET_PROTOCOL` to a member. */
+  readonly request: (peer: string, request: Uint8Array, signal: AbortSignal) => Promise<Uint8Array>;
   /** Hosts at which a member can be dialed, the most likely first. */
   readonly hostsOf: (peer: string) => readonly string[];
-  /** Whether lines are accepted for a protocol. */
+  /** Whether sockets are accepted for a protocol. */
   readonly isServed: (protocol: string) => boolean;
-  /** A member opened a line. */
-  readonly onLine: (protocol: string, peer: string, line: TLSSocket) => void;
+  /** A member opened a socket. */
+  readonly onSocket: (protocol: string, peer: string, socket: TLSSocket) => void;
   readonly log: Logger;
-  /** Milliseconds, never going back. */
+  /** Monotonic time in milliseconds. */
   readonly now: () => number;
 }
 
 /**
- * Lines: direct TLS sockets between two peers, for large or frequent messages. They take far less CPU than streams of libp2p
+ * Opens and accepts the TLS sockets of direct channels, which carry large or frequent messages. They take far less CPU than libp2p streams
  * (docs/adr/0013-lines.md).
  *
- * Guarantees: both ends are authenticated, since the key of a line is exchanged over their libp2p connection. A key opens one line and
+ * Guarantees: both ends are authenticated, since the key of a socket is exchanged over their libp2p connection. A key opens one socket and
  * expires within seconds.
  *
- * Assumes: the caller closes a line when the peer disconnects or leaves the charter.
+ * Assumes: the caller closes a socket when the peer disconnects or leaves the charter.
  */
-export class Lines {
-  readonly #options: LinesOptions;
+export class DirectSockets {
+  readonly #options: DirectSocketsOptions;
   readonly #tickets = new Map<string, Ticket>();
   readonly #used = new WeakMap<TLSSocket, Ticket>();
-  /** Peers to which no line could be opened, so that it is logged once. */
-  readonly #closed = new Set<string>();
+  /** Peers to which no socket could be opened, so that it is logged once. */
+  readonly #unreachable = new Set<string>();
   #server: Server | undefined;
 
-  constructor(options: LinesOptions) {
+  constructor(options: DirectSocketsOptions) {
     this.#options = options;
   }
 
   /**
-   * Accept lines on a port, or on any free one if that is in use. Tickets contain the port.
+   * Accept sockets on a port, or on any free one if that is in use. Tickets contain the port.
    * @param address where libp2p listens
-   * @param linesPort default: the port of libp2p, plus one
+   * @param directPort default: the port of libp2p, plus one
    * @throws the system's error, such as EACCES
    */
-  async listen(address: Multiaddr, linesPort?: number): Promise<void> {
+  async listen(address: Multiaddr, directPort?: number): Promise<void> {
     const port = Number(address.getComponents().find(({ name }) => name === 'tcp')?.value);
     const server = createServer({
       ...security,
       noDelay: true,
-      handshakeTimeout: LINE_TIMEOUT_MS,
+      handshakeTimeout: TICKET_TIMEOUT_MS,
       pskCallback: (socket, id) => this.#admit(socket, id),
     });
     server.maxConnections = MAX_SOCKETS;
-    server.on('secureConnection', (line) => this.#arrived(line));
+    server.on('secureConnection', (socket) => this.#onSecureConnection(socket));
     server.on('tlsClientError', (error, socket) => {
       this.#options.log.debug(
         { from: socket.remoteAddress, reason: shortErrorMessage(error) },
-        'handshake of a line failed',
+        'handshake of a direct channel failed',
       );
       socket.destroy();
     });
@@ -102,66 +102,76 @@ export class Lines {
       server.listen(on, listenHost(hostOf(address) ?? ''));
       await once(server, 'listening');
     };
-    const wanted = linesPort ?? (port === 0 ? 0 : port + 1);
+    const wanted = directPort ?? (port === 0 ? 0 : port + 1);
     await listen(wanted).catch(async (error: unknown) => {
       if (errorCode(error) !== 'EADDRINUSE') throw error;
       await listen(0);
       const { port: taken } = server.address() as AddressInfo;
-      this.#options.log.warn({ wanted, taken }, 'the port for lines is in use, using another one');
+      this.#options.log.warn({ wanted, taken }, 'the port for direct channels is in use, using another one');
     });
     server.on('error', (error) =>
-      this.#options.log.warn({ reason: shortErrorMessage(error) }, 'could not accept a line'),
+      this.#options.log.warn({ reason: shortErrorMessage(error) }, 'could not accept a direct channel'),
     );
     this.#server = server;
   }
 
-  /** Accept no more lines. The callers close open ones. */
+  /** Accept no more sockets. The callers close open ones. */
   stop(): void {
     this.#server?.close();
     this.#server = undefined;
     this.#tickets.clear();
   }
 
-  /** Answers `lineProtocol`. */
+  /** Answers `TICKET_PROTOCOL`. */
   async answer(request: Uint8Array, peer: string): Promise<Uint8Array> {
-    const { protocol } = decodeChecked(request, question, { what: 'a line request', maxBytes: maxLineMessageBytes });
+    const { protocol } = decodeChecked(request, requestSchema, {
+      what: 'a ticket request',
+      maxBytes: MAX_TICKET_MESSAGE_BYTES,
+    });
     if (this.#server === undefined || !this.#options.isServed(protocol))
-      throw new Refusal('not-here', 'this peer accepts no lines for the protocol');
+      throw new Refusal('not-here', 'this peer accepts no direct channels for the protocol');
     const now = this.#options.now();
     const own = [...this.#tickets].filter(([, { peer: of }]) => of === peer);
     for (const [id, { until }] of this.#tickets) if (until < now) this.#tickets.delete(id);
     for (const [id] of own.slice(0, Math.max(0, own.length + 1 - MAX_TICKETS_PER_PEER))) this.#tickets.delete(id);
     const id = randomBytes(16).toString('hex');
-    const key = randomBytes(keyBytes);
-    this.#tickets.set(id, { peer, protocol, key, until: now + LINE_TIMEOUT_MS });
+    const key = randomBytes(KEY_BYTES);
+    this.#tickets.set(id, { peer, protocol, key, until: now + TICKET_TIMEOUT_MS });
     const { port } = this.#server.address() as AddressInfo;
-    return encodeChecked({ v: 1, port, id, key }, ticket, { what: 'a line ticket', maxBytes: maxLineMessageBytes });
+    return encodeChecked({ v: 1, port, id, key }, ticketSchema, {
+      what: 'a ticket',
+      maxBytes: MAX_TICKET_MESSAGE_BYTES,
+    });
   }
 
-  /** Open a line to a connected member, for one protocol. @throws an Error with the reason */
+  /** Open a socket to a connected member, for one protocol. @throws an Error with the reason */
   async open(peer: string, protocol: string, signal: AbortSignal): Promise<TLSSocket> {
     const hosts = this.#options.hostsOf(peer);
-    if (hosts.length === 0) throw new Error('the peer has no address for a line');
-    const request = encodeChecked({ v: 1, protocol }, question, {
-      what: 'a line request',
-      maxBytes: maxLineMessageBytes,
+    if (hosts.length === 0) throw new Error('the peer has no address for a direct channel');
+    const request = encodeChecked({ v: 1, protocol }, requestSchema, {
+      what: 'a ticket request',
+      maxBytes: MAX_TICKET_MESSAGE_BYTES,
     });
-    const reply = await this.#options.ask(peer, request, signal);
-    const { port, id, key } = decodeChecked(reply, ticket, { what: 'a line ticket', maxBytes: maxLineMessageBytes });
+    const reply = await this.#options.request(peer, request, signal);
+    const { port, id, key } = decodeChecked(reply, ticketSchema, {
+      what: 'a ticket',
+      maxBytes: MAX_TICKET_MESSAGE_BYTES,
+    });
     const failures: string[] = [];
     for (const host of hosts) {
       signal.throwIfAborted();
       try {
-        const line = await dial(host, port, { id, key }, signal);
-        this.#closed.delete(peer);
-        return line;
+        const socket = await dial(host, port, { id, key }, signal);
+        this.#unreachable.delete(peer);
+        return socket;
       } catch (error) {
         failures.push(`${host}:${port} (${shortErrorMessage(error)})`);
       }
     }
-    const reason = `could not open a line to ${failures.join(', ')}; check that validators can reach each other on this port`;
-    if (!this.#closed.has(peer)) this.#options.log.warn({ peer, reason }, 'no line to a member, using libp2p instead');
-    this.#closed.add(peer);
+    const reason = `could not open a direct channel to ${failures.join(', ')}; check that validators can reach each other on this port`;
+    if (!this.#unreachable.has(peer))
+      this.#options.log.warn({ peer, reason }, 'no direct channel to a member, using libp2p instead');
+    this.#unreachable.add(peer);
     throw new Error(reason);
   }
 
@@ -174,11 +184,11 @@ export class Lines {
     return found.key;
   }
 
-  #arrived(line: TLSSocket): void {
-    const found = this.#used.get(line);
-    // From here on, the receiver of the line handles its errors.
-    if (found === undefined) line.destroy();
-    else this.#options.onLine(found.protocol, found.peer, line);
+  #onSecureConnection(socket: TLSSocket): void {
+    const found = this.#used.get(socket);
+    // From here on, the receiver of the socket handles its errors.
+    if (found === undefined) socket.destroy();
+    else this.#options.onSocket(found.protocol, found.peer, socket);
   }
 }
 
@@ -188,7 +198,7 @@ async function dial(
   { id, key }: { readonly id: string; readonly key: Uint8Array },
   signal: AbortSignal,
 ): Promise<TLSSocket> {
-  const line = connect({
+  const socket = connect({
     ...security,
     host,
     port,
@@ -196,13 +206,13 @@ async function dial(
     // There is no certificate. Only the peer that issued the key knows it.
     checkServerIdentity: () => undefined,
   });
-  const giveUp = (): void => void line.destroy(toError(signal.reason));
+  const giveUp = (): void => void socket.destroy(toError(signal.reason));
   signal.addEventListener('abort', giveUp, { once: true });
   try {
-    await once(line, 'secureConnect');
-    return line.setNoDelay(true);
+    await once(socket, 'secureConnect');
+    return socket.setNoDelay(true);
   } catch (error) {
-    line.destroy();
+    socket.destroy();
     throw error;
   } finally {
     signal.removeEventListener('abort', giveUp);

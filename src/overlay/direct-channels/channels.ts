@@ -10,7 +10,7 @@ export interface ChannelsOptions {
   readonly protocol: string;
   readonly options: ChannelOptions;
   readonly events: ChannelEvents;
-  /** Opens a line to a member, and connects to it first if needed. */
+  /** Opens a socket to a member, and connects to it first if needed. */
   readonly open: (peer: string, signal: AbortSignal) => Promise<TLSSocket>;
   readonly isMember: (peer: string) => boolean;
   readonly onInteraction: (peer: string, event: Interaction) => void;
@@ -18,20 +18,20 @@ export interface ChannelsOptions {
 }
 
 const second = 1000;
-/** Deadline for opening a line, connecting included. */
+/** Deadline for opening a socket, connecting included. */
 const OPEN_TIMEOUT_MS = 15 * second;
-/** Lines of one peer: one that it opened, one that we opened, and one more while a lost line is replaced. */
-const MAX_LINES = 3;
+/** Maximum number of sockets to one peer: one that it opened, one that we opened, and one more while a lost socket is replaced. */
+const MAX_SOCKETS_PER_PEER = 3;
 /** The parts of a smaller frame are copied into one buffer, which costs less than several writes. */
-const smallBytes = 64 * 1024;
+const SMALL_FRAME_BYTES = 64 * 1024;
 
-/** The channels of one protocol, one for each peer. */
+/** The direct channels of one protocol, one for each peer. */
 export class ChannelSet implements Channels {
-  readonly #init: ChannelsOptions;
+  readonly #options: ChannelsOptions;
   readonly #channels = new Map<string, Channel>();
 
   constructor(options: ChannelsOptions) {
-    this.#init = options;
+    this.#options = options;
   }
 
   send(peer: string, parts: readonly Uint8Array[]): boolean {
@@ -54,130 +54,135 @@ export class ChannelSet implements Channels {
     for (const channel of this.#channels.values()) channel.close(new Error('the overlay is stopping'));
   }
 
-  /** A member has opened a line. */
-  add(peer: string, line: TLSSocket): void {
-    this.#channel(peer).add(line);
+  /** A member has opened a socket. */
+  add(peer: string, socket: TLSSocket): void {
+    this.#channel(peer).add(socket);
   }
 
   #channel(peer: string): Channel {
     const known = this.#channels.get(peer);
     if (known !== undefined) return known;
-    const channel = new Channel(peer, this.#init, () => {
+    const channel = new Channel(peer, this.#options, () => {
       if (this.#channels.get(peer) !== channel) return;
       this.#channels.delete(peer);
-      this.#init.events.onClosed(peer);
+      this.#options.events.onClosed(peer);
     });
     this.#channels.set(peer, channel);
     return channel;
   }
 }
 
-/** Frames that wait for a line. */
+/** Frames that wait for a socket. */
 interface Waiting {
   readonly frames: (readonly Uint8Array[])[];
   bytes: number;
 }
 
 /**
- * The channel to one peer. It has one line, or two when both sides opened one at the same time; frames are sent over the oldest. When any line
+ * The direct channel to one peer. It has one socket, or two when both sides opened one at the same time; frames are sent over the oldest. When any socket
  * closes, the whole channel is closed, so that both sides know that frames may be lost.
  */
 class Channel {
   readonly #peer: string;
-  readonly #init: ChannelsOptions;
+  readonly #options: ChannelsOptions;
   readonly #ended: () => void;
-  readonly #lines: TLSSocket[] = [];
-  /** Frames that wait for a line; undefined when no line is being opened. */
+  readonly #sockets: TLSSocket[] = [];
+  /** Frames that wait for a socket; undefined when no socket is being opened. */
   #waiting: Waiting | undefined;
   #isClosed = false;
 
   constructor(peer: string, options: ChannelsOptions, ended: () => void) {
     this.#peer = peer;
-    this.#init = options;
+    this.#options = options;
     this.#ended = ended;
   }
 
   get isOpen(): boolean {
-    return this.#lines.length > 0;
+    return this.#sockets.length > 0;
   }
 
   send(parts: readonly Uint8Array[]): boolean {
-    const line = this.#lines.find(({ writable }) => writable);
-    if (line !== undefined) return this.#write(line, parts);
-    if (this.#lines.length > 0) return false; // the line is closing, and `onClosed` is called soon
+    const socket = this.#sockets.find(({ writable }) => writable);
+    if (socket !== undefined) return this.#write(socket, parts);
+    if (this.#sockets.length > 0) return false; // the socket is closing, and `onClosed` is called soon
     const waiting = this.#opening();
     waiting.frames.push(parts);
     waiting.bytes += lengthOf(parts);
-    return waiting.bytes < this.#init.options.maxBufferedBytes;
+    return waiting.bytes < this.#options.options.maxBufferedBytes;
   }
 
   open(): void {
-    if (this.#lines.length === 0) this.#opening();
+    if (this.#sockets.length === 0) this.#opening();
   }
 
-  add(line: TLSSocket): void {
-    const { options, events, isMember, log } = this.#init;
-    line.on('error', (error) => log.debug({ peer: this.#peer, reason: error.message }, 'connection error on a line'));
-    if (this.#isClosed || !isMember(this.#peer) || this.#lines.length >= MAX_LINES) {
-      line.destroy();
+  add(socket: TLSSocket): void {
+    const { options, events, isMember, log } = this.#options;
+    socket.on('error', (error) =>
+      log.debug({ peer: this.#peer, reason: error.message }, 'socket error on a direct channel'),
+    );
+    if (this.#isClosed || !isMember(this.#peer) || this.#sockets.length >= MAX_SOCKETS_PER_PEER) {
+      socket.destroy();
       return;
     }
-    this.#lines.push(line);
+    this.#sockets.push(socket);
     const fail = (error: Error, event: Interaction): void => {
       log.debug({ peer: this.#peer, reason: error.message }, 'closing a channel because of an error');
-      this.#init.onInteraction(this.#peer, event);
+      this.#options.onInteraction(this.#peer, event);
       this.close(error);
     };
     const onFrame = (frame: Uint8Array): boolean => {
       events.onFrame(this.#peer, frame);
       return !this.#isClosed;
     };
-    const incoming = new Incoming(line, options, onFrame, fail);
-    line.on('close', () => {
+    const incoming = new Incoming(socket, options, onFrame, fail);
+    socket.on('close', () => {
       incoming.release();
-      this.close(new Error('the peer closed a line'));
+      this.close(new Error('the peer closed a socket'));
     });
-    line.on('drain', () => {
+    socket.on('drain', () => {
       if (!this.#isClosed) events.onDrain(this.#peer);
     });
-    line.on('data', (piece) => incoming.take(plain(piece)));
-    this.#flush(line);
+    socket.on('data', (piece) => incoming.take(plain(piece)));
+    this.#flush(socket);
   }
 
   close(reason: Error): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#waiting = undefined;
-    this.#init.log.debug({ peer: this.#peer, protocol: this.#init.protocol, reason: reason.message }, 'channel closed');
-    for (const line of this.#lines) line.destroy();
+    this.#options.log.debug(
+      { peer: this.#peer, protocol: this.#options.protocol, reason: reason.message },
+      'channel closed',
+    );
+    for (const socket of this.#sockets) socket.destroy();
     this.#ended();
   }
 
-  #write(line: TLSSocket, parts: readonly Uint8Array[]): boolean {
+  #write(socket: TLSSocket, parts: readonly Uint8Array[]): boolean {
     // A socket emits `drain` only after more than its high-water mark was buffered.
-    const most = Math.max(this.#init.options.maxBufferedBytes, line.writableHighWaterMark);
+    const maxBytes = Math.max(this.#options.options.maxBufferedBytes, socket.writableHighWaterMark);
     const length = lengthOf(parts);
-    if (line.writableLength + length > 4 * most) {
+    if (socket.writableLength + length > 4 * maxBytes) {
       this.close(new Error('the peer reads too slowly'));
       return false;
     }
     const frame = [lengthPrefix(length), ...parts];
-    if (length < smallBytes) line.write(Buffer.concat(frame));
+    if (length < SMALL_FRAME_BYTES) socket.write(Buffer.concat(frame));
     else {
-      line.cork();
-      for (const part of frame) line.write(part);
-      line.uncork();
+      socket.cork();
+      for (const part of frame) socket.write(part);
+      socket.uncork();
     }
-    return line.writableLength < most;
+    return socket.writableLength < maxBytes;
   }
 
-  #flush(line: TLSSocket): void {
+  #flush(socket: TLSSocket): void {
     const waiting = this.#waiting;
     if (waiting === undefined) return;
     this.#waiting = undefined;
     let hasRoom = true;
-    for (const parts of waiting.frames) if (!this.#isClosed) hasRoom = this.#write(line, parts);
-    if (hasRoom && !this.#isClosed) this.#init.events.onDrain(this.#peer);
+    for (const parts of waiting.frames) if (!this.#isClosed) hasRoom = this.#write(socket, parts);
+    if (hasRoom && !this.#isClosed) this.#options.events.onDrain(this.#peer);
   }
 
   #opening(): Waiting {
@@ -188,14 +193,14 @@ class Channel {
   }
 
   async #open(): Promise<void> {
-    const { protocol, open, log } = this.#init;
+    const { protocol, open, log } = this.#options;
     const limit = requestDeadline(OPEN_TIMEOUT_MS);
     try {
       this.add(await open(this.#peer, limit.signal));
     } catch (error) {
       log.debug({ peer: this.#peer, protocol, reason: shortErrorMessage(error) }, 'could not open a channel');
       // The peer may have opened one meanwhile.
-      if (this.#lines.length === 0) this.close(toError(error));
+      if (this.#sockets.length === 0) this.close(toError(error));
     } finally {
       limit.done();
     }
@@ -204,25 +209,25 @@ class Channel {
 
 const lengthOf = (parts: readonly Uint8Array[]): number => parts.reduce((sum, { byteLength }) => sum + byteLength, 0);
 
-/** Reads the frames of one line, with limits on their size, time and number. */
+/** Reads the frames of one socket, with limits on their size, time and number. */
 class Incoming {
   readonly #reader: FrameReader;
   readonly #rate: FrameRateLimit;
   readonly #frameTimeoutMs: number;
   readonly #onFrame: (frame: Uint8Array) => boolean;
   readonly #fail: (error: Error, event: Interaction) => void;
-  /** Until the deadline of the frame that has begun. */
-  #late: NodeJS.Timeout | undefined;
+  /** Runs while a frame has only partly arrived. */
+  #frameTimer: NodeJS.Timeout | undefined;
 
   /** @param onFrame returns whether to read more frames */
   constructor(
-    line: TLSSocket,
+    socket: TLSSocket,
     options: ChannelOptions,
     onFrame: (frame: Uint8Array) => boolean,
     fail: (error: Error, event: Interaction) => void,
   ) {
     this.#reader = new FrameReader(options.maxFrameBytes);
-    this.#rate = new FrameRateLimit(line, options.maxFramesPerSecond);
+    this.#rate = new FrameRateLimit(socket, options.maxFramesPerSecond);
     this.#frameTimeoutMs = options.frameTimeoutMs;
     this.#onFrame = onFrame;
     this.#fail = fail;
@@ -235,54 +240,55 @@ class Incoming {
         frames += 1;
         if (!this.#onFrame(frame)) return;
       }
-      const isPaused = this.#rate.took(frames);
-      if (frames > 0 || isPaused) this.#inTime();
-      if (this.#reader.isWithin && !isPaused) this.#late ??= setTimeout(() => this.#tooLate(), this.#frameTimeoutMs);
+      const isPaused = this.#rate.record(frames);
+      if (frames > 0 || isPaused) this.#clearFrameTimer();
+      if (this.#reader.hasPartialFrame && !isPaused)
+        this.#frameTimer ??= setTimeout(() => this.#onFrameTimeout(), this.#frameTimeoutMs);
     } catch (error) {
       this.#fail(toError(error), error instanceof FrameTooLargeError ? 'oversize' : 'malformed');
     }
   }
 
   release(): void {
-    clearTimeout(this.#late);
+    clearTimeout(this.#frameTimer);
     this.#rate.release();
   }
 
-  #inTime(): void {
-    clearTimeout(this.#late);
-    this.#late = undefined;
+  #clearFrameTimer(): void {
+    clearTimeout(this.#frameTimer);
+    this.#frameTimer = undefined;
   }
 
-  #tooLate(): void {
+  #onFrameTimeout(): void {
     this.#fail(new Error(`a frame did not arrive within ${this.#frameTimeoutMs} ms`), 'timeout');
   }
 }
 
-/** Stops reading a line for the rest of a second in which too many frames arrived. Small frames would cost more CPU than their size suggests. */
+/** Stops reading a socket for the rest of a second in which too many frames arrived. Small frames would cost more CPU than their size suggests. */
 class FrameRateLimit {
-  readonly #line: TLSSocket;
-  readonly #most: number;
+  readonly #socket: TLSSocket;
+  readonly #maxFrames: number;
   /** Frames since `#since`, which is at most a second ago. */
   #count = 0;
   #since = Number.NEGATIVE_INFINITY;
-  /** Runs while the line is paused. */
+  /** Runs while the socket is paused. */
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(line: TLSSocket, most: number) {
-    this.#line = line;
-    this.#most = most;
+  constructor(socket: TLSSocket, maxFrames: number) {
+    this.#socket = socket;
+    this.#maxFrames = maxFrames;
   }
 
-  /** @returns whether the line is paused now */
-  took(frames: number): boolean {
+  /** @returns whether the socket is paused now */
+  record(frames: number): boolean {
     const now = performance.now();
     if (now - this.#since >= second) [this.#since, this.#count] = [now, 0];
     this.#count += frames;
-    if (this.#count > this.#most && this.#timer === undefined) {
-      this.#line.pause();
+    if (this.#count > this.#maxFrames && this.#timer === undefined) {
+      this.#socket.pause();
       this.#timer = setTimeout(() => this.#resume(), this.#since + second - now);
     }
-    return this.#line.isPaused();
+    return this.#socket.isPaused();
   }
 
   release(): void {
@@ -292,6 +298,6 @@ class FrameRateLimit {
   #resume(): void {
     this.#timer = undefined;
     this.#since = Number.NEGATIVE_INFINITY;
-    this.#line.resume();
+    this.#socket.resume();
   }
 }
