@@ -1,4 +1,7 @@
-/** Decodes text files given by users: UTF-8 or UTF-16. Pure. */
+/** Orders names, and decodes text files given by users: UTF-8 or UTF-16. Pure. */
+
+/** Orders names with numbers in numeric order: flock-2 before flock-10. */
+export const compareNames = (a: string, b: string): number => a.localeCompare(b, 'en', { numeric: true });
 
 /** Whether the file starts with a UTF-16 byte order mark. No binary format that is accepted as data does. */
 export const hasUtf16Mark = ([first, second]: Uint8Array): boolean =>

@@ -11,6 +11,7 @@ import { plot as draw } from '../plot/svg.ts';
 import { chooseModel, runningFor } from '../predict/choose.ts';
 import { jsonText } from '../render/json.ts';
 import { plural } from '../render/numbers.ts';
+import { compareNames } from '../text.ts';
 
 /** Flags of `murmur plot`. */
 export interface PlotFlags extends ClusterFlags {
@@ -57,7 +58,7 @@ export async function plot(flags: PlotFlags, io: Io): Promise<void> {
       io.err.write(`The plot shows ${asked.length} of ${running.length} validators.\n`);
     const { target } = found.spec.learning;
     return {
-      curves: curves.toSorted((a, b) => a.validator.localeCompare(b.validator, 'en', { numeric: true })),
+      curves: curves.toSorted((a, b) => compareNames(a.validator, b.validator)),
       target: target && { metric: target.metric, value: Number(target.value) },
       namespace,
       network: found.spec.network,

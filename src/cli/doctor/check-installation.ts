@@ -1,6 +1,7 @@
 /** Checks the version of Kubernetes, the kinds and the operator. Pure. */
 import { customResourceDefinition, KINDS, type KindName, VERSION } from '../../api/index.ts';
 import type { Lease, Pod } from '../../kube/index.ts';
+import { isPodReady } from '../pod/ready.ts';
 import type { Facts } from './facts.ts';
 import { type Finding, findingsOf, whyUnknown } from './finding.ts';
 
@@ -80,7 +81,7 @@ export function checkOperator(facts: Facts): readonly Finding[] {
     ];
   }
   const place = `-n ${first.metadata.namespace}`;
-  const ready = [first, ...others].filter(isReady);
+  const ready = [first, ...others].filter(isPodReady);
   if (ready.length === 0) {
     return [
       error(
@@ -123,9 +124,6 @@ function leaderOf({ leases, serverNow }: Facts, ready: readonly Pod[]): Finding 
 }
 
 const nameOf = ({ metadata }: Pod): string => `${metadata.namespace}/${metadata.name}`;
-
-const isReady = ({ status }: Pod): boolean =>
-  status?.conditions?.some((one) => one.type === 'Ready' && one.status === 'True') ?? false;
 
 const isHeld = ({ spec }: Lease, now: number): boolean =>
   (spec?.holderIdentity ?? '') !== '' && now - Date.parse(String(spec?.renewTime)) < leaseLasts;

@@ -1,6 +1,7 @@
 /** Checks GPUs, the cluster's DNS and clocks. Pure. */
 import { parseQuantity } from '../../base/index.ts';
 import type { Lease } from '../../kube/index.ts';
+import { isPodReady } from '../pod/ready.ts';
 import { duration } from '../render/duration.ts';
 import { plural } from '../render/numbers.ts';
 import type { Facts } from './facts.ts';
@@ -67,9 +68,7 @@ export function checkDns({ dnsPods, isEmbedded }: Facts): readonly Finding[] {
   const { ok, error, warning, unknown } = findingsOf('dns');
   if (isEmbedded) return [ok('Embedded clusters resolve names themselves.')];
   if ('unknown' in dnsPods) return [unknown(whyUnknown(dnsPods, 'pods in kube-system'))];
-  const ready = dnsPods.value.filter(({ status }) =>
-    status?.conditions?.some((one) => one.type === 'Ready' && one.status === 'True'),
-  );
+  const ready = dnsPods.value.filter(isPodReady);
   if (ready.length > 0) return [ok(`${plural(ready.length, 'DNS pod')} ready.`)];
   return dnsPods.value.length > 0
     ? [

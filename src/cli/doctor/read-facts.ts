@@ -30,9 +30,9 @@ const definitions = kind<Definition>(
   'customresourcedefinitions',
   false,
 );
-const storageClasses = kind<StorageClass>('storage.k8s.io', 'StorageClass', 'storageclasses', false);
-const resourceQuotas = kind<ResourceQuota>('', 'ResourceQuota', 'resourcequotas', true);
-const networkPolicies = kind<NetworkPolicy>('networking.k8s.io', 'NetworkPolicy', 'networkpolicies', true);
+export const storageClasses = kind<StorageClass>('storage.k8s.io', 'StorageClass', 'storageclasses', false);
+export const resourceQuotas = kind<ResourceQuota>('', 'ResourceQuota', 'resourcequotas', true);
+export const networkPolicies = kind<NetworkPolicy>('networking.k8s.io', 'NetworkPolicy', 'networkpolicies', true);
 
 const operatorLabels = { 'app.kubernetes.io/name': 'murmuration', 'app.kubernetes.io/component': 'operator' };
 const leaseName = 'murmuration-operator';

@@ -2,6 +2,7 @@
 import { LABELS, type ValidatorNode } from '../../api/index.ts';
 import type { Connection } from '../cluster/connection.ts';
 import { misused } from '../errors.ts';
+import { compareNames } from '../text.ts';
 
 /** Most names that a message lists. */
 const MAX_LISTED = 12;
@@ -37,7 +38,7 @@ export function chooseNode<Node extends ValidatorNode>(
 }
 
 const byName = <Node extends ValidatorNode>(nodes: readonly Node[]): readonly Node[] =>
-  [...nodes].sort((a, b) => a.metadata.name.localeCompare(b.metadata.name, 'en', { numeric: true }));
+  [...nodes].sort((a, b) => compareNames(a.metadata.name, b.metadata.name));
 
 function namesText(nodes: readonly ValidatorNode[]): string {
   if (nodes.length === 0) return 'It has no validators at all: choose another --namespace.';

@@ -4,17 +4,18 @@ import { type Client, defineKind, type Kind, type KubeObject } from '../../kube/
 import type { Listed } from './listed.ts';
 import { type FleetState, fleetState } from './state.ts';
 
-const described = <T extends KubeObject>(kind: (typeof KINDS)[keyof typeof KINDS]): Kind<T> => {
+/** One of Murmuration's kinds, in the form that the client takes. */
+export const clientKind = <T extends KubeObject>(kind: (typeof KINDS)[keyof typeof KINDS]): Kind<T> => {
   const [group = '', version = ''] = kind.apiVersion.split('/');
   return defineKind<T>({ group, version, kind: kind.kind, plural: kind.plural, namespaced: kind.namespaced });
 };
 
 /** The custom resource kinds, as the client takes them. */
 export const listedKinds = {
-  fleets: described<ValidatorFleet>(KINDS.ValidatorFleet),
-  nodes: described<ValidatorNode>(KINDS.ValidatorNode),
-  models: described<Model>(KINDS.Model),
-  shards: described<ModelShard>(KINDS.ModelShard),
+  fleets: clientKind<ValidatorFleet>(KINDS.ValidatorFleet),
+  nodes: clientKind<ValidatorNode>(KINDS.ValidatorNode),
+  models: clientKind<Model>(KINDS.Model),
+  shards: clientKind<ModelShard>(KINDS.ModelShard),
 } as const;
 
 /** Lists all fleets, validators, models and shards of a namespace. */

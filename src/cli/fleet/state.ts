@@ -15,6 +15,7 @@ import {
   type ValidatorFleet,
   type ValidatorNode,
 } from '../../api/index.ts';
+import { compareNames } from '../text.ts';
 import type { Listed } from './listed.ts';
 import { type Problem, problemsOf } from './problems.ts';
 
@@ -220,7 +221,7 @@ const placeOf = (object: {
 
 /** By namespace, then by name with numbers in numeric order: flock-2 before flock-10. */
 function byName(a: { namespace: string; name: string }, b: { namespace: string; name: string }): number {
-  return a.namespace.localeCompare(b.namespace, 'en') || a.name.localeCompare(b.name, 'en', { numeric: true });
+  return a.namespace.localeCompare(b.namespace, 'en') || compareNames(a.name, b.name);
 }
 
 /** Statuses have measurements as text. Undefined if the text is not a number. */

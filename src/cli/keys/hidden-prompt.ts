@@ -1,5 +1,4 @@
 import type { ReadStream } from 'node:tty';
-import type { Output } from '../io.ts';
 
 /** Keys with a meaning, as a terminal in raw mode sends them. */
 const enter: readonly string[] = ['\r', '\n', '\u0004'];
@@ -7,7 +6,10 @@ const interrupt = '\u0003';
 const erase: readonly string[] = ['\u007f', '\b'];
 
 /** Asks on a terminal without showing what is typed. Ctrl-C ends the command as usual. */
-export function hiddenPrompt(input: ReadStream, output: Output): (question: string) => Promise<string> {
+export function hiddenPrompt(
+  input: ReadStream,
+  output: Pick<NodeJS.WritableStream, 'write'>,
+): (question: string) => Promise<string> {
   return async (question) => {
     output.write(question);
     input.setRawMode(true);

@@ -1,4 +1,6 @@
 /** Makes log lines of pods readable: they are JSON, one object a line. Pure. */
+
+import { isRecord } from '../../base/index.ts';
 import { printable } from '../pod/exchange.ts';
 
 /** Fields that have their own place in the line, or are the same in every line. */
@@ -39,9 +41,8 @@ function timeText(time: unknown): string {
 }
 
 function errorText(err: unknown): string {
-  if (typeof err !== 'object' || err === null) return err === undefined ? '' : valueText(err);
-  const { message } = err as { readonly message?: unknown };
-  return typeof message === 'string' ? message : valueText(err);
+  if (err === undefined) return '';
+  return isRecord(err) && typeof err.message === 'string' ? err.message : valueText(err);
 }
 
 function valueText(value: unknown): string {

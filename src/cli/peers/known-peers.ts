@@ -1,6 +1,7 @@
 /** What a validator knows of the others, from its status and its metrics. Pure. */
 import type { ValidatorNode } from '../../api/index.ts';
 import { printable } from '../pod/exchange.ts';
+import { compareNames } from '../text.ts';
 import { samplesOf } from './read-metrics.ts';
 
 /** How a validator rates a peer, each part from 0 to 1. */
@@ -57,7 +58,7 @@ export function knownPeers(
   };
   const others = nodes
     .filter(({ spec, metadata }) => spec.network === self.spec.network && metadata.name !== self.metadata.name)
-    .sort((a, b) => a.metadata.name.localeCompare(b.metadata.name, 'en', { numeric: true }))
+    .sort((a, b) => compareNames(a.metadata.name, b.metadata.name))
     .map(({ metadata: { name }, status }): KnownPeer => {
       const peerId = status?.peerId;
       return {

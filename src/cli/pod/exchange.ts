@@ -1,6 +1,7 @@
 /** HTTP requests to a validator, through the API server's pod proxy. See `forward-fallback.ts` for where that fails. */
 import type { z } from 'zod';
 import { PORTS } from '../../api/index.ts';
+import { isRecord } from '../../base/index.ts';
 import type { Transport } from '../../kube/index.ts';
 import { reasonOf } from '../errors.ts';
 
@@ -111,8 +112,8 @@ export function parseJson(bytes: Buffer): unknown {
 /** The error message in an answer: `error` from validators, as in TensorFlow Serving, or `message` from the API server. */
 export function errorIn(bytes: Buffer): string | undefined {
   const value = parseJson(bytes);
-  if (typeof value !== 'object' || value === null) return undefined;
-  const { error, message } = value as { readonly error?: unknown; readonly message?: unknown };
+  if (!isRecord(value)) return undefined;
+  const { error, message } = value;
   const said = typeof error === 'string' ? error : message;
   return typeof said === 'string' ? printable(said.slice(0, 500)) : undefined;
 }

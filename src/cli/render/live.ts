@@ -1,4 +1,9 @@
-/** Redraws a block of lines in place on a terminal. */
+/**
+ * Redraws a block of lines in place on a terminal.
+ *
+ * `log-update` does not fit. It cuts the top off a block that is too tall, where the models and the table's header are. It rewrites
+ * only changed lines, which garbles the table after other output. And it draws nothing on a terminal that reports a size of 0.
+ */
 
 const csi = '\u001b[';
 
@@ -9,7 +14,7 @@ export interface Terminal {
   readonly rows?: number;
 }
 
-/** Draws over the lines it drew before. If the window is too low, leaves out lines and says how many. */
+/** Draws over the lines it drew before. If the window is too short, leaves out lines and says how many. */
 export class LiveBlock {
   readonly #terminal: Terminal;
   #drawn = 0;

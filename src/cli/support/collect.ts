@@ -13,7 +13,7 @@ import {
 } from '../../kube/index.ts';
 import type { Connection } from '../cluster/connection.ts';
 import { examine } from '../doctor/examine.ts';
-import { readFacts } from '../doctor/read-facts.ts';
+import { networkPolicies, readFacts, resourceQuotas, storageClasses } from '../doctor/read-facts.ts';
 import { reasonOf } from '../errors.ts';
 import { listedKinds } from '../fleet/read.ts';
 import type { Io } from '../io.ts';
@@ -37,17 +37,14 @@ export interface Collected {
 const MAX_VALIDATORS = 32;
 const atATime = 4;
 
-const plain = (group: string, kind: string, plural: string, namespaced = true): AnyKind =>
-  defineKind({ group, version: 'v1', kind, plural, namespaced });
-
 /** Kinds whose objects are collected: in the namespace, or of the whole cluster. */
 const kinds: readonly AnyKind[] = [
   ...Object.values(listedKinds),
   ...[Pod, Service, PersistentVolumeClaim, PodDisruptionBudget, Event, Node],
-  plain('', 'ResourceQuota', 'resourcequotas'),
-  plain('', 'LimitRange', 'limitranges'),
-  plain('networking.k8s.io', 'NetworkPolicy', 'networkpolicies'),
-  plain('storage.k8s.io', 'StorageClass', 'storageclasses', false),
+  resourceQuotas,
+  defineKind({ group: '', version: 'v1', kind: 'LimitRange', plural: 'limitranges', namespaced: true }),
+  networkPolicies,
+  storageClasses,
 ];
 
 /** @param lines last lines of each log */

@@ -1,7 +1,7 @@
 /** Installs and removes the operator with Helm. */
 import { z } from 'zod';
 import { failed } from '../errors.ts';
-import { type ToolOptions, tool, tryTool } from './run-program.ts';
+import { quiet, type ToolOptions, tool, tryTool } from './run-program.ts';
 import { underLock } from './under-lock.ts';
 
 /** Namespace of the operator. */
@@ -78,8 +78,10 @@ interface Present {
 
 /** The installed release, undefined if there is none. */
 async function presentRelease(release: Known, options: ToolOptions): Promise<Present | undefined> {
-  const { say: _, ...quiet } = options;
-  const status = await tryTool([release.helm, 'status', ...target(release), release.name, '-o', 'json'], quiet);
+  const status = await tryTool(
+    [release.helm, 'status', ...target(release), release.name, '-o', 'json'],
+    quiet(options),
+  );
   if (status.code !== 0) {
     if (status.said.some((line) => line.includes('not found'))) return undefined;
     throw failed(`helm could not read the release ${release.name}: ${status.said.slice(-3).join(' ')}`);
@@ -113,8 +115,7 @@ const flag = (name: string, value: string | undefined): readonly string[] => (va
 
 /** The objects that an upgrade would deploy, rendered by helm with the server's version and capabilities. */
 async function wantedManifest(release: Release, options: ToolOptions): Promise<string | undefined> {
-  const { say: _, ...quiet } = options;
-  const dry = await tryTool([...upgrade(release), '--dry-run=server', '-o', 'json'], quiet);
+  const dry = await tryTool([...upgrade(release), '--dry-run=server', '-o', 'json'], quiet(options));
   // If the chart does not render, the real upgrade reports the error.
   return dry.code === 0 ? rendered.parse(JSON.parse(dry.result)).manifest.trim() : undefined;
 }

@@ -10,7 +10,7 @@ import { bytes } from '../render/numbers.ts';
 import { installRelease, systemNamespace } from './helm-release.ts';
 import type { Applied, ManifestObject } from './manifest.ts';
 import { versionOf } from './program-versions.ts';
-import { type ToolOptions, tryTool } from './run-program.ts';
+import { quiet, type ToolOptions, tryTool } from './run-program.ts';
 import { program, type Setting, script } from './settings.ts';
 import { manifestStep, type Outcome, step } from './shared-steps.ts';
 import type { Step } from './show-steps.ts';
@@ -116,11 +116,7 @@ export function upSteps(
 }
 
 async function ownCluster(setting: Setting, options: ToolOptions): Promise<Cluster> {
-  const { say: _, ...quiet } = options;
-  let made = true;
-  const exists = async (): Promise<boolean> =>
-    (await tryTool(['tools/cluster.sh', 'exists', setting.name], quiet)).code === 0;
-  if (await exists()) made = false;
+  const made = (await tryTool(['tools/cluster.sh', 'exists', setting.name], quiet(options))).code !== 0;
   const kubeconfig = await script('cluster', ['create', setting.name], options);
   const text = `kind "${setting.name}", 3 nodes${made ? '' : ', unchanged'}`;
   return { flags: { kubeconfig, namespace: 'default' }, text, made };
@@ -152,8 +148,7 @@ async function provideImage(setting: Setting, cluster: Promise<Cluster>, options
 }
 
 async function sizeOf(tag: string, options: ToolOptions): Promise<string> {
-  const { say: _, ...quiet } = options;
-  const { result } = await tryTool(['docker', 'image', 'inspect', '--format', '{{.Size}}', tag], quiet);
+  const { result } = await tryTool(['docker', 'image', 'inspect', '--format', '{{.Size}}', tag], quiet(options));
   return bytes(Number(result || Number.NaN));
 }
 

@@ -1,8 +1,8 @@
 /** Reads a manifest, applies its objects and deletes them. */
 import { readFile } from 'node:fs/promises';
-import { isDeepStrictEqual } from 'node:util';
 import { parseAllDocuments } from 'yaml';
 import { z } from 'zod';
+import { deepEqual } from '../../base/index.ts';
 import { type AnyKind, type Client, defineKind, type KubeObject, NotFound } from '../../kube/index.ts';
 import { failed, fileReason, misused } from '../errors.ts';
 import type { Io } from '../io.ts';
@@ -149,8 +149,8 @@ function isSame(before: KubeObject, after: KubeObject): boolean {
   return (
     generation !== undefined &&
     generation === before.metadata.generation &&
-    isDeepStrictEqual(labels, before.metadata.labels) &&
-    isDeepStrictEqual(annotations, before.metadata.annotations)
+    deepEqual(labels, before.metadata.labels) &&
+    deepEqual(annotations, before.metadata.annotations)
   );
 }
 

@@ -2,6 +2,7 @@
 import { type Client, type Existing, Namespace, Pod } from '../../kube/index.ts';
 import { failed } from '../errors.ts';
 import type { Io } from '../io.ts';
+import { isPodReady } from '../pod/ready.ts';
 import { systemNamespace } from './helm-release.ts';
 
 const name = 'murmuration-operator';
@@ -102,7 +103,7 @@ export async function operatorReady(client: Client, { now, wait, signal }: World
   const begun = now();
   for (;;) {
     const pod = await client.find(Pod, key);
-    if (pod?.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true) return;
+    if (pod !== undefined && isPodReady(pod)) return;
     const [container] = pod?.status?.containerStatuses ?? [];
     const isFailing = (container?.restartCount ?? 0) >= 3;
     if (isFailing || now() - begun > limit) {

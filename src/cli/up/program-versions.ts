@@ -1,5 +1,5 @@
 /** Versions of kind, helm and kubectl, shown by the step `tools`. */
-import { type ToolOptions, tryTool } from './run-program.ts';
+import { quiet, type ToolOptions, tryTool } from './run-program.ts';
 
 const questions = {
   kind: ['version'],
@@ -9,8 +9,7 @@ const questions = {
 
 /** `kind 0.33.0`; only the name if the version is unknown. */
 export async function versionOf(name: keyof typeof questions, path: string, options: ToolOptions): Promise<string> {
-  const { say: _, ...quiet } = options;
-  const answer = await tryTool([path, ...questions[name]], quiet);
+  const answer = await tryTool([path, ...questions[name]], quiet(options));
   const version = /v(\d+\.\d+\.\d+)/.exec(answer.result)?.[1];
   return version === undefined ? name : `${name} ${version}`;
 }

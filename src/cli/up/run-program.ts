@@ -22,6 +22,9 @@ export interface ToolOptions {
   readonly input?: string;
 }
 
+/** The same options without progress output. */
+export const quiet = ({ say: _, ...options }: ToolOptions): ToolOptions => options;
+
 /** How a program ended. */
 export interface ToolEnd {
   readonly code: number;

@@ -7,6 +7,7 @@ import type { Io } from '../../io.ts';
 import { addressOf, type KeyKind, keyKinds } from '../../keys/formats.ts';
 import { printJson } from '../../render/json.ts';
 import { type Column, table } from '../../render/table.ts';
+import { compareNames } from '../../text.ts';
 
 export interface KeyListFlags extends ClusterFlags, OutputFlags {}
 
@@ -38,7 +39,7 @@ export async function keyList(flags: KeyListFlags, io: Io): Promise<void> {
     return { namespace, nodes: items };
   });
   const keys = [...nodes]
-    .sort((a, b) => a.metadata.name.localeCompare(b.metadata.name, 'en', { numeric: true }))
+    .sort((a, b) => compareNames(a.metadata.name, b.metadata.name))
     .flatMap((node) => keyKinds.map((kind) => listed(node, kind)));
   if (flags.output === 'json') return printJson(io.out, 'KeyList', { namespace, keys });
   if (keys.length === 0) io.err.write(`Namespace ${namespace} has no validators.\n`);

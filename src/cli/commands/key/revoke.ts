@@ -1,8 +1,9 @@
 import { ANNOTATIONS, KINDS, reservationName, type StakeKeyReservation } from '../../../api/index.ts';
-import { AlreadyExists, type Client, defineKind, NotFound } from '../../../kube/index.ts';
+import { AlreadyExists, type Client, NotFound } from '../../../kube/index.ts';
 import { withConnection } from '../../cluster/connection.ts';
 import { failed } from '../../errors.ts';
 import type { ClusterFlags, OutputFlags } from '../../flags.ts';
+import { clientKind } from '../../fleet/read.ts';
 import type { Io } from '../../io.ts';
 import { type Replaced, replaceKey } from '../../keys/replace-key.ts';
 import { findValidator } from '../../keys/validator-keys.ts';
@@ -13,9 +14,8 @@ export interface KeyRevokeFlags extends ClusterFlags, OutputFlags {
   readonly stop?: boolean;
 }
 
-const { plural, apiVersion, kind } = KINDS.StakeKeyReservation;
-const [group = '', version = ''] = apiVersion.split('/');
-const Reservation = defineKind<StakeKeyReservation>({ group, version, kind, plural, namespaced: false });
+const { apiVersion, kind } = KINDS.StakeKeyReservation;
+const Reservation = clientKind<StakeKeyReservation>(KINDS.StakeKeyReservation);
 
 /** Revokes the stake key of a validator, so that no validator of the cluster can use it again, and gives it a new one. */
 export async function keyRevoke(validator: string, flags: KeyRevokeFlags, io: Io): Promise<void> {
