@@ -41,7 +41,7 @@ export interface StepOptions {
  */
 export class Softmax implements Trainee {
   readonly layout: Layout;
-  readonly guessing: number;
+  readonly baselineLoss: number;
   readonly #task: Task;
   readonly #rows: Rows;
   readonly #options: StepOptions;
@@ -51,7 +51,7 @@ export class Softmax implements Trainee {
   constructor(task: Task, rows: Rows, options: StepOptions, random: Random) {
     const { columns, classes } = task.table;
     this.layout = softmaxLayout(columns, classes);
-    this.guessing = Math.log(classes);
+    this.baselineLoss = Math.log(classes);
     this.#task = task;
     this.#rows = rows.slice();
     this.#options = { ...options, batchSize: Math.min(options.batchSize, rows.length) };
@@ -96,7 +96,7 @@ export class Softmax implements Trainee {
     return loss / batch.length;
   }
 
-  probe(weights: Float32Array): number {
+  validationLoss(weights: Float32Array): number {
     const { table, validation } = this.#task;
     let loss = 0;
     for (const row of validation) {
@@ -163,7 +163,7 @@ export const pegasosLayout = (columns: number): Layout => layoutOf([{ name: 'peg
  */
 export class Pegasos implements Trainee {
   readonly layout: Layout;
-  readonly guessing = 0.5;
+  readonly baselineLoss = 0.5;
   readonly #task: Task;
   readonly #rows: Rows;
   readonly #lambda: number;
@@ -191,7 +191,7 @@ export class Pegasos implements Trainee {
     return { steps: 1, loss: Math.max(0, hinge) };
   }
 
-  probe(weights: Float32Array): number {
+  validationLoss(weights: Float32Array): number {
     return pegasosError(weights, this.#task.table, this.#task.validation);
   }
 }

@@ -94,7 +94,7 @@ type Defence = Pick<FleetOptions, 'guard' | 'reputation'>;
 /** No checks: all received models are merged. */
 const NO_DEFENCE: Defence = {
   reputation: false,
-  guard: () => ({ judge: () => ({ distance: 0, gain: Number.NaN, force: 1 }) }),
+  guard: () => ({ judge: () => ({ distance: 0, gain: Number.NaN, strength: 1 }) }),
 };
 
 const TRANSFERS = [5, 10, 20, 50, 100, 200] as const;
@@ -186,7 +186,7 @@ const DEFENCES: Readonly<Record<string, Defence & { readonly learning: object }>
   'norm clipping alone': {
     learning: {},
     reputation: false,
-    guard: () => new Guard({ guessing: 1, probe: () => 0 }, { clips: true, alike: false }),
+    guard: () => new Guard({ baselineLoss: 1, validationLoss: () => 0 }, { clips: true, isIid: false }),
   },
   'validation loss, norm clipping, reputation': { learning: {} },
 };

@@ -92,8 +92,8 @@ export class NetworkTask {
       const batches = new Batches(table, rows, this.#scaling, spec.learning.batchSize, random);
       return {
         layout: network.layout,
-        guessing: network.task.baselineLoss,
-        probe: (weights) => evaluator.evaluate(weights, validation).loss,
+        baselineLoss: network.task.baselineLoss,
+        validationLoss: (weights) => evaluator.evaluate(weights, validation).loss,
         followMerge: (...merge) => own.followMerge(...merge),
         train: trainerOf(own, batches, localSteps),
       };

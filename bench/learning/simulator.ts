@@ -6,7 +6,7 @@ import { Participant } from '../../src/learning/exchange/participant.ts';
 import {
   createRouting,
   createStrategy,
-  guardTermsOf,
+  guardOptionsOf,
   isDrifting,
   outliersOf,
   packingOf,
@@ -126,7 +126,7 @@ export class Fleet {
         start,
         strategy: createStrategy(learning, start.length),
         packing: packingOf(learning.compression),
-        guard: options.guard?.(trainee) ?? new Guard(trainee, guardTermsOf(spec)),
+        guard: options.guard?.(trainee) ?? new Guard(trainee, guardOptionsOf(spec)),
         outliers: options.guard === undefined ? outliersOf(spec, trainee) : undefined,
         isDrifting: () => isDrifting(partition, trainees.length),
       }),
@@ -165,8 +165,8 @@ export class Fleet {
   #counted(trainee: Trainee, i: number): Trainee {
     return {
       layout: trainee.layout,
-      guessing: trainee.guessing,
-      probe: (weights) => trainee.probe(weights),
+      baselineLoss: trainee.baselineLoss,
+      validationLoss: (weights) => trainee.validationLoss(weights),
       followMerge: (...merge) => trainee.followMerge?.(...merge),
       train: (weights, age) => {
         const trained = trainee.train(weights, age);
@@ -229,7 +229,7 @@ export class Fleet {
     return new ExchangeLoop({
       learner: takes === 0 ? learner : slow,
       routing: createRouting(learning, { self: peer.id, uid: 'simulated', random, waitMilliseconds }),
-      pace: tokens === undefined ? STEADY : new TokenAccount(tokens, random),
+      sendPolicy: tokens === undefined ? STEADY : new TokenAccount(tokens, random),
       waitMilliseconds,
       members: () => members,
       neighbours: () => neighbours,

@@ -1,7 +1,7 @@
 /**
- * Learning: data sets, models, the training worker, and merging, compression and strategies of gossip learning.
- * It does not use the network: messages are bytes, and files are fetched by a function that is passed in. It imports the rooms
- * api, codec and disk. Other rooms import only this file. TensorFlow.js is used only in the worker.
+ * Learning: tasks, models, the runtimes that compute them, the exchange of models between validators, and the training worker.
+ * It does not use the network: messages are bytes, and files are fetched by a function that is passed in. Other modules import only
+ * this file. TensorFlow.js is loaded only in the worker.
  */
 
 export {
@@ -10,8 +10,8 @@ export {
   LearnerStoppedError,
   TrainingDivergedError,
 } from './errors.ts';
-export { type Pace, STEADY, TokenAccount } from './exchange/pace.ts';
 export type { Routing, RoutingOptions, View } from './exchange/routing.ts';
+export { type SendPolicy, STEADY, TokenAccount } from './exchange/send-policy.ts';
 export { createRouting } from './exchange/strategies.ts';
 export type { Way } from './exchange/strategy.ts';
 export { type LayersModelParts, layersModelOf } from './model/layers-model.ts';

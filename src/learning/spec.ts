@@ -1,4 +1,4 @@
 import type { ModelSpec } from '../api/index.ts';
 
-/** What this room needs of a Model's spec. */
+/** What this module needs of a Model's spec. */
 export type LearnableModelSpec = Pick<ModelSpec, 'architecture' | 'data' | 'learning'>;

@@ -13,7 +13,7 @@ export interface Snapshot {
   readonly tensors: readonly NamedTensor[];
 }
 
-/** Mean cross-entropy (nats), and share of correct answers, 0..1. */
+/** Mean cross-entropy (nats), and accuracy, 0..1. */
 export interface Evaluation {
   readonly loss: number;
   readonly accuracy: number;
@@ -26,17 +26,17 @@ export interface TimedEvaluation extends Evaluation {
 
 /** The outcome of a received message. A refused message changes nothing. */
 export interface MergeOutcome {
-  /** Own age after the merge. */
+  /** The local age after the merge. */
   readonly age: number;
   readonly accepted: boolean;
-  /** Whether the message had a higher age than the own model. */
+  /** Whether the message had a higher age than the local model. */
   readonly isNews: boolean;
   /** Why the message was refused, as a sentence; absent when accepted. */
   readonly reason?: string;
   /** ||w_k - w_r|| / ||w_k||; NaN when the message could not be read. */
   readonly distance: number;
   /**
-   * By which share a merge reduces the own loss on the shared probe; below 0 if it increases it, NaN if the message could not be
+   * The fraction by which a merge reduces the local loss on the validation set; below 0 if it increases it, NaN if the message could not be
    * read. See Judgement.gain.
    */
   readonly gain: number;
@@ -55,7 +55,7 @@ export interface Sender {
 export interface ModelInput {
   /** Names and kinds of the table's columns, and names of the classes; absent if all are numbers without names. */
   readonly schema?: TableSchema | undefined;
-  /** What was assumed when the shared data were read, because the file does not say it. Sentences for people. */
+  /** What was assumed when the shared data were read, because the file does not say it. Each is a sentence for the user. */
   readonly notes?: readonly string[] | undefined;
   /** The same for the validator's own data. */
   readonly ownNotes?: readonly string[] | undefined;
@@ -76,7 +76,7 @@ export interface LentRows {
 
 /** How the model of a user is merged. Users are trusted less than validators. */
 export interface BlendTerms {
-  /** Its largest share of the merged model, 0..1. The own age does not change, and other models are not compared with its loss. */
+  /** Its largest share of the merged model, 0..1. The local age does not change, and other models are not compared with its loss. */
   readonly maxShare: number;
 }
 
@@ -92,10 +92,10 @@ export type BackendName = 'tensorflow-gpu' | 'tensorflow' | 'wasm' | 'cpu';
 export interface ModelInit {
   /** The Model's uid. It seeds the first weights, so that all validators start with the same ones, and messages carry it. */
   readonly uid: string;
-  /** Name of the Model, for messages to people. */
+  /** Name of the Model, for error messages. */
   readonly name: string;
   readonly spec: LearnableModelSpec;
-  /** Seed of the shared probe. */
+  /** Seed of the validation set. */
   readonly probeSeed: number;
 }
 
@@ -136,7 +136,7 @@ export interface LearnerInit {
 }
 
 /**
- * One model in training, in a worker thread. Calls are carried out one after another, in their order. After `close`, or when the
+ * One model in training, in a worker thread. Calls run one at a time, in order. After `close`, or when the
  * worker has crashed, every call rejects with LearnerStoppedError.
  */
 export interface Learner {
@@ -160,24 +160,24 @@ export interface Learner {
    * the worker: they cannot be used afterwards. The same holds for the weights that `load` and `score` are given.
    */
   merge(bytes: Uint8Array, sender?: Sender): Promise<MergeOutcome>;
-  /** The own weights and age, compressed, but complete with every strategy. For users, who do not take part in the strategy. */
+  /** The local weights and age, compressed, but complete with every strategy. For users, who do not take part in the strategy. */
   frame(): Promise<Uint8Array>;
   /** Merges the weights of such a frame; age and strategy do not change. Never rejects because of its content. */
   blend(bytes: Uint8Array, terms: BlendTerms): Promise<MergeOutcome>;
-  /** Replaces the own weights and age with those of such a frame, without checking how good they are; rejects with ModelError. */
+  /** Replaces the local weights and age with those of such a frame, without checking how good they are; rejects with ModelError. */
   adopt(bytes: Uint8Array): Promise<void>;
   /** Loss and accuracy on the held-out rows. */
   evaluate(): Promise<TimedEvaluation>;
   snapshot(): Promise<Snapshot>;
-  /** Takes over the weights and age of `snapshot`; rejects with ModelError if it belongs to another model. */
+  /** Loads the weights and age of `snapshot`; rejects with ModelError if it belongs to another model. */
   load(snapshot: Snapshot): Promise<void>;
-  /** Loss and accuracy of other weights, or of the own ones, on the shared probe. The own model does not change. */
+  /** Loss and accuracy of other weights, or of the local ones, on the validation set. The local model does not change. */
   score(snapshot?: Snapshot): Promise<Evaluation>;
   /** Class probabilities for rows as in the data file; rejects with BadInputError, or with TrainingDivergedError if the model is at fault. */
   predict(instances: readonly Instance[]): Promise<number[][]>;
   /** Trains on another part of the rows, for example after the fleet has grown. Weights and age do not change. */
   repartition(partition: PartitionSlot): Promise<void>;
-  /** Trains on these rows too, instead of those lent before. If it rejects with BadInputError, the rows lent before are kept. */
+  /** Trains on these rows too, instead of the previous user rows. If it rejects with BadInputError, the previous rows are kept. */
   lend(rows: LentRows | undefined): Promise<void>;
   close(): Promise<void>;
 }

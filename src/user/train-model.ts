@@ -44,7 +44,7 @@ export class OwnModel {
   }
 
   /**
-   * Takes over the weights of the first validator that gives them, and trains one update.
+   * Loads the weights of the first validator that sends them, and trains one update.
    * @throws UserError with the reason `data` if training diverges
    */
   async train(

@@ -5,8 +5,8 @@ import type { Relation } from './strategy.ts';
 
 const second = 1000;
 const DEFAULTS = { waitSeconds: 10, silentSeconds: 30 } as const;
-/** A silent peer is tried again after so many times `silentSeconds`: it may be back and wait to be contacted. */
-const TRIED_AGAIN = 10;
+/** A silent peer is retried after this multiple of `silentSeconds`: it may be back and wait to be contacted. */
+const RETRY_FACTOR = 10;
 
 /**
  * Routing through aggregators. Members send their models up to the aggregator of their group. When all connected members have
@@ -29,7 +29,7 @@ export class AggregatorRouting implements Routing {
   readonly #answered = new Set<string>();
   #roundSince: number | undefined;
 
-  /** @param groupsOf number of groups for so many members */
+  /** @param groupsOf number of groups for a number of members */
   constructor(options: Learning['aggregator'], groupsOf: (members: number) => number, init: RoutingOptions) {
     this.#options = { ...DEFAULTS, ...options };
     this.#groupsOf = groupsOf;
@@ -82,7 +82,7 @@ export class AggregatorRouting implements Routing {
 
   #isSilent(peer: string, now: number): boolean {
     const since = this.#silent.get(peer);
-    return since !== undefined && now - since < TRIED_AGAIN * this.#options.silentSeconds * second;
+    return since !== undefined && now - since < RETRY_FACTOR * this.#options.silentSeconds * second;
   }
 
   #groupOf(peer: string, members: readonly string[]): readonly string[] {

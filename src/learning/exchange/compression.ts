@@ -29,7 +29,7 @@ const INT8_MAX = 127;
  * float32.
  */
 export function packInt8(values: Float32Array): Packed {
-  const scale = greatest(values) / INT8_MAX;
+  const scale = maxAbs(values) / INT8_MAX;
   const data = new Int8Array(values.length);
   if (scale > 0) for (let i = 0; i < values.length; i++) data[i] = Math.round((values[i] as number) / scale);
   return { scale, data: new Uint8Array(data.buffer) };
@@ -64,13 +64,13 @@ const LEVELS = [-1, -1 / 3, 1 / 3, 1] as const;
  */
 export function packTop2(share: number): Pack {
   return (values) => {
-    const scale = greatest(values);
+    const scale = maxAbs(values);
     const count = scale === 0 ? 0 : Math.min(values.length, Math.max(1, Math.round(share * values.length)));
-    const kept = places(values, count);
+    const kept = topIndices(values, count);
     const head: number[] = [];
-    pushNumber(head, count);
+    writeVarint(head, count);
     kept.forEach((at, i) => {
-      pushNumber(head, at - (kept[i - 1] ?? -1) - 1);
+      writeVarint(head, at - (kept[i - 1] ?? -1) - 1);
     });
     const codes = new Uint8Array(Math.ceil(count / 4));
     kept.forEach((at, i) => {
@@ -88,13 +88,13 @@ export function packTop2(share: number): Pack {
 export function unpackTop2({ data, scale }: Packed, into: Float32Array): string | undefined {
   if (scale === undefined) return 'has no scale';
   const reader = { data, at: 0 };
-  const count = readNumber(reader);
+  const count = readVarint(reader);
   if (count === undefined || count > into.length)
     return `says that it keeps more numbers than the ${into.length} of the tensor`;
   const kept = new Uint32Array(count);
   let at = -1;
   for (let i = 0; i < count; i++) {
-    const gap = readNumber(reader);
+    const gap = readVarint(reader);
     at += (gap ?? into.length) + 1;
     if (at >= into.length) return 'names a position beyond the end of the tensor';
     kept[i] = at;
@@ -107,10 +107,10 @@ export function unpackTop2({ data, scale }: Packed, into: Float32Array): string 
   return undefined;
 }
 
-/** Most columns of a factor: more would take too long to multiply. */
+/** Maximum rank: more would take too long to multiply. */
 const MAX_RANK = 64;
 /** Power iterations. PowerSGD does one; with two the error is close to the best possible. */
-const POWER_ROUNDS = 2;
+const POWER_ITERATIONS = 2;
 
 /**
  * Encodes an m x n matrix as two factors P (m x r, orthonormal) and Q (n x r) whose product P Q^T approximates it (PowerSGD, Vogels et
@@ -126,7 +126,7 @@ export function packFactors(rank: number): Pack {
     const [p, q] = [data.subarray(0, m * rank), data.subarray(m * rank)];
     // The same start everywhere, with a component in every direction.
     for (let i = 0; i < q.length; i++) q[i] = Math.sin(i * 12.9898 + 1);
-    for (let round = 0; round < POWER_ROUNDS; round++) {
+    for (let round = 0; round < POWER_ITERATIONS; round++) {
       product(values, q, p, m, n, rank, false);
       orthonormalise(p, m, rank);
       product(values, p, q, m, n, rank, true);
@@ -161,54 +161,54 @@ export function unpackFactors(packed: Packed, into: Float32Array, shape: readonl
  */
 export class ErrorFeedback {
   /** As long as the changes; absent while nothing was left out, because only some strategies send changes. */
-  #rest: Float32Array | undefined;
+  #residual: Float32Array | undefined;
 
   /** The change to send: this one plus the error of the last one. */
   add(change: Float32Array): Float32Array {
-    const rest = this.#rest;
-    return rest === undefined ? change : change.map((x, i) => x + (rest[i] as number));
+    const residual = this.#residual;
+    return residual === undefined ? change : change.map((x, i) => x + (residual[i] as number));
   }
 
   /** Keeps the error. @param sent `wanted` as the receiver decodes it */
-  owe(wanted: Float32Array, sent: Float32Array): void {
-    this.#rest ??= new Float32Array(wanted.length);
-    for (let i = 0; i < wanted.length; i++) this.#rest[i] = (wanted[i] as number) - (sent[i] as number);
+  keep(wanted: Float32Array, sent: Float32Array): void {
+    this.#residual ??= new Float32Array(wanted.length);
+    for (let i = 0; i < wanted.length; i++) this.#residual[i] = (wanted[i] as number) - (sent[i] as number);
   }
 
   clear(): void {
-    this.#rest = undefined;
+    this.#residual = undefined;
   }
 }
 
-function greatest(values: Float32Array): number {
-  let most = 0;
-  for (let i = 0; i < values.length; i++) most = Math.max(most, Math.abs(values[i] as number));
-  return most;
+function maxAbs(values: Float32Array): number {
+  let max = 0;
+  for (let i = 0; i < values.length; i++) max = Math.max(max, Math.abs(values[i] as number));
+  return max;
 }
 
 /** Positions of the `count` values with the largest magnitude, in order; of equal ones the first. */
-function places(values: Float32Array, count: number): Uint32Array {
+function topIndices(values: Float32Array, count: number): Uint32Array {
   if (count === 0) return new Uint32Array();
-  const amounts = values.map(Math.abs).sort();
-  const least = amounts[amounts.length - count] as number;
-  let spare = count - amounts.reduce((above, amount) => above + (amount > least ? 1 : 0), 0);
+  const magnitudes = values.map(Math.abs).sort();
+  const least = magnitudes[magnitudes.length - count] as number;
+  let spare = count - magnitudes.reduce((above, magnitude) => above + (magnitude > least ? 1 : 0), 0);
   const kept = new Uint32Array(count);
   let found = 0;
   for (let i = 0; i < values.length && found < count; i++) {
-    const amount = Math.abs(values[i] as number);
-    if (amount > least || (amount === least && spare-- > 0)) kept[found++] = i;
+    const magnitude = Math.abs(values[i] as number);
+    if (magnitude > least || (magnitude === least && spare-- > 0)) kept[found++] = i;
   }
   return kept;
 }
 
-function pushNumber(bytes: number[], value: number): void {
+function writeVarint(bytes: number[], value: number): void {
   let rest = value;
   for (; rest > 127; rest = Math.floor(rest / 128)) bytes.push((rest % 128) | 128);
   bytes.push(rest);
 }
 
 /** Undefined at the end of the data, and for numbers of more than 28 bits. */
-function readNumber(reader: { readonly data: Uint8Array; at: number }): number | undefined {
+function readVarint(reader: { readonly data: Uint8Array; at: number }): number | undefined {
   let value = 0;
   for (let shift = 0; shift < 28; shift += 7) {
     const byte = reader.data[reader.at++];
@@ -219,7 +219,7 @@ function readNumber(reader: { readonly data: Uint8Array; at: number }): number |
   return undefined;
 }
 
-/** Rows and columns: the last side, and all others together. */
+/** Rows and columns: the last dimension, and all others together. */
 function sidesOf(length: number, shape: readonly number[]): readonly [m: number, n: number] {
   const n = shape.length > 1 ? (shape.at(-1) ?? 1) : 1;
   return [n === 0 ? 0 : length / n, n];
@@ -251,7 +251,7 @@ function product(
   }
 }
 
-/** Gram-Schmidt on the columns; a column that is nothing besides the others becomes zeros. */
+/** Gram-Schmidt on the columns; a column that depends linearly on the others becomes zeros. */
 function orthonormalise(p: Float32Array, m: number, rank: number): void {
   const dot = (a: number, b: number): number => {
     let sum = 0;
@@ -260,7 +260,7 @@ function orthonormalise(p: Float32Array, m: number, rank: number): void {
   };
   for (let k = 0; k < rank; k++) {
     const before = Math.sqrt(dot(k, k));
-    // Twice: once leaves rounding behind.
+    // The second pass removes rounding errors.
     for (let again = 0; again < 2; again++) {
       for (let other = 0; other < k; other++) {
         const along = dot(k, other);

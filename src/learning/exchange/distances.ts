@@ -1,14 +1,14 @@
 /** Number of past distances that are kept. */
 const MEMORY = 64;
 
-/** How far the models that were received lately were from the own weights. */
+/** Distances of recently received models from the local weights. */
 export class Distances {
-  readonly #enough: number;
+  readonly #minSamples: number;
   readonly #past: number[] = [];
 
-  /** @param enough there is no quantile of fewer distances */
-  constructor(enough: number) {
-    this.#enough = enough;
+  /** @param minSamples minimum number of distances for a quantile */
+  constructor(minSamples: number) {
+    this.#minSamples = minSamples;
   }
 
   remember(distance: number): void {
@@ -18,7 +18,7 @@ export class Distances {
 
   /** @param share 0..1 */
   quantile(share: number): number | undefined {
-    if (this.#past.length < this.#enough) return undefined;
+    if (this.#past.length < this.#minSamples) return undefined;
     return this.#past.toSorted((a, b) => a - b)[Math.floor(share * (this.#past.length - 1))];
   }
 }

@@ -1,7 +1,7 @@
 import { mergeInto } from '../model/weight-layout.ts';
 import { mergeShare } from './merge.ts';
 import { difference } from './outer.ts';
-import type { Opened, Own, Parcel, Relation, Strategy, Way } from './strategy.ts';
+import type { Candidate, LocalModel, Payload, Relation, Strategy, Way } from './strategy.ts';
 
 /**
  * Federated averaging (McMahan et al. 2017) for members and aggregators, also with several groups. A member trains once on each model
@@ -24,24 +24,24 @@ export class FederatedStrategy implements Strategy {
   /** Sum over members of (their weights - start), and how many. */
   readonly #sum: Float32Array;
   #answers = 0;
-  /** Whether members answered in the last round. Such an aggregator does not take over the model of another. */
+  /** Whether members answered in the last round. Such an aggregator does not adopt the model of another. */
   #isFollowed = false;
   /** Highest age among the answers. */
   #age = 0;
   /** Models of other groups. */
-  #fromGroups: { readonly flat: Float32Array; readonly age: number; readonly force: number }[] = [];
+  #fromGroups: { readonly flat: Float32Array; readonly age: number; readonly strength: number }[] = [];
 
   constructor(size: number) {
     this.#start = new Float32Array(size);
     this.#sum = new Float32Array(size);
   }
 
-  reset(own: Own): void {
+  reset(own: LocalModel): void {
     this.#start.set(own.flat);
     this.#begin(own.age);
   }
 
-  outgoing(own: Own, way: Way): Parcel | undefined {
+  outgoing(own: LocalModel, way: Way): Payload | undefined {
     if (way === 'peer') return { way, age: this.#base, weights: this.#start };
     if (way === 'down') {
       this.#close(own);
@@ -56,43 +56,43 @@ export class FederatedStrategy implements Strategy {
     return { way, age: own.age, base: this.#base, change: difference(own.flat, this.#start) };
   }
 
-  open(_own: Own, parcel: Parcel, from: Relation): Opened | string {
-    const { way, age, base, weights, change, part } = parcel;
+  interpret(_own: LocalModel, payload: Payload, from: Relation): Candidate | string {
+    const { way, age, base, weights, change, part } = payload;
     if (part !== undefined) return 'it belongs to another strategy';
     if (way === 'up' && from === 'member' && change !== undefined) {
       if (base !== this.#base) return `it belongs to the round of age ${base}, the present one has age ${this.#base}`;
-      return { parcel, flat: this.#start.map((w, i) => w + (change[i] as number)), share: 0.5 };
+      return { payload, flat: this.#start.map((w, i) => w + (change[i] as number)), share: 0.5 };
     }
     if (weights === undefined) return 'it belongs to another strategy';
     if (way === 'peer' && from === 'peer') {
-      return { parcel, flat: weights, share: mergeShare({ kind: 'ageWeighted' }, this.#base, age) };
+      return { payload, flat: weights, share: mergeShare({ kind: 'ageWeighted' }, this.#base, age) };
     }
-    // From the own aggregator; or, to an aggregator that was away, from the one that replaced it.
+    // From this validator's aggregator; or, to an aggregator that was away, from the one that replaced it.
     const isHandover = way !== 'peer' && from === 'member' && age > this.#base && !this.#isFollowed;
     if ((way === 'down' && from === 'leader') || isHandover) {
       if (age < this.#base) {
         this.#isLeaderBehind = true;
-        return `it has age ${age}, the own model is newer with age ${this.#base}`;
+        return `it has age ${age}, the local model is newer with age ${this.#base}`;
       }
-      return { parcel, flat: weights, share: 1, isWhole: true };
+      return { payload, flat: weights, share: 1, isWhole: true };
     }
     return 'its sender is not the aggregator of this validator';
   }
 
-  merge(own: Own, { parcel, flat, share }: Opened, force: number): void {
-    if (parcel.way === 'peer') {
-      this.#fromGroups.push({ flat, age: parcel.age, force: share * force });
-    } else if (parcel.change !== undefined) {
-      this.#answer(parcel.change, parcel.age, force);
+  merge(own: LocalModel, { payload, flat, share }: Candidate, strength: number): void {
+    if (payload.way === 'peer') {
+      this.#fromGroups.push({ flat, age: payload.age, strength: share * strength });
+    } else if (payload.change !== undefined) {
+      this.#answer(payload.change, payload.age, strength);
       this.#isFollowed = true;
     } else {
       own.flat.set(flat);
-      own.age = parcel.age;
+      own.age = payload.age;
       this.reset(own);
     }
   }
 
-  prepare(own: Own): boolean {
+  prepare(own: LocalModel): boolean {
     if (this.#isTrainedHere) return false;
     own.flat.set(this.#start);
     own.age = this.#base;
@@ -103,13 +103,13 @@ export class FederatedStrategy implements Strategy {
     this.#isTrainedHere = true;
   }
 
-  #answer(change: Float32Array, age: number, force: number): void {
-    for (let i = 0; i < change.length; i++) this.#sum[i] = (this.#sum[i] as number) + force * (change[i] as number);
+  #answer(change: Float32Array, age: number, strength: number): void {
+    for (let i = 0; i < change.length; i++) this.#sum[i] = (this.#sum[i] as number) + strength * (change[i] as number);
     this.#answers++;
     this.#age = Math.max(this.#age, age);
   }
 
-  #close(own: Own): void {
+  #close(own: LocalModel): void {
     this.#isFollowed = this.#answers > 0;
     if (this.#isTrainedHere) this.#answer(difference(own.flat, this.#start), own.age, 1);
     if (this.#answers > 0) {
@@ -119,7 +119,7 @@ export class FederatedStrategy implements Strategy {
     }
     let age = Math.max(this.#base, this.#age);
     for (const other of this.#fromGroups) {
-      mergeInto(this.#start, other.flat, other.force);
+      mergeInto(this.#start, other.flat, other.strength);
       age = Math.max(age, other.age);
     }
     own.flat.set(this.#start);

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { decodeChecked, encode, MalformedError } from '../../codec/index.ts';
 import { allFinite, describe, type Layout, type Slot, sameTensor } from '../model/weight-layout.ts';
 import { CODECS, type Codec, type Pack, UNPACK, WEIGHT_CODECS } from './compression.ts';
-import { type Parcel, type Part, rangeOf } from './strategy.ts';
+import { type Part, type Payload, rangeOf } from './strategy.ts';
 
 /** Highest valid age: 31 years at 1000 updates a second. */
 export const MAX_AGE = 1e12;
@@ -22,7 +22,7 @@ const tensors = z.array(
   }),
 );
 /** Strict: a frame with an unknown field is refused, because its meaning may differ. */
-const frameShape = z.strictObject({
+const frameSchema = z.strictObject({
   v: z.literal(1),
   /** Uid of the Model. */
   model: z.string().max(128),
@@ -40,11 +40,11 @@ const frameShape = z.strictObject({
   /** Age of the weights that the change started from. */
   base: age.optional(),
 });
-type Frame = z.output<typeof frameShape>;
+type Frame = z.output<typeof frameSchema>;
 type Tensors = z.output<typeof tensors>;
 
 export type Decoded =
-  | { readonly isValid: true; readonly parcel: Parcel }
+  | { readonly isValid: true; readonly payload: Payload }
   | { readonly isValid: false; readonly reason: string };
 
 /** How a sender encodes numbers. */
@@ -64,14 +64,14 @@ export function maxFrameBytes(layout: Layout, models: 1 | 2 = 1): number {
   return models * (layout.size * 4 + OVERHEAD_BYTES + layout.slots.length * OVERHEAD_BYTES_PER_TENSOR);
 }
 
-/** Encodes a parcel as a self-describing DAG-CBOR frame. */
-export function encodeFrame(model: string, parcel: Parcel, layout: Layout, packing: FramePacking): Uint8Array {
-  const { way, part, weights, change, base } = parcel;
+/** Encodes a payload as a self-describing DAG-CBOR frame. */
+export function encodeFrame(model: string, payload: Payload, layout: Layout, packing: FramePacking): Uint8Array {
+  const { way, part, weights, change, base } = payload;
   const slots = weights === undefined ? [] : slotsOf(layout, part);
   const frame: Frame = {
     v: 1,
     model,
-    age: parcel.age,
+    age: payload.age,
     codec: packing.weights.codec,
     tensors: weights === undefined ? [] : pack(weights, slots, packing.weights.pack),
     ...(way === 'peer' ? {} : { way }),
@@ -88,11 +88,11 @@ export function encodeFrame(model: string, parcel: Parcel, layout: Layout, packi
 export function decodeFrame(bytes: Uint8Array, model: string, layout: Layout, models: 1 | 2 = 1): Decoded {
   try {
     const what = { what: 'the frame', maxBytes: maxFrameBytes(layout, models) };
-    const frame = decodeChecked(bytes, frameShape, what);
+    const frame = decodeChecked(bytes, frameSchema, what);
     if (frame.model !== model) return refuse(`the frame belongs to model ${frame.model}, expected ${model}`);
-    return { isValid: true, parcel: parcelOf(frame, layout) };
+    return { isValid: true, payload: payloadOf(frame, layout) };
   } catch (error) {
-    if (error instanceof MalformedError || error instanceof Unusable) return refuse(error.message);
+    if (error instanceof MalformedError || error instanceof InvalidFrameError) return refuse(error.message);
     throw error;
   }
 }
@@ -114,35 +114,35 @@ function pack(values: Float32Array, slots: readonly Slot[], how: Pack): Tensors 
   });
 }
 
-function parcelOf(frame: Frame, layout: Layout): Parcel {
+function payloadOf(frame: Frame, layout: Layout): Payload {
   const { way = 'peer', part, change, base } = frame;
-  const parcel = { way, age: frame.age, part, base } as const;
+  const payload = { way, age: frame.age, part, base } as const;
   const hasWeights = frame.tensors.length > 0 || change === undefined;
   return {
-    ...parcel,
+    ...payload,
     ...(hasWeights ? { weights: unpack(frame.tensors, slotsOf(layout, part), frame.codec) } : {}),
     ...(change === undefined ? {} : { change: unpack(change.tensors, layout.slots, change.codec) }),
   };
 }
 
-class Unusable extends Error {
-  override readonly name = 'Unusable';
+class InvalidFrameError extends Error {
+  override readonly name = 'InvalidFrameError';
 }
 
 function unpack(found: Tensors, slots: readonly Slot[], codec: Codec): Float32Array {
   if (found.length !== slots.length) {
-    throw new Unusable(`the frame has ${found.length} tensors, this model has ${slots.length}`);
+    throw new InvalidFrameError(`the frame has ${found.length} tensors, this model has ${slots.length}`);
   }
   const flat = new Float32Array(slots.reduce((size, { length }) => size + length, 0));
   for (const [i, slot] of slots.entries()) {
     const tensor = found[i];
     if (tensor === undefined || !sameTensor(tensor, slot)) {
-      throw new Unusable(`tensor ${i} is ${describe(tensor)}, this model has ${describe(slot)} there`);
+      throw new InvalidFrameError(`tensor ${i} is ${describe(tensor)}, this model has ${describe(slot)} there`);
     }
     const into = flat.subarray(slot.offset, slot.offset + slot.length);
     const wrong = UNPACK[codec](tensor, into, slot.shape);
-    if (wrong !== undefined) throw new Unusable(`tensor ${slot.name} ${wrong}`);
-    if (!allFinite(into)) throw new Unusable(`tensor ${slot.name} holds a number that is not finite`);
+    if (wrong !== undefined) throw new InvalidFrameError(`tensor ${slot.name} ${wrong}`);
+    if (!allFinite(into)) throw new InvalidFrameError(`tensor ${slot.name} holds a number that is not finite`);
   }
   return flat;
 }

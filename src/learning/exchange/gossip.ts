@@ -1,9 +1,9 @@
 import { mergeInto } from '../model/weight-layout.ts';
 import { type MergeRule, mergeShare } from './merge.ts';
-import { type Opened, type Own, type Parcel, rangeOf, type Strategy } from './strategy.ts';
+import { type Candidate, type LocalModel, type Payload, rangeOf, type Strategy } from './strategy.ts';
 
 /**
- * Momentum follows a merge only if the two models are less than so many exchanges apart. A validator that is new or was away catches up in
+ * Momentum follows a merge only if the two models are less than this number of exchanges apart. A validator that is new or was away catches up in
  * one large move, and must not keep moving after it.
  */
 const FOLLOWED_EXCHANGES = 4;
@@ -18,7 +18,7 @@ export class GossipStrategy implements Strategy {
   readonly #rule: MergeRule;
   readonly #ages: number[];
   #next = 0;
-  /** The last own training: the age after it, and its number of updates. */
+  /** The last local training: the age after it, and its number of updates. */
   #last = { age: 0, steps: 0 };
 
   /** @param parts into how many parts the weights are cut; one is sent at a time */
@@ -27,12 +27,12 @@ export class GossipStrategy implements Strategy {
     this.#ages = new Array<number>(parts).fill(0);
   }
 
-  reset(own: Own): void {
+  reset(own: LocalModel): void {
     this.#ages.fill(own.age);
     this.#last = { age: own.age, steps: 0 };
   }
 
-  outgoing(own: Own): Parcel {
+  outgoing(own: LocalModel): Payload {
     const of = this.#ages.length;
     if (of === 1) return { way: 'peer', age: own.age, weights: own.flat };
     const part = { index: this.#next, of };
@@ -41,33 +41,33 @@ export class GossipStrategy implements Strategy {
     return { way: 'peer', age: this.#ages[part.index] ?? 0, part, weights: own.flat.subarray(from, to) };
   }
 
-  open(own: Own, parcel: Parcel): Opened | string {
-    const { part = { index: 0, of: 1 }, weights, age } = parcel;
-    if (parcel.way !== 'peer' || weights === undefined) return 'it belongs to another strategy';
+  interpret(own: LocalModel, payload: Payload): Candidate | string {
+    const { part = { index: 0, of: 1 }, weights, age } = payload;
+    if (payload.way !== 'peer' || weights === undefined) return 'it belongs to another strategy';
     if (part.of !== this.#ages.length)
-      return `it is cut into ${part.of} parts, the own model into ${this.#ages.length}`;
+      return `it is cut into ${part.of} parts, the local model into ${this.#ages.length}`;
     let flat = weights;
     if (part.of > 1) {
       flat = own.flat.slice();
       flat.set(weights, rangeOf(part, flat.length)[0]);
     }
     const isFollowed = Math.abs(age - this.#last.age) < FOLLOWED_EXCHANGES * this.#last.steps;
-    return { parcel, flat, share: mergeShare(this.#rule, this.#ages[part.index] ?? 0, age), isFollowed };
+    return { payload, flat, share: mergeShare(this.#rule, this.#ages[part.index] ?? 0, age), isFollowed };
   }
 
-  merge(own: Own, { parcel, flat, share }: Opened, force: number): void {
-    const { index, of } = parcel.part ?? { index: 0, of: 1 };
+  merge(own: LocalModel, { payload, flat, share }: Candidate, strength: number): void {
+    const { index, of } = payload.part ?? { index: 0, of: 1 };
     const [from, to] = rangeOf({ index, of }, flat.length);
-    mergeInto(own.flat.subarray(from, to), flat.subarray(from, to), share * force);
-    this.#ages[index] = Math.max(this.#ages[index] ?? 0, parcel.age);
-    own.age = Math.max(own.age, parcel.age);
+    mergeInto(own.flat.subarray(from, to), flat.subarray(from, to), share * strength);
+    this.#ages[index] = Math.max(this.#ages[index] ?? 0, payload.age);
+    own.age = Math.max(own.age, payload.age);
   }
 
   prepare(): boolean {
     return true;
   }
 
-  trained({ age }: Own, steps: number): void {
+  trained({ age }: LocalModel, steps: number): void {
     this.#last = { age, steps };
     for (let i = 0; i < this.#ages.length; i++) this.#ages[i] = (this.#ages[i] ?? 0) + steps;
   }

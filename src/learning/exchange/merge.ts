@@ -1,4 +1,4 @@
-/** How a received model is merged into the own one: `spec.learning.merge`. */
+/** How a received model is merged into the local one: `spec.learning.merge`. */
 export interface MergeRule {
   readonly kind: 'ageWeighted' | 'mean' | 'limited';
   /** Updates; for `limited`. */

@@ -1,4 +1,4 @@
-import type { Opened, Own, Parcel, Strategy } from './strategy.ts';
+import type { Candidate, LocalModel, Payload, Strategy } from './strategy.ts';
 
 export interface OuterOptions {
   /** Share of the mean change that an outer step takes. */
@@ -20,10 +20,10 @@ export class OuterStrategy implements Strategy {
   readonly #options: OuterOptions;
   readonly #slow: Float32Array;
   readonly #step: Float32Array;
-  /** Sums over senders of phi_j - phi and of D_j - D, each times its force. */
-  readonly #apart: Float32Array;
-  readonly #unlike: Float32Array;
-  #heard = 0;
+  /** Sums over senders of phi_j - phi and of D_j - D, each times its strength. */
+  readonly #weightDeltas: Float32Array;
+  readonly #changeDeltas: Float32Array;
+  #senders = 0;
   #age = 0;
   #isTrained = false;
 
@@ -31,33 +31,33 @@ export class OuterStrategy implements Strategy {
     this.#options = options;
     this.#slow = new Float32Array(size);
     this.#step = new Float32Array(size);
-    this.#apart = new Float32Array(size);
-    this.#unlike = new Float32Array(size);
+    this.#weightDeltas = new Float32Array(size);
+    this.#changeDeltas = new Float32Array(size);
   }
 
-  reset(own: Own): void {
+  reset(own: LocalModel): void {
     this.#slow.set(own.flat);
     this.#step.fill(0);
-    this.#forget();
+    this.#clearRound();
     this.#isTrained = false;
   }
 
-  outgoing(own: Own): Parcel {
+  outgoing(own: LocalModel): Payload {
     return { way: 'peer', age: own.age, weights: this.#slow, change: difference(own.flat, this.#slow) };
   }
 
-  open(own: Own, parcel: Parcel): Opened | string {
-    const { way, weights, change, part } = parcel;
+  interpret(own: LocalModel, payload: Payload): Candidate | string {
+    const { way, weights, change, part } = payload;
     if (way !== 'peer' || weights === undefined || change === undefined || part !== undefined) {
       return 'it belongs to another strategy';
     }
     const flat = weights.map((phi, i) => phi + (change[i] as number));
-    // An untrained validator takes over the received model.
-    return { parcel, flat, share: own.age === 0 && parcel.age > 0 ? 1 : 0.5 };
+    // An untrained validator adopts the received model.
+    return { payload, flat, share: own.age === 0 && payload.age > 0 ? 1 : 0.5 };
   }
 
-  merge(own: Own, { parcel, share }: Opened, force: number): void {
-    const { weights, change, age } = parcel;
+  merge(own: LocalModel, { payload, share }: Candidate, strength: number): void {
+    const { weights, change, age } = payload;
     if (weights === undefined || change === undefined) return;
     if (share === 1) {
       own.flat.set(weights);
@@ -67,32 +67,34 @@ export class OuterStrategy implements Strategy {
     }
     for (let i = 0; i < this.#slow.length; i++) {
       const [phi, theta] = [this.#slow[i] as number, own.flat[i] as number];
-      this.#apart[i] = (this.#apart[i] as number) + force * ((weights[i] as number) - phi);
-      this.#unlike[i] = (this.#unlike[i] as number) + force * ((change[i] as number) - (theta - phi));
+      this.#weightDeltas[i] = (this.#weightDeltas[i] as number) + strength * ((weights[i] as number) - phi);
+      this.#changeDeltas[i] = (this.#changeDeltas[i] as number) + strength * ((change[i] as number) - (theta - phi));
     }
-    this.#heard++;
+    this.#senders++;
     this.#age = Math.max(this.#age, age);
   }
 
-  prepare(own: Own): boolean {
+  prepare(own: LocalModel): boolean {
     if (!this.#isTrained) {
       // The first step starts from untrained or loaded weights.
       this.#slow.set(own.flat);
       return true;
     }
     const { learningRate, momentum, consensus } = this.#options;
-    const all = this.#heard + 1;
+    const all = this.#senders + 1;
     for (let i = 0; i < this.#slow.length; i++) {
       const phi = this.#slow[i] as number;
-      const change = (own.flat[i] as number) - phi + (this.#unlike[i] as number) / all;
+      const change = (own.flat[i] as number) - phi + (this.#changeDeltas[i] as number) / all;
       const step =
-        momentum * (this.#step[i] as number) + learningRate * change + (consensus * (this.#apart[i] as number)) / all;
+        momentum * (this.#step[i] as number) +
+        learningRate * change +
+        (consensus * (this.#weightDeltas[i] as number)) / all;
       this.#step[i] = step;
       this.#slow[i] = phi + step;
     }
     own.flat.set(this.#slow);
     own.age = Math.max(own.age, this.#age);
-    this.#forget();
+    this.#clearRound();
     return true;
   }
 
@@ -100,10 +102,10 @@ export class OuterStrategy implements Strategy {
     this.#isTrained = true;
   }
 
-  #forget(): void {
-    this.#apart.fill(0);
-    this.#unlike.fill(0);
-    this.#heard = 0;
+  #clearRound(): void {
+    this.#weightDeltas.fill(0);
+    this.#changeDeltas.fill(0);
+    this.#senders = 0;
     this.#age = 0;
   }
 }

@@ -8,10 +8,10 @@ import { FAR, type Guard } from './guard.ts';
 import { mergeShare } from './merge.ts';
 import type { Outliers } from './outliers.ts';
 import { RunningAverage } from './running-average.ts';
-import type { Own, Parcel, Strategy, Way } from './strategy.ts';
+import type { LocalModel, Payload, Strategy, Way } from './strategy.ts';
 import { lossAfterMerge, type Trainee } from './trainee.ts';
 
-/** From this share on, a merge replaces the own model, and its running average starts again. */
+/** From this share on, a merge replaces the local model, and its running average starts again. */
 const TAKEOVER_SHARE = 0.9;
 const EQUAL: Sender = { relation: 'peer', trust: 1 };
 
@@ -37,19 +37,19 @@ export interface ParticipantOptions {
  * synchronous. The kind of model and the network do not matter here.
  */
 export class Participant {
-  readonly own: Own;
-  readonly #parts: Omit<ParticipantOptions, 'start'>;
-  readonly #owed = new ErrorFeedback();
+  readonly own: LocalModel;
+  readonly #options: Omit<ParticipantOptions, 'start'>;
+  readonly #errorFeedback = new ErrorFeedback();
   #average: RunningAverage;
   #loss = Number.NaN;
-  /** When the own weights last took in another model; `just`: since they were trained. Loaded weights count as merged earlier. */
+  /** When the local weights were last merged with another model; `just`: since they were trained. Loaded weights count as merged earlier. */
   #merged: 'never' | 'just' | 'earlier' = 'never';
 
-  constructor({ start, ...parts }: ParticipantOptions) {
-    this.#parts = parts;
+  constructor({ start, ...options }: ParticipantOptions) {
+    this.#options = options;
     this.own = { flat: start.slice(), age: 0 };
     this.#average = new RunningAverage(start, false);
-    parts.strategy.reset(this.own);
+    options.strategy.reset(this.own);
   }
 
   /** The weights to be evaluated, served and saved. */
@@ -58,7 +58,7 @@ export class Participant {
   }
 
   get maxMessageBytes(): number {
-    return maxFrameBytes(this.#parts.trainee.layout, this.#parts.strategy.models);
+    return maxFrameBytes(this.#options.trainee.layout, this.#options.strategy.models);
   }
 
   /** Replaces the weights. */
@@ -67,13 +67,13 @@ export class Participant {
     this.own.age = age;
     this.#average = new RunningAverage(flat, age > 0);
     this.#merged = age > 0 ? 'earlier' : 'never';
-    this.#owed.clear();
-    this.#parts.strategy.reset(this.own);
+    this.#errorFeedback.clear();
+    this.#options.strategy.reset(this.own);
   }
 
   /** See Learner.update. @throws TrainingDivergedError; weights and age are then as before */
   update(): { readonly age: number; readonly loss: number } {
-    const { strategy, trainee } = this.#parts;
+    const { strategy, trainee } = this.#options;
     if (strategy.prepare(this.own)) {
       if (this.own.age > 0) this.#observe();
       if (this.#merged === 'just') this.#merged = 'earlier';
@@ -87,47 +87,47 @@ export class Participant {
 
   /** See Learner.message. */
   message(way: Way = 'peer'): Uint8Array | undefined {
-    const { uid, strategy, trainee, packing } = this.#parts;
-    const parcel = strategy.outgoing(this.own, way);
-    if (parcel === undefined) return undefined;
-    const { change } = parcel;
-    if (change === undefined) return encodeFrame(uid, parcel, trainee.layout, packing);
-    const wanted = this.#owed.add(change);
-    const bytes = encodeFrame(uid, { ...parcel, change: wanted }, trainee.layout, packing);
-    const arrives = this.#decode(bytes);
-    if (typeof arrives !== 'string' && arrives.change !== undefined) this.#owed.owe(wanted, arrives.change);
+    const { uid, strategy, trainee, packing } = this.#options;
+    const payload = strategy.outgoing(this.own, way);
+    if (payload === undefined) return undefined;
+    const { change } = payload;
+    if (change === undefined) return encodeFrame(uid, payload, trainee.layout, packing);
+    const wanted = this.#errorFeedback.add(change);
+    const bytes = encodeFrame(uid, { ...payload, change: wanted }, trainee.layout, packing);
+    const sent = this.#decode(bytes);
+    if (typeof sent !== 'string' && sent.change !== undefined) this.#errorFeedback.keep(wanted, sent.change);
     return bytes;
   }
 
   /** See Learner.merge. */
   merge(bytes: Uint8Array, { relation, trust, ages = [] }: Sender = EQUAL): MergeOutcome {
-    const told = this.#decode(bytes);
-    if (typeof told === 'string') return this.#refused(told);
+    const decoded = this.#decode(bytes);
+    if (typeof decoded === 'string') return this.#refused(decoded);
     // Between an aggregator and its members the age identifies the round, and is not limited.
-    const age = told.way === 'peer' ? Math.min(told.age, believableAge(this.own.age, ages)) : told.age;
-    const parcel = { ...told, age };
-    const { strategy, guard, outliers, trainee } = this.#parts;
-    const opened = strategy.open(this.own, parcel, relation);
-    if (typeof opened === 'string') return this.#refused(`Message refused: ${opened}.`);
-    const isWhole = opened.isWhole === true;
+    const age = decoded.way === 'peer' ? Math.min(decoded.age, believableAge(this.own.age, ages)) : decoded.age;
+    const payload = { ...decoded, age };
+    const { strategy, guard, outliers, trainee } = this.#options;
+    const candidate = strategy.interpret(this.own, payload, relation);
+    if (typeof candidate === 'string') return this.#refused(`Message refused: ${candidate}.`);
+    const isWhole = candidate.isWhole === true;
     const {
-      force: allowed,
+      strength: allowed,
       reason,
       ...measured
-    } = guard.judge(this.own.flat, opened.flat, opened.share, isWhole, trust);
-    const isNews = parcel.age > this.own.age;
+    } = guard.judge(this.own.flat, candidate.flat, candidate.share, isWhole, trust);
+    const isNews = payload.age > this.own.age;
     if (reason !== undefined) {
       return { ...measured, age: this.own.age, accepted: false, isNews, reason: `Message refused: ${reason}.` };
     }
-    const force = allowed * (outliers?.weigh(measured.distance, opened.flat, this.average) ?? 1);
-    const share = opened.share * force;
+    const strength = allowed * (outliers?.weigh(measured.distance, candidate.flat, this.average) ?? 1);
+    const share = candidate.share * strength;
     const isTakeover = share >= TAKEOVER_SHARE;
     // Momentum would make a harmful model that passed the guard more harmful.
     const isHarmless = measured.gain >= 0 && measured.distance < FAR;
-    if (opened.isFollowed === true && isHarmless && !isTakeover) {
-      trainee.followMerge?.(this.own.flat, opened.flat, share, this.own.age);
+    if (candidate.isFollowed === true && isHarmless && !isTakeover) {
+      trainee.followMerge?.(this.own.flat, candidate.flat, share, this.own.age);
     }
-    strategy.merge(this.own, opened, force);
+    strategy.merge(this.own, candidate, strength);
     this.#merged = 'just';
     if (isTakeover) this.#average.restart(this.own.flat);
     return { ...measured, age: this.own.age, accepted: true, isNews };
@@ -135,33 +135,33 @@ export class Participant {
 
   /** See Learner.frame. */
   frame(): Uint8Array {
-    const { uid, trainee, packing } = this.#parts;
+    const { uid, trainee, packing } = this.#options;
     const { flat, age } = this.own;
     return encodeFrame(uid, { way: 'peer', age, weights: flat }, trainee.layout, packing);
   }
 
   /** See Learner.blend. */
   blend(bytes: Uint8Array, { maxShare }: BlendTerms): MergeOutcome {
-    const given = this.#whole(bytes);
+    const given = this.#decodeWhole(bytes);
     if (typeof given === 'string') return this.#refused(given);
     const { flat, age } = this.own;
     const share = Math.min(maxShare, mergeShare({ kind: 'ageWeighted' }, age, given.age));
-    const { force, reason, ...measured } = this.#parts.guard.judge(flat, given.flat, share, false, 1, false);
+    const { strength, reason, ...measured } = this.#options.guard.judge(flat, given.flat, share, false, 1, false);
     const outcome = { ...measured, age, isNews: given.age > age };
     if (reason !== undefined) return { ...outcome, accepted: false, reason: `Message refused: ${reason}.` };
-    mergeInto(flat, given.flat, share * force);
+    mergeInto(flat, given.flat, share * strength);
     return { ...outcome, accepted: true };
   }
 
   /** See Learner.adopt. @throws ModelError if the bytes are no frame of this model */
   adopt(bytes: Uint8Array): void {
-    const given = this.#whole(bytes);
+    const given = this.#decodeWhole(bytes);
     if (typeof given === 'string') throw new ModelError(given);
     this.load(given.flat, given.age);
   }
 
   #observe(): void {
-    const { trainee, isDrifting } = this.#parts;
+    const { trainee, isDrifting } = this.#options;
     const { flat } = this.own;
     // A validator that has never learned from others has nothing of theirs to forget.
     if (this.#merged === 'never' || !isDrifting()) this.#average.observe(flat);
@@ -169,20 +169,20 @@ export class Participant {
   }
 
   /** Decodes a message of `frame`: all weights and their age. */
-  #whole(bytes: Uint8Array): Readonly<Own> | string {
-    const parcel = this.#decode(bytes);
-    if (typeof parcel === 'string') return parcel;
-    const { way, age, weights, change, part } = parcel;
+  #decodeWhole(bytes: Uint8Array): Readonly<LocalModel> | string {
+    const payload = this.#decode(bytes);
+    if (typeof payload === 'string') return payload;
+    const { way, age, weights, change, part } = payload;
     if (way !== 'peer' || weights === undefined || change !== undefined || part !== undefined) {
       return 'the frame does not hold all weights and nothing else';
     }
     return { flat: weights, age };
   }
 
-  #decode(bytes: Uint8Array): Parcel | string {
-    const { uid, trainee, strategy } = this.#parts;
+  #decode(bytes: Uint8Array): Payload | string {
+    const { uid, trainee, strategy } = this.#options;
     const decoded = decodeFrame(bytes, uid, trainee.layout, strategy.models);
-    return decoded.isValid ? decoded.parcel : decoded.reason;
+    return decoded.isValid ? decoded.payload : decoded.reason;
   }
 
   #refused(reason: string): MergeOutcome {

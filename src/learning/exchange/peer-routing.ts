@@ -43,7 +43,7 @@ export class PeerRouting implements Routing {
 
   #choose(view: View, taken: ReadonlySet<string>): string | undefined {
     const at = view.members.indexOf(this.#options.self);
-    if (at === -1) return this.#anybody(view, taken);
+    if (at === -1) return this.#randomNeighbour(view, taken);
     const all = view.members.length;
     const isRandom = this.#kind === 'random';
     // Validators that are not free are skipped.
@@ -52,7 +52,7 @@ export class PeerRouting implements Routing {
       if (peer === undefined || peer === this.#options.self || taken.has(peer) || !view.isFree(peer)) continue;
       if (!isRandom || view.neighbours.includes(peer)) return peer;
     }
-    return this.#anybody(view, taken);
+    return this.#randomNeighbour(view, taken);
   }
 
   /** How many positions further, 1 .. all - 1. */
@@ -75,7 +75,7 @@ export class PeerRouting implements Routing {
     return this.#turns.count;
   }
 
-  #anybody({ neighbours, isFree }: View, taken: ReadonlySet<string>): string | undefined {
+  #randomNeighbour({ neighbours, isFree }: View, taken: ReadonlySet<string>): string | undefined {
     const { random } = this.#options;
     const isChoice = (peer: string | undefined): peer is string =>
       peer !== undefined && !taken.has(peer) && isFree(peer);

@@ -2,11 +2,11 @@ import { mergeInto } from '../model/weight-layout.ts';
 
 /** The average covers about 1 / (1 - 0.95) = 20 updates. */
 const DECAY = 0.95;
-/** Of so many merged weights in a row, at least one is taken. The probe is small, and does not show all that a fleet learns. */
+/** At least one of this number of consecutive merged weights is included. The validation set is small, and does not show all that a fleet learns. */
 const PATIENCE = 20;
 
-/** The loss on the shared probe that `average` would have after taking in `weights` with this share. */
-export type AverageProbe = (average: Float32Array, weights: Float32Array, share: number) => number;
+/** The loss on the validation set that `average` would have after taking in `weights` with this share. */
+export type LossAfterMerge = (average: Float32Array, weights: Float32Array, share: number) => number;
 
 /**
  * An exponential moving average of the weights (Polyak and Juditsky 1992). It is what a validator evaluates, serves and
@@ -16,7 +16,7 @@ export type AverageProbe = (average: Float32Array, weights: Float32Array, share:
 export class RunningAverage {
   readonly flat: Float32Array;
   #observed: number;
-  /** Its loss on the probe; infinite if that is not known. */
+  /** Its loss on the validation set; infinite if that is not known. */
   #loss = Number.POSITIVE_INFINITY;
   /** How often merged weights were offered since any were taken. */
   #offered = 0;
@@ -35,12 +35,12 @@ export class RunningAverage {
   }
 
   /**
-   * Leaves out weights that would make the average worse on the probe. Where a validator has only some of the labels, each update
+   * Leaves out weights that would make the average worse on the validation set. Where a validator has only some of the labels, each update
    * pulls its weights towards these, and without merges it soon forgets the others; see docs/adr/0020.
    * @param isMerged whether another model was merged into the weights since they were trained
    */
-  observeUnlessHarmful(weights: Float32Array, isMerged: boolean, probe: AverageProbe): void {
-    const loss = probe(this.flat, weights, this.#share());
+  observeUnlessHarmful(weights: Float32Array, isMerged: boolean, lossAfter: LossAfterMerge): void {
+    const loss = lossAfter(this.flat, weights, this.#share());
     if (isMerged) this.#offered++;
     const isWanted = loss <= this.#loss || this.#offered >= PATIENCE;
     if (!isWanted) return;

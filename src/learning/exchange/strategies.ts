@@ -13,7 +13,7 @@ import type { Strategy } from './strategy.ts';
 import type { Trainee } from './trainee.ts';
 
 /** The two parts of a strategy: one sees the weights and runs in the worker, the other sees the network. */
-interface Halves {
+interface StrategyFactory {
   readonly strategy: (learning: Learning, size: number) => Strategy;
   readonly routing: (learning: Learning, init: RoutingOptions) => Routing;
 }
@@ -21,7 +21,7 @@ interface Halves {
 const amongPeers = (learning: Learning, options: RoutingOptions): Routing => new PeerRouting(learning, options);
 
 /** All strategies of `spec.learning.strategy`. */
-const STRATEGIES: Readonly<Record<Learning['strategy'], Halves>> = {
+const STRATEGIES: Readonly<Record<Learning['strategy'], StrategyFactory>> = {
   gossip: {
     strategy: ({ merge, mergeLimit, compression }) =>
       new GossipStrategy({ kind: merge, limit: mergeLimit }, compression.partitions),
@@ -65,15 +65,15 @@ export function packingOf({ bits, topK, rank }: Learning['compression']): FrameP
 }
 
 /** The fields of a Model's spec that decide how received models are judged. */
-interface Terms {
+interface GuardSpec {
   readonly data: Pick<ModelData, 'partition'>;
   readonly learning: Learning;
 }
 
 /** How strictly received models are judged, by `spec.learning.clip` and `spec.data.partition`. */
-export function guardTermsOf({ data, learning }: Terms): GuardOptions {
-  const alike = data.partition === 'iid';
-  return { alike, clips: learning.clip === 'ball' || (learning.clip === 'auto' && alike) };
+export function guardOptionsOf({ data, learning }: GuardSpec): GuardOptions {
+  const isIid = data.partition === 'iid';
+  return { isIid, clips: learning.clip === 'ball' || (learning.clip === 'auto' && isIid) };
 }
 
 /** Whether training pulls the weights of a validator away from those of the others: there are others, and their data are of other kinds. */
@@ -84,7 +84,10 @@ export const isDrifting = (partition: ModelData['partition'], validators: number
  * Outliers count less where validators have different data. Distances can be compared only between whole models of equal peers. The parts of a model differ in how far they are apart, and so do the
  * members and the other groups of an aggregator.
  */
-export function outliersOf({ data, learning }: Terms, trainee: Pick<Trainee, 'probe'>): Outliers | undefined {
+export function outliersOf(
+  { data, learning }: GuardSpec,
+  trainee: Pick<Trainee, 'validationLoss'>,
+): Outliers | undefined {
   const { strategy, clip, compression } = learning;
   const isComparable = STRATEGIES[strategy].routing === amongPeers && (compression.partitions ?? 1) === 1;
   return data.partition !== 'iid' && clip !== 'none' && isComparable ? new Outliers(trainee) : undefined;

@@ -1,5 +1,5 @@
 /** The weights in training, as flat values that are changed in place, and their age: the number of updates. */
-export interface Own {
+export interface LocalModel {
   readonly flat: Float32Array;
   age: number;
 }
@@ -17,7 +17,7 @@ export interface Part {
 }
 
 /** The content of a message, before compression. */
-export interface Parcel {
+export interface Payload {
   readonly way: Way;
   /** Age of the weights, or of the part. */
   readonly age: number;
@@ -30,39 +30,39 @@ export interface Parcel {
   readonly base?: number | undefined;
 }
 
-/** A received parcel, as the strategy interprets it. */
-export interface Opened {
-  readonly parcel: Parcel;
+/** A received payload, as the strategy interprets it. */
+export interface Candidate {
+  readonly payload: Payload;
   /** The sender's model, as far as it is known. The guard judges it. */
   readonly flat: Float32Array;
   /** Its share of the merged model, 0..1. */
   readonly share: number;
-  /** Whether it replaces the own model instead of being merged. */
+  /** Whether it replaces the local model instead of being merged. */
   readonly isWhole?: boolean;
   /** Whether the momentum of training follows the merge. */
   readonly isFollowed?: boolean;
 }
 
 /**
- * Decides what is sent, and how a received model changes the own one. Routing decides whom to send to, compression makes the
+ * Decides what is sent, and how a received model changes the local one. Routing decides whom to send to, compression makes the
  * bytes, and the guard refuses harmful models. Implementations keep state between calls: ages of parts, momentum, the answers of a
  * round.
  */
 export interface Strategy {
-  /** Models of full length in one parcel: 1, or 2 where weights and their change travel together. */
+  /** Models of full length in one payload: 1, or 2 where weights and their change travel together. */
   readonly models: 1 | 2;
-  /** The own weights were replaced, by a checkpoint or a certified version. */
-  reset(own: Own): void;
+  /** The local weights were replaced, by a checkpoint or a certified version. */
+  reset(own: LocalModel): void;
   /** What to send now; undefined for nothing. Its arrays are valid until the next call. */
-  outgoing(own: Own, way: Way): Parcel | undefined;
-  /** Interprets a parcel without changing anything; a string says why it cannot be used. */
-  open(own: Own, parcel: Parcel, from: Relation): Opened | string;
-  /** Merges it. @param force 0..1: how far to move towards it; below 1 if it is clipped or its sender has a low reputation */
-  merge(own: Own, opened: Opened, force: number): void;
+  outgoing(own: LocalModel, way: Way): Payload | undefined;
+  /** Interprets a payload without changing anything; a string says why it cannot be used. */
+  interpret(own: LocalModel, payload: Payload, from: Relation): Candidate | string;
+  /** Merges it. @param strength 0..1: how far to move towards it; below 1 if it is clipped or its sender has a low reputation */
+  merge(own: LocalModel, candidate: Candidate, strength: number): void;
   /** Called before training; false if there is nothing to train now. */
-  prepare(own: Own): boolean;
+  prepare(own: LocalModel): boolean;
   /** Called after training: `own.age` has grown by `steps`. */
-  trained(own: Own, steps: number): void;
+  trained(own: LocalModel, steps: number): void;
 }
 
 /** Start and end of a part, in weights of `size` numbers. */

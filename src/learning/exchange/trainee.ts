@@ -1,13 +1,13 @@
 import { type Layout, mergeInto } from '../model/weight-layout.ts';
 
 /**
- * A model that can be trained, as strategies see it: flat weights, training on the own rows, and a loss on the shared probe. The
- * training worker implements it with TensorFlow.js, the fleet simulator with a few loops over rows.
+ * A model that can be trained, as strategies see it: flat weights, training on the local rows, and a loss on the validation set. The
+ * training worker implements it with a Network, the fleet simulator with a few loops over rows.
  */
 export interface Trainee {
   readonly layout: Layout;
-  /** Loss of guessing: ln(classes) for cross-entropy. */
-  readonly guessing: number;
+  /** See Task.baselineLoss. */
+  readonly baselineLoss: number;
   /**
    * Trains `weights` in place.
    * @param age updates so far
@@ -17,21 +17,21 @@ export interface Trainee {
   train(weights: Float32Array, age: number): { readonly steps: number; readonly loss: number };
   /** Called before `received` is merged into `weights` with this share, so that the momentum can follow. Absent where there is none. */
   followMerge?(weights: Float32Array, received: Float32Array, share: number, age: number): void;
-  /** Mean loss on the rows of the shared probe. */
-  probe(weights: Float32Array): number;
+  /** Mean loss on the rows of the validation set. */
+  validationLoss(weights: Float32Array): number;
   /** The same for what `mergeInto` would make of the weights. Without it they are merged in a copy, which needs more memory. */
-  probeMerged?(weights: Float32Array, received: Float32Array, share: number): number;
+  mergedValidationLoss?(weights: Float32Array, received: Float32Array, share: number): number;
 }
 
-/** Loss on the shared probe after a merge with this share. */
+/** Loss on the validation set after a merge with this share. */
 export function lossAfterMerge(
-  trainee: Pick<Trainee, 'probe' | 'probeMerged'>,
+  trainee: Pick<Trainee, 'validationLoss' | 'mergedValidationLoss'>,
   weights: Float32Array,
   received: Float32Array,
   share: number,
 ): number {
-  if (trainee.probeMerged !== undefined) return trainee.probeMerged(weights, received, share);
+  if (trainee.mergedValidationLoss !== undefined) return trainee.mergedValidationLoss(weights, received, share);
   const merged = weights.slice();
   mergeInto(merged, received, share);
-  return trainee.probe(merged);
+  return trainee.validationLoss(merged);
 }

@@ -41,7 +41,7 @@ export async function buildModel(
   const { layers } = topology.config;
   checkSizes(layers, record.columns);
   const build = () => seededModel(backend, topology, record.columns, seed);
-  // TensorFlow.js does not train a model of dense layers, so its memory must not keep room for the weights.
+  // TensorFlow.js does not train a model of dense layers, so its memory must not reserve space for the weights.
   const isDense = mayBeDense(layers.map(({ class_name }) => class_name));
   const model = await (isDense ? outsideWasm(backend, build) : build());
   const shape = model.outputs[0]?.shape ?? [];
@@ -58,11 +58,11 @@ export async function buildModel(
 /** Builds a model whose first weights depend only on `seed`, and runs it once. */
 async function seededModel(backend: Backend, topology: Topology, columns: number, seed: number): Promise<LayersModel> {
   const draft = await load(backend, topology);
-  const spelledOut = draft.toJSON(null, false) as unknown as { class_name: string; config: Json };
+  const expanded = draft.toJSON(null, false) as unknown as { class_name: string; config: Json };
   draft.dispose();
   const model = await load(backend, {
-    class_name: spelledOut.class_name,
-    config: seedInitializers(spelledOut.config, { next: seed }) as JsonObject,
+    class_name: expanded.class_name,
+    config: seedInitializers(expanded.config, { next: seed }) as JsonObject,
   });
   tryOnce(backend, model, columns);
   return model;
@@ -73,7 +73,7 @@ async function load(backend: Backend, topology: object): Promise<LayersModel> {
     // Cloned, because the library changes its argument.
     return await backend.layers.models.modelFromJSON(structuredClone(topology) as never);
   } catch (error) {
-    throw misfit(error);
+    throw buildError(error);
   }
 }
 
@@ -85,11 +85,11 @@ function tryOnce({ core }: Backend, model: LayersModel, columns: number): void {
     });
   } catch (error) {
     model.dispose();
-    throw misfit(error);
+    throw buildError(error);
   }
 }
 
-function misfit(error: unknown): ModelError {
+function buildError(error: unknown): ModelError {
   const why = errorMessage(error).replace(/(?<![.\s])[.\s]*$/, '.');
   return new ModelError(`architecture.layers cannot be built: ${why} Fix the layers.`, { cause: error });
 }

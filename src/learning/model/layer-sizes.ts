@@ -1,9 +1,9 @@
 import { ModelError } from '../../data/index.ts';
 import type { LayerJson } from './layer-json.ts';
 
-/** Highest number of weights in a model: 192 MiB as float32. */
+/** Maximum number of weights in a model: 192 MiB as float32. */
 export const MAX_WEIGHTS = 48 * 1024 * 1024;
-/** Highest number of values that a layer may output for one record. */
+/** Maximum number of values that a layer may output for one record. */
 const MAX_ACTIVATIONS = 16 * 1024 * 1024;
 
 type Shape = readonly number[];
@@ -45,35 +45,35 @@ function sizesOf({ class_name, config }: LayerJson, shape: Shape, where: string)
   const channels = shape.at(-1) ?? 1;
   switch (class_name) {
     case 'Dense': {
-      const units = whole(config, 'units', where);
+      const units = positiveInt(config, 'units', where);
       return { shape: [...shape.slice(0, -1), units], weights: (channels + 1) * units };
     }
     case 'Embedding': {
-      const [tokens, width] = [whole(config, 'input_dim', where), whole(config, 'output_dim', where)];
+      const [tokens, width] = [positiveInt(config, 'input_dim', where), positiveInt(config, 'output_dim', where)];
       return { shape: [...shape, width], weights: tokens * width };
     }
     case 'Conv1D':
     case 'Conv2D': {
       const dimensions = class_name === 'Conv1D' ? 1 : 2;
-      const filters = whole(config, 'filters', where);
-      const kernel = wholes(config, 'kernel_size', dimensions, undefined, where);
-      const strides = wholes(config, 'strides', dimensions, 1, where);
+      const filters = positiveInt(config, 'filters', where);
+      const kernel = positiveInts(config, 'kernel_size', dimensions, undefined, where);
+      const strides = positiveInts(config, 'strides', dimensions, 1, where);
       const weights = (product(kernel) * channels + 1) * filters;
-      return { shape: [...slid(shape, kernel, strides, config), filters], weights };
+      return { shape: [...outputSize(shape, kernel, strides, config), filters], weights };
     }
     case 'MaxPooling1D':
     case 'AveragePooling1D':
     case 'MaxPooling2D':
     case 'AveragePooling2D': {
       const dimensions = class_name.endsWith('1D') ? 1 : 2;
-      const pool = wholes(config, 'pool_size', dimensions, 2, where);
-      const strides = config.strides === null ? pool : wholes(config, 'strides', dimensions, pool, where);
-      return { shape: [...slid(shape, pool, strides, config), channels], weights: 0 };
+      const pool = positiveInts(config, 'pool_size', dimensions, 2, where);
+      const strides = config.strides === null ? pool : positiveInts(config, 'strides', dimensions, pool, where);
+      return { shape: [...outputSize(shape, pool, strides, config), channels], weights: 0 };
     }
     case 'ZeroPadding2D': {
       const paddings = flat(config.padding ?? 1);
       if (!paddings.every((side) => Number.isSafeInteger(side) && side >= 0))
-        throw misfit(where, 'padding', config.padding);
+        throw invalidField(where, 'padding', config.padding);
       const most = 2 * Math.max(0, ...paddings);
       return { shape: shape.map((side, i) => (i < 2 ? side + most : side)), weights: 0 };
     }
@@ -95,11 +95,11 @@ function sizesOf({ class_name, config }: LayerJson, shape: Shape, where: string)
 }
 
 /** Output size of a convolution or pooling, without channels. */
-function slid(shape: Shape, window: Shape, strides: Shape, config: Config): Shape {
+function outputSize(shape: Shape, window: Shape, strides: Shape, config: Config): Shape {
   return strides.map((stride, i) => {
     const side = shape[i] ?? 1;
-    const room = config.padding === 'same' ? side : side - (window[i] ?? 1) + 1;
-    return Math.max(1, Math.ceil(room / stride));
+    const positions = config.padding === 'same' ? side : side - (window[i] ?? 1) + 1;
+    return Math.max(1, Math.ceil(positions / stride));
   });
 }
 
@@ -107,19 +107,19 @@ function reshaped(config: Config, shape: Shape, where: string): Shape {
   const target = config.target_shape;
   const sides = Array.isArray(target) ? target.map(Number) : [Number.NaN];
   if (!sides.every((side) => Number.isSafeInteger(side) && (side > 0 || side === -1))) {
-    throw misfit(where, 'target_shape', target);
+    throw invalidField(where, 'target_shape', target);
   }
   const known = product(sides.filter((side) => side > 0));
   return sides.map((side) => (side > 0 ? side : Math.ceil(product(shape) / known)));
 }
 
-function whole(config: Config, field: string, where: string): number {
+function positiveInt(config: Config, field: string, where: string): number {
   const value = config[field];
   if (typeof value === 'number' && Number.isSafeInteger(value) && value > 0) return value;
-  throw misfit(where, field, value);
+  throw invalidField(where, field, value);
 }
 
-function wholes(
+function positiveInts(
   config: Config,
   field: string,
   count: number,
@@ -131,12 +131,12 @@ function wholes(
   if (list.length === count && list.every((one) => Number.isSafeInteger(one) && (one as number) > 0)) {
     return list as number[];
   }
-  throw misfit(where, field, config[field]);
+  throw invalidField(where, field, config[field]);
 }
 
 const flat = (value: unknown): number[] => (Array.isArray(value) ? value.flatMap(flat) : [Number(value)]);
 
-function misfit(where: string, field: string, value: unknown): ModelError {
+function invalidField(where: string, field: string, value: unknown): ModelError {
   const shown = value === undefined ? 'missing' : (JSON.stringify(value) ?? String(value)).slice(0, 80);
   return new ModelError(
     `architecture.layers cannot be built: ${field} of ${where} is ${shown}, but must be a whole number above zero. Fix the layers.`,

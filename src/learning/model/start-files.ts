@@ -38,12 +38,12 @@ export async function loadStart(from: ArchitectureSource, context: StartContext)
   const json = await loadWhole(placeOf(from, undefined, context), MAX_JSON_BYTES, context);
   digest.update(json);
   const weights: Uint8Array[] = [];
-  let room = MAX_WEIGHTS * Float32Array.BYTES_PER_ELEMENT;
+  let remaining = MAX_WEIGHTS * Float32Array.BYTES_PER_ELEMENT;
   for (const file of filesOf(json)) {
-    const bytes = await loadWhole(placeOf(from, file, context), room, context);
+    const bytes = await loadWhole(placeOf(from, file, context), remaining, context);
     digest.update(bytes);
     weights.push(bytes);
-    room -= bytes.length;
+    remaining -= bytes.length;
   }
   const found = digest.digest('hex');
   if (found !== from.sha256) {

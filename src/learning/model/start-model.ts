@@ -7,22 +7,25 @@ import { jsonOf } from './start-files.ts';
 import { plainLayer } from './topology.ts';
 import { fromTensors, type Layout } from './weight-layout.ts';
 
-const layerShape = z.object({
+const layerSchema = z.object({
   class_name: z.string().max(64),
   name: z.string().max(256).optional(),
   config: z.record(z.string(), z.unknown()).prefault({}),
   inbound_nodes: z.array(z.unknown()).optional(),
 });
-type StartLayer = z.output<typeof layerShape>;
+type StartLayer = z.output<typeof layerSchema>;
 
-const layersShape = z.array(layerShape).min(1).max(128);
-const topologyShape = z.object({
+const layersSchema = z.array(layerSchema).min(1).max(128);
+const topologySchema = z.object({
   class_name: z.enum(['Sequential', 'Model', 'Functional']),
   // In older files, `config` is the list of layers.
-  config: z.union([layersShape, z.object({ layers: layersShape }).transform(({ layers }) => layers)]),
+  config: z.union([layersSchema, z.object({ layers: layersSchema }).transform(({ layers }) => layers)]),
 });
-const fileShape = z.object({
-  modelTopology: z.union([topologyShape, z.object({ model_config: topologyShape }).transform((it) => it.model_config)]),
+const fileSchema = z.object({
+  modelTopology: z.union([
+    topologySchema,
+    z.object({ model_config: topologySchema }).transform((it) => it.model_config),
+  ]),
   weightsManifest: z.array(
     z.object({
       weights: z
@@ -59,11 +62,11 @@ export interface Start {
  * @throws ModelError that says what is wrong with the files
  */
 export function startOf({ json, weights }: StartModel, columns: number): Start {
-  const parsed = fileShape.safeParse(jsonOf(json));
+  const parsed = fileSchema.safeParse(jsonOf(json));
   if (!parsed.success) {
     const [issue] = parsed.error.issues;
     const where = issue?.path.join('.') ?? '';
-    throw wrong(
+    throw invalidModel(
       `model.json does not have the format of TensorFlow.js: ${where}: ${issue?.message ?? ''}`.slice(0, 300),
     );
   }
@@ -81,10 +84,10 @@ export function startOf({ json, weights }: StartModel, columns: number): Start {
     flat(layout) {
       const held = layout.slots.map(({ name }) => {
         const tensor = tensors.get(name.replace(/^([0-9]+)_[^/]*/, '$1'));
-        if (tensor === undefined) throw wrong(`it has no weight ${name}`);
+        if (tensor === undefined) throw invalidModel(`it has no weight ${name}`);
         return { ...tensor, name };
       });
-      if (tensors.size > held.length) throw wrong('it has weights that belong to none of its layers');
+      if (tensors.size > held.length) throw invalidModel('it has weights that belong to none of its layers');
       return fromTensors(held, layout);
     },
   };
@@ -98,7 +101,7 @@ function checkChain(layers: readonly StartLayer[]): void {
     const name = before.name ?? before.config.name;
     const from = (inbound_nodes?.[0] as unknown[] | undefined)?.[0] as unknown[] | undefined;
     const isNext = inbound_nodes?.length === 1 && (inbound_nodes[0] as unknown[]).length === 1 && from?.[0] === name;
-    if (!isNext) throw wrong('its layers do not form a chain, and other functional models are not supported');
+    if (!isNext) throw invalidModel('its layers do not form a chain, and other functional models are not supported');
   });
 }
 
@@ -128,7 +131,7 @@ function inputSides(config: Readonly<Record<string, unknown>> | undefined): read
   if (sides.length > 0 && sides.length <= 4 && sides.every((side) => Number.isSafeInteger(side) && Number(side) > 0)) {
     return sides as readonly number[];
   }
-  throw wrong('its first layer has no input shape (batch_input_shape)');
+  throw invalidModel('its first layer has no input shape (batch_input_shape)');
 }
 
 /** The tensors by index of their layer and own name: `1/kernel`. */
@@ -146,19 +149,21 @@ function tensorsOf(
   let at = 0;
   for (const { name, shape, dtype, quantization } of specs) {
     if (dtype !== 'float32' || quantization !== undefined) {
-      throw wrong(`weight ${name.slice(0, 80)} is ${quantization === undefined ? dtype : 'quantised'}, not float32`);
+      throw invalidModel(
+        `weight ${name.slice(0, 80)} is ${quantization === undefined ? dtype : 'quantised'}, not float32`,
+      );
     }
     const size = shape.reduce((product, side) => product * side, 1) * Float32Array.BYTES_PER_ELEMENT;
     if (!(at + size <= bytes.length))
-      throw wrong(`the files with weights are too short: they end within weight ${name.slice(0, 80)}`);
+      throw invalidModel(`the files with weights are too short: they end within weight ${name.slice(0, 80)}`);
     const own = ownName(name, names);
-    if (own === undefined || tensors.has(own)) throw wrong(`weight ${name.slice(0, 80)} belongs to no layer`);
+    if (own === undefined || tensors.has(own)) throw invalidModel(`weight ${name.slice(0, 80)} belongs to no layer`);
     // Copied, since a Float32Array must start at a multiple of four bytes.
     const data = new Float32Array(Uint8Array.prototype.slice.call(bytes, at, at + size).buffer);
     tensors.set(own, { name: own, shape, data });
     at += size;
   }
-  if (at < bytes.length) throw wrong('the files with weights are longer than model.json says');
+  if (at < bytes.length) throw invalidModel('the files with weights are longer than model.json says');
   return tensors;
 }
 
@@ -172,7 +177,7 @@ function ownName(name: string, layers: readonly (string | undefined)[]): string 
   return index < 0 || variable === undefined ? undefined : `${index}/${variable}`;
 }
 
-const wrong = (why: string): ModelError =>
+const invalidModel = (why: string): ModelError =>
   new ModelError(
     `The model of architecture.from cannot be used: ${why}. Save it again, and create a new Model with it.`,
   );

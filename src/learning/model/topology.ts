@@ -42,7 +42,7 @@ export function vocabularyOf(architecture: Architecture): number | undefined {
 }
 
 function layersOf(architecture: Architecture, record: RecordShape, output: TaskOutput): LayerJson[] {
-  if (architecture.layers !== undefined) return arranged(architecture.layers.map(plainLayer), record);
+  if (architecture.layers !== undefined) return withReshape(architecture.layers.map(plainLayer), record);
   const last = { class_name: 'Dense', config: { units: output.units, activation: output.activation } };
   switch (architecture.preset) {
     case 'logistic':
@@ -84,7 +84,7 @@ function inSnakeCase(config: JsonObject): JsonObject {
 }
 
 /** Adds a layer that reshapes flat rows for the first layer, if necessary. */
-function arranged(layers: readonly LayerJson[], { shape = [] }: RecordShape): LayerJson[] {
+function withReshape(layers: readonly LayerJson[], { shape = [] }: RecordShape): LayerJson[] {
   const own = layers[0]?.class_name === 'InputLayer' ? layers.slice(1) : [...layers];
   const first = own[0]?.class_name;
   if (shape.length < 2 || first === 'Reshape') return own;

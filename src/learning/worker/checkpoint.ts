@@ -17,7 +17,7 @@ const KEPT = 2;
 const MAX_BYTES = 1024 * 1024 * 1024;
 const NAME = /^checkpoint-([0-9]{12})$/;
 
-const stored = z.strictObject({
+const checkpointSchema = z.strictObject({
   v: z.literal(1),
   age: z.int().min(0),
   tensors: z.array(
@@ -107,13 +107,13 @@ export class CheckpointStore {
         shape: [...shape],
         data: new Uint8Array(data.buffer as ArrayBuffer, data.byteOffset, data.byteLength),
       })),
-    } satisfies z.output<typeof stored>);
+    } satisfies z.output<typeof checkpointSchema>);
     await replaceFile(this.#fs, file, [digestOf(body), ...body]);
-    await this.#tidy(numbers);
+    await this.#prune(numbers);
   }
 
   /** Deletes checkpoints that are no longer needed. One that cannot be deleted now is tried again at the next save. */
-  async #tidy(numbers: readonly number[]): Promise<void> {
+  async #prune(numbers: readonly number[]): Promise<void> {
     const kept = numbers.filter((number) => !this.#unusable.has(number)).slice(-(KEPT - 1));
     for (const number of numbers) {
       if (kept.includes(number)) continue;
@@ -148,7 +148,7 @@ function read(bytes: Uint8Array): Snapshot {
   const isWhole =
     bytes.length > DIGEST_BYTES && Buffer.compare(bytes.subarray(0, DIGEST_BYTES), digestOf([body])) === 0;
   if (!isWhole) throw new Error('its digest does not match: it is incomplete or was changed');
-  const { age, tensors } = decodeChecked(body, stored, { what: 'a checkpoint', maxBytes: MAX_BYTES });
+  const { age, tensors } = decodeChecked(body, checkpointSchema, { what: 'a checkpoint', maxBytes: MAX_BYTES });
   // In one array, which can be moved to the training worker and used there as it is.
   const flat = new Float32Array(tensors.reduce((sum, { data }) => sum + Math.ceil(data.length / 4), 0));
   let at = 0;

@@ -25,7 +25,7 @@ import {
 import { TrainingDivergedError } from '../errors.ts';
 import { Guard } from '../exchange/guard.ts';
 import { Participant } from '../exchange/participant.ts';
-import { createStrategy, guardTermsOf, isDrifting, outliersOf, packingOf } from '../exchange/strategies.ts';
+import { createStrategy, guardOptionsOf, isDrifting, outliersOf, packingOf } from '../exchange/strategies.ts';
 import type { Way } from '../exchange/strategy.ts';
 import type { Trainee } from '../exchange/trainee.ts';
 import { buildModel } from '../model/architecture.ts';
@@ -65,7 +65,7 @@ export interface EngineOptions {
 }
 
 /**
- * Trains one model on this thread: reads its data, and connects a TensorFlow.js network with the strategy of the fleet.
+ * Trains one model on this thread: reads its data, and connects its Network with the strategy of the fleet.
  * Every method is synchronous. The training worker runs it; see Learner for what the methods do.
  */
 export class Engine {
@@ -75,7 +75,7 @@ export class Engine {
   readonly #vocabulary: number | undefined;
   readonly #scaling: Scaling;
   readonly #test: Sample;
-  readonly #probe: Sample;
+  readonly #validation: Sample;
   readonly #tables: Tables;
   readonly #trainingRows: TrainingRows;
   readonly #participant: Participant;
@@ -95,12 +95,16 @@ export class Engine {
     const split = splitRows(shared.rows, spec.data.split);
     this.#scaling =
       options.scaling === undefined
-        ? scalingOf(watched(shared, options), split.train, this.#vocabulary === undefined ? scale : 1)
+        ? scalingOf(withProgress(shared, options), split.train, this.#vocabulary === undefined ? scale : 1)
         : givenScaling(options.scaling, shared.columns, options.model.name, originsOf(shared.schema));
     this.#test = new Sample(shared, split.test, this.#scaling);
-    const probe = probeRows(split.train, probeSeed);
-    this.#probe = new Sample(shared, probe, this.#scaling);
-    const judged = new Sample(shared, judgedRows(probe, spec.data.partition, network.isConvolutional), this.#scaling);
+    const validation = probeRows(split.train, probeSeed);
+    this.#validation = new Sample(shared, validation, this.#scaling);
+    const judged = new Sample(
+      shared,
+      judgedRows(validation, spec.data.partition, network.isConvolutional),
+      this.#scaling,
+    );
     const trained = {
       model: options.model,
       table: own ?? shared,
@@ -116,11 +120,12 @@ export class Engine {
     network.read(start);
     const trainee: Trainee = {
       layout: network.layout,
-      guessing: network.task.baselineLoss,
+      baselineLoss: network.task.baselineLoss,
       train: (weights, age) => this.#train(weights, age),
       followMerge: (...merge) => network.followMerge(...merge),
-      probe: (weights) => evaluator.evaluate(weights, judged).loss,
-      probeMerged: (weights, received, share) => evaluator.evaluateMerged(weights, received, share, judged).loss,
+      validationLoss: (weights) => evaluator.evaluate(weights, judged).loss,
+      mergedValidationLoss: (weights, received, share) =>
+        evaluator.evaluateMerged(weights, received, share, judged).loss,
     };
     this.#participant = new Participant({
       uid,
@@ -128,7 +133,7 @@ export class Engine {
       start,
       strategy: createStrategy(spec.learning, network.layout.size),
       packing: packingOf(spec.learning.compression),
-      guard: new Guard(trainee, guardTermsOf(spec)),
+      guard: new Guard(trainee, guardOptionsOf(spec)),
       outliers: outliersOf(spec, trainee),
       isDrifting: () => isDrifting(spec.data.partition, this.#trainingRows.partition.of),
     });
@@ -144,7 +149,7 @@ export class Engine {
       const { shared } = tables;
       const { init, start } = withStart(given, shared.columns);
       const { spec, uid } = init.model;
-      checkTokens({ ...tables, shared: watched(shared, init) }, spec);
+      checkTokens({ ...tables, shared: withProgress(shared, init) }, spec);
       // An existing model defines the shape of its records itself.
       const record = start === undefined ? shared : { columns: shared.columns };
       const model = await buildModel(backend, spec.architecture, record, shared.classes, seedOf(uid));
@@ -241,7 +246,7 @@ export class Engine {
   score(snapshot?: Snapshot): Evaluation {
     const { average } = this.#participant;
     const weights = snapshot === undefined ? average : fromTensors(snapshot.tensors, this.#network.layout);
-    return this.#evaluator.evaluate(weights, this.#probe);
+    return this.#evaluator.evaluate(weights, this.#validation);
   }
 
   /** @throws BadInputError if an instance is wrong or overflows; TrainingDivergedError if the model's own data overflow too */
@@ -289,8 +294,8 @@ export class Engine {
   }
 }
 
-/** The same table; reports that it is being read. Looking through a large one takes minutes. */
-function watched(table: Dataset, { model, onProgress }: EngineOptions): Dataset {
+/** Wraps a table to report progress while it is read. Scanning a large one takes minutes. */
+function withProgress(table: Dataset, { model, onProgress }: EngineOptions): Dataset {
   if (onProgress === undefined) return table;
   const progress = { file: fileNameOf(model.spec.data.source), step: 'preparing', rows: table.rows } as const;
   return {

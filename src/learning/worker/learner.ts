@@ -20,7 +20,7 @@ import {
 const second = 1000;
 /** Includes the wait for earlier calls. */
 const DEFAULT_DEADLINE_MS = 60 * second;
-/** How long a start may stand still: loading TensorFlow on a busy core takes a while. Reading data counts as advancing. */
+/** How long a start may make no progress: loading TensorFlow on a busy core takes a while. Reading data counts as progress. */
 const START_STALL_MS = 180 * second;
 /** Limits the JavaScript heap of the worker. Tables and weights are outside of it. */
 const WORKER_LIMITS = { maxYoungGenerationSizeMb: 8, maxOldGenerationSizeMb: 256 } as const;
@@ -68,7 +68,7 @@ class WorkerClient implements Omit<Learner, Operation> {
   readonly #deadline: number;
   readonly #pending = new Map<number, Pending>();
   /** Calls of this turn of the event loop. They are sent and answered together, because each message wakes a thread. */
-  readonly #asked: Request[] = [];
+  readonly #queued: Request[] = [];
   readonly #ready = Promise.withResolvers<void>();
   readonly #startTimer: StallTimer;
   readonly #onProgress: LearnerInit['onProgress'];
@@ -93,7 +93,7 @@ class WorkerClient implements Omit<Learner, Operation> {
     this.#ready.promise.catch(() => undefined);
     this.#worker = startThread(init.model.name, rest);
     this.#worker.on('message', (reports: readonly Report[]) => {
-      for (const report of reports) this.#hear(report);
+      for (const report of reports) this.#onReport(report);
     });
     this.#worker.on('error', (error) => this.#stop(`crashed: ${error.message}`, error));
     this.#worker.on('exit', (code) => this.#stop(`ended with code ${code}`));
@@ -131,8 +131,8 @@ class WorkerClient implements Omit<Learner, Operation> {
     return new Promise<Result<O>>((resolve, reject) => {
       const timer = this.#isReady ? this.#deadlineOf(operation) : undefined;
       this.#pending.set(id, { operation, resolve: resolve as (result: unknown) => void, reject, timer });
-      if (this.#asked.length === 0) queueMicrotask(() => this.#post(this.#asked.splice(0)));
-      this.#asked.push({ id, operation, arguments: given } as Request);
+      if (this.#queued.length === 0) queueMicrotask(() => this.#post(this.#queued.splice(0)));
+      this.#queued.push({ id, operation, arguments: given } as Request);
     });
   }
 
@@ -157,7 +157,7 @@ class WorkerClient implements Omit<Learner, Operation> {
     }
   }
 
-  #hear(report: Report): void {
+  #onReport(report: Report): void {
     switch (report.kind) {
       case 'ready':
         this.#startTimer.stop();

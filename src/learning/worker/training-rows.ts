@@ -2,7 +2,7 @@ import type { Random } from '../../base/index.ts';
 import type { Dataset, PartitionSlot } from '../../data/index.ts';
 import { Batches, type Examples, joined, partitionRows, type Rows, type Scaling } from '../../data/index.ts';
 import type { LentRows, ModelInit } from '../types.ts';
-import { Lending } from './user-rows.ts';
+import { UserRowsChecker } from './user-rows.ts';
 
 export interface TrainingRowsOptions {
   readonly model: ModelInit;
@@ -18,16 +18,16 @@ export interface TrainingRowsOptions {
 /** The rows that one validator trains on, its part of the data and those of users, in endless mini-batches. */
 export class TrainingRows {
   readonly #options: TrainingRowsOptions;
-  readonly #lending: Lending;
+  readonly #checker: UserRowsChecker;
   #partition: PartitionSlot;
-  #lent: Dataset | undefined;
+  #userRows: Dataset | undefined;
   #batches: Batches;
 
   /** @throws DataError if the part has no rows */
   constructor(options: TrainingRowsOptions, partition: PartitionSlot) {
     const { model, table, scaling, vocabulary } = options;
     this.#options = options;
-    this.#lending = new Lending({ model: model.name, table, scaling, vocabulary });
+    this.#checker = new UserRowsChecker({ model: model.name, table, scaling, vocabulary });
     this.#partition = partition;
     this.#batches = this.#batchesOf(partition);
   }
@@ -48,7 +48,7 @@ export class TrainingRows {
 
   /** See Learner.lend. */
   lend(rows: LentRows | undefined): void {
-    this.#lent = rows === undefined || rows.labels.length === 0 ? undefined : this.#lending.tableOf(rows);
+    this.#userRows = rows === undefined || rows.labels.length === 0 ? undefined : this.#checker.tableOf(rows);
     this.#batches = this.#batchesOf(this.#partition);
   }
 
@@ -57,9 +57,9 @@ export class TrainingRows {
     const { data, learning } = model.spec;
     const part = partitionRows(rows, table.labels, data.partition, partition);
     const [source, all] =
-      this.#lent === undefined
+      this.#userRows === undefined
         ? [table, part]
-        : [joined(table, this.#lent), withLast(part, table.rows, this.#lent.rows)];
+        : [joined(table, this.#userRows), withLast(part, table.rows, this.#userRows.rows)];
     return new Batches(source, all, scaling, learning.batchSize, random);
   }
 }

@@ -2,13 +2,13 @@ import type { Dataset } from '../../data/index.ts';
 import { applyScaling, BadInputError, isToken, memoryTable, type Scaling } from '../../data/index.ts';
 import type { LentRows } from '../types.ts';
 
-/** Scaled features of users may be at most so many times as large as the largest one in the model's data. */
+/** Scaled features of users may be at most this multiple of the largest one in the model's data. */
 const RANGE = 2;
 /** Rows that are read at once. */
 const ROWS = 256;
 
-/** What rows of users must fit. */
-export interface LentOptions {
+/** What user rows must fit. */
+export interface UserRowsCheckerOptions {
   /** Name of the Model, for messages. */
   readonly model: string;
   /** The model's data, which determine the shape of records and the range of features. */
@@ -18,13 +18,13 @@ export interface LentOptions {
   readonly vocabulary: number | undefined;
 }
 
-/** Checks rows that users lend to a model for training, and makes a table of them. */
-export class Lending {
-  readonly #options: LentOptions;
-  /** Computed when the first rows are lent, because most models never get any. */
+/** Checks user rows, and makes a table of them. */
+export class UserRowsChecker {
+  readonly #options: UserRowsCheckerOptions;
+  /** Computed when the first rows arrive, because most models never get any. */
   #limit: number | undefined;
 
-  constructor(options: LentOptions) {
+  constructor(options: UserRowsCheckerOptions) {
     this.#options = options;
   }
 
@@ -71,12 +71,12 @@ export class Lending {
 
 /** The largest absolute value among the scaled features of a table. */
 function largestOf(table: Dataset, scaling: Scaling): number {
-  let most = 0;
+  let max = 0;
   for (let start = 0; start < table.rows; start += ROWS) {
     const length = Math.min(ROWS, table.rows - start);
     const features = table.read(Int32Array.from({ length }, (_, i) => start + i));
     applyScaling(features, scaling);
-    for (let i = 0; i < features.length; i++) most = Math.max(most, Math.abs(features[i] as number));
+    for (let i = 0; i < features.length; i++) max = Math.max(max, Math.abs(features[i] as number));
   }
-  return most;
+  return max;
 }

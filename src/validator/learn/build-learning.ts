@@ -13,7 +13,7 @@ import { TrainingPause } from './pause-training.ts';
 /** How long a neighbour may take to receive a model. */
 const SEND_MS = 10_000;
 
-/** What trains the models of the charter. */
+/** The components that train the models of the charter. */
 export interface Learning {
   readonly tasks: ModelTasks;
   readonly pause: TrainingPause;
@@ -27,8 +27,8 @@ export interface LearningLinks {
 
 export function buildLearning(context: ValidatorContext, links: LearningLinks): Learning {
   const { state, overlay, roster, neighbours, world, log } = context;
-  const parts = modelTaskParts(context, links, (uid) => pause.isPaused(uid));
-  const tasks = new ModelTasks((model, slot) => new ModelTask(model, slot, parts), log);
+  const options = modelTaskOptions(context, links, (uid) => pause.isPaused(uid));
+  const tasks = new ModelTasks((model, slot) => new ModelTask(model, slot, options), log);
   const pause: TrainingPause = new TrainingPause({
     self: overlay.peerId,
     members: roster.ids,
@@ -49,7 +49,7 @@ export function buildLearning(context: ValidatorContext, links: LearningLinks): 
 }
 
 /** Real data, real training workers, and neighbours over the overlay. */
-function modelTaskParts(
+function modelTaskOptions(
   { options, backend, state, overlay, roster, neighbours, metrics, problems, world, log }: ValidatorContext,
   { versions, userRows }: LearningLinks,
   isPaused: (uid: string) => boolean,
@@ -85,7 +85,7 @@ function modelTaskParts(
     judged: (peer, gain) => reputation.mergeEffect(peer, gain),
     aged: ({ model: { uid }, progress }) => versions().advance(uid, progress.age),
     isPaused,
-    users: { rows: (uid) => userRows.of(uid), spoiled: (uid) => userRows.spoiled(uid) },
+    users: { rows: (uid) => userRows.of(uid), discard: (uid) => userRows.spoiled(uid) },
     random: world.random,
     sleep: world.sleep,
     monotonic: world.monotonic,

@@ -1,10 +1,10 @@
 import { DataError } from '../../data/index.ts';
 
 const second = 1000;
-/** How often the files are looked at, */
-export const LOOK_MS = 15 * second;
+/** How often the files are polled, */
+export const POLL_MS = 15 * second;
 /** but at most for this share of the time, because a folder can have many files. */
-const SHARE = 0.01;
+const MAX_TIME_SHARE = 0.01;
 
 export interface DataWatchOptions {
   /** Changes whenever the files may have changed; undefined if they cannot change, or cannot be read now. */
@@ -19,7 +19,7 @@ export class DataWatch {
   readonly #options: DataWatchOptions;
   /** The mark of the files that were read. */
   #read: string | undefined;
-  /** The mark at the last look. */
+  /** The mark at the last poll. */
   #last: string | undefined;
 
   constructor(options: DataWatchOptions) {
@@ -38,12 +38,12 @@ export class DataWatch {
   }
 
   /**
-   * Looks at the files. A change counts once they stay the same between two looks, so that no half-written file is read.
+   * Polls the files. A change counts once they stay the same between two polls, so that no half-written file is read.
    * @param digest of the data that were read
-   * @returns milliseconds until the next look
+   * @returns milliseconds until the next poll
    * @throws DataError if the files have other content now
    */
-  async look(digest: string | undefined, signal: AbortSignal): Promise<number> {
+  async poll(digest: string | undefined, signal: AbortSignal): Promise<number> {
     const { mark, monotonic } = this.#options;
     const started = monotonic();
     const now = await mark();
@@ -56,7 +56,7 @@ export class DataWatch {
       }
       if (found !== undefined) this.#read = now;
     }
-    return Math.max(LOOK_MS, (monotonic() - started) / SHARE);
+    return Math.max(POLL_MS, (monotonic() - started) / MAX_TIME_SHARE);
   }
 
   /** Undefined if the files cannot be read now. The data that were read stay in use then. */

@@ -17,15 +17,15 @@ export interface DeliveriesOptions {
  * accepted learns alone. No other figure shows that, so it is reported as a problem.
  */
 export class Deliveries {
-  /** Where its problem is set. */
-  readonly #place: string;
+  /** The key of its problem. */
+  readonly #problemKey: string;
   readonly #options: DeliveriesOptions;
   /** When the first send failed since the last one that succeeded. */
   #since: number | undefined;
 
   constructor(options: DeliveriesOptions) {
     this.#options = options;
-    this.#place = `deliveries/${options.model.uid}`;
+    this.#problemKey = `deliveries/${options.model.uid}`;
   }
 
   taken(): void {
@@ -35,7 +35,7 @@ export class Deliveries {
 
   /** To be called when the model is no longer trained here. */
   clearProblem(): void {
-    this.#options.problems.clear(this.#place);
+    this.#options.problems.clear(this.#problemKey);
   }
 
   failed(error: unknown): void {
@@ -45,6 +45,6 @@ export class Deliveries {
     if (seconds * 1000 < ALONE_MS) return;
     const why = errorMessage(error);
     const message = `No other validator has accepted model ${model.name} from this one for ${seconds} s, so it learns alone: ${why}`;
-    problems.set(this.#place, { reason: REASONS.LearnsAlone, message });
+    problems.set(this.#problemKey, { reason: REASONS.LearnsAlone, message });
   }
 }

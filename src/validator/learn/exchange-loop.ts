@@ -1,4 +1,4 @@
-import type { Learner, MergeOutcome, Pace, Routing, View } from '../../learning/index.ts';
+import type { Learner, MergeOutcome, Routing, SendPolicy, View } from '../../learning/index.ts';
 
 /** What the loop works with. */
 export interface ExchangeLoopOptions {
@@ -6,7 +6,7 @@ export interface ExchangeLoopOptions {
   /** Decides whom to send to. */
   readonly routing: Routing;
   /** Decides how often to send. */
-  readonly pace: Pace;
+  readonly sendPolicy: SendPolicy;
   /** Mean time from one exchange to the next, training included (the algorithm's delta-g). */
   readonly waitMilliseconds: number;
   /** All validators of the network, this one included, in an order that all share; the same array until they change. */
@@ -23,7 +23,7 @@ export interface ExchangeLoopOptions {
   readonly isPaused?: (() => boolean) | undefined;
   /** 0 <= x < 1. */
   readonly random: () => number;
-  /** Resolves after so many milliseconds, rejects when aborted. */
+  /** Resolves after the given time, rejects when aborted. */
   readonly sleep: (milliseconds: number, signal: AbortSignal) => Promise<void>;
   /** Milliseconds, never going back. */
   readonly monotonic: () => number;
@@ -36,8 +36,8 @@ export interface ExchangeLoopOptions {
   };
 }
 
-/** Least wait, where training takes as long as the time between two exchanges or longer. */
-const LEAST_WAIT_MS = 1;
+/** Minimum wait, for when training takes as long as the time between two exchanges or longer. */
+const MIN_WAIT_MS = 1;
 
 /** A message and its receivers; undefined if there is nothing to send. */
 interface Sending {
@@ -46,8 +46,8 @@ interface Sending {
 }
 
 /**
- * Gossip learning, Algorithm 1 (Hegedus, Danner, Jelasity 2021): wait, merge the received models, train on the own data, send
- * the result, and repeat. `routing` decides whom to send to and `pace` how often. No validator waits for another: a slow send
+ * Gossip learning, Algorithm 1 (Hegedus, Danner, Jelasity 2021): wait, merge the received models, train on the local data, send
+ * the result, and repeat. `routing` decides whom to send to and `sendPolicy` how often. No validator waits for another: a slow send
  * overlaps the next rounds, and of each neighbour only the newest model is kept until it is merged.
  */
 export class ExchangeLoop {
@@ -55,7 +55,7 @@ export class ExchangeLoop {
   readonly #inbox = new Map<string, Uint8Array>();
   /** Receivers of messages that are being made or sent. */
   readonly #sending = new Set<string>();
-  /** Ends the wait early if the pace reacts to received models. */
+  /** Ends the wait early if the send policy reacts to received models. */
   #arrived = new AbortController();
 
   constructor(options: ExchangeLoopOptions) {
@@ -65,7 +65,7 @@ export class ExchangeLoop {
   /** Takes a neighbour's model for the next round, in place of an older one of the same neighbour. */
   receive(from: string, message: Uint8Array): void {
     this.#inbox.set(from, message);
-    if (this.#options.pace.reacts) this.#arrived.abort();
+    if (this.#options.sendPolicy.reacts) this.#arrived.abort();
   }
 
   /** Runs until aborted. Rejects when the learner stops. */
@@ -74,7 +74,7 @@ export class ExchangeLoop {
     for (let began = monotonic(); !signal.aborted; ) {
       // Between 0.5 and 1.5 times the mean, so that validators that started together do not all send at once.
       const due = began + waitMilliseconds * (0.5 + random());
-      await this.#waitFor(Math.max(LEAST_WAIT_MS, due - monotonic()), signal);
+      await this.#waitFor(Math.max(MIN_WAIT_MS, due - monotonic()), signal);
       if (signal.aborted) return;
       began = monotonic();
       await this.round(signal);
@@ -83,15 +83,15 @@ export class ExchangeLoop {
 
   /** One exchange at the end of a wait: merge, update, send. */
   async round(signal: AbortSignal): Promise<void> {
-    await this.#exchange(this.#options.pace.proactive(), signal);
+    await this.#exchange(this.#options.sendPolicy.proactive(), signal);
   }
 
-  /** Waits; where the pace reacts to received models, they are answered meanwhile. */
+  /** Waits; where the send policy reacts to received models, they are answered meanwhile. */
   async #waitFor(milliseconds: number, signal: AbortSignal): Promise<void> {
-    const { sleep, monotonic, pace } = this.#options;
+    const { sleep, monotonic, sendPolicy } = this.#options;
     const due = monotonic() + milliseconds;
     for (let rest = milliseconds; rest > 0 && !signal.aborted; rest = due - monotonic()) {
-      const until = pace.reacts ? AbortSignal.any([signal, this.#arrived.signal]) : signal;
+      const until = sendPolicy.reacts ? AbortSignal.any([signal, this.#arrived.signal]) : signal;
       await sleep(rest, until).catch(() => undefined);
       if (!until.aborted || signal.aborted) return;
       this.#arrived = new AbortController();
@@ -105,9 +105,9 @@ export class ExchangeLoop {
    * @param proactive messages to send, whatever was received
    */
   async #exchange(proactive: number, signal: AbortSignal): Promise<void> {
-    const { routing, pace, learner, isPaused, monotonic, on } = this.#options;
+    const { routing, sendPolicy, learner, isPaused, monotonic, on } = this.#options;
     const merging = this.#merge();
-    const isAnswering = pace.reacts || routing.heard !== undefined;
+    const isAnswering = sendPolicy.reacts || routing.heard !== undefined;
     const messages = proactive + (isAnswering ? await merging : 0);
     if (isPaused?.() === true) {
       await merging;
@@ -119,7 +119,7 @@ export class ExchangeLoop {
     for (const { to, message } of sendings) for (const peer of to) this.#sendTo(peer, message, signal);
   }
 
-  /** Merges the received models. @returns how many messages the pace sends because of them */
+  /** Merges the received models. @returns how many messages the send policy sends because of them */
   async #merge(): Promise<number> {
     const waiting = [...this.#inbox];
     this.#inbox.clear();
@@ -128,20 +128,20 @@ export class ExchangeLoop {
   }
 
   async #take(peer: string, message: Uint8Array): Promise<number> {
-    const { routing, pace, learner, trust, ages, monotonic, on } = this.#options;
+    const { routing, sendPolicy, learner, trust, ages, monotonic, on } = this.#options;
     const relation = routing.relation(peer, this.#view());
-    const { byteLength } = message; // merging takes the bytes away
+    const { byteLength } = message; // merging transfers the bytes to the worker
     const outcome = await learner.merge(message, { relation, trust: trust(peer), ages: ages?.() ?? [] });
     routing.heard?.(peer, !Number.isNaN(outcome.gain), monotonic());
     on.merged(peer, byteLength, outcome);
-    return outcome.accepted ? pace.reactive(outcome.isNews) : 0;
+    return outcome.accepted ? sendPolicy.reactive(outcome.isNews) : 0;
   }
 
-  /** Makes so many messages from the weights after the update, and chooses their receivers. */
-  #prepare(messages: number): Promise<readonly Sending[]> {
+  /** Makes `count` messages from the weights after the update, and chooses their receivers. */
+  #prepare(count: number): Promise<readonly Sending[]> {
     const { routing, learner } = this.#options;
     const sendings: Promise<Sending>[] = [];
-    for (let nth = 0; nth < messages; nth++) {
+    for (let nth = 0; nth < count; nth++) {
       for (const { way, to } of routing.next(this.#view())) {
         for (const peer of to) this.#sending.add(peer);
         sendings.push(learner.message(way).then((message) => ({ to, message })));

@@ -18,7 +18,7 @@ export interface NeighbourOptions {
   /** What the other validators report of a model's age. */
   readonly ages: (uid: string) => readonly number[];
   readonly send: (peer: string, model: CharterModel, message: Uint8Array, signal: AbortSignal) => Promise<void>;
-  /** A neighbour's model was scored on the shared probe. */
+  /** A neighbour's model was scored on the validation set. */
   readonly judged: (peer: string, gain: number) => void;
   /** Whether training of a model is paused. */
   readonly isPaused?: (uid: string) => boolean;
@@ -37,7 +37,7 @@ export interface ExchangeEvents {
   readonly log: Logger;
   /** A neighbour's model was merged. */
   readonly merged: (outcome: MergeOutcome) => void;
-  /** The own model was trained. */
+  /** The local model was trained. */
   readonly updated: (age: number) => void;
 }
 
@@ -55,7 +55,7 @@ export function exchangeLoopOf(
   return new ExchangeLoop({
     learner,
     routing: createRouting(learning, { self, uid, random, waitMilliseconds }),
-    pace: tokens === undefined ? STEADY : new TokenAccount(tokens, random),
+    sendPolicy: tokens === undefined ? STEADY : new TokenAccount(tokens, random),
     waitMilliseconds,
     isPaused: () => options.isPaused?.(uid) ?? false,
     members,

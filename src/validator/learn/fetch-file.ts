@@ -12,8 +12,8 @@ export interface FileFetcher {
 }
 
 /**
- * Fetches files as servers store them, through the proxy that `HTTP_PROXY`, `HTTPS_PROXY` and `NO_PROXY` name (also in small
- * letters). User name and password of an address are sent as basic authentication.
+ * Fetches files as servers store them, through the proxy that `HTTP_PROXY`, `HTTPS_PROXY` and `NO_PROXY` name (also in lower
+ * case). User name and password of an address are sent as basic authentication.
  * @throws Error if a proxy's address cannot be used
  */
 export function fileFetcher(env: Environment = {}): FileFetcher {
@@ -30,13 +30,17 @@ export function fileFetcher(env: Environment = {}): FileFetcher {
         'user-agent': 'murmuration',
         ...(username === '' && password === '' ? {} : { authorization: basic(username, password) }),
       };
-      const { statusCode: status, headers: said, body } = await request(url, { dispatcher, signal, headers });
-      const size = Number(said['content-length'] ?? Number.NaN);
+      const {
+        statusCode: status,
+        headers: responseHeaders,
+        body,
+      } = await request(url, { dispatcher, signal, headers });
+      const size = Number(responseHeaders['content-length'] ?? Number.NaN);
       return {
         ok: status >= 200 && status < 300,
         status,
         body,
-        encoding: String(said['content-encoding'] ?? ''),
+        encoding: String(responseHeaders['content-encoding'] ?? ''),
         size: Number.isSafeInteger(size) ? size : undefined,
       };
     },

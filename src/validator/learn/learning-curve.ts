@@ -11,13 +11,13 @@ export interface CurvePoint {
   readonly divergence: number | null;
 }
 
-/** Most points that are kept. */
+/** Maximum number of points that are kept. */
 export const CURVE_POINTS = 256;
-/** Least time between two points, in ms; it doubles each time the curve is full. */
+/** Minimum time between two points, in ms; it doubles each time the curve is full. */
 const FIRST_STEP_MS = 2_000;
 
 const measured = z.number().nullable();
-const stored = z.strictObject({
+const curveSchema = z.strictObject({
   v: z.literal(1),
   step: z.int().min(FIRST_STEP_MS),
   /** [at, updates, loss, accuracy, divergence] */
@@ -64,7 +64,7 @@ export class LearningCurve {
 
   /** @throws ZodError or SyntaxError if the bytes are no curve */
   static decode(bytes: Uint8Array): LearningCurve {
-    const { step, points } = stored.parse(JSON.parse(Buffer.from(bytes).toString()));
+    const { step, points } = curveSchema.parse(JSON.parse(Buffer.from(bytes).toString()));
     const curve = new LearningCurve();
     curve.#points = points.map(([at, updates, loss, accuracy, divergence]) => {
       return { at, updates, loss, accuracy, divergence };

@@ -1,5 +1,6 @@
 import type { Logger } from 'pino';
 import { REASONS } from '../../api/index.ts';
+import { backoffMs } from '../../base/index.ts';
 import { DataError, type DataProgress, ModelError, type OnDataProgress, type PartitionSlot } from '../../data/index.ts';
 import {
   type BackendName,
@@ -13,11 +14,11 @@ import {
 import type { CharterModel } from '../../membership/index.ts';
 import type { ModelReport, ProblemReport } from '../../overlay/index.ts';
 import type { Problems } from '../problems.ts';
-import { type DataWatch, LOOK_MS } from './data-watch.ts';
+import { type DataWatch, POLL_MS } from './data-watch.ts';
 import { Deliveries } from './deliveries.ts';
 import type { ExchangeLoop } from './exchange-loop.ts';
 import { exchangeLoopOf, type NeighbourOptions } from './exchange-model.ts';
-import { UserRowsLender, type UserRowsSource } from './lend-user-rows.ts';
+import { UserRowsFeeder, type UserRowsSource } from './feed-user-rows.ts';
 import { progressLogger } from './log-progress.ts';
 import { movedDivergence, reportedLoss } from './measurements.ts';
 import { SameData } from './same-data.ts';
@@ -29,11 +30,11 @@ const second = 1000;
 const EVALUATE_MS = 2 * second;
 /** but at most for this share of the time, because evaluating on many rows takes long. */
 const EVALUATE_SHARE = 0.05;
-/** First and longest wait before data that could not be used are read again. */
-const RETRY_MS = 2 * second;
-const RETRY_MAX_MS = 15 * second;
+/** Initial and maximum backoff before data that could not be used are read again. */
+const BACKOFF_MS = 2 * second;
+const MAX_BACKOFF_MS = 15 * second;
 /** How soon a checkpoint that could not be written is written again, if that is sooner than the next. */
-const SAVE_AGAIN_MS = 15 * second;
+const SAVE_RETRY_MS = 15 * second;
 
 /** What a model task needs; shared by all tasks of a validator. */
 export interface ModelTaskOptions
@@ -50,12 +51,12 @@ export interface ModelTaskOptions
   readonly aged: (task: ModelTask) => void;
   /** What the other validators report of a model. */
   readonly reports: (uid: string) => readonly ModelReport[];
-  /** Rows of users that the model is trained on too. */
+  /** User rows that the model is trained on too. */
   readonly users?: UserRowsSource;
   readonly problems: Problems;
 }
 
-/** How a model does here; numbers are undefined until they are known. */
+/** The progress of a model on this validator; numbers are undefined until they are known. */
 export interface ModelProgress {
   readonly age: number;
   readonly loss?: number | undefined;
@@ -80,7 +81,7 @@ export class ModelTask {
   /** One for all learners: saves of the one that ends and of the next must not overlap. */
   readonly #checkpoints: CheckpointSaver;
   readonly #deliveries: Deliveries;
-  readonly #userRows: UserRowsLender;
+  readonly #userRows: UserRowsFeeder;
   readonly #stop = new AbortController();
   #partition: PartitionSlot;
   #origin: Origin | undefined;
@@ -107,7 +108,7 @@ export class ModelTask {
       log: this.#log,
     });
     this.#deliveries = new Deliveries({ model, problems, monotonic });
-    this.#userRows = new UserRowsLender(model.uid, options.users, this.#log);
+    this.#userRows = new UserRowsFeeder(model.uid, options.users, this.#log);
   }
 
   get progress(): ModelProgress {
@@ -135,12 +136,12 @@ export class ModelTask {
   async repartition(partition: PartitionSlot): Promise<void> {
     if (isSame(partition, this.#partition)) return;
     this.#partition = partition;
-    if (this.#learner !== undefined) await this.#takePart(this.#learner);
+    if (this.#learner !== undefined) await this.#applyPartition(this.#learner);
   }
 
-  /** Has the learner train on the rows of users as they are now. Never rejects. */
+  /** Has the learner train on the user rows as they are now. Never rejects. */
   async lendAgain(): Promise<void> {
-    if (this.#learner !== undefined) await this.#lend(this.#learner);
+    if (this.#learner !== undefined) await this.#addUserRows(this.#learner);
   }
 
   /** Takes a neighbour's model, which is merged in the next round. */
@@ -161,7 +162,7 @@ export class ModelTask {
       } catch (error) {
         if (signal.aborted) break;
         this.#report(error);
-        const wait = Math.min(RETRY_MS * 2 ** this.#failures, RETRY_MAX_MS);
+        const wait = backoffMs(this.#failures, BACKOFF_MS, MAX_BACKOFF_MS);
         this.#failures += 1;
         await this.#options.sleep(wait, signal).catch(() => undefined);
       }
@@ -172,12 +173,13 @@ export class ModelTask {
 
   /** From the start of one learner to its end; rejects when the data or the worker fail. */
   async #learn(signal: AbortSignal): Promise<void> {
-    const { parts, model } = { parts: this.#options, model: this.model };
-    const onProgress = progressLogger(this.#log, parts.monotonic, (data) => {
+    const { model } = this;
+    const options = this.#options;
+    const onProgress = progressLogger(this.#log, options.monotonic, (data) => {
       this.#progress = { ...this.#progress, data };
     });
     await this.sameData.begin();
-    const loaded = await parts.loadData(model, signal, onProgress);
+    const loaded = await options.loadData(model, signal, onProgress);
     await this.sameData.take(loaded);
     const slot = this.#partition;
     const checkpoints = this.#checkpoints;
@@ -186,7 +188,7 @@ export class ModelTask {
       slot,
       loaded,
       {
-        ...parts,
+        ...options,
         log: this.#log,
         onProgress,
         resume: () => checkpoints.load(),
@@ -203,15 +205,15 @@ export class ModelTask {
       this.#progress = { ...this.#progress, data: undefined, age, backend };
       if (this.#divergedAt === undefined) this.#clearProblem();
       this.#log.info(from, resumed === undefined ? 'starts to learn' : 'resumes learning from its checkpoint');
-      this.#origin = await chooseStart(learner, resumed, await parts.catchUp(model, age, end), this.#log);
+      this.#origin = await chooseStart(learner, resumed, await options.catchUp(model, age, end), this.#log);
       this.#progress = { ...this.#progress, age: this.#origin.age };
       this.sameData.check();
       const loop = this.#exchangeLoop(learner);
       this.#learner = learner;
       this.#loop = loop;
       if (this.#divergedAt === undefined) this.#failures = 0;
-      if (this.#userRows.hasRows) await this.#lend(learner);
-      if (!isSame(slot, this.#partition)) await this.#takePart(learner); // the fleet changed while it was loaded
+      if (this.#userRows.hasRows) await this.#addUserRows(learner);
+      if (!isSame(slot, this.#partition)) await this.#applyPartition(learner); // the fleet changed while it was loaded
       await this.#work(learner, loop, end);
     } finally {
       ended.abort();
@@ -231,18 +233,18 @@ export class ModelTask {
         throw error;
       }),
       this.#every(EVALUATE_MS, end, () => this.#evaluate(learner)),
-      ...(this.sameData.mayChange ? [this.#every(LOOK_MS, end, () => this.sameData.look(end))] : []),
+      ...(this.sameData.mayChange ? [this.#every(POLL_MS, end, () => this.sameData.poll(end))] : []),
       this.#every(saveEvery, end, async () =>
-        (await this.#checkpoints.save(learner)) ? saveEvery : Math.min(saveEvery, SAVE_AGAIN_MS),
+        (await this.#checkpoints.save(learner)) ? saveEvery : Math.min(saveEvery, SAVE_RETRY_MS),
       ),
     ]);
   }
 
-  async #lend(learner: Learner): Promise<void> {
-    await this.#userRows.lend(learner).catch((error: unknown) => this.#report(error));
+  async #addUserRows(learner: Learner): Promise<void> {
+    await this.#userRows.feed(learner).catch((error: unknown) => this.#report(error));
   }
 
-  async #takePart(learner: Learner): Promise<void> {
+  async #applyPartition(learner: Learner): Promise<void> {
     try {
       await learner.repartition(this.#partition);
       this.#log.info({ ...this.#partition }, 'trains on another part of the data');

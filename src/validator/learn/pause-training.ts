@@ -6,7 +6,7 @@ import type { ModelTask } from './model-task.ts';
 import type { SameData } from './same-data.ts';
 
 export interface TrainingPauseOptions {
-  /** Own peer id. */
+  /** This validator's peer id. */
   readonly self: string;
   /** All validators, this one included. */
   readonly members: () => readonly string[];

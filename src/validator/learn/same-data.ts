@@ -2,7 +2,7 @@ import { LABELS } from '../../api/index.ts';
 import { DataError } from '../../data/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import type { ModelReport } from '../../overlay/index.ts';
-import { type DataWatch, LOOK_MS } from './data-watch.ts';
+import { type DataWatch, POLL_MS } from './data-watch.ts';
 import type { LoadedData } from './start-learner.ts';
 
 /**
@@ -44,8 +44,8 @@ export class SameData {
   }
 
   /** Milliseconds until the next call. @throws DataError if the data were changed and must be read again */
-  async look(signal: AbortSignal): Promise<number> {
-    return this.#watch?.look(this.#digest, signal) ?? LOOK_MS;
+  async poll(signal: AbortSignal): Promise<number> {
+    return this.#watch?.poll(this.#digest, signal) ?? POLL_MS;
   }
 
   /** Takes the digest of data that were just loaded, and checks it. @throws DataError after closing the data */

@@ -24,15 +24,15 @@ export interface CheckpointSaverOptions {
 export class CheckpointSaver {
   readonly #model: CharterModel;
   readonly #options: CheckpointSaverOptions;
-  /** Where its problem is set. */
-  readonly #place: string;
+  /** The key of its problem. */
+  readonly #problemKey: string;
   /** Saves that failed in a row. */
   #failed = 0;
 
   constructor(model: CharterModel, options: CheckpointSaverOptions) {
     this.#model = model;
     this.#options = options;
-    this.#place = `checkpoint/${model.uid}`;
+    this.#problemKey = `checkpoint/${model.uid}`;
   }
 
   /** The newest checkpoint. @throws CheckpointsUnusableError if there are some and none can be used */
@@ -45,10 +45,10 @@ export class CheckpointSaver {
     const { log, problems } = this.#options;
     log.error({ err: error }, 'no checkpoint can be used; starting from the certified version or from neighbours');
     const message = `${error.message} Model ${this.#model.name} starts from the certified version or from its neighbours.`;
-    problems.set(this.#place, { reason: REASONS.CheckpointUnusable, message });
+    problems.set(this.#problemKey, { reason: REASONS.CheckpointUnusable, message });
   }
 
-  /** Gives whether the checkpoint was saved. Rejects only when the learner has stopped. */
+  /** Returns whether the checkpoint was saved. Rejects only when the learner has stopped. */
   async save(learner: Learner): Promise<boolean> {
     const { store, metrics } = this.#options;
     const snapshot = await learner.snapshot();
@@ -67,7 +67,7 @@ export class CheckpointSaver {
 
   /** To be called when the model is no longer trained here. */
   clearProblem(): void {
-    this.#options.problems.clear(this.#place);
+    this.#options.problems.clear(this.#problemKey);
   }
 
   #reportSuccess(age: number): void {
@@ -82,7 +82,7 @@ export class CheckpointSaver {
     this.#failed += 1;
     const why = errorMessage(error);
     const isFull = isVolumeFull(error);
-    problems.set(this.#place, {
+    problems.set(this.#problemKey, {
       reason: isFull ? REASONS.VolumeFull : REASONS.CheckpointFailed,
       message: isFull ? why : `The checkpoint of model ${this.#model.name} cannot be written: ${why}`,
     });

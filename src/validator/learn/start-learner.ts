@@ -43,7 +43,7 @@ export interface StartLearnerOptions {
 }
 
 /**
- * Starts a learner and waits until it is ready; gives it with the age of its checkpoint. A checkpoint that cannot be used, or
+ * Starts a learner and waits until it is ready; returns it with the age of its checkpoint. A checkpoint that cannot be used, or
  * does not fit the model as its spec is now, is not used.
  * @throws DataError, ModelError when the spec cannot be run, LearnerStoppedError when aborted
  */
@@ -55,7 +55,7 @@ export async function startLearner(
   signal: AbortSignal,
 ): Promise<{ readonly learner: Learner; readonly resumed: number | undefined }> {
   const { backend, log } = options;
-  const init = {
+  const init: LearnerInit = {
     model,
     partition: slot,
     data: loaded.data,
@@ -64,8 +64,7 @@ export async function startLearner(
     scratch: options.scratch,
     onProgress: options.onProgress,
     backend,
-    log: (level: 'debug' | 'info' | 'warn' | 'error', message: string, fields?: Readonly<Record<string, unknown>>) =>
-      log[level](fields ?? {}, message),
+    log: (level, message, fields) => log[level](fields ?? {}, message),
   };
   const resume = await options.resume().catch((error: unknown) => {
     if (!(error instanceof CheckpointsUnusableError)) throw error;
@@ -120,7 +119,7 @@ export async function chooseStart(
     await learner.load({ age, tensors });
     log.warn(
       { age, why: error.message },
-      'the certified version does not fit the changed spec and is not used; the own weights take its age',
+      'the certified version does not fit the changed spec and is not used; keeping the local weights at the certified age',
     );
     return { ...own, age };
   }

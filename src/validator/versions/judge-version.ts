@@ -7,7 +7,7 @@ import type { CharterModel } from '../../membership/index.ts';
 import type { Proposal, Verdict } from '../../trust/index.ts';
 
 /**
- * A proposal is accepted when its loss on the shared probe is at most the local model's loss times this factor, plus the
+ * A proposal is accepted when its loss on the validation set is at most the local model's loss times this factor, plus the
  * task's margin. Honest models differ by what they were trained on last, most where each validator has only some labels; bad ones differ far more.
  */
 const LOSS_FACTOR = 1.5;
@@ -29,7 +29,7 @@ export interface OpenedVersion {
   snapshot(): Promise<Snapshot>;
 }
 
-/** Judges a proposal: whether its content is what it says, and about as good as the own model. `later`: not possible yet. */
+/** Judges a proposal: whether its content is what it says, and about as good as the local model. `later`: not possible yet. */
 export async function judge(proposal: Proposal, options: JudgeOptions): Promise<Verdict> {
   const { log } = options;
   const model = options.model(proposal.model);
@@ -46,7 +46,7 @@ export async function judge(proposal: Proposal, options: JudgeOptions): Promise<
     if (theirs.loss <= ours.loss * LOSS_FACTOR + lossMargin) return 'accept';
     log.warn(
       { model: model.name, age: proposal.age, proposer: proposal.proposer, theirs: theirs.loss, ours: ours.loss },
-      'rejected a version: its loss is far above that of the own model',
+      'rejected a version: its loss is far above that of the local model',
     );
     return 'reject';
   } catch (error) {

@@ -255,7 +255,7 @@ describe('a simulated fleet with one third of attackers', () => {
 
   it('does not learn without the checks before a merge', async () => {
     const unguarded = () => ({
-      judge: () => ({ distance: 0, gain: Number.NaN, force: 1 }),
+      judge: () => ({ distance: 0, gain: Number.NaN, strength: 1 }),
     });
     const one = fleet({ fanout: 3 }, { of: 12, attackers: 4, attack: ATTACKS['sign flip x4'], guard: unguarded });
     await one.run(60);

@@ -89,7 +89,7 @@ const LOADERS: Readonly<Record<BackendName, (core: typeof Core) => Promise<Backe
 };
 
 /**
- * Does something with the backend `cpu` instead of `wasm`. It is slower, but frees the memory of its tensors: that of `wasm` never
+ * Runs a function with the backend `cpu` instead of `wasm`. It is slower, but frees the memory of its tensors: that of `wasm` never
  * shrinks.
  */
 export async function outsideWasm<T>({ name, core }: Backend, act: () => Promise<T>): Promise<T> {

@@ -2,7 +2,7 @@ import type { NamedTensorMap, Variable } from '@tensorflow/tfjs-core';
 import type { MomentumOptions } from '../../model/momentum.ts';
 import type { Backend } from './backend.ts';
 
-/** Gradient descent with momentum; see MomentumTerms. The optimizer of TensorFlow.js can neither limit its velocity nor add to it. */
+/** Gradient descent with momentum; see MomentumOptions. The optimizer of TensorFlow.js can neither limit its velocity nor add to it. */
 export class TensorFlowMomentum {
   readonly #core: Backend['core'];
   readonly #options: MomentumOptions;

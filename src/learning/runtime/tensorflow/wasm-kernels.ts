@@ -27,7 +27,7 @@ export function patchWasmKernels(core: typeof Core): void {
   for (const kernelName of MATMUL_KERNELS) replace(kernelName, (kernel) => transposingFirst(core, kernel));
   add('Conv2DBackpropFilter', (args) => conv2dBackpropFilter(core, args));
   replace('Conv2DBackpropInput', (kernel) => (args) => conv2dBackpropInput(core, args) ?? kernel.kernelFunc(args));
-  replace('Sum', (kernel) => (args) => sumOfPlaces(core, args) ?? kernel.kernelFunc(args));
+  replace('Sum', (kernel) => (args) => sumOverPixels(core, args) ?? kernel.kernelFunc(args));
   replace('Identity', () => identity);
   add('UnsortedSegmentSum', unsortedSegmentSum);
   replace('MaxPoolGrad', () => (args) => maxPoolGrad(core, args));
@@ -54,19 +54,19 @@ function transposingFirst(core: typeof Core, kernel: KernelConfig): KernelFunc {
   return ({ inputs, backend, attrs }) => {
     const { a, b } = inputs as { a: TensorInfo; b: TensorInfo };
     const made: TensorInfo[] = [];
-    const upright = (x: TensorInfo): TensorInfo => {
+    const transposeOf = (x: TensorInfo): TensorInfo => {
       const rank = x.shape.length;
       const perm = [...Array(rank - 2).keys(), rank - 1, rank - 2];
-      const turned = transpose.kernelFunc({ inputs: { x }, backend, attrs: { perm } }) as TensorInfo;
-      made.push(turned);
-      return turned;
+      const transposed = transpose.kernelFunc({ inputs: { x }, backend, attrs: { perm } }) as TensorInfo;
+      made.push(transposed);
+      return transposed;
     };
     const output = kernel.kernelFunc({
-      inputs: { ...inputs, a: attrs?.transposeA ? upright(a) : a, b: attrs?.transposeB ? upright(b) : b },
+      inputs: { ...inputs, a: attrs?.transposeA ? transposeOf(a) : a, b: attrs?.transposeB ? transposeOf(b) : b },
       backend,
       attrs: { ...attrs, transposeA: false, transposeB: false },
     });
-    for (const turned of made) (backend as KernelBackend).disposeData(turned.dataId);
+    for (const transposed of made) (backend as KernelBackend).disposeData(transposed.dataId);
     return output;
   };
 }
@@ -114,8 +114,8 @@ const conv2dBackpropInput = (
   const columns = border(filterWidth, padInfo.left, padInfo.right);
   if ([...rows, ...columns].some((side) => side < 0)) return undefined; // more padding than the filter can reach
   return core.tidy(() => {
-    const turned = core.transpose(core.reverse(filter, [0, 1]), [0, 1, 3, 2]);
-    return core.conv2d(dy, turned, 1, [[0, 0], rows, columns, [0, 0]]);
+    const transposed = core.transpose(core.reverse(filter, [0, 1]), [0, 1, 3, 2]);
+    return core.conv2d(dy, transposed, 1, [[0, 0], rows, columns, [0, 0]]);
   });
 };
 
@@ -130,7 +130,7 @@ const identity: KernelFunc = ({ inputs, backend }) => {
  * Sums a batch of images over all dimensions but the channels, as for the gradient of a bias: the mean from pooling, times the number of
  * pixels. Undefined for other sums.
  */
-const sumOfPlaces = (core: typeof Core, { inputs, attrs }: Parameters<KernelFunc>[0]): TensorInfo | undefined => {
+const sumOverPixels = (core: typeof Core, { inputs, attrs }: Parameters<KernelFunc>[0]): TensorInfo | undefined => {
   const x = inputs.x as Tensor4D;
   const { axis, keepDims } = attrs as unknown as { axis: number | number[]; keepDims: boolean };
   if (x.shape.length !== 4 || x.dtype !== 'float32' || keepDims || x.size === 0) return undefined;
@@ -181,7 +181,7 @@ const maxPoolGrad = (core: typeof Core, { inputs, backend, attrs }: Parameters<K
   const { batchSize, outHeight, outWidth, outChannels } = info;
   const greatest = new Int32Array(outWidth * outChannels);
   for (let line = 0, at = 0; line < batchSize * outHeight; line++, at += greatest.length) {
-    findGreatest(line, info, values, greatest);
+    findArgMax(line, info, values, greatest);
     addAt(greatest, gradients.subarray(at, at + greatest.length), into);
   }
   return dx;
@@ -191,7 +191,7 @@ const maxPoolGrad = (core: typeof Core, { inputs, backend, attrs }: Parameters<K
  * Finds the index of the first greatest number of each window in a line of windows. It is a separate function because V8 does not keep
  * such deep loops optimized together with the outer ones, and has no branches because these could not be predicted.
  */
-function findGreatest(line: number, info: Windows, values: Numbers, greatest: Int32Array): void {
+function findArgMax(line: number, info: Windows, values: Numbers, greatest: Int32Array): void {
   const { inHeight, inWidth, inChannels, outHeight, outWidth, filterHeight, filterWidth } = info;
   const { strideHeight, strideWidth, padInfo } = info;
   const image = Math.floor(line / outHeight) * inHeight;

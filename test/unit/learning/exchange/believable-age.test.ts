@@ -6,7 +6,7 @@ import { engine, fleet, messageOf } from '../fleet.ts';
 const age = fc.integer({ min: 0, max: 1e12 });
 
 describe('the believable age', () => {
-  it('is never above the highest honest age while less than a third lie, and never below the own age', () => {
+  it('is never above the highest honest age while less than a third lie, and never below the local age', () => {
     fc.assert(
       fc.property(age, fc.array(age, { minLength: 1, maxLength: 20 }), fc.infiniteStream(age), (own, honest, lies) => {
         const liars = Math.floor(honest.length / 2); // of 1 + honest + liars fewer than a third

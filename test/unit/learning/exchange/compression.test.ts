@@ -75,7 +75,7 @@ describe('the largest values with two bits', () => {
     for (let round = 0; round < rounds; round++) {
       const wanted = owed.add(change);
       const sent = back(pack(wanted, [50]), 50);
-      owed.owe(wanted, sent);
+      owed.keep(wanted, sent);
       sent.forEach((x, i) => {
         sum[i] = sum[i]! + x;
       });

@@ -4,14 +4,14 @@ import { describe, expect, it } from 'vitest';
 import { packFloat32, packInt8, unpackFloat32, unpackInt8 } from '../../../../src/learning/exchange/compression.ts';
 import { decodeFrame, encodeFrame, MAX_AGE, maxFrameBytes } from '../../../../src/learning/exchange/frame.ts';
 import { packingOf } from '../../../../src/learning/exchange/strategies.ts';
-import type { Parcel } from '../../../../src/learning/exchange/strategy.ts';
+import type { Payload } from '../../../../src/learning/exchange/strategy.ts';
 import { layoutOf } from '../../../../src/learning/model/weight-layout.ts';
 
 const layout = layoutOf([
   { name: '0_dense/kernel', shape: [2, 3] },
   { name: '0_dense/bias', shape: [3] },
 ]);
-const own: Parcel = { way: 'peer', weights: Float32Array.of(1, -2, 3, 0.5, 0, -0.25, 0, 0, 0), age: 17 };
+const own: Payload = { way: 'peer', weights: Float32Array.of(1, -2, 3, 0.5, 0, -0.25, 0, 0, 0), age: 17 };
 const int8 = packingOf({ bits: 8 });
 const f32 = packingOf({ bits: 32 });
 const float32 = fc.float({ noNaN: true, noDefaultInfinity: true });
@@ -50,8 +50,8 @@ describe('a frame', () => {
   it.each([8, 32] as const)('transfers age and weights with %i bits', (bits) => {
     const decoded = decodeFrame(encodeFrame('uid', own, layout, packingOf({ bits })), 'uid', layout);
     if (!decoded.isValid) throw new Error(decoded.reason);
-    expect(decoded.parcel).toMatchObject({ way: 'peer', age: 17 });
-    decoded.parcel.weights!.forEach((w, i) => {
+    expect(decoded.payload).toMatchObject({ way: 'peer', age: 17 });
+    decoded.payload.weights!.forEach((w, i) => {
       expect(w).toBeCloseTo(own.weights![i]!, bits === 32 ? 7 : 1);
     });
   });
@@ -126,7 +126,7 @@ describe('a frame', () => {
         const bad = good.slice();
         bad[at] = bad[at]! ^ by;
         const decoded = decodeFrame(bad, 'uid', layout);
-        if (decoded.isValid) expect(decoded.parcel.weights?.every(Number.isFinite)).toBe(true);
+        if (decoded.isValid) expect(decoded.payload.weights?.every(Number.isFinite)).toBe(true);
       }),
     );
   });
@@ -137,19 +137,19 @@ describe('a frame of a part, or with a change', () => {
   const part = { index: 1, of: 2 };
   const weights = Float32Array.of(5, 6, 7, 8, 9);
   type Wire = Record<string, unknown> & { change: { codec: string; tensors: Record<string, unknown>[] } };
-  const wire = (parcel: Parcel): Wire => decode<Wire>(encodeFrame('uid', parcel, layout, f32));
+  const wire = (payload: Payload): Wire => decode<Wire>(encodeFrame('uid', payload, layout, f32));
   const read = (frame: unknown, models: 1 | 2 = 2) => decodeFrame(encode(frame), 'uid', layout, models);
 
   it('transfers its part, also across tensors', () => {
     const decoded = read(wire({ way: 'peer', age: 7, part, weights }));
-    expect(decoded).toEqual({ isValid: true, parcel: { way: 'peer', age: 7, part, base: undefined, weights } });
+    expect(decoded).toEqual({ isValid: true, payload: { way: 'peer', age: 7, part, base: undefined, weights } });
   });
 
   it('transfers a change, with and without weights', () => {
-    const up: Parcel = { way: 'up', age: 7, base: 3, change };
-    expect(read(wire(up))).toMatchObject({ isValid: true, parcel: up });
-    const both: Parcel = { way: 'peer', age: 7, weights: change, change };
-    expect(read(wire(both))).toMatchObject({ isValid: true, parcel: both });
+    const up: Payload = { way: 'up', age: 7, base: 3, change };
+    expect(read(wire(up))).toMatchObject({ isValid: true, payload: up });
+    const both: Payload = { way: 'peer', age: 7, weights: change, change };
+    expect(read(wire(both))).toMatchObject({ isValid: true, payload: both });
   });
 
   it.each<[string, unknown]>([
@@ -185,13 +185,13 @@ describe('a frame of a part, or with a change', () => {
   it('is refused by releases that know only complete weights', () => {
     // The frame as it was before parts and changes.
     const known = ['v', 'model', 'age', 'codec', 'tensors'];
-    const parcels: Parcel[] = [
+    const payloads: Payload[] = [
       { way: 'peer', age: 7, part, weights },
       { way: 'up', age: 7, base: 3, change: new Float32Array(9) },
       { way: 'down', age: 7, weights: new Float32Array(9) },
     ];
-    for (const parcel of parcels) {
-      expect(Object.keys(wire(parcel)).some((key) => !known.includes(key))).toBe(true);
+    for (const payload of payloads) {
+      expect(Object.keys(wire(payload)).some((key) => !known.includes(key))).toBe(true);
     }
     expect(Object.keys(wire({ way: 'peer', age: 7, weights: new Float32Array(9) })).sort()).toEqual(known.sort());
   });

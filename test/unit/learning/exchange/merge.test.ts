@@ -2,9 +2,9 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { GossipStrategy } from '../../../../src/learning/exchange/gossip.ts';
 import { Guard } from '../../../../src/learning/exchange/guard.ts';
-import { ProbeGate } from '../../../../src/learning/exchange/loss-gate.ts';
+import { LossGate } from '../../../../src/learning/exchange/loss-gate.ts';
 import { mergeShare } from '../../../../src/learning/exchange/merge.ts';
-import { type AverageProbe, RunningAverage } from '../../../../src/learning/exchange/running-average.ts';
+import { type LossAfterMerge, RunningAverage } from '../../../../src/learning/exchange/running-average.ts';
 import { mergeInto } from '../../../../src/learning/model/weight-layout.ts';
 
 const age = fc.nat(1_000_000);
@@ -47,9 +47,9 @@ describe('merge by age', () => {
         const weights = Float32Array.from(pairs, ([, other]) => other);
         const strategy = new GossipStrategy(ageWeighted);
         strategy.reset(model);
-        const opened = strategy.open(model, { way: 'peer', age: receivedAge, weights });
-        if (typeof opened === 'string') throw new Error(opened);
-        strategy.merge(model, opened, 1);
+        const candidate = strategy.interpret(model, { way: 'peer', age: receivedAge, weights });
+        if (typeof candidate === 'string') throw new Error(candidate);
+        strategy.merge(model, candidate, 1);
         const { flat } = model;
         expect(model.age).toBe(Math.max(ownAge, receivedAge));
         pairs.forEach(([own, other], i) => {
@@ -60,9 +60,9 @@ describe('merge by age', () => {
     );
   });
 
-  it('measures the distance of two models, relative to the norm of the own one', () => {
+  it('measures the distance of two models, relative to the norm of the local one', () => {
     const distance = (own: number[], received: number[]) =>
-      new Guard({ probe: () => 0, guessing: 1 }, { clips: false, alike: false }).judge(
+      new Guard({ validationLoss: () => 0, baselineLoss: 1 }, { clips: false, isIid: false }).judge(
         Float32Array.from(own),
         Float32Array.from(received),
         0.5,
@@ -98,9 +98,9 @@ describe('the running average', () => {
 
 describe('a running average that leaves out harmful weights', () => {
   /** The loss is the distance from 10. */
-  const probe: AverageProbe = ([from], [to], share) => Math.abs(10 - (from! + share * (to! - from!)));
+  const validationLoss: LossAfterMerge = ([from], [to], share) => Math.abs(10 - (from! + share * (to! - from!)));
   function offer(average: RunningAverage, weight: number, times: number, isMerged: boolean): number {
-    for (let i = 0; i < times; i++) average.observeUnlessHarmful(Float32Array.of(weight), isMerged, probe);
+    for (let i = 0; i < times; i++) average.observeUnlessHarmful(Float32Array.of(weight), isMerged, validationLoss);
     return average.flat[0]!;
   }
   function at(weight: number): RunningAverage {
@@ -132,40 +132,40 @@ describe('a running average that leaves out harmful weights', () => {
   });
 });
 
-describe('the probe gate', () => {
-  const guessing = Math.log(10);
+describe('the loss gate', () => {
+  const baselineLoss = Math.log(10);
 
-  it('refuses a model that is far worse than guessing', () => {
-    const gate = new ProbeGate(guessing);
-    expect(gate.limit(0.1, 0.5)).toBeCloseTo(2 * guessing, 10);
+  it('refuses a model that is far worse than the baseline', () => {
+    const gate = new LossGate(baselineLoss);
+    expect(gate.limit(0.1, 0.5)).toBeCloseTo(2 * baselineLoss, 10);
     // Who is worse off may take what is better than itself.
     expect(gate.limit(10, 0.5)).toBe(20);
   });
 
   it('becomes stricter as neighbours improve, but not for models with a tiny share', () => {
-    const gate = new ProbeGate(guessing);
+    const gate = new LossGate(baselineLoss);
     for (let i = 0; i < 32; i++) gate.remember(0.5 + 0.01 * (i % 10), 0.5);
     // The median is 0.55, the lowest tenth 0.50.
     expect(gate.limit(0.05, 0.5)).toBeCloseTo(0.75, 1);
-    expect(gate.limit(0.05, 0.01)).toBeCloseTo(2 * guessing, 10);
+    expect(gate.limit(0.05, 0.01)).toBeCloseTo(2 * baselineLoss, 10);
     for (let i = 0; i < 32; i++) gate.remember(0, 0.5);
-    expect(gate.limit(0, 0.5)).toBeCloseTo(0.1 * guessing, 10);
+    expect(gate.limit(0, 0.5)).toBeCloseTo(0.1 * baselineLoss, 10);
   });
 
-  it('accepts a model that is no worse than the own one, whatever the others send', () => {
-    const gate = new ProbeGate(guessing);
+  it('accepts a model that is no worse than the local one, whatever the others send', () => {
+    const gate = new LossGate(baselineLoss);
     for (let i = 0; i < 32; i++) gate.remember(0.3, 0.5);
     expect(gate.limit(1.5, 0.5)).toBe(1.5);
   });
 
   it('is wide where honest models are far from each other', () => {
-    const gate = new ProbeGate(guessing);
+    const gate = new LossGate(baselineLoss);
     for (let i = 0; i < 32; i++) gate.remember(0.2 + 0.05 * (i % 16), 0.5);
     expect(gate.limit(0.1, 0.5)).toBeGreaterThan(0.95);
   });
 
   it('is narrow where all validators have the same kind of data, but not for models of users', () => {
-    const gate = new ProbeGate(guessing, true);
+    const gate = new LossGate(baselineLoss, true);
     for (let i = 0; i < 32; i++) gate.remember(0.2 + 0.01 * (i % 10), 0.5);
     // The median is 0.25, the lowest tenth 0.20.
     expect(gate.limit(0.05, 0.5)).toBeCloseTo(0.27, 1);
@@ -173,11 +173,11 @@ describe('the probe gate', () => {
     expect(gate.limit(0.05, 0.5, false)).toBeCloseTo(0.45, 1);
     // Where nearly every row is right, a little more of a small loss says nothing.
     for (let i = 0; i < 32; i++) gate.remember(0, 0.5);
-    expect(gate.limit(0, 0.5)).toBeCloseTo(0.02 * guessing, 10);
+    expect(gate.limit(0, 0.5)).toBeCloseTo(0.02 * baselineLoss, 10);
   });
 
   it('is not widened by bad models while they are less than half, accepted or refused', () => {
-    const gate = new ProbeGate(guessing);
+    const gate = new LossGate(baselineLoss);
     for (let i = 0; i < 32; i++) gate.remember([4, 0.11, 4.5, 0.1, 0.12][i % 5] ?? 0, 0.5);
     expect(gate.limit(0.05, 0.5)).toBeLessThan(0.3);
     for (let i = 0; i < 64; i++) gate.remember(i % 2 === 0 ? 100 : Number.NaN, 0.5);

@@ -11,19 +11,19 @@ const layout = layoutOf([{ name: 'kernel', shape: [4] }]);
 /** Its loss is how far the first weight is from 10; each training brings all weights one nearer. */
 const trainee: Trainee = {
   layout,
-  guessing: 10,
+  baselineLoss: 10,
   train: (weights) => {
     weights.forEach((w, i) => {
       weights[i] = w + 1;
     });
     return { steps: 1, loss: 1 };
   },
-  probe: ([first = 0]) => Math.abs(10 - first),
+  validationLoss: ([first = 0]) => Math.abs(10 - first),
 };
 
 function participant(
   learning: object = {},
-  guard = new Guard(trainee, { clips: false, alike: false }),
+  guard = new Guard(trainee, { clips: false, isIid: false }),
   own = trainee,
   isDrifting = false,
 ): Participant {
@@ -79,8 +79,8 @@ describe('a frame for users', () => {
     }
   });
 
-  it('is judged by the probe, and does not change how models of neighbours are judged', () => {
-    const guard = new Guard(trainee, { clips: true, alike: false });
+  it('is judged by the validation set, and does not change how models of neighbours are judged', () => {
+    const guard = new Guard(trainee, { clips: true, isIid: false });
     const [one, bad, fair] = [participant({}, guard), participant(), participant()];
     one.load(Float32Array.of(9.5, 0, 0, 0), 100);
     bad.load(Float32Array.of(-90, 0, 0, 0), 100);
@@ -108,7 +108,7 @@ describe('the served weights of a validator that drifts', () => {
     expect([one.own.flat[0], one.average[0]]).toEqual([60, 10]);
   });
 
-  it('follow what the fleet agrees on, even if the probe does not', () => {
+  it('follow what the fleet agrees on, even if the validation set does not', () => {
     const [one, other] = [drifting(), drifting()];
     for (let i = 0; i < 25; i++) {
       expect(one.merge(other.message()!).accepted).toBe(true);

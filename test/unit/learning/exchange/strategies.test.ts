@@ -3,22 +3,28 @@ import { describe, expect, it } from 'vitest';
 import { FederatedStrategy } from '../../../../src/learning/exchange/federated.ts';
 import { GossipStrategy } from '../../../../src/learning/exchange/gossip.ts';
 import { OuterStrategy } from '../../../../src/learning/exchange/outer.ts';
-import type { Own, Parcel, Relation, Strategy } from '../../../../src/learning/exchange/strategy.ts';
+import type { LocalModel, Payload, Relation, Strategy } from '../../../../src/learning/exchange/strategy.ts';
 
-const model = (age: number, ...weights: number[]): Own => ({ age, flat: Float32Array.from(weights) });
-const fresh = <S extends Strategy>(strategy: S, own: Own): S => {
+const model = (age: number, ...weights: number[]): LocalModel => ({ age, flat: Float32Array.from(weights) });
+const fresh = <S extends Strategy>(strategy: S, own: LocalModel): S => {
   strategy.reset(own);
   return strategy;
 };
-/** Takes a parcel in; gives why not. */
-function take(strategy: Strategy, own: Own, parcel: Parcel, from: Relation = 'peer', force = 1): string | undefined {
-  const opened = strategy.open(own, parcel, from);
-  if (typeof opened === 'string') return opened;
-  strategy.merge(own, opened, force);
+/** Merges a payload. Returns the reason if it is refused. */
+function take(
+  strategy: Strategy,
+  own: LocalModel,
+  payload: Payload,
+  from: Relation = 'peer',
+  strength = 1,
+): string | undefined {
+  const candidate = strategy.interpret(own, payload, from);
+  if (typeof candidate === 'string') return candidate;
+  strategy.merge(own, candidate, strength);
   return undefined;
 }
 /** Trains: every weight grows by `by`. */
-function train(strategy: Strategy, own: Own, by: number, steps = 1): boolean {
+function train(strategy: Strategy, own: LocalModel, by: number, steps = 1): boolean {
   if (!strategy.prepare(own)) return false;
   own.flat.forEach((w, i) => {
     own.flat[i] = w + by;
@@ -49,34 +55,34 @@ describe('gossip in parts', () => {
     const own = model(10, 0, 0, 0, 0);
     const strategy = fresh(new GossipStrategy({ kind: 'ageWeighted' }, 2), own);
     const part = { index: 1, of: 2 };
-    const parcel: Parcel = { way: 'peer', age: 30, part, weights: Float32Array.of(4, 8) };
-    expect(take(strategy, own, parcel)).toBeUndefined();
+    const payload: Payload = { way: 'peer', age: 30, part, weights: Float32Array.of(4, 8) };
+    expect(take(strategy, own, payload)).toBeUndefined();
     expect([...own.flat]).toEqual([0, 0, 3, 6]);
     expect(own.age).toBe(30);
     strategy.outgoing(own);
     expect(strategy.outgoing(own).age).toBe(30);
     expect(strategy.outgoing(own).age).toBe(10);
     // The part has age 30 now: the same message weighs a half.
-    take(strategy, own, { ...parcel, weights: Float32Array.of(5, 10) });
+    take(strategy, own, { ...payload, weights: Float32Array.of(5, 10) });
     expect([...own.flat]).toEqual([0, 0, 4, 8]);
   });
 
-  it('merges only as far as the force allows', () => {
+  it('merges only as far as the strength allows', () => {
     const own = model(10, 0, 0);
     const strategy = fresh(new GossipStrategy({ kind: 'mean' }), own);
     take(strategy, own, { way: 'peer', age: 10, weights: Float32Array.of(8, 8) }, 'peer', 0.25);
     expect([...own.flat]).toEqual([1, 1]);
   });
 
-  it.each<[string, Parcel]>([
+  it.each<[string, Payload]>([
     ['another number of parts', { way: 'peer', age: 1, part: { index: 0, of: 3 }, weights: new Float32Array(1) }],
     ['a whole model', { way: 'peer', age: 1, weights: new Float32Array(4) }],
     ['a change', { way: 'up', age: 1, base: 0, change: new Float32Array(4) }],
     ['an order from above', { way: 'down', age: 1, weights: new Float32Array(4) }],
-  ])('refuses %s', (_, parcel) => {
+  ])('refuses %s', (_, payload) => {
     const own = model(1, 1, 2, 3, 4);
     const strategy = fresh(new GossipStrategy({ kind: 'mean' }, 2), own);
-    expect(take(strategy, own, parcel)).toMatch(/^it (is cut into|belongs to another)/);
+    expect(take(strategy, own, payload)).toMatch(/^it (is cut into|belongs to another)/);
     expect([...own.flat]).toEqual([1, 2, 3, 4]);
   });
 });
@@ -182,7 +188,7 @@ describe('federated averaging', () => {
     const [back, member] = [peer(1, 5), peer(9, 50)];
     const down = back.strategy.outgoing(back.own, 'down')!;
     expect(take(member.strategy, member.own, down, 'leader')).toMatch(
-      /it has age 5, the own model is newer with age 50/,
+      /it has age 5, the local model is newer with age 50/,
     );
     const up = member.strategy.outgoing(member.own, 'up')!;
     expect(take(back.strategy, back.own, up, 'member')).toBeUndefined();
@@ -206,7 +212,7 @@ describe('federated averaging', () => {
 
   it('accepts models only from its aggregator, and changes only from its members', () => {
     const { own, strategy } = peer();
-    const down: Parcel = { way: 'down', age: 5, weights: Float32Array.of(3) };
+    const down: Payload = { way: 'down', age: 5, weights: Float32Array.of(3) };
     for (const from of ['stranger', 'peer'] as const) {
       expect(take(strategy, own, down, from)).toMatch(/not the aggregator/);
       expect(take(strategy, own, { way: 'up', age: 5, base: 0, change: Float32Array.of(3) }, from)).toBeDefined();

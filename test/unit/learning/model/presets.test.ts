@@ -147,7 +147,7 @@ describe('preset pegasos', () => {
     const weights = () => {
       const decoded = decodeFrame(learner.frame(), 'uid-1', layout);
       return decoded.isValid
-        ? Array.from(decoded.parcel.weights ?? [], (value) => Number(value.toFixed(4)))
+        ? Array.from(decoded.payload.weights ?? [], (value) => Number(value.toFixed(4)))
         : decoded.reason;
     };
     expect(learner.update().loss).toBe(1);

@@ -30,7 +30,7 @@ function toldRight(one: Awaited<ReturnType<typeof engine>>, { features, labels }
 const own = { spec: digitsSpec({ data: { partition: 'own' } }), ownData: csv((label) => label !== 9) };
 
 describe('rows lent by users', () => {
-  it('teach a class that is missing in the own data, which is forgotten after the rows were removed', async () => {
+  it('teach a class that is missing in the local data, which is forgotten after the rows were removed', async () => {
     const one = await engine(own);
     const asked = rowsOf(9, 100);
     for (let i = 0; i < 50; i++) one.update();
@@ -101,7 +101,7 @@ describe('a model from a user', () => {
     expect(one.age).toBe(10);
   });
 
-  it('is evaluated on the shared probe like any other model', async () => {
+  it('is evaluated on the validation set like any other model', async () => {
     const [one, two] = [await engine(), await engine()];
     for (let i = 0; i < 20; i++) one.update();
     const { age, tensors } = two.snapshot();

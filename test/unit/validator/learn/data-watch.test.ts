@@ -13,7 +13,7 @@ async function watching() {
     monotonic: () => file.time++,
   });
   await watch.begin();
-  return { file, look: () => watch.look('old', new AbortController().signal) };
+  return { file, look: () => watch.poll('old', new AbortController().signal) };
 }
 
 it('a changed file is read again once it is no longer being written', async () => {

@@ -32,7 +32,7 @@ function loop(overrides: Partial<ExchangeLoopOptions> = {}) {
       },
     },
     routing: first,
-    pace: STEADY,
+    sendPolicy: STEADY,
     waitMilliseconds: 1000,
     members: () => [],
     trust: () => 1,

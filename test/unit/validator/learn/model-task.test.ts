@@ -12,7 +12,7 @@ import {
   TrainingDivergedError,
 } from '../../../../src/learning/index.ts';
 import type { ModelReport } from '../../../../src/overlay/index.ts';
-import { DataWatch, LOOK_MS } from '../../../../src/validator/learn/data-watch.ts';
+import { DataWatch, POLL_MS } from '../../../../src/validator/learn/data-watch.ts';
 import { ModelTask, type ModelTaskOptions } from '../../../../src/validator/learn/model-task.ts';
 import { Problems } from '../../../../src/validator/problems.ts';
 import { createValidatorMetrics } from '../../../../src/validator/report/metrics.ts';
@@ -168,15 +168,15 @@ it('reads the data again when they are changed while it learns', async () => {
     watchData: () => new DataWatch({ mark: async () => digest, digest: async () => digest, monotonic: () => 0 }),
   });
   changed.start();
-  await sleeps.until(LOOK_MS);
+  await sleeps.until(POLL_MS);
   digest = 'b';
-  await sleeps.next(LOOK_MS);
-  await sleeps.next(LOOK_MS);
+  await sleeps.next(POLL_MS);
+  await sleeps.next(POLL_MS);
   await sleeps.until(2000, 2);
   expect(changed.progress.problem).toMatchObject({ reason: 'DataChanged' });
   expect([done, changed.sameData.digest]).toEqual([['close'], 'a']);
   await sleeps.next(2000);
-  await sleeps.until(LOOK_MS, 3);
+  await sleeps.until(POLL_MS, 3);
   expect([changed.progress.problem, changed.sameData.digest]).toEqual([undefined, 'b']);
 });
 
@@ -261,7 +261,7 @@ describe('a model that cannot be trained', () => {
     expect(failing.learner).toBeUndefined();
   });
 
-  it('shows TrainingDiverged until another attempt gets further, and deletes the rows of users', async () => {
+  it('shows TrainingDiverged until another attempt gets further, and deletes the user rows', async () => {
     let now = 0;
     let attempts = 0;
     let deleted = 0;
@@ -269,7 +269,7 @@ describe('a model that cannot be trained', () => {
     const further = gate();
     const rows = { features: new Float32Array(1), labels: new Int32Array(1) };
     const { task: diverging } = task({
-      users: { rows: () => (deleted === 0 ? rows : undefined), spoiled: async () => deleted++ },
+      users: { rows: () => (deleted === 0 ? rows : undefined), discard: async () => deleted++ },
       createLearner: (init) => {
         attempts += 1;
         const learner = fakeLearner(init, 4, []);

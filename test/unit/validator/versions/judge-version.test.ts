@@ -17,7 +17,7 @@ const proposal: Proposal = {
 };
 const ours = 0.4;
 
-/** How a proposal whose weights have this loss on the shared probe is judged. */
+/** How a proposal whose weights have this loss on the validation set is judged. */
 function judged(theirs: number, overrides: Partial<JudgeOptions> = {}, manifest: Manifest = built.manifest) {
   const { log, lines } = keptLog();
   const verdict = judge(proposal, {
@@ -47,7 +47,7 @@ describe('a proposal', () => {
     for (const loss of [ours * 1.5 + 0.251, Number.NaN, Number.POSITIVE_INFINITY]) {
       const { verdict, lines } = judged(loss);
       expect(await verdict).toBe('reject');
-      expect(lines[0]?.msg).toMatch(/its loss is far above that of the own model/);
+      expect(lines[0]?.msg).toMatch(/its loss is far above that of the local model/);
     }
   });
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { seeded } from '../../../../src/base/random.ts';
-import { STEADY, TokenAccount } from '../../../../src/learning/exchange/pace.ts';
+import { STEADY, TokenAccount } from '../../../../src/learning/exchange/send-policy.ts';
 
 const account = (seed = 1) => new TokenAccount({ capacity: 20, reserve: 10 }, seeded(seed));
 
@@ -42,7 +42,7 @@ describe('a token account', () => {
     expect(sent).toBeGreaterThan(480);
   });
 
-  it('is not the steady pace: one message a wait', () => {
+  it('is not the steady send policy: one message a wait', () => {
     expect([STEADY.proactive(), STEADY.reactive(true), STEADY.reacts]).toEqual([1, 0, false]);
   });
 });

@@ -6,11 +6,11 @@ import { type Learner, LearnerStoppedError, type LentRows, TrainingDivergedError
 export interface UserRowsSource {
   readonly rows: (uid: string) => LentRows | undefined;
   /** The model cannot be trained on them: they are deleted. */
-  readonly spoiled: (uid: string) => Promise<unknown>;
+  readonly discard: (uid: string) => Promise<unknown>;
 }
 
-/** Has a model trained on users' rows too, and deletes rows that it cannot be trained on. */
-export class UserRowsLender {
+/** Passes user rows to a learner, and deletes them if they are invalid. */
+export class UserRowsFeeder {
   readonly #uid: string;
   readonly #source: UserRowsSource | undefined;
   readonly #log: Logger;
@@ -26,21 +26,21 @@ export class UserRowsLender {
   }
 
   /** Gives the learner the rows as they are now. @throws what the learner throws for another reason than the rows */
-  async lend(learner: Learner): Promise<void> {
+  async feed(learner: Learner): Promise<void> {
     try {
       await learner.lend(this.#source?.rows(this.#uid));
     } catch (error) {
       if (error instanceof LearnerStoppedError) return; // the next learner gets them
       this.#log.warn({ err: error }, 'rows of users do not fit the model and are deleted');
-      await this.#source?.spoiled(this.#uid);
+      await this.#source?.discard(this.#uid);
       if (!(error instanceof BadInputError)) throw error;
     }
   }
 
-  /** Training that diverges while users' rows are in it may do so because of them: the next attempt goes without. */
+  /** Training that diverges while users' rows are in it may do so because of them: the retry does not use them. */
   async deleteIfDiverged(error: unknown): Promise<void> {
     if (!(error instanceof TrainingDivergedError) || !this.hasRows) return;
     this.#log.warn({ err: error }, 'training diverged with rows of users, which are deleted');
-    await this.#source?.spoiled(this.#uid);
+    await this.#source?.discard(this.#uid);
   }
 }

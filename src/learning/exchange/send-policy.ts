@@ -1,7 +1,7 @@
 import type { Random } from '../../base/index.ts';
 
 /** How often to send. */
-export interface Pace {
+export interface SendPolicy {
   /** Whether received messages are handled at once, not at the end of the wait. */
   readonly reacts: boolean;
   /** Messages to send at the end of a wait. */
@@ -11,14 +11,14 @@ export interface Pace {
 }
 
 /** One message after each wait, whatever is received. */
-export const STEADY: Pace = { reacts: false, proactive: () => 1, reactive: () => 0 };
+export const STEADY: SendPolicy = { reacts: false, proactive: () => 1, reactive: () => 0 };
 
 /**
  * A token account (Danner and Jelasity 2018, randomized). Each wait either earns a token or sends a message; the fuller the account, the
- * likelier it sends. A received model that is newer than the own one spends tokens: the balance divided by A messages are sent. So
+ * likelier it sends. A received model that is newer than the local one spends tokens: the balance divided by A messages are sent. So
  * news spreads fast, while a validator sends at most one message a wait over time.
  */
-export class TokenAccount implements Pace {
+export class TokenAccount implements SendPolicy {
   readonly reacts = true;
   readonly #capacity: number;
   readonly #reserve: number;
