@@ -44,9 +44,9 @@ export class KubeError extends Error {
   readonly retryAfterMs: number | undefined;
 
   constructor(options: KubeErrorOptions, message?: string) {
-    const said = message ?? options.status?.message ?? 'no message';
+    const detail = message ?? options.status?.message ?? 'no message';
     super(
-      `${options.attempt}: ${options.code === 0 ? '' : `${options.code} `}${options.status?.reason ?? ''}${options.status?.reason === undefined ? '' : ': '}${said}`,
+      `${options.attempt}: ${options.code === 0 ? '' : `${options.code} `}${options.status?.reason ?? ''}${options.status?.reason === undefined ? '' : ': '}${detail}`,
       options.cause === undefined ? undefined : { cause: options.cause },
     );
     this.name = new.target.name;
@@ -97,9 +97,9 @@ export class DeadlineExceeded extends KubeError {}
  */
 export class FencedOff extends KubeError {}
 /** The response does not follow the API: it is not JSON, too long, or incomplete. */
-export class BadAnswer extends KubeError {}
+export class BadResponse extends KubeError {}
 
-type ErrorClass = new (init: KubeErrorOptions) => KubeError;
+type ErrorClass = new (options: KubeErrorOptions) => KubeError;
 
 const byReason: Readonly<Record<string, ErrorClass>> = {
   BadRequest,

@@ -1,17 +1,17 @@
 /**
  * A controller runtime for TypeScript: client, watches, caches, queue, controllers, server-side apply, leader election, events.
- * It knows nothing about validators and imports no other room. KubeConfig and the types of objects come from
- * `@kubernetes/client-node`. Other rooms import only this file.
+ * It knows nothing about validators and imports no other module but `base`. KubeConfig and the types of objects come from
+ * `@kubernetes/client-node`. Other modules import only this file.
  *
  * Guarantees
- * - Level-triggered: a reconcile function gets a key and reads the current state from the caches. Changes can be merged, but
- *   none is lost: in the end every object has been reconciled in its last state (Watcher, Store, WorkQueue).
- * - A key is never reconciled twice at the same time, neither by one process nor by two (Elector and fence).
+ * - Level-triggered: a reconcile function gets a key and reads the current state from the caches. Changes can be coalesced, but
+ *   none is lost: in the end every object has been reconciled in its last state (Reflector, Store, WorkQueue).
+ * - A key is never reconciled twice at the same time, neither by one process nor by two (LeaderElector and fence).
  * - The result of a write is in the caches when the call returns, and stays there until the watch shows it or something newer
- *   (Store.learn).
+ *   (Store.recordWrite).
  * - Caches never go back in time if a server lags behind, for example after a fail-over. Older lists are rejected for a
  *   minute, and no event is delivered twice. After that minute, the server must have been restored from a backup, and is
- *   believed (Watcher).
+ *   accepted (Reflector).
  * - An object is changed only if the server still has the cached version, so no deleted object is created again and no newer
  *   change is undone (apply, setStatus; delete by uid).
  * - Writes that would change nothing are not sent (apply, setStatus).
@@ -32,8 +32,8 @@
 
 export { Caches, type Stores, type WatchDeclaration } from './cache/cache.ts';
 export type { IndexFunction } from './cache/indexes.ts';
+export { type ReflectorState, Watcher } from './cache/reflector.ts';
 export { type Change, type Feed, type ReadStore, Store, type StoreOptions } from './cache/store.ts';
-export { Watcher, type WatcherState } from './cache/watcher.ts';
 export type {
   ApplyOptions,
   CallOptions,
@@ -63,7 +63,7 @@ export {
   type Source,
   Wakeups,
 } from './manager/controller.ts';
-export { Elector, type ElectorOptions } from './manager/elector.ts';
+export { LeaderElector, type LeaderElectorOptions } from './manager/elector.ts';
 export { type EventNote, type EventRecorder, EventSeriesRecorder, microTime } from './manager/events.ts';
 export { type ElectionOptions, type Health, type LeaderTask, Manager, type ManagerOptions } from './manager/manager.ts';
 export { type RuntimeMetrics, runtimeMetrics } from './manager/metrics.ts';

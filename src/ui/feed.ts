@@ -32,36 +32,36 @@ export interface FeedOptions {
   readonly random: Random;
   readonly signal: AbortSignal;
   /** Default: that of a page with one viewer. */
-  readonly pace?: Pace;
+  readonly intervals?: Intervals;
   /** Called when the API server rejects the viewer's credentials. */
   readonly onRejected?: () => void;
 }
 
-/** Times between two pieces of work. ms */
-export interface Pace {
-  /** Shortest time between two states that are sent. */
-  readonly states: number;
+/** Intervals of the periodic work. */
+export interface Intervals {
+  /** Minimum time between two states that are sent. */
+  readonly stateMs: number;
   /** Between two checks that the API server still answers. It is also how soon a problem that has lasted is shown. */
-  readonly checks: number;
+  readonly checkMs: number;
   /** Between two readings of the learning curves. */
-  readonly curves: number;
+  readonly curvesMs: number;
 }
 
-const ownPace: Pace = { states: 500, checks: 4000, curves: 5000 };
+const defaultIntervals: Intervals = { stateMs: 500, checkMs: 4000, curvesMs: 5000 };
 /** Time between two states until there is something to see. ms */
-const firstPause = 100;
-/** Longest time that a check takes. ms */
-export const checkDeadline = 8000;
+const INITIAL_INTERVAL_MS = 100;
+/** Time limit of a check. */
+export const CHECK_DEADLINE_MS = 8000;
 
-const described = <T extends KubeObject>({ apiVersion, kind, plural }: (typeof KINDS)[keyof typeof KINDS]): Kind<T> => {
+const kindOf = <T extends KubeObject>({ apiVersion, kind, plural }: (typeof KINDS)[keyof typeof KINDS]): Kind<T> => {
   const [group = '', version = ''] = apiVersion.split('/');
   return defineKind<T>({ group, version, kind, plural, namespaced: true });
 };
 export const kinds = {
-  fleets: described<ValidatorFleet>(KINDS.ValidatorFleet),
-  nodes: described<ValidatorNode>(KINDS.ValidatorNode),
-  models: described<Model>(KINDS.Model),
-  shards: described<ModelShard>(KINDS.ModelShard),
+  fleets: kindOf<ValidatorFleet>(KINDS.ValidatorFleet),
+  nodes: kindOf<ValidatorNode>(KINDS.ValidatorNode),
+  models: kindOf<Model>(KINDS.Model),
+  shards: kindOf<ModelShard>(KINDS.ModelShard),
 };
 
 const eventKind = defineKind<CoreEvent>({
@@ -72,31 +72,31 @@ const eventKind = defineKind<CoreEvent>({
   namespaced: true,
 });
 
-/** The list of who has set which field can be half of an object. */
-const withoutManagers = <T extends Existing<KubeObject>>({ metadata, ...rest }: T): T =>
+/** `managedFields` can be half of an object. */
+const withoutManagedFields = <T extends Existing<KubeObject>>({ metadata, ...rest }: T): T =>
   ({ ...rest, metadata: { ...metadata, managedFields: undefined } }) as unknown as T;
 
-/** Follows the cluster until the signal of `init` is aborted. */
+/** Follows the cluster until the signal of its options is aborted. */
 export class Feed {
   /** A {@link PageState} as JSON. */
   readonly states = new Broadcast();
   /** ModelCurves as JSON, one message for each model. */
   readonly curves = new Broadcast();
   readonly #options: FeedOptions;
-  readonly #pace: Pace;
+  readonly #intervals: Intervals;
   readonly #caches: Caches;
   readonly #stores = new Map<AnyKind, ReadStore<KubeObject>>();
   /** Why a kind cannot be read, by kind. */
   readonly #troubles = new Map<AnyKind, Trouble>();
   readonly #failed = Promise.withResolvers<never>();
-  #isPlanned = false;
+  #isScheduled = false;
   /** Whether the last state had anything to see. */
-  #isFilled = false;
+  #hasContent = false;
 
   constructor(options: FeedOptions) {
     const { client, clock, random, namespace } = options;
     this.#options = options;
-    this.#pace = options.pace ?? ownPace;
+    this.#intervals = options.intervals ?? defaultIntervals;
     this.#caches = new Caches({ client, clock, random, namespaces: [namespace], log: silent });
   }
 
@@ -112,7 +112,7 @@ export class Feed {
       read: readCurves,
       listed: () => this.#listed(),
       to: this.curves,
-      every: this.#pace.curves,
+      intervalMs: this.#intervals.curvesMs,
       clock,
       signal,
     });
@@ -130,7 +130,7 @@ export class Feed {
     const { client, namespace, clock, signal } = this.#options;
     while (!signal.aborted) {
       try {
-        await client.page(kind, { namespace, limit: 1, deadlineMs: checkDeadline, signal });
+        await client.page(kind, { namespace, limit: 1, deadlineMs: CHECK_DEADLINE_MS, signal });
         this.#troubles.delete(kind);
         if (!this.#stores.has(kind)) this.#watch(kind);
       } catch (error) {
@@ -140,27 +140,27 @@ export class Feed {
         if (error instanceof Forbidden || error instanceof Unauthorized) this.#stores.delete(kind);
         if (error instanceof Unauthorized) this.#options.onRejected?.();
       }
-      this.#plan();
-      await sleep(clock, this.#pace.checks, signal).catch(() => undefined);
+      this.#schedulePublish();
+      await sleep(clock, this.#intervals.checkMs, signal).catch(() => undefined);
     }
   }
 
   #watch(kind: AnyKind): void {
-    const store = this.#caches.declare(kind, { trim: withoutManagers });
+    const store = this.#caches.declare(kind, { trim: withoutManagedFields });
     this.#stores.set(kind, store);
-    store.subscribe(() => this.#plan());
+    store.subscribe(() => this.#schedulePublish());
     void store.whenSynced(this.#options.signal).then(
-      () => this.#plan(),
+      () => this.#schedulePublish(),
       () => undefined,
     );
   }
 
   /** Publishes soon. Changes that come meanwhile are sent together. */
-  #plan(): void {
-    if (this.#isPlanned) return;
-    this.#isPlanned = true;
-    this.#options.clock.after(this.#isFilled ? this.#pace.states : firstPause, () => {
-      this.#isPlanned = false;
+  #schedulePublish(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    this.#options.clock.after(this.#hasContent ? this.#intervals.stateMs : INITIAL_INTERVAL_MS, () => {
+      this.#isScheduled = false;
       try {
         if (!this.#options.signal.aborted) this.#publish();
       } catch (error) {
@@ -177,7 +177,7 @@ export class Feed {
       .find((one) => one !== undefined);
     const events = this.#stores.get(eventKind as AnyKind)?.list() ?? [];
     const view = listed && viewOf(listed, events as readonly CoreEvent[], problemsOf(listed, clock.now()));
-    this.#isFilled = view !== undefined;
+    this.#hasContent = view !== undefined;
     const noEvents = this.#troubles.get(eventKind as AnyKind);
     const state: PageState = {
       cluster,

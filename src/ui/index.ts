@@ -3,7 +3,7 @@
  *
  * `feed.ts` watches the cluster, `view.ts` decides what is shown and is pure, `server.ts` serves it. The modules in `page/` run
  * in the browser. They import each other and, for types, `page-state.ts`. `murmur ui` and the operator serve the same page, and
- * differ in how they know a viewer: `own-page.ts` and `shared-page.ts`.
+ * differ in how they authenticate a viewer: `local-page.ts` and `shared-page.ts`.
  */
 import { randomBytes } from 'node:crypto';
 import type { ListenAddress } from '../api/index.ts';
@@ -11,8 +11,8 @@ import type { Log } from '../base/index.ts';
 import { Client, type ClusterConfig, HttpTransport, type Transport, Unauthorized } from '../kube/index.ts';
 import { asViewer, withoutCredentials } from './as-viewer.ts';
 import type { ReadCurves } from './curve-reader.ts';
-import { checkDeadline, Feed, type FeedOptions, kinds, type Pace } from './feed.ts';
-import { type RunningPage, serveOwnPage } from './own-page.ts';
+import { CHECK_DEADLINE_MS, Feed, type FeedOptions, type Intervals, kinds } from './feed.ts';
+import { type RunningPage, serveLocalPage } from './local-page.ts';
 import { Sessions } from './sessions.ts';
 import { sharedPage } from './shared-page.ts';
 import { TokenCheck } from './token-check.ts';
@@ -20,19 +20,19 @@ import { Watches } from './watches.ts';
 
 export type { ReadCurves } from './curve-reader.ts';
 export type { FeedOptions } from './feed.ts';
-export type { RunningPage } from './own-page.ts';
+export type { RunningPage } from './local-page.ts';
 export { linearScale, linePath, px, roundUp, timeTicks } from './page/geometry.ts';
 export type { CurvePoint, ModelCurves } from './page-state.ts';
 export type { Listed, Problem } from './view.ts';
 
 /** Serves the page on loopback until the signal is aborted. @param port 0 for a free one @throws if the port is taken */
-export async function startPage(init: FeedOptions & { readonly port: number }): Promise<RunningPage> {
-  const feed = new Feed(init);
-  const page = await serveOwnPage({
+export async function startPage(options: FeedOptions & { readonly port: number }): Promise<RunningPage> {
+  const feed = new Feed(options);
+  const page = await serveLocalPage({
     token: randomBytes(18).toString('base64url'),
-    port: init.port,
+    port: options.port,
     feeds: { state: feed.states, curves: feed.curves },
-    clock: init.clock,
+    clock: options.clock,
   });
   const running = feed.run();
   return {
@@ -44,7 +44,7 @@ export async function startPage(init: FeedOptions & { readonly port: number }): 
   };
 }
 
-/** What the page needs that is served to everybody with a token. */
+/** Options of the page that the operator serves to everybody with a token. */
 export interface SharedOptions extends Pick<FeedOptions, 'problemsOf' | 'clock' | 'random'> {
   /** Address and CA of the cluster. Its credentials are never used. */
   readonly cluster: ClusterConfig;
@@ -57,7 +57,7 @@ export interface SharedOptions extends Pick<FeedOptions, 'problemsOf' | 'clock' 
 }
 
 /** Slower than for one viewer, since there can be many, and other work has to go on. */
-const sharedPace: Pace = { states: 2000, checks: 15_000, curves: 30_000 };
+const sharedIntervals: Intervals = { stateMs: 2000, checkMs: 15_000, curvesMs: 30_000 };
 
 /** Serves the page to everybody who has a token of the cluster, until it is closed. @throws if it cannot listen */
 export async function startSharedPage(options: SharedOptions): Promise<RunningPage> {
@@ -79,7 +79,7 @@ export async function startSharedPage(options: SharedOptions): Promise<RunningPa
         clock,
         random,
         signal,
-        pace: sharedPace,
+        intervals: sharedIntervals,
         onRejected,
       }),
   });
@@ -98,10 +98,10 @@ export async function startSharedPage(options: SharedOptions): Promise<RunningPa
   }
 }
 
-/** Whether the API server knows whose credentials these are. Also true if it cannot say now: then the page tells why. */
+/** Whether the API server authenticates these credentials. Also true if it is unavailable: then the page shows the error. */
 async function isAccepted(client: Client, namespace: string): Promise<boolean> {
   try {
-    await client.with({ attempts: 1 }).page(kinds.nodes, { namespace, limit: 1, deadlineMs: checkDeadline });
+    await client.with({ attempts: 1 }).page(kinds.nodes, { namespace, limit: 1, deadlineMs: CHECK_DEADLINE_MS });
   } catch (error) {
     return !(error instanceof Unauthorized);
   }

@@ -1,6 +1,6 @@
 /** What the page shows, as JSON between server and browser. Types only, so that the page can import them. */
 
-/** ready: works. waiting: starts, is paused or leaves. troubled: somebody has to act. */
+/** ready: works. waiting: starts, is paused or leaves. troubled: needs attention. */
 export type Health = 'ready' | 'waiting' | 'troubled';
 
 /** One ValidatorNode. Measurements that are not known yet are absent. */
@@ -10,7 +10,7 @@ export interface ShownValidator {
   /** Reason and message of condition Ready, or of the problem, unless all is well. */
   readonly reason?: string;
   readonly message?: string;
-  /** Node that its pod runs on. */
+  /** Kubernetes node that its pod runs on. */
   readonly machine?: string;
   readonly backend?: string;
   readonly release?: string;
@@ -24,7 +24,7 @@ export interface ShownValidator {
   readonly models: readonly Progress[];
 }
 
-/** How far a validator is with a model. */
+/** A validator's training progress on a model. */
 export interface Progress {
   readonly name: string;
   readonly updates: number;
@@ -133,7 +133,7 @@ export interface Trouble {
   readonly commands?: readonly string[];
 }
 
-/** One sentence about everything, and a second one with figures. */
+/** The overall status in one sentence, and a second one with figures. */
 export interface Verdict {
   readonly mood: 'good' | 'busy' | 'bad' | 'empty';
   readonly title: string;

@@ -1,4 +1,4 @@
-/** What every server of the page does: its headers, its files, and the stream of events that keeps it up to date. */
+/** What the local and the shared server have in common: headers, files, and the event stream that updates the page. */
 import Fastify, { type FastifyInstance, type FastifyReply } from 'fastify';
 import type { Clock } from '../base/index.ts';
 import { documentText, moduleText, staticText } from './assets.ts';
@@ -8,7 +8,7 @@ import type { Broadcast } from './broadcast.ts';
 export type Feeds = Readonly<Record<string, Broadcast>>;
 
 /** Proxies close a response that is silent for too long: nginx after 60 s, some load balancers after 30 s. ms */
-const heartbeatEvery = 15_000;
+const HEARTBEAT_MS = 15_000;
 
 const headers = {
   'content-security-policy':
@@ -24,7 +24,7 @@ const headers = {
 /**
  * A server with the files of the page at `/:place/`. Who may see what is up to the caller, who adds hooks and the stream
  * `/:place/live`.
- * @param bodyLimit longest body of a request. bytes
+ * @param bodyLimit maximum size of a request body. bytes
  */
 export function pageServer(bodyLimit: number): FastifyInstance {
   const http = Fastify({ logger: false, bodyLimit, requestTimeout: 10_000, forceCloseConnections: true });
@@ -59,9 +59,9 @@ export function sendEvents(reply: FastifyReply, feeds: Feeds, clock: Clock, sign
   const beat = (): void => {
     // A line that begins with a colon is a comment, which browsers ignore.
     if (!raw.writableEnded && !raw.writableNeedDrain) raw.write(': heartbeat\n\n');
-    stopHeartbeat = clock.after(heartbeatEvery, beat);
+    stopHeartbeat = clock.after(HEARTBEAT_MS, beat);
   };
-  let stopHeartbeat = clock.after(heartbeatEvery, beat);
+  let stopHeartbeat = clock.after(HEARTBEAT_MS, beat);
   const stops = Object.entries(feeds).map(([event, feed]) => {
     const waiting = new Set<string>();
     const flush = (): void => {

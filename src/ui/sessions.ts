@@ -1,9 +1,9 @@
 /** Remembers the tokens of viewers who have signed in, so that browsers never keep them. */
 import { randomBytes } from 'node:crypto';
 
-/** Longest time until a viewer has to sign in again. ms */
-const longest = 12 * 3_600_000;
-const most = 500;
+/** Maximum time until a viewer has to sign in again. ms */
+const MAX_SESSION_MS = 12 * 3_600_000;
+const MAX_SESSIONS = 500;
 
 export class Sessions {
   readonly #now: () => number;
@@ -15,14 +15,14 @@ export class Sessions {
     this.#now = now;
   }
 
-  /** Begins a session. Those that are over are forgotten, and the oldest one if there are too many. @returns its id */
+  /** Begins a session. Drops expired sessions, and the oldest one if there are too many. @returns its id */
   begin(token: string): string {
     for (const [old, { until }] of this.#sessions) {
-      if (until > this.#now() && this.#sessions.size < most) break;
+      if (until > this.#now() && this.#sessions.size < MAX_SESSIONS) break;
       this.#sessions.delete(old);
     }
     const id = randomBytes(24).toString('base64url');
-    this.#sessions.set(id, { token, until: this.#now() + longest });
+    this.#sessions.set(id, { token, until: this.#now() + MAX_SESSION_MS });
     return id;
   }
 

@@ -26,9 +26,9 @@ export interface SharedPageOptions {
 type Place = { readonly Params: { readonly place: string } };
 
 const cookieName = 'murmuration-session';
-/** After this time a page has to ask again, so that it ends with its session. ms */
-const MAX_STREAM = 3_600_000;
-const namespaceShape = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/;
+/** After this time a page has to reconnect, so that it ends with its session. ms */
+const MAX_STREAM_MS = 3_600_000;
+const namespacePattern = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/;
 
 const refusals: Readonly<Record<Exclude<Checked, 'accepted'>, readonly [code: number, text: string]>> = {
   refused: [401, 'The cluster rejects this token. It is wrong, or it has expired.'],
@@ -38,13 +38,13 @@ const refusals: Readonly<Record<Exclude<Checked, 'accepted'>, readonly [code: nu
 /** The caller listens, and closes it. */
 export function sharedPage({ namespace, tokens, sessions, watches, clock }: SharedPageOptions): FastifyInstance {
   const http = pageServer(16_384);
-  // Other sites cannot send JSON without being asked first, and nobody here answers yes.
+  // Cross-origin JSON needs a CORS preflight, which this server never allows.
   http.removeContentTypeParser('text/plain');
   http.addHook('preHandler', async ({ headers, params }, reply) => {
     const isForeign = ['cross-site', 'same-site'].includes(String(headers['sec-fetch-site']));
     if (isForeign && headers['sec-fetch-mode'] !== 'navigate') return refuse(reply, 403, 'Open this page by itself.');
     const { place } = params as Partial<Place['Params']>;
-    if (place !== undefined && !namespaceShape.test(place)) return refuse(reply, 404, 'There is no such namespace.');
+    if (place !== undefined && !namespacePattern.test(place)) return refuse(reply, 404, 'There is no such namespace.');
     return undefined;
   });
   http.get('/', (_, reply) => reply.redirect(`${namespace}/`));
@@ -56,15 +56,15 @@ export function sharedPage({ namespace, tokens, sessions, watches, clock }: Shar
     const { place } = request.params;
     const checked = await tokens.check(token, place, proxied === undefined ? undefined : sourceOf(request));
     if (checked !== 'accepted') return refuse(reply, ...refusals[checked]);
-    // The browser has gone in the meantime, and nothing would tell that again.
+    // The browser has disconnected in the meantime, so there would be no `close` event.
     if (reply.raw.destroyed) return reply.hijack();
-    const seat = watches.join(token, place);
-    if (seat === undefined) return refuse(reply, 503, 'Too many pages are open. Close some, or wait.');
-    reply.raw.once('close', seat.leave);
+    const subscription = watches.join(token, place);
+    if (subscription === undefined) return refuse(reply, 503, 'Too many pages are open. Close some, or wait.');
+    reply.raw.once('close', subscription.leave);
     const access = new Broadcast();
     access.send('access', JSON.stringify(proxied === undefined ? 'session' : 'proxy'));
-    const signal = AbortSignal.any([seat.signal, AbortSignal.timeout(MAX_STREAM)]);
-    sendEvents(reply, { access, state: seat.feed.states, curves: seat.feed.curves }, clock, signal);
+    const signal = AbortSignal.any([subscription.signal, AbortSignal.timeout(MAX_STREAM_MS)]);
+    sendEvents(reply, { access, state: subscription.feed.states, curves: subscription.feed.curves }, clock, signal);
     return reply;
   });
 
@@ -98,7 +98,7 @@ export function sharedPage({ namespace, tokens, sessions, watches, clock }: Shar
 const refuse = (reply: FastifyReply, code: number, text: string): FastifyReply =>
   reply.code(code).type('text/plain; charset=utf-8').send(text);
 
-/** A proxy appends the address of its client to X-Forwarded-For. Earlier entries come from the client, which can make them up. */
+/** A proxy appends the address of its client to X-Forwarded-For. Earlier entries come from the client, which can forge them. */
 function sourceOf({ ip, headers }: FastifyRequest): Source {
   const last =
     String(headers['x-forwarded-for'] ?? '')

@@ -15,7 +15,7 @@ export type Checked = 'accepted' | 'refused' | 'busy';
 export interface Source {
   /** Address of the connection. Behind an Ingress, it is the same for all viewers. */
   readonly peer: string;
-  /** Address of the client, if the peer says that it is a proxy. The peer may have made it up. */
+  /** Address of the client, if the peer says that it is a proxy. The peer may have forged it. */
   readonly forwardedFor?: string | undefined;
 }
 
@@ -26,23 +26,23 @@ interface Attempt {
 }
 
 /** How long a refused token is remembered. ms */
-const remembered = 60_000;
-const MAX_OF_CLIENT = 20;
-/** Bounds what a peer gains by making up addresses of clients. */
-const MAX_OF_PEER = 300;
-const MAX_OF_ALL = 1000;
+const REFUSAL_TTL_MS = 60_000;
+const MAX_PER_CLIENT = 20;
+/** Bounds what a peer gains by forging client addresses. */
+const MAX_PER_PEER = 300;
+const MAX_TOTAL = 1000;
 /** Beyond these limits one token is checked in this time, so that they slow down a shared address and do not lock it. ms */
-const spareEvery = 1000;
+const THROTTLE_MS = 1000;
 /**
  * Visible ASCII, and as long as the headers of a request can be. RFC 6750 allows less, but Kubernetes does not enforce that, and
  * the tokens of Rancher contain a colon.
  */
-const shape = /^[!-~]{1,12000}$/;
+const tokenPattern = /^[!-~]{1,12000}$/;
 
 function isFull(attempts: readonly Attempt[], { peer, forwardedFor }: Source): boolean {
   const ofPeer = attempts.filter(({ source }) => source?.peer === peer);
   const ofClient = ofPeer.filter(({ source }) => source?.forwardedFor === forwardedFor);
-  return attempts.length >= MAX_OF_ALL || ofPeer.length >= MAX_OF_PEER || ofClient.length >= MAX_OF_CLIENT;
+  return attempts.length >= MAX_TOTAL || ofPeer.length >= MAX_PER_PEER || ofClient.length >= MAX_PER_CLIENT;
 }
 
 export class TokenCheck {
@@ -52,7 +52,7 @@ export class TokenCheck {
   /** Tokens that wait until others were checked. */
   readonly #waiting: (() => void)[] = [];
   /** When the next token may be checked beyond the limits. */
-  #nextSpare = Number.NEGATIVE_INFINITY;
+  #throttledUntil = Number.NEGATIVE_INFINITY;
 
   constructor(options: TokenCheckOptions) {
     this.#options = options;
@@ -60,23 +60,23 @@ export class TokenCheck {
 
   /** @param source undefined: the token was accepted before, so it is no guess */
   async check(token: string, namespace: string, source: Source | undefined): Promise<Checked> {
-    if (!shape.test(token)) return 'refused';
+    if (!tokenPattern.test(token)) return 'refused';
     const key = createHash('sha256').update(token).digest('base64');
     for (;;) {
-      this.#forgetOld();
+      this.#dropExpired();
       const known = this.#attempts.get(key);
       if (known?.isRefused === true) return 'refused';
       if (known !== undefined || source === undefined || !isFull([...this.#attempts.values()], source)) break;
       // Only wrong tokens count, and those that are being checked now may be right.
       const refused = [...this.#attempts.values()].filter(({ isRefused }) => isRefused);
       if (isFull(refused, source)) {
-        if (this.#options.now() < this.#nextSpare) return 'busy';
-        this.#nextSpare = this.#options.now() + spareEvery;
+        if (this.#options.now() < this.#throttledUntil) return 'busy';
+        this.#throttledUntil = this.#options.now() + THROTTLE_MS;
         break;
       }
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
     }
-    const attempt = { source, until: this.#options.now() + remembered };
+    const attempt = { source, until: this.#options.now() + REFUSAL_TTL_MS };
     this.#attempts.set(key, { ...attempt, isRefused: false });
     let isRefused = false;
     try {
@@ -84,12 +84,12 @@ export class TokenCheck {
     } finally {
       if (isRefused) this.#attempts.set(key, { ...attempt, isRefused });
       else this.#attempts.delete(key);
-      for (const goOn of this.#waiting.splice(0)) goOn();
+      for (const resume of this.#waiting.splice(0)) resume();
     }
     return isRefused ? 'refused' : 'accepted';
   }
 
-  #forgetOld(): void {
+  #dropExpired(): void {
     const now = this.#options.now();
     for (const [key, { until }] of this.#attempts) if (until <= now) this.#attempts.delete(key);
   }

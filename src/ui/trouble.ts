@@ -1,4 +1,4 @@
-/** Why the API server gives no answer to a request of the page, in words, with what to do. Pure. */
+/** Explains why a request of the page to the API server failed, and what to do. Pure. */
 
 import { errorMessage } from '../base/index.ts';
 import { CredentialsUnavailable, Forbidden, KubeError, NotFound, Unauthorized } from '../kube/index.ts';
@@ -15,7 +15,7 @@ export function troubleOf(error: unknown, namespace: string): Trouble {
   if (error instanceof Forbidden) {
     return {
       title: `You have no permission to see the fleets in namespace ${namespace}.`,
-      text: `Ask an administrator for the role "view" in this namespace, or look into another one. The API server says: ${saidBy(error)}`,
+      text: `Ask an administrator for the role "view" in this namespace, or look into another one. The API server says: ${messageOf(error)}`,
       commands: ['murmur ui --namespace NAME'],
     };
   }
@@ -26,13 +26,16 @@ export function troubleOf(error: unknown, namespace: string): Trouble {
     };
   }
   if (error instanceof CredentialsUnavailable) {
-    return { title: 'There are no credentials for the cluster.', text: `Sign in again. The reason: ${saidBy(error)}` };
+    return {
+      title: 'There are no credentials for the cluster.',
+      text: `Sign in again. The reason: ${messageOf(error)}`,
+    };
   }
   return {
     title: 'The cluster does not answer.',
-    text: `Check that it is running. This page continues by itself. The reason: ${saidBy(error)}`,
+    text: `Check that it is running. This page continues by itself. The reason: ${messageOf(error)}`,
   };
 }
 
-const saidBy = (error: unknown): string =>
+const messageOf = (error: unknown): string =>
   error instanceof KubeError ? (error.status?.message ?? error.message) : errorMessage(error);

@@ -1,4 +1,4 @@
-/** Says in two sentences how everything is. Pure. */
+/** Summarizes the status of a namespace in two sentences. Pure. */
 import { duration, measure, plural, share } from './page/format.ts';
 import type { ShownModel, ShownNetwork, ShownProblem, Verdict } from './page-state.ts';
 
@@ -33,8 +33,8 @@ export function verdictOf(networks: readonly ShownNetwork[], problems: readonly 
   if (only === undefined) {
     return { mood: 'busy', title: 'There is no model to learn yet.', text: `${readyText} Apply a Model to begin.` };
   }
-  const aimed = models.filter(({ target }) => target !== undefined);
-  if (aimed.length > 0 && aimed.every(({ isConverged }) => isConverged)) {
+  const withTarget = models.filter(({ target }) => target !== undefined);
+  if (withTarget.length > 0 && withTarget.every(({ isConverged }) => isConverged)) {
     const title =
       models.length === 1 ? `${only.name} has reached its target.` : 'All models have reached their targets.';
     return { mood: 'good', title, text };

@@ -29,7 +29,7 @@ export interface Listed {
   readonly shards: readonly ModelShard[];
 }
 
-/** A condition that somebody has to do something about. */
+/** A condition that needs attention. */
 export interface Problem {
   readonly kind: string;
   readonly name: string;
@@ -51,7 +51,7 @@ export interface CoreEvent extends KubeObject {
   readonly series?: { readonly count?: number; readonly lastObservedTime?: string } | null;
 }
 
-/** So many events are shown, the newest. */
+/** Maximum number of events that are shown, the newest first. */
 const MAX_EVENTS = 50;
 const ourGroup = 'murmuration.dev/';
 
@@ -87,12 +87,12 @@ function validatorOf(node: ValidatorNode, troubled: ReadonlyMap<string, Problem>
   const ready = findCondition(node, NODE_CONDITIONS.Ready);
   const isReady = ready?.status === 'True';
   const { reputation, chunks } = status ?? {};
-  const said = problem ?? (isReady ? undefined : ready);
+  const cause = problem ?? (isReady ? undefined : ready);
   return defined({
     name: metadata.name,
     health: healthOf(isReady, problem),
-    reason: said?.reason,
-    message: said?.message,
+    reason: cause?.reason,
+    message: cause?.message,
     machine: status?.nodeName,
     backend: status?.backend,
     release: status?.version,

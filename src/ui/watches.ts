@@ -1,4 +1,4 @@
-/** What is being watched for viewers: one feed for each token and namespace, as long as somebody looks, and not too many. */
+/** Keeps one feed for each token and namespace while it has viewers, and limits their number. */
 import { type Clock, errorMessage, type Log, sleep } from '../base/index.ts';
 import type { Feed } from './feed.ts';
 
@@ -11,8 +11,8 @@ export interface WatchesOptions {
   readonly log: Log;
 }
 
-/** A viewer's place at a feed. */
-export interface Seat {
+/** A viewer's subscription to a feed. */
+export interface Subscription {
   readonly feed: Watched;
   /** Aborted when the feed ends. */
   readonly signal: AbortSignal;
@@ -29,11 +29,11 @@ interface Watch {
 
 const MAX_VIEWERS = 64;
 const MAX_FEEDS = 16;
-const MAX_OF_TOKEN = 4;
-/** With so many objects in memory, no further feed begins. */
+const MAX_FEEDS_PER_TOKEN = 4;
+/** Maximum number of cached objects. Beyond it, no further feed is started. */
 const MAX_OBJECTS = 30_000;
-/** How long a feed without viewers goes on, so that a reloaded page has its data at once. ms */
-const patience = 30_000;
+/** How long a feed without viewers is kept, so that a reloaded page has its data at once. ms */
+const IDLE_TIMEOUT_MS = 30_000;
 
 export class Watches {
   readonly #options: WatchesOptions;
@@ -44,7 +44,7 @@ export class Watches {
   }
 
   /** Undefined if too much is being watched already. */
-  join(token: string, namespace: string): Seat | undefined {
+  join(token: string, namespace: string): Subscription | undefined {
     const viewers = [...this.#watches.values()].reduce((sum, watch) => sum + watch.viewers, 0);
     if (viewers >= MAX_VIEWERS) return undefined;
     const key = `${namespace} ${token}`;
@@ -53,7 +53,7 @@ export class Watches {
     watch.viewers += 1;
     const leave = (): void => {
       watch.viewers -= 1;
-      if (watch.viewers === 0) void this.#endIfLeft(key, watch);
+      if (watch.viewers === 0) void this.#endIfIdle(key, watch);
     };
     return { feed: watch.feed, signal: watch.ending.signal, leave };
   }
@@ -74,7 +74,7 @@ export class Watches {
       const all = [...this.#watches.values()];
       const objects = all.reduce((sum, { feed }) => sum + feed.size, 0);
       const ofToken = all.filter((watch) => watch.token === token);
-      return all.length >= MAX_FEEDS || ofToken.length >= MAX_OF_TOKEN || objects >= MAX_OBJECTS;
+      return all.length >= MAX_FEEDS || ofToken.length >= MAX_FEEDS_PER_TOKEN || objects >= MAX_OBJECTS;
     };
     for (const [other, watch] of this.#watches) if (watch.viewers === 0 && isFull()) this.#end(other, watch);
     if (isFull()) return undefined;
@@ -90,8 +90,8 @@ export class Watches {
     return watch;
   }
 
-  async #endIfLeft(key: string, watch: Watch): Promise<void> {
-    await sleep(this.#options.clock, patience, watch.ending.signal).catch(() => undefined);
+  async #endIfIdle(key: string, watch: Watch): Promise<void> {
+    await sleep(this.#options.clock, IDLE_TIMEOUT_MS, watch.ending.signal).catch(() => undefined);
     if (watch.viewers === 0) this.#end(key, watch);
   }
 

@@ -6,7 +6,7 @@ export interface MadeUp {
   readonly validators: number;
   /** Names of validators with a problem. */
   readonly broken?: readonly string[];
-  /** Put into every text that the API server takes as it is: messages, machines, releases, notes. */
+  /** Put into every text that the API server takes as it is: messages, nodes, releases, notes. */
   readonly text?: string;
   readonly isConverged?: boolean;
 }
@@ -97,7 +97,7 @@ export async function makeUp(api: TestApi, namespace: string, wish: MadeUp): Pro
       {
         conditions: [condition('Ready', !isBroken, isBroken ? 'VolumeFull' : 'Reconciled', isBroken ? message : '')],
         podName: name,
-        nodeName: `machine-${index % 3}${text}`,
+        nodeName: `node-${index % 3}${text}`,
         version: `0.2.0${text}`,
         backend: 'wasm',
         peers: Math.min(validators - 1, 30),
@@ -139,7 +139,7 @@ export async function makeUp(api: TestApi, namespace: string, wish: MadeUp): Pro
       'ValidatorNode',
       'flock-1',
       'PodFailed',
-      'The pod was evicted, since its machine had no memory left.',
+      'The pod was evicted, since its node had no memory left.',
       200,
     ],
   ] as const;

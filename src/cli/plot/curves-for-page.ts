@@ -5,7 +5,7 @@ import { runningIn } from '../predict/choose.ts';
 import { askCurves, type Curve, MAX_VALIDATORS } from './fetch-curves.ts';
 
 /**
- * How the validators of a model learned. Empty if they cannot be asked: that takes the right to get pods/proxy.
+ * The learning curves of a model's validators. Empty if they cannot be fetched, which needs the permission to get pods/proxy.
  * @param now unix ms
  */
 export const curvesFor =

@@ -24,14 +24,14 @@ export interface Curve {
   readonly points: readonly Sample[];
 }
 
-/** At most so many validators are plotted: more lines cannot be told apart. */
+/** Maximum number of validators that are plotted: more lines cannot be told apart. */
 export const MAX_VALIDATORS = 32;
-const atATime = 8;
+const MAX_CONCURRENT_REQUESTS = 8;
 /** How far a validator's clock may be off. ms */
-const clockSlack = 10 * 60_000;
+const MAX_CLOCK_SKEW_MS = 10 * 60_000;
 
 const measure = z.number().min(0).max(1e9).nullable();
-const historyShape = z.object({
+const historySchema = z.object({
   points: z
     .array(
       z.object({
@@ -60,13 +60,13 @@ export async function askCurves(
   const curves: Curve[] = [];
   const refusals: string[] = [];
   const path = `/v1/models/${encodeURIComponent(model)}/history`;
-  for (let first = 0; first < validators.length; first += atATime) {
-    const asked = validators.slice(first, first + atATime);
+  for (let first = 0; first < validators.length; first += MAX_CONCURRENT_REQUESTS) {
+    const asked = validators.slice(first, first + MAX_CONCURRENT_REQUESTS);
     const answers = await Promise.all(
       asked.map(async ({ node, pod }) => ({
         node,
         pod,
-        said: await askFor({ ...where, pod }, path, historyShape, signal),
+        said: await askFor({ ...where, pod }, path, historySchema, signal),
       })),
     );
     for (const { node, pod, said } of answers) {
@@ -75,7 +75,7 @@ export async function askCurves(
         continue;
       }
       const points = said.value.points
-        .filter(({ at }) => at >= between.from - clockSlack && at <= between.to + clockSlack)
+        .filter(({ at }) => at >= between.from - MAX_CLOCK_SKEW_MS && at <= between.to + MAX_CLOCK_SKEW_MS)
         .sort((a, b) => a.at - b.at);
       if (points.length > 0) curves.push({ validator: node, points });
     }

@@ -14,14 +14,14 @@ export interface PlotOptions {
 }
 
 type Metric = 'accuracy' | 'loss' | 'divergence';
-interface Spot {
+interface Point {
   /** ms since the first point of all. */
   readonly t: number;
   readonly y: number;
 }
 interface Line {
   readonly validator: string;
-  readonly spots: readonly Spot[];
+  readonly spots: readonly Point[];
 }
 interface Panel {
   readonly metric: Metric;
@@ -37,9 +37,9 @@ interface Box {
 }
 
 /** How many validators the legend names. */
-const namedLines = 12;
+const MAX_LEGEND_NAMES = 12;
 /** Number of points of the mean curve. */
-const meanPlaces = 200;
+const MEAN_STEPS = 200;
 const margin = { left: 56, right: 16, top: 44, between: 26, bottom: 40, legend: 18 };
 const colours = ['#4477aa', '#ee6677', '#228833', '#ccbb44', '#66ccee', '#aa3377', '#997700', '#44bb99'];
 
@@ -114,13 +114,13 @@ function drawPanel(
 ): readonly string[] {
   const x = linearScale([0, span], [box.left, box.right]);
   const y = linearScale([0, top], [box.bottom, box.top]);
-  const path = (spots: readonly Spot[]): string => {
+  const path = (spots: readonly Point[]): string => {
     const points = spots.map((spot) => [spot.t, spot.y] as const);
     return linePath(points, x, y);
   };
   const ticks = [0, 0.25, 0.5, 0.75, 1].map((share) => share * top);
   const clip = `clip${index}`;
-  const aim = target?.metric === metric ? target.value : undefined;
+  const targetValue = target?.metric === metric ? target.value : undefined;
   return [
     `<clipPath id="${clip}"><rect x="${box.left}" y="${px(box.top - 2)}" width="${px(box.right - box.left)}" height="${px(box.bottom - box.top + 4)}"/></clipPath>`,
     `<g aria-label="${metric}">`,
@@ -136,20 +136,22 @@ function drawPanel(
         `<path class="one" stroke="${colourOf(nth)}" d="${path(spots)}"><title>${escaped(validator)}</title></path>`,
     ),
     `<path class="mean" d="${path(meanOf(lines, span))}"/>`,
-    ...(aim === undefined ? [] : [`<path class="target" d="M${box.left} ${px(y(aim))}H${box.right}"/>`]),
+    ...(targetValue === undefined
+      ? []
+      : [`<path class="target" d="M${box.left} ${px(y(targetValue))}H${box.right}"/>`]),
     '</g>',
     '</g>',
   ];
 }
 
 /** The mean wherever at least half of the curves have data, with linear interpolation between points. */
-export function meanOf(lines: readonly Line[], span: number): readonly Spot[] {
-  const places = Array.from({ length: meanPlaces + 1 }, (_, index) => (index / meanPlaces) * span);
+export function meanOf(lines: readonly Line[], span: number): readonly Point[] {
+  const places = Array.from({ length: MEAN_STEPS + 1 }, (_, index) => (index / MEAN_STEPS) * span);
   const next = lines.map(() => 0);
   return places.flatMap((t) => {
     const values = lines.flatMap(({ spots }, nth) => {
       let to = next[nth] as number;
-      while (to < spots.length && (spots[to] as Spot).t < t) to += 1;
+      while (to < spots.length && (spots[to] as Point).t < t) to += 1;
       next[nth] = to;
       const [before, after] = [spots[to - 1], spots[to]];
       if (after?.t === t) return [after.y];
@@ -171,12 +173,12 @@ function timeAxis(span: number, { left, right, top }: Box): readonly string[] {
   ];
 }
 
-function legendOf(curves: readonly Curve[], aims: boolean, width: number) {
-  const named = curves.slice(0, namedLines);
+function legendOf(curves: readonly Curve[], hasTarget: boolean, width: number) {
+  const named = curves.slice(0, MAX_LEGEND_NAMES);
   const more = curves.length - named.length;
   const entries = [
     { text: 'mean', line: 'class="mean"' },
-    ...(aims ? [{ text: 'target', line: 'class="target"' }] : []),
+    ...(hasTarget ? [{ text: 'target', line: 'class="target"' }] : []),
     ...named.map(({ validator }, nth) => ({ text: validator, line: `class="one" stroke="${colourOf(nth)}"` })),
     ...(more > 0 ? [{ text: `and ${more} more`, line: undefined }] : []),
   ];
@@ -203,8 +205,8 @@ function describe(curves: readonly Curve[], panels: readonly Panel[], span: numb
     const [least, most] = [Math.min(...values), Math.max(...values)];
     return `${metric} ends between ${tickText(least)} and ${tickText(most)}`;
   });
-  const aim = target === undefined ? '' : ` The target is ${target.metric} ${target.value}.`;
-  return `${plural(curves.length, 'validator')} over ${duration(span)}: ${ends.join(', ')}.${aim}`;
+  const targetText = target === undefined ? '' : ` The target is ${target.metric} ${target.value}.`;
+  return `${plural(curves.length, 'validator')} over ${duration(span)}: ${ends.join(', ')}.${targetText}`;
 }
 
 const colourOf = (nth: number): string => colours[nth % colours.length] as string;

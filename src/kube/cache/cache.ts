@@ -4,8 +4,8 @@ import type { Client } from '../client/client.ts';
 import { type AnyKind, apiVersionOf, type Kind, kindText } from '../objects/kinds.ts';
 import { type Existing, type KubeObject, type Selector, selects } from '../objects/objects.ts';
 import type { IndexFunction } from './indexes.ts';
+import { Watcher } from './reflector.ts';
 import { type ReadStore, Store } from './store.ts';
-import { Watcher } from './watcher.ts';
 
 /** Which objects of a kind are watched, and how they are cached. */
 export interface WatchDeclaration<T extends KubeObject> {
@@ -59,7 +59,7 @@ export class Caches implements Stores {
     const present = this.#caches.get(name);
     if (present !== undefined) {
       const store = present.store as unknown as Store<T>;
-      store.alsoReadBy(declaration.trim);
+      store.shareTrim(declaration.trim);
       for (const [index, of] of Object.entries(declaration.indexes ?? {})) store.addIndex(index, of);
       return store;
     }
@@ -80,7 +80,7 @@ export class Caches implements Stores {
           idleMs,
           behindMs,
           trim: (object) => store.trimmed(object),
-          onNews: (news) => store.feed(news, namespace),
+          onNews: (delta) => store.feed(delta, namespace),
           onRestart: (why) => onRestart?.(kind, why),
         }),
     );
@@ -160,7 +160,7 @@ export class Caches implements Stores {
     const stuck: string[] = [];
     for (const { kind, watchers } of this.#caches.values()) {
       for (const watcher of watchers) {
-        const silence = now - watcher.heard;
+        const silence = now - watcher.lastProgressAt;
         if (silence > ms) {
           stuck.push(
             `watch of ${kindText(kind)}: nothing heard for ${Math.round(silence / 1000)} s${watcher.problem === undefined ? '' : ` (${watcher.problem})`}`,
@@ -195,8 +195,8 @@ export class Caches implements Stores {
   learn(written: Written): void {
     for (const cache of this.#caches.values()) {
       if (!same(cache.kind, written.kind)) continue;
-      if (written.type === 'stored') cache.store.learn(written.object);
-      else cache.store.learnRemoved(written.key, written.uid);
+      if (written.type === 'stored') cache.store.recordWrite(written.object);
+      else cache.store.recordDeletion(written.key, written.uid);
     }
   }
 

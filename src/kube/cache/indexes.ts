@@ -10,7 +10,7 @@ export interface Index<T extends KubeObject> {
 }
 
 /** Adds an object. */
-export function enter<T extends KubeObject>(index: Index<T>, key: string, object: Existing<T>): void {
+export function addToIndex<T extends KubeObject>(index: Index<T>, key: string, object: Existing<T>): void {
   for (const value of index.of(object)) {
     const keys = index.keys.get(value);
     if (keys === undefined) index.keys.set(value, key);
@@ -20,7 +20,7 @@ export function enter<T extends KubeObject>(index: Index<T>, key: string, object
 }
 
 /** Removes an object. It must be the same version that was added. */
-export function leave<T extends KubeObject>(index: Index<T>, key: string, object: Existing<T>): void {
+export function removeFromIndex<T extends KubeObject>(index: Index<T>, key: string, object: Existing<T>): void {
   for (const value of index.of(object)) {
     const keys = index.keys.get(value);
     if (keys === key) index.keys.delete(value);
@@ -32,13 +32,13 @@ export function leave<T extends KubeObject>(index: Index<T>, key: string, object
 }
 
 /** The keys under a value, in no order. */
-export function under<T extends KubeObject>(index: Index<T>, value: string): Iterable<string> {
+export function keysOf<T extends KubeObject>(index: Index<T>, value: string): Iterable<string> {
   const keys = index.keys.get(value) ?? [];
   return typeof keys === 'string' ? [keys] : keys;
 }
 
 /** How many keys are under a value. */
-export function count<T extends KubeObject>(index: Index<T>, value: string): number {
+export function countKeys<T extends KubeObject>(index: Index<T>, value: string): number {
   const keys = index.keys.get(value);
   return keys === undefined ? 0 : typeof keys === 'string' ? 1 : keys.size;
 }

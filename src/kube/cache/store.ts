@@ -8,7 +8,7 @@ import {
   type Selector,
   selects,
 } from '../objects/objects.ts';
-import { count, enter, type Index, type IndexFunction, leave, under } from './indexes.ts';
+import { addToIndex, countKeys, type Index, type IndexFunction, keysOf, removeFromIndex } from './indexes.ts';
 
 /** A change of one object. */
 export type Change<T extends KubeObject> =
@@ -16,7 +16,7 @@ export type Change<T extends KubeObject> =
   | { readonly type: 'updated'; readonly object: Existing<T>; readonly previous: Existing<T> }
   | { readonly type: 'deleted'; readonly object: Existing<T> };
 
-/** News from a watch. `scope` is the watched namespace, or empty for all. */
+/** An update from a reflector: a whole list, a watch event or a bookmark. */
 export type Feed<T extends KubeObject> =
   | { readonly type: 'replaced'; readonly objects: readonly Existing<T>[]; readonly resourceVersion: string }
   | { readonly type: 'applied'; readonly object: Existing<T> }
@@ -52,10 +52,10 @@ export interface ReadStore<T extends KubeObject> {
  * The cached objects of one kind and selector. A watch updates them, and writes by this process do so even earlier.
  *
  * Guarantees:
- * - Each version of an object is announced once.
- * - 'replaced' exchanges all objects in one step, and announces those that have disappeared as deleted.
- * - An object that was deleted and created again (with another uid) is announced as deleted, then as added.
- * - After `learn`, the store never falls behind that write. Older events of the object are ignored until the watch has caught up.
+ * - Listeners are notified of each version of an object once.
+ * - 'replaced' replaces all objects in one step, and reports those that have disappeared as deleted.
+ * - An object that was deleted and created again (with another uid) is reported as deleted, then as added.
+ * - After `recordWrite`, the store never falls behind that write. Older events of the object are ignored until the watch has caught up.
  * - A 'replaced' that is older than earlier events means that the server was restored to an older state. Then only it counts.
  *
  * Assumes that versions of a kind are ordered (see compareVersions), and that the events of one watch come in that order.
@@ -67,7 +67,7 @@ export class Store<T extends KubeObject> implements ReadStore<T> {
   readonly #indexes = new Map<string, Index<T>>();
   readonly #listeners = new Set<(change: Change<T>) => void>();
   /** Writes by this process that the watch has not shown yet. */
-  readonly #ahead = new Map<string, { readonly uid: string; readonly resourceVersion: string | undefined }>();
+  readonly #pendingWrites = new Map<string, { readonly uid: string; readonly resourceVersion: string | undefined }>();
   /** Newest version that each watch has shown; missing before its first list. */
   readonly #progress = new Map<string, string>();
   readonly #waiting = new Set<() => void>();
@@ -90,7 +90,7 @@ export class Store<T extends KubeObject> implements ReadStore<T> {
 
   /** Number of writes by this process that the watch has not shown yet. */
   get aheadCount(): number {
-    return this.#ahead.size;
+    return this.#pendingWrites.size;
   }
 
   /** Resolves once every watch has delivered its first list. */
@@ -143,7 +143,7 @@ export class Store<T extends KubeObject> implements ReadStore<T> {
 
   byIndex(name: string, value: string): readonly Existing<T>[] {
     const found: Existing<T>[] = [];
-    for (const key of under(this.#index(name), value)) {
+    for (const key of keysOf(this.#index(name), value)) {
       const object = this.#objects.get(key);
       if (object !== undefined) found.push(object);
     }
@@ -151,13 +151,13 @@ export class Store<T extends KubeObject> implements ReadStore<T> {
   }
 
   countByIndex(name: string, value: string): number {
-    return count(this.#index(name), value);
+    return countKeys(this.#index(name), value);
   }
 
   /** Adds an index; a second one of the same name replaces the first. */
   addIndex(name: string, of: IndexFunction<T>): void {
     const index: Index<T> = { of, keys: new Map() };
-    for (const [key, object] of this.#objects) enter(index, key, object);
+    for (const [key, object] of this.#objects) addToIndex(index, key, object);
     this.#indexes.set(name, index);
   }
 
@@ -165,7 +165,7 @@ export class Store<T extends KubeObject> implements ReadStore<T> {
    * Trims objects with this function only if all users of the store ask for the same one. Otherwise one would miss fields
    * that another removes.
    */
-  alsoReadBy(trim: StoreOptions<T>['trim']): void {
+  shareTrim(trim: StoreOptions<T>['trim']): void {
     if (trim !== this.#trim) this.#trim = undefined;
   }
 
@@ -175,29 +175,29 @@ export class Store<T extends KubeObject> implements ReadStore<T> {
     return () => this.#listeners.delete(listener);
   }
 
-  /** Applies news from a watch over `scope` (a namespace, or empty for all). */
-  feed(news: Feed<T>, scope = ''): void {
-    switch (news.type) {
+  /** Applies a delta from a watch over `scope` (a namespace, or empty for all). */
+  feed(delta: Feed<T>, scope = ''): void {
+    switch (delta.type) {
       case 'replaced':
-        this.#replace(news.objects, news.resourceVersion, scope);
+        this.#replace(delta.objects, delta.resourceVersion, scope);
         break;
       case 'applied':
-        this.#progressed(news.object.metadata.resourceVersion, scope);
-        this.#apply(this.trimmed(news.object));
+        this.#progressed(delta.object.metadata.resourceVersion, scope);
+        this.#apply(this.trimmed(delta.object));
         break;
       case 'deleted':
-        this.#progressed(news.object.metadata.resourceVersion, scope);
-        this.#delete(news.object);
+        this.#progressed(delta.object.metadata.resourceVersion, scope);
+        this.#delete(delta.object);
         break;
       case 'progressed':
-        this.#progressed(news.resourceVersion, scope);
-        this.#caughtUp(news.resourceVersion, scope);
+        this.#progressed(delta.resourceVersion, scope);
+        this.#caughtUp(delta.resourceVersion, scope);
         break;
     }
   }
 
   /** Stores the result of a write by this process, so that it can be read here before the watch shows it. */
-  learn(object: Existing<T>): void {
+  recordWrite(object: Existing<T>): void {
     const scope = this.#scopeOf(object.metadata.namespace ?? '');
     if (scope === undefined || !selects(this.#options.selector ?? {}, object)) return;
     const { uid, resourceVersion } = object.metadata;
@@ -205,21 +205,21 @@ export class Store<T extends KubeObject> implements ReadStore<T> {
     // There is no list yet, or the watch has already shown this version or a newer one.
     if (seen === undefined || compareVersions(resourceVersion, seen) <= 0) return;
     const key = keyText(keyOf(object));
-    const ahead = this.#ahead.get(key);
+    const ahead = this.#pendingWrites.get(key);
     if (ahead?.resourceVersion !== undefined && compareVersions(resourceVersion, ahead.resourceVersion) <= 0) return;
     if (ahead?.resourceVersion === undefined && ahead?.uid === uid) return;
     const known = this.#objects.get(key);
     if (known?.metadata.uid === uid && compareVersions(resourceVersion, known.metadata.resourceVersion) <= 0) return;
-    this.#ahead.set(key, { uid, resourceVersion });
+    this.#pendingWrites.set(key, { uid, resourceVersion });
     this.#put(key, this.trimmed(object));
   }
 
-  /** Removes an object that this process has deleted for good. */
-  learnRemoved(key: ObjectKey, uid: string): void {
+  /** Removes an object that this process has deleted permanently. */
+  recordDeletion(key: ObjectKey, uid: string): void {
     const text = keyText(key);
     const known = this.#objects.get(text);
     if (known?.metadata.uid !== uid) return;
-    this.#ahead.set(text, { uid, resourceVersion: undefined });
+    this.#pendingWrites.set(text, { uid, resourceVersion: undefined });
     this.#remove(text);
   }
 
@@ -231,20 +231,20 @@ export class Store<T extends KubeObject> implements ReadStore<T> {
 
   #replace(objects: readonly Existing<T>[], resourceVersion: string, scope: string): void {
     const seen = this.#progress.get(scope);
-    const setBack = seen !== undefined && compareVersions(resourceVersion, seen) < 0;
+    const isRestored = seen !== undefined && compareVersions(resourceVersion, seen) < 0;
     const removed = new Map<string, string>();
     const keep = new Set<string>();
-    // Own writes that are newer than this list stay. The others are in it, or were undone before it.
-    for (const [key, ahead] of this.#ahead) {
+    // Pending writes that are newer than this list stay. The others are in it, or were undone before it.
+    for (const [key, ahead] of this.#pendingWrites) {
       if (!this.#inScope(key, scope)) continue;
-      if (!setBack && ahead.resourceVersion === undefined) removed.set(key, ahead.uid);
+      if (!isRestored && ahead.resourceVersion === undefined) removed.set(key, ahead.uid);
       if (
-        !setBack &&
+        !isRestored &&
         ahead.resourceVersion !== undefined &&
         compareVersions(ahead.resourceVersion, resourceVersion) > 0
       )
         keep.add(key);
-      else this.#ahead.delete(key);
+      else this.#pendingWrites.delete(key);
     }
     this.#progress.set(scope, resourceVersion);
     for (const object of objects) {
@@ -253,7 +253,7 @@ export class Store<T extends KubeObject> implements ReadStore<T> {
       const { uid } = object.metadata;
       if (removed.get(key) === uid) {
         // The list is older than the deletion.
-        this.#ahead.set(key, { uid, resourceVersion: undefined });
+        this.#pendingWrites.set(key, { uid, resourceVersion: undefined });
         continue;
       }
       keep.add(key);
@@ -267,7 +267,7 @@ export class Store<T extends KubeObject> implements ReadStore<T> {
 
   #apply(object: Existing<T>): void {
     const key = keyText(keyOf(object));
-    const ahead = this.#ahead.get(key);
+    const ahead = this.#pendingWrites.get(key);
     if (ahead !== undefined) {
       const { uid, resourceVersion } = object.metadata;
       const old =
@@ -275,7 +275,7 @@ export class Store<T extends KubeObject> implements ReadStore<T> {
           ? ahead.uid === uid
           : compareVersions(resourceVersion, ahead.resourceVersion) < 0;
       if (old) return;
-      this.#ahead.delete(key);
+      this.#pendingWrites.delete(key);
     }
     const known = this.#objects.get(key);
     if (known?.metadata.uid === object.metadata.uid && isOlder(object, known)) return;
@@ -285,7 +285,7 @@ export class Store<T extends KubeObject> implements ReadStore<T> {
   #delete(object: Existing<T>): void {
     const key = keyText(keyOf(object));
     const { uid } = object.metadata;
-    if (this.#ahead.get(key)?.uid === uid) this.#ahead.delete(key);
+    if (this.#pendingWrites.get(key)?.uid === uid) this.#pendingWrites.delete(key);
     if (this.#objects.get(key)?.metadata.uid === uid) this.#remove(key);
   }
 
@@ -295,9 +295,9 @@ export class Store<T extends KubeObject> implements ReadStore<T> {
   }
 
   #caughtUp(resourceVersion: string, scope: string): void {
-    for (const [key, ahead] of this.#ahead) {
+    for (const [key, ahead] of this.#pendingWrites) {
       if (ahead.resourceVersion === undefined || !this.#inScope(key, scope)) continue;
-      if (compareVersions(ahead.resourceVersion, resourceVersion) <= 0) this.#ahead.delete(key);
+      if (compareVersions(ahead.resourceVersion, resourceVersion) <= 0) this.#pendingWrites.delete(key);
     }
   }
 
@@ -310,22 +310,22 @@ export class Store<T extends KubeObject> implements ReadStore<T> {
         return;
       }
       if (previous.metadata.resourceVersion === object.metadata.resourceVersion) return;
-      for (const index of this.#indexes.values()) leave(index, key, previous);
+      for (const index of this.#indexes.values()) removeFromIndex(index, key, previous);
     }
     this.#objects.set(key, object);
-    for (const index of this.#indexes.values()) enter(index, key, object);
-    this.#tell(previous === undefined ? { type: 'added', object } : { type: 'updated', object, previous });
+    for (const index of this.#indexes.values()) addToIndex(index, key, object);
+    this.#notify(previous === undefined ? { type: 'added', object } : { type: 'updated', object, previous });
   }
 
   #remove(key: string): void {
     const object = this.#objects.get(key);
     if (object === undefined) return;
     this.#objects.delete(key);
-    for (const index of this.#indexes.values()) leave(index, key, object);
-    this.#tell({ type: 'deleted', object });
+    for (const index of this.#indexes.values()) removeFromIndex(index, key, object);
+    this.#notify({ type: 'deleted', object });
   }
 
-  #tell(change: Change<T>): void {
+  #notify(change: Change<T>): void {
     for (const listener of this.#listeners) listener(change);
   }
 

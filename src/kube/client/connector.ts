@@ -9,18 +9,23 @@ import { errorMessage } from '../../base/index.ts';
 export type TlsOptions = Pick<RequestOptions, 'ca' | 'cert' | 'key' | 'rejectUnauthorized' | 'servername'>;
 
 /** Time limit of each step of connecting. ms */
-const timeout = 10_000;
+const CONNECT_TIMEOUT_MS = 10_000;
 
 /**
  * Returns a function that opens a connection to `server`, and completes the TLS handshake for an https URL.
  *
- * undici opens the tunnels. Its `ProxyAgent` is not used for them, since it cannot lend a connection to a WebSocket, and
+ * undici opens the tunnels. Its `ProxyAgent` is not used for them, since it cannot hand a connection to a WebSocket, and
  * through SOCKS it sends an IP address as the TLS server name and an IPv6 address as a host name.
  *
  * @param proxy an http, https, socks5 or socks5h URL, which may have a user name and a password
  */
 export function connectorTo(server: URL, proxy: URL | undefined, options: TlsOptions): () => Promise<Socket> {
-  const connect = buildConnector({ ...tlsOf(options), allowH2: false, keepAliveInitialDelay: 30_000, timeout });
+  const connect = buildConnector({
+    ...tlsOf(options),
+    allowH2: false,
+    keepAliveInitialDelay: 30_000,
+    timeout: CONNECT_TIMEOUT_MS,
+  });
   const { host, protocol } = server;
   const hostname = withoutBrackets(server.hostname);
   const port = server.port || (protocol === 'https:' ? '443' : '80');
@@ -60,9 +65,9 @@ async function httpTunnel(proxy: URL, hostname: string, port: string): Promise<S
   const login = `${decodeURIComponent(proxy.username)}:${decodeURIComponent(proxy.password)}`;
   const headers =
     login === ':' ? { host } : { host, 'proxy-authorization': `Basic ${Buffer.from(login).toString('base64')}` };
-  const connect = buildConnector({ allowH2: false, keepAliveInitialDelay: 30_000, timeout });
+  const connect = buildConnector({ allowH2: false, keepAliveInitialDelay: 30_000, timeout: CONNECT_TIMEOUT_MS });
   const client = new Client(proxy.origin, {
-    headersTimeout: timeout,
+    headersTimeout: CONNECT_TIMEOUT_MS,
     // undici would check the certificate of an https proxy against the Host header, which names the API server.
     connect: ({ servername: _, ...target }, done) => connect(target, done),
   });
@@ -86,14 +91,14 @@ interface SocksTunnels {
 /** The proxy resolves the host name, for socks5 as for socks5h. client-go does the same. */
 function socksTunnel(proxy: URL, hostname: string, port: string): Promise<Socket> {
   const url = new URL(proxy.href.replace(/^socks5h:/, 'socks5:'));
-  const direct = buildConnector({ keepAliveInitialDelay: 30_000, timeout });
+  const direct = buildConnector({ keepAliveInitialDelay: 30_000, timeout: CONNECT_TIMEOUT_MS });
   const connect: buildConnector.connector = (target, done) =>
     direct({ ...target, hostname: withoutBrackets(target.hostname) }, done);
   const { emitWarning } = process;
   // The constructor warns that its API may change. The version is pinned, and users can do nothing about it.
   process.emitWarning = () => undefined;
   try {
-    const agent = new Socks5ProxyAgent(url, { connect, connectTimeout: timeout }) as unknown as SocksTunnels;
+    const agent = new Socks5ProxyAgent(url, { connect, connectTimeout: CONNECT_TIMEOUT_MS }) as unknown as SocksTunnels;
     return agent.createSocks5Connection(hostname, Number(port));
   } finally {
     process.emitWarning = emitWarning;

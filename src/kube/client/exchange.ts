@@ -10,7 +10,7 @@ import {
   systemClock,
 } from '../../base/index.ts';
 import {
-  BadAnswer,
+  BadResponse,
   ConnectionFailed,
   CredentialsUnavailable,
   DeadlineExceeded,
@@ -47,11 +47,11 @@ export interface ExchangeOptions {
   readonly signal?: AbortSignal | undefined;
   /** Awaited before the deadline of each call starts, so that a person has time to sign in. */
   readonly signIn?: (() => Promise<void>) | undefined;
-  /** Most attempts of one call. Default 5. */
+  /** Maximum number of attempts of one call. Default 5. */
   readonly attempts?: number | undefined;
-  /** Longest response, except for watches. bytes, default 256 MiB. */
-  readonly maxAnswerBytes?: number | undefined;
-  /** Longest event of a watch. bytes, default 16 MiB. */
+  /** Maximum size of a response, except for watches. bytes, default 256 MiB. */
+  readonly maxResponseBytes?: number | undefined;
+  /** Maximum size of a watch event. bytes, default 16 MiB. */
   readonly maxEventBytes?: number | undefined;
 }
 
@@ -112,16 +112,16 @@ export class Exchange {
       cancelIdle();
       guard.done();
     };
-    let answer: TransportAnswer;
+    let response: TransportAnswer;
     try {
-      answer = await this.#send(call, guard.signal, { streaming: true });
-      if (answer.status >= 400) throw await this.#refusal(attempt, answer);
+      response = await this.#send(call, guard.signal, { streaming: true });
+      if (response.status >= 400) throw await this.#statusError(attempt, response);
       alive();
     } catch (error) {
       finish();
       throw guard.signal.aborted && !(error instanceof CredentialsUnavailable) ? guard.signal.reason : error;
     }
-    const lines = jsonLines(answer.body, this.#options.maxEventBytes ?? 16 * 2 ** 20);
+    const lines = jsonLines(response.body, this.#options.maxEventBytes ?? 16 * 2 ** 20);
     const generator = (async function* () {
       try {
         for await (const batch of lines) {
@@ -159,11 +159,11 @@ export class Exchange {
       );
     };
     gate();
-    const allowed = fence.remainingMs();
-    const asked = call.deadlineMs ?? 30_000;
-    const ms = Math.min(asked, allowed);
+    const allowedMs = fence.remainingMs();
+    const requestedMs = call.deadlineMs ?? 30_000;
+    const ms = Math.min(requestedMs, allowedMs);
     const guard = deadline(this.#clock, [call.signal, this.#options.signal], ms, () =>
-      allowed < asked
+      allowedMs < requestedMs
         ? new FencedOff(
             { attempt, code: 0 },
             'aborted, since the lease was not renewed in time. The write may have been done',
@@ -218,14 +218,14 @@ export class Exchange {
   }
 
   async #once(call: Call, signal: AbortSignal, gate: (() => void) | undefined): Promise<unknown> {
-    const answer = await this.#send(call, signal, { streaming: false, gate });
-    if (answer.status >= 400) throw await this.#refusal(call.attempt, answer);
-    const text = await this.#text(call.attempt, answer);
+    const response = await this.#send(call, signal, { streaming: false, gate });
+    if (response.status >= 400) throw await this.#statusError(call.attempt, response);
+    const text = await this.#text(call.attempt, response);
     try {
       return JSON.parse(text);
     } catch (cause) {
-      throw new BadAnswer(
-        { attempt: call.attempt, code: answer.status, cause },
+      throw new BadResponse(
+        { attempt: call.attempt, code: response.status, cause },
         `the response is not JSON: ${text.slice(0, 200)}`,
       );
     }
@@ -240,7 +240,7 @@ export class Exchange {
     const started = this.#clock.monotonic();
     let code = '<error>';
     try {
-      const answer = await transport.request({
+      const response = await transport.request({
         method: call.method,
         path: call.path,
         headers: {
@@ -252,8 +252,8 @@ export class Exchange {
         signal,
         ...how,
       });
-      code = String(answer.status);
-      return answer;
+      code = String(response.status);
+      return response;
     } catch (cause) {
       if (signal.aborted || cause instanceof KubeError) throw cause;
       throw new ConnectionFailed(
@@ -266,17 +266,17 @@ export class Exchange {
     }
   }
 
-  async #text(attempt: string, answer: TransportAnswer): Promise<string> {
+  async #text(attempt: string, response: TransportAnswer): Promise<string> {
     try {
-      return await readAll(answer.body, this.#options.maxAnswerBytes ?? 256 * 2 ** 20);
+      return await readAll(response.body, this.#options.maxResponseBytes ?? 256 * 2 ** 20);
     } catch (cause) {
-      if (cause instanceof RangeError) throw new BadAnswer({ attempt, code: answer.status, cause }, cause.message);
+      if (cause instanceof RangeError) throw new BadResponse({ attempt, code: response.status, cause }, cause.message);
       throw new ConnectionFailed({ attempt, code: 0, cause }, `the response was interrupted: ${errorMessage(cause)}`);
     }
   }
 
-  async #refusal(attempt: string, answer: TransportAnswer): Promise<KubeError> {
-    const text = await this.#text(attempt, answer);
+  async #statusError(attempt: string, response: TransportAnswer): Promise<KubeError> {
+    const text = await this.#text(attempt, response);
     let status: StatusBody;
     try {
       const parsed: unknown = JSON.parse(text);
@@ -284,12 +284,12 @@ export class Exchange {
     } catch {
       status = { message: text.trim().slice(0, 500) };
     }
-    if (answer.status === 401) this.#options.transport.refreshCredentials();
+    if (response.status === 401) this.#options.transport.refreshCredentials();
     return errorFor({
       attempt,
-      code: answer.status,
+      code: response.status,
       status,
-      retryAfterMs: retryAfterMs(answer.retryAfter, status, this.#clock),
+      retryAfterMs: retryAfterMs(response.retryAfter, status, this.#clock),
     });
   }
 }

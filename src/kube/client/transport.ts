@@ -45,7 +45,7 @@ export interface Transport {
 export interface HttpTransportOptions {
   readonly config: ClusterConfig;
   readonly clock: Clock;
-  /** Most connections for short requests. Further requests wait. Default 32. */
+  /** Maximum number of connections for short requests. Further requests wait. Default 32. */
   readonly connections?: number | undefined;
   /** How often credentials and CA are read again, since tokens are rotated. ms, default 60 000. */
   readonly credentialsMs?: number | undefined;
@@ -57,7 +57,7 @@ interface Credentials {
   readonly headers: Readonly<Record<string, string | string[]>>;
   readonly dispatchers: { readonly short: Dispatcher; readonly streams: Dispatcher };
   /** TLS options of the connections. When they change, new connections are opened. */
-  readonly material: string;
+  readonly tlsKey: string;
   readonly readAt: number;
   /** Unix ms. */
   readonly expiresAt: number | undefined;
@@ -92,7 +92,7 @@ export class HttpTransport implements Transport {
   async request(request: TransportRequest): Promise<TransportAnswer> {
     const { options, headers, dispatchers } = await this.#credentialsFor(request);
     request.signal.throwIfAborted();
-    const asking = (request.streaming ? dispatchers.streams : dispatchers.short).request({
+    const pending = (request.streaming ? dispatchers.streams : dispatchers.short).request({
       origin: this.#origin,
       path: this.#basePath + request.path,
       method: request.method,
@@ -106,15 +106,15 @@ export class HttpTransport implements Transport {
       bodyTimeout: 0,
       gate: request.gate,
     } as Dispatcher.RequestOptions);
-    const answer = await unlessAborted(asking, request.signal);
-    if (answer.statusCode === 401 && this.#options.config.rejected?.(options) === true) this.refreshCredentials();
-    const retryAfter = answer.headers['retry-after'];
-    const { date } = answer.headers;
+    const response = await unlessAborted(pending, request.signal);
+    if (response.statusCode === 401 && this.#options.config.rejected?.(options) === true) this.refreshCredentials();
+    const retryAfter = response.headers['retry-after'];
+    const { date } = response.headers;
     return {
-      status: answer.statusCode,
+      status: response.statusCode,
       retryAfter: Array.isArray(retryAfter) ? retryAfter[0] : retryAfter,
       date: Array.isArray(date) ? date[0] : date,
-      body: answer.body,
+      body: response.body,
     };
   }
 
@@ -180,11 +180,11 @@ export class HttpTransport implements Transport {
       rejectUnauthorized: options.rejectUnauthorized,
       servername: options.servername,
     };
-    const material = JSON.stringify(tls, (_, value: unknown) =>
+    const tlsKey = JSON.stringify(tls, (_, value: unknown) =>
       Buffer.isBuffer(value) ? value.toString('base64') : value,
     );
     const before = this.#current;
-    const dispatchers = before?.material === material ? before.dispatchers : this.#connect(tls);
+    const dispatchers = before?.tlsKey === tlsKey ? before.dispatchers : this.#connect(tls);
     if (before !== undefined && before.dispatchers !== dispatchers) {
       // Running requests finish on the old connections. New ones use the new connections.
       void before.dispatchers.short.close();
@@ -194,7 +194,7 @@ export class HttpTransport implements Transport {
       options,
       headers,
       dispatchers,
-      material,
+      tlsKey,
       readAt: clock.monotonic(),
       expiresAt: config.expiresAt?.(options),
     };
@@ -226,12 +226,12 @@ export class HttpTransport implements Transport {
 }
 
 /** undici checks the signal only once it has a connection. This ends the call even if a connection is never established. */
-async function unlessAborted<T>(asking: Promise<T>, signal: AbortSignal): Promise<T> {
+async function unlessAborted<T>(pending: Promise<T>, signal: AbortSignal): Promise<T> {
   const aborted = Promise.withResolvers<never>();
   const onAbort = () => aborted.reject(signal.reason);
   signal.addEventListener('abort', onAbort, { once: true });
   try {
-    return await Promise.race([asking, aborted.promise]);
+    return await Promise.race([pending, aborted.promise]);
   } finally {
     signal.removeEventListener('abort', onAbort);
   }

@@ -78,10 +78,10 @@ export class ApplyMemory {
  * others add to a list stay.
  */
 export class Applier {
-  readonly #init: ApplierOptions;
+  readonly #options: ApplierOptions;
 
   constructor(options: ApplierOptions) {
-    this.#init = options;
+    this.#options = options;
   }
 
   /**
@@ -90,7 +90,7 @@ export class Applier {
    * @throws Conflict if it has another controller, or has changed since it was cached; Invalid; Forbidden
    */
   async apply<T extends KubeObject>(wanted: T, options: ApplyChildOptions = {}): Promise<Existing<T>> {
-    const { client, stores, kinds, fieldManager, log, memory } = this.#init;
+    const { client, stores, kinds, fieldManager, log, memory } = this.#options;
     const kind = kinds.of(wanted);
     const desired = complete(wanted, kind, options.owner, fieldManager);
     const key = keyOf(desired);
@@ -98,14 +98,14 @@ export class Applier {
     const { store, whole } = stores.covering(kind, desired);
     const live = store.get(key);
     if (live !== undefined) {
-      refuseForeign(live, desired);
+      rejectForeign(live, desired);
       const path = difference(desired, live);
       if (path === undefined || memory.isSettled(name, desired, live)) return live;
       log.debug({ kind: kind.kind, object: keyText(key), path }, 'applying a change');
     } else if (!whole) {
       // Only objects with certain labels are cached. Without this check, another object of this name would be overwritten.
       const hidden = await client.find(kind, key);
-      if (hidden !== undefined) refuseHidden(hidden, desired);
+      if (hidden !== undefined) rejectUncached(hidden, desired);
     }
     const written = await client.apply(kind, live === undefined ? desired : locked(desired, live), { fieldManager });
     // In the form in which it is cached.
@@ -125,11 +125,11 @@ function locked<T extends KubeObject>(desired: T, live: Existing<KubeObject>): T
   return { ...desired, metadata: { ...desired.metadata, uid, resourceVersion } };
 }
 
-function refuseForeign(live: KubeObject, desired: KubeObject): void {
+function rejectForeign(live: KubeObject, desired: KubeObject): void {
   const present = controllerOf(live);
   const wanted = controllerOf(desired);
   if (wanted === undefined || present === undefined || present.uid === wanted.uid) return;
-  throw refusal(
+  throw conflict(
     desired,
     `it is controlled by ${present.kind} ${present.name} (uid ${present.uid}), not by ${wanted.kind} ${wanted.name}. Rename one of the two, or delete it`,
   );
@@ -139,7 +139,7 @@ function refuseForeign(live: KubeObject, desired: KubeObject): void {
  * An object that exists on the server, but lacks the labels by which it would be cached. It may be changed only if its
  * controller is the same owner.
  */
-function refuseHidden(hidden: KubeObject, desired: KubeObject): void {
+function rejectUncached(hidden: KubeObject, desired: KubeObject): void {
   const wanted = controllerOf(desired);
   if (wanted !== undefined && controllerOf(hidden)?.uid === wanted.uid) return;
   const labels = JSON.stringify(desired.metadata.labels ?? {});
@@ -148,16 +148,16 @@ function refuseHidden(hidden: KubeObject, desired: KubeObject): void {
   );
   // It was created a moment ago, and is not cached yet.
   if (selected) {
-    refuseForeign(hidden, desired);
+    rejectForeign(hidden, desired);
     return;
   }
-  throw refusal(
+  throw conflict(
     desired,
     `an object with this name exists, but belongs to something else: it lacks the labels ${labels}. Rename one of the two, or delete it`,
   );
 }
 
-function refusal(desired: KubeObject, message: string): Conflict {
+function conflict(desired: KubeObject, message: string): Conflict {
   return new Conflict({ attempt: `apply ${desired.kind} ${keyText(keyOf(desired))}`, code: 0 }, message);
 }
 

@@ -60,7 +60,7 @@ export interface Source {
   subscribe(wake: (key: ObjectKey, options?: AddOptions) => void): () => void;
 }
 
-/** A {@link Source} that is woken by calling it. */
+/** A {@link Source} that is triggered by calling it. */
 export class Wakeups implements Source {
   readonly #listeners = new Set<(key: ObjectKey, options?: AddOptions) => void>();
 
@@ -79,32 +79,32 @@ export interface ControllerOptions<T extends KubeObject> extends WatchDeclaratio
   /** For logs and metrics. Default: the kind, lower-case. */
   readonly name?: string | undefined;
   /**
-   * Most reconciles at the same time. A key is never reconciled twice at once. Default 8, since reconciles mostly wait for
+   * Maximum number of concurrent reconciles. A key is never reconciled twice at once. Default 8, since reconciles mostly wait for
    * the server.
    */
   readonly concurrency?: number | undefined;
   /** Time limit of one reconcile. ms, default 60 000. */
   readonly timeoutMs?: number | undefined;
   /** Which updates of the kind itself cause a reconcile. Default `spec`. */
-  readonly on?: Wakes<T> | undefined;
+  readonly on?: UpdatePredicate<T> | undefined;
 }
 
 /**
  * Which updates of an object cause a reconcile. `spec`: all except those that change only the status. `any`: all. A
  * function: those that change its result.
  */
-export type Wakes<T extends KubeObject> = 'spec' | 'any' | ((object: Existing<T>) => unknown);
+export type UpdatePredicate<T extends KubeObject> = 'spec' | 'any' | ((object: Existing<T>) => unknown);
 
 /** Options for another kind that a controller watches. */
-export interface FollowOptions<T extends KubeObject> extends WatchDeclaration<T> {
+export interface SecondaryWatchOptions<T extends KubeObject> extends WatchDeclaration<T> {
   /** Default `any`. */
-  readonly on?: Wakes<T> | undefined;
+  readonly on?: UpdatePredicate<T> | undefined;
 }
 
 type Enqueue = (key: ObjectKey, options?: AddOptions) => void;
 
 /** A change, or an object that exists when the trigger starts. */
-type News<T extends KubeObject> = Change<T> | { readonly type: 'found'; readonly object: Existing<T> };
+type TriggerEvent<T extends KubeObject> = Change<T> | { readonly type: 'found'; readonly object: Existing<T> };
 
 /** A watched kind, and how its objects lead to keys of a controller. */
 export interface Trigger {
@@ -148,25 +148,25 @@ export class Controller<T extends KubeObject = KubeObject> {
     this.selector = declaration.selector;
     this.#kinds = [kind];
     this.#triggers.push(
-      trigger(kind, { ...declaration, on }, (news, enqueue) => {
-        // Changes that were made while nobody led go first, since somebody may be waiting for them.
-        const waits = news.type !== 'found' || !isAnswered(news.object);
-        enqueue(keyOf(news.object), { priority: waits ? 'high' : 'low' });
+      trigger(kind, { ...declaration, on }, (event, enqueue) => {
+        // Changes that were made while there was no leader go first, since a user may be waiting for them.
+        const waits = event.type !== 'found' || !isObserved(event.object);
+        enqueue(keyOf(event.object), { priority: waits ? 'high' : 'low' });
       }),
     );
   }
 
   /** Watches objects of `kind` that are owned by objects of this controller. Their changes reconcile the owner. */
-  owns<C extends KubeObject>(kind: Kind<C>, options: FollowOptions<C> = {}): this {
+  owns<C extends KubeObject>(kind: Kind<C>, options: SecondaryWatchOptions<C> = {}): this {
     this.#kinds.push(kind);
     this.#triggers.push(
-      trigger(kind, options, (news, enqueue) => {
-        const owners = new Set([this.#ownerOf(news.object)]);
-        if (news.type === 'updated') owners.add(this.#ownerOf(news.previous));
+      trigger(kind, options, (event, enqueue) => {
+        const owners = new Set([this.#ownerOf(event.object)]);
+        if (event.type === 'updated') owners.add(this.#ownerOf(event.previous));
         for (const name of owners) {
           if (name === undefined) continue;
-          const namespace = this.kind.namespaced ? (news.object.metadata.namespace ?? '') : '';
-          enqueue({ namespace, name }, priorityOf(news));
+          const namespace = this.kind.namespaced ? (event.object.metadata.namespace ?? '') : '';
+          enqueue({ namespace, name }, priorityOf(event));
         }
       }),
     );
@@ -177,15 +177,15 @@ export class Controller<T extends KubeObject = KubeObject> {
   watches<O extends KubeObject>(
     kind: Kind<O>,
     keys: (object: Existing<O>, stores: Stores) => Iterable<ObjectKey>,
-    options: FollowOptions<O> = {},
+    options: SecondaryWatchOptions<O> = {},
   ): this {
     this.#kinds.push(kind);
     this.#triggers.push(
-      trigger(kind, options, (news, enqueue, caches) => {
+      trigger(kind, options, (event, enqueue, caches) => {
         // Each key only once, or it could be reconciled twice.
-        const woken = new Map([...keys(news.object, caches)].map((key) => [keyText(key), key]));
-        if (news.type === 'updated') for (const key of keys(news.previous, caches)) woken.set(keyText(key), key);
-        for (const key of woken.values()) enqueue(key, priorityOf(news));
+        const requests = new Map([...keys(event.object, caches)].map((key) => [keyText(key), key]));
+        if (event.type === 'updated') for (const key of keys(event.previous, caches)) requests.set(keyText(key), key);
+        for (const key of requests.values()) enqueue(key, priorityOf(event));
       }),
     );
     return this;
@@ -245,50 +245,56 @@ export class Controller<T extends KubeObject = KubeObject> {
 
 function trigger<O extends KubeObject>(
   kind: Kind<O>,
-  { on = 'any', ...declaration }: FollowOptions<O>,
-  onNews: (news: News<O>, enqueue: Enqueue, caches: Caches) => void,
+  { on = 'any', ...declaration }: SecondaryWatchOptions<O>,
+  onEvent: (event: TriggerEvent<O>, enqueue: Enqueue, caches: Caches) => void,
 ): Trigger {
   return {
     declare: (caches) => void caches.declare(kind, declaration),
     subscribe: (caches, enqueue, log) => {
       const store = caches.of(kind, declaration.selector);
-      const tell = (news: News<O>): void => {
+      const handle = (event: TriggerEvent<O>): void => {
         try {
-          if (news.type === 'updated' && !wakes(on, news.previous, news.object)) return;
-          onNews(news, enqueue, caches);
+          if (event.type === 'updated' && !triggersReconcile(on, event.previous, event.object)) return;
+          onEvent(event, enqueue, caches);
         } catch (err) {
           // An error in the mapping must not end the watch.
-          log.error({ err, kind: kindText(kind), object: keyOf(news.object) }, 'a change could not be mapped to keys');
+          log.error({ err, kind: kindText(kind), object: keyOf(event.object) }, 'a change could not be mapped to keys');
         }
       };
-      for (const object of store.list()) tell({ type: 'found', object });
-      return store.subscribe(tell);
+      for (const object of store.list()) handle({ type: 'found', object });
+      return store.subscribe(handle);
     },
   };
 }
 
-const priorityOf = ({ type }: News<KubeObject>): AddOptions => ({ priority: type === 'found' ? 'low' : 'high' });
+const priorityOf = ({ type }: TriggerEvent<KubeObject>): AddOptions => ({
+  priority: type === 'found' ? 'low' : 'high',
+});
 
 /** Whether the object is up to date: it is not being deleted, and its status has the current `observedGeneration`. */
-function isAnswered({ metadata, status }: KubeObject & { readonly status?: unknown }): boolean {
+function isObserved({ metadata, status }: KubeObject & { readonly status?: unknown }): boolean {
   if (metadata.deletionTimestamp !== undefined) return false;
   const { observedGeneration } = (status ?? {}) as { readonly observedGeneration?: unknown };
   return metadata.generation === undefined || metadata.generation === observedGeneration;
 }
 
-function wakes<T extends KubeObject>(on: Wakes<T>, previous: Existing<T>, next: Existing<T>): boolean {
+function triggersReconcile<T extends KubeObject>(
+  on: UpdatePredicate<T>,
+  previous: Existing<T>,
+  next: Existing<T>,
+): boolean {
   if (on === 'any') return true;
-  return on === 'spec' ? !sameButStatus(previous, next) : !deepEqual(on(previous), on(next));
+  return on === 'spec' ? !equalExceptStatus(previous, next) : !deepEqual(on(previous), on(next));
 }
 
 /** Whether only the status and bookkeeping fields have changed. */
-function sameButStatus(previous: KubeObject, next: KubeObject): boolean {
+function equalExceptStatus(previous: KubeObject, next: KubeObject): boolean {
   if (previous.metadata.generation !== next.metadata.generation) return false;
   return deepEqual(withoutStatus(previous), withoutStatus(next));
 }
 
 function withoutStatus(object: KubeObject): object {
   const { status: _, metadata, ...rest } = object as KubeObject & { readonly status?: unknown };
-  const { resourceVersion: __, managedFields: ___, ...said } = metadata;
-  return { ...rest, metadata: said };
+  const { resourceVersion: __, managedFields: ___, ...comparable } = metadata;
+  return { ...rest, metadata: comparable };
 }

@@ -7,7 +7,7 @@ import { Lease } from '../objects/kinds.ts';
 import type { Existing, ObjectKey } from '../objects/objects.ts';
 import { microTime } from './events.ts';
 
-export interface ElectorOptions {
+export interface LeaderElectorOptions {
   /** A client without a fence, since the lease is written before this process leads. */
   readonly client: Client;
   /** Extended at each renewal. */
@@ -18,11 +18,11 @@ export interface ElectorOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
-  /** How long after the last renewal another process can take the lease. ms, default 15 000. */
+  /** How long after the last renewal another process can take the lease (LeaseDuration in client-go). ms, default 15 000. */
   readonly leaseMs?: number | undefined;
-  /** How long after the last renewal this process stops writing. ms, default 10 000; less than leaseMs. */
+  /** How long after the last renewal this process stops writing (RenewDeadline). ms, default 10 000; less than leaseMs. */
   readonly renewMs?: number | undefined;
-  /** Time between two renewals. ms, default 2 000. */
+  /** Time between two renewals (RetryPeriod). ms, default 2 000. */
   readonly retryMs?: number | undefined;
   /** Time between two checks while another process leads. ms, default 500. */
   readonly lookMs?: number | undefined;
@@ -30,7 +30,7 @@ export interface ElectorOptions {
    * Called when this process becomes the leader. The signal is aborted when it no longer leads. It can lead again only
    * after the returned promise has settled.
    */
-  readonly lead: (signal: AbortSignal) => Promise<void>;
+  readonly onStartedLeading: (signal: AbortSignal) => Promise<void>;
   readonly onChange?: ((leading: boolean) => void) | undefined;
 }
 
@@ -41,20 +41,20 @@ export interface ElectorOptions {
  * different times). The fence closes `renewMs` after the start of the last successful renewal. No other process takes the
  * lease until `leaseMs` after it has seen that renewal. A process that stops releases the lease at once.
  *
- * Caveat: a write that was sent before the fence closed may still be on its way. It has `leaseMs - renewMs` to arrive.
+ * Caveat: a write that was sent before the fence closed may still be in flight. It has `leaseMs - renewMs` to arrive.
  */
-export class Elector {
-  readonly #options: ElectorOptions;
+export class LeaderElector {
+  readonly #options: LeaderElectorOptions;
   #lease: Existing<Lease> | undefined;
   /** When the current version of the lease was first seen. Monotonic ms. */
-  #seenAt = 0;
+  #observedAt = 0;
   #leading = false;
   /** When any process was last seen to hold the lease, or else when the first check began. */
   #heldAt: number | undefined;
   /** Why the last attempt failed. */
   #problem: string | undefined;
 
-  constructor(options: ElectorOptions) {
+  constructor(options: LeaderElectorOptions) {
     const { leaseMs = 15_000, renewMs = 10_000, retryMs = 2_000 } = options;
     if (!(leaseMs > renewMs && renewMs > retryMs)) {
       throw new RangeError(
@@ -87,7 +87,7 @@ export class Elector {
   async run(signal: AbortSignal): Promise<void> {
     const { clock, random, lookMs = 500 } = this.#options;
     while (!signal.aborted) {
-      if (await this.#attempt(signal)) await this.#term(signal);
+      if (await this.#tryAcquireOrRenew(signal)) await this.#leadAndRenew(signal);
       else {
         // Check at the latest when the lease expires, since there may be no leader then.
         const left = this.#expiresAt() - clock.monotonic();
@@ -102,17 +102,17 @@ export class Elector {
   #expiresAt(): number {
     const { leaseMs = 15_000 } = this.#options;
     const { leaseDurationSeconds } = this.#lease?.spec ?? {};
-    return this.#seenAt + (leaseDurationSeconds === undefined ? leaseMs : leaseDurationSeconds * 1000);
+    return this.#observedAt + (leaseDurationSeconds === undefined ? leaseMs : leaseDurationSeconds * 1000);
   }
 
-  async #term(stop: AbortSignal): Promise<void> {
-    const { clock, random, log, fence, retryMs = 2_000, identity, lead, onChange } = this.#options;
+  async #leadAndRenew(stop: AbortSignal): Promise<void> {
+    const { clock, random, log, fence, retryMs = 2_000, identity, onStartedLeading, onChange } = this.#options;
     const term = new AbortController();
     let over = false;
     log.info({ identity }, 'leading');
     this.#leading = true;
     onChange?.(true);
-    const work = lead(term.signal)
+    const work = onStartedLeading(term.signal)
       .catch((error: unknown) => log.error({ err: errorMessage(error) }, 'the work of the leader failed'))
       .finally(() => {
         over = true;
@@ -130,7 +130,7 @@ export class Elector {
         ended.signal,
       ).catch(() => undefined);
       if (over) break;
-      const renewed = await this.#attempt(ended.signal);
+      const renewed = await this.#tryAcquireOrRenew(ended.signal);
       if (!renewed && fence.remainingMs() <= 0 && !term.signal.aborted) {
         log.error({ identity, holder: this.holder }, 'the lease was not renewed in time: no longer leading');
         fence.close();
@@ -145,8 +145,8 @@ export class Elector {
     fence.close();
   }
 
-  /** Takes or renews the lease. @returns whether this process holds it now. Never throws */
-  async #attempt(signal: AbortSignal): Promise<boolean> {
+  /** Acquires or renews the lease. @returns whether this process holds it now. Never throws */
+  async #tryAcquireOrRenew(signal: AbortSignal): Promise<boolean> {
     const { client, clock, log, lease: key, identity, fence, renewMs = 10_000 } = this.#options;
     const started = clock.monotonic();
     // The time limit leaves time for another attempt if a connection hangs, and is never longer than the lease.
@@ -156,18 +156,18 @@ export class Elector {
     try {
       // While this process holds the lease, the copy that it wrote is the newest one. If not, there is a Conflict, and it is
       // read again.
-      if (!this.#holds()) this.#saw(await client.find(Lease, key, call));
+      if (!this.#holds()) this.#observe(await client.find(Lease, key, call));
       const lease = this.#lease;
       if (lease === undefined) {
-        this.#saw(await client.create(Lease, this.#claim(undefined), call));
+        this.#observe(await client.create(Lease, this.#claim(undefined), call));
       } else {
         const { holderIdentity } = lease.spec ?? {};
-        const theirs = holderIdentity !== undefined && holderIdentity !== '' && holderIdentity !== identity;
-        if (theirs && clock.monotonic() < this.#expiresAt()) {
+        const isForeign = holderIdentity !== undefined && holderIdentity !== '' && holderIdentity !== identity;
+        if (isForeign && clock.monotonic() < this.#expiresAt()) {
           this.#heldAt = clock.monotonic();
           return false;
         }
-        this.#saw(await client.replace(Lease, this.#claim(lease), call));
+        this.#observe(await client.replace(Lease, this.#claim(lease), call));
       }
       fence.allowUntil(started + renewMs);
       this.#heldAt = started;
@@ -180,7 +180,7 @@ export class Elector {
       }
       if (error instanceof Conflict || error instanceof AlreadyExists) {
         await client.find(Lease, key, call).then(
-          (lease) => this.#saw(lease),
+          (lease) => this.#observe(lease),
           () => undefined,
         );
       }
@@ -204,7 +204,7 @@ export class Elector {
           leaseDurationSeconds: 1,
           renewTime: microTime(clock.now()),
         };
-        this.#saw(await client.replace(Lease, { ...this.#lease, spec }, call));
+        this.#observe(await client.replace(Lease, { ...this.#lease, spec }, call));
         log.info({}, 'released the lease');
         return;
       } catch (error) {
@@ -221,16 +221,16 @@ export class Elector {
     return this.#lease?.spec?.holderIdentity === this.#options.identity;
   }
 
-  #saw(lease: Existing<Lease> | undefined): void {
+  #observe(lease: Existing<Lease> | undefined): void {
     if (lease?.metadata.resourceVersion !== this.#lease?.metadata.resourceVersion)
-      this.#seenAt = this.#options.clock.monotonic();
+      this.#observedAt = this.#options.clock.monotonic();
     this.#lease = lease;
   }
 
   #claim(lease: Existing<Lease> | undefined): Lease {
     const { clock, identity, lease: key, leaseMs = 15_000 } = this.#options;
     const now = microTime(clock.now());
-    const goesOn = lease?.spec?.holderIdentity === identity;
+    const isRenewal = lease?.spec?.holderIdentity === identity;
     const transitions = lease?.spec?.leaseTransitions ?? 0;
     return {
       apiVersion: 'coordination.k8s.io/v1',
@@ -240,9 +240,9 @@ export class Elector {
         ...lease?.spec,
         holderIdentity: identity,
         leaseDurationSeconds: Math.ceil(leaseMs / 1000),
-        acquireTime: goesOn ? lease.spec?.acquireTime : now,
+        acquireTime: isRenewal ? lease.spec?.acquireTime : now,
         renewTime: now,
-        leaseTransitions: goesOn || lease === undefined ? transitions : transitions + 1,
+        leaseTransitions: isRenewal || lease === undefined ? transitions : transitions + 1,
       },
     };
   }

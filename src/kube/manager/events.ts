@@ -12,7 +12,7 @@ export interface EventNote {
   readonly reason: string;
   /** What the controller did or attempted, in CamelCase. */
   readonly action: string;
-  /** The message. Longer ones are cut at 1024 bytes. */
+  /** The message. Longer ones are truncated to 1024 bytes. */
   readonly note: string;
   readonly related?: KubeObject | undefined;
 }
@@ -35,7 +35,7 @@ export interface EventSeriesRecorderOptions {
   readonly refreshMs?: number | undefined;
   /** A series ends after this time without a repetition. ms, default 6 min (as in client-go). */
   readonly seriesMs?: number | undefined;
-  /** Most series that are remembered; then the oldest is forgotten. Default 4096. */
+  /** Maximum number of cached series. Beyond it, the oldest is evicted. Default 4096. */
   readonly maxSeries?: number | undefined;
 }
 
@@ -64,7 +64,7 @@ export class EventSeriesRecorder implements EventRecorder {
   readonly #queue: Series[] = [];
   readonly #timers = new Set<() => void>();
   #writing: Promise<void> | undefined;
-  #underWay: { readonly series: Series; readonly count: number } | undefined;
+  #inFlight: { readonly series: Series; readonly count: number } | undefined;
   #stopped = false;
   /** Events that were dropped because the queue was full, since it was last empty. */
   #dropped = 0;
@@ -128,7 +128,7 @@ export class EventSeriesRecorder implements EventRecorder {
     // This is the last chance for events that were dropped.
     this.#dropped = 0;
     for (const series of this.#series.values()) {
-      const sent = this.#underWay?.series === series ? this.#underWay.count : series.written;
+      const sent = this.#inFlight?.series === series ? this.#inFlight.count : series.written;
       if (sent < series.count && !this.#queue.includes(series)) this.#enqueue(series);
     }
     const cancel = this.#options.clock.after(withinMs, () => {
@@ -171,7 +171,7 @@ export class EventSeriesRecorder implements EventRecorder {
     for (let series = this.#queue.shift(); series !== undefined; series = this.#queue.shift()) {
       series.queued = false;
       const { count } = series;
-      this.#underWay = { series, count };
+      this.#inFlight = { series, count };
       try {
         await this.#write(series);
         series.written = count;
@@ -185,7 +185,7 @@ export class EventSeriesRecorder implements EventRecorder {
       }
     }
     this.#writing = undefined;
-    this.#underWay = undefined;
+    this.#inFlight = undefined;
     if (this.#dropped > 0) log.warn({ events: this.#dropped }, 'too many events at once, some were not written');
     this.#dropped = 0;
   }
@@ -219,7 +219,7 @@ export class EventSeriesRecorder implements EventRecorder {
       type: note.type,
       reason: note.reason.slice(0, 128),
       action: note.action.slice(0, 128),
-      note: cut(note.note, 1024),
+      note: truncate(note.note, 1024),
       regarding: reference(regarding),
       related: note.related === undefined ? undefined : reference(note.related),
     };
@@ -231,8 +231,8 @@ function reference(object: KubeObject) {
   return { apiVersion: object.apiVersion, kind: object.kind, name, namespace, uid, resourceVersion };
 }
 
-/** Cuts text between characters, so that it stays valid UTF-8. */
-function cut(text: string, bytes: number): string {
+/** Truncates text between characters, so that it stays valid UTF-8. */
+function truncate(text: string, bytes: number): string {
   if (Buffer.byteLength(text) <= bytes) return text;
   let short = text.slice(0, bytes);
   while (Buffer.byteLength(short) > bytes - 3) short = short.slice(0, -1);

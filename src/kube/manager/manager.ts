@@ -7,11 +7,11 @@ import { coreKinds, kindText } from '../objects/kinds.ts';
 import type { KubeObject, ObjectKey } from '../objects/objects.ts';
 import { ApplyMemory, KindTable } from './apply.ts';
 import type { Controller } from './controller.ts';
-import { Elector } from './elector.ts';
+import { LeaderElector } from './elector.ts';
 import { type EventRecorder, EventSeriesRecorder } from './events.ts';
 import { type ControllerMeter, type RuntimeMetrics, runtimeMetrics } from './metrics.ts';
-import { Term } from './term.ts';
-import { Turns } from './turns.ts';
+import { ControllerRunner } from './runner.ts';
+import { TimeSlicer } from './time-slicer.ts';
 
 export interface ElectionOptions {
   readonly lease: ObjectKey;
@@ -40,7 +40,7 @@ export interface ManagerOptions {
   readonly namespaces?: readonly string[] | undefined;
   /** How long `stop` waits for running reconciles. ms, default 15 000. */
   readonly graceMs?: number | undefined;
-  /** The process is not ready after a watch has received nothing, or nobody has led, for this long. ms, default 55 000. */
+  /** The process is not ready after a watch has received nothing, or there was no leader, for this long. ms, default 55 000. */
   readonly stuckMs?: number | undefined;
   /** After this time the process is not alive, and should be restarted. ms, default 3 min. */
   readonly deadMs?: number | undefined;
@@ -90,8 +90,8 @@ export class Manager {
   readonly #meters = new Map<string, ControllerMeter>();
   readonly #tasks: LeaderTask[] = [];
   readonly #fence: LeaseFence | undefined;
-  readonly #elector: Elector | undefined;
-  #terms: readonly Term<KubeObject>[] = [];
+  readonly #elector: LeaderElector | undefined;
+  #runners: readonly ControllerRunner<KubeObject>[] = [];
   #leading = false;
   #started = false;
   readonly #stopLeading = new AbortController();
@@ -137,7 +137,7 @@ export class Manager {
     if (options.election !== undefined && this.#fence !== undefined) {
       const { lease, identity = options.identity, ...times } = options.election;
       this.#metrics?.leading(lease.name, false);
-      this.#elector = new Elector({
+      this.#elector = new LeaderElector({
         ...times,
         client: plain,
         fence: this.#fence,
@@ -146,7 +146,7 @@ export class Manager {
         clock,
         random,
         log,
-        lead: (signal) => this.#lead(signal),
+        onStartedLeading: (signal) => this.#lead(signal),
         onChange: (leading) => this.#metrics?.leading(lease.name, leading),
       });
     }
@@ -237,10 +237,10 @@ export class Manager {
   /** Runs controllers and tasks while this process leads. Resolves when the signal is aborted and everything has ended. */
   async #lead(signal: AbortSignal): Promise<void> {
     const { fieldManager, graceMs = 15_000 } = this.#options;
-    const turns = new Turns(this.#clock);
-    const terms = this.#controllers.map(
+    const timeSlicer = new TimeSlicer(this.#clock);
+    const runners = this.#controllers.map(
       (controller) =>
-        new Term(controller, {
+        new ControllerRunner(controller, {
           client: this.client,
           caches: this.caches,
           kinds: this.#kinds,
@@ -250,13 +250,13 @@ export class Manager {
           clock: this.#clock,
           random: this.#random,
           log: this.#log,
-          turns,
+          timeSlicer,
           meter: this.#meterOf(controller),
         }),
     );
-    this.#terms = terms;
+    this.#runners = runners;
     this.#leading = true;
-    for (const term of terms) term.start();
+    for (const runner of runners) runner.start();
     const tasks = this.#tasks.map((task) =>
       Promise.resolve()
         .then(() => task.run(signal))
@@ -267,7 +267,7 @@ export class Manager {
     }
     // Without the lease, events cannot be written, so there is no need to wait.
     const lost = this.#fence !== undefined && this.#fence.remainingMs() <= 0;
-    await Promise.all([...terms.map((term) => term.stop(lost ? 0 : graceMs)), ...tasks]);
+    await Promise.all([...runners.map((term) => term.stop(lost ? 0 : graceMs)), ...tasks]);
     this.#leading = false;
     if (this.#stopLeading.signal.aborted) await this.#recorder.stop();
   }
@@ -281,7 +281,7 @@ export class Manager {
     const meter = this.#metrics.controller(
       controller.name,
       controller.concurrency,
-      () => this.#terms[at]?.queue.unfinished() ?? nothing,
+      () => this.#runners[at]?.queue.unfinished() ?? nothing,
     );
     this.#meters.set(controller.name, meter);
     return meter;

@@ -1,13 +1,13 @@
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 import type { RequestMeter } from '../client/exchange.ts';
-import type { QueueMeter } from './queue.ts';
+import type { QueueMetrics } from './queue.ts';
 
 /** The outcome of a reconcile, as controller-runtime names it. */
 export type Outcome = 'success' | 'error' | 'requeue_after';
 
 /** The metrics of one controller. */
 export interface ControllerMeter {
-  readonly queue: QueueMeter;
+  readonly queue: QueueMetrics;
   reconciled(outcome: Outcome, seconds: number): void;
   timedOut(): void;
   active(workers: number): void;

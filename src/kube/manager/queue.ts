@@ -11,7 +11,7 @@ export interface AddOptions {
 }
 
 /** Metrics of the queue. */
-export interface QueueMeter {
+export interface QueueMetrics {
   added(): void;
   retried(): void;
   depth(priority: Priority, depth: number): void;
@@ -23,12 +23,12 @@ export interface QueueMeter {
 export interface WorkQueueOptions {
   readonly clock: Clock;
   readonly random: Random;
-  readonly meter?: QueueMeter | undefined;
+  readonly meter?: QueueMetrics | undefined;
   /** First delay of a failing key. ms, default 5. */
   readonly backoffBaseMs?: number | undefined;
-  /** Longest delay of a failing key, before jitter. ms, default 16 min. */
+  /** Maximum delay of a failing key, before jitter. ms, default 16 min. */
   readonly backoffMaxMs?: number | undefined;
-  /** If keys of both priorities wait, every n-th one taken has low priority, so that these are never blocked. Default 16. */
+  /** If keys of both priorities wait, every n-th one taken has low priority, so that these do not starve. Default 16. */
   readonly lowEvery?: number | undefined;
 }
 
@@ -41,24 +41,24 @@ interface Entry {
 }
 
 /**
- * A queue of keys to reconcile.
+ * A rate-limited priority queue of keys to reconcile, like the workqueue of client-go.
  *
  * Guarantees: a key is processed by one worker at a time. A key that is added meanwhile is processed once more afterwards.
  * Each key is in the queue at most once, with the earliest time and the highest priority that were asked for. A failing key
- * comes back after 5 ms, 10 ms, ... 16 min, each with jitter, until `forget` is called.
+ * is requeued after 5 ms, 10 ms, ... 16 min, each with jitter, until `forget` is called.
  */
 export class WorkQueue {
   readonly #options: WorkQueueOptions;
   readonly #waiting = new Map<string, Entry>();
   readonly #ready: Readonly<Record<Priority, Set<string>>> = { high: new Set(), low: new Set() };
   readonly #delayed = new Heap();
-  readonly #working = new Map<string, number>();
+  readonly #processing = new Map<string, number>();
   readonly #failures = new Map<string, number>();
-  readonly #takers: ((key: string | undefined) => void)[] = [];
+  readonly #getters: ((key: string | undefined) => void)[] = [];
   #cancelTimer: (() => void) | undefined;
   #timerAt = Number.POSITIVE_INFINITY;
   #highInARow = 0;
-  #stopped = false;
+  #shuttingDown = false;
 
   constructor(options: WorkQueueOptions) {
     this.#options = options;
@@ -70,8 +70,8 @@ export class WorkQueue {
   }
 
   /** Number of keys that are being processed. */
-  get working(): number {
-    return this.#working.size;
+  get processing(): number {
+    return this.#processing.size;
   }
 
   /** For the keys that are being processed: the longest time in seconds, and the sum of all times. */
@@ -79,7 +79,7 @@ export class WorkQueue {
     const now = this.#options.clock.monotonic();
     let longest = 0;
     let total = 0;
-    for (const since of this.#working.values()) {
+    for (const since of this.#processing.values()) {
       longest = Math.max(longest, (now - since) / 1000);
       total += (now - since) / 1000;
     }
@@ -87,7 +87,7 @@ export class WorkQueue {
   }
 
   add(key: string, options: AddOptions = {}): void {
-    if (this.#stopped) return;
+    if (this.#shuttingDown) return;
     const { afterMs = 0, priority = 'high' } = options;
     const now = this.#options.clock.monotonic();
     const due = now + Math.max(0, afterMs);
@@ -104,97 +104,97 @@ export class WorkQueue {
       if (entry.readySince !== undefined) {
         if (!higher) return;
         this.#ready.low.delete(key);
-        this.#measure('low');
+        this.#reportDepth('low');
       }
       // Keep the earlier time and the higher priority of the two.
       if (higher) entry.priority = 'high';
       if (sooner) entry.due = due;
       this.#place(key, entry, now);
     }
-    this.#serve();
+    this.#dispatch();
   }
 
-  /** Waits for the next key; `undefined` once the queue is stopped. */
-  take(): Promise<string | undefined> {
-    if (this.#stopped) return Promise.resolve(undefined);
+  /** Waits for the next key; `undefined` once the queue is shut down. */
+  get(): Promise<string | undefined> {
+    if (this.#shuttingDown) return Promise.resolve(undefined);
     const key = this.#next();
     if (key !== undefined) return Promise.resolve(key);
-    return new Promise((resolve) => this.#takers.push(resolve));
+    return new Promise((resolve) => this.#getters.push(resolve));
   }
 
   /** To call when `key` has been processed. */
   done(key: string): void {
-    const since = this.#working.get(key);
+    const since = this.#processing.get(key);
     if (since === undefined) return;
     const now = this.#options.clock.monotonic();
-    this.#working.delete(key);
+    this.#processing.delete(key);
     this.#options.meter?.worked((now - since) / 1000);
     const entry = this.#waiting.get(key);
     if (entry !== undefined) this.#place(key, entry, now);
-    this.#serve();
+    this.#dispatch();
   }
 
-  /** Adds `key` with its backoff delay, at most `mostMs`. @returns the delay in ms */
-  retry(key: string, priority: Priority = 'high', mostMs = Number.POSITIVE_INFINITY): number {
+  /** Adds `key` with its backoff delay, at most `maxMs`. @returns the delay in ms */
+  addRateLimited(key: string, priority: Priority = 'high', maxMs = Number.POSITIVE_INFINITY): number {
     const { backoffBaseMs = 5, backoffMaxMs = 16 * 60_000, random } = this.#options;
     const failures = this.#failures.get(key) ?? 0;
     this.#failures.set(key, failures + 1);
     const afterMs =
-      backoffMs(Math.min(failures, 40), backoffBaseMs, Math.min(mostMs, backoffMaxMs)) * (1 + 0.5 * random());
+      backoffMs(Math.min(failures, 40), backoffBaseMs, Math.min(maxMs, backoffMaxMs)) * (1 + 0.5 * random());
     this.#options.meter?.retried();
     this.add(key, { afterMs, priority });
     return afterMs;
   }
 
-  /** To call when `key` has succeeded: its backoff starts from the beginning. */
+  /** To call when `key` has succeeded: resets its backoff. */
   forget(key: string): void {
     this.#failures.delete(key);
   }
 
   /** How many times in a row `key` has failed. */
-  failures(key: string): number {
+  numRequeues(key: string): number {
     return this.#failures.get(key) ?? 0;
   }
 
-  /** Stops the queue: every pending `take` gets `undefined`. */
-  stop(): void {
-    this.#stopped = true;
+  /** Shuts the queue down: every pending `get` gets `undefined`. */
+  shutDown(): void {
+    this.#shuttingDown = true;
     this.#cancelTimer?.();
     this.#cancelTimer = undefined;
     this.#waiting.clear();
     for (const priority of ['high', 'low'] as const) {
       this.#ready[priority].clear();
-      this.#measure(priority);
+      this.#reportDepth(priority);
     }
-    for (const taker of this.#takers.splice(0)) taker(undefined);
+    for (const taker of this.#getters.splice(0)) taker(undefined);
   }
 
   /** Puts an entry among the due or the delayed ones, or nowhere while its key is being processed. */
   #place(key: string, entry: Entry, now: number): void {
-    if (this.#working.has(key)) return;
+    if (this.#processing.has(key)) return;
     if (entry.due <= now) {
       entry.readySince ??= now;
       this.#ready[entry.priority].add(key);
-      this.#measure(entry.priority);
+      this.#reportDepth(entry.priority);
     } else {
       this.#delayed.push({ key, due: entry.due });
-      this.#arm(now);
+      this.#scheduleTimer(now);
     }
   }
 
   /** Moves entries that are due now. Outdated items of the heap are skipped. */
-  #ripen(): void {
+  #promoteDue(): void {
     const now = this.#options.clock.monotonic();
     for (let top = this.#delayed.peek(); top !== undefined && top.due <= now; top = this.#delayed.peek()) {
       this.#delayed.pop();
       const entry = this.#waiting.get(top.key);
       if (entry !== undefined && entry.readySince === undefined && entry.due <= now) this.#place(top.key, entry, now);
     }
-    this.#arm(now);
-    this.#serve();
+    this.#scheduleTimer(now);
+    this.#dispatch();
   }
 
-  #arm(now: number): void {
+  #scheduleTimer(now: number): void {
     const due = this.#delayed.peek()?.due ?? Number.POSITIVE_INFINITY;
     if (due === this.#timerAt) return;
     this.#cancelTimer?.();
@@ -205,54 +205,54 @@ export class WorkQueue {
         : this.#options.clock.after(Math.max(0, due - now), () => {
             this.#timerAt = Number.POSITIVE_INFINITY;
             this.#cancelTimer = undefined;
-            this.#ripen();
+            this.#promoteDue();
           });
   }
 
-  #serve(): void {
-    while (this.#takers.length > 0) {
+  #dispatch(): void {
+    while (this.#getters.length > 0) {
       const key = this.#next();
       if (key === undefined) return;
-      this.#takers.shift()?.(key);
+      this.#getters.shift()?.(key);
     }
   }
 
   #next(): string | undefined {
     const { high, low } = this.#ready;
-    const lowsTurn = low.size > 0 && (high.size === 0 || this.#highInARow >= (this.#options.lowEvery ?? 16) - 1);
-    const priority: Priority = lowsTurn ? 'low' : 'high';
+    const takeLow = low.size > 0 && (high.size === 0 || this.#highInARow >= (this.#options.lowEvery ?? 16) - 1);
+    const priority: Priority = takeLow ? 'low' : 'high';
     const [key] = this.#ready[priority];
     if (key === undefined) return undefined;
-    this.#highInARow = lowsTurn ? 0 : this.#highInARow + 1;
+    this.#highInARow = takeLow ? 0 : this.#highInARow + 1;
     this.#ready[priority].delete(key);
-    this.#measure(priority);
+    this.#reportDepth(priority);
     const now = this.#options.clock.monotonic();
     const since = this.#waiting.get(key)?.readySince ?? now;
     this.#waiting.delete(key);
-    this.#working.set(key, now);
+    this.#processing.set(key, now);
     this.#options.meter?.waited((now - since) / 1000);
     return key;
   }
 
-  #measure(priority: Priority): void {
+  #reportDepth(priority: Priority): void {
     this.#options.meter?.depth(priority, this.#ready[priority].size);
   }
 }
 
-interface Timed {
+interface DelayedKey {
   readonly key: string;
   readonly due: number;
 }
 
 /** A binary heap with the earliest time first. */
 class Heap {
-  readonly #items: Timed[] = [];
+  readonly #items: DelayedKey[] = [];
 
-  peek(): Timed | undefined {
+  peek(): DelayedKey | undefined {
     return this.#items[0];
   }
 
-  push(item: Timed): void {
+  push(item: DelayedKey): void {
     const items = this.#items;
     let at = items.push(item) - 1;
     while (at > 0) {
@@ -265,7 +265,7 @@ class Heap {
     items[at] = item;
   }
 
-  pop(): Timed | undefined {
+  pop(): DelayedKey | undefined {
     const items = this.#items;
     const top = items[0];
     const last = items.pop();

@@ -75,7 +75,7 @@ export function parseKey(text: string): ObjectKey {
 }
 
 /**
- * An owner reference to `owner` as the controller. The child is garbage collected with it, and changes of the child wake
+ * An owner reference to `owner` as the controller. The child is garbage collected with it, and changes of the child reconcile
  * the owner.
  */
 export function ownerReference(owner: KubeObject): OwnerReference {

@@ -2,7 +2,7 @@
  * For a page that many people use: asks for a token, and lets them choose a namespace and sign out. The address of the page
  * ends in the namespace.
  */
-import { el, say } from './dom.ts';
+import { el, setText } from './dom.ts';
 
 export interface Access {
   /** For the top of the page. */
@@ -51,14 +51,14 @@ export function makeAccess(onSignedIn: () => void): Access {
   );
   form.addEventListener('submit', async (event) => {
     event.preventDefault();
-    say(answer, '');
+    setText(answer, '');
     const sent = await fetch('session', {
       method: 'POST',
       headers: { 'content-type': 'application/json' },
       body: JSON.stringify({ token: token.value }),
     }).catch(() => undefined);
     if (sent?.ok !== true) {
-      say(answer, (await sent?.text()) ?? 'There is no answer. Try again.');
+      setText(answer, (await sent?.text()) ?? 'There is no answer. Try again.');
       return;
     }
     token.value = '';

@@ -23,7 +23,7 @@ export interface Drawing {
 }
 
 /** Room for the numbers at the left, the times below, and the end of the lines. */
-const edge = { left: 34, right: 12, top: 12, bottom: 24 };
+const margin = { left: 34, right: 12, top: 12, bottom: 24 };
 /** Minimum distance between two ticks of the time axis, in pixels. */
 const TICK_WIDTH = 90;
 
@@ -40,11 +40,12 @@ export function drawingOf(
   const times = known.flatMap((points) => points.map(([at]) => at));
   const [from, to] = [smallest(times), -smallest(times.map((at) => -at))];
   if (!(to > from)) return undefined;
-  const aim = target?.metric === metric ? target.value : undefined;
+  const targetValue = target?.metric === metric ? target.value : undefined;
   const values = known.flatMap((points) => points.map((point) => point[column] ?? 0));
-  const top = metric === 'accuracy' ? 1 : roundUp(Math.max(aim ?? 0, -smallest(values.map((value) => -value))), 1);
-  const x = linearScale([from, to], [edge.left, width - edge.right]);
-  const y = linearScale([0, top], [height - edge.bottom, edge.top]);
+  const top =
+    metric === 'accuracy' ? 1 : roundUp(Math.max(targetValue ?? 0, -smallest(values.map((value) => -value))), 1);
+  const x = linearScale([from, to], [margin.left, width - margin.right]);
+  const y = linearScale([0, top], [height - margin.bottom, margin.top]);
   const ticks = timeTicks(to - from, Math.max(2, Math.floor(width / TICK_WIDTH)));
   const series = known.map((points) =>
     points.map((point): readonly [number, number] => [point[0], point[column] ?? 0]),
@@ -54,7 +55,7 @@ export function drawingOf(
   return {
     single: series.length > 1 ? series.map((points) => linePath(points, x, y)) : [],
     mean: linePath(mean, x, y),
-    ...(aim === undefined ? {} : { target: { y: y(aim), text: `target ${aim}` } }),
+    ...(targetValue === undefined ? {} : { target: { y: y(targetValue), text: `target ${targetValue}` } }),
     ...(last === undefined ? {} : { end: { x: x(last[0]), y: y(last[1]), value: last[1] } }),
     rows: [0, top / 2, top].map((value) => ({ y: y(value), text: String(Number(value.toPrecision(2))) })),
     columns: ticks.map((after) => ({ x: x(from + after), text: duration(after) })),

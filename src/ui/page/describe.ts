@@ -1,4 +1,4 @@
-/** What is said about a validator in one line. Pure. */
+/** Describes a validator in one line. Pure. */
 import type { Progress, ShownNetwork, ShownValidator } from '../page-state.ts';
 import { share } from './format.ts';
 

@@ -16,7 +16,7 @@ export function makeDetails(close: () => void): Details {
   const show = (network: ShownNetwork, chosen: ShownValidator | undefined): void => {
     const next = el('div', {}, ...(chosen === undefined ? ofNetwork(network) : ofValidator(chosen, network, close)));
     if (next.textContent === element.textContent) return;
-    // The button is made anew, so it gets the focus again if it had it.
+    // The button is recreated, so it gets the focus again if it had it.
     const hadFocus = element.contains(document.activeElement);
     element.replaceChildren(...next.children);
     if (hadFocus) element.querySelector('button')?.focus();
@@ -35,7 +35,7 @@ function ofNetwork({ validators, fleets }: ShownNetwork): readonly HTMLElement[]
   );
   const held = sum(validators.map(({ chunks }) => chunks?.held ?? 0));
   const assigned = sum(validators.map(({ chunks }) => chunks?.assigned ?? 0));
-  const machines = new Set(validators.flatMap(({ machine }) => (machine === undefined ? [] : [machine]))).size;
+  const nodes = new Set(validators.flatMap(({ machine }) => (machine === undefined ? [] : [machine]))).size;
   return [
     el('h3', {}, 'All validators'),
     el(
@@ -44,7 +44,7 @@ function ofNetwork({ validators, fleets }: ShownNetwork): readonly HTMLElement[]
       fact('Ready', `${count(ready)} of ${count(wanted)}`),
       fact('Exchange', connectionsText(validators)),
       assigned === 0 ? undefined : fact('Chunks of models', `${count(held)} of ${count(assigned)} in place`),
-      machines === 0 ? undefined : fact('Machines', count(machines)),
+      nodes === 0 ? undefined : fact('Kubernetes nodes', count(nodes)),
       ...counted(
         'Release',
         validators.map(({ release }) => release),
@@ -66,7 +66,7 @@ function ofValidator(chosen: ShownValidator, network: ShownNetwork, close: () =>
     const held = model.shards.filter((shard) => shard.copies.some(({ validator }) => validator === name));
     return held.length === 0 ? [] : [`${model.name} ${held.map(({ index }) => index).join(', ')}`];
   });
-  const home = [chosen.machine, chosen.release && `release ${chosen.release}`, chosen.backend].filter(
+  const placement = [chosen.machine, chosen.release && `release ${chosen.release}`, chosen.backend].filter(
     (text) => text !== undefined,
   );
   return [
@@ -93,7 +93,7 @@ function ofValidator(chosen: ShownValidator, network: ShownNetwork, close: () =>
         ? undefined
         : fact('Chunks', `${count(chunks.held)} of ${count(chunks.assigned)}, ${bytes(chunks.bytes)}`),
       copies.length === 0 ? undefined : fact('Shards', copies.join('; ')),
-      home.length === 0 ? undefined : fact('Runs on', home.join(', ')),
+      placement.length === 0 ? undefined : fact('Runs on', placement.join(', ')),
     ),
   ];
 }

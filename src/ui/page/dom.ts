@@ -5,7 +5,7 @@
 type Attributes = Readonly<Record<string, string | number | boolean | undefined>>;
 export type Child = Node | string | undefined;
 
-const svgSpace = 'http://www.w3.org/2000/svg';
+const svgNamespace = 'http://www.w3.org/2000/svg';
 
 export function el<K extends keyof HTMLElementTagNameMap>(
   tag: K,
@@ -23,7 +23,7 @@ export function svg<K extends keyof SVGElementTagNameMap>(
   attributes: Attributes = {},
   ...children: readonly Child[]
 ): SVGElementTagNameMap[K] {
-  const element = document.createElementNS(svgSpace, tag);
+  const element = document.createElementNS(svgNamespace, tag);
   set(element, attributes);
   element.append(...present(children));
   return element;
@@ -45,7 +45,7 @@ export function set(element: Element, attributes: Attributes): void {
 }
 
 /** Sets the text of an element if it differs, so that screen readers and selections are not disturbed. */
-export function say(element: Element, text: string): void {
+export function setText(element: Element, text: string): void {
   if (element.textContent !== text) element.textContent = text;
 }
 
@@ -64,7 +64,7 @@ export function whenChanged<T>(show: (value: T) => void): (value: T) => void {
 }
 
 /** Keeps one element for each key, in the given order. The focus stays where it is. */
-export function keepInStep<T, E extends Element>(
+export function syncChildren<T, E extends Element>(
   parent: Element,
   items: readonly T[],
   keyOf: (item: T) => string,

@@ -1,7 +1,7 @@
 /** One validator in the picture. */
 import type { ShownNetwork, ShownValidator } from '../page-state.ts';
 import { progressIn } from './describe.ts';
-import { say, set, svg } from './dom.ts';
+import { set, setText, svg } from './dom.ts';
 import { share } from './format.ts';
 import type { Layout } from './layout.ts';
 
@@ -24,7 +24,7 @@ export function drawDot(dot: SVGGElement, validator: ShownValidator, network: Sh
   while (dot.children.length - 1 > texts.length) dot.lastElementChild?.remove();
   for (const [index, text] of texts.entries()) {
     const present = dot.children[index + 1] ?? dot.appendChild(svg('text', { 'text-anchor': 'middle' }));
-    say(present, text);
+    setText(present, text);
     const below = layout.radius + 2;
     set(present, { class: ['mark', 'who', 'value'][index], y: [5, below + 14, below + 29][index] });
   }
@@ -35,7 +35,7 @@ const wordFor = { ready: '', waiting: 'waiting', troubled: 'problem' };
 /** The end of a name tells validators of a fleet apart. */
 const shortened = (name: string): string => (name.length <= 12 ? name : `…${name.slice(-11)}`);
 
-const stillness = matchMedia('(prefers-reduced-motion: reduce)');
+const reducedMotion = matchMedia('(prefers-reduced-motion: reduce)');
 
 /** Shows for a moment that a validator has learned something since the last state. */
 export function pulse(
@@ -47,7 +47,7 @@ export function pulse(
   const now = models.reduce((sum, { updates }) => sum + updates, 0);
   const before = seen.get(name);
   seen.set(name, now);
-  if (before === undefined || now <= before || !layout.hasNames || stillness.matches) return;
+  if (before === undefined || now <= before || !layout.hasNames || reducedMotion.matches) return;
   dot.firstElementChild?.animate(
     [
       { strokeWidth: '12px', strokeOpacity: 0.35 },

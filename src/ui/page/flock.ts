@@ -2,7 +2,7 @@
 import type { ShownNetwork } from '../page-state.ts';
 import { certainPairs, sharers } from './connections.ts';
 import { describe } from './describe.ts';
-import { el, keepInStep, say, set, svg } from './dom.ts';
+import { el, set, setText, svg, syncChildren } from './dom.ts';
 import { drawDot, pulse } from './dot.ts';
 import { type Layout, layoutOf, MAX_IN_RING, nearest } from './layout.ts';
 
@@ -60,7 +60,7 @@ export function makeFlock(choose: (name: string | undefined) => void): Flock {
     const index = hovered ?? chosenIndex();
     const [validator, place] = [network.validators[index], layout.places[index]];
     const isShown = !layout.hasNames && validator !== undefined && place !== undefined;
-    say(label, isShown ? validator.name : '');
+    setText(label, isShown ? validator.name : '');
     if (!isShown) return;
     const half = validator.name.length * 3.8 + 4;
     set(label, {
@@ -74,7 +74,7 @@ export function makeFlock(choose: (name: string | undefined) => void): Flock {
     layout = layoutOf(validators.length, width);
     set(picture, { width, height: layout.height, viewBox: `0 0 ${width} ${layout.height}` });
     const places = new Map(validators.map(({ name }, index) => [name, layout.places[index] ?? { x: 0, y: 0 }]));
-    keepInStep(
+    syncChildren(
       dots,
       validators,
       ({ name }) => name,

@@ -1,6 +1,6 @@
 /** Where the picture shows each validator. Pure. */
 
-export interface Place {
+export interface Point {
   readonly x: number;
   readonly y: number;
 }
@@ -11,12 +11,12 @@ export interface Layout {
   readonly radius: number;
   /** Whether there is room for a name under each dot. */
   readonly hasNames: boolean;
-  readonly places: readonly Place[];
+  readonly places: readonly Point[];
 }
 
-/** So many validators stand in a ring, with their names and connections. More form a flock. */
+/** Maximum number of validators in a ring, with names and connections. More are laid out in a spiral. */
 export const MAX_IN_RING = 14;
-/** Turn from one seed of a sunflower to the next. */
+/** Angle from one seed of a sunflower to the next. */
 const goldenAngle = Math.PI * (3 - Math.sqrt(5));
 
 /** @param width of the picture, in pixels */
@@ -43,8 +43,8 @@ function ring(count: number, width: number): Layout {
 
 /** Like the seeds of a sunflower: evenly close, and a validator keeps its place when others join. */
 function flock(count: number, width: number): Layout {
-  const most = Math.min(480, Math.max(300, width * 0.75));
-  const step = Math.min(32, (most / 2 - 10) / Math.sqrt(count));
+  const maxHeight = Math.min(480, Math.max(300, width * 0.75));
+  const step = Math.min(32, (maxHeight / 2 - 10) / Math.sqrt(count));
   const radius = Math.max(2.5, step * 0.72);
   const reach = step * Math.sqrt(count);
   const height = Math.round(2 * (reach + radius + 2));
@@ -61,7 +61,7 @@ function flock(count: number, width: number): Layout {
 }
 
 /** The place nearest to a point, if it is close enough to be meant. */
-export function nearest({ places, radius }: Layout, point: Place): number | undefined {
+export function nearest({ places, radius }: Layout, point: Point): number | undefined {
   let best: number | undefined;
   let least = Math.max(16, radius + 8);
   for (const [index, { x, y }] of places.entries()) {

@@ -1,7 +1,7 @@
 /** The table of validators: the same facts as the picture, to read, search and choose from. */
 import type { ShownNetwork, ShownValidator } from '../page-state.ts';
 import { progressIn, stateText } from './describe.ts';
-import { el, keepInStep, say, set } from './dom.ts';
+import { el, set, setText, syncChildren } from './dom.ts';
 import { count, measure, plural, share } from './format.ts';
 
 /** A validator and the network that it belongs to. */
@@ -39,7 +39,7 @@ const columns: readonly Column[] = [
       chunks === undefined ? count(undefined) : `${count(chunks.held)}/${count(chunks.assigned)}`,
     isMinor: true,
   },
-  { title: 'Machine', cell: ({ validator }) => validator.machine ?? count(undefined), isMinor: true, isText: true },
+  { title: 'Node', cell: ({ validator }) => validator.machine ?? count(undefined), isMinor: true, isText: true },
 ];
 
 const order = { troubled: 0, waiting: 1, ready: 2 };
@@ -54,7 +54,7 @@ const sorted = (networks: readonly ShownNetwork[]): readonly Row[] =>
 export function makeList(choose: (name: string) => void): List {
   const search = el('input', {
     type: 'search',
-    placeholder: 'Name, state or machine',
+    placeholder: 'Name, state or node',
     'aria-label': 'Search validators',
     autocomplete: 'off',
     spellcheck: 'false',
@@ -99,7 +99,7 @@ export function makeList(choose: (name: string) => void): List {
     set(element, { class: name === chosen ? `${health} chosen` : health });
     const [first, ...cells] = element.cells;
     if (first?.firstElementChild) set(first.firstElementChild, { 'aria-pressed': String(name === chosen) });
-    for (const [index, cell] of cells.entries()) say(cell, columns[index]?.cell(row) ?? '');
+    for (const [index, cell] of cells.entries()) setText(cell, columns[index]?.cell(row) ?? '');
   };
   const draw = (): void => {
     const words = search.value
@@ -112,10 +112,10 @@ export function makeList(choose: (name: string) => void): List {
     };
     const fitting = words.length === 0 ? rows : rows.filter(fits);
     const shown = isWhole ? fitting : fitting.slice(0, MAX_ROWS);
-    keepInStep(body, shown, ({ validator }) => validator.name, makeRow, updateRow, made);
-    say(found, words.length === 0 ? '' : `${plural(fitting.length, 'validator')} found.`);
+    syncChildren(body, shown, ({ validator }) => validator.name, makeRow, updateRow, made);
+    setText(found, words.length === 0 ? '' : `${plural(fitting.length, 'validator')} found.`);
     more.hidden = shown.length === fitting.length;
-    say(more, `Show all ${count(fitting.length)}`);
+    setText(more, `Show all ${count(fitting.length)}`);
     search.hidden = rows.length <= MAX_ROWS;
   };
   search.addEventListener('input', draw);

@@ -2,7 +2,7 @@
 import type { ModelCurves, PageState, ShownNetwork } from '../page-state.ts';
 import { makeAccess } from './access.ts';
 import { makeDetails } from './details.ts';
-import { el, keepInStep, say, whenChanged } from './dom.ts';
+import { el, setText, syncChildren, whenChanged } from './dom.ts';
 import { makeEvents } from './events.ts';
 import { makeFleets } from './fleets.ts';
 import { makeFlock } from './flock.ts';
@@ -96,18 +96,18 @@ function draw(): void {
   if (state === undefined || !access.form.hidden) return;
   const { trouble, verdict, cluster, namespace } = state;
   const headline = trouble ?? verdict;
-  say(title, headline?.title ?? 'Reading the cluster…');
-  say(summary, headline?.text ?? '');
+  setText(title, headline?.title ?? 'Reading the cluster…');
+  setText(summary, headline?.text ?? '');
   // The namespace can be chosen above.
   showCommands((headline?.commands ?? []).filter((line) => !(isShared() && line.startsWith('murmur ui'))));
   if (headline !== undefined) main.dataset.mood = trouble === undefined ? verdict?.mood : 'bad';
   main.classList.toggle('old', trouble !== undefined);
-  say(place, isShared() ? '' : `Namespace ${namespace}, ${cluster}`);
-  say(connection, trouble === undefined ? 'Live' : 'Trying again');
+  setText(place, isShared() ? '' : `Namespace ${namespace}, ${cluster}`);
+  setText(connection, trouble === undefined ? 'Live' : 'Trying again');
   document.title = `${title.textContent} ${namespace} · Murmuration`;
   problems.show(state.problems);
   const isOnly = state.networks.length === 1;
-  keepInStep(
+  syncChildren(
     networks,
     state.networks,
     ({ name }) => name,
@@ -125,7 +125,7 @@ function draw(): void {
   list.show(state.networks, chosen);
 }
 
-/** Whether others use this page too, so that it has an own choice of the namespace. */
+/** Whether others use this page too, so that it has a namespace selector. */
 function isShared(): boolean {
   return !access.controls.hidden;
 }
@@ -137,7 +137,7 @@ function connect(): void {
   });
   live.addEventListener('error', () => {
     const advice = isShared() ? 'Trying again.' : 'If murmur ui has ended, start it again and open its new address.';
-    say(connection, `Not connected. ${advice}`);
+    setText(connection, `Not connected. ${advice}`);
     document.body.classList.add('cut');
     if (live.readyState === EventSource.CLOSED) void findOutWhy();
   });
@@ -163,15 +163,15 @@ async function findOutWhy(): Promise<void> {
   const text = isRefused ? await answer.text() : '';
   stop.abort();
   if (answer?.status !== 401) {
-    if (text !== '') say(connection, text);
+    if (text !== '') setText(connection, text);
     setTimeout(connect, 5000);
     return;
   }
   document.body.classList.remove('cut');
   main.dataset.mood = 'signed-out';
-  say(title, 'Sign in');
-  say(summary, text);
-  say(connection, '');
+  setText(title, 'Sign in');
+  setText(summary, text);
+  setText(connection, '');
   access.ask();
 }
 

@@ -1,7 +1,7 @@
-/** A card for each model: how good it is, how it learned, its newest version and where that is stored. */
+/** A card for each model: its metrics, its learning curves, its newest version and where that is stored. */
 import type { ModelCurves, ShownModel } from '../page-state.ts';
 import { type Chart, makeChart } from './chart.ts';
-import { el, keepInStep, say } from './dom.ts';
+import { el, setText, syncChildren } from './dom.ts';
 import { ago, bytes, count, duration, measure, share } from './format.ts';
 import { makeShards, type Shards } from './shards.ts';
 
@@ -24,7 +24,7 @@ export function makeModels(): Models {
   return {
     element,
     show: (models, curves) =>
-      keepInStep(
+      syncChildren(
         element,
         models,
         ({ name }) => name,
@@ -79,15 +79,15 @@ function makeCard({ name, target }: ShownModel): Card {
     const isLoss = model.target?.metric === 'loss';
     const aimed = model.target === undefined ? '' : `, target ${model.target.value}`;
     const score = isLoss ? model.loss : model.accuracy;
-    say(value, isLoss ? measure(score) : share(score));
+    setText(value, isLoss ? measure(score) : share(score));
     value.className = score === undefined ? 'none' : '';
-    say(aim, `${isLoss ? 'loss' : 'accuracy'}${aimed}`);
-    say(standing, standingOf(model));
+    setText(aim, `${isLoss ? 'loss' : 'accuracy'}${aimed}`);
+    setText(standing, standingOf(model));
     standing.className = `standing ${model.health === 'troubled' ? 'troubled' : model.isConverged ? 'done' : ''}`;
-    say(otherName, isLoss ? 'Accuracy' : 'Loss');
-    say(other, isLoss ? share(model.accuracy) : measure(model.loss));
-    say(updates, count(model.updates));
-    say(version, versionText(model));
+    setText(otherName, isLoss ? 'Accuracy' : 'Loss');
+    setText(other, isLoss ? share(model.accuracy) : measure(model.loss));
+    setText(updates, count(model.updates));
+    setText(version, versionText(model));
     version.title = model.version?.cid ?? '';
   };
   return { element, chart, shards, update };
@@ -96,9 +96,9 @@ function makeCard({ name, target }: ShownModel): Card {
 function standingOf({ health, isConverged, taken, left, updates }: ShownModel): string {
   if (health === 'troubled') return 'has a problem, see above';
   if (isConverged)
-    return taken === undefined ? 'has reached its target' : `reached its target after ${duration(taken)}`;
+    return taken === undefined ? 'has reached its target' : `reached its target after ${unbroken(duration(taken))}`;
   if (updates === 0) return 'has not begun to learn';
-  return left === undefined ? 'is learning' : `is learning, about ${duration(left)} left`;
+  return left === undefined ? 'is learning' : `is learning, about ${unbroken(duration(left))} left`;
 }
 
 function versionText({ version }: ShownModel): string {
@@ -106,3 +106,6 @@ function versionText({ version }: ShownModel): string {
   const by = version.by === undefined ? '' : ` by ${version.by}`;
   return `${version.short}, certified${by}, ${ago(version.at, Date.now())}, ${bytes(version.bytes)}`;
 }
+
+/** Keeps a number and its unit on one line. */
+const unbroken = (text: string): string => text.replaceAll(' ', '\u00a0');

@@ -1,4 +1,4 @@
-/** What somebody has to do something about. */
+/** The problems that need attention. */
 import type { ShownProblem } from '../page-state.ts';
 import { el, whenChanged } from './dom.ts';
 import { time } from './times.ts';

@@ -1,5 +1,5 @@
 /** Times such as `4 min ago`, which stay right while the page is open. */
-import { el, say } from './dom.ts';
+import { el, setText } from './dom.ts';
 import { ago } from './format.ts';
 
 /** @param at unix ms */
@@ -11,5 +11,6 @@ export function time(at: number): HTMLElement {
 
 /** Call it from time to time. */
 export function refreshTimes(): void {
-  for (const element of document.querySelectorAll('time')) say(element, ago(Date.parse(element.dateTime), Date.now()));
+  for (const element of document.querySelectorAll('time'))
+    setText(element, ago(Date.parse(element.dateTime), Date.now()));
 }

@@ -60,7 +60,7 @@ it('shows nothing of the cluster without a token', async () => {
   expect((await http.inject('/default/')).statusCode).toBe(200);
 });
 
-it('shows each viewer what the own token may read, whether it comes from the form or from a proxy', async () => {
+it('shows each viewer what their token may read, whether it comes from the form or from a proxy', async () => {
   const mine = await live({ cookie: await cookieOf('mine') });
   expect(mine.text).toContain('event: access\ndata: "session"');
   expect(mine.text).toContain('what mine may see in default');

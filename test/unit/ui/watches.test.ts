@@ -1,7 +1,7 @@
 import { beforeEach, expect, it } from 'vitest';
 import { silent } from '../../../src/base/index.ts';
 import { Broadcast } from '../../../src/ui/broadcast.ts';
-import { type Seat, Watches } from '../../../src/ui/watches.ts';
+import { type Subscription, Watches } from '../../../src/ui/watches.ts';
 import { StillClock } from '../kube/clock.ts';
 
 let clock: StillClock;
@@ -24,7 +24,7 @@ beforeEach(() => {
     },
   });
 });
-const join = (token: string, namespace = 'a'): Seat => {
+const join = (token: string, namespace = 'a'): Subscription => {
   const seat = watches.join(token, namespace);
   if (seat === undefined) throw new Error(`no seat for ${token} in ${namespace}`);
   return seat;
@@ -48,7 +48,7 @@ it('stops watching half a minute after the last page was closed', async () => {
   expect(first.signal.aborted).toBe(true);
 });
 
-it('watches at most 4 namespaces for a token, and 16 in all; those that nobody looks at make room', () => {
+it('watches at most 4 namespaces for a token, and 16 in all; those without viewers are evicted', () => {
   for (const namespace of ['a', 'b', 'c', 'd']) join('greedy', namespace);
   expect(watches.join('greedy', 'e')).toBeUndefined();
   const others = Array.from({ length: 12 }, (_, index) => join(`viewer-${index}`));

@@ -57,9 +57,9 @@ describe('the store', () => {
     expect(told).toEqual(['updated a@12']);
   });
 
-  it('shows an own write at once, and ignores older events until the watch has caught up', () => {
+  it('shows a pending write at once, and ignores older events until the watch has caught up', () => {
     const { store, told } = listed([widget('a', 3)]);
-    store.learn(widget('a', 15, { size: 2 }));
+    store.recordWrite(widget('a', 15, { size: 2 }));
     expect(store.get(at('a'))?.spec?.size).toBe(2);
     store.feed({ type: 'applied', object: widget('a', 12, { size: 1 }) });
     expect(store.get(at('a'))?.spec?.size).toBe(2);
@@ -74,14 +74,14 @@ describe('the store', () => {
     const { store } = listed([widget('a', 3)]);
     store.feed({ type: 'applied', object: widget('a', 15) });
     store.feed({ type: 'deleted', object: widget('a', 16) });
-    store.learn(widget('a', 15));
+    store.recordWrite(widget('a', 15));
     expect(store.get(at('a'))).toBeUndefined();
     expect(store.aheadCount).toBe(0);
   });
 
   it('hides an object that was deleted here until the watch shows it, but not a new one with the same name', () => {
     const { store, told } = listed([widget('a', 3, { uid: 'first' })]);
-    store.learnRemoved(at('a'), 'first');
+    store.recordDeletion(at('a'), 'first');
     store.feed({ type: 'applied', object: widget('a', 12, { uid: 'first' }) });
     expect(store.get(at('a'))).toBeUndefined();
     store.feed({ type: 'applied', object: widget('a', 14, { uid: 'second' }) });
@@ -89,10 +89,10 @@ describe('the store', () => {
     expect(told).toEqual(['deleted a@3', 'added a@14']);
   });
 
-  it('keeps an own write after an older list, and drops it after a newer one', () => {
+  it('keeps a pending write after an older list, and drops it after a newer one', () => {
     const { store } = listed([widget('a', 3)]);
-    store.learn(widget('a', 15, { size: 2 }));
-    store.learn(widget('new', 16));
+    store.recordWrite(widget('a', 15, { size: 2 }));
+    store.recordWrite(widget('new', 16));
     store.feed({ type: 'replaced', objects: [widget('a', 3)], resourceVersion: '14' });
     expect(store.get(at('a'))?.spec?.size).toBe(2);
     expect(store.get(at('new'))).toBeDefined();
@@ -104,7 +104,7 @@ describe('the store', () => {
 
   it('keeps a deleted object hidden after an older list', () => {
     const { store } = listed([widget('a', 3, { uid: 'first' })]);
-    store.learnRemoved(at('a'), 'first');
+    store.recordDeletion(at('a'), 'first');
     store.feed({ type: 'replaced', objects: [widget('a', 3, { uid: 'first' })], resourceVersion: '14' });
     expect(store.get(at('a'))).toBeUndefined();
     store.feed({ type: 'replaced', objects: [widget('a', 19, { uid: 'second' })], resourceVersion: '20' });
@@ -112,11 +112,11 @@ describe('the store', () => {
     expect(store.aheadCount).toBe(0);
   });
 
-  it('drops own writes when the server was restored to an older state', () => {
+  it('drops pending writes when the server was restored to an older state', () => {
     const { store } = listed([widget('a', 3), widget('b', 4, { uid: 'first' })]);
-    store.learn(widget('a', 15, { size: 2 }));
-    store.learn(widget('new', 16));
-    store.learnRemoved(at('b'), 'first');
+    store.recordWrite(widget('a', 15, { size: 2 }));
+    store.recordWrite(widget('new', 16));
+    store.recordDeletion(at('b'), 'first');
     const before = [widget('a', 3), widget('b', 4, { uid: 'first' })];
     store.feed({ type: 'replaced', objects: before, resourceVersion: '9' });
     expect(store.get(at('a'))?.spec?.size).toBeUndefined();
@@ -127,7 +127,7 @@ describe('the store', () => {
 
   it('stops waiting for the watch after a bookmark that is newer than the write', () => {
     const { store } = listed([widget('a', 3)]);
-    store.learn(widget('a', 15));
+    store.recordWrite(widget('a', 15));
     store.feed({ type: 'progressed', resourceVersion: '15' });
     expect(store.aheadCount).toBe(0);
   });
@@ -135,8 +135,8 @@ describe('the store', () => {
   it('does not store objects that its selector does not match', () => {
     const { store } = watched(new Store<Widget>({ selector: { labels: { app: 'x' } } }));
     store.feed({ type: 'replaced', objects: [], resourceVersion: '1' });
-    store.learn(widget('a', 5, { labels: { app: 'y' } }));
-    store.learn(widget('b', 6, { labels: { app: 'x' } }));
+    store.recordWrite(widget('a', 5, { labels: { app: 'y' } }));
+    store.recordWrite(widget('b', 6, { labels: { app: 'x' } }));
     expect(store.list().map((object) => object.metadata.name)).toEqual(['b']);
   });
 
@@ -224,8 +224,8 @@ describe('the store', () => {
             server.set(one.name, object);
             log.push({ type: 'applied', object });
             if (one.own) {
-              if (how.answerLate) late.push(() => store.learn(object));
-              else store.learn(object);
+              if (how.answerLate) late.push(() => store.recordWrite(object));
+              else store.recordWrite(object);
             }
           } else if (before !== undefined) {
             server.delete(one.name);
@@ -234,7 +234,7 @@ describe('the store', () => {
               object: widget(one.name, version, { uid: before.metadata.uid, size: before.spec?.size ?? 0 }),
             });
             if (one.own) {
-              const learn = () => store.learnRemoved(at(one.name), before.metadata.uid);
+              const learn = () => store.recordDeletion(at(one.name), before.metadata.uid);
               if (how.answerLate) late.push(learn);
               else learn();
             }

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { systemClock } from '../../../../src/base/index.ts';
 import {
   AlreadyExists,
-  BadAnswer,
+  BadResponse,
   type Client,
   ConfigMap,
   Conflict,
@@ -190,7 +190,7 @@ describe('the client', () => {
 
   it('rejects a response that is too long or not JSON', async () => {
     server.play(json(200, { long: 'x'.repeat(2000) }), (_, response) => response.end('<html>'));
-    await expect(client.with({ maxAnswerBytes: 1000 }).get(Pod, key)).rejects.toThrow(BadAnswer);
+    await expect(client.with({ maxResponseBytes: 1000 }).get(Pod, key)).rejects.toThrow(BadResponse);
     await expect(client.get(Pod, key)).rejects.toThrow(/not JSON: <html>/);
   });
 

@@ -1,13 +1,13 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { silent } from '../../../../src/base/index.ts';
-import { Client, Elector, LeaseFence } from '../../../../src/kube/index.ts';
+import { Client, LeaderElector, LeaseFence } from '../../../../src/kube/index.ts';
 import { StillClock } from '../clock.ts';
 import { LeaseServer } from './lease-server.ts';
 
 interface Candidate {
   readonly name: string;
-  readonly elector: Elector;
+  readonly elector: LeaderElector;
   readonly fence: LeaseFence;
   readonly way: ReturnType<LeaseServer['transport']>;
   readonly stop: AbortController;
@@ -20,7 +20,7 @@ function candidate(name: string, server: LeaseServer, clock: StillClock): Candid
   const fence = new LeaseFence(clock);
   const stop = new AbortController();
   const terms: string[] = [];
-  const elector = new Elector({
+  const elector = new LeaderElector({
     client: new Client({ transport: way, clock, random: () => 0.5, attempts: 1 }),
     fence,
     lease: { namespace: 'ns', name: 'l' },
@@ -28,7 +28,7 @@ function candidate(name: string, server: LeaseServer, clock: StillClock): Candid
     clock,
     random: () => 0.5,
     log: silent,
-    lead: async (signal) => {
+    onStartedLeading: async (signal) => {
       terms.push('begins');
       if (!signal.aborted) await new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }));
       terms.push('ends');
@@ -166,9 +166,9 @@ describe('the elector', () => {
       clock,
       random: () => 0,
       log: silent,
-      lead: async () => undefined,
+      onStartedLeading: async () => undefined,
     };
-    expect(() => new Elector({ ...init, leaseMs: 10_000, renewMs: 10_000 })).toThrow(RangeError);
+    expect(() => new LeaderElector({ ...init, leaseMs: 10_000, renewMs: 10_000 })).toThrow(RangeError);
   });
 
   it('never lets two processes write at once, whatever fails, and always finds a leader in the end', async () => {

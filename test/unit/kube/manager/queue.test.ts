@@ -12,7 +12,7 @@ function queue(more: { random?: () => number } = {}) {
 async function drain(of: WorkQueue): Promise<string[]> {
   const taken: string[] = [];
   while (of.depth > 0) {
-    const key = (await of.take())!;
+    const key = (await of.get())!;
     taken.push(key);
     of.done(key);
   }
@@ -31,7 +31,7 @@ describe('the work queue', () => {
   it('does not return a key that is being processed, but once more afterwards if it was added meanwhile', async () => {
     const { queue: q } = queue();
     q.add('a');
-    expect(await q.take()).toBe('a');
+    expect(await q.get()).toBe('a');
     q.add('a');
     q.add('a');
     expect(q.depth).toBe(0);
@@ -55,7 +55,7 @@ describe('the work queue', () => {
   it('returns a key as soon as it is due', async () => {
     const { queue: q, clock } = queue();
     let got: string | undefined;
-    void q.take().then((key) => {
+    void q.get().then((key) => {
       got = key;
     });
     q.add('a', { afterMs: 50 });
@@ -83,21 +83,21 @@ describe('the work queue', () => {
 
   it('backs off from 5 ms to 16 min, and starts over after forget', async () => {
     const { queue: q } = queue();
-    const delays = Array.from({ length: 20 }, () => q.retry('a'));
+    const delays = Array.from({ length: 20 }, () => q.addRateLimited('a'));
     expect(delays.slice(0, 4)).toEqual([5, 10, 20, 40]);
     expect(delays[19]).toBe(16 * 60_000);
     q.forget('a');
-    expect(q.retry('a')).toBe(5);
+    expect(q.addRateLimited('a')).toBe(5);
   });
 
-  it('returns undefined to all waiting callers when it is stopped', async () => {
+  it('returns undefined to all waiting callers when it is shut down', async () => {
     const { queue: q, clock } = queue();
-    const waiting = q.take();
+    const waiting = q.get();
     q.add('later', { afterMs: 10 });
-    q.stop();
+    q.shutDown();
     expect(await waiting).toBeUndefined();
     q.add('a');
-    expect(await q.take()).toBeUndefined();
+    expect(await q.get()).toBeUndefined();
     expect(clock.timers).toBe(0);
   });
 
@@ -121,7 +121,7 @@ describe('the work queue', () => {
         const wanted = new Map<string, number>();
         const working = new Set<string>();
         const take = async () => {
-          const taken = await q.take();
+          const taken = await q.get();
           expect(working.has(taken!)).toBe(false);
           expect(wanted.get(taken!)).toBeLessThanOrEqual(clock.monotonic());
           wanted.delete(taken!);

@@ -5,14 +5,14 @@ import type { Clock } from '../../base/index.ts';
  * thousands of them in a row would otherwise block the event loop. Paused callers continue in order, as many as there is
  * time for before the next pause.
  */
-export class Turns {
+export class TimeSlicer {
   readonly #clock: Clock;
   readonly #ms: number;
   readonly #waiting: (() => void)[] = [];
   #since = Number.NEGATIVE_INFINITY;
-  #armed = false;
+  #scheduled = false;
 
-  /** @param ms longest time without a pause, if callers ask often enough */
+  /** @param ms maximum time without a pause, if callers ask often enough */
   constructor(clock: Clock, ms = 10) {
     this.#clock = clock;
     this.#ms = ms;
@@ -23,7 +23,7 @@ export class Turns {
     if (!this.#isOver()) return undefined;
     return new Promise((resolve) => {
       this.#waiting.push(resolve);
-      this.#arm();
+      this.#scheduleSlice();
     });
   }
 
@@ -31,24 +31,24 @@ export class Turns {
     return this.#clock.monotonic() - this.#since >= this.#ms;
   }
 
-  #arm(): void {
-    if (this.#armed) return;
-    this.#armed = true;
+  #scheduleSlice(): void {
+    if (this.#scheduled) return;
+    this.#scheduled = true;
     setImmediate(() => {
-      this.#armed = false;
+      this.#scheduled = false;
       this.#since = this.#clock.monotonic();
-      this.#serve();
+      this.#resumeNext();
     });
   }
 
-  #serve(): void {
+  #resumeNext(): void {
     if (this.#waiting.length === 0) return;
     if (this.#isOver()) {
-      this.#arm();
+      this.#scheduleSlice();
       return;
     }
     this.#waiting.shift()?.();
     // A tick that is requested in a microtask runs after all microtasks, which is when the resumed caller awaits something.
-    queueMicrotask(() => process.nextTick(() => this.#serve()));
+    queueMicrotask(() => process.nextTick(() => this.#resumeNext()));
   }
 }

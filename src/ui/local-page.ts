@@ -6,7 +6,7 @@ import { timingSafeEqual } from 'node:crypto';
 import type { Clock } from '../base/index.ts';
 import { type Feeds, pageServer, sendEvents } from './server.ts';
 
-export interface OwnPageOptions {
+export interface LocalPageOptions {
   readonly token: string;
   /** 0 for a free port. */
   readonly port: number;
@@ -21,14 +21,14 @@ export interface RunningPage {
 }
 
 /** Names of this machine that no DNS server can change. */
-const ownNames = new Set(['127.0.0.1', 'localhost', '[::1]']);
+const loopbackHosts = new Set(['127.0.0.1', 'localhost', '[::1]']);
 
 /** @throws if the port is taken */
-export async function serveOwnPage({ token, port, feeds, clock }: OwnPageOptions): Promise<RunningPage> {
+export async function serveLocalPage({ token, port, feeds, clock }: LocalPageOptions): Promise<RunningPage> {
   const http = pageServer(1024);
   http.addHook('onRequest', async (request, reply) => {
     const [, given = ''] = request.url.split(/[/?]/);
-    if (!ownNames.has((request.headers.host ?? '').replace(/:\d+$/, ''))) {
+    if (!loopbackHosts.has((request.headers.host ?? '').replace(/:\d+$/, ''))) {
       return reply.code(421).type('text/plain').send('Open the address that murmur ui has printed.\n');
     }
     if (!isSame(given, token)) {

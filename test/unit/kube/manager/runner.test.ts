@@ -12,8 +12,8 @@ import {
   Wakeups,
 } from '../../../../src/kube/index.ts';
 import { ApplyMemory, KindTable } from '../../../../src/kube/manager/apply.ts';
-import { Term } from '../../../../src/kube/manager/term.ts';
-import { Turns } from '../../../../src/kube/manager/turns.ts';
+import { ControllerRunner } from '../../../../src/kube/manager/runner.ts';
+import { TimeSlicer } from '../../../../src/kube/manager/time-slicer.ts';
 import { StillClock, settle } from '../clock.ts';
 import { Widget, type Widget as WidgetObject, widget } from '../objects/objects.ts';
 import { LeaseServer } from './lease-server.ts';
@@ -43,7 +43,7 @@ function work(
   };
   const controller = build(new Controller(Owner, options)).run(reconcile);
   for (const trigger of controller.triggers) trigger.declare(caches);
-  const term = new Term(controller, {
+  const term = new ControllerRunner(controller, {
     client,
     caches,
     kinds: new KindTable(),
@@ -53,7 +53,7 @@ function work(
     clock,
     random: () => 0,
     log,
-    turns: new Turns(clock),
+    timeSlicer: new TimeSlicer(clock),
   });
   const owners = caches.of(Owner);
   owners.feed({ type: 'replaced', objects: [], resourceVersion: '1' });

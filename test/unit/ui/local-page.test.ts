@@ -2,13 +2,13 @@ import { request } from 'undici';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { systemClock } from '../../../src/base/index.ts';
 import { Broadcast } from '../../../src/ui/broadcast.ts';
-import { type RunningPage, serveOwnPage } from '../../../src/ui/own-page.ts';
+import { type RunningPage, serveLocalPage } from '../../../src/ui/local-page.ts';
 import { patient } from '../../pace.ts';
 
 const states = new Broadcast();
 let page: RunningPage;
 beforeAll(async () => {
-  page = await serveOwnPage({ token: 'secret', port: 0, feeds: { state: states }, clock: systemClock });
+  page = await serveLocalPage({ token: 'secret', port: 0, feeds: { state: states }, clock: systemClock });
 });
 afterAll(() => page.close());
 

@@ -7,8 +7,8 @@ import { apiVersionOf, type Kind, kindText } from '../objects/kinds.ts';
 import { compareVersions, type Existing, type KubeObject, type Selector } from '../objects/objects.ts';
 import type { Feed } from './store.ts';
 
-/** State of a watcher. Each step of `run` leads from one state to the next. */
-export type WatcherState<T extends KubeObject> =
+/** State of a reflector. Each step of `run` leads from one state to the next. */
+export type ReflectorState<T extends KubeObject> =
   /** There is no list, or it is too old to continue from. Next: a streamed or a paged list. */
   | { readonly state: 'empty' }
   /** The pages of a list are being read. A failure keeps those that were read; 410 starts over. */
@@ -27,16 +27,16 @@ export type WatcherState<T extends KubeObject> =
   | { readonly state: 'watching'; readonly events: Events; readonly resourceVersion: string };
 
 /** A watch that ends sooner than this without any event has failed. ms */
-const AT_ONCE_MS = 2_000;
-/** After a watch that was open for this long, delays start from the beginning. ms */
-const WORKED_MS = 5_000;
+const VERY_SHORT_WATCH_MS = 2_000;
+/** After a watch that was open for this long, the backoff is reset. ms */
+const BACKOFF_RESET_MS = 5_000;
 
 type Events = AsyncIterator<readonly RawWatchEvent[]>;
 
 /** The server shows an older state than before, and may still catch up. */
 class Lagging extends ServerTimeout {}
 
-export interface WatcherOptions<T extends KubeObject> {
+export interface ReflectorOptions<T extends KubeObject> {
   readonly client: Client;
   readonly kind: Kind<T>;
   /** Empty for all namespaces. */
@@ -51,7 +51,7 @@ export interface WatcherOptions<T extends KubeObject> {
    */
   readonly trim?: ((object: Existing<T>) => Existing<T>) | undefined;
   /** Receives lists and events, in order. */
-  readonly onNews: (news: Feed<T>) => void;
+  readonly onNews: (delta: Feed<T>) => void;
   readonly onRestart?: ((why: 'list' | 'resume') => void) | undefined;
   /**
    * Time after which the server ends a watch, in s. Default 40, plus up to a tenth. A dead connection is noticed when this
@@ -61,46 +61,46 @@ export interface WatcherOptions<T extends KubeObject> {
   /** A watch that has received nothing for this long is dead. ms, default 50 000: a working watch has ended before that. */
   readonly idleMs?: number | undefined;
   /**
-   * If a server shows an older state than before, it is probably lagging behind, and the watcher waits for this long. After
+   * If a server shows an older state than before, it is probably lagging behind, and the reflector waits for this long. After
    * that, the server's data must have been restored from a backup, and the older state is accepted. ms, default 60 000.
    */
   readonly behindMs?: number | undefined;
 }
 
 /**
- * Watches one kind until its signal is aborted.
+ * Lists and watches one kind until its signal is aborted.
  *
- * Guarantees: all changes are delivered in order, or are contained in a later 'replaced'. The watcher survives resets, silent
+ * Guarantees: all changes are delivered in order, or are contained in a later 'replaced'. The reflector survives resets, silent
  * connections, streams that end within an event, ERROR events, 410, 429 and refused connections. It continues from the last
  * version that it delivered, or lists again if that one is too old. It never goes back in time: no event is delivered twice, and
- * a list that is older than delivered events is rejected for `behindMs`. If the server fails a streamed list, the watcher reads a
- * plain list instead, as the reflector of client-go does.
+ * a list that is older than delivered events is rejected for `behindMs`. If the server fails a streamed list, the reflector reads a
+ * plain list instead, as client-go does.
  *
- * Caveats: changes can be merged, so that of three quick updates only the last is seen. If a server was restored to an older
- * state and has passed the last seen version before the watcher looks, this cannot be noticed: after a restore, restart this
+ * Caveats: changes can be coalesced, so that of three quick updates only the last is seen. If a server was restored to an older
+ * state and has passed the last seen version before the reflector checks, this cannot be noticed: after a restore, restart this
  * process, or restore etcd with a raised revision.
  */
 export class Watcher<T extends KubeObject> {
-  readonly #options: WatcherOptions<T>;
+  readonly #options: ReflectorOptions<T>;
   readonly #backoff: Backoff;
-  #state: WatcherState<T> = { state: 'empty' };
+  #state: ReflectorState<T> = { state: 'empty' };
   /** Whether the server supports watch-list. Found out at the first attempt. */
-  #streamingServed = true;
+  #supportsWatchList = true;
   /** Whether the open watch has received nothing so far. */
   #silent = false;
   #openedAt = 0;
-  #heard: number;
+  #lastProgressAt: number;
   /** The newest version that any server has shown. */
   #newest = '';
   /** Since when the server shows older states than that; undefined if it does not. */
   #behindSince: number | undefined;
   /** Another server may be answering now, or the same one with older data. So its state is checked first. */
-  #doubtful = false;
+  #mustCheckVersion = false;
   #problem: string | undefined;
 
-  constructor(options: WatcherOptions<T>) {
+  constructor(options: ReflectorOptions<T>) {
     this.#options = options;
-    this.#heard = options.clock.monotonic();
+    this.#lastProgressAt = options.clock.monotonic();
     this.#backoff = new Backoff({
       clock: options.clock,
       random: options.random,
@@ -110,16 +110,16 @@ export class Watcher<T extends KubeObject> {
     });
   }
 
-  get state(): WatcherState<T>['state'] {
+  get state(): ReflectorState<T>['state'] {
     return this.#state.state;
   }
 
   /** When the server last sent valid data. Monotonic ms. Used for health checks. */
-  get heard(): number {
-    return this.#heard;
+  get lastProgressAt(): number {
+    return this.#lastProgressAt;
   }
 
-  /** Why the watcher makes no progress at the moment, if it does not. */
+  /** Why the reflector makes no progress at the moment, if it does not. */
   get problem(): string | undefined {
     return this.#problem;
   }
@@ -132,10 +132,10 @@ export class Watcher<T extends KubeObject> {
         this.#state = await this.#step(this.#state, signal);
       } catch (error) {
         if (signal.aborted) break;
-        this.#doubtful = true;
+        this.#mustCheckVersion = true;
         const from = this.#state.state;
-        if (from === 'watching' && clock.monotonic() - this.#openedAt > WORKED_MS) this.#backoff.forget();
-        this.#state = await this.#recovered(this.#state, error);
+        if (from === 'watching' && clock.monotonic() - this.#openedAt > BACKOFF_RESET_MS) this.#backoff.forget();
+        this.#state = await this.#stateAfterFailure(this.#state, error);
         const { retryAfterMs } = error as Partial<KubeError>;
         if (from !== 'listing' && this.state === 'listing' && retryAfterMs === undefined) {
           const fields = { kind: kindText(kind), namespace, err: errorMessage(error) };
@@ -161,11 +161,11 @@ export class Watcher<T extends KubeObject> {
     await this.#close(this.#state);
   }
 
-  async #step(state: WatcherState<T>, signal: AbortSignal): Promise<WatcherState<T>> {
+  async #step(state: ReflectorState<T>, signal: AbortSignal): Promise<ReflectorState<T>> {
     switch (state.state) {
       case 'empty':
         this.#options.onRestart?.('list');
-        return this.#streamingServed
+        return this.#supportsWatchList
           ? { state: 'streaming', events: await this.#open({ sendInitialEvents: true }, signal), objects: [] }
           : { state: 'listing', objects: [], continue: '' };
       case 'listing':
@@ -173,8 +173,8 @@ export class Watcher<T extends KubeObject> {
       case 'listed': {
         const { resourceVersion } = state;
         // A server with older data would accept the watch, but send no events until it has reached this version again.
-        if (this.#doubtful && this.#isSetBack(await this.#position(signal))) return { state: 'empty' };
-        this.#doubtful = false;
+        if (this.#mustCheckVersion && this.#isRestored(await this.#serverVersion(signal))) return { state: 'empty' };
+        this.#mustCheckVersion = false;
         const events = await this.#open({ resourceVersion }, signal);
         this.#options.onRestart?.('resume');
         return { state: 'watching', events, resourceVersion };
@@ -187,16 +187,17 @@ export class Watcher<T extends KubeObject> {
   }
 
   /** The state from which to continue after a failure. */
-  async #recovered(state: WatcherState<T>, error: unknown): Promise<WatcherState<T>> {
+  async #stateAfterFailure(state: ReflectorState<T>, error: unknown): Promise<ReflectorState<T>> {
     await this.#close(state);
     if (state.state === 'empty' || state.state === 'streaming') {
       const isUnsupported = error instanceof Invalid || error instanceof BadRequest;
-      if (isUnsupported) this.#streamingServed = false;
+      if (isUnsupported) this.#supportsWatchList = false;
       // With an etcd that cannot report the progress of watches, every streamed list fails with 500. But a 500 can also be
       // temporary, so the next list is streamed again.
       if (isUnsupported || isServerError(error)) return { state: 'listing', objects: [], continue: '' };
     }
-    if (error instanceof Gone || fromTheFuture(error) || this.#behindSince !== undefined) return { state: 'empty' };
+    if (error instanceof Gone || isTooLargeResourceVersion(error) || this.#behindSince !== undefined)
+      return { state: 'empty' };
     switch (state.state) {
       case 'empty':
       case 'streaming':
@@ -209,7 +210,7 @@ export class Watcher<T extends KubeObject> {
     }
   }
 
-  async #close(state: WatcherState<T>): Promise<void> {
+  async #close(state: ReflectorState<T>): Promise<void> {
     if (state.state !== 'streaming' && state.state !== 'watching') return;
     try {
       await state.events.return?.();
@@ -238,14 +239,14 @@ export class Watcher<T extends KubeObject> {
     return stream[Symbol.asyncIterator]();
   }
 
-  async #page(state: WatcherState<T> & { state: 'listing' }, signal: AbortSignal): Promise<WatcherState<T>> {
+  async #page(state: ReflectorState<T> & { state: 'listing' }, signal: AbortSignal): Promise<ReflectorState<T>> {
     const { client, kind, namespace, selector } = this.#options;
     const page = await client.page(
       kind,
       { namespace: namespace === '' ? undefined : namespace, selector, signal },
       state.continue,
     );
-    this.#isSetBack(page.resourceVersion);
+    this.#isRestored(page.resourceVersion);
     this.#silent = false;
     this.#progressed();
     const objects = [...state.objects, ...page.items.map((object) => this.#trimmed(object))];
@@ -254,7 +255,7 @@ export class Watcher<T extends KubeObject> {
     return { state: 'listed', resourceVersion: page.resourceVersion };
   }
 
-  async #collect(state: WatcherState<T> & { state: 'streaming' }): Promise<WatcherState<T>> {
+  async #collect(state: ReflectorState<T> & { state: 'streaming' }): Promise<ReflectorState<T>> {
     const { events } = state;
     const objects = [...state.objects];
     for (;;) {
@@ -275,23 +276,23 @@ export class Watcher<T extends KubeObject> {
           objects.push(this.#trimmed(object));
         } else if (object.metadata.annotations?.['k8s.io/initial-events-end'] === 'true') {
           const { resourceVersion } = object.metadata;
-          this.#isSetBack(resourceVersion);
+          this.#isRestored(resourceVersion);
           this.#progressed();
           this.#replaced(objects, resourceVersion);
-          return this.#hand(next.value.slice(at + 1), { state: 'watching', events, resourceVersion });
+          return this.#deliver(next.value.slice(at + 1), { state: 'watching', events, resourceVersion });
         }
       }
     }
   }
 
-  async #follow(state: WatcherState<T> & { state: 'watching' }): Promise<WatcherState<T>> {
+  async #follow(state: ReflectorState<T> & { state: 'watching' }): Promise<ReflectorState<T>> {
     const { events, resourceVersion } = state;
     const next = await events.next();
     if (next.done === true) {
       if (this.#silent) {
         // There were no events, or the server was restored to an older state.
-        this.#doubtful = true;
-        if (this.#options.clock.monotonic() - this.#openedAt < AT_ONCE_MS) {
+        this.#mustCheckVersion = true;
+        if (this.#options.clock.monotonic() - this.#openedAt < VERY_SHORT_WATCH_MS) {
           throw errorFor({
             attempt: this.#attempt(),
             code: 504,
@@ -305,21 +306,21 @@ export class Watcher<T extends KubeObject> {
     }
     this.#silent = false;
     this.#progressed();
-    return this.#hand(next.value, state);
+    return this.#deliver(next.value, state);
   }
 
   /** The current version of the server. */
-  async #position(signal: AbortSignal): Promise<string> {
+  async #serverVersion(signal: AbortSignal): Promise<string> {
     const { client, kind, namespace, selector } = this.#options;
     const options = { namespace: namespace === '' ? undefined : namespace, selector, limit: 1 };
     return (await client.page(kind, { ...options, signal, deadlineMs: 15_000 })).resourceVersion;
   }
 
   /**
-   * Whether the server was restored to an older state for good.
+   * Whether the server was restored to an older state permanently.
    * @throws ServerTimeout while it may only be lagging behind, as one of several servers can after a fail-over
    */
-  #isSetBack(resourceVersion: string): boolean {
+  #isRestored(resourceVersion: string): boolean {
     const { clock, log, kind, behindMs = 60_000 } = this.#options;
     if (compareVersions(resourceVersion, this.#newest) >= 0) {
       this.#behindSince = undefined;
@@ -345,12 +346,12 @@ export class Watcher<T extends KubeObject> {
   #replaced(objects: readonly Existing<T>[], resourceVersion: string): void {
     this.#newest = resourceVersion;
     this.#behindSince = undefined;
-    this.#doubtful = false;
+    this.#mustCheckVersion = false;
     this.#options.onNews({ type: 'replaced', objects, resourceVersion });
   }
 
   /** Delivers a batch, and continues from its last event. Events before a malformed one count. */
-  #hand(batch: readonly RawWatchEvent[], from: WatcherState<T> & { state: 'watching' }): WatcherState<T> {
+  #deliver(batch: readonly RawWatchEvent[], from: ReflectorState<T> & { state: 'watching' }): ReflectorState<T> {
     const { onNews } = this.#options;
     let state = from;
     try {
@@ -400,7 +401,7 @@ export class Watcher<T extends KubeObject> {
   }
 
   #progressed(): void {
-    this.#heard = this.#options.clock.monotonic();
+    this.#lastProgressAt = this.#options.clock.monotonic();
     this.#problem = undefined;
   }
 
@@ -413,7 +414,7 @@ const isServerError = (error: unknown): boolean =>
   error instanceof KubeError && error.code >= 500 && !(error instanceof Lagging);
 
 /** The server was restored to an older state, in which this version does not exist yet. */
-function fromTheFuture(error: unknown): boolean {
+function isTooLargeResourceVersion(error: unknown): boolean {
   return (
     error instanceof KubeError &&
     (error.status?.details?.causes?.some((cause) => cause.reason === 'ResourceVersionTooLarge') ?? false)

@@ -10,12 +10,12 @@ import type { Controller, ReconcileContext } from './controller.ts';
 import type { EventRecorder } from './events.ts';
 import type { ControllerMeter, Outcome } from './metrics.ts';
 import { WorkQueue } from './queue.ts';
-import type { Turns } from './turns.ts';
+import type { TimeSlicer } from './time-slicer.ts';
 
-/** Longest delay of a key after a Conflict, before jitter. ms */
-const CONFLICT_MAX_MS = 1_000;
+/** Maximum delay of a key after a Conflict, before jitter. ms */
+const MAX_CONFLICT_BACKOFF_MS = 1_000;
 
-export interface TermOptions {
+export interface ControllerRunnerOptions {
   readonly client: Client;
   readonly caches: Caches;
   readonly kinds: KindTable;
@@ -26,22 +26,22 @@ export interface TermOptions {
   readonly random: Random;
   readonly log: Log;
   /** Shared by all controllers of this process. */
-  readonly turns: Turns;
+  readonly timeSlicer: TimeSlicer;
   readonly meter?: ControllerMeter | undefined;
 }
 
 /** Runs one controller while this process leads: a queue, and the workers that process it. */
-export class Term<T extends KubeObject> {
+export class ControllerRunner<T extends KubeObject> {
   readonly queue: WorkQueue;
   readonly #controller: Controller<T>;
-  readonly #options: TermOptions;
+  readonly #options: ControllerRunnerOptions;
   readonly #log: Log;
-  readonly #kill = new AbortController();
+  readonly #abort = new AbortController();
   #unsubscribe: readonly (() => void)[] = [];
   #workers: readonly Promise<void>[] = [];
   #active = 0;
 
-  constructor(controller: Controller<T>, options: TermOptions) {
+  constructor(controller: Controller<T>, options: ControllerRunnerOptions) {
     this.#controller = controller;
     this.#options = options;
     this.#log = options.log.child({ controller: controller.name });
@@ -60,10 +60,10 @@ export class Term<T extends KubeObject> {
   /** Accepts no more keys, and waits for running reconciles. After `graceMs` they are aborted. */
   async stop(graceMs: number): Promise<void> {
     for (const stop of this.#unsubscribe) stop();
-    this.queue.stop();
+    this.queue.shutDown();
     const reason = () => new Error('the controller is stopping');
-    const cancel = this.#options.clock.after(graceMs, () => this.#kill.abort(reason()));
-    if (graceMs <= 0) this.#kill.abort(reason());
+    const cancel = this.#options.clock.after(graceMs, () => this.#abort.abort(reason()));
+    if (graceMs <= 0) this.#abort.abort(reason());
     await Promise.all(this.#workers);
     cancel();
   }
@@ -81,8 +81,8 @@ export class Term<T extends KubeObject> {
   }
 
   async #next(): Promise<string | undefined> {
-    await this.#options.turns.pause();
-    return this.queue.take();
+    await this.#options.timeSlicer.pause();
+    return this.queue.get();
   }
 
   async #reconcile(text: string): Promise<void> {
@@ -90,7 +90,7 @@ export class Term<T extends KubeObject> {
     const { timeoutMs, reconcile, onError } = this.#controller;
     const started = clock.monotonic();
     let outcome: Outcome = 'success';
-    const limit = deadline(clock, [this.#kill.signal], timeoutMs, () => {
+    const limit = deadline(clock, [this.#abort.signal], timeoutMs, () => {
       meter?.timedOut();
       return new Error(`the reconcile took longer than ${timeoutMs} ms`);
     });
@@ -106,7 +106,7 @@ export class Term<T extends KubeObject> {
       }
     } catch (error) {
       outcome = 'error';
-      const delayMs = Math.round(this.queue.retry(text, 'low', mostOf(error)));
+      const delayMs = Math.round(this.queue.addRateLimited(text, 'low', maxBackoffMs(error)));
       this.#report(context.log, error, delayMs);
       try {
         onError?.(error, context);
@@ -122,7 +122,7 @@ export class Term<T extends KubeObject> {
   /** Logs a failed reconcile. Conflicts and a lost lease are normal, so they are not logged as errors. */
   #report(log: Log, error: unknown, delayMs: number): void {
     const fields = { err: error instanceof Error ? error : errorMessage(error), delayMs };
-    if (error instanceof Conflict || error instanceof FencedOff || this.#kill.signal.aborted) {
+    if (error instanceof Conflict || error instanceof FencedOff || this.#abort.signal.aborted) {
       log.debug(fields, 'the reconcile was interrupted and will be retried');
     } else {
       log.error(fields, 'the reconcile failed and will be retried');
@@ -142,7 +142,7 @@ export class Term<T extends KubeObject> {
       signal,
       log,
       events,
-      failures: this.queue.failures(text),
+      failures: this.queue.numRequeues(text),
       apply: (desired, options) => applier.apply(desired, options),
       async setStatus<O extends KubeObject>(object: Existing<O>, status: unknown): Promise<Existing<O>> {
         const patch = mergePatchOf((object as { readonly status?: unknown }).status ?? {}, status);
@@ -154,6 +154,6 @@ export class Term<T extends KubeObject> {
   }
 }
 
-/** A Conflict means that somebody else has changed the object first. So the key is retried sooner than one that keeps failing. */
-const mostOf = (error: unknown): number | undefined =>
-  error instanceof Conflict && error.code === 409 ? CONFLICT_MAX_MS : undefined;
+/** A Conflict means that another client has changed the object first. So the key is retried sooner than one that keeps failing. */
+const maxBackoffMs = (error: unknown): number | undefined =>
+  error instanceof Conflict && error.code === 409 ? MAX_CONFLICT_BACKOFF_MS : undefined;

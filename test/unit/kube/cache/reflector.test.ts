@@ -44,7 +44,7 @@ const list = (version: number, names: readonly string[], next = ''): Act =>
   });
 const unserved = status(422, 'Invalid', { message: 'sendInitialEvents is forbidden' });
 
-describe('the watcher', () => {
+describe('the reflector', () => {
   let server: ScriptedServer;
   let client: Client;
   let store: Store<WidgetObject>;
@@ -261,13 +261,13 @@ describe('the watcher', () => {
     server.play(list(9, []), stream([added('a', 11)]));
     running = watcher.run(stop.signal);
     await server.whenAsked(4);
-    const { heard } = watcher;
+    const { lastProgressAt: heard } = watcher;
     await server.whenAsked(7);
-    expect(watcher.heard).toBe(heard);
+    expect(watcher.lastProgressAt).toBe(heard);
     expect(watcher.problem).toMatch(/nothing was received for 200 ms/);
     await server.whenAsked(9);
     await expect.poll(() => watcher.problem).toBeUndefined();
-    expect(watcher.heard).toBeGreaterThan(heard);
+    expect(watcher.lastProgressAt).toBeGreaterThan(heard);
   });
 
   it('starts the list again when it expires between two pages', async () => {
@@ -308,10 +308,10 @@ describe('the watcher', () => {
   it('reports why it makes no progress, and since when', async () => {
     server.play(...Array.from({ length: 30 }, () => status(403, 'Forbidden')));
     running = watcher.run(stop.signal);
-    const before = watcher.heard;
+    const before = watcher.lastProgressAt;
     await server.whenAsked(3);
     expect(watcher.problem).toMatch(/watch widgets: 403 Forbidden/);
-    expect(watcher.heard).toBe(before);
+    expect(watcher.lastProgressAt).toBe(before);
   });
 
   it('waits between attempts when the server ends every watch at once', async () => {
