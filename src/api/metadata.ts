@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { API_VERSION } from './names.ts';
-import { type Rule, ruled, type Transition, text } from './rules.ts';
+import { type Rule, type Transition, text, withRules } from './rules.ts';
 
 const LABEL = /^[a-z]([-a-z0-9]*[a-z0-9])?$/;
 const SUBDOMAIN = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/;
@@ -49,8 +49,8 @@ const labelValue = text(
 /** A label selector. The names are not checked here, which would exceed the cost limit of CEL. */
 export const selector = z.record(z.string(), labelValue).meta({ maxProperties: 64 });
 /** Labels to put on an object. */
-export const labels = ruled(selector, [notReserved]);
-export const annotations = ruled(z.record(z.string(), z.string().max(16_384)).meta({ maxProperties: 64 }), [
+export const labels = withRules(selector, [notReserved]);
+export const annotations = withRules(z.record(z.string(), z.string().max(16_384)).meta({ maxProperties: 64 }), [
   notReserved,
 ]);
 
@@ -101,7 +101,7 @@ export function object<K extends string, S extends z.ZodType, T extends z.ZodTyp
     status: status.optional(),
   });
   const onWhole = transitions.map((rule) => ({ ...rule, at: `.spec${rule.at ?? ''}` }));
-  return ruled(whole, rules as readonly Rule<z.output<typeof whole>>[], onWhole);
+  return withRules(whole, rules as readonly Rule<z.output<typeof whole>>[], onWhole);
 }
 
 /** Names become pod names, host names and label values, so the rules are stricter than those of Kubernetes. */

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { ready, statusBase } from './conditions.ts';
 import { localRef, object, plainName, selector } from './metadata.ts';
-import { immutable, ruled, type Transition, text, whole } from './rules.ts';
+import { immutable, integer, type Transition, text, withRules } from './rules.ts';
 
 /**
  * CID of a manifest (CIDv1, DAG-CBOR, sha2-256) in base32. Validators reject a whole charter with a malformed CID, so it is
@@ -21,12 +21,12 @@ export const shardTransitions: readonly Transition[] = [
 ];
 
 /** Spec of a shard: a contiguous range of a version's chunks. */
-export const ModelShardSpec = ruled(
+export const ModelShardSpec = withRules(
   z.object({
     modelRef: localRef('modelRef', 'Model').describe('The Model that the shard belongs to.'),
-    index: whole(0, 1023).describe('Index of this shard, from 0.'),
-    of: whole(1, 1024).describe('Number of shards that the model is divided into.'),
-    replicas: whole(1, 100).default(3).describe('Number of validators that should hold a copy.'),
+    index: integer(0, 1023).describe('Index of this shard, from 0.'),
+    of: integer(1, 1024).describe('Number of shards that the model is divided into.'),
+    replicas: integer(1, 100).default(3).describe('Number of validators that should hold a copy.'),
     placement: z
       .object({
         spread: text(

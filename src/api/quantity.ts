@@ -1,12 +1,12 @@
 import { z } from 'zod';
 import { isQuantity, parseQuantity } from '../base/index.ts';
-import { ruled } from './rules.ts';
+import { withRules } from './rules.ts';
 
 /**
  * Size of a volume, as text. The bounds exclude sizes that Kubernetes would round: `1n` becomes `1m`, and `9Ei` becomes
  * 2^63 - 1.
  */
-export const size = ruled(z.string().max(32), [
+export const size = withRules(z.string().max(32), [
   {
     cel: `isQuantity(self) && !quantity(self).isLessThan(quantity('1Mi')) && !quantity(self).isGreaterThan(quantity('1Pi'))`,
     says: 'must be a size from 1Mi to 1Pi such as "128Mi" or "1Gi".',
@@ -15,7 +15,7 @@ export const size = ruled(z.string().max(32), [
 ]);
 
 /** A quantity as in `resources`: `cpu: 1`, `cpu: 500m`, `memory: 256Mi`. */
-export const amount = ruled(z.union([z.int(), z.string().max(32)]).meta({ 'x-kubernetes-int-or-string': true }), [
+export const amount = withRules(z.union([z.int(), z.string().max(32)]).meta({ 'x-kubernetes-int-or-string': true }), [
   {
     cel: `type(self) == string ? isQuantity(self) && !quantity(self).isLessThan(quantity('0')) : int(self) >= 0`,
     says: 'must be a quantity of zero or more such as 1, "500m" or "256Mi".',
@@ -33,7 +33,7 @@ const DECIMAL = /^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$/;
  * @param example value for the message
  */
 export const decimal = (field: string, example: string) =>
-  ruled(z.string().max(25), [
+  withRules(z.string().max(25), [
     {
       cel: `self.matches(r'${DECIMAL.source}')`,
       says: `${field} must be a decimal number in quotes such as "${example}".`,
@@ -43,7 +43,7 @@ export const decimal = (field: string, example: string) =>
 
 /** A decimal number above zero. */
 export const positiveDecimal = (field: string, example: string) =>
-  ruled(decimal(field, example), [
+  withRules(decimal(field, example), [
     {
       cel: `!self.matches(r'^0([.]0*)?$')`,
       says: `${field} must be more than zero such as "${example}".`,

@@ -39,7 +39,7 @@ const toCel = (rule: { readonly cel: string; readonly says: string; readonly at?
 });
 
 /** Adds rules to a schema. zod checks them when it parses, and the API server as `x-kubernetes-validations`. */
-export function ruled<S extends z.ZodType>(
+export function withRules<S extends z.ZodType>(
   schema: S,
   rules: readonly Rule<z.output<S>>[],
   transitions: readonly Transition[] = [],
@@ -62,12 +62,12 @@ export function ruled<S extends z.ZodType>(
 
 /** Text that must match a pattern (valid in both RE2 and JavaScript). The error is a sentence instead of the pattern. */
 export const text = (pattern: RegExp, max: number, says: string) =>
-  ruled(z.string().max(max), [
+  withRules(z.string().max(max), [
     { cel: `self.matches(r'${pattern.source}')`, says, holds: (self) => pattern.test(self) },
   ]);
 
 /** An integer within bounds. */
-export const whole = (min: number, max: number) => z.int().min(min).max(max);
+export const integer = (min: number, max: number) => z.int().min(min).max(max);
 
 /** How many of the named fields are set. */
 export const setCount = (self: object, fields: readonly string[]): number =>

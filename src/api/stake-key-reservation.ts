@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { statusBase } from './conditions.ts';
 import { object, objectName } from './metadata.ts';
-import { immutable, ruled, type Transition, text } from './rules.ts';
+import { immutable, type Transition, text, withRules } from './rules.ts';
 
 /** A reservation is created and deleted, never changed: this makes it a lock. */
 export const reservationTransitions: readonly Transition[] = [
@@ -10,7 +10,7 @@ export const reservationTransitions: readonly Transition[] = [
 ];
 
 /** Spec of a reservation. */
-export const StakeKeyReservationSpec = ruled(
+export const StakeKeyReservationSpec = withRules(
   z.object({
     publicKey: text(
       /^([0-9a-f]{64}|[0-9a-f]{66})$/,

@@ -2,12 +2,12 @@ import { z } from 'zod';
 import { ready, statusBase } from './conditions.ts';
 import { annotations, labels, object, plainName } from './metadata.ts';
 import { FLEET_NAME_MAX } from './names.ts';
-import { immutable, ruled, type Transition, whole } from './rules.ts';
+import { immutable, integer, type Transition, withRules } from './rules.ts';
 import { storageGrows, TemplateSpec } from './validator-node.ts';
 
 const PERCENT = /^([1-9][0-9]?|100)%$/;
 
-const maxUnavailable = ruled(z.union([z.int(), z.string().max(4)]).meta({ 'x-kubernetes-int-or-string': true }), [
+const maxUnavailable = withRules(z.union([z.int(), z.string().max(4)]).meta({ 'x-kubernetes-int-or-string': true }), [
   {
     cel: `type(self) == string ? self.matches(r'${PERCENT.source}') : int(self) >= 1 && int(self) <= 1000`,
     says: 'updateStrategy.maxUnavailable must be a number from 1 to 1000 or a percentage from "1%" to "100%".',
@@ -16,8 +16,8 @@ const maxUnavailable = ruled(z.union([z.int(), z.string().max(4)]).meta({ 'x-kub
 ]);
 
 const canary = z.object({
-  count: whole(1, 100).default(1).describe('Number of validators to update first.'),
-  minutes: whole(1, 10_080)
+  count: integer(1, 100).default(1).describe('Number of validators to update first.'),
+  minutes: integer(1, 10_080)
     .default(10)
     .describe('Minutes that they must run without a regression before the others are updated.'),
 });
@@ -50,9 +50,9 @@ export const fleetTransitions: readonly Transition[] = [
 export const fleetObjectTransitions: readonly Transition[] = [storageGrows('template.spec.')];
 
 /** Spec of a fleet. */
-export const ValidatorFleetSpec = ruled(
+export const ValidatorFleetSpec = withRules(
   z.object({
-    replicas: whole(0, 1000)
+    replicas: integer(0, 1000)
       .default(1)
       .describe(
         'Desired number of validators. Scaling down deletes validators. 0 only stops them, and keeps their volumes and keys.',
@@ -74,7 +74,7 @@ export const ValidatorFleetSpec = ruled(
       .describe('Template of the ValidatorNodes.'),
     updateStrategy: updateStrategy.prefault({}).describe('How validators are updated when the template changes.'),
     ordinals: z
-      .object({ start: whole(0, 8999).default(0).describe('Number of the first validator.') })
+      .object({ start: integer(0, 8999).default(0).describe('Number of the first validator.') })
       .prefault({})
       .describe('How validators are numbered in their names.'),
   }),

@@ -4,7 +4,7 @@ import { ready, statusBase } from './conditions.ts';
 import { annotations, filePath, label, labels, localRef, object, objectName, plainName } from './metadata.ts';
 import { DEFAULT_NETWORK, NAME_MAX } from './names.ts';
 import { amounts, size } from './quantity.ts';
-import { atMostOne, exactlyOne, immutable, pick, ruled, type Transition, text, whole } from './rules.ts';
+import { atMostOne, exactlyOne, immutable, integer, pick, type Transition, text, withRules } from './rules.ts';
 
 const imageName = text(
   /^[A-Za-z0-9][A-Za-z0-9._:/@-]*$/,
@@ -12,7 +12,7 @@ const imageName = text(
   'image must be an image reference such as "registry.example/murmuration:0.1.0", without spaces.',
 );
 
-const resourceClaim = ruled(
+const resourceClaim = withRules(
   z.object({
     name: label('resourceClaims.name').describe('Name of the claim within the pod.'),
     resourceClaimName: objectName('resourceClaimName').optional().describe('Name of an existing ResourceClaim.'),
@@ -28,9 +28,9 @@ const resourceClaim = ruled(
   ],
 );
 
-const gpu = ruled(
+const gpu = withRules(
   z.object({
-    count: whole(1, 16).default(1).describe('Number of GPUs.'),
+    count: integer(1, 16).default(1).describe('Number of GPUs.'),
     resourceName: text(
       /^[a-z0-9]([-a-z0-9.]*[a-z0-9])?\/[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$/,
       253,
@@ -38,7 +38,7 @@ const gpu = ruled(
     )
       .optional()
       .describe('Extended resource to request. Default: nvidia.com/gpu, unless resourceClaims is set.'),
-    resourceClaims: ruled(z.array(resourceClaim).min(1).max(8), [
+    resourceClaims: withRules(z.array(resourceClaim).min(1).max(8), [
       {
         cel: 'self.all(one, self.exists_one(other, other.name == one.name))',
         says: 'gpu.resourceClaims must not name a claim twice: give each a name of its own.',
@@ -63,7 +63,7 @@ const isDefaultRequest = (name: string, amount: string | number): boolean =>
 const isWithin = (amount: string | number, limit: string | number = amount): boolean =>
   ![amount, limit].every((one) => isQuantity(String(one))) || parseQuantity(amount) <= parseQuantity(limit);
 
-const resources = ruled(
+const resources = withRules(
   z.object({
     requests: amounts.default({ ...DEFAULT_REQUESTS }).describe('Resource requests of the validator container.'),
     limits: amounts.default({ memory: '768Mi' }).describe('Resource limits of the validator container.'),
@@ -109,15 +109,15 @@ export const storageGrows = (below: '' | 'template.spec.' = ''): Transition => {
 };
 
 /** The operator never replaces a key that was in use. So it cannot take over from a user's Secret, nor the reverse. */
-const staysBrought: Transition = {
+const keySecretRefStays: Transition = {
   cel: 'has(self.stake.keySecretRef) == has(oldSelf.stake.keySecretRef)',
   says:
     'stake.keySecretRef can name another Secret, but cannot be added or removed once the ValidatorNode exists. ' +
     'Create a new ValidatorNode to use the other key.',
   at: '.stake',
-  holds: (self, before) => isBrought(self) === isBrought(before),
+  holds: (self, before) => hasKeySecretRef(self) === hasKeySecretRef(before),
 };
-const isBrought = (spec: unknown): boolean => pick(spec, ['stake', 'keySecretRef']) !== undefined;
+const hasKeySecretRef = (spec: unknown): boolean => pick(spec, ['stake', 'keySecretRef']) !== undefined;
 
 const storage = z.object({
   size: size
@@ -138,7 +138,7 @@ const storage = z.object({
     .describe('Whether the volume and the keys are kept or deleted together with the ValidatorNode.'),
 });
 
-const ownData = ruled(
+const ownData = withRules(
   z.object({
     claimName: objectName('data.claimName').optional().describe('PersistentVolumeClaim that holds the data.'),
     configMap: objectName('data.configMap').optional().describe('ConfigMap that holds the data.'),
@@ -168,7 +168,7 @@ export const nodeTransitions: readonly Transition[] = [
   immutable('network', 'Create a new ValidatorNode in the other network.'),
   immutable('identity', 'Create a new ValidatorNode to use another identity key.'),
   immutable('storage.storageClassName', 'Create a new ValidatorNode to move to another storage class.'),
-  staysBrought,
+  keySecretRefStays,
 ];
 /** Transition rules that also depend on the status. */
 export const nodeObjectTransitions: readonly Transition[] = [storageGrows()];
@@ -206,7 +206,7 @@ const nodeFields = z.object({
     .describe('Identity key, which determines the peer id of the validator.'),
   stake: z
     .object({
-      amount: whole(1, 1_000_000_000).default(1).describe('Stake: the weight of its votes.'),
+      amount: integer(1, 1_000_000_000).default(1).describe('Stake: the weight of its votes.'),
       keySecretRef: localRef('stake.keySecretRef', 'Secret with the stake key')
         .optional()
         .describe('Existing Secret with the stake key, under stake.key. Default: the operator creates one.'),
@@ -230,9 +230,9 @@ const nodeFields = z.object({
 });
 
 /** Spec of a ValidatorNode, also the template of a fleet. */
-export const ValidatorNodeSpec = ruled(nodeFields, [], nodeTransitions);
+export const ValidatorNodeSpec = withRules(nodeFields, [], nodeTransitions);
 /** Spec within a fleet's template. It cannot name keys, since each validator needs its own. */
-export const TemplateSpec = ruled(nodeFields, [
+export const TemplateSpec = withRules(nodeFields, [
   {
     // The API server checks a default before it fills in the defaults of its fields, so every field may be absent.
     cel: '!(has(self.identity) && has(self.identity.secretRef)) && !(has(self.stake) && has(self.stake.keySecretRef))',

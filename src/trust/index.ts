@@ -5,7 +5,7 @@
 export * from './reputation/evidence.ts';
 export { EvidenceInbox } from './reputation/evidence-inbox.ts';
 export { EvidenceStore } from './reputation/evidence-store.ts';
-export { readEvidence, type ShownEvidence, showEvidence } from './reputation/evidence-text.ts';
+export { type EvidenceJson, readEvidence, showEvidence } from './reputation/evidence-text.ts';
 export { trustInModels } from './reputation/model-trust.ts';
 export {
   aggregate,

@@ -8,9 +8,9 @@ import type { FoundValidator } from './find-validators.ts';
 import { type UserOffer, userAnswer } from './protocol.ts';
 
 /** Number of validators to ask. A single one could send a false schema, and the wrongly encoded rows would poison the model. */
-const ASKED = 5;
+const MAX_ASKED = 5;
 /** Older validators do not know this request, and a very large schema does not fit into a response. */
-const HAVE_NONE: readonly string[] = ['malformed', 'too-large'];
+const NO_SCHEMA_CODES: readonly string[] = ['malformed', 'too-large'];
 
 /**
  * The schema of a model's table, by majority of the validators.
@@ -27,7 +27,7 @@ export async function agreedSchema(
   const refusals: string[] = [];
   let canSayNone = false;
   const answers = await Promise.all(
-    ranked.slice(0, ASKED).map(async ({ peerId, member, offer }) => {
+    ranked.slice(0, MAX_ASKED).map(async ({ peerId, member, offer }) => {
       try {
         const answer = await askValidator(overlay, peerId, { v: 1, k: 'schema', model: uid }, signal);
         const { schema } = userAnswer.schema.decode(answer);
@@ -35,7 +35,7 @@ export async function agreedSchema(
         return [{ schema }];
       } catch (error) {
         signal.throwIfAborted();
-        if (error instanceof RequestError && error.kind === 'refused' && HAVE_NONE.includes(error.code))
+        if (error instanceof RequestError && error.kind === 'refused' && NO_SCHEMA_CODES.includes(error.code))
           canSayNone = true;
         refusals.push(`${member.name}: ${whyNot(error)}`);
         return [];

@@ -3,7 +3,7 @@ import { type Charter, currentMembers, type Member } from '../membership/index.t
 import { type Overlay, RequestError } from '../overlay/index.ts';
 import { MAX_USER_REPLY_BYTES, USER_PROTOCOL, type UserQuestion, userQuestion } from './protocol.ts';
 
-const ASK_MS = 20_000;
+const REQUEST_TIMEOUT_MS = 20_000;
 
 /** How to connect to validators. */
 export interface Way {
@@ -32,7 +32,7 @@ export function askValidator(
   question: UserQuestion,
   signal: AbortSignal,
 ): Promise<Uint8Array> {
-  const limits = { timeoutMs: ASK_MS, maxReplyBytes: MAX_USER_REPLY_BYTES, signal };
+  const limits = { timeoutMs: REQUEST_TIMEOUT_MS, maxReplyBytes: MAX_USER_REPLY_BYTES, signal };
   return overlay.request(peer, USER_PROTOCOL, userQuestion.encode(question), limits);
 }
 

@@ -10,9 +10,9 @@ import { type UserOffer, userAnswer } from './protocol.ts';
 const second = 1000;
 const LOOK_UP_MS = 5 * second;
 /** Validators announce themselves in the DHT some seconds after they start, so a user waits this long for the first one. */
-const PATIENCE_MS = 60 * second;
+const DISCOVERY_TIMEOUT_MS = 60 * second;
 /** Validators to connect to before the DHT is asked: a single one may know of no others. */
-const ENOUGH_PEERS = 3;
+const MIN_PEERS = 3;
 /** Maximum number of validators to ask for an offer. */
 const MAX_ASKED = 16;
 
@@ -83,7 +83,7 @@ export class ValidatorFinder {
   }
 
   async #lookUp(uid: string, hasKnown: boolean, signal: AbortSignal): Promise<readonly string[]> {
-    const { overlay, patienceMilliseconds = PATIENCE_MS } = this.#options;
+    const { overlay, patienceMilliseconds = DISCOVERY_TIMEOUT_MS } = this.#options;
     const end = performance.now() + patienceMilliseconds;
     for (;;) {
       await this.#connect(signal);
@@ -100,7 +100,7 @@ export class ValidatorFinder {
     const members = validatorsOf(overlay.charter, now());
     const first = Math.floor(Math.random() * members.length);
     for (const member of [...members.slice(first), ...members.slice(0, first)]) {
-      if (overlay.peers().length >= ENOUGH_PEERS) return;
+      if (overlay.peers().length >= MIN_PEERS) return;
       try {
         await connectTo(this.#options, member, signal);
       } catch (error) {

@@ -38,7 +38,7 @@ export interface Invitation {
 }
 
 const base64 = z.base64().transform((text) => new Uint8Array(Buffer.from(text, 'base64')));
-const shape = z.object({
+const invitationSchema = z.object({
   apiVersion: z.literal(VERSION),
   kind: z.literal('Invitation'),
   network: networkText,
@@ -52,7 +52,7 @@ const shape = z.object({
 
 /** The text of an invitation, for a file. It is secret. */
 export function invitationText({ identity, charter, until, ...plain }: Invitation): string {
-  const json: z.input<typeof shape> = {
+  const json: z.input<typeof invitationSchema> = {
     apiVersion: VERSION,
     kind: 'Invitation',
     ...plain,
@@ -66,7 +66,7 @@ export function invitationText({ identity, charter, until, ...plain }: Invitatio
 /** @throws UserError `invitation` if the text is not an invitation; the message contains no part of it */
 export function parseInvitation(text: string): Invitation {
   try {
-    const { apiVersion: _, kind: __, charter, ...plain } = shape.parse(JSON.parse(text));
+    const { apiVersion: _, kind: __, charter, ...plain } = invitationSchema.parse(JSON.parse(text));
     parseIdentity(plain.identity);
     return { ...plain, charter: decodeSignedCharter(charter) };
   } catch {

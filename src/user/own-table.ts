@@ -4,7 +4,7 @@ import type { CharterModel } from '../membership/index.ts';
 import { UserError } from './errors.ts';
 
 /** The user's file, and how it is shared. */
-export interface OwnFile {
+export interface LocalFile {
   readonly data: DataFile;
   /** Name of the file, for messages. */
   readonly file: string;
@@ -33,7 +33,7 @@ export type ByPosition =
  * Reads the file without knowing the model's table: columns in their order, and labels from 0 on.
  * Class names and categories cannot be encoded this way: their indexes depend on all values in a table, and a user has only some.
  */
-export async function readByPosition(own: OwnFile, model: CharterModel): Promise<ByPosition> {
+export async function readByPosition(own: LocalFile, model: CharterModel): Promise<ByPosition> {
   try {
     const rows = await readRows(own, specOf(own, model, model.spec.data.label), undefined);
     if (isOfNumbers(rows.table)) return { rows };
@@ -56,7 +56,7 @@ export async function readByPosition(own: OwnFile, model: CharterModel): Promise
  * @throws DataError, UserError with the reason `data`
  */
 export async function readBySchema(
-  own: OwnFile,
+  own: LocalFile,
   model: CharterModel,
   byPosition: ByPosition,
   schema: TableSchema | undefined,
@@ -82,7 +82,7 @@ export async function readBySchema(
 }
 
 async function readRows(
-  { data, file, share }: OwnFile,
+  { data, file, share }: LocalFile,
   spec: DataSpec,
   schema: TableSchema | undefined,
 ): Promise<OwnRows> {
@@ -93,7 +93,7 @@ async function readRows(
 }
 
 /** How the user's own file is read: its format and digest are not those of the Model's file. */
-function specOf(own: OwnFile, { spec }: CharterModel, usualLabel: string | undefined): DataSpec {
+function specOf(own: LocalFile, { spec }: CharterModel, usualLabel: string | undefined): DataSpec {
   const { sha256: _, label: __, ...data } = spec.data;
   const label = own.label ?? usualLabel;
   return { ...data, format: 'auto', ...(label === undefined ? {} : { label }) };

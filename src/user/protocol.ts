@@ -93,22 +93,22 @@ export type ModelTaken = z.output<typeof merged>;
 const weights = z.strictObject({ v, frame: bytesUpTo(MAX_USER_REPLY_BYTES) });
 const forgotten = z.strictObject({ v, rows: count });
 
-const asked = { what: "a user's question", maxBytes: MAX_USER_REQUEST_BYTES };
-const said = { what: "an answer to a user's question", maxBytes: MAX_USER_REPLY_BYTES };
-const codec = <S extends z.ZodType>(shape: S, limit: typeof asked) => ({
+const requestLimit = { what: "a user's question", maxBytes: MAX_USER_REQUEST_BYTES };
+const responseLimit = { what: "an answer to a user's question", maxBytes: MAX_USER_REPLY_BYTES };
+const codec = <S extends z.ZodType>(shape: S, limit: typeof requestLimit) => ({
   /** @throws MalformedError */
   encode: (value: z.input<S>): Uint8Array => encodeChecked(value, shape, limit),
   /** @throws MalformedError */
   decode: (bytes: Uint8Array): z.output<S> => decodeChecked(bytes, shape, limit),
 });
 
-export const userQuestion = codec(question, asked);
+export const userQuestion = codec(question, requestLimit);
 /** Response codecs, by kind of request. */
 export const userAnswer = {
-  offer: codec(offer, said),
-  schema: codec(described, said),
-  data: codec(taken, said),
-  model: codec(merged, said),
-  weights: codec(weights, said),
-  forget: codec(forgotten, said),
+  offer: codec(offer, responseLimit),
+  schema: codec(described, responseLimit),
+  data: codec(taken, responseLimit),
+  model: codec(merged, responseLimit),
+  weights: codec(weights, responseLimit),
+  forget: codec(forgotten, responseLimit),
 } as const;

@@ -4,7 +4,7 @@ import type { LentRows } from '../learning/index.ts';
 import { MAX_USER_PAYLOAD_BYTES } from './protocol.ts';
 
 /** Content of a sealed box: rows as little-endian float32, and their labels as unsigned 16-bit numbers. */
-const shape = z.strictObject({
+const rowsSchema = z.strictObject({
   v: z.literal(1),
   columns: z.int().min(1).max(1_000_000),
   features: bytesUpTo(MAX_USER_PAYLOAD_BYTES),
@@ -41,7 +41,7 @@ export function decodeRows(
   expected: { readonly columns: number; readonly classes: number },
 ): LentRows {
   const what = { what: 'a table of rows', maxBytes: MAX_USER_PAYLOAD_BYTES };
-  const packed = decodeChecked(bytes, shape, what);
+  const packed = decodeChecked(bytes, rowsSchema, what);
   const { columns } = packed;
   const refuse = (why: string) => new MalformedError(what.what, why);
   if (columns !== expected.columns) throw refuse(`it has ${columns} columns, the model takes ${expected.columns}`);

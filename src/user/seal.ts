@@ -50,8 +50,8 @@ export async function openerOf(identity: Uint8Array, network: string): Promise<O
     signature,
     open: async ({ enc, ct }, from) => {
       try {
-        const parameters = { recipientKey: opens, enc: own(enc), info: infoOf(from) };
-        return new Uint8Array(await suite.open(parameters, own(ct), text.encode(from.user)));
+        const parameters = { recipientKey: opens, enc: copyOf(enc), info: infoOf(from) };
+        return new Uint8Array(await suite.open(parameters, copyOf(ct), text.encode(from.user)));
       } catch (cause) {
         throw new UserError(
           'seal',
@@ -81,8 +81,8 @@ export async function seal(
       'offer',
       `The seal key of ${to.validator} is not signed by that validator. Nothing was sent to it.`,
     );
-  const recipientPublicKey = await suite.kem.deserializePublicKey(own(offer.sealKey));
-  const { enc, ct } = await suite.seal({ recipientPublicKey, info: infoOf(to) }, own(bytes), text.encode(to.user));
+  const recipientPublicKey = await suite.kem.deserializePublicKey(copyOf(offer.sealKey));
+  const { enc, ct } = await suite.seal({ recipientPublicKey, info: infoOf(to) }, copyOf(bytes), text.encode(to.user));
   return { enc: new Uint8Array(enc), ct: new Uint8Array(ct) };
 }
 
@@ -98,4 +98,4 @@ function signedBytes(network: string, sealKey: Uint8Array): Uint8Array {
 }
 
 /** A copy in its own buffer, as WebCrypto needs it. */
-const own = (bytes: Uint8Array): Uint8Array<ArrayBuffer> => new Uint8Array(bytes);
+const copyOf = (bytes: Uint8Array): Uint8Array<ArrayBuffer> => new Uint8Array(bytes);

@@ -7,7 +7,10 @@ const STALE_MS = 20_000;
 
 /** The last report of each other member, until it is stale. */
 export class Neighbours {
-  readonly #heard = new Map<string, { readonly report: Report; readonly models: ModelsInTurn; readonly at: number }>();
+  readonly #reports = new Map<
+    string,
+    { readonly report: Report; readonly models: ModelsInTurn; readonly at: number }
+  >();
   readonly #clock: () => number;
 
   /** @param clock monotonic milliseconds */
@@ -17,23 +20,23 @@ export class Neighbours {
 
   hear(from: string, report: Report): void {
     const at = this.#clock();
-    const models = this.#heard.get(from)?.models ?? new ModelsInTurn(STALE_MS);
-    this.#heard.set(from, { report: models.complete(report, at), models, at });
+    const models = this.#reports.get(from)?.models ?? new ModelsInTurn(STALE_MS);
+    this.#reports.set(from, { report: models.complete(report, at), models, at });
   }
 
   /** Deletes the reports of peers that are no longer members. */
   keepOnly(members: ReadonlySet<string>): void {
-    for (const peer of this.#heard.keys()) if (!members.has(peer)) this.#heard.delete(peer);
+    for (const peer of this.#reports.keys()) if (!members.has(peer)) this.#reports.delete(peer);
   }
 
   report(peer: string): Report | undefined {
-    const heard = this.#heard.get(peer);
+    const heard = this.#reports.get(peer);
     return heard !== undefined && this.#clock() - heard.at <= STALE_MS ? heard.report : undefined;
   }
 
   /** The recent reports of all members about a model. */
   reportsOf(uid: string): readonly ModelReport[] {
-    return [...this.#heard.keys()].flatMap((peer) => this.report(peer)?.models.find((one) => one.uid === uid) ?? []);
+    return [...this.#reports.keys()].flatMap((peer) => this.report(peer)?.models.find((one) => one.uid === uid) ?? []);
   }
 
   /** Ages of a model, from the recent reports of all members. */

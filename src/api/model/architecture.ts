@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { fileDigest, filePath, fileUrl, objectName } from '../metadata.ts';
 import { positiveDecimal } from '../quantity.ts';
-import { atMostOne, exactlyOne, ruled, whole } from '../rules.ts';
+import { atMostOne, exactlyOne, integer, withRules } from '../rules.ts';
 
 /** Predefined architectures. */
 export const PRESETS = ['mlp', 'logistic', 'cnn', 'text', 'pegasos'] as const;
@@ -42,7 +42,7 @@ const layer = z.object({
 /** Layers from first to last. */
 export const Layers = z.array(layer).min(1).max(128);
 
-const from = ruled(
+const from = withRules(
   z.object({
     url: fileUrl('architecture.from.url')
       .optional()
@@ -68,7 +68,7 @@ const from = ruled(
  * The architecture of a model: a preset, a list of layers as in the JSON of a Keras model, or a TensorFlow.js model whose
  * training is continued. The input is the features of one record; the last layer has one output per class.
  */
-export const architecture = ruled(
+export const architecture = withRules(
   z.object({
     preset: z
       .enum(PRESETS)
@@ -79,7 +79,7 @@ export const architecture = ruled(
       ),
     layers: Layers.optional().describe('Layers from first to last, as in the JSON of a Keras model.'),
     from: from.optional().describe('A TensorFlow.js layers model to start from, with its weights.'),
-    vocabulary: whole(2, 10_000_000)
+    vocabulary: integer(2, 10_000_000)
       .optional()
       .describe('For preset: text. Number of tokens. Features are token ids from 0 to vocabulary - 1.'),
     lambda: positiveDecimal('architecture.lambda', '0.0001')

@@ -1,13 +1,13 @@
 import { z } from 'zod';
 import { fileDigest, filePath, fileUrl, objectName } from '../metadata.ts';
 import { decimal } from '../quantity.ts';
-import { exactlyOne, ruled, text, whole } from '../rules.ts';
+import { exactlyOne, integer, text, withRules } from '../rules.ts';
 import { users } from './users.ts';
 
 /** Data sets that are part of the release. */
 export const BUILTIN_DATA = ['digits', 'spambase'] as const;
 
-const source = ruled(
+const source = withRules(
   z.object({
     builtin: z.enum(BUILTIN_DATA).optional().describe('A data set that is part of the release.'),
     url: fileUrl('data.source.url').optional().describe('URL of a file, which may be gzipped. Requires data.sha256.'),
@@ -69,7 +69,7 @@ const dialect = z.object({
 });
 
 /** Labelled records, and which validator trains on which of them. */
-export const data = ruled(
+export const data = withRules(
   z.object({
     source: source.describe('Where the data are.'),
     sha256: fileDigest('data.sha256')
@@ -83,7 +83,7 @@ export const data = ruled(
           'images: a zip, tar or folder that has a folder of PNG or JPEG images for each class. auto: detected from the content.',
       ),
     shape: z
-      .array(whole(1, 65_536))
+      .array(integer(1, 65_536))
       .min(1)
       .max(4)
       .optional()
@@ -122,8 +122,8 @@ export const data = ruled(
           'out. fill: the cells get the mean of the column, or its most frequent category. Default: refuse.',
       ),
     dialect: dialect.optional().describe('The format of a table, if it cannot be detected from its first lines.'),
-    classes: whole(2, 65_536).describe('Number of classes. Labels are names, or numbers from 0 to classes - 1.'),
-    scale: ruled(decimal('data.scale', '16'), [
+    classes: integer(2, 65_536).describe('Number of classes. Labels are names, or numbers from 0 to classes - 1.'),
+    scale: withRules(decimal('data.scale', '16'), [
       {
         cel: `!self.matches(r'^0([.]0*)?$')`,
         says: 'data.scale must be more than zero, because features are divided by it.',
@@ -136,8 +136,8 @@ export const data = ruled(
       ),
     split: z
       .object({
-        seed: whole(0, 2_147_483_647).default(42).describe('Seed for choosing the held-out rows at random.'),
-        testRows: whole(1, 1_000_000)
+        seed: integer(0, 2_147_483_647).default(42).describe('Seed for choosing the held-out rows at random.'),
+        testRows: integer(1, 1_000_000)
           .default(360)
           .describe('Number of rows to measure the accuracy with. No validator trains on them.'),
       })

@@ -1,9 +1,9 @@
 import { z } from 'zod';
 import { decimal } from '../quantity.ts';
-import { atMostOne, type Rule, ruled, whole } from '../rules.ts';
+import { atMostOne, integer, type Rule, withRules } from '../rules.ts';
 import { DEFAULT_OPTIMIZER, optimizer } from './optimizer.ts';
 
-const target = ruled(
+const target = withRules(
   z.object({
     metric: z
       .enum(['accuracy', 'loss'])
@@ -45,7 +45,7 @@ const at = (self: Set, path: string): unknown =>
   path.split('.').reduce<unknown>((value, step) => (value as Record<string, unknown> | undefined)?.[step], self);
 
 const fraction = (field: string, example: string) =>
-  ruled(decimal(field, example), [
+  withRules(decimal(field, example), [
     {
       cel: `self.matches(r'^(0([.][0-9]*)?|1([.]0*)?)$') || !self.matches(r'^[0-9.]+$')`,
       says: `${field} must be from "0" to "1" such as "${example}".`,
@@ -53,16 +53,16 @@ const fraction = (field: string, example: string) =>
     },
   ]);
 
-const compression = ruled(
+const compression = withRules(
   z.object({
     bits: z
       .literal([8, 32])
       .default(8)
       .describe('Bits per weight when a model is sent: 8 (scaled integers) or 32 (floats).'),
-    partitions: whole(2, 1024)
+    partitions: integer(2, 1024)
       .optional()
       .describe('For strategy: gossip. Divide the weights into this many parts, and send one part at a time.'),
-    topK: ruled(fraction('learning.compression.topK', '0.03'), [
+    topK: withRules(fraction('learning.compression.topK', '0.03'), [
       {
         cel: `!self.matches(r'^0([.]0*)?$')`,
         says: 'learning.compression.topK must be more than zero such as "0.03".',
@@ -73,15 +73,19 @@ const compression = ruled(
       .describe(
         'Send only this share of each change, the largest values, with 2 bits each. The rest is added to the next change.',
       ),
-    rank: whole(1, 64).optional().describe('Send changes of large matrices as a low-rank approximation of this rank.'),
+    rank: integer(1, 64)
+      .optional()
+      .describe('Send changes of large matrices as a low-rank approximation of this rank.'),
   }),
   [atMostOne(['topK', 'rank'], 'learning.compression takes topK or rank, not both: remove one.')],
 );
 
-const tokens = ruled(
+const tokens = withRules(
   z.object({
-    capacity: whole(1, 1000).default(20).describe('Maximum number of tokens, which is the largest burst of messages.'),
-    reserve: whole(1, 1000)
+    capacity: integer(1, 1000)
+      .default(20)
+      .describe('Maximum number of tokens, which is the largest burst of messages.'),
+    reserve: integer(1, 1000)
       .default(10)
       .describe('With fewer tokens than this, a validator sends only in response to a received model.'),
   }),
@@ -108,17 +112,19 @@ const outer = z.object({
 });
 
 const aggregator = z.object({
-  groups: whole(1, 1000)
+  groups: integer(1, 1000)
     .optional()
     .describe(
       'For strategy: grouped. Number of groups, each with an aggregator. Default: the square root of the number of validators.',
     ),
-  waitSeconds: whole(1, 3600).default(10).describe('Seconds that an aggregator waits for members that do not answer.'),
-  silentSeconds: whole(1, 3600).default(30).describe('Seconds of silence after which an aggregator is replaced.'),
+  waitSeconds: integer(1, 3600)
+    .default(10)
+    .describe('Seconds that an aggregator waits for members that do not answer.'),
+  silentSeconds: integer(1, 3600).default(30).describe('Seconds of silence after which an aggregator is replaced.'),
 });
 
 /** How validators train together. Gossip learning is Algorithm 1 of Hegedus, Danner and Jelasity (2021). */
-export const learning = ruled(
+export const learning = withRules(
   z.object({
     strategy: z
       .enum(STRATEGY_NAMES)
@@ -128,12 +134,12 @@ export const learning = ruled(
           'large localSteps. federated: one elected validator averages the models. grouped: each group has an aggregator, ' +
           'and the aggregators gossip.',
       ),
-    waitMilliseconds: whole(10, 3_600_000)
+    waitMilliseconds: integer(10, 3_600_000)
       .default(200)
       .describe('Mean milliseconds from one exchange to the next, training included.'),
-    localSteps: whole(1, 10_000).default(10).describe('Training steps between two exchanges.'),
-    batchSize: whole(1, 65_536).default(32).describe('Number of rows in a training step.'),
-    checkpointSeconds: whole(1, 3600)
+    localSteps: integer(1, 10_000).default(10).describe('Training steps between two exchanges.'),
+    batchSize: integer(1, 65_536).default(32).describe('Number of rows in a training step.'),
+    checkpointSeconds: integer(1, 3600)
       .default(10)
       .describe('Seconds between two checkpoints: a crash of a validator loses at most this much of its training.'),
     optimizer: optimizer
@@ -150,7 +156,7 @@ export const learning = ruled(
           'updates in each. mean: unweighted. limited: as ageWeighted, but if the numbers differ by more than mergeLimit, ' +
           'the model with more updates is used as it is.',
       ),
-    mergeLimit: whole(1, 1_000_000_000).optional().describe('For merge: limited. Maximum difference, in updates.'),
+    mergeLimit: integer(1, 1_000_000_000).optional().describe('For merge: limited. Maximum difference, in updates.'),
     peers: z
       .enum(['random', 'exponential', 'permutation'])
       .default('random')
@@ -158,7 +164,7 @@ export const learning = ruled(
         'For strategy: gossip or outer. Which validator to send to. random: any. exponential: those 1, 2, 4, 8 ... places ' +
           'further in the list of members, in turn. permutation: chosen so that each validator receives one model per wait.',
       ),
-    fanout: whole(1, 16)
+    fanout: integer(1, 16)
       .default(1)
       .describe('For strategy: gossip or outer. Number of validators to send each model to.'),
     tokens: tokens

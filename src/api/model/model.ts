@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { ready, statusBase } from '../conditions.ts';
 import { label, object, plainName } from '../metadata.ts';
 import { DEFAULT_NETWORK, NAME_MAX } from '../names.ts';
-import { immutable, ruled, type Transition, text, whole } from '../rules.ts';
+import { immutable, integer, type Transition, text, withRules } from '../rules.ts';
 import { architecture } from './architecture.ts';
 import { data } from './data.ts';
 import { learning } from './learning.ts';
@@ -13,7 +13,7 @@ const fraction = (value: string): readonly [number, number] => {
   return [over, under];
 };
 
-const quorum = ruled(text(QUORUM, 7, 'versions.quorum must be a fraction in quotes such as "2/3".'), [
+const quorum = withRules(text(QUORUM, 7, 'versions.quorum must be a fraction in quotes such as "2/3".'), [
   {
     cel: `!self.matches(r'${QUORUM.source}') || (int(self.split('/')[0]) * 2 > int(self.split('/')[1]) && int(self.split('/')[0]) <= int(self.split('/')[1]))`,
     says: 'versions.quorum must be more than 1/2 and at most 1/1, or two versions could be certified at once: use "2/3".',
@@ -25,18 +25,18 @@ const quorum = ruled(text(QUORUM, 7, 'versions.quorum must be a fraction in quot
 ]);
 
 const versions = z.object({
-  everyAge: whole(1, 1_000_000_000)
+  everyAge: integer(1, 1_000_000_000)
     .default(500)
     .describe('A new version is proposed after this many training updates.'),
-  keep: whole(1, 100).default(3).describe('Number of certified versions to keep.'),
+  keep: integer(1, 100).default(3).describe('Number of certified versions to keep.'),
   quorum: quorum.default('2/3').describe('Share of the stake that must vote for a version to certify it.'),
-  minimumVoters: whole(1, 1000).default(1).describe('Minimum number of validators needed to certify a version.'),
+  minimumVoters: integer(1, 1000).default(1).describe('Minimum number of validators needed to certify a version.'),
 });
 
 const shards = z.object({
-  count: whole(1, 256).default(2).describe('Number of ModelShards that a version is divided into.'),
-  replicas: whole(1, 100).default(3).describe('Number of validators that hold a copy of each shard.'),
-  chunkBytes: whole(1024, 1_048_576).default(131_072).describe('Size of a chunk, in bytes.'),
+  count: integer(1, 256).default(2).describe('Number of ModelShards that a version is divided into.'),
+  replicas: integer(1, 100).default(3).describe('Number of validators that hold a copy of each shard.'),
+  chunkBytes: integer(1024, 1_048_576).default(131_072).describe('Size of a chunk, in bytes.'),
 });
 
 /** Rules about changes of a model's spec. */
@@ -46,7 +46,7 @@ export const modelTransitions: readonly Transition[] = [
 ];
 
 /** Spec of a learning task. */
-export const ModelSpec = ruled(
+export const ModelSpec = withRules(
   z.object({
     network: label('network').default(DEFAULT_NETWORK).describe('Network whose validators train the model.'),
     architecture: architecture

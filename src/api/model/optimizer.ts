@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { decimal, positiveDecimal } from '../quantity.ts';
-import { ruled, whole } from '../rules.ts';
+import { integer, withRules } from '../rules.ts';
 
 const DEFAULT_MAX_VELOCITY = '5';
 
@@ -9,7 +9,7 @@ export const optimizer = z.object({
   learningRate: positiveDecimal('learning.optimizer.learningRate', '0.3')
     .default('0.3')
     .describe('Learning rate, as decimal text.'),
-  momentum: ruled(decimal('learning.optimizer.momentum', '0.9'), [
+  momentum: withRules(decimal('learning.optimizer.momentum', '0.9'), [
     {
       cel: `self.matches(r'^0([.][0-9]*)?$') || !self.matches(r'^[0-9.]+$')`,
       says: 'learning.optimizer.momentum must be below "1" such as "0.9".',
@@ -27,7 +27,7 @@ export const optimizer = z.object({
       'With momentum: maximum norm of the velocity, as decimal text. No step is longer than learningRate times this. ' +
         `Default: "${DEFAULT_MAX_VELOCITY}".`,
     ),
-  decaySteps: whole(1, 1_000_000_000)
+  decaySteps: integer(1, 1_000_000_000)
     .optional()
     .describe(
       'Learning rate decay: the rate is learningRate / (1 + age / decaySteps), where age is the number of updates. ' +

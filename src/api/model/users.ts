@@ -1,18 +1,18 @@
 import { z } from 'zod';
-import { ruled, whole } from '../rules.ts';
+import { integer, withRules } from '../rules.ts';
 
 /** Limits for the rows that users send to validators. */
-export const users = ruled(
+export const users = withRules(
   z.object({
-    retainSeconds: whole(1, 31_536_000)
+    retainSeconds: integer(1, 31_536_000)
       .default(86_400)
       .describe(
         "Seconds until a validator deletes a user's rows. It also deletes them when the user's membership ends.",
       ),
-    maxRows: whole(1, 1_000_000)
+    maxRows: integer(1, 1_000_000)
       .default(10_000)
       .describe('Maximum number of rows that a validator keeps for all users together.'),
-    maxRowsPerUser: whole(1, 1_000_000)
+    maxRowsPerUser: integer(1, 1_000_000)
       .default(1000)
       .describe('Maximum number of rows that a validator keeps for one user.'),
   }),

@@ -6,7 +6,7 @@ import { decodeEvidence, type Evidence, encodeEvidence, evidenceId, verifyEviden
 /** Maximum number of stored double votes. */
 const MAX_KEPT = 1_000;
 /** Maximum number of stored double votes per key. One is enough to convict it. */
-const MAX_OF_KEY = 3;
+const MAX_PER_KEY = 3;
 
 /** Stores evidence on disk, one file for each double vote. The first evidence against a key is always stored. */
 export class EvidenceStore {
@@ -48,7 +48,7 @@ export class EvidenceStore {
     if (!verifyEvidence(evidence)) throw new RangeError('the two votes do not contradict each other');
     const known = this.#kept.get(evidence.a.vote.voter);
     const id = evidenceId(evidence);
-    if (known !== undefined && (known.has(id) || known.size >= MAX_OF_KEY)) return false;
+    if (known !== undefined && (known.has(id) || known.size >= MAX_PER_KEY)) return false;
     this.#remember(evidence);
     try {
       await replaceFile(this.#fs, this.#path(id), encodeEvidence(evidence));

@@ -4,7 +4,7 @@ import { type SignedVote, storedVoteSchema } from '../votes/vote.ts';
 import { checkedEvidence, type Evidence } from './evidence.ts';
 
 /** Evidence as JSON: everything needed to verify it, and nothing that must be taken on trust. */
-export interface ShownEvidence {
+export interface EvidenceJson {
   readonly reason: 'DoubleVote';
   /** Signatures are in hex. */
   readonly votes: readonly { readonly vote: Evidence['a']['vote']; readonly signature: string }[];
@@ -16,7 +16,7 @@ const shownVoteSchema = z.strictObject({
 });
 const shownSchema = z.object({ reason: z.literal('DoubleVote'), votes: z.tuple([shownVoteSchema, shownVoteSchema]) });
 
-export const showEvidence = ({ a, b }: Evidence): ShownEvidence => ({
+export const showEvidence = ({ a, b }: Evidence): EvidenceJson => ({
   reason: 'DoubleVote',
   votes: [a, b].map(({ vote, signature }) => ({ vote, signature: Buffer.from(signature).toString('hex') })),
 });
@@ -27,18 +27,18 @@ export const showEvidence = ({ a, b }: Evidence): ShownEvidence => ({
  */
 export function readEvidence(json: unknown): Evidence {
   const shown = shownSchema.safeParse(json);
-  if (!shown.success) throw new MalformedError('evidence', whyNot(shown.error));
+  if (!shown.success) throw new MalformedError('evidence', issueText(shown.error));
   const [one, other] = shown.data.votes;
   return checkedEvidence(readVote(one, 0), readVote(other, 1));
 }
 
 function readVote({ vote, signature }: z.output<typeof shownVoteSchema>, nth: number): SignedVote {
   const signed = storedVoteSchema.safeParse({ vote, signature: new Uint8Array(Buffer.from(signature, 'hex')) });
-  if (!signed.success) throw new MalformedError('evidence', `votes.${nth}.${whyNot(signed.error)}`);
+  if (!signed.success) throw new MalformedError('evidence', `votes.${nth}.${issueText(signed.error)}`);
   return signed.data;
 }
 
-function whyNot({ issues: [issue] }: z.ZodError): string {
+function issueText({ issues: [issue] }: z.ZodError): string {
   const where = issue?.path.map(String).join('.') || 'value';
   return `${where}: ${(issue?.message ?? 'does not match the schema').slice(0, 200)}`;
 }

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { decodeChecked, encode, MalformedError } from '../../codec/index.ts';
-import { canonicalVersion } from '../shapes.ts';
+import { canonicalVersion } from '../schemas.ts';
 import { type SignedVote, storedVoteSchema, verifyVote } from '../votes/vote.ts';
 
 const MAX_EVIDENCE_BYTES = 4 * 1024;

@@ -28,7 +28,7 @@ export const WELL_KNOWN = 20;
 /** Maximum number of peers with a reputation. Those with the oldest last event are dropped first. */
 const MAX_PEERS = 10_000;
 
-interface Parts {
+interface PeerRecord {
   storage: number;
   learning: number;
   interactions: number;
@@ -54,7 +54,7 @@ const snapshotSchema = z.strictObject({
  */
 export class ReputationBook {
   readonly #clock: { now(): number };
-  readonly #peers = new Map<string, Parts>();
+  readonly #peers = new Map<string, PeerRecord>();
   #convicted: ReadonlySet<string> = new Set();
 
   /** @param clock monotonic milliseconds */
@@ -144,7 +144,7 @@ export class ReputationBook {
     dropOldest(this.#peers, MAX_PEERS);
   }
 
-  #now(peer: string): Parts {
+  #now(peer: string): PeerRecord {
     const at = this.#clock.now();
     const parts = this.#peers.get(peer);
     if (parts === undefined) return { storage: NEUTRAL, learning: NEUTRAL, interactions: NEUTRAL, at, judged: 0 };

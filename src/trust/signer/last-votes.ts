@@ -42,11 +42,11 @@ export class LastVotes {
 }
 
 /** Outside of a pod, the file does not exist, or is not writable. */
-const NOT_OURS: readonly unknown[] = ['ENOENT', 'EACCES', 'EPERM', 'EROFS'];
+const IGNORED_ERRORS: readonly unknown[] = ['ENOENT', 'EACCES', 'EPERM', 'EROFS'];
 
 async function overwrite(path: string, text: string): Promise<void> {
   const file = await open(path, 'r+').catch((error: unknown) => {
-    if (NOT_OURS.includes(errorCode(error))) return undefined;
+    if (IGNORED_ERRORS.includes(errorCode(error))) return undefined;
     throw error;
   });
   if (file === undefined) return;

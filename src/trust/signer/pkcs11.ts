@@ -50,7 +50,7 @@ async function loadPackage(): Promise<Cryptoki> {
     loaded = await import(PACKAGE);
   } catch (cause) {
     throw new RemoteSignerError(
-      `keys on PKCS #11 devices need the npm package ${PACKAGE}, which cannot be loaded (${textOf(cause)}); use an image that has it`,
+      `keys on PKCS #11 devices need the npm package ${PACKAGE}, which cannot be loaded (${firstLine(cause)}); use an image that has it`,
       { cause },
     );
   }
@@ -83,7 +83,7 @@ export function pkcs11Signer(
   const start = async (): Promise<Cryptoki> => {
     const made = await load();
     made.load(module);
-    unless(CK.alreadyInitialized, () => made.C_Initialize());
+    ignoreCode(CK.alreadyInitialized, () => made.C_Initialize());
     return made;
   };
   const close = (): void => {
@@ -119,7 +119,7 @@ export function pkcs11Signer(
           if (cause instanceof RemoteSignerError) throw cause;
           await guard.stopIfRefused(cause);
           throw new RemoteSignerError(
-            `key "${key}" on token "${token}" of ${module} did not sign: ${textOf(cause)}; check the device and the labels`,
+            `key "${key}" on token "${token}" of ${module} did not sign: ${firstLine(cause)}; check the device and the labels`,
             { cause },
           );
         }
@@ -150,7 +150,7 @@ async function openKey(
     );
   const session = cryptoki.C_OpenSession(slot, CK.sessionFlags);
   try {
-    await guard.attempt(() => unless(CK.alreadyLoggedIn, () => cryptoki.C_Login(session, CK.user, pin)));
+    await guard.attempt(() => ignoreCode(CK.alreadyLoggedIn, () => cryptoki.C_Login(session, CK.user, pin)));
     cryptoki.C_FindObjectsInit(session, [
       { type: CK.class, value: CK.privateKey },
       { type: CK.label, value: key },
@@ -168,7 +168,7 @@ async function openKey(
 }
 
 /** Calls a function and ignores this PKCS #11 error code. */
-function unless(code: number, call: () => void): void {
+function ignoreCode(code: number, call: () => void): void {
   try {
     call();
   } catch (error) {
@@ -184,4 +184,4 @@ function withLowS(bytes: Uint8Array): Uint8Array {
   return new secp256k1.Signature(r, secp256k1.Point.Fn.neg(s)).toBytes('compact');
 }
 
-const textOf = (error: unknown): string => errorMessage(error).split('\n')[0] ?? '';
+const firstLine = (error: unknown): string => errorMessage(error).split('\n')[0] ?? '';

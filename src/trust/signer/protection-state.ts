@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
-import { publicKeySchema, storedVersionSchema, versionFields } from '../shapes.ts';
+import { publicKeySchema, storedVersionSchema, versionFields } from '../schemas.ts';
 import type { Intent } from './protection-errors.ts';
 import { type SignedAges, union } from './signed-ages.ts';
 
@@ -58,16 +58,16 @@ export function readStamp(owner: string): Stamp | undefined {
 }
 
 /** A signer that starts later than this after the last one has stopped does not continue its record. */
-const MAX_STOP = 10 * 60_000;
+const MAX_DOWNTIME_MS = 10 * 60_000;
 /** Tolerated clock skew between two nodes. */
-const CLOCK_DIFFERENCE = 60_000;
+const MAX_CLOCK_SKEW_MS = 60_000;
 
 /**
  * Whether a record can be continued: it ends with a recent clean shutdown. A volume that was restored from a snapshot ends with a running
  * signer, or with a stop that was long ago, so later votes may be missing in it.
  */
 export const canContinue = (last: Stamp | undefined, now: number): last is Stamp =>
-  last?.stopped === true && now - last.at <= MAX_STOP && now - last.at >= -CLOCK_DIFFERENCE;
+  last?.stopped === true && now - last.at <= MAX_DOWNTIME_MS && now - last.at >= -MAX_CLOCK_SKEW_MS;
 
 /** Key of a model in the maps below. */
 export const modelOf = ({ network, model }: Pick<Intent, 'network' | 'model'>): string =>

@@ -26,12 +26,12 @@ import { contradicting, type SignedAges, sameAges, UNKNOWN_VERSION, withVote } f
 export type ProtectionDisk = Pick<Disk, 'mkdir' | 'open' | 'readdir' | 'readFile' | 'unlink'>;
 
 /** Number of state files that are kept. */
-const KEPT = 8;
+const MAX_STATE_FILES = 8;
 
 /** Maximum number of new models per hour, and of models in total. A compromised validator could invent models to fill the store. */
-const NEW_MODELS_IN_AN_HOUR = 300;
+const MAX_NEW_MODELS_PER_HOUR = 300;
 const MAX_MODELS = 10_000;
-const HOUR = 3_600_000;
+const HOUR_MS = 3_600_000;
 
 export interface ProtectionOptions {
   readonly fs?: ProtectionDisk;
@@ -100,7 +100,7 @@ export class ProtectionStore {
       store.#record = randomUUID();
       await store.#append(store.#signed);
     }
-    await store.#sweep();
+    await store.#prune();
     return store;
   }
 
@@ -118,7 +118,7 @@ export class ProtectionStore {
    */
   async protect<T>(intent: Intent, sign: () => T | Promise<T>, unsureUpTo = 0): Promise<T> {
     return this.#inTurn(async () => {
-      await this.#remember(intent, unsureUpTo);
+      await this.#checkAndRecord(intent, unsureUpTo);
       return sign();
     });
   }
@@ -153,14 +153,14 @@ export class ProtectionStore {
   }
 
   /** Imports votes that the key has signed with another store. @throws ProtectionTakenError or the disk's error */
-  async learn(history: readonly Intent[]): Promise<void> {
+  async importVotes(history: readonly Intent[]): Promise<void> {
     await this.#inTurn(async () => {
       if (this.#taken) throw new ProtectionTakenError(this.#dir);
       await this.#assertOwned();
       const next = combined(this.#signed, history);
       await this.#append(next);
       this.#signed = next;
-      await this.#sweep();
+      await this.#prune();
     });
   }
 
@@ -174,7 +174,7 @@ export class ProtectionStore {
     });
   }
 
-  async #remember(intent: Intent, unsureUpTo: number): Promise<void> {
+  async #checkAndRecord(intent: Intent, unsureUpTo: number): Promise<void> {
     if (this.#taken) throw new ProtectionTakenError(this.#dir);
     const { age, version } = intent;
     const key = modelOf(intent);
@@ -203,12 +203,12 @@ export class ProtectionStore {
     await this.#append(next);
     this.#signed = next;
     if (ages[0]?.age !== signed[0]?.age) this.#changedAt.set(key, now);
-    await this.#sweep();
+    await this.#prune();
   }
 
   #admitModel({ model }: Intent, now: number): void {
-    this.#newModels = this.#newModels.filter((at) => now - at < HOUR);
-    if (this.#newModels.length >= NEW_MODELS_IN_AN_HOUR || this.#signed.size >= MAX_MODELS)
+    this.#newModels = this.#newModels.filter((at) => now - at < HOUR_MS);
+    if (this.#newModels.length >= MAX_NEW_MODELS_PER_HOUR || this.#signed.size >= MAX_MODELS)
       throw new TooFarError(
         `refused to sign a vote for model ${model}: this key has voted for ${this.#signed.size} models, ` +
           `${this.#newModels.length} of them new within an hour; try again later, or use a new stake key`,
@@ -243,8 +243,8 @@ export class ProtectionStore {
   }
 
   /** Removes old states. */
-  async #sweep(): Promise<void> {
-    for (const old of (await this.#sequenceNumbers()).slice(0, -KEPT))
+  async #prune(): Promise<void> {
+    for (const old of (await this.#sequenceNumbers()).slice(0, -MAX_STATE_FILES))
       await this.#fs.unlink(this.#path(old)).catch(() => undefined); // tried again next time
   }
 

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
-import { publicKeySchema } from '../shapes.ts';
+import { publicKeySchema } from '../schemas.ts';
 import { StakeKey, verifySignature } from './stake-key.ts';
 
 const statementSchema = z.object({

@@ -17,9 +17,9 @@ export const UNKNOWN_VERSION = 'bafyreifqwkmiw256ojf2zws6tzjeonw6bpd5vza4i22ccpc
 /** Maximum number of entries per model. */
 const MAX_SIGNED_AGES = 8;
 /** Upper bound of the usual update rate. A vote that a fleet at this rate could have reached closes all ages below it. */
-const USUAL_PACE = 100;
+const USUAL_UPDATES_PER_SECOND = 100;
 /** An update rate that no fleet exceeds. */
-const FASTEST_PACE = 10_000;
+const MAX_UPDATES_PER_SECOND = 10_000;
 /** The first vote for a model closes the ages below it only if its age is at most this. */
 const FIRST_AGE = 10_000;
 
@@ -41,9 +41,9 @@ export function withVote(signed: SignedAges, vote: SignedAge, seconds: number): 
   const start: SignedAges = signed.length === 0 ? [{ age: 0, version: UNKNOWN_VERSION }] : signed;
   const all = [...start.filter(({ age }) => age !== vote.age), vote].sort(byAge);
   const from = all[0]?.age ?? 0;
-  const usual = closedUpTo(all, from === 0 ? FIRST_AGE : from + seconds * USUAL_PACE);
+  const usual = closedUpTo(all, from === 0 ? FIRST_AGE : from + seconds * USUAL_UPDATES_PER_SECOND);
   if (usual.length <= MAX_SIGNED_AGES) return usual;
-  const fastest = closedUpTo(all, from === 0 ? (all[1]?.age ?? 0) : from + seconds * FASTEST_PACE);
+  const fastest = closedUpTo(all, from === 0 ? (all[1]?.age ?? 0) : from + seconds * MAX_UPDATES_PER_SECOND);
   return fastest.length <= MAX_SIGNED_AGES ? fastest : undefined;
 }
 

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { ageSchema, publicKeySchema, versionFields, votingSetDigestSchema } from '../shapes.ts';
+import { ageSchema, publicKeySchema, versionFields, votingSetDigestSchema } from '../schemas.ts';
 
 /** Bodies of requests and replies of the signer's HTTP interface, which uses a Unix socket. Version 1; paths begin with /v1. */
 export const voteBodySchema = z

@@ -66,12 +66,12 @@ export class SignerClient {
 
   /** The stake public key, and which record of its votes the signer has. Throws as {@link SignerClient.identity}. */
   describe(signal?: AbortSignal): Promise<SignerIdentity> {
-    return this.#ask('GET', '/v1/identity', undefined, identityReplySchema, signal);
+    return this.#request('GET', '/v1/identity', undefined, identityReplySchema, signal);
   }
 
   /** The votes that the signer has recorded for its key. Throws as {@link SignerClient.identity}. */
   history(signal?: AbortSignal): Promise<SignerHistory> {
-    return this.#ask('GET', '/v1/history', undefined, historyReplySchema, signal);
+    return this.#request('GET', '/v1/history', undefined, historyReplySchema, signal);
   }
 
   /**
@@ -83,7 +83,7 @@ export class SignerClient {
     const { network, model, age, version, voter } = vote;
     const set = vote.v === 2 ? { set: vote.set } : {};
     const body = { network, model, age, version, ...set, voter, unsureUpTo };
-    const reply = await this.#ask('POST', '/v1/votes', body, voteReplySchema, signal);
+    const reply = await this.#request('POST', '/v1/votes', body, voteReplySchema, signal);
     const signature = new Uint8Array(Buffer.from(reply.signature, 'hex'));
     if (!verifyVote({ vote, signature }))
       throw new SignerUnavailableError(this.#socket, `the signature is not from the key ${vote.voter}`);
@@ -94,7 +94,7 @@ export class SignerClient {
     await this.#client.destroy();
   }
 
-  async #ask<T>(
+  async #request<T>(
     method: 'GET' | 'POST',
     path: string,
     body: unknown,

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { ageSchema, nameSchema, publicKeySchema, storedVersionSchema } from '../shapes.ts';
+import { ageSchema, nameSchema, publicKeySchema, storedVersionSchema } from '../schemas.ts';
 import { ProtectionStore } from './protection.ts';
 import { protectionFolder, protectionFolders } from './protection-folder.ts';
 
@@ -65,7 +65,7 @@ export async function exportHistory(protectionDir: string): Promise<VoteHistory>
 export async function importHistory(protectionDir: string, { keys }: VoteHistory): Promise<void> {
   for (const { publicKey, votes } of keys) {
     const store = await ProtectionStore.open(await protectionFolder(protectionDir, publicKey), publicKey);
-    await store.learn(votes);
+    await store.importVotes(votes);
     await store.stop();
   }
 }

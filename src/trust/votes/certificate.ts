@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { decodeChecked, encode } from '../../codec/index.ts';
-import { publicKeySchema, signatureSchema, versionFields } from '../shapes.ts';
+import { publicKeySchema, signatureSchema, versionFields } from '../schemas.ts';
 import { type QuorumRules, reaches, type VotingMember } from './quorum.ts';
 import {
   type SetCertificate,
@@ -126,7 +126,7 @@ export function votesOf(certificate: Certificate, set?: VotingSet): readonly Sig
 }
 
 /** A certificate for JSON, with signatures in hex. Of version 2 it has `set` instead of `charterSeq`. */
-export interface ShownCertificate {
+export interface CertificateJson {
   readonly v: 1 | 2;
   readonly network: string;
   readonly model: string;
@@ -138,7 +138,7 @@ export interface ShownCertificate {
 }
 
 /** @param set the voting set of a certificate of version 2; without it no signatures are shown */
-export function showCertificate(certificate: Certificate, set?: VotingSet): ShownCertificate {
+export function showCertificate(certificate: Certificate, set?: VotingSet): CertificateJson {
   const { v, network, model, age, version } = certificate;
   return {
     v,

@@ -51,18 +51,18 @@ export class Certifier {
   readonly #verify: (signed: SignedVote) => boolean;
   #stopped = false;
 
-  constructor(components: CertifierOptions) {
-    this.#options = components;
-    this.#verify = components.verify ?? verifyVote;
-    const { self, members, clock, resendMs = 2_000, announceMs = 30_000 } = components;
+  constructor(options: CertifierOptions) {
+    this.#options = options;
+    this.#verify = options.verify ?? verifyVote;
+    const { self, members, clock, resendMs = 2_000, announceMs = 30_000 } = options;
     const send = (message: VotesMessage): void => this.#send(message);
-    this.#newer = new NewerCertificates(components, {
+    this.#newer = new NewerCertificates(options, {
       state: (model) => this.#state(model),
       task: (what, run) => this.#task(what, run),
       accept: (certificate) => this.accept(certificate),
     });
-    this.#heights = new OpenHeights(components, {
-      slotMs: components.slotMs ?? 10_000,
+    this.#heights = new OpenHeights(options, {
+      slotMs: options.slotMs ?? 10_000,
       isStopped: () => this.#stopped,
       rule: (model, height) => this.#rule(model, height),
       send,
@@ -70,7 +70,7 @@ export class Certifier {
       onVoted: (state, rules, signed) => void this.#count(state, rules, signed),
     });
     this.#resender = new Resender({ self: self.peerId, members, clock, send, resendMs, announceMs });
-    for (const certificate of components.known ?? []) {
+    for (const certificate of options.known ?? []) {
       const state = this.#state(certificate.model);
       if (certificate.age > (state.latest?.age ?? -1)) state.latest = certificate;
     }
@@ -85,7 +85,7 @@ export class Certifier {
    * The highest age that this certifier has voted for, or has asked a signature for. A vote of our key that came from others counts too.
    */
   votedAge(model: string): number {
-    return this.#models.get(model)?.askedAge ?? 0;
+    return this.#models.get(model)?.requestedAge ?? 0;
   }
 
   /** The local model has reached this age. */
@@ -120,7 +120,7 @@ export class Certifier {
       case 'certificate':
         return this.#onCertificate(message.certificate);
       case 'certified':
-        return this.#newer.hear(message, author);
+        return this.#newer.onAnnouncement(message, author);
     }
   }
 
@@ -187,7 +187,7 @@ export class Certifier {
     const state = this.#state(vote.model);
     if (!isNear(state, vote.age, rules)) return 'ignored';
     if (vote.age <= (state.latest?.age ?? 0)) this.#resender.catchUp(state);
-    if (this.#isUnexpected(state, vote) && this.#verify(signed)) this.#heardOwn(state, vote);
+    if (this.#isUnexpected(state, vote) && this.#verify(signed)) this.#onLocalKeyVote(state, vote);
     return this.#count(state, rules, signed);
   }
 
@@ -198,7 +198,7 @@ export class Certifier {
     const { latest } = state;
     if (latest !== undefined && certificate.age < latest.age) return 'ignored';
     if (latest?.age === certificate.age && latest.version === certificate.version) {
-      state.toldAt = this.#options.clock.now();
+      state.announcedAt = this.#options.clock.now();
       return 'ignored';
     }
     const rule = this.#rule(certificate.model, certificate.age);
@@ -217,7 +217,8 @@ export class Certifier {
       }
       return check.why === 'bad-signature' || check.why === 'wrong-bitmap' ? 'forged' : 'ignored';
     }
-    for (const { vote } of votesOf(certificate, set)) if (this.#isUnexpected(state, vote)) this.#heardOwn(state, vote);
+    for (const { vote } of votesOf(certificate, set))
+      if (this.#isUnexpected(state, vote)) this.#onLocalKeyVote(state, vote);
     if (latest?.age === certificate.age) {
       this.#reportDoubleVotes(latest, certificate, set);
       return 'taken';
@@ -251,7 +252,7 @@ export class Certifier {
 
   #certified(state: ModelState, certificate: Certificate): void {
     state.latest = certificate;
-    state.toldAt = this.#options.clock.now();
+    state.announcedAt = this.#options.clock.now();
     for (const age of state.heights.keys()) if (age <= certificate.age) state.heights.delete(age);
     this.#options.onCertified(certificate);
     this.#heights.work(state);
@@ -272,9 +273,9 @@ export class Certifier {
     return voter === this.#options.self.stakeKey && state.own.get(age) !== version;
   }
 
-  #heardOwn(state: ModelState, { model, age, version }: Vote): void {
+  #onLocalKeyVote(state: ModelState, { model, age, version }: Vote): void {
     state.votedAge = Math.max(state.votedAge, age);
-    state.askedAge = Math.max(state.askedAge, age);
+    state.requestedAge = Math.max(state.requestedAge, age);
     this.#options.onOwnVote?.({ model, age, version });
   }
 

@@ -12,7 +12,7 @@ const HEIGHTS_BACK = 8;
 const HEIGHTS_AHEAD = 32;
 
 /** A proposal of a peer. `waiting`: for the turn of its proposer, or to be scored again. */
-export interface HeldProposal {
+export interface PendingProposal {
   readonly proposal: Proposal;
   state: 'waiting' | 'scoring' | 'accepted' | 'rejected';
 }
@@ -22,7 +22,7 @@ export interface Height {
   readonly age: number;
   readonly openedAt: number;
   /** The first proposal of each proposer. */
-  readonly proposals: Map<string, HeldProposal>;
+  readonly proposals: Map<string, PendingProposal>;
   own: 'none' | 'building' | Proposal;
   vote: 'none' | 'signing' | 'refused' | SignedVote;
   /** When our proposal or vote was last sent. */
@@ -44,18 +44,18 @@ export interface ModelState {
   /** The highest age we voted for. */
   votedAge: number;
   /** The highest age for which a signature was requested. */
-  askedAge: number;
+  requestedAge: number;
   /** The versions that we voted for since the start, by age. */
   readonly own: Map<number, string>;
   /** Peers that have a newer certificate than ours, too large for gossip, and its age. */
   readonly ahead: Map<string, number>;
   isFetching: boolean;
   /** When the newest certificate was last sent or received. */
-  toldAt: number;
+  announcedAt: number;
 }
 
 /** Time, members and rules for a decision about a height. */
-export interface Situation {
+export interface HeightContext {
   readonly now: number;
   readonly slotMs: number;
   readonly self: string;
@@ -72,11 +72,11 @@ export function newModel(model: string, tally = new Tally()): ModelState {
     latest: undefined,
     pending: undefined,
     votedAge: 0,
-    askedAge: 0,
+    requestedAge: 0,
     own: new Map(),
     ahead: new Map(),
     isFetching: false,
-    toldAt: Number.NEGATIVE_INFINITY,
+    announcedAt: Number.NEGATIVE_INFINITY,
   };
 }
 
@@ -94,7 +94,7 @@ export function newHeight(age: number, now: number): Height {
 
 export type Step =
   | { readonly kind: 'wait' | 'propose' }
-  | { readonly kind: 'score'; readonly held: HeldProposal }
+  | { readonly kind: 'score'; readonly held: PendingProposal }
   | { readonly kind: 'vote'; readonly proposal: Proposal };
 
 const WAIT: Step = { kind: 'wait' };
@@ -106,7 +106,7 @@ const WAIT: Step = { kind: 'wait' };
  * - else propose, if our turn has come and all earlier proposals were rejected
  * @param set the voting set of the height; undefined: the members vote
  */
-export function nextStep(state: ModelState, height: Height, at: Situation, set: VotingSet | undefined): Step {
+export function nextStep(state: ModelState, height: Height, at: HeightContext, set: VotingSet | undefined): Step {
   if (height.vote !== 'none' || height.age <= state.votedAge) return WAIT;
   const inTurn = orderOf(state.model, height, at.members, set).slice(0, slot(height, at) + 1);
   const proposals = inTurn.flatMap((peer) => height.proposals.get(peer) ?? []);
@@ -154,7 +154,7 @@ export function dueHeight(state: ModelState, { everyAge }: ModelRules): number |
  * Whether to give up a height: every member had a turn, or the local model has reached the next height and four had one. Two are enough once we have
  * voted, or must not vote, because then others may be waiting for the next height, too. Later votes of others still count.
  */
-export function hasFailed(state: ModelState, height: Height, at: Situation): boolean {
+export function hasFailed(state: ModelState, height: Height, at: HeightContext): boolean {
   const turns = slot(height, at);
   const grown = state.age >= height.age + at.rules.everyAge;
   const isDone = height.vote !== 'none' && height.vote !== 'signing';
@@ -183,6 +183,6 @@ export function isHeight(age: number, { everyAge }: ModelRules): boolean {
   return age > 0 && age % everyAge === 0;
 }
 
-function slot(height: Height, { now, slotMs }: Situation): number {
+function slot(height: Height, { now, slotMs }: HeightContext): number {
   return Math.floor((now - height.openedAt) / slotMs);
 }

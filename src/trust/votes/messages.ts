@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { decodeChecked, encode, MalformedError } from '../../codec/index.ts';
-import { storedVersionSchema, versionFields, votingSetDigestSchema } from '../shapes.ts';
+import { storedVersionSchema, versionFields, votingSetDigestSchema } from '../schemas.ts';
 import { type Certificate, memberCertificateSchema } from './certificate.ts';
 import { setCertificateSchema } from './set-certificate.ts';
 import { type SignedVote, signedVoteV1Schema, signedVoteV2Schema } from './vote.ts';
@@ -11,7 +11,7 @@ export const MAX_VOTES_MESSAGE_BYTES = 16 * 1024;
 /** Maximum number of signatures (66 bytes each) of a version 2 certificate in a message. The other fields take less than 1 KiB. */
 const MAX_SENT_SIGNATURES = 224;
 /** The newest format of messages that this release knows. */
-const NEWEST = 2;
+const NEWEST_FORMAT = 2;
 
 const proposalSchema = z
   .strictObject({
@@ -75,7 +75,7 @@ export function decodeVotesMessage(bytes: Uint8Array): VotesMessage {
   return decodeChecked(bytes, messageSchema, { what: 'a votes message', maxBytes: MAX_VOTES_MESSAGE_BYTES });
 }
 
-const laterSchema = z.looseObject({ v: z.int().min(NEWEST + 1) });
+const laterSchema = z.looseObject({ v: z.int().min(NEWEST_FORMAT + 1) });
 
 /** Whether bytes that cannot be decoded are a message in a format of a later release. Its sender is not penalised. */
 export function isFromLaterRelease(bytes: Uint8Array): boolean {

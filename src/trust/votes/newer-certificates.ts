@@ -20,17 +20,17 @@ export class NewerCertificates {
   readonly #options: CertifierOptions;
   readonly #links: Links;
 
-  constructor(components: CertifierOptions, links: Links) {
-    this.#options = components;
+  constructor(options: CertifierOptions, links: Links) {
+    this.#options = options;
     this.#links = links;
   }
 
   /** A peer has a certificate. It is fetched at the next tick, if we have not made it ourselves until then. */
-  hear({ network, model, age, version }: CertifiedMessage, author: string): MessageOutcome {
+  onAnnouncement({ network, model, age, version }: CertifiedMessage, author: string): MessageOutcome {
     if (this.#options.rules(model) === undefined || network !== this.#options.network) return 'ignored';
     const state = this.#links.state(model);
     const { latest, ahead } = state;
-    if (latest?.age === age && latest.version === version) state.toldAt = this.#options.clock.now();
+    if (latest?.age === age && latest.version === version) state.announcedAt = this.#options.clock.now();
     if (age <= (latest?.age ?? 0) || ahead.size >= MAX_AHEAD) return 'ignored';
     ahead.set(author, age);
     return 'taken';

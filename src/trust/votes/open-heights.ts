@@ -3,11 +3,11 @@ import type { CertifierOptions, ModelRules, Verdict, VotingRule } from './certif
 import {
   dueHeight,
   type Height,
-  type HeldProposal,
   hasFailed,
   type ModelState,
   newHeight,
   nextStep,
+  type PendingProposal,
 } from './heights.ts';
 import { type Proposal, type VotesMessage, voteMessage } from './messages.ts';
 import type { SignedVote, Vote } from './vote.ts';
@@ -31,8 +31,8 @@ export class OpenHeights {
   readonly #options: CertifierOptions;
   readonly #links: OpenHeightsLinks;
 
-  constructor(components: CertifierOptions, links: OpenHeightsLinks) {
-    this.#options = components;
+  constructor(options: CertifierOptions, links: OpenHeightsLinks) {
+    this.#options = options;
     this.#links = links;
   }
 
@@ -92,7 +92,7 @@ export class OpenHeights {
     });
   }
 
-  #score(state: ModelState, height: Height, held: HeldProposal): void {
+  #score(state: ModelState, height: Height, held: PendingProposal): void {
     held.state = 'scoring';
     const { proposal } = held;
     this.#links.task(`score ${proposal.version} of model ${state.model} at age ${height.age}`, async () => {
@@ -114,7 +114,7 @@ export class OpenHeights {
     set: VotingSet | undefined,
   ): void {
     height.vote = 'signing';
-    state.askedAge = Math.max(state.askedAge, age);
+    state.requestedAge = Math.max(state.requestedAge, age);
     state.own.set(age, version);
     this.#links.task(`sign a vote for ${version} of model ${model} at age ${age}`, async () => {
       const fields = { network: this.#options.network, model, age, version, voter: this.#options.self.stakeKey };

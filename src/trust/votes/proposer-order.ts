@@ -12,7 +12,7 @@ export function proposerOrder(model: string, height: number, peers: readonly str
 }
 
 /** A proposer, chosen in proportion to its weight. */
-export interface WeighedPeer {
+export interface WeightedPeer {
   readonly peerId: string;
   /** Above 0. */
   readonly weight: number;
@@ -22,7 +22,11 @@ export interface WeighedPeer {
  * Weighted proposer order. Each peer comes first in proportion to its weight: the hash is turned into an exponentially distributed waiting time,
  * which is divided by the weight.
  */
-export function proposerOrderByWeight(model: string, height: number, peers: readonly WeighedPeer[]): readonly string[] {
+export function proposerOrderByWeight(
+  model: string,
+  height: number,
+  peers: readonly WeightedPeer[],
+): readonly string[] {
   return peers
     .map(({ peerId, weight }) => ({ peerId, wait: -Math.log(fraction(hash(model, height, peerId))) / weight }))
     .sort((a, b) => a.wait - b.wait || (a.peerId < b.peerId ? -1 : 1))

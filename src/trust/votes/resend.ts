@@ -37,7 +37,7 @@ export class Resender {
 
   /** A peer works on a height that is certified already: send the certificate, unless it was sent just now. */
   catchUp(state: ModelState): void {
-    if (this.#options.clock.now() - state.toldAt >= this.#options.resendMs) this.#sendLatest(state);
+    if (this.#options.clock.now() - state.announcedAt >= this.#options.resendMs) this.#sendLatest(state);
   }
 
   /** Members take turns, so that the network sees about one certificate every `announceMs`. */
@@ -49,12 +49,12 @@ export class Resender {
     const now = clock.now();
     const turn = Math.floor(now / announceMs);
     if (peers.length === 0 || peers[turn % peers.length] !== self) return;
-    if (now - state.toldAt >= announceMs) this.#sendLatest(state);
+    if (now - state.announcedAt >= announceMs) this.#sendLatest(state);
   }
 
   #sendLatest(state: ModelState): void {
     if (state.latest === undefined) return;
-    state.toldAt = this.#options.clock.now();
+    state.announcedAt = this.#options.clock.now();
     this.#options.send(certificateMessage(state.latest));
   }
 }

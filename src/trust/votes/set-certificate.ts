@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { bitmapBytes, bitmapOf, hasBit } from '../../codec/index.ts';
-import { signatureSchema, storedVersionSchema, versionFields, votingSetDigestSchema } from '../shapes.ts';
+import { signatureSchema, storedVersionSchema, versionFields, votingSetDigestSchema } from '../schemas.ts';
 import { isEnough, type QuorumRules } from './quorum.ts';
 import { type SetVote, type SignedVote, verifyVote } from './vote.ts';
 import { MAX_VOTERS, type VotingSet } from './voting-set.ts';
@@ -26,8 +26,8 @@ export type SetCertificate = z.infer<typeof setCertificateSchema>;
 export function certificateOf(votes: readonly SignedVote[], set: VotingSet): SetCertificate | undefined {
   const signatures = new Map<number, Uint8Array>();
   for (const { vote, signature } of votes) {
-    const place = vote.v === 2 && vote.set === set.digest ? set.places.get(vote.voter) : undefined;
-    if (place !== undefined) signatures.set(place, signature);
+    const index = vote.v === 2 && vote.set === set.digest ? set.places.get(vote.voter) : undefined;
+    if (index !== undefined) signatures.set(index, signature);
   }
   const [first] = votes;
   if (first === undefined || signatures.size === 0) return undefined;
@@ -41,7 +41,7 @@ export function certificateOf(votes: readonly SignedVote[], set: VotingSet): Set
     version,
     set: set.digest,
     voters: bitmapOf(set.voters.length, places),
-    signatures: places.flatMap((place) => signatures.get(place) ?? []),
+    signatures: places.flatMap((index) => signatures.get(index) ?? []),
   };
 }
 
@@ -52,9 +52,9 @@ export function votesInSet(
 ): readonly SignedVote<SetVote>[] | undefined {
   if (digest !== set.digest || bits.byteLength !== bitmapBytes(set.voters.length)) return undefined;
   const votes: SignedVote<SetVote>[] = [];
-  for (let place = 0; place < bits.byteLength * 8; place++) {
-    if (!hasBit(bits, place)) continue;
-    const [voter, signature] = [set.voters[place]?.stakeKey, signatures[votes.length]];
+  for (let index = 0; index < bits.byteLength * 8; index++) {
+    if (!hasBit(bits, index)) continue;
+    const [voter, signature] = [set.voters[index]?.stakeKey, signatures[votes.length]];
     if (voter === undefined || signature === undefined) return undefined;
     votes.push({ vote: { v: 2, network, model, age, version, set: digest, voter }, signature });
   }
@@ -82,6 +82,6 @@ export function verifyInSet(
 
 /** The weight of a stake key in a set; undefined when it has none. */
 export function weightIn(set: VotingSet, stakeKey: string): number | undefined {
-  const place = set.places.get(stakeKey);
-  return place === undefined ? undefined : set.voters[place]?.weight;
+  const index = set.places.get(stakeKey);
+  return index === undefined ? undefined : set.voters[index]?.weight;
 }

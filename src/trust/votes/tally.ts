@@ -9,7 +9,7 @@ export type VoteOutcome =
   | { readonly kind: 'counted' | 'noted' | 'repeated' | 'bad-signature' | 'known-double-voter' }
   | { readonly kind: 'double-vote'; readonly evidence: Evidence };
 
-interface Heard {
+interface RecordedVote {
   readonly signed: SignedVote;
   /** Weight with which it counts; undefined: it is only kept to recognise double votes. */
   readonly weight: number | undefined;
@@ -17,9 +17,9 @@ interface Heard {
 
 interface Height {
   /** The first vote of each voter, or a later one for the same version that counts. */
-  readonly votes: Map<string, Heard>;
+  readonly votes: Map<string, RecordedVote>;
   /** Voters that signed two versions for this height. None of their votes counts. */
-  readonly doubles: Set<string>;
+  readonly doubleVoters: Set<string>;
   /** Votes that count, by version. */
   readonly sums: Map<string, VoteSum>;
 }
@@ -40,9 +40,9 @@ export class Tally {
   /** Adds a vote. @param weight its voting weight; undefined if it is kept only to detect double votes */
   add(signed: SignedVote, weight: number | undefined): VoteOutcome {
     const { vote } = signed;
-    const height = this.#heights.get(vote.age) ?? { votes: new Map(), doubles: new Set(), sums: new Map() };
+    const height = this.#heights.get(vote.age) ?? { votes: new Map(), doubleVoters: new Set(), sums: new Map() };
     const first = height.votes.get(vote.voter);
-    if (height.doubles.has(vote.voter)) return { kind: 'known-double-voter' };
+    if (height.doubleVoters.has(vote.voter)) return { kind: 'known-double-voter' };
     const isSame = first?.signed.vote.version === vote.version;
     if (isSame && (weight === undefined || first?.weight !== undefined)) return { kind: 'repeated' };
     if (!this.#verify(signed)) return { kind: 'bad-signature' };
@@ -55,7 +55,7 @@ export class Tally {
     }
     const evidence = evidenceOf(first.signed, signed);
     if (evidence === undefined) return { kind: 'bad-signature' };
-    height.doubles.add(vote.voter);
+    height.doubleVoters.add(vote.voter);
     if (first.weight !== undefined) addTo(height, first.signed.vote.version, -first.weight, -1);
     return { kind: 'double-vote', evidence };
   }
@@ -64,7 +64,9 @@ export class Tally {
   votes(age: number, version: string): readonly SignedVote[] {
     const height = this.#heights.get(age);
     return [...(height?.votes.values() ?? [])].flatMap(({ signed, weight }) =>
-      weight !== undefined && signed.vote.version === version && !height?.doubles.has(signed.vote.voter) ? signed : [],
+      weight !== undefined && signed.vote.version === version && !height?.doubleVoters.has(signed.vote.voter)
+        ? signed
+        : [],
     );
   }
 

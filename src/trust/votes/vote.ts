@@ -8,7 +8,7 @@ import {
   storedVersionSchema,
   versionFields,
   votingSetDigestSchema,
-} from '../shapes.ts';
+} from '../schemas.ts';
 import { verifySignature } from '../signer/stake-key.ts';
 import { bytesWord, keccak, stringWord, uintWord } from './typed-data.ts';
 

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { bytesUpTo, decodeChecked, encodeChecked, MalformedError } from '../../codec/index.ts';
-import { votingSetDigestSchema } from '../shapes.ts';
+import { votingSetDigestSchema } from '../schemas.ts';
 import { decodeVotingSet, encodeVotingSet, MAX_VOTING_SET_BYTES, type VotingSet } from './voting-set.ts';
 
 /** Requests a voting set by its digest. */
@@ -16,17 +16,17 @@ export const MAX_VOTING_SET_REPLY_BYTES = MAX_VOTING_SET_BYTES + 64;
 
 const request = z.strictObject({ v: z.literal(1), set: votingSetDigestSchema });
 const reply = z.strictObject({ v: z.literal(1), bytes: bytesUpTo(MAX_VOTING_SET_BYTES).optional() });
-const asked = { what: 'a request for a voting set', maxBytes: MAX_REQUEST_BYTES } as const;
-const answered = { what: 'an answer with a voting set', maxBytes: MAX_VOTING_SET_REPLY_BYTES } as const;
+const requestLimit = { what: 'a request for a voting set', maxBytes: MAX_REQUEST_BYTES } as const;
+const replyLimit = { what: 'an answer with a voting set', maxBytes: MAX_VOTING_SET_REPLY_BYTES } as const;
 
 /** @param digest 64 hex digits */
 export const encodeVotingSetRequest = (digest: string): Uint8Array =>
-  encodeChecked({ v: 1, set: digest }, request, asked);
+  encodeChecked({ v: 1, set: digest }, request, requestLimit);
 
 /** Answers {@link VOTING_SET_PROTOCOL}. @throws MalformedError when the request is malformed */
 export function answerVotingSet(known: (digest: string) => VotingSet | undefined, bytes: Uint8Array): Uint8Array {
-  const set = known(decodeChecked(bytes, request, asked).set);
-  return encodeChecked(set === undefined ? { v: 1 } : { v: 1, bytes: encodeVotingSet(set) }, reply, answered);
+  const set = known(decodeChecked(bytes, request, requestLimit).set);
+  return encodeChecked(set === undefined ? { v: 1 } : { v: 1, bytes: encodeVotingSet(set) }, reply, replyLimit);
 }
 
 /**
@@ -34,7 +34,7 @@ export function answerVotingSet(known: (digest: string) => VotingSet | undefined
  * @throws MalformedError when it is not the one that was requested
  */
 export function decodeVotingSetReply(digest: string, bytes: Uint8Array): VotingSet | undefined {
-  const encoded = decodeChecked(bytes, reply, answered).bytes;
+  const encoded = decodeChecked(bytes, reply, replyLimit).bytes;
   return encoded === undefined ? undefined : votingSetWith(digest, encoded);
 }
 

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { decodeChecked, encode, MalformedError } from '../../codec/index.ts';
-import { publicKeySchema } from '../shapes.ts';
+import { publicKeySchema } from '../schemas.ts';
 import { cappedWeights } from './fault-tolerance.ts';
 import { type VotingMember, weightOf } from './quorum.ts';
 import { addressOf, keccak, stringWord, uintWord } from './typed-data.ts';
@@ -88,7 +88,7 @@ function withDigest(voters: readonly VotingMember[]): VotingSet {
   return {
     digest: Buffer.from(keccak(VOTING_SET_TYPE, keccak(...hashes))).toString('hex'),
     voters,
-    places: new Map(voters.map(({ stakeKey }, place) => [stakeKey, place])),
+    places: new Map(voters.map(({ stakeKey }, index) => [stakeKey, index])),
     total: weightOf(voters),
   };
 }

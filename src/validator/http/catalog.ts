@@ -2,7 +2,7 @@ import type { BufferMap, Holding, Holdings } from '../../chunks/index.ts';
 import type { ModelInput } from '../../learning/index.ts';
 import type { Charter, CharterModel, Member } from '../../membership/index.ts';
 import type { CertifiedReport } from '../../overlay/index.ts';
-import { type Certificate, type ShownCertificate, showCertificate, type VotingSet } from '../../trust/index.ts';
+import { type Certificate, type CertificateJson, showCertificate, type VotingSet } from '../../trust/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import type { Neighbours } from '../neighbours.ts';
 
@@ -55,7 +55,7 @@ export interface Holder {
 /** All that a client needs to check a certified version and to fetch its blocks. */
 export interface CertificateAnswer {
   readonly model: { readonly name: string; readonly uid: string };
-  readonly certificate: ShownCertificate;
+  readonly certificate: CertificateJson;
   /** The stake keys whose signatures count, and their weights, for a certificate of version 2; absent while this validator does not have them. */
   readonly votingSet?: Pick<VotingSet, 'digest' | 'voters'>;
   readonly rules: { readonly quorum: string; readonly minimumVoters: number };
@@ -193,7 +193,7 @@ export class Catalog {
       cid,
       age,
       voters,
-      ...(at > 0 && at <= LAST_DATE ? { at: new Date(at).toISOString() } : {}),
+      ...(at > 0 && at <= MAX_DATE_MS ? { at: new Date(at).toISOString() } : {}),
       ...(bytes === undefined ? {} : { bytes }),
       ...(chunks === undefined ? {} : { chunks }),
     };
@@ -221,7 +221,7 @@ export class Catalog {
 }
 
 /** The maximum value of a Date. */
-const LAST_DATE = 8.64e15;
+const MAX_DATE_MS = 8.64e15;
 
 const searchText = (model: CharterModel): string =>
   [

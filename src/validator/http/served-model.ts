@@ -5,7 +5,7 @@ import type { ServedModel } from './predictions.ts';
 /** The HTTP server's view of a model task. */
 export function served({ model, learner, progress: { problem, age, data } }: ModelTask): ServedModel {
   const loading =
-    problem === undefined ? `The model is being loaded${howFar(data)}. Try again later.` : problem.message;
+    problem === undefined ? `The model is being loaded${progressSuffix(data)}. Try again later.` : problem.message;
   return {
     name: model.name,
     age,
@@ -17,7 +17,7 @@ export function served({ model, learner, progress: { problem, age, data } }: Mod
   };
 }
 
-function howFar(data: DataProgress | undefined): string {
+function progressSuffix(data: DataProgress | undefined): string {
   if (data?.bytes === undefined || data.of === undefined || data.of === 0) return '';
   return `: ${Math.floor((100 * data.bytes) / data.of)} % of ${data.file}`;
 }

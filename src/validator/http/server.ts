@@ -1,7 +1,7 @@
 import type { FastifyInstance } from 'fastify';
 import type { Registry } from 'prom-client';
 import { z } from 'zod';
-import type { ShownEvidence } from '../../trust/index.ts';
+import type { EvidenceJson } from '../../trust/index.ts';
 import type { LearningCurves } from '../learn/learning-curves.ts';
 import type { Catalog } from './catalog.ts';
 import { createServer, refuse } from './json-server.ts';
@@ -19,7 +19,7 @@ export interface HttpOptions {
   /** Called after each answer to a request for predictions. `model` is empty if there is no such model. */
   readonly predicted?: (model: string, code: number, seconds: number) => void;
   /** Evidence against stake keys that this validator has. */
-  readonly evidence: () => readonly ShownEvidence[];
+  readonly evidence: () => readonly EvidenceJson[];
   /** Learning curve of a model, a bounded number of points; undefined where the model is not trained here. */
   readonly history: (name: string) => ReturnType<LearningCurves['of']>;
 }

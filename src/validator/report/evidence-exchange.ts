@@ -38,7 +38,7 @@ export class EvidenceExchange {
   }
 
   /** Takes the evidence in a report of another member. */
-  hear(from: string, reported: readonly Uint8Array[]): void {
+  onReport(from: string, reported: readonly Uint8Array[]): void {
     const { store, reputation, charter, writing } = this.#options;
     const current = charter();
     for (const bytes of reported) {

@@ -53,7 +53,7 @@ export function createValidatorMetrics(release?: string) {
     charterSeq: gauge(registry, {
       name: 'murmuration_local_charter_seq',
       formerly: 'murmuration_charter_seq',
-      help: 'Sequence number of the charter in force.',
+      help: 'Sequence number of the active charter.',
     }),
     updates: gauge(registry, {
       name: 'murmuration_local_updates',
@@ -76,7 +76,7 @@ export function createValidatorMetrics(release?: string) {
     divergence: gauge(registry, {
       name: 'murmuration_local_divergence_ratio',
       formerly: 'murmuration_model_divergence_ratio',
-      help: 'Distance of received models to the own one, relative to its norm (moving mean).',
+      help: 'Distance of received models to the local model, relative to its norm (moving mean).',
       labels: model,
     }),
     certifiedUpdates: gauge(registry, {

@@ -2,7 +2,7 @@ import { MalformedError } from '../../codec/index.ts';
 import { encodeReport, type Report } from '../../overlay/index.ts';
 
 /** Length to which messages are cut if the report is too large. */
-const SHORT = 120;
+const MAX_SHORT_MESSAGE = 120;
 
 /**
  * Encodes a report within the limit of gossip, 16 KiB. What does not fit is left out, the least important first: buffer maps from
@@ -27,7 +27,7 @@ export function encodeFitting(report: Report): Uint8Array {
 function smallerThan(report: Report): Report | undefined {
   const { held, problems, models, reputation } = report;
   const isLong = [...problems, ...models.flatMap(({ problem }) => problem ?? [])].some(
-    ({ message }) => message.length > SHORT,
+    ({ message }) => message.length > MAX_SHORT_MESSAGE,
   );
   if (held.length > models.length) return { ...report, held: held.slice(0, -1) };
   if (models.some(({ notes }) => notes !== undefined)) {
@@ -53,5 +53,5 @@ function smallerThan(report: Report): Report | undefined {
 
 const shortened = <P extends { readonly message: string }>(problem: P): P => ({
   ...problem,
-  message: problem.message.slice(0, SHORT),
+  message: problem.message.slice(0, MAX_SHORT_MESSAGE),
 });

@@ -130,13 +130,13 @@ function modelReport(
           },
         }),
     ...(progress.data === undefined ? {} : { loading: progressText(progress.data) }),
-    ...(learner?.input === undefined ? {} : { notes: fewOf(learner.input.notes ?? []) }),
+    ...(learner?.input === undefined ? {} : { notes: truncateNotes(learner.input.notes ?? []) }),
     ...(sameData.digest === undefined ? {} : { data: { generation: model.generation, digest: sameData.digest } }),
   };
 }
 
 /** Truncates notes to the limits of a report. The last one says how many are missing. */
-function fewOf(notes: readonly string[]): readonly string[] {
+function truncateNotes(notes: readonly string[]): readonly string[] {
   const short = notes.map((note) =>
     note.length > reportLimits.note ? `${note.slice(0, reportLimits.note - 1)}…` : note,
   );

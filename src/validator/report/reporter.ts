@@ -3,12 +3,12 @@ import type { HoldingsEvents, Swarm } from '../../chunks/index.ts';
 import type { World } from '../world.ts';
 
 /** Interval between two reports, per connected peer: in a larger fleet each validator reports less often. */
-const MILLISECONDS_A_PEER = 600;
-const LEAST_MS = 2_000;
+const INTERVAL_PER_PEER_MS = 600;
+const MIN_INTERVAL_MS = 2_000;
 /** Maximum interval. Only every third report reaches members without a direct channel, and after 15 s of silence a validator counts as gone. */
-const MAX_MS = 4_000;
+const MAX_INTERVAL_MS = 4_000;
 /** Debounce time: changes that come together go into one report. */
-const GATHER_MS = 100;
+const DEBOUNCE_MS = 100;
 
 export interface ReporterOptions {
   /** Number of connected peers. */
@@ -37,9 +37,9 @@ export class Reporter {
   async run(signal: AbortSignal): Promise<void> {
     const { peers, publish, sleep, onError } = this.#options;
     while (!signal.aborted) {
-      const wait = Math.min(MAX_MS, Math.max(LEAST_MS, MILLISECONDS_A_PEER * peers()));
+      const wait = Math.min(MAX_INTERVAL_MS, Math.max(MIN_INTERVAL_MS, INTERVAL_PER_PEER_MS * peers()));
       await sleep(wait, AbortSignal.any([signal, this.#wake.signal])).catch(() => undefined);
-      if (this.#wake.signal.aborted) await sleep(GATHER_MS, signal).catch(() => undefined);
+      if (this.#wake.signal.aborted) await sleep(DEBOUNCE_MS, signal).catch(() => undefined);
       this.#wake = new AbortController();
       if (signal.aborted) return;
       await publish().catch(onError);

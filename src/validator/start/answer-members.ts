@@ -15,7 +15,7 @@ import type { World } from '../world.ts';
 const second = 1000;
 /** How long a received model waits for local training to start. In a new fleet some validators begin seconds before others. */
 const START_MS = 5 * second;
-const LOOK_MS = 100;
+const POLL_MS = 100;
 
 export interface AnswerMembersOptions {
   readonly store: ChunkStore;
@@ -58,8 +58,8 @@ export function answerMembers(overlay: Pick<Overlay, 'handle'>, options: AnswerM
 
 /** Resolves when the model is trained here, or after {@link START_MS}. */
 async function untilStarted(model: string, { task, sleep }: AnswerMembersOptions, signal: AbortSignal): Promise<void> {
-  for (let waited = 0; waited < START_MS && task(model)?.learner === undefined; waited += LOOK_MS) {
-    await sleep(LOOK_MS, signal);
+  for (let waited = 0; waited < START_MS && task(model)?.learner === undefined; waited += POLL_MS) {
+    await sleep(POLL_MS, signal);
   }
 }
 

@@ -19,7 +19,7 @@ import { step } from './start-error.ts';
 import { quotaOf } from './volume.ts';
 
 /** Where a running validator can be reached. */
-export interface Reach {
+export interface Endpoints {
   readonly peerId: string;
   readonly url: string;
   readonly blocksUrl: string;
@@ -31,7 +31,11 @@ export interface Reach {
  * order: first periodic work and training, then the network, then the disk.
  * @throws StartError
  */
-export async function assemble(options: ValidatorOptions, world: World, opened: AsyncDisposableStack): Promise<Reach> {
+export async function assemble(
+  options: ValidatorOptions,
+  world: World,
+  opened: AsyncDisposableStack,
+): Promise<Endpoints> {
   const context = await openContext(options, world, opened);
   const { overlay, state, problems, log } = context;
   const users = await openUserRows(context);
@@ -116,7 +120,7 @@ function follow(
   });
   overlay.subscribe('reports', (report, from) => {
     neighbours.hear(from, report);
-    evidence.hear(from, report.evidence ?? []);
+    evidence.onReport(from, report.evidence ?? []);
   });
 }
 

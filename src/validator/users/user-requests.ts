@@ -21,11 +21,11 @@ const second = 1000;
 /** Maximum weight of a user's model in a merge, whatever its age: users have no stake to lose. */
 const USER_SHARE = 0.2;
 /** Rate limit of one user's requests: burst, and rate per second. */
-const QUESTIONS = [40, 2] as const;
+const REQUEST_RATE = [40, 2] as const;
 /** Rate limit of the models that all users of a Model send. It is below the rate of exchanges between validators. */
-const MODELS = [4, 1] as const;
+const MODEL_RATE = [4, 1] as const;
 /** Maximum number of concurrent requests of all users. Each may take several MiB of memory. */
-const AT_ONCE = 8;
+const MAX_CONCURRENT = 8;
 
 export interface UserRequestsOptions {
   readonly overlay: Pick<Overlay, 'handle' | 'charter'>;
@@ -41,7 +41,7 @@ export interface UserRequestsOptions {
   readonly log: Logger;
 }
 
-interface Asking {
+interface RequestContext {
   readonly member: Member;
   readonly model: CharterModel;
   readonly terms: ModelUsers;
@@ -53,15 +53,15 @@ interface Asking {
 /** Answers the requests of users. Everything that a user sends is checked. */
 export class UserRequests {
   readonly #options: UserRequestsOptions;
-  readonly #questions: RateLimits;
+  readonly #requests: RateLimits;
   readonly #models = new Map<string, RateLimit>();
-  #answering = 0;
+  #inFlight = 0;
 
-  constructor(parts: UserRequestsOptions) {
-    this.#options = parts;
-    this.#questions = new RateLimits(...QUESTIONS, parts.monotonic);
-    const options = { maxRequestBytes: MAX_USER_REQUEST_BYTES, timeoutMs: 30 * second, maxConcurrentPerPeer: 2 };
-    parts.overlay.handle(USER_PROTOCOL, options, (request, from) => this.#answer(request, from));
+  constructor(options: UserRequestsOptions) {
+    this.#options = options;
+    this.#requests = new RateLimits(...REQUEST_RATE, options.monotonic);
+    const limits = { maxRequestBytes: MAX_USER_REQUEST_BYTES, timeoutMs: 30 * second, maxConcurrentPerPeer: 2 };
+    options.overlay.handle(USER_PROTOCOL, limits, (request, from) => this.#answer(request, from));
   }
 
   /** uids of the models that have capacity for user rows here; announced in the DHT. */
@@ -69,7 +69,7 @@ export class UserRequests {
     const { overlay, rows, task } = this.#options;
     return (overlay.charter?.models ?? []).flatMap(({ uid, spec: { data } }) => {
       const columns = task(uid)?.learner?.input?.columns;
-      const hasRoom = data.users && columns && rows.room(uid, data.users, '', columns) > 0;
+      const hasRoom = data.users && columns && rows.capacity(uid, data.users, '', columns) > 0;
       return hasRoom ? [uid] : [];
     });
   }
@@ -85,11 +85,11 @@ export class UserRequests {
     const member = overlay.charter?.members.find(({ peerId }) => peerId === from);
     if (member?.role !== 'user' || !isCurrent(member, this.#options.now() / second))
       throw new Refusal('not-allowed', 'only users that the charter names may send this');
-    if (!this.#questions.take(from))
+    if (!this.#requests.take(from))
       throw new Refusal('busy', 'too many requests from this user: try again in a second');
-    if (this.#answering >= AT_ONCE)
+    if (this.#inFlight >= MAX_CONCURRENT)
       throw new Refusal('busy', 'too many requests from all users: try again in a second');
-    this.#answering += 1;
+    this.#inFlight += 1;
     let question: UserQuestion | undefined;
     try {
       question = userQuestion.decode(request);
@@ -101,7 +101,7 @@ export class UserRequests {
       this.#count(question, refusal instanceof Refusal ? refusal.code : 'failed');
       throw refusal;
     } finally {
-      this.#answering -= 1;
+      this.#inFlight -= 1;
     }
   }
 
@@ -114,13 +114,13 @@ export class UserRequests {
   async #reply(question: UserQuestion, member: Member): Promise<Uint8Array> {
     const { rows } = this.#options;
     if (question.k === 'forget') return this.#forget(question.model, member);
-    const asking = this.#asking(question.model, member);
-    const { learner, input, model, task, terms } = asking;
+    const context = this.#contextOf(question.model, member);
+    const { learner, input, model, task, terms } = context;
     switch (question.k) {
       case 'offer':
-        return this.#offer(asking);
+        return this.#offer(context);
       case 'schema':
-        return schemaAnswer(asking);
+        return schemaAnswer(context);
       case 'data': {
         const taken = await rows.take({
           user: member.peerId,
@@ -129,7 +129,7 @@ export class UserRequests {
           terms,
           columns: input.columns,
           sealed: question.sealed,
-          lend: (all) => learner.lend(all),
+          setUserRows: (all) => learner.lend(all),
         });
         // The learner may have been replaced meanwhile.
         if (task.learner !== learner) await task.lendAgain();
@@ -137,7 +137,7 @@ export class UserRequests {
         return userAnswer.data.encode(taken);
       }
       case 'model':
-        return this.#merge(question.frame, asking);
+        return this.#merge(question.frame, context);
       case 'weights': {
         const frame = await learner.frame();
         if (frame.byteLength > MAX_USER_PAYLOAD_BYTES)
@@ -150,7 +150,7 @@ export class UserRequests {
     }
   }
 
-  #asking(uid: string, member: Member): Asking {
+  #contextOf(uid: string, member: Member): RequestContext {
     const { overlay, task: taskOf } = this.#options;
     const model = overlay.charter?.models.find((one) => one.uid === uid);
     const task = taskOf(uid);
@@ -166,7 +166,7 @@ export class UserRequests {
     return { member, model, terms, learner, input, task };
   }
 
-  #offer({ member, model, terms, input, task }: Asking): Uint8Array {
+  #offer({ member, model, terms, input, task }: RequestContext): Uint8Array {
     const { opener, rows } = this.#options;
     const { columns, shape, layers, scaling } = input;
     const { factor, offset } = scaling;
@@ -182,16 +182,16 @@ export class UserRequests {
       ...(layers === undefined ? {} : { layers }),
       classes: model.spec.data.classes,
       scaling: offset === undefined ? { factor } : { factor: [...factor], offset: [...offset] },
-      rowsFree: rows.room(model.uid, terms, member.peerId, columns),
+      rowsFree: rows.capacity(model.uid, terms, member.peerId, columns),
       rowsHeld: rows.count(model.uid, member.peerId),
       retainSeconds: terms.retainSeconds,
     });
   }
 
   /** Merges a user's model at once, so that it does not replace a neighbour's in the queue. */
-  async #merge(frame: Uint8Array, { member, model, learner }: Asking): Promise<Uint8Array> {
+  async #merge(frame: Uint8Array, { member, model, learner }: RequestContext): Promise<Uint8Array> {
     const { monotonic, log } = this.#options;
-    const bucket = this.#models.get(model.uid) ?? new RateLimit(...MODELS, monotonic());
+    const bucket = this.#models.get(model.uid) ?? new RateLimit(...MODEL_RATE, monotonic());
     this.#models.set(model.uid, bucket);
     if (!bucket.take(monotonic()))
       throw new Refusal('busy', 'users send more models than this validator merges: try again later');
@@ -215,7 +215,7 @@ export class UserRequests {
 }
 
 /** What the columns and classes of the model's table mean, so that users encode their rows the same way. */
-function schemaAnswer({ model, input }: Asking): Uint8Array {
+function schemaAnswer({ model, input }: RequestContext): Uint8Array {
   const { schema } = input;
   try {
     return userAnswer.schema.encode(schema === undefined ? { v: 1 } : { v: 1, schema });

@@ -25,7 +25,7 @@ const second = 1000;
 const MAX_BOXES_PER_USER = 64;
 const SUFFIX = '.sealed';
 
-const stored = z.strictObject({
+const storedSchema = z.strictObject({
   v: z.literal(1),
   user: peerIdText,
   model: uidText,
@@ -58,7 +58,7 @@ export interface Delivery {
   readonly columns: number;
   readonly sealed: Sealed;
   /** Trains the model on these rows from now on. @throws BadInputError if they do not fit; the rows before stay */
-  readonly lend: (rows: LentRows | undefined) => Promise<void>;
+  readonly setUserRows: (rows: LentRows | undefined) => Promise<void>;
 }
 
 export interface UserRowsOptions {
@@ -84,7 +84,7 @@ export class UserRows {
   readonly #options: UserRowsOptions;
   readonly #boxes = new Map<string, Box>();
   /** Files that could not be removed yet. */
-  readonly #left = new Set<string>();
+  readonly #undeleted = new Set<string>();
   /** Changes are serialised, so that two requests together cannot exceed a limit. */
   readonly #inTurn = oneAtATime();
 
@@ -110,7 +110,7 @@ export class UserRows {
   }
 
   /** The remaining row quota of this user. */
-  room(model: string, terms: ModelUsers, user: string, columns: number): number {
+  capacity(model: string, terms: ModelUsers, user: string, columns: number): number {
     const bytes = Math.max(0, this.#options.maxBytes - this.#bytes());
     const free = Math.min(
       terms.maxRows - this.count(model),
@@ -141,7 +141,7 @@ export class UserRows {
   /** Deletes expired rows. @returns uids of the models that have fewer rows now */
   async sweep(charter: Charter | undefined): Promise<ReadonlySet<string>> {
     const { disk, now } = this.#options;
-    for (const file of this.#left) if (await this.#removed(disk, file)) this.#left.delete(file);
+    for (const file of this.#undeleted) if (await this.#removed(disk, file)) this.#undeleted.delete(file);
     const seconds = now() / second;
     const members = charter && currentMembers(charter, seconds);
     const terms = charter && new Map(charter.models.map(({ uid, spec }) => [uid, spec.data.users]));
@@ -159,7 +159,7 @@ export class UserRows {
     return fewer;
   }
 
-  async #take({ user, notAfter, model, terms, columns, sealed, lend }: Delivery): Promise<DataTaken> {
+  async #take({ user, notAfter, model, terms, columns, sealed, setUserRows }: Delivery): Promise<DataTaken> {
     const { opener, network, self, now, disk } = this.#options;
     const { uid } = model;
     const { classes } = model.spec.data;
@@ -171,9 +171,9 @@ export class UserRows {
     const name = createHash('sha256').update(`${user}\0${uid}\0`).update(opened).digest('hex');
     const known = this.#boxes.get(name);
     if (known !== undefined) return { v: 1, rows: this.count(uid, user), until: known.until };
-    this.#checkRoom(uid, terms, user, rows.labels.length, columns);
+    this.#checkQuota(uid, terms, user, rows.labels.length, columns);
     try {
-      await lend(joined([...this.#of(uid).map((box) => box.rows), rows]));
+      await setUserRows(joined([...this.#of(uid).map((box) => box.rows), rows]));
     } catch (error) {
       if (error instanceof BadInputError) throw new Refusal('malformed', error.message);
       throw error;
@@ -185,7 +185,7 @@ export class UserRows {
       const bytes = encode({ v: 1, user, model: uid, since, until, columns, classes, sealed });
       await replaceFile(disk, this.#file(name), bytes);
     } catch (error) {
-      await lend(this.of(uid));
+      await setUserRows(this.of(uid));
       if (isVolumeFull(error)) throw new Refusal('full', 'the volume of this validator is full: try another validator');
       throw error;
     }
@@ -193,7 +193,7 @@ export class UserRows {
     return { v: 1, rows: this.count(uid, user), until };
   }
 
-  #checkRoom(model: string, terms: ModelUsers, user: string, rows: number, columns: number): void {
+  #checkQuota(model: string, terms: ModelUsers, user: string, rows: number, columns: number): void {
     const full = (why: string) => new Refusal('full', `${why}: send fewer rows, or try another validator`);
     const [all, own] = [this.count(model), this.count(model, user)];
     if (all + rows > terms.maxRows)
@@ -216,7 +216,7 @@ export class UserRows {
         if (!isOver(box)) continue;
         this.#boxes.delete(name);
         rows += box.rows.labels.length;
-        if (!(await this.#removed(this.#options.disk, this.#file(name)))) this.#left.add(this.#file(name));
+        if (!(await this.#removed(this.#options.disk, this.#file(name)))) this.#undeleted.add(this.#file(name));
       }
       return rows;
     });
@@ -240,7 +240,7 @@ export class UserRows {
       if ((await disk.size(file)) > limit.maxBytes) throw new Error('it is too large');
       const { user, model, since, until, columns, classes, sealed } = decodeChecked(
         await disk.readFile(file),
-        stored,
+        storedSchema,
         limit,
       );
       const opened = await opener.open(sealed, { network, model, validator: self, user });
@@ -248,7 +248,7 @@ export class UserRows {
       this.#boxes.set(name.slice(0, -SUFFIX.length), { user, model, since, until, rows });
     } catch (error) {
       log.warn({ file, err: error }, 'rows of a user cannot be read and are deleted');
-      if (!(await this.#removed(disk, file))) this.#left.add(file);
+      if (!(await this.#removed(disk, file))) this.#undeleted.add(file);
     }
   }
 

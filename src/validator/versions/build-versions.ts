@@ -2,9 +2,9 @@ import path from 'node:path';
 import type { ModelTask } from '../learn/model-task.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
 import type { ValidatorContext } from '../start/context.ts';
-import { keyPastFile } from './key-past.ts';
-import { OtherClocks } from './other-clocks.ts';
-import { OwnKey } from './own-key.ts';
+import { DoppelgangerProtection } from './doppelganger.ts';
+import { doppelgangerStateFile } from './doppelganger-state.ts';
+import { NetworkTime } from './network-time.ts';
 import { Versions } from './versions.ts';
 import { VoteFloor } from './vote-floor.ts';
 
@@ -28,11 +28,11 @@ export function buildVersions(
     everyAge,
     certified: (uid) => Math.max(versions.latest(uid)?.age ?? 0, model(uid)?.certified?.age ?? 0),
   });
-  const clocks = new OtherClocks({ self: overlay.peerId, validators, now: world.now });
-  const ownKey = new OwnKey({
+  const clocks = new NetworkTime({ self: overlay.peerId, validators, now: world.now });
+  const doppelganger = new DoppelgangerProtection({
     signer,
     floor,
-    file: keyPastFile(world.disk, path.join(options.stateDir, 'stake-key.json')),
+    file: doppelgangerStateFile(world.disk, path.join(options.stateDir, 'stake-key.json')),
     models: () => [...(overlay.charter?.models ?? []), ...(overlay.charter?.unreadable ?? [])].map(({ uid }) => uid),
     model: (uid) => {
       const { name, spec } = model(uid) ?? {};
@@ -40,27 +40,29 @@ export function buildVersions(
     },
     since: () => overlay.charter?.members.find(({ peerId }) => peerId === overlay.peerId)?.since,
     now: world.now,
-    othersNow: () => clocks.now(),
+    networkNow: () => clocks.now(),
     listenHeights: listenHeightsOf(options.env?.MURMURATION_LISTEN_HEIGHTS),
     problems,
     log,
   });
   overlay.subscribe('reports', (report, from) => {
-    floor.hear(from, report);
-    clocks.hear(from, report);
+    floor.onReport(from, report);
+    clocks.onReport(from, report);
   });
   const versions: Versions = new Versions({
     overlay,
     network: options.network,
     votingSet: (uid, height) => votingSets.ruleOf(uid, height),
     stakeKey,
-    votedBefore: (uid) => ownKey.votedUpTo(uid, stakeKey()),
+    votedBefore: (uid) => doppelganger.votedUpTo(uid, stakeKey()),
     prepareKey: () => {
-      ownKey.prepare(stakeKey()).catch((error: unknown) => log.debug({ err: error }, 'the signer is not ready yet'));
+      doppelganger
+        .prepare(stakeKey())
+        .catch((error: unknown) => log.debug({ err: error }, 'the signer is not ready yet'));
     },
-    sign: (vote) => ownKey.sign(vote),
+    sign: (vote) => doppelganger.sign(vote),
     onOwnVote: (vote) => {
-      ownKey
+      doppelganger
         .heard(vote)
         .catch((error: unknown) => log.warn({ err: error }, 'could not check a vote of the local stake key'));
     },

@@ -15,9 +15,9 @@ import {
 import { askLatest } from './ask-latest.ts';
 
 /** How long a starting validator waits for a certified version without any progress. */
-const PATIENCE_MS = 8_000;
+const IDLE_TIMEOUT_MS = 8_000;
 /** The same if the charter names a version. Connecting to its holders can take that long on a busy network. */
-const VOUCHED_PATIENCE_MS = 60_000;
+const VOUCHED_IDLE_TIMEOUT_MS = 60_000;
 const POLL_MS = 200;
 /** After this time, a failed fetch is not retried. */
 const LAST_ATTEMPT_MS = 600_000;
@@ -54,17 +54,17 @@ export async function catchUp(
   const { monotonic, sleep, open, log } = options;
   const isVouched = (model.certified?.age ?? 0) > age;
   const lastAttempt = monotonic() + LAST_ATTEMPT_MS;
-  const patience = new Patience(isVouched ? VOUCHED_PATIENCE_MS : PATIENCE_MS, monotonic);
+  const idle = new IdleTimeout(isVouched ? VOUCHED_IDLE_TIMEOUT_MS : IDLE_TIMEOUT_MS, monotonic);
   for (let known = options.latest(model.uid); ; known = undefined) {
-    const certificate = await newest(model, { patience, isVouched, known }, options, signal);
+    const certificate = await newest(model, { idle, isVouched, known }, options, signal);
     if (certificate === undefined || certificate.age <= age) return undefined;
     try {
       return await open(certificate, signal);
     } catch (error) {
       if (signal.aborted) throw error;
       // Once for each version: the fetch was slow, or the fleet has deleted this version because it has a newer one.
-      if (error instanceof FetchStalledError) patience.saw(`attempt to fetch ${certificate.version}`);
-      const [isOver, { version }] = [patience.isOver || monotonic() >= lastAttempt, certificate];
+      if (error instanceof FetchStalledError) idle.progress(`attempt to fetch ${certificate.version}`);
+      const [isOver, { version }] = [idle.isOver || monotonic() >= lastAttempt, certificate];
       const then = isOver ? 'learning from neighbours instead' : 'asking for the newest one again';
       log.warn({ err: error, version }, `could not fetch the certified version; ${then}`);
       if (isOver) return undefined;
@@ -74,7 +74,7 @@ export async function catchUp(
 }
 
 /** A timeout that restarts whenever there is progress. */
-class Patience {
+class IdleTimeout {
   readonly #milliseconds: number;
   readonly #monotonic: () => number;
   readonly #seen = new Set<string>();
@@ -91,7 +91,7 @@ class Patience {
   }
 
   /** Records an event. Each distinct event counts as progress once. */
-  saw(what: string): void {
+  progress(what: string): void {
     if (this.#seen.has(what)) return;
     this.#seen.add(what);
     this.#end = this.#monotonic() + this.#milliseconds;
@@ -99,7 +99,7 @@ class Patience {
 }
 
 interface Search {
-  readonly patience: Patience;
+  readonly idle: IdleTimeout;
   /** Whether the charter names a newer version. */
   readonly isVouched: boolean;
   /** Only newer certificates than this count; undefined: any. */
@@ -113,7 +113,7 @@ interface Search {
  */
 async function newest(
   model: CharterModel,
-  { patience, isVouched, known }: Search,
+  { idle, isVouched, known }: Search,
   options: CatchUpOptions,
   signal: AbortSignal,
 ): Promise<Certificate | undefined> {
@@ -122,13 +122,13 @@ async function newest(
   for (;;) {
     const others = validators().filter(({ peerId }) => peerId !== overlay.peerId).length;
     const connected = peers();
-    for (const peer of connected) patience.saw(`connection to ${peer}`);
+    for (const peer of connected) idle.progress(`connection to ${peer}`);
     const asked = connected.filter((peer) => !answered.has(peer));
     let best = latest(model.uid);
     for (const answer of await Promise.all(asked.map((peer) => ask(peer, model, options, signal)))) {
       if (answer === undefined) continue;
       answered.add(answer.peer);
-      patience.saw(`answer of ${answer.peer}`);
+      idle.progress(`answer of ${answer.peer}`);
       const { certificate } = answer;
       if (certificate === undefined || certificate.model !== model.uid || certificate.age <= (best?.age ?? 0)) continue;
       const set = votingSet(certificate.model, certificate.age);
@@ -140,7 +140,7 @@ async function newest(
       return best;
     }
     const isEnough = isVouched ? answered.size >= others : answered.size * 2 > others;
-    if (others === 0 || isEnough || patience.isOver) return best;
+    if (others === 0 || isEnough || idle.isOver) return best;
     await sleep(POLL_MS, signal);
   }
 }

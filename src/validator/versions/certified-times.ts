@@ -35,7 +35,7 @@ export class CertifiedTimes {
   }
 
   /** A version is certified; the first time counts. */
-  saw(version: string, at: number): void {
+  record(version: string, at: number): void {
     if (!this.#times.has(version)) this.#times.set(version, at);
   }
 

@@ -37,11 +37,11 @@ import { askLatest } from './ask-latest.ts';
 import { catchUp } from './catch-up.ts';
 import type { CertificateStore } from './certificates.ts';
 import type { CertifiedTimes } from './certified-times.ts';
+import { NotVotingError } from './doppelganger.ts';
 import { JUDGE_MS, judge, type OpenedVersion } from './judge-version.ts';
-import { NotVotingError } from './own-key.ts';
 import { ProtectedBlocks } from './protected-blocks.ts';
 
-export interface VersionsParts {
+export interface VersionsOptions {
   readonly overlay: Overlay;
   readonly network: string;
   /** Stake public key of this validator in the active charter; empty while it is not a member. */
@@ -76,16 +76,16 @@ export interface VersionsParts {
 
 /** Versions of this validator's models: proposes them, evaluates and votes on those of others, and fetches certified ones. */
 export class Versions {
-  readonly #parts: VersionsParts;
+  readonly #options: VersionsOptions;
   readonly #certifier: Certifier;
   readonly #protected = new ProtectedBlocks();
   readonly #stop = new AbortController();
   /** Files that are being written. */
   readonly #writes = new Set<Promise<unknown>>();
 
-  constructor(parts: VersionsParts) {
-    this.#parts = parts;
-    const { overlay, network, stakeKey, sign, validators, certificates, world, log } = parts;
+  constructor(options: VersionsOptions) {
+    this.#options = options;
+    const { overlay, network, stakeKey, sign, validators, certificates, world, log } = options;
     this.#certifier = new Certifier({
       network,
       self: {
@@ -97,8 +97,8 @@ export class Versions {
       members: validators,
       charterSeq: () => overlay.charter?.seq ?? 0,
       rules: (uid) => this.#model(uid)?.spec.versions,
-      ...(parts.votingSet === undefined ? {} : { votingSet: parts.votingSet }),
-      onOwnVote: (vote) => parts.onOwnVote?.(vote),
+      ...(options.votingSet === undefined ? {} : { votingSet: options.votingSet }),
+      onOwnVote: (vote) => options.onOwnVote?.(vote),
       sign,
       publish: (bytes) => overlay.publish(VOTES_TOPIC, bytes),
       propose: (uid, height) => this.#propose(uid, height),
@@ -108,10 +108,10 @@ export class Versions {
       onEvidence: (found) => {
         const { voter, model, age } = found.a.vote;
         log.warn({ voter, model, age }, 'a validator has voted for two versions of one age; the evidence is kept');
-        this.#keep('evidence', async () => void (await parts.evidence.add(found)));
+        this.#keep('evidence', async () => void (await options.evidence.add(found)));
       },
       fetch: (peer, uid) => askLatest(overlay, peer, uid, this.#stop.signal),
-      onForged: (peer) => parts.reputation.interaction(peer, 'malformed'),
+      onForged: (peer) => options.reputation.interaction(peer, 'malformed'),
       onFailure: (what, error) => {
         // Doppelganger protection has already logged why the validator does not vote.
         const level = error instanceof NotVotingError ? 'debug' : 'warn';
@@ -123,7 +123,7 @@ export class Versions {
       const outcome = this.#certifier.handle(bytes, author);
       if (outcome === 'malformed' || outcome === 'forged') {
         log.warn({ peer: author, outcome }, 'received an invalid message about votes');
-        parts.reputation.interaction(author, 'malformed');
+        options.reputation.interaction(author, 'malformed');
       }
     });
     overlay.handle(VERSIONS_PROTOCOL, { maxRequestBytes: 1024, timeoutMs: 5_000 }, async (request) => {
@@ -140,7 +140,7 @@ export class Versions {
 
   /** The voting set of a height, where the charter names one and it is known here. */
   votingSet(uid: string, height: number): VotingSet | undefined {
-    const rule = this.#parts.votingSet?.(uid, height);
+    const rule = this.#options.votingSet?.(uid, height);
     return rule?.kind === 'set' ? rule.set : undefined;
   }
 
@@ -151,13 +151,13 @@ export class Versions {
 
   /** The highest height ever voted for; undefined while it is not known what was voted for before the start. */
   async votedUpTo(uid: string): Promise<number | undefined> {
-    const before = await this.#parts.votedBefore(uid);
+    const before = await this.#options.votedBefore(uid);
     return before === undefined ? undefined : Math.max(before, this.votedAge(uid));
   }
 
   /** When this validator learned that a version is certified, in unix milliseconds; 0 where that is not known. */
   certifiedAt(version: string): number {
-    return this.#parts.times.of(version);
+    return this.#options.times.of(version);
   }
 
   /**
@@ -165,9 +165,9 @@ export class Versions {
    * whose spec only a newer release can read.
    */
   kept(): readonly CertifiedVersion[] {
-    const { charter } = this.#parts.overlay;
+    const { charter } = this.#options.overlay;
     const models = new Set([...(charter?.models ?? []), ...(charter?.unreadable ?? [])].map(({ uid }) => uid));
-    const proven = this.#parts.certificates.list().filter(({ model }) => models.has(model));
+    const proven = this.#options.certificates.list().filter(({ model }) => models.has(model));
     const vouchedFor = (charter?.models ?? []).flatMap(({ uid, certified }) =>
       certified === undefined || proven.some(({ model, age }) => model === uid && age >= certified.age)
         ? []
@@ -191,7 +191,7 @@ export class Versions {
 
   /** To be called about once a second: repeats and ends votes. */
   tick(): void {
-    this.#parts.prepareKey();
+    this.#options.prepareKey();
     this.#certifier.tick();
   }
 
@@ -203,7 +203,7 @@ export class Versions {
 
   /** The newest certified version above `age`, see catch-up.ts. */
   catchUp(model: CharterModel, age: number, signal: AbortSignal): Promise<Snapshot | undefined> {
-    const { overlay, validators, peers, world, log } = this.#parts;
+    const { overlay, validators, peers, world, log } = this.#options;
     return catchUp(
       model,
       age,
@@ -224,9 +224,9 @@ export class Versions {
   }
 
   async #propose(uid: string, height: number): Promise<string | undefined> {
-    const { store, holdings, problems, network, metrics, world, log } = this.#parts;
+    const { store, holdings, problems, network, metrics, world, log } = this.#options;
     const model = this.#model(uid);
-    const snapshot = await this.#parts.task(uid)?.learner?.snapshot();
+    const snapshot = await this.#options.task(uid)?.learner?.snapshot();
     if (model === undefined || snapshot === undefined) return undefined;
     const parent = parseBlockCid(this.latest(uid)?.version ?? '');
     const built = buildVersion({
@@ -249,7 +249,7 @@ export class Versions {
   }
 
   async #judge(proposal: Proposal): Promise<Verdict> {
-    const { problems, task, metrics, world, log } = this.#parts;
+    const { problems, task, metrics, world, log } = this.#options;
     metrics.certification.proposed(proposal.model, proposal.age, world.monotonic());
     const model = this.#model(proposal.model);
     const verdict = await judge(proposal, {
@@ -279,7 +279,7 @@ export class Versions {
     first: readonly string[],
     signal: AbortSignal,
   ): Promise<OpenedVersion> {
-    const { fetcher, store, peers } = this.#parts;
+    const { fetcher, store, peers } = this.#options;
     const cid = cidOfVersion(version);
     const sources = () => [...first, ...peers()];
     this.#protected.protect(model, age, [version]);
@@ -291,10 +291,10 @@ export class Versions {
   }
 
   #certified(certificate: Certificate): void {
-    const { certificates, times, onCertified, metrics, world, log } = this.#parts;
+    const { certificates, times, onCertified, metrics, world, log } = this.#options;
     const { model: uid, age, version, signatures } = certificate;
     const model = this.#model(uid);
-    times.saw(version, world.now());
+    times.record(version, world.now());
     if (model !== undefined) metrics.certification.certified(uid, age, model.name, world.monotonic());
     log.info({ model: model?.name, age, version, voters: signatures.length }, 'a version is certified');
     this.#keep('certificates', async () => {
@@ -307,7 +307,7 @@ export class Versions {
 
   /** Writes in the background; a failure is logged, and a full volume is set as a problem. */
   #keep(what: 'evidence' | 'certificates', write: () => Promise<void>): void {
-    const { problems, log } = this.#parts;
+    const { problems, log } = this.#options;
     const writing: Promise<unknown> = problems
       .writing(what, write)
       .catch((error: unknown) => log.error({ err: error }, `could not save ${what}`))
@@ -316,7 +316,7 @@ export class Versions {
   }
 
   #model(uid: string): CharterModel | undefined {
-    return this.#parts.overlay.charter?.models.find((model) => model.uid === uid);
+    return this.#options.overlay.charter?.models.find((model) => model.uid === uid);
   }
 }
 

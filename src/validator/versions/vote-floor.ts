@@ -33,7 +33,7 @@ export class VoteFloor {
   }
 
   /** Records the lowest age that each peer reports, which is its age at the start. */
-  hear(peer: string, { models }: Pick<Report, 'models'>): void {
+  onReport(peer: string, { models }: Pick<Report, 'models'>): void {
     for (const { uid, age } of models) {
       const ages = this.#reported.get(uid) ?? new Map<string, number>();
       this.#reported.set(uid, ages.set(peer, Math.min(age, ages.get(peer) ?? age)));
@@ -57,7 +57,7 @@ export class VoteFloor {
   }
 
   #fleetAge(uid: string): number | undefined {
-    return vouchedFor(this.#reported.get(uid), this.#options);
+    return corroboratedValue(this.#reported.get(uid), this.#options);
   }
 }
 
@@ -66,7 +66,7 @@ export class VoteFloor {
  * while too few have reported.
  * @param reported values by peer id
  */
-export function vouchedFor(
+export function corroboratedValue(
   reported: ReadonlyMap<string, number> | undefined,
   { self, validators }: Pick<VoteFloorOptions, 'self' | 'validators'>,
 ): number | undefined {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { ruled, text } from '../../../src/api/rules.ts';
+import { text, withRules } from '../../../src/api/rules.ts';
 import { structuralSchema } from '../../../src/api/structural.ts';
 
 const field = (schema: z.ZodType) => structuralSchema(z.object({ field: schema })).properties!.field;
@@ -45,7 +45,7 @@ describe('the structural schema', () => {
   });
 
   test('keeps the rules of a schema that gets more rules', () => {
-    const twice = ruled(text(/^a+$/, 9, 'one.'), [
+    const twice = withRules(text(/^a+$/, 9, 'one.'), [
       { cel: 'self.size() > 1', says: 'two.', holds: (a) => a.length > 1 },
     ]);
     expect(field(twice)?.['x-kubernetes-validations']).toMatchObject([{ message: 'one.' }, { message: 'two.' }]);

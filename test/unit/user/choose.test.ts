@@ -19,7 +19,7 @@ describe('the order in which a user sends to validators', () => {
     ]);
   });
 
-  it('is by reputation, then by free room', () => {
+  it('is by reputation, then by free capacity', () => {
     const low = candidate('low', { reputation: 0.2, rowsFree: 1000 });
     const [small, large] = [
       candidate('small', { reputation: 0.71 }),
@@ -28,7 +28,7 @@ describe('the order in which a user sends to validators', () => {
     expect(order([low, small, large])).toEqual(['large', 'small', 'low']);
   });
 
-  it('leaves out validators without room when rows are sent, but not for models', () => {
+  it('leaves out validators without capacity when rows are sent, but not for models', () => {
     const full = candidate('full', { rowsFree: 0, reputation: 1 });
     expect(order([full, candidate('a')])).toEqual(['a']);
     expect(order([full, candidate('a')], false)).toEqual(['full', 'a']);

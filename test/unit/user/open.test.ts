@@ -77,7 +77,7 @@ async function stage(file: string | Uint8Array, ways: readonly Way[] = ['today']
       overlay: { charter, handle: (_: string, __: object, f: never) => handlers.set(peerId, f) },
       opener,
       rows: {
-        room: () => 10,
+        capacity: () => 10,
         count: () => 0,
         take: async ({ sealed, user, columns }: Parameters<UserRequestsOptions['rows']['take']>[0]) => {
           const box = { network, model: model.uid, validator: peerId, user };
@@ -228,7 +228,7 @@ describe('what the columns of a model mean', () => {
     );
   });
 
-  it('is not spoiled by one validator that takes other rows', async () => {
+  it('is not affected by one validator that takes other rows', async () => {
     const { taken, open } = await stage(numbers, ['wide', 'today', 'today']);
     const { sent } = await (await open('a,label\n4,0\n', { to: 3 })).round(signal);
     expect(sent.map(({ validator }) => validator)).toEqual(['flock-1', 'flock-2']);

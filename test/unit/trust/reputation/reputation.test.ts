@@ -114,7 +114,7 @@ describe('a reputation', () => {
     expect(aggregate([]).score).toBe(NEUTRAL);
   });
 
-  it('from many reports counts stake: liars move it past no more honest stake than they have', () => {
+  it('from many reports counts stake: dishonest raters move it past no more honest stake than they have', () => {
     const rating = fc.record({
       learning: fc.double({ min: 0, max: 1, noNaN: true }),
       weight: fc.integer({ min: 1, max: 9 }),

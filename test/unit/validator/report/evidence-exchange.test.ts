@@ -40,17 +40,17 @@ async function scene() {
 
 it('takes evidence from reports, whose culprit loses its reputation', async () => {
   const { exchange, reputation, written, store } = await scene();
-  exchange.hear(peer(2), [encodeEvidence(doubleVote(1))]);
+  exchange.onReport(peer(2), [encodeEvidence(doubleVote(1))]);
   await written();
   expect(store.list()).toEqual([doubleVote(1)]);
   expect(reputation.of(peer(1)).score).toBe(0);
   expect(reputation.of(peer(2)).score).toBe(0.5);
 });
 
-it('lowers the reputation of peers that report evidence which proves nothing, and stores none against strangers', async () => {
+it('lowers the reputation of peers that report evidence which proves nothing, and stores none against non-members', async () => {
   const { exchange, reputation, written, store } = await scene();
-  exchange.hear(peer(2), [encodeEvidence({ ...doubleVote(1), b: vote(key(1)) })]);
-  exchange.hear(peer(3), [encodeEvidence(doubleVote(9)), encodeEvidence(doubleVote(1, 'other/default'))]);
+  exchange.onReport(peer(2), [encodeEvidence({ ...doubleVote(1), b: vote(key(1)) })]);
+  exchange.onReport(peer(3), [encodeEvidence(doubleVote(9)), encodeEvidence(doubleVote(1, 'other/default'))]);
   await written();
   expect(store.list()).toEqual([]);
   expect(reputation.of(peer(2)).interactions).toBeLessThan(0.5);

@@ -193,7 +193,7 @@ describe('catching up', () => {
     expect((await catchUp({ ...model, certified: { version: cid, age } }, 0, since, never))?.age).toBe(200);
   });
 
-  it('refuses a certificate with a signature of somebody else than the voter', async () => {
+  it('refuses a certificate with a signature that is not from the voter', async () => {
     const [first, ...others] = at400.signatures;
     const forged = { ...at400, signatures: [{ ...first!, signature: others[0]!.signature }, ...others] };
     const { parts } = starting({ [anna]: forged }, [[anna]]);

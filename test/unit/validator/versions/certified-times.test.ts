@@ -11,9 +11,9 @@ const noFailure = (file: string, error: unknown) => {
 it('keeps the times of kept versions over a restart, and drops the others', async () => {
   const file = path.join(await folder(), 'certified-at.json');
   const times = await CertifiedTimes.open(file, noFailure);
-  times.saw('old', 1);
-  times.saw('new', 2);
-  times.saw('new', 3);
+  times.record('old', 1);
+  times.record('new', 2);
+  times.record('new', 3);
   await times.keepOnly(new Set(['new']));
   const again = await CertifiedTimes.open(file, noFailure);
   expect([again.of('old'), again.of('new')]).toEqual([0, 2]);
@@ -23,7 +23,7 @@ it('writes one file after another when versions come fast', async () => {
   const file = path.join(await folder(), 'certified-at.json');
   const times = await CertifiedTimes.open(file, noFailure);
   const saves = Array.from({ length: 20 }, (_, i) => {
-    times.saw(`v${i}`, i + 1);
+    times.record(`v${i}`, i + 1);
     return times.keepOnly(new Set([`v${i}`]));
   });
   await Promise.all(saves);

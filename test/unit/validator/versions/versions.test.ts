@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest';
 import { encodeVotesMessage, VOTES_TOPIC } from '../../../../src/trust/index.ts';
-import { Versions, type VersionsParts } from '../../../../src/validator/versions/versions.ts';
+import { Versions, type VersionsOptions } from '../../../../src/validator/versions/versions.ts';
 import { versionCid } from '../../trust/fixtures.ts';
 import { peer, silent, staker } from '../fixtures.ts';
 import { digits } from '../flock.ts';
@@ -25,7 +25,7 @@ it('lowers the reputation of peers that send malformed messages about votes, or 
     reputation: { interaction },
     world: { monotonic: () => 0 },
     log: silent,
-  } as unknown as VersionsParts);
+  } as unknown as VersionsOptions);
   const hear = listeners.get(VOTES_TOPIC)!;
   hear(Uint8Array.of(42), peer(1));
   const fields = { network: 'garden/default', model: model.uid, age: 200, version: versionCid(1) };

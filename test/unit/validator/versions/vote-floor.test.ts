@@ -15,7 +15,7 @@ function fleet(weights: readonly number[], certified = 1000) {
     everyAge: (model) => (model === uid ? 200 : undefined),
   });
   const model = { uid, loss: null, accuracy: null, divergence: null };
-  const hear = (n: number, age: number): void => floor.hear(peer(n), { models: [{ ...model, age }] });
+  const hear = (n: number, age: number): void => floor.onReport(peer(n), { models: [{ ...model, age }] });
   return { floor, hear, members, newest };
 }
 
@@ -53,7 +53,7 @@ it('forgets a wrong age when it is corrected, and when its sender has left', () 
   expect(floor.of(uid)).toBe(1450);
 });
 
-it('uses the certified version where nobody else can vouch for an age', () => {
+it('uses the certified version where too few others have reported an age', () => {
   expect(fleet([1]).floor.of(uid)).toBe(1200);
   expect(fleet([5, 1]).floor.of(uid)).toBe(1200);
 });

@@ -3,17 +3,17 @@ import { REASONS } from '../../api/index.ts';
 import { oneAtATime } from '../../base/index.ts';
 import { type SignerClient, type SignerHistory, SignerRefusedError, type Vote } from '../../trust/index.ts';
 import type { Problems } from '../problems.ts';
-import type { KeyPast, KeyPastFile } from './key-past.ts';
+import type { DoppelgangerState, DoppelgangerStateFile } from './doppelganger-state.ts';
 import type { VoteFloor } from './vote-floor.ts';
 
 /** A validator that is a member for longer than this may have voted before. */
 const NEW_SECONDS = 600;
 const PROBLEM = 'stake key';
 
-export interface OwnKeyOptions {
+export interface DoppelgangerOptions {
   readonly signer: Pick<SignerClient, 'describe' | 'history' | 'sign'>;
   readonly floor: Pick<VoteFloor, 'of' | 'reset'>;
-  readonly file: KeyPastFile;
+  readonly file: DoppelgangerStateFile;
   /** uids of the models in the charter. */
   readonly models: () => readonly string[];
   readonly model: (uid: string) => { readonly name: string; readonly everyAge: number } | undefined;
@@ -22,7 +22,7 @@ export interface OwnKeyOptions {
   /** Unix milliseconds on the local clock. */
   readonly now: () => number;
   /** Network time in unix milliseconds. Undefined while too few have reported. */
-  readonly othersNow: () => number | undefined;
+  readonly networkNow: () => number | undefined;
   /** Number of heights at which the validator listens for its own key before it votes. */
   readonly listenHeights: number;
   readonly problems: Problems;
@@ -50,9 +50,9 @@ type HeardVote = Pick<Vote, 'model' | 'age' | 'version'>;
  * ({@link VoteFloor}). At the next heights it only listens. If it then hears a vote of its own key, the key is in use elsewhere, and the
  * validator stops voting until it is restarted. The same holds for every later vote that its signer has not made.
  */
-export class OwnKey {
-  readonly #parts: OwnKeyOptions;
-  #past: KeyPast | undefined;
+export class DoppelgangerProtection {
+  readonly #options: DoppelgangerOptions;
+  #state: DoppelgangerState | undefined;
   /** Whether the state is on disk. A full volume can delay that. */
   #isSaved = true;
   readonly #inTurn = oneAtATime();
@@ -61,8 +61,8 @@ export class OwnKey {
   /** Models for which it was logged when this validator votes again. */
   readonly #announced = new Set<string>();
 
-  constructor(options: OwnKeyOptions) {
-    this.#parts = options;
+  constructor(options: DoppelgangerOptions) {
+    this.#options = options;
   }
 
   /**
@@ -71,7 +71,7 @@ export class OwnKey {
    */
   async sign(vote: Vote): Promise<Uint8Array> {
     const unsureUpTo = await this.#inTurn(() => this.#unsureUpTo(vote));
-    const signature = await this.#parts.signer.sign(vote, unsureUpTo).catch((error: unknown) => {
+    const signature = await this.#options.signer.sign(vote, unsureUpTo).catch((error: unknown) => {
       const isExpected = error instanceof SignerRefusedError && vote.age <= unsureUpTo;
       throw isExpected ? new NotVotingError('DoubleVote', error.message) : error;
     });
@@ -85,8 +85,8 @@ export class OwnKey {
    */
   async prepare(voter: string): Promise<void> {
     if (voter === '') return;
-    if (this.#past?.publicKey !== voter) await this.#inTurn(() => this.#pastOf(voter));
-    else if (!this.#isSaved) await this.#inTurn(async () => this.#past && this.#save(this.#past));
+    if (this.#state?.publicKey !== voter) await this.#inTurn(() => this.#stateOf(voter));
+    else if (!this.#isSaved) await this.#inTurn(async () => this.#state && this.#save(this.#state));
   }
 
   /** Handles a valid vote of the local stake key that came from a peer. */
@@ -98,45 +98,45 @@ export class OwnKey {
   /** The highest age of a model for which the key may have voted; undefined while that is not known. */
   async votedUpTo(model: string, voter: string): Promise<number | undefined> {
     return this.#inTurn(async () => {
-      const past = await this.#pastOf(voter).catch((error: unknown) => {
+      const past = await this.#stateOf(voter).catch((error: unknown) => {
         if (error instanceof NotVotingError) return undefined;
         throw error;
       });
       if (past === undefined) return undefined;
-      const { votes } = await this.#parts.signer.history();
-      const known = past.models[model] === null ? this.#parts.floor.of(model) : (past.models[model] ?? 0);
+      const { votes } = await this.#options.signer.history();
+      const known = past.models[model] === null ? this.#options.floor.of(model) : (past.models[model] ?? 0);
       if (known === undefined) return undefined;
       return Math.max(known, ...votes.filter((one) => one.model === model).map(({ age }) => age));
     });
   }
 
   async #unsureUpTo({ model, age, voter }: Vote): Promise<number> {
-    const past = await this.#pastOf(voter);
+    const past = await this.#stateOf(voter);
     if (past.elsewhere !== undefined)
       throw new NotVotingError('DoubleVote', 'this validator does not vote: its stake key is in use elsewhere');
     const recorded = past.models[model];
     if (recorded === undefined) return 0;
-    const upTo = recorded ?? this.#parts.floor.of(model);
+    const upTo = recorded ?? this.#options.floor.of(model);
     if (upTo === undefined)
       throw new NotVotingError(
         'NotYet',
         'the signer may not know all votes of this key, and too few validators have reported their age; waiting for more reports',
       );
-    const { name, everyAge } = this.#parts.model(model) ?? { name: model, everyAge: 1 };
+    const { name, everyAge } = this.#options.model(model) ?? { name: model, everyAge: 1 };
     const listening = upTo + past.listen * everyAge;
     if (age <= listening && !this.#announced.has(model)) {
       this.#announced.add(model);
       const next = (Math.floor(listening / everyAge) + 1) * everyAge;
-      this.#parts.log.info({ model: name }, `votes again from age ${next} on`);
+      this.#options.log.info({ model: name }, `votes again from age ${next} on`);
     }
     if (age > listening && recorded === null) await this.#save({ ...past, models: { ...past.models, [model]: upTo } });
     return listening;
   }
 
   /** The doppelganger state of a key. It is rebuilt for a new key or record. */
-  async #pastOf(voter: string): Promise<KeyPast> {
-    if (this.#past?.publicKey === voter) return this.#past;
-    const { signer, file, listenHeights, log } = this.#parts;
+  async #stateOf(voter: string): Promise<DoppelgangerState> {
+    if (this.#state?.publicKey === voter) return this.#state;
+    const { signer, file, listenHeights, log } = this.#options;
     const { publicKey, record = '', unmarked = false } = await signer.describe();
     if (publicKey !== voter)
       throw new NotVotingError('NotYet', `the signer has the key ${publicKey}, and the charter names ${voter}`);
@@ -144,24 +144,24 @@ export class OwnKey {
     const stored = await file.load();
     const isSame = stored?.publicKey === publicKey && stored.record === record && stored.elsewhere === undefined;
     if (isSame) {
-      this.#past = stored;
+      this.#state = stored;
       return stored;
     }
     const { votes } = await signer.history();
     if (votes.length === 0 && this.#isNew()) return this.#save({ v: 1, publicKey, record, listen: 0, models: {} });
     const listen = unmarked && stored?.elsewhere === undefined ? 0 : listenHeights;
     log.info({ publicKey, listen }, 'the key may have voted without its signer knowing it: listening before voting');
-    return this.#doubt({ publicKey, record }, listen);
+    return this.#startListening({ publicKey, record }, listen);
   }
 
   /** @throws NotVotingError while it is not known: with a slow clock, an old key would look new */
   #isNew(): boolean {
-    const { now, othersNow } = this.#parts;
-    const since = this.#parts.since();
+    const { now, networkNow } = this.#options;
+    const since = this.#options.since();
     if (since === undefined) return true;
     const isNewAt = (time: number): boolean => time / 1000 - since < NEW_SECONDS;
     if (!isNewAt(now())) return false;
-    const time = othersNow();
+    const time = networkNow();
     if (time === undefined)
       throw new NotVotingError(
         'NotYet',
@@ -170,25 +170,28 @@ export class OwnKey {
     return isNewAt(time);
   }
 
-  #doubt({ publicKey, record }: Pick<KeyPast, 'publicKey' | 'record'>, listen: number): Promise<KeyPast> {
-    this.#parts.floor.reset();
+  #startListening(
+    { publicKey, record }: Pick<DoppelgangerState, 'publicKey' | 'record'>,
+    listen: number,
+  ): Promise<DoppelgangerState> {
+    this.#options.floor.reset();
     this.#announced.clear();
-    const models = Object.fromEntries(this.#parts.models().map((uid) => [uid, null]));
+    const models = Object.fromEntries(this.#options.models().map((uid) => [uid, null]));
     return this.#save({ v: 1, publicKey, record, listen, models });
   }
 
-  async #save(past: KeyPast): Promise<KeyPast> {
-    this.#past = past;
+  async #save(past: DoppelgangerState): Promise<DoppelgangerState> {
+    this.#state = past;
     this.#isSaved = false;
-    this.#isSaved = await this.#parts.problems.writing('key past', () => this.#parts.file.save(past));
+    this.#isSaved = await this.#options.problems.writing('key past', () => this.#options.file.save(past));
     return past;
   }
 
   async #check(vote: HeardVote): Promise<void> {
-    const { signer, floor, listenHeights, problems, log } = this.#parts;
+    const { signer, floor, listenHeights, problems, log } = this.#options;
     const history = await signer.history();
     if (isRecorded(history, vote)) return;
-    const past = await this.#pastOf(history.publicKey);
+    const past = await this.#stateOf(history.publicKey);
     if (past.elsewhere !== undefined) return;
     const recorded = past.models[vote.model];
     if (recorded === undefined) {
@@ -196,7 +199,7 @@ export class OwnKey {
         vote,
         'heard a vote of the local stake key that its signer does not know: listening before voting again',
       );
-      await this.#doubt(past, listenHeights);
+      await this.#startListening(past, listenHeights);
       return;
     }
     const upTo = recorded ?? floor.of(vote.model);

@@ -3,8 +3,8 @@ import { seeded } from '../../../../src/base/random.ts';
 import { VolumeFullError } from '../../../../src/disk/index.ts';
 import { ProtectionStore, SignerRefusedError, type Vote } from '../../../../src/trust/index.ts';
 import { Problems } from '../../../../src/validator/problems.ts';
-import type { KeyPast } from '../../../../src/validator/versions/key-past.ts';
-import { OwnKey } from '../../../../src/validator/versions/own-key.ts';
+import { DoppelgangerProtection } from '../../../../src/validator/versions/doppelganger.ts';
+import type { DoppelgangerState } from '../../../../src/validator/versions/doppelganger-state.ts';
 import { CrashingDisk } from '../../trust/crashing-disk.ts';
 import { versionCid } from '../../trust/fixtures.ts';
 import { silent } from '../fixtures.ts';
@@ -16,7 +16,7 @@ const DAY = 24 * 3600;
 /** What is on a volume: the signer's history, and what the validator knows about it. */
 class Volume {
   readonly disk: CrashingDisk = new CrashingDisk(seeded(1));
-  past: KeyPast | undefined;
+  past: DoppelgangerState | undefined;
   isFull = false;
 }
 
@@ -38,7 +38,7 @@ class World {
     const store = await ProtectionStore.open('dir', key, { fs: volume.disk, now });
     const problems = new Problems();
     let floor = this.age + EVERY;
-    const own = new OwnKey({
+    const own = new DoppelgangerProtection({
       signer: {
         describe: async () => ({ publicKey: key, record: store.record, unmarked: store.unmarked }),
         history: async () => ({ publicKey: key, votes: store.history() }),
@@ -64,7 +64,7 @@ class World {
       model: () => ({ name: 'digits', everyAge: EVERY }),
       since: () => since,
       now,
-      othersNow: () => (this.isHeard ? this.seconds * 1000 : undefined),
+      networkNow: () => (this.isHeard ? this.seconds * 1000 : undefined),
       listenHeights: 2,
       problems,
       log: silent,
@@ -73,7 +73,7 @@ class World {
   }
 
   /** Whether the validator votes at this height. */
-  async vote(own: OwnKey, age: number, version: number, voter = KEY): Promise<boolean> {
+  async vote(own: DoppelgangerProtection, age: number, version: number, voter = KEY): Promise<boolean> {
     const vote: Vote = { v: 1, network: 'n', model: 'digits', age, version: versionCid(version), voter };
     const isSigned = await own.sign(vote).then(
       () => true,
@@ -84,7 +84,7 @@ class World {
   }
 
   /** The fleet trains on, and the validator votes at each height. Returns the heights at which it did. */
-  async live(own: OwnKey, heights: number, version: number): Promise<readonly number[]> {
+  async live(own: DoppelgangerProtection, heights: number, version: number): Promise<readonly number[]> {
     const voted: number[] = [];
     for (let height = 0; height < heights; height++) {
       this.age += EVERY;

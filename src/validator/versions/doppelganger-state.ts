@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { type Disk, readIfThere, replaceFile } from '../../disk/index.ts';
 
-const shape = z.object({
+const stateSchema = z.object({
   v: z.literal(1),
   publicKey: z.string().max(132),
   /** The signer's record of votes that this is about, see `SignerIdentity`. */
@@ -18,22 +18,22 @@ const shape = z.object({
 });
 
 /** State of doppelganger protection: what is known about earlier votes of the stake key that the signer has not recorded. */
-export type KeyPast = z.infer<typeof shape>;
+export type DoppelgangerState = z.infer<typeof stateSchema>;
 
 /** Persists the doppelganger state in a small file. */
-export interface KeyPastFile {
+export interface DoppelgangerStateFile {
   /** undefined when there is none, or none that can be read. */
-  load(): Promise<KeyPast | undefined>;
-  save(past: KeyPast): Promise<void>;
+  load(): Promise<DoppelgangerState | undefined>;
+  save(past: DoppelgangerState): Promise<void>;
 }
 
-export function keyPastFile(disk: Disk, path: string): KeyPastFile {
+export function doppelgangerStateFile(disk: Disk, path: string): DoppelgangerStateFile {
   return {
     load: async () => {
       const bytes = await readIfThere(disk, path);
       if (bytes === undefined) return undefined;
       try {
-        return shape.parse(JSON.parse(Buffer.from(bytes).toString('utf8')));
+        return stateSchema.parse(JSON.parse(Buffer.from(bytes).toString('utf8')));
       } catch {
         return undefined; // damaged: the state is then rebuilt
       }
