@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Random } from '../base/index.ts';
 import { type Disk, realDisk } from '../disk/index.ts';
 import { createLearner, type Learner, type LearnerInit } from '../learning/index.ts';
 
@@ -11,8 +12,7 @@ export interface World {
   readonly monotonic: () => number;
   /** Resolves after the given time, rejects when aborted. */
   readonly sleep: (milliseconds: number, signal: AbortSignal) => Promise<void>;
-  /** 0 <= x < 1. */
-  readonly random: () => number;
+  readonly random: Random;
   /** Cryptographically random bytes. */
   readonly nonce: (bytes: number) => Uint8Array;
   /** File system of the chunk store. */

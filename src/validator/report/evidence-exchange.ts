@@ -1,3 +1,4 @@
+import type { Random } from '../../base/index.ts';
 import type { Charter } from '../../membership/index.ts';
 import { reportLimits } from '../../overlay/index.ts';
 import {
@@ -14,8 +15,7 @@ export interface EvidenceExchangeOptions {
   readonly charter: () => Charter | undefined;
   /** Stores something; a full volume is reported as a problem. */
   readonly writing: (write: () => Promise<void>) => void;
-  /** 0 <= x < 1 */
-  readonly random: () => number;
+  readonly random: Random;
 }
 
 /**

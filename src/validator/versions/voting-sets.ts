@@ -1,6 +1,7 @@
 import path from 'node:path';
 import type { Logger } from 'pino';
 import { SET_FILE } from '../../api/index.ts';
+import type { Random } from '../../base/index.ts';
 import { MalformedError } from '../../codec/index.ts';
 import { type Disk, namesIn, readIfThere, removeIfThere, replaceFile } from '../../disk/index.ts';
 import { type Charter, votingRuleAt } from '../../membership/index.ts';
@@ -37,8 +38,7 @@ export interface VotingSetsOptions {
   readonly disk: Disk;
   /** Monotonic clock, in milliseconds. */
   readonly monotonic: () => number;
-  /** 0 <= x < 1 */
-  readonly random: () => number;
+  readonly random: Random;
   readonly log: Logger;
 }
 
