@@ -4,7 +4,7 @@ import type { Cause } from './cause.ts';
 import type { KubeObject } from './json.ts';
 
 /** The field manager of a write. */
-export interface Writer {
+export interface FieldManager {
   readonly manager: string;
   /** The `apiVersion` that the client used. */
   readonly apiVersion: string;
@@ -19,7 +19,7 @@ export interface Writer {
 }
 
 /** The result of server-side apply. `conflicts` names fields that other managers own with other values. */
-export interface Applied {
+export interface ApplyResult {
   readonly object: KubeObject;
   readonly conflicts: readonly Cause[];
 }

@@ -1,6 +1,6 @@
-// A small Kubernetes cluster inside this program, for trying it out and for tests: an API server on loopback, and a
+// A small Kubernetes cluster inside this program, for trials and tests: an API server on loopback, and a
 // kubelet that runs containers as child processes. It has the built-in kinds that the operator and kubectl need.
-// Imports the room api only; cli starts it.
+// It imports only the modules base and api. The command line starts it.
 import type { ClusterOptions, RunningCluster } from './start-cluster.ts';
 
 export type { Pods } from './pod-access.ts';

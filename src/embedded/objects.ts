@@ -20,7 +20,7 @@ export interface WriteOptions {
 }
 
 /** The result of a write. */
-export interface Written {
+export interface WriteResult {
   readonly object: KubeObject;
   readonly created: boolean;
   /** Sent as `Warning` headers. */
@@ -61,7 +61,7 @@ export interface WatchOptions extends Selection {
   readonly resourceVersion?: string;
   readonly sendInitialEvents?: boolean;
   readonly allowWatchBookmarks?: boolean;
-  /** The watch ends after this time, with a bookmark if there is progress to report. s */
+  /** The watch ends after this time, with a bookmark if there is progress to report. */
   readonly timeoutSeconds?: number;
 }
 
@@ -79,7 +79,7 @@ export interface DeleteOptions {
 }
 
 /** The result of a deletion. The object still exists while finalizers or a grace period delay it. */
-export interface Deleted {
+export interface DeleteResult {
   readonly object: KubeObject;
   readonly gone: boolean;
 }
@@ -92,16 +92,16 @@ export interface Change {
 
 /**
  * All objects of the cluster. Every method except `watch` is synchronous, so reading and writing are atomic. All methods throw
- * {@link Refusal} with the messages of Kubernetes.
+ * {@link StatusError} with the messages of Kubernetes.
  */
 export interface Objects {
   get(resource: Resource, ref: Ref, subresource?: 'status' | 'scale'): KubeObject;
   list(resource: Resource, options?: ListOptions): Page;
   watch(resource: Resource, options: WatchOptions, signal: AbortSignal): AsyncIterable<WatchEvent>;
-  create(resource: Resource, namespace: string, body: unknown, options?: WriteOptions): Written;
-  replace(resource: Resource, ref: Ref, body: unknown, options?: WriteOptions): Written;
-  patch(resource: Resource, ref: Ref, patch: Patch, options?: WriteOptions): Written;
-  delete(resource: Resource, ref: Ref, options?: DeleteOptions): Deleted;
+  create(resource: Resource, namespace: string, body: unknown, options?: WriteOptions): WriteResult;
+  replace(resource: Resource, ref: Ref, body: unknown, options?: WriteOptions): WriteResult;
+  patch(resource: Resource, ref: Ref, patch: Patch, options?: WriteOptions): WriteResult;
+  delete(resource: Resource, ref: Ref, options?: DeleteOptions): DeleteResult;
   deleteAll(resource: Resource, which: Selection, options?: DeleteOptions): readonly KubeObject[];
 
   /** For components of the cluster: the object, or undefined instead of an error. */

@@ -17,7 +17,7 @@ export interface LogOptions {
 }
 
 /**
- * Logs and ports of running pods. Both methods reject with a Refusal before the first byte, so that it can become the
+ * Logs and ports of running pods. Both methods reject with a StatusError before the first byte, so that it can become the
  * status of the HTTP response.
  */
 export interface Pods {

@@ -2,7 +2,7 @@
 
 import { asRecord, type KubeObject, recordsIn } from './json.ts';
 
-export interface KeyRef {
+export interface KeySelector {
   readonly name?: string;
   readonly key: string;
   readonly optional?: boolean;
@@ -18,12 +18,12 @@ export interface EnvVar {
       readonly resource: string;
       readonly divisor?: string;
     };
-    readonly configMapKeyRef?: KeyRef;
-    readonly secretKeyRef?: KeyRef;
+    readonly configMapKeyRef?: KeySelector;
+    readonly secretKeyRef?: KeySelector;
   };
 }
 
-export interface EnvFrom {
+export interface EnvFromSource {
   readonly prefix?: string;
   readonly configMapRef?: { readonly name?: string; readonly optional?: boolean };
   readonly secretRef?: { readonly name?: string; readonly optional?: boolean };
@@ -46,21 +46,21 @@ export interface Probe {
   readonly failureThreshold?: number;
 }
 
-export interface Mount {
+export interface VolumeMount {
   readonly name: string;
   readonly mountPath: string;
   readonly subPath?: string;
   readonly readOnly?: boolean;
 }
 
-export type Amounts = Readonly<Record<string, string | number>>;
+export type ResourceList = Readonly<Record<string, string | number>>;
 
-export interface Resources {
-  readonly requests?: Amounts;
-  readonly limits?: Amounts;
+export interface ResourceRequirements {
+  readonly requests?: ResourceList;
+  readonly limits?: ResourceList;
 }
 
-export interface Port {
+export interface ContainerPort {
   readonly name?: string;
   readonly containerPort: number;
   readonly hostPort?: number;
@@ -75,9 +75,9 @@ export interface Container {
   readonly args?: readonly string[];
   readonly workingDir?: string;
   readonly env?: readonly EnvVar[];
-  readonly envFrom?: readonly EnvFrom[];
-  readonly ports?: readonly Port[];
-  readonly resources?: Resources;
+  readonly envFrom?: readonly EnvFromSource[];
+  readonly ports?: readonly ContainerPort[];
+  readonly resources?: ResourceRequirements;
   readonly restartPolicy?: 'Always';
   readonly startupProbe?: Probe;
   readonly readinessProbe?: Probe;
@@ -86,28 +86,28 @@ export interface Container {
     readonly preStop?: Pick<Probe, 'exec'> & { readonly sleep?: { readonly seconds: number } };
   };
   readonly terminationMessagePolicy?: 'File' | 'FallbackToLogsOnError';
-  readonly volumeMounts?: readonly Mount[];
+  readonly volumeMounts?: readonly VolumeMount[];
 }
 
-export interface Item {
+export interface KeyToPath {
   readonly key: string;
   readonly path: string;
   readonly mode?: number;
 }
 
-interface Chosen {
-  readonly items?: readonly Item[];
+interface KeySelection {
+  readonly items?: readonly KeyToPath[];
   readonly optional?: boolean;
 }
 
-export interface Projected {
-  readonly secret?: Chosen & { readonly name?: string };
-  readonly configMap?: Chosen & { readonly name?: string };
-  readonly downwardAPI?: { readonly items?: readonly DownwardItem[] };
+export interface VolumeProjection {
+  readonly secret?: KeySelection & { readonly name?: string };
+  readonly configMap?: KeySelection & { readonly name?: string };
+  readonly downwardAPI?: { readonly items?: readonly DownwardApiFile[] };
   readonly serviceAccountToken?: { readonly path: string; readonly audience?: string };
 }
 
-export interface DownwardItem {
+export interface DownwardApiFile {
   readonly path: string;
   readonly mode?: number;
   readonly fieldRef?: { readonly fieldPath: string };
@@ -116,23 +116,23 @@ export interface DownwardItem {
 export interface Volume {
   readonly name: string;
   readonly emptyDir?: object;
-  readonly secret?: Chosen & { readonly secretName?: string; readonly defaultMode?: number };
-  readonly configMap?: Chosen & { readonly name?: string; readonly defaultMode?: number };
-  readonly projected?: { readonly sources?: readonly Projected[]; readonly defaultMode?: number };
-  readonly downwardAPI?: { readonly items?: readonly DownwardItem[]; readonly defaultMode?: number };
+  readonly secret?: KeySelection & { readonly secretName?: string; readonly defaultMode?: number };
+  readonly configMap?: KeySelection & { readonly name?: string; readonly defaultMode?: number };
+  readonly projected?: { readonly sources?: readonly VolumeProjection[]; readonly defaultMode?: number };
+  readonly downwardAPI?: { readonly items?: readonly DownwardApiFile[]; readonly defaultMode?: number };
   readonly persistentVolumeClaim?: { readonly claimName: string; readonly readOnly?: boolean };
   readonly [kind: string]: unknown;
 }
 
-interface Requirement {
+interface NodeSelectorRequirement {
   readonly key: string;
   readonly operator: string;
   readonly values?: readonly string[];
 }
 
-export interface NodeTerm {
-  readonly matchExpressions?: readonly Requirement[];
-  readonly matchFields?: readonly Requirement[];
+export interface NodeSelectorTerm {
+  readonly matchExpressions?: readonly NodeSelectorRequirement[];
+  readonly matchFields?: readonly NodeSelectorRequirement[];
 }
 
 export interface Toleration {
@@ -148,7 +148,9 @@ export interface PodSpec {
   readonly nodeSelector?: Readonly<Record<string, string>>;
   readonly affinity?: {
     readonly nodeAffinity?: {
-      readonly requiredDuringSchedulingIgnoredDuringExecution?: { readonly nodeSelectorTerms?: readonly NodeTerm[] };
+      readonly requiredDuringSchedulingIgnoredDuringExecution?: {
+        readonly nodeSelectorTerms?: readonly NodeSelectorTerm[];
+      };
     };
   };
   readonly tolerations?: readonly Toleration[];
@@ -234,8 +236,8 @@ export interface Pod extends KubeObject {
 /** Whether an init container is a sidecar, which keeps running beside the main containers. */
 export const isSidecar = ({ restartPolicy }: Container): boolean => restartPolicy === 'Always';
 
-/** Whether a pod has ended for good. */
-export const isOver = ({ status }: Pod): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed';
+/** Whether a pod is in a terminal phase. */
+export const isTerminal = ({ status }: Pod): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed';
 
 /** Whether a pod is ready and is not being deleted. */
 export const isReady = ({ metadata, status }: KubeObject): boolean =>

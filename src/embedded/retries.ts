@@ -1,11 +1,11 @@
 import type { Dependencies, Log } from './dependencies.ts';
-import { Refusal } from './refusal.ts';
+import { StatusError } from './status-error.ts';
 
-/** Interval at which a failed task is repeated, ms. */
-const AGAIN_MS = 5_000;
+/** Interval at which a failed task is retried. */
+const RETRY_MS = 5_000;
 
 /**
- * Runs tasks of the cluster's components, and repeats those that fail, for example because the disk is full. Tasks read the
+ * Runs tasks of the cluster's components, and retries those that fail, for example because the disk is full. Tasks read the
  * current state when they run.
  */
 export class Retries {
@@ -14,8 +14,8 @@ export class Retries {
   /** Failed tasks by name, with functions that cancel their next attempt. */
   readonly #failed = new Map<string, () => void>();
   /** Reasons that were logged, since a full disk makes many tasks fail. */
-  readonly #told = new Set<string>();
-  #isOver = false;
+  readonly #loggedReasons = new Set<string>();
+  #isStopped = false;
 
   constructor({ clock, log }: Pick<Dependencies, 'clock' | 'log'>) {
     this.#clock = clock;
@@ -28,31 +28,32 @@ export class Retries {
     try {
       task();
     } catch (err) {
-      // A request that is not allowed is not repeated: only a change can help, and that leads to a new task.
-      if (!(err instanceof Refusal && err.code < 500)) {
-        this.#repeat(name, task, err);
+      // A rejected request is not retried: only a change can help, and that leads to a new task.
+      if (!(err instanceof StatusError && err.code < 500)) {
+        this.#retry(name, task, err);
         return;
       }
-      this.#log.warn({ err, task: name }, 'a task of the cluster was refused');
+      this.#log.warn({ err, task: name }, 'the API server rejected a cluster task');
     }
     if (!this.#failed.delete(name) || this.#failed.size > 0) return;
-    this.#told.clear();
-    this.#log.info({}, 'no task of the cluster fails any more');
+    this.#loggedReasons.clear();
+    this.#log.info({}, 'all failed cluster tasks have succeeded');
   }
 
-  end(): void {
-    this.#isOver = true;
+  stop(): void {
+    this.#isStopped = true;
     for (const cancel of this.#failed.values()) cancel();
   }
 
-  #repeat(name: string, task: () => void, err: unknown): void {
+  #retry(name: string, task: () => void, err: unknown): void {
     const reason = String(err);
-    if (!this.#told.has(reason)) this.#log.warn({ err, task: name }, 'a task of the cluster failed, and is repeated');
-    this.#told.add(reason);
-    if (!this.#isOver)
+    if (!this.#loggedReasons.has(reason))
+      this.#log.warn({ err, task: name }, 'a cluster task failed and will be retried');
+    this.#loggedReasons.add(reason);
+    if (!this.#isStopped)
       this.#failed.set(
         name,
-        this.#clock.after(AGAIN_MS, () => this.run(name, task)),
+        this.#clock.after(RETRY_MS, () => this.run(name, task)),
       );
   }
 }

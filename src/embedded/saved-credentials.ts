@@ -2,14 +2,21 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { administrator, anyOf, type Certificate, type Credentials, newCertificate, newToken } from './server/index.ts';
+import {
+  type Authenticator,
+  administrator,
+  anyOf,
+  type Certificate,
+  newCertificate,
+  newToken,
+} from './server/index.ts';
 
-export interface Account {
+export interface ServiceAccountRef {
   readonly namespace: string;
   readonly name: string;
 }
 
-export interface Access {
+export interface SavedCredentials {
   readonly certificate: Certificate;
   /** Token of the administrator. */
   readonly token: string;
@@ -18,9 +25,9 @@ export interface Access {
 }
 
 /** Reads the saved credentials, or creates new ones if there are none, or a power failure has damaged them. */
-export async function openAccess(folder: string, now: number): Promise<Access> {
+export async function loadCredentials(folder: string, now: number): Promise<SavedCredentials> {
   try {
-    return JSON.parse(await readFile(join(folder, 'access.json'), 'utf8')) as Access;
+    return JSON.parse(await readFile(join(folder, 'access.json'), 'utf8')) as SavedCredentials;
   } catch (error) {
     if (!(error instanceof SyntaxError) && (error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
     return { certificate: newCertificate(now), token: newToken() };
@@ -28,7 +35,7 @@ export async function openAccess(folder: string, now: number): Promise<Access> {
 }
 
 /** Saves the credentials, readable by their owner only since they give full access. */
-export async function keepAccess(folder: string, access: Access): Promise<void> {
+export async function saveCredentials(folder: string, access: SavedCredentials): Promise<void> {
   const file = join(folder, 'access.json');
   await mkdir(folder, { recursive: true, mode: 0o700 });
   await writeFile(`${file}~`, JSON.stringify(access), { mode: 0o600 });
@@ -36,7 +43,7 @@ export async function keepAccess(folder: string, access: Access): Promise<void> 
 }
 
 /** The token of a service account: its name, with a signature by this cluster. */
-export function accountToken(access: Access, { namespace, name }: Account): string {
+export function serviceAccountToken(access: SavedCredentials, { namespace, name }: ServiceAccountRef): string {
   const account = Buffer.from(`${namespace}/${name}`).toString('base64url');
   return `${account}.${createHmac('sha256', access.token).update(account).digest('base64url')}`;
 }
@@ -45,11 +52,11 @@ export function accountToken(access: Access, { namespace, name }: Account): stri
  * Accepts the tokens of the administrator and of service accounts. All of them have full access, since pods are not
  * isolated anyway.
  */
-export const credentialsOf = (access: Access): Credentials =>
+export const authenticatorOf = (access: SavedCredentials): Authenticator =>
   anyOf(administrator(access.token), (token) => {
     const [, account = ''] = /^([\w-]+)\.[\w-]+$/.exec(token) ?? [];
     const [namespace = '', name = ''] = Buffer.from(account, 'base64url').toString().split('/');
-    const [expected, given] = [Buffer.from(accountToken(access, { namespace, name })), Buffer.from(token)];
+    const [expected, given] = [Buffer.from(serviceAccountToken(access, { namespace, name })), Buffer.from(token)];
     if (expected.length !== given.length || !timingSafeEqual(expected, given)) return undefined;
     return {
       name: `system:serviceaccount:${namespace}:${name}`,

@@ -1,12 +1,12 @@
 /** Starts the whole cluster in this process: object store, API server, kubelet and controllers. */
 import { join } from 'node:path';
-import { startCollector } from './controllers/index.ts';
+import { startControllers } from './controllers/index.ts';
 import type { Dependencies } from './dependencies.ts';
-import { kubernetesResources, ownDefinitions, resourcesOf } from './kinds/index.ts';
+import { kubernetesResources, murmurationDefinitions, resourcesOf } from './kinds/index.ts';
 import { type Program, startKubelet } from './kubelet/index.ts';
-import { accountToken, credentialsOf, keepAccess, openAccess } from './saved-credentials.ts';
+import { authenticatorOf, loadCredentials, saveCredentials, serviceAccountToken } from './saved-credentials.ts';
 import { type RunningServer, type ServerOptions, startServer } from './server/index.ts';
-import { openObjects } from './store/index.ts';
+import { openStore } from './store/index.ts';
 
 export interface ClusterOptions extends Dependencies {
   /** Folder for everything that the cluster stores. */
@@ -31,17 +31,17 @@ export interface RunningCluster {
 /** Starts the cluster stored in the folder, or a new one. */
 export async function startCluster({ folder, program, env, ...dependencies }: ClusterOptions): Promise<RunningCluster> {
   const { clock } = dependencies;
-  const access = await openAccess(folder, clock.now());
-  const objects = await openObjects({
+  const access = await loadCredentials(folder, clock.now());
+  const objects = await openStore({
     ...dependencies,
     folder: join(folder, 'objects'),
     resources: kubernetesResources(),
     resourcesOf,
-    definitions: ownDefinitions(),
+    definitions: murmurationDefinitions(),
   });
   const { resources } = objects;
   const api = Promise.withResolvers<{ readonly host: string; readonly port: number }>();
-  const endCollector = startCollector(objects, resources, dependencies);
+  const stopControllers = startControllers(objects, resources, dependencies);
   const kubelet = await startKubelet({
     ...dependencies,
     objects,
@@ -52,7 +52,7 @@ export async function startCluster({ folder, program, env, ...dependencies }: Cl
     api: api.promise.then((address) => ({
       ...address,
       ca: access.certificate.certificate,
-      token: (account) => accountToken(access, account),
+      token: (account) => serviceAccountToken(access, account),
     })),
   });
   const server = await serve(
@@ -62,12 +62,12 @@ export async function startCluster({ folder, program, env, ...dependencies }: Cl
       resources,
       pods: kubelet,
       certificate: access.certificate,
-      credentials: credentialsOf(access),
-      tokenOf: (account) => accountToken(access, account),
+      credentials: authenticatorOf(access),
+      tokenOf: (account) => serviceAccountToken(access, account),
     },
     access.port,
   );
-  await keepAccess(folder, { ...access, port: server.port });
+  await saveCredentials(folder, { ...access, port: server.port });
   api.resolve({ host: '127.0.0.1', port: server.port });
   return {
     server: server.url,
@@ -77,7 +77,7 @@ export async function startCluster({ folder, program, env, ...dependencies }: Cl
       // Pods still need the API while they stop: the operator releases its lease.
       await kubelet.close();
       await server.close();
-      endCollector();
+      stopControllers();
       await objects.close();
     },
   };
@@ -90,7 +90,7 @@ async function serve(options: ServerOptions, port: number | undefined): Promise<
     return await startServer({ ...options, port });
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EADDRINUSE') throw error;
-    options.log.warn({ port }, 'the port of the API server is in use, so another one is taken');
+    options.log.warn({ port }, 'the port of the API server is in use, so another one is used');
     return startServer(options);
   }
 }

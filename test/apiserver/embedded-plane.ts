@@ -6,7 +6,6 @@ import type { Dependencies } from '../../src/embedded/dependencies.ts';
 import type { KubeObject, Ref } from '../../src/embedded/json.ts';
 import { kubernetesResources, resourcesOf } from '../../src/embedded/kinds/index.ts';
 import type { Pods } from '../../src/embedded/pod-access.ts';
-import { notFound } from '../../src/embedded/refusal.ts';
 import {
   administrator,
   anyOf,
@@ -15,7 +14,8 @@ import {
   type RunningServer,
   startServer,
 } from '../../src/embedded/server/index.ts';
-import { type OpenObjects, openObjects } from '../../src/embedded/store/index.ts';
+import { notFound } from '../../src/embedded/status-error.ts';
+import { openStore, type Store } from '../../src/embedded/store/index.ts';
 import { type ControlPlane, kubeconfig } from './control-plane.ts';
 
 const complain = (fields: object, message: string): void => console.error('embedded API server:', message, fields);
@@ -68,7 +68,7 @@ export async function startEmbeddedPlane(): Promise<ControlPlane> {
   const data = join(folder, 'objects');
   const token = randomBytes(24).toString('hex');
   const certificate = newCertificate(Date.now());
-  let objects: OpenObjects | undefined;
+  let objects: Store | undefined;
   let server: RunningServer | undefined;
   let port = 0;
   const accounts = new Map<string, string>();
@@ -82,7 +82,7 @@ export async function startEmbeddedPlane(): Promise<ControlPlane> {
     return name === undefined ? undefined : { name, groups: ['system:serviceaccounts', 'system:authenticated'] };
   });
   const startApiServer = async (): Promise<void> => {
-    objects = await openObjects({
+    objects = await openStore({
       ...dependencies,
       resources: kubernetesResources(),
       resourcesOf,

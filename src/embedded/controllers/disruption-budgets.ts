@@ -6,37 +6,37 @@ import type { Change, Objects } from '../objects.ts';
 import { isReady } from '../pod.ts';
 import { type Resource, type Resources, resourceText } from '../resource.ts';
 import { refOf } from './owner-graph.ts';
-import type { Queue } from './queue.ts';
+import type { WorkQueue } from './queue.ts';
 import { selectorText } from './selector.ts';
 
 /** The number of pods is unknown, so the budget allows no disruption. */
-class UncountedError extends Error {}
+class UnknownScaleError extends Error {}
 
 /** Updates the status of PodDisruptionBudgets: healthy pods and allowed disruptions. */
-export class Budgets {
+export class DisruptionController {
   readonly #objects: Objects;
   readonly #resources: Resources;
-  readonly #queue: Queue;
+  readonly #queue: WorkQueue;
   readonly #clock: Clock;
 
-  constructor(objects: Objects, resources: Resources, queue: Queue, clock: Clock) {
+  constructor(objects: Objects, resources: Resources, queue: WorkQueue, clock: Clock) {
     this.#objects = objects;
     this.#resources = resources;
     this.#queue = queue;
     this.#clock = clock;
   }
 
-  learn(resource: Resource, { type, object }: Change): void {
+  onChange(resource: Resource, { type, object }: Change): void {
     const text = resourceText(resource);
-    if (text === 'poddisruptionbudgets.policy' && type === 'applied') this.#look(resource, object);
+    if (text === 'poddisruptionbudgets.policy' && type === 'applied') this.#enqueue(resource, object);
     if (text !== 'pods') return;
     const budgets = this.#resources.find('policy', 'v1', 'poddisruptionbudgets');
     const { namespace = '' } = object.metadata;
     if (budgets === undefined) return;
-    for (const budget of this.#objects.list(budgets, { namespace }).items) this.#look(budgets, budget);
+    for (const budget of this.#objects.list(budgets, { namespace }).items) this.#enqueue(budgets, budget);
   }
 
-  #look(budgets: Resource, budget: KubeObject): void {
+  #enqueue(budgets: Resource, budget: KubeObject): void {
     const ref = refOf(budget);
     this.#queue.add(`budget ${ref.namespace}/${ref.name}`, () => {
       this.#objects.amend(budgets, ref, (present) => {
@@ -59,7 +59,7 @@ export class Budgets {
       this.#condition(old, { status: isAllowed ? 'True' : 'False', reason, message, observedGeneration }),
     ];
     try {
-      const { expectedPods, desiredHealthy } = this.#wanted(spec, pods);
+      const { expectedPods, desiredHealthy } = this.#expectedPodCount(spec, pods);
       const currentHealthy = pods.filter(isReady).length;
       const disruptionsAllowed = expectedPods === 0 ? 0 : Math.max(0, currentHealthy - desiredHealthy);
       const conditions = allowed(
@@ -68,28 +68,28 @@ export class Budgets {
       );
       return { currentHealthy, desiredHealthy, expectedPods, disruptionsAllowed, observedGeneration, conditions };
     } catch (error) {
-      if (!(error instanceof UncountedError)) throw error;
+      if (!(error instanceof UnknownScaleError)) throw error;
       return { ...old, disruptionsAllowed: 0, conditions: allowed(false, 'SyncFailed', error.message) };
     }
   }
 
-  #condition(old: Fields, said: Fields): Fields {
+  #condition(old: Fields, fields: Fields): Fields {
     const type = 'DisruptionAllowed';
     const present = Array.isArray(old.conditions)
       ? old.conditions.filter(isRecord).find((one) => one.type === type)
       : {};
-    const isSame = present?.status === said.status;
+    const isSame = present?.status === fields.status;
     const since = timeText(this.#clock.now());
-    return { type, ...said, lastTransitionTime: isSame ? present?.lastTransitionTime : since };
+    return { type, ...fields, lastTransitionTime: isSame ? present?.lastTransitionTime : since };
   }
 
   /** The expected number of pods, and how many of them have to be healthy. */
-  #wanted(
+  #expectedPodCount(
     { minAvailable, maxUnavailable }: Fields,
     pods: readonly KubeObject[],
   ): { readonly expectedPods: number; readonly desiredHealthy: number } {
     if (typeof minAvailable === 'number') return { expectedPods: pods.length, desiredHealthy: minAvailable };
-    const expectedPods = this.#scaleOf(pods);
+    const expectedPods = this.#expectedScale(pods);
     const part = (value: unknown): number =>
       typeof value === 'string' ? Math.ceil((expectedPods * Number.parseInt(value, 10)) / 100) : Number(value ?? 0);
     const desiredHealthy =
@@ -98,7 +98,7 @@ export class Budgets {
   }
 
   /** The number of replicas that the pods' controllers want, to which percentages refer. */
-  #scaleOf(pods: readonly KubeObject[]): number {
+  #expectedScale(pods: readonly KubeObject[]): number {
     const scales = new Map<string, number>();
     for (const pod of pods) {
       const owner = pod.metadata.ownerReferences?.find(({ controller }) => controller === true);
@@ -106,7 +106,7 @@ export class Budgets {
       const resource = this.#resources.ofKind(owner.apiVersion, owner.kind);
       const ref = { namespace: refOf(pod).namespace, name: owner.name };
       if (resource?.scale === undefined || this.#objects.find(resource, ref) === undefined) {
-        throw new UncountedError(`found no controllers for pod "${pod.metadata.name}"`);
+        throw new UnknownScaleError(`found no controllers for pod "${pod.metadata.name}"`);
       }
       const { spec } = this.#objects.get(resource, ref, 'scale');
       scales.set(owner.uid, isRecord(spec) ? Number(spec.replicas) : 0);

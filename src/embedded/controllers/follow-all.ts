@@ -7,7 +7,7 @@ export function followAll(
   resources: Resources,
   listener: (resource: Resource, change: Change) => void,
 ): () => void {
-  /** By kind, so that a kind with several versions is followed once. */
+  /** By kind, so that a kind with several versions is watched once. */
   const ends = new Map<string, () => void>();
   const update = (): void => {
     const served = new Map(

@@ -1,115 +1,124 @@
 import type { KubeObject, OwnerReference } from '../json.ts';
 import type { Change, DeleteOptions, Objects } from '../objects.ts';
 import type { Resource, Resources } from '../resource.ts';
-import { Graph, type Node, ownersOf, refOf, uidOf } from './owner-graph.ts';
-import type { Queue } from './queue.ts';
+import { type GraphNode, OwnerGraph, ownersOf, refOf, uidOf } from './owner-graph.ts';
+import type { WorkQueue } from './queue.ts';
 
 /** Finalizers that the garbage collector handles: foreground deletion, and orphaning of dependents. */
 const FOREGROUND = 'foregroundDeletion';
 const ORPHAN = 'orphan';
 
-const has = ({ metadata }: KubeObject, finalizer: string): boolean => metadata.finalizers?.includes(finalizer) === true;
-const goesWith = (object: KubeObject, finalizer: string): boolean =>
-  object.metadata.deletionTimestamp !== undefined && has(object, finalizer);
+const hasFinalizer = ({ metadata }: KubeObject, finalizer: string): boolean =>
+  metadata.finalizers?.includes(finalizer) === true;
+const isDeletingWith = (object: KubeObject, finalizer: string): boolean =>
+  object.metadata.deletionTimestamp !== undefined && hasFinalizer(object, finalizer);
 
 /**
  * Deletes objects that have lost all their owners, as Kubernetes does. Owners are compared by uid, so a new object with
  * the same name does not count. Foreground deletion waits for blocking dependents; orphaning removes the owner
  * reference first.
  */
-export class Owners {
+export class GarbageCollector {
   readonly #objects: Objects;
   readonly #resources: Resources;
-  readonly #queue: Queue;
-  readonly #graph = new Graph();
+  readonly #queue: WorkQueue;
+  readonly #graph = new OwnerGraph();
 
-  constructor(objects: Objects, resources: Resources, queue: Queue) {
+  constructor(objects: Objects, resources: Resources, queue: WorkQueue) {
     this.#objects = objects;
     this.#resources = resources;
     this.#queue = queue;
   }
 
   /** Records a change, and queues the objects that it may affect. */
-  learn(resource: Resource, { type, object }: Change): void {
+  onChange(resource: Resource, { type, object }: Change): void {
     const uid = uidOf(object);
     const before = type === 'deleted' ? this.#graph.get(uid) : this.#graph.set({ resource, object });
     if (type === 'deleted') {
       this.#graph.delete(object);
-      for (const dependent of this.#graph.dependentsOf(uid)) this.#look(dependent.object);
+      for (const dependent of this.#graph.dependentsOf(uid)) this.#enqueue(dependent.object);
     } else if (ownersOf(object).length > 0 || object.metadata.deletionTimestamp !== undefined) {
-      this.#look(object);
+      this.#enqueue(object);
     }
     // Owners may have been waiting for this object.
     for (const owner of [...ownersOf(object), ...ownersOf(before?.object ?? object)]) {
       const node = this.#graph.get(owner.uid);
-      if (node !== undefined && goesWith(node.object, FOREGROUND)) this.#look(node.object);
+      if (node !== undefined && isDeletingWith(node.object, FOREGROUND)) this.#enqueue(node.object);
     }
   }
 
-  #look(object: KubeObject): void {
+  #enqueue(object: KubeObject): void {
     const uid = uidOf(object);
     this.#queue.add(`owners of ${uid}`, () => {
       const node = this.#graph.get(uid);
-      if (node !== undefined) this.#settle(node);
+      if (node !== undefined) this.#sync(node);
     });
   }
 
-  #settle(node: Node): void {
+  #sync(node: GraphNode): void {
     const { object } = node;
-    if (goesWith(object, ORPHAN)) this.#orphan(node);
-    else if (goesWith(object, FOREGROUND)) this.#goAfterDependents(node);
-    else if (object.metadata.deletionTimestamp === undefined) this.#judge(node);
+    if (isDeletingWith(object, ORPHAN)) this.#orphan(node);
+    else if (isDeletingWith(object, FOREGROUND)) this.#deleteDependents(node);
+    else if (object.metadata.deletionTimestamp === undefined) this.#attemptToDelete(node);
   }
 
   /** Deletes the object if it had owners and none is left. */
-  #judge(node: Node): void {
+  #attemptToDelete(node: GraphNode): void {
     const { object } = node;
     const owners = ownersOf(object).map((reference) => ({ reference, state: this.#stateOf(node, reference) }));
-    const lost = owners.filter(({ state }) => state !== 'there').map(({ reference }) => reference.uid);
+    const lost = owners.filter(({ state }) => state !== 'exists').map(({ reference }) => reference.uid);
     if (lost.length === 0) return;
     if (lost.length < owners.length) {
-      this.#disown(node, lost);
+      this.#removeOwnerReferences(node, lost);
       return;
     }
-    const isAwaited = owners.some(({ state }) => state === 'going');
-    const dependents = isAwaited ? this.#graph.dependentsOf(uidOf(object)) : [];
+    const isOwnerWaiting = owners.some(({ state }) => state === 'waiting');
+    const dependents = isOwnerWaiting ? this.#graph.dependentsOf(uidOf(object)) : [];
     const inForeground = dependents.length > 0;
     // Objects that own each other would otherwise wait for each other forever.
-    if (dependents.some((dependent) => goesWith(dependent.object, FOREGROUND))) this.#unblock(node);
+    if (dependents.some((dependent) => isDeletingWith(dependent.object, FOREGROUND)))
+      this.#unblockOwnerReferences(node);
     this.#delete(
       node,
-      inForeground || has(object, FOREGROUND) ? 'Foreground' : has(object, ORPHAN) ? 'Orphan' : 'Background',
+      inForeground || hasFinalizer(object, FOREGROUND)
+        ? 'Foreground'
+        : hasFinalizer(object, ORPHAN)
+          ? 'Orphan'
+          : 'Background',
     );
   }
 
   /** Whether an owner exists, is gone, or is being deleted and waits for this object. */
-  #stateOf({ resource, object }: Node, { apiVersion, kind, name, uid }: OwnerReference): 'there' | 'gone' | 'going' {
+  #stateOf(
+    { resource, object }: GraphNode,
+    { apiVersion, kind, name, uid }: OwnerReference,
+  ): 'exists' | 'gone' | 'waiting' {
     const owners = this.#resources.ofKind(apiVersion, kind);
     // The owner cannot be looked up if its kind is not served, or if it has a namespace and the object has none.
-    if (owners === undefined || (owners.namespaced && !resource.namespaced)) return 'there';
+    if (owners === undefined || (owners.namespaced && !resource.namespaced)) return 'exists';
     const namespace = owners.namespaced ? (object.metadata.namespace ?? '') : '';
     const owner = this.#objects.find(owners, { namespace, name });
     if (owner === undefined || uidOf(owner) !== uid) return 'gone';
-    return goesWith(owner, FOREGROUND) ? 'going' : 'there';
+    return isDeletingWith(owner, FOREGROUND) ? 'waiting' : 'exists';
   }
 
-  #goAfterDependents(node: Node): void {
+  #deleteDependents(node: GraphNode): void {
     const uid = uidOf(node.object);
     const dependents = this.#graph.dependentsOf(uid);
-    for (const { object } of dependents) if (!goesWith(object, FOREGROUND)) this.#look(object);
+    for (const { object } of dependents) if (!isDeletingWith(object, FOREGROUND)) this.#enqueue(object);
     const isBlocked = dependents.some(({ object }) =>
       ownersOf(object).some((owner) => owner.uid === uid && owner.blockOwnerDeletion === true),
     );
-    if (!isBlocked) this.#release(node, FOREGROUND);
+    if (!isBlocked) this.#removeFinalizer(node, FOREGROUND);
   }
 
-  #orphan(node: Node): void {
+  #orphan(node: GraphNode): void {
     const uid = uidOf(node.object);
-    for (const dependent of this.#graph.dependentsOf(uid)) this.#disown(dependent, [uid]);
-    this.#release(node, ORPHAN);
+    for (const dependent of this.#graph.dependentsOf(uid)) this.#removeOwnerReferences(dependent, [uid]);
+    this.#removeFinalizer(node, ORPHAN);
   }
 
-  #disown({ resource, object }: Node, uids: readonly string[]): void {
+  #removeOwnerReferences({ resource, object }: GraphNode, uids: readonly string[]): void {
     this.#objects.amend(resource, refOf(object), (present) => {
       const { ownerReferences = [], ...metadata } = present.metadata;
       const kept = ownerReferences.filter(({ uid }) => !uids.includes(uid));
@@ -117,14 +126,14 @@ export class Owners {
     });
   }
 
-  #unblock({ resource, object }: Node): void {
+  #unblockOwnerReferences({ resource, object }: GraphNode): void {
     this.#objects.amend(resource, refOf(object), (present) => {
       const ownerReferences = ownersOf(present).map((owner) => ({ ...owner, blockOwnerDeletion: false }));
       return { ...present, metadata: { ...present.metadata, ownerReferences } };
     });
   }
 
-  #release({ resource, object }: Node, finalizer: string): void {
+  #removeFinalizer({ resource, object }: GraphNode, finalizer: string): void {
     this.#objects.amend(resource, refOf(object), (present) => {
       const { finalizers = [], ...metadata } = present.metadata;
       const kept = finalizers.filter((one) => one !== finalizer);
@@ -132,7 +141,7 @@ export class Owners {
     });
   }
 
-  #delete({ resource, object }: Node, propagationPolicy: DeleteOptions['propagationPolicy']): void {
+  #delete({ resource, object }: GraphNode, propagationPolicy: DeleteOptions['propagationPolicy']): void {
     const preconditions = { uid: uidOf(object) };
     this.#objects.delete(resource, refOf(object), {
       preconditions,

@@ -4,31 +4,31 @@
 import type { Dependencies } from '../dependencies.ts';
 import type { Objects } from '../objects.ts';
 import type { Resources } from '../resource.ts';
-import { Budgets } from './disruption-budgets.ts';
+import { DisruptionController } from './disruption-budgets.ts';
 import { followAll } from './follow-all.ts';
-import { Owners } from './garbage-collector.ts';
-import { Namespaces } from './namespaces.ts';
-import { Queue } from './queue.ts';
-import { Accounts } from './service-accounts.ts';
+import { GarbageCollector } from './garbage-collector.ts';
+import { NamespaceController } from './namespaces.ts';
+import { WorkQueue } from './queue.ts';
+import { ServiceAccountController } from './service-accounts.ts';
 
 /** Starts the controllers. Returns a function that stops them. */
-export function startCollector(
+export function startControllers(
   objects: Objects,
   resources: Resources,
   dependencies: Pick<Dependencies, 'clock' | 'log'>,
 ): () => void {
-  const queue = new Queue(dependencies);
+  const queue = new WorkQueue(dependencies);
   const controllers = [
-    new Owners(objects, resources, queue),
-    new Namespaces(objects, resources, queue),
-    new Budgets(objects, resources, queue, dependencies.clock),
-    new Accounts(objects, resources, queue),
+    new GarbageCollector(objects, resources, queue),
+    new NamespaceController(objects, resources, queue),
+    new DisruptionController(objects, resources, queue, dependencies.clock),
+    new ServiceAccountController(objects, resources, queue),
   ];
   const end = followAll(objects, resources, (resource, change) => {
-    for (const controller of controllers) controller.learn(resource, change);
+    for (const controller of controllers) controller.onChange(resource, change);
   });
   return () => {
     end();
-    queue.end();
+    queue.stop();
   };
 }

@@ -2,42 +2,42 @@ import type { Fields } from '../json.ts';
 import { asRecord } from '../json.ts';
 import type { Change, Objects } from '../objects.ts';
 import { type Resource, type Resources, resourceText } from '../resource.ts';
-import type { Queue } from './queue.ts';
+import type { WorkQueue } from './queue.ts';
 
 const FINALIZER = 'kubernetes';
 
 /** Deletes all objects of a namespace that is being deleted, then the namespace itself. */
-export class Namespaces {
+export class NamespaceController {
   readonly #objects: Objects;
   readonly #resources: Resources;
-  readonly #queue: Queue;
-  readonly #going = new Set<string>();
+  readonly #queue: WorkQueue;
+  readonly #terminating = new Set<string>();
 
-  constructor(objects: Objects, resources: Resources, queue: Queue) {
+  constructor(objects: Objects, resources: Resources, queue: WorkQueue) {
     this.#objects = objects;
     this.#resources = resources;
     this.#queue = queue;
   }
 
-  learn(resource: Resource, { type, object }: Change): void {
+  onChange(resource: Resource, { type, object }: Change): void {
     const { name, namespace, deletionTimestamp } = object.metadata;
     if (resourceText(resource) === 'namespaces') {
-      if (type === 'deleted') this.#going.delete(name);
-      else if (deletionTimestamp !== undefined && !this.#going.has(name)) {
-        this.#going.add(name);
-        this.#look(resource, name);
+      if (type === 'deleted') this.#terminating.delete(name);
+      else if (deletionTimestamp !== undefined && !this.#terminating.has(name)) {
+        this.#terminating.add(name);
+        this.#enqueue(resource, name);
       }
-    } else if (type === 'deleted' && namespace !== undefined && this.#going.has(namespace)) {
+    } else if (type === 'deleted' && namespace !== undefined && this.#terminating.has(namespace)) {
       const namespaces = this.#resources.find('', 'v1', 'namespaces');
-      if (namespaces !== undefined) this.#look(namespaces, namespace);
+      if (namespaces !== undefined) this.#enqueue(namespaces, namespace);
     }
   }
 
-  #look(namespaces: Resource, name: string): void {
-    this.#queue.add(`namespace ${name}`, () => this.#empty(namespaces, name));
+  #enqueue(namespaces: Resource, name: string): void {
+    this.#queue.add(`namespace ${name}`, () => this.#deleteAllContent(namespaces, name));
   }
 
-  #empty(namespaces: Resource, namespace: string): void {
+  #deleteAllContent(namespaces: Resource, namespace: string): void {
     let isEmpty = true;
     for (const resource of this.#resources.all) {
       if (!resource.namespaced || resource.storedAs !== undefined) continue;

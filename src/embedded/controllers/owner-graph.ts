@@ -2,7 +2,7 @@ import type { KubeObject, OwnerReference, Ref } from '../json.ts';
 import type { Resource } from '../resource.ts';
 
 /** An object and its resource. */
-export interface Node {
+export interface GraphNode {
   readonly resource: Resource;
   readonly object: KubeObject;
 }
@@ -13,22 +13,22 @@ export const ownersOf = ({ metadata: { ownerReferences = [] } }: KubeObject): re
   ownerReferences;
 
 /** All objects by uid, with their owner references in both directions. */
-export class Graph {
-  readonly #nodes = new Map<string, Node>();
+export class OwnerGraph {
+  readonly #nodes = new Map<string, GraphNode>();
   readonly #dependents = new Map<string, Set<string>>();
 
-  get(uid: string): Node | undefined {
+  get(uid: string): GraphNode | undefined {
     return this.#nodes.get(uid);
   }
 
   /** Objects with an owner reference to this uid, even if there is no such owner. */
-  dependentsOf(uid: string): readonly Node[] {
+  dependentsOf(uid: string): readonly GraphNode[] {
     const nodes = [...(this.#dependents.get(uid) ?? [])].map((dependent) => this.#nodes.get(dependent));
     return nodes.filter((node) => node !== undefined);
   }
 
   /** Returns the previous state of the object. */
-  set(node: Node): Node | undefined {
+  set(node: GraphNode): GraphNode | undefined {
     const uid = uidOf(node.object);
     const before = this.#nodes.get(uid);
     this.#nodes.set(uid, node);
@@ -48,7 +48,7 @@ export class Graph {
     this.#nodes.delete(uidOf(object));
   }
 
-  #unlink({ object }: Node): void {
+  #unlink({ object }: GraphNode): void {
     for (const { uid } of ownersOf(object)) {
       const dependents = this.#dependents.get(uid);
       dependents?.delete(uidOf(object));

@@ -2,18 +2,18 @@ import type { Dependencies } from '../dependencies.ts';
 import { Retries } from '../retries.ts';
 
 /** Number of tasks that run before the event loop continues. */
-const SLICE = 100;
+const BATCH_SIZE = 100;
 
 /**
  * A work queue without duplicates. Tasks run after the current event, never inside the change that queued them, so that a client
  * that deletes an owner gets its answer first.
  */
-export class Queue {
+export class WorkQueue {
   readonly #clock: Dependencies['clock'];
   readonly #retries: Retries;
   #tasks = new Map<string, () => void>();
   #cancel: (() => void) | undefined;
-  #isOver = false;
+  #isStopped = false;
 
   constructor(dependencies: Pick<Dependencies, 'clock' | 'log'>) {
     this.#clock = dependencies.clock;
@@ -23,14 +23,14 @@ export class Queue {
   /** @param name waiting tasks with the same name run once */
   add(name: string, task: () => void): void {
     this.#tasks.set(name, task);
-    if (!this.#isOver) this.#cancel ??= this.#clock.after(0, () => this.#run());
+    if (!this.#isStopped) this.#cancel ??= this.#clock.after(0, () => this.#run());
   }
 
-  end(): void {
-    this.#isOver = true;
+  stop(): void {
+    this.#isStopped = true;
     this.#cancel?.();
     this.#tasks.clear();
-    this.#retries.end();
+    this.#retries.stop();
   }
 
   #run(): void {
@@ -40,8 +40,8 @@ export class Queue {
       this.#tasks.delete(name);
       this.#retries.run(name, task);
       done += 1;
-      if (done === SLICE) break;
+      if (done === BATCH_SIZE) break;
     }
-    if (this.#tasks.size > 0 && !this.#isOver) this.#cancel ??= this.#clock.after(0, () => this.#run());
+    if (this.#tasks.size > 0 && !this.#isStopped) this.#cancel ??= this.#clock.after(0, () => this.#run());
   }
 }

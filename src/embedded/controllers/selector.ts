@@ -1,7 +1,7 @@
 import { isRecord } from '../../base/index.ts';
 import { recordsIn } from '../json.ts';
 
-const SIGNS: Readonly<Record<string, (key: string, values: string) => string>> = {
+const OPERATORS: Readonly<Record<string, (key: string, values: string) => string>> = {
   In: (key, values) => `${key} in (${values})`,
   NotIn: (key, values) => `${key} notin (${values})`,
   Exists: (key) => key,
@@ -15,7 +15,7 @@ export function selectorText(selector: unknown): string | undefined {
   const labels = isRecord(matchLabels) ? Object.entries(matchLabels).map(([key, value]) => `${key}=${value}`) : [];
   const expressions = recordsIn(matchExpressions);
   const written = expressions.map(({ key, operator, values }) =>
-    SIGNS[String(operator)]?.(String(key), Array.isArray(values) ? values.join(',') : ''),
+    OPERATORS[String(operator)]?.(String(key), Array.isArray(values) ? values.join(',') : ''),
   );
   return [...labels, ...written.filter((one) => one !== undefined)].join(',');
 }

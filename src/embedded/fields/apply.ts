@@ -1,42 +1,42 @@
 import { deepEqual } from '../../base/index.ts';
-import type { Applied, Writer } from '../field-functions.ts';
+import type { ApplyResult, FieldManager } from '../field-functions.ts';
 import type { KubeObject } from '../json.ts';
-import { badRequest } from '../refusal.ts';
 import type { Schema } from '../resource.ts';
+import { badRequest } from '../status-error.ts';
 import { compare } from './compare.ts';
 import { merge } from './merge.ts';
 import { type Conflict, conflictCauses } from './owners/conflicts.ts';
 import { difference, type FieldSet, intersection, isEmpty, outside, union } from './owners/field-set.ts';
 import { appliedBefore, withLastApplied } from './owners/last-applied.ts';
-import { blankOf, ownable, withoutOwners } from './owners/metadata.ts';
+import { blankOf, ownable, withoutManagedFields } from './owners/metadata.ts';
 import { fieldsOf } from './owners/owned.ts';
 import { type Owner, type Owners, ownerId, ownerOf, readOwners, writeOwners } from './owners/owners.ts';
-import { ignoredBy, updated } from './owners/track.ts';
+import { ignoredBy, ownersAfterUpdate } from './owners/track.ts';
 import { remove, withNamedFields } from './remove.ts';
 
 /** Manager of fields that existed before the first apply. */
-const EARLIER = 'before-first-apply';
+const BEFORE_FIRST_APPLY = 'before-first-apply';
 
 /**
  * Server-side apply of `config` to `live`, or creation if `live` is undefined. The result has no defaults yet. Removes
  * fields that the writer applied before, leaves out now, and that no other manager owns.
- * @throws Refusal if `config` is malformed
+ * @throws StatusError if `config` is malformed
  */
 export function apply(
   schema: Schema,
   live: KubeObject | undefined,
   config: KubeObject,
-  writer: Writer,
+  writer: FieldManager,
   force: boolean,
-): Applied {
+): ApplyResult {
   if (config.metadata.managedFields !== undefined && config.metadata.managedFields !== null) {
     throw badRequest('metadata.managedFields must be nil');
   }
   const present = (
-    live === undefined ? { metadata: {}, ...blankOf(schema, config) } : withoutOwners(live)
+    live === undefined ? { metadata: {}, ...blankOf(schema, config) } : withoutManagedFields(live)
   ) as KubeObject;
   const owners = ownersOf(schema, live, writer);
-  const attempt = (isForced: boolean): Outcome => laid(schema, present, config, owners, writer, isForced);
+  const attempt = (isForced: boolean): Outcome => mergeWithOwners(schema, present, config, owners, writer, isForced);
   const first = attempt(force);
   if (first.conflicts.length === 0) return finished(first, config, writer);
   const allowed = appliedBefore(schema, present, writer.manager);
@@ -48,10 +48,10 @@ export function apply(
   return finished(attempt(true), config, writer);
 }
 
-function ownersOf(schema: Schema, live: KubeObject | undefined, writer: Writer): Owners {
+function ownersOf(schema: Schema, live: KubeObject | undefined, writer: FieldManager): Owners {
   const owners = readOwners(live?.metadata.managedFields) ?? new Map();
   if (owners.size > 0 || live === undefined) return owners;
-  return updated(schema, undefined, live, owners, { ...writer, manager: EARLIER });
+  return ownersAfterUpdate(schema, undefined, live, owners, { ...writer, manager: BEFORE_FIRST_APPLY });
 }
 
 interface Outcome {
@@ -60,19 +60,19 @@ interface Outcome {
   readonly conflicts: readonly Conflict[];
 }
 
-function finished({ object, owners }: Outcome, config: KubeObject, writer: Writer): Applied {
+function finished({ object, owners }: Outcome, config: KubeObject, writer: FieldManager): ApplyResult {
   const updatedObject = withLastApplied(object, config, writer.manager);
   const managedFields = writeOwners(owners.values());
   return { object: { ...updatedObject, metadata: { ...updatedObject.metadata, managedFields } }, conflicts: [] };
 }
 
 /** Merges the configuration into the object, and updates the owners of its fields. */
-function laid(
+function mergeWithOwners(
   schema: Schema,
   live: KubeObject,
   config: KubeObject,
   owners: Owners,
-  writer: Writer,
+  writer: FieldManager,
   force: boolean,
 ): Outcome {
   const ignored = ignoredBy(writer);
@@ -80,8 +80,8 @@ function laid(
   const id = ownerId(given);
   const last = owners.get(id);
   const merged = merge(schema, live, config);
-  const everybodys = [given, ...[...owners].filter(([other]) => other !== id).map(([, owner]) => owner)];
-  const object = last === undefined ? merged : withoutDropped(schema, merged, last.fields, everybodys);
+  const allOwners = [given, ...[...owners].filter(([other]) => other !== id).map(([, owner]) => owner)];
+  const object = last === undefined ? merged : withoutDropped(schema, merged, last.fields, allOwners);
 
   const { added, modified, removed } = compare(schema, live, object);
   const changed = outside(union(added, modified), ignored);
@@ -99,7 +99,7 @@ function laid(
   return { object: object as KubeObject, owners: result, conflicts: force ? [] : conflicts };
 }
 
-/** Removes fields that the writer applied last time and that nobody applies now. */
+/** Removes fields that the writer applied last time and that no manager applies now. */
 function withoutDropped(schema: Schema, merged: unknown, last: FieldSet, owners: readonly Owner[]): unknown {
   const named = (set: FieldSet): FieldSet => withNamedFields(schema, set);
   const fields = (value: unknown): FieldSet => named(fieldsOf(schema, value));

@@ -1,13 +1,13 @@
 import { isRecord } from '../../base/index.ts';
 import { asRecord } from '../json.ts';
-import { Refusal } from '../refusal.ts';
 import type { Schema } from '../resource.ts';
+import { StatusError } from '../status-error.ts';
 import { itemKey } from './item-key.ts';
 import { fieldStep, itemStep, stepText } from './owners/fields-v1.ts';
 import { fieldSchema, shapeOf } from './schema/shape.ts';
 
 /** Type names in the messages of the API server. */
-const WANTED: Readonly<Record<string, string>> = {
+const TYPE_NAMES: Readonly<Record<string, string>> = {
   array: 'list',
   boolean: 'boolean',
   integer: 'numeric (int or float)',
@@ -18,7 +18,7 @@ const WANTED: Readonly<Record<string, string>> = {
 
 /**
  * Checks an applied configuration. Since it defines ownership, all its fields must be in the schema, and all items of a list need
- * unique keys. @throws Refusal with the message of the Kubernetes API server
+ * unique keys. @throws StatusError with the message of the Kubernetes API server
  */
 export function checkConfiguration(schema: Schema, config: unknown): void {
   const problems = [...problemsOf(schema, config)];
@@ -27,9 +27,9 @@ export function checkConfiguration(schema: Schema, config: unknown): void {
   const { namespace = '', name = '' } = asRecord(metadata);
   const version = String(apiVersion).includes('/') ? apiVersion : `/${apiVersion}`;
   const [first = '', ...more] = problems;
-  const said = more.length === 0 ? first : ['errors:', ...problems.map((problem) => `  ${problem}`)].join('\n');
+  const message = more.length === 0 ? first : ['errors:', ...problems.map((problem) => `  ${problem}`)].join('\n');
   const what = `${namespace}/${name}; ${version}, Kind=${kind}`;
-  throw new Refusal(500, '', `failed to create typed patch object (${what}): ${said}`);
+  throw new StatusError(500, '', `failed to create typed patch object (${what}): ${message}`);
 }
 
 function* problemsOf(schema: Schema, value: unknown, path = ''): Generator<string> {
@@ -38,7 +38,7 @@ function* problemsOf(schema: Schema, value: unknown, path = ''): Generator<strin
   const wanted = schema.type === 'integer' ? 'number' : schema.type;
   if (wanted !== undefined && wanted !== given) {
     const shown = typeof value === 'object' ? JSON.stringify(value) : String(value);
-    yield `${path}: expected ${WANTED[wanted]}, got ${wanted === 'number' ? given : `&{${shown}}`}`;
+    yield `${path}: expected ${TYPE_NAMES[wanted]}, got ${wanted === 'number' ? given : `&{${shown}}`}`;
     return;
   }
   if (Array.isArray(value)) yield* itemProblems(schema, value, path);

@@ -1,7 +1,7 @@
 import { isRecord } from '../../base/index.ts';
 import type { Fields } from '../json.ts';
 import type { Schema } from '../resource.ts';
-import { type ItemNames, itemsByStep, stepOf } from './list-items.ts';
+import { itemsByStep, type ListShape, stepOf } from './list-items.ts';
 import { fieldSchema, shapeOf } from './schema/shape.ts';
 
 /**
@@ -14,15 +14,15 @@ export function merge(schema: Schema, live: unknown, config: unknown): unknown {
   const shape = shapeOf(schema, config);
   if (shape.type !== shapeOf(schema, live).type || shape.type === 'leaf') return config;
   if (shape.type === 'map' && isRecord(live))
-    return isRecord(config) ? mergeMap(schema, live, config) : heldBy(live, config);
+    return isRecord(config) ? mergeMap(schema, live, config) : mergeNull(live, config);
   if (shape.type === 'list' && Array.isArray(live)) {
-    return Array.isArray(config) ? mergeList(shape, live, config) : heldBy(live, config);
+    return Array.isArray(config) ? mergeList(shape, live, config) : mergeNull(live, config);
   }
   return config;
 }
 
 /** Null replaces empty values only. */
-const heldBy = (live: Fields | readonly unknown[], config: unknown): unknown =>
+const mergeNull = (live: Fields | readonly unknown[], config: unknown): unknown =>
   Object.keys(live).length === 0 ? config : live;
 
 function mergeMap(schema: Schema, live: Fields, config: Fields): Fields {
@@ -34,7 +34,7 @@ function mergeMap(schema: Schema, live: Fields, config: Fields): Fields {
 /**
  * Keeps the order of the configuration. Items that only the object has stay before the next item that both have.
  */
-function mergeList(names: ItemNames, live: readonly unknown[], config: readonly unknown[]): readonly unknown[] {
+function mergeList(names: ListShape, live: readonly unknown[], config: readonly unknown[]): readonly unknown[] {
   if (live.length === 0) return config;
   const wanted = config.map((item) => [stepOf(names, item), item] as const);
   const isWanted = new Set(wanted.map(([step]) => step));

@@ -1,37 +1,37 @@
 import type { Cause } from '../cause.ts';
-import { check, complete } from '../fields/index.ts';
+import { applyDefaults, check } from '../fields/index.ts';
 import type { KubeObject } from '../json.ts';
 import type { Column, Resource } from '../resource.ts';
 import { ALL_VERBS } from '../resource.ts';
 import { AGE, as, NAME, text } from './columns.ts';
 import { definitionWarnings } from './custom/custom-resources.ts';
-import { checkDefinition, completeDefinition, definitionColumns } from './custom-resource-definition.ts';
-import { budgetColumns, checkBudget, completeBudget } from './disruption-budget.ts';
+import { definitionColumns, setDefinitionDefaults, validateDefinition } from './custom-resource-definition.ts';
+import { budgetColumns, setBudgetDefaults, validateBudget } from './disruption-budget.ts';
 import {
-  checkEvent,
-  checkNewEvent,
   eventColumns,
   eventFields,
-  newEventColumns,
-  newEventFields,
+  eventsV1Columns,
+  eventsV1Fields,
   storedAsCore,
+  validateEvent,
+  validateEventsV1,
 } from './event.ts';
-import { completeNamespace, namespaceColumns } from './namespace.ts';
+import { namespaceColumns, setNamespaceDefaults } from './namespace.ts';
 import { nodeColumns } from './node.ts';
-import { checkPod } from './pod/check.ts';
 import { podColumns } from './pod/columns.ts';
-import { admitPod, completePod } from './pod/defaults.ts';
+import { admitPod, setPodDefaults } from './pod/defaults.ts';
+import { validatePod } from './pod/validate.ts';
 import { schemaOf } from './schemas/schemas.ts';
 import {
-  checkConfigMap,
-  checkSecret,
-  completeSecret,
   configMapColumns,
   secretColumns,
+  setSecretDefaults,
+  validateConfigMap,
+  validateSecret,
 } from './secret-and-config-map.ts';
-import { admitService, checkService, completeService, serviceColumns } from './service.ts';
+import { admitService, serviceColumns, setServiceDefaults, validateService } from './service.ts';
 import { storedForm } from './stored-form.ts';
-import { checkClaim, claimColumns, completeClaim } from './volume-claim.ts';
+import { claimColumns, setClaimDefaults, validateClaim } from './volume-claim.ts';
 
 interface Lease {
   readonly spec?: { readonly holderIdentity?: string };
@@ -39,17 +39,17 @@ interface Lease {
 
 const leaseColumns: readonly Column[] = [
   NAME,
-  text('Holder', 'Who has the lease.', (object) => as<Lease>(object).spec?.holderIdentity ?? ''),
+  text('Holder', 'Identity of the lease holder.', (object) => as<Lease>(object).spec?.holderIdentity ?? ''),
   AGE,
 ];
 
 /** The properties in which a kind differs from the others. */
-type Own = Pick<Resource, 'kind' | 'columns'> &
+type KindOptions = Pick<Resource, 'kind' | 'columns'> &
   Partial<Omit<Resource, 'schema' | 'group' | 'version'>> & { readonly apiVersion?: string };
 
-const KINDS: readonly Own[] = [
-  { kind: 'ConfigMap', shortNames: ['cm'], columns: configMapColumns, check: checkConfigMap },
-  { kind: 'Event', shortNames: ['ev'], columns: eventColumns, selectable: eventFields, check: checkEvent },
+const KINDS: readonly KindOptions[] = [
+  { kind: 'ConfigMap', shortNames: ['cm'], columns: configMapColumns, check: validateConfigMap },
+  { kind: 'Event', shortNames: ['ev'], columns: eventColumns, selectable: eventFields, check: validateEvent },
   {
     kind: 'Namespace',
     shortNames: ['ns'],
@@ -58,7 +58,7 @@ const KINDS: readonly Own[] = [
     verbs: ALL_VERBS.filter((verb) => verb !== 'deletecollection'),
     columns: namespaceColumns,
     selectable: ['status.phase'],
-    complete: completeNamespace,
+    complete: setNamespaceDefaults,
   },
   {
     kind: 'Node',
@@ -73,8 +73,8 @@ const KINDS: readonly Own[] = [
     shortNames: ['pvc'],
     hasStatus: true,
     columns: claimColumns,
-    complete: completeClaim,
-    check: checkClaim,
+    complete: setClaimDefaults,
+    check: validateClaim,
   },
   {
     kind: 'Pod',
@@ -92,11 +92,11 @@ const KINDS: readonly Own[] = [
       'status.podIP',
       'status.nominatedNodeName',
     ],
-    complete: completePod,
+    complete: setPodDefaults,
     admit: admitPod,
-    check: checkPod,
+    check: validatePod,
   },
-  { kind: 'Secret', columns: secretColumns, selectable: ['type'], complete: completeSecret, check: checkSecret },
+  { kind: 'Secret', columns: secretColumns, selectable: ['type'], complete: setSecretDefaults, check: validateSecret },
   {
     kind: 'Service',
     shortNames: ['svc'],
@@ -104,9 +104,9 @@ const KINDS: readonly Own[] = [
     hasStatus: true,
     columns: serviceColumns,
     selectable: ['spec.clusterIP', 'spec.type'],
-    complete: completeService,
+    complete: setServiceDefaults,
     admit: admitService,
-    check: checkService,
+    check: validateService,
   },
   { kind: 'ServiceAccount', shortNames: ['sa'], columns: [NAME, AGE] },
   {
@@ -117,19 +117,19 @@ const KINDS: readonly Own[] = [
     namespaced: false,
     hasStatus: true,
     columns: definitionColumns,
-    complete: completeDefinition,
+    complete: setDefinitionDefaults,
     warn: definitionWarnings,
-    check: checkDefinition,
+    check: validateDefinition,
   },
   { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', columns: leaseColumns },
   {
     apiVersion: 'events.k8s.io/v1',
     kind: 'Event',
     shortNames: ['ev'],
-    columns: newEventColumns,
-    selectable: newEventFields,
+    columns: eventsV1Columns,
+    selectable: eventsV1Fields,
     storedAs: storedAsCore,
-    check: checkNewEvent,
+    check: validateEventsV1,
   },
   {
     apiVersion: 'policy/v1',
@@ -137,12 +137,12 @@ const KINDS: readonly Own[] = [
     shortNames: ['pdb'],
     hasStatus: true,
     columns: budgetColumns,
-    complete: completeBudget,
-    check: checkBudget,
+    complete: setBudgetDefaults,
+    check: validateBudget,
   },
 ];
 
-function resourceOf({ apiVersion = 'v1', complete: completeKind, check: checkKind, ...own }: Own): Resource {
+function resourceOf({ apiVersion = 'v1', complete: completeKind, check: checkKind, ...own }: KindOptions): Resource {
   const [group = '', version = ''] = apiVersion.includes('/') ? apiVersion.split('/') : ['', apiVersion];
   const singular = own.kind.toLowerCase();
   const schema = schemaOf(apiVersion, own.kind);
@@ -165,7 +165,7 @@ function resourceOf({ apiVersion = 'v1', complete: completeKind, check: checkKin
     ...own,
     complete: (object: KubeObject, before: KubeObject | undefined): KubeObject => {
       // storedForm removes empty values, for which there may be a default
-      const full = complete(schema, storedForm(schema, object));
+      const full = applyDefaults(schema, storedForm(schema, object));
       return completeKind === undefined || !fits(full) ? full : completeKind(full, before);
     },
     ...(checkKind === undefined
@@ -183,10 +183,10 @@ function resourceOf({ apiVersion = 'v1', complete: completeKind, check: checkKin
 
 const isMissing = ({ reason }: Cause): boolean => reason === 'FieldValueRequired';
 
-let made: readonly Resource[] | undefined;
+let cached: readonly Resource[] | undefined;
 
 /** The built-in Kubernetes kinds that this cluster serves. */
 export function kubernetesResources(): readonly Resource[] {
-  made ??= KINDS.map(resourceOf);
-  return made;
+  cached ??= KINDS.map(resourceOf);
+  return cached;
 }

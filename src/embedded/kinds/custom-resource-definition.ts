@@ -27,14 +27,14 @@ interface Definition {
 
 const SCOPES = ['Cluster', 'Namespaced'];
 
-export function completeDefinition(object: KubeObject): KubeObject {
+export function setDefinitionDefaults(object: KubeObject): KubeObject {
   const { spec } = as<Definition>(object);
   const { kind = '' } = spec.names;
   const names = { singular: kind.toLowerCase(), ...(kind === '' ? {} : { listKind: `${kind}List` }), ...spec.names };
   return { ...object, spec: { conversion: { strategy: 'None' }, ...spec, names } };
 }
 
-export function checkDefinition(object: KubeObject): readonly Cause[] {
+export function validateDefinition(object: KubeObject): readonly Cause[] {
   const { metadata, spec } = as<Definition>(object);
   const { group = '', scope, names, versions = [] } = spec;
   const causes: Cause[] = [];

@@ -9,7 +9,7 @@ interface Budget {
   readonly status?: { readonly disruptionsAllowed?: number };
 }
 
-export const completeBudget = (object: KubeObject): KubeObject => ({
+export const setBudgetDefaults = (object: KubeObject): KubeObject => ({
   ...object,
   status: {
     currentHealthy: 0,
@@ -20,7 +20,7 @@ export const completeBudget = (object: KubeObject): KubeObject => ({
   },
 });
 
-export function checkBudget(object: KubeObject): readonly Cause[] {
+export function validateBudget(object: KubeObject): readonly Cause[] {
   const { spec } = as<Budget>(object);
   const causes: Cause[] = [];
   if (spec.minAvailable !== undefined && spec.maxUnavailable !== undefined) {
@@ -32,9 +32,9 @@ export function checkBudget(object: KubeObject): readonly Cause[] {
       causes.push(invalidValue(`spec.${field}`, value, 'must be greater than or equal to 0'));
     }
     if (typeof value === 'string' && !/^[0-9]+%$/.test(value)) {
-      const says = "a valid percent string must be a numeric string followed by an ending '%'";
+      const rule = "a valid percent string must be a numeric string followed by an ending '%'";
       const regex = "(e.g. '1%',  or '93%', regex used for validation is '[0-9]+%')";
-      causes.push(invalidValue(`spec.${field}`, value, `${says} ${regex}`));
+      causes.push(invalidValue(`spec.${field}`, value, `${rule} ${regex}`));
     }
   }
   return causes;

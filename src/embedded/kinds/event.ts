@@ -32,25 +32,25 @@ interface Event {
 }
 
 /** Required fields of new events in events.k8s.io. */
-const NEEDED = ['reportingComponent', 'reportingInstance', 'action', 'reason'] as const;
+const REQUIRED = ['reportingComponent', 'reportingInstance', 'action', 'reason'] as const;
 
 /** Validates an event. Errors use the field names of the core group for both forms. */
-export function checkEvent(object: KubeObject): readonly Cause[] {
+export function validateEvent(object: KubeObject): readonly Cause[] {
   const { involvedObject, eventTime, ...event } = as<Event>(object);
   const { namespace = '' } = object.metadata;
   const about = involvedObject.namespace ?? '';
-  const isAtHome = about === namespace || (about === '' && ['default', 'kube-system'].includes(namespace));
+  const isSameNamespace = about === namespace || (about === '' && ['default', 'kube-system'].includes(namespace));
   return [
-    ...(isAtHome ? [] : [invalidValue('involvedObject.namespace', about, 'does not match event.namespace')]),
-    ...(eventTime === undefined ? [] : NEEDED.filter((field) => !event[field]).map((field) => required(field))),
+    ...(isSameNamespace ? [] : [invalidValue('involvedObject.namespace', about, 'does not match event.namespace')]),
+    ...(eventTime === undefined ? [] : REQUIRED.filter((field) => !event[field]).map((field) => required(field))),
   ];
 }
 
-export function checkNewEvent(object: KubeObject, before: KubeObject | undefined): readonly Cause[] {
+export function validateEventsV1(object: KubeObject, before: KubeObject | undefined): readonly Cause[] {
   const event = storedAsCore.store(object) as unknown as KubeObject & Event;
   const isKnown = event.type === 'Normal' || event.type === 'Warning';
   return [
-    ...checkEvent(event),
+    ...validateEvent(event),
     ...(isKnown || before !== undefined ? [] : [invalidValue('type', '', `has invalid value: ${event.type ?? ''}`)]),
   ];
 }
@@ -80,16 +80,16 @@ export const storedAsCore: NonNullable<Resource['storedAs']> = {
   show: (object) => renamed(object, CORE_NAMES, 'events.k8s.io/v1'),
 };
 
-const OF_OBJECT = ['apiVersion', 'fieldPath', 'kind', 'name', 'namespace', 'resourceVersion', 'uid'];
+const REFERENCE_FIELDS = ['apiVersion', 'fieldPath', 'kind', 'name', 'namespace', 'resourceVersion', 'uid'];
 
 export const eventFields = [
-  ...OF_OBJECT.map((name) => `involvedObject.${name}`),
+  ...REFERENCE_FIELDS.map((name) => `involvedObject.${name}`),
   'reason',
   'reportingComponent',
   'type',
 ];
-export const newEventFields = [
-  ...OF_OBJECT.map((name) => `regarding.${name}`),
+export const eventsV1Fields = [
+  ...REFERENCE_FIELDS.map((name) => `regarding.${name}`),
   'reason',
   'reportingController',
   'type',
@@ -156,4 +156,4 @@ function columns(toCore: (object: KubeObject) => Event): readonly Column[] {
 }
 
 export const eventColumns = columns((object) => as<Event>(object));
-export const newEventColumns = columns((object) => storedAsCore.store(object) as unknown as Event);
+export const eventsV1Columns = columns((object) => storedAsCore.store(object) as unknown as Event);

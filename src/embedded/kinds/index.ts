@@ -2,5 +2,5 @@
 // data/kubernetes.json.gz, custom resources those of their CustomResourceDefinitions.
 export { kubernetesResources } from './builtin.ts';
 export { definitionWarnings, resourcesOf } from './custom/custom-resources.ts';
-export { ownDefinitions } from './custom/murmuration-kinds.ts';
+export { murmurationDefinitions } from './custom/murmuration-kinds.ts';
 export { openApiOf } from './schemas/openapi.ts';

@@ -9,7 +9,7 @@ interface Namespace {
 /** Label with the name of a namespace, for selectors. */
 const NAME_LABEL = 'kubernetes.io/metadata.name';
 
-export function completeNamespace(object: KubeObject): KubeObject {
+export function setNamespaceDefaults(object: KubeObject): KubeObject {
   const { metadata, status } = as<Namespace>(object);
   const named = metadata.name === undefined ? {} : { labels: { ...metadata.labels, [NAME_LABEL]: metadata.name } };
   return { ...object, metadata: { ...metadata, ...named }, status: { phase: 'Active', ...status } };

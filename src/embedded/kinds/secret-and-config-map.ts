@@ -20,7 +20,7 @@ interface Data {
 const MAX_BYTES = 1024 * 1024;
 const KEY = /^[-._a-zA-Z0-9]+$/;
 /** Required keys of Secrets by type. */
-const NEEDED: Readonly<Record<string, readonly string[]>> = {
+const REQUIRED_KEYS: Readonly<Record<string, readonly string[]>> = {
   'kubernetes.io/dockercfg': ['.dockercfg'],
   'kubernetes.io/dockerconfigjson': ['.dockerconfigjson'],
   'kubernetes.io/ssh-auth': ['ssh-privatekey'],
@@ -28,17 +28,17 @@ const NEEDED: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Moves `stringData` to `data`, in base64. */
-export function completeSecret(object: KubeObject): KubeObject {
+export function setSecretDefaults(object: KubeObject): KubeObject {
   const { stringData, data, ...rest } = as<Data>(object);
   if (stringData === undefined) return object;
   const encoded = Object.entries(stringData).map(([key, value]) => [key, Buffer.from(value).toString('base64')]);
   return { ...rest, data: { ...data, ...Object.fromEntries(encoded) } };
 }
 
-export function checkSecret(object: KubeObject, before: KubeObject | undefined): readonly Cause[] {
+export function validateSecret(object: KubeObject, before: KubeObject | undefined): readonly Cause[] {
   const { data = {}, type = '' } = as<Data>(object);
   const size = Object.values(data).reduce((sum, value) => sum + Buffer.byteLength(value, 'base64'), 0);
-  const missing = (NEEDED[type] ?? []).filter((key) => data[key] === undefined);
+  const missing = (REQUIRED_KEYS[type] ?? []).filter((key) => data[key] === undefined);
   return [
     ...keyCauses('data', data),
     ...(size > MAX_BYTES ? [tooLong('data', MAX_BYTES)] : []),
@@ -50,7 +50,7 @@ export function checkSecret(object: KubeObject, before: KubeObject | undefined):
   ];
 }
 
-export function checkConfigMap(object: KubeObject, before: KubeObject | undefined): readonly Cause[] {
+export function validateConfigMap(object: KubeObject, before: KubeObject | undefined): readonly Cause[] {
   const { data = {}, binaryData = {} } = as<Data>(object);
   const sizes = [
     ...Object.values(data).map((value) => Buffer.byteLength(value)),
@@ -70,10 +70,10 @@ const keyCauses = (field: string, values: Values): readonly Cause[] =>
   Object.keys(values)
     .filter((key) => !KEY.test(key) || key.length > 253 || key.startsWith('..') || key === '.')
     .map((key) => {
-      const says = "a valid config key must consist of alphanumeric characters, '-', '_' or '.'";
+      const rule = "a valid config key must consist of alphanumeric characters, '-', '_' or '.'";
       const examples =
         "(e.g. 'key.name',  or 'KEY_NAME',  or 'key-name', regex used for validation is '[-._a-zA-Z0-9]+')";
-      return invalidValue(`${field}[${key}]`, key, `${says} ${examples}`);
+      return invalidValue(`${field}[${key}]`, key, `${rule} ${examples}`);
     });
 
 function immutableCauses(object: KubeObject, before: KubeObject | undefined): readonly Cause[] {
@@ -88,10 +88,10 @@ const count = (object: KubeObject): number => {
   return Object.keys(data).length + Object.keys(binaryData).length;
 };
 
-export const configMapColumns: readonly Column[] = [NAME, number('Data', 'How many values there are.', count), AGE];
+export const configMapColumns: readonly Column[] = [NAME, number('Data', 'Number of keys.', count), AGE];
 export const secretColumns: readonly Column[] = [
   NAME,
   text('Type', 'Type of the Secret.', (object) => as<Data>(object).type ?? ''),
-  number('Data', 'How many values there are.', count),
+  number('Data', 'Number of keys.', count),
   AGE,
 ];

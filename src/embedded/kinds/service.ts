@@ -35,7 +35,7 @@ const PROTOCOLS = ['SCTP', 'TCP', 'UDP'];
 /** Address fields that are kept if an update leaves them out. */
 const KEPT = ['clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy'];
 
-export function completeService(object: KubeObject, before: KubeObject | undefined): KubeObject {
+export function setServiceDefaults(object: KubeObject, before: KubeObject | undefined): KubeObject {
   const { spec } = as<Service>(object);
   const isAlias = spec.type === 'ExternalName';
   const was: Fields = before === undefined || isAlias ? {} : as<Service>(before).spec;
@@ -62,7 +62,7 @@ export function admitService(object: KubeObject): KubeObject {
   return { ...object, spec: { ...addresses, ...spec } };
 }
 
-export function checkService(object: KubeObject, before: KubeObject | undefined): readonly Cause[] {
+export function validateService(object: KubeObject, before: KubeObject | undefined): readonly Cause[] {
   const { spec } = as<Service>(object);
   const causes: Cause[] = [];
   if (!TYPES.includes(spec.type)) causes.push(unsupported('spec.type', spec.type, TYPES));

@@ -33,7 +33,7 @@ function storedFields(schema: Schema, value: Fields): Fields {
     const field = properties[name];
     if (field === undefined) return [[name, given]];
     const kept = stored(field, given);
-    return isNothing(field, kept) && schema.required?.includes(name) !== true ? [] : [[name, kept]];
+    return isOmitted(field, kept) && schema.required?.includes(name) !== true ? [] : [[name, kept]];
   });
   return Object.fromEntries(fields);
 }
@@ -44,7 +44,7 @@ const storedAmounts = (amounts: Fields): Fields =>
     Object.entries(amounts).map(([name, amount]) => [name, canonicalQuantity(String(amount), 'milli') ?? amount]),
   );
 
-function isNothing(schema: Schema, value: unknown): boolean {
+function isOmitted(schema: Schema, value: unknown): boolean {
   if (value === undefined || value === null) return true;
   // a value without a schema, such as the default in a CustomResourceDefinition, is kept as it is
   if (Array.isArray(value)) return schema.type === 'array' && value.length === 0;

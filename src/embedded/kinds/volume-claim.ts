@@ -30,12 +30,12 @@ const MODES: Readonly<Record<string, string>> = {
   ReadWriteOncePod: 'RWOP',
 };
 
-export const completeClaim = (object: KubeObject): KubeObject => ({
+export const setClaimDefaults = (object: KubeObject): KubeObject => ({
   ...object,
   status: { phase: 'Pending', ...as<Claim>(object).status },
 });
 
-export function checkClaim(object: KubeObject, before: KubeObject | undefined): readonly Cause[] {
+export function validateClaim(object: KubeObject, before: KubeObject | undefined): readonly Cause[] {
   const { spec } = as<Claim>(object);
   const { accessModes = [], resources } = spec;
   const causes: Cause[] = [];
@@ -77,12 +77,12 @@ export const claimColumns: readonly Column[] = [
   NAME,
   text(
     'Status',
-    'Whether there is a volume: Pending, Bound or Lost.',
+    'Phase of the claim: Pending, Bound or Lost.',
     claim(({ metadata, status }) => (metadata.deletionTimestamp === undefined ? (status?.phase ?? '') : 'Terminating')),
   ),
   text(
     'Volume',
-    'The volume that the claim got.',
+    'The volume that is bound to the claim.',
     claim(({ spec }) => spec.volumeName ?? ''),
   ),
   text(
@@ -92,17 +92,17 @@ export const claimColumns: readonly Column[] = [
   ),
   text(
     'Access Modes',
-    'How the volume can be used.',
+    'Access modes of the volume.',
     bound(({ accessModes = [] }) => accessModes.map((mode) => MODES[mode] ?? mode).join(',')),
   ),
   text(
     'StorageClass',
-    'Kind of storage that is asked for.',
+    'Requested storage class.',
     claim(({ spec }) => spec.storageClassName ?? ''),
   ),
   text(
     'VolumeAttributesClass',
-    'Properties of the volume that are asked for.',
+    'Requested volume attributes class.',
     claim(({ spec }) => spec.volumeAttributesClassName ?? '<unset>'),
   ),
   AGE,

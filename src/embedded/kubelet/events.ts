@@ -4,10 +4,10 @@ import type { Dependencies } from '../dependencies.ts';
 import type { KubeObject } from '../json.ts';
 import { timeText } from '../json.ts';
 import type { Objects } from '../objects.ts';
-import { Refusal } from '../refusal.ts';
 import { apiVersionOf, type Resource } from '../resource.ts';
+import { StatusError } from '../status-error.ts';
 
-export interface Said {
+export interface EventFields {
   readonly type: 'Normal' | 'Warning';
   readonly reason: string;
   readonly message: string;
@@ -17,46 +17,46 @@ export interface Said {
   readonly by?: string;
 }
 
-/** Repeated events within this time are counted in the first one, ms. */
-const TOGETHER_MS = 10 * 60 * 1000;
-/** Shortest interval between updates of a count, ms. Probes may fail every second. */
-const COUNT_MS = 10_000;
+/** Repeated events within this time only increase the count of the first one. */
+const AGGREGATE_MS = 10 * 60 * 1000;
+/** Minimum interval between updates of a count. Probes may fail every second. */
+const UPDATE_INTERVAL_MS = 10_000;
 
-interface Known {
+interface RecordedEvent {
   readonly name: string;
   readonly firstAt: number;
   count: number;
   writtenAt: number;
 }
 
-export interface EventsOptions extends Dependencies {
+export interface EventRecorderOptions extends Dependencies {
   readonly objects: Objects;
   readonly events: Resource;
   readonly nodeName: string;
 }
 
-export class Events {
-  readonly #options: EventsOptions;
-  readonly #known = new Map<string, Known>();
+export class EventRecorder {
+  readonly #options: EventRecorderOptions;
+  readonly #known = new Map<string, RecordedEvent>();
 
-  constructor(options: EventsOptions) {
+  constructor(options: EventRecorderOptions) {
     this.#options = options;
   }
 
-  /** Writes an event about an object. Ignores refusals, such as in a namespace that is being deleted. */
-  tell(resource: Resource, about: KubeObject, said: Said): void {
+  /** Writes an event about an object. Ignores API errors, such as in a namespace that is being deleted. */
+  record(resource: Resource, about: KubeObject, fields: EventFields): void {
     const { clock, log } = this.#options;
     const now = clock.now();
-    const key = [about.metadata.uid, said.reason, said.message, said.container?.name].join('\n');
+    const key = [about.metadata.uid, fields.reason, fields.message, fields.container?.name].join('\n');
     const known = this.#known.get(key);
     try {
-      if (known !== undefined && now - known.firstAt < TOGETHER_MS) this.#count(known, about, now);
-      else this.#known.set(key, this.#create(resource, about, said, now));
+      if (known !== undefined && now - known.firstAt < AGGREGATE_MS) this.#count(known, about, now);
+      else this.#known.set(key, this.#create(resource, about, fields, now));
     } catch (error) {
-      if (!(error instanceof Refusal)) throw error;
-      log.debug({ reason: said.reason, refusal: error.message }, 'an event was refused');
+      if (!(error instanceof StatusError)) throw error;
+      log.debug({ reason: fields.reason, error: error.message }, 'the API server rejected an event');
     }
-    for (const [old, { firstAt }] of this.#known) if (now - firstAt >= TOGETHER_MS) this.#known.delete(old);
+    for (const [old, { firstAt }] of this.#known) if (now - firstAt >= AGGREGATE_MS) this.#known.delete(old);
   }
 
   /** Forgets the counts of a deleted object. */
@@ -64,9 +64,9 @@ export class Events {
     for (const key of this.#known.keys()) if (key.startsWith(`${uid}\n`)) this.#known.delete(key);
   }
 
-  #count(known: Known, about: KubeObject, now: number): void {
+  #count(known: RecordedEvent, about: KubeObject, now: number): void {
     known.count += 1;
-    if (now - known.writtenAt < COUNT_MS) return;
+    if (now - known.writtenAt < UPDATE_INTERVAL_MS) return;
     known.writtenAt = now;
     const { objects, events } = this.#options;
     const ref = { namespace: about.metadata.namespace ?? 'default', name: known.name };
@@ -76,9 +76,9 @@ export class Events {
   #create(
     resource: Resource,
     about: KubeObject,
-    { type, reason, message, container, by = 'kubelet' }: Said,
+    { type, reason, message, container, by = 'kubelet' }: EventFields,
     now: number,
-  ): Known {
+  ): RecordedEvent {
     const { objects, events, random, nodeName } = this.#options;
     const { name, namespace = 'default', uid, resourceVersion } = about.metadata;
     const unique = (Math.floor(now * 1e6) + Math.floor(random() * 1e6)).toString(16);

@@ -5,7 +5,7 @@ import type { Pods } from '../pod-access.ts';
 import { kindsOf } from './kinds.ts';
 import { Kubelet } from './kubelet.ts';
 import { podsOf } from './logs-and-ports.ts';
-import { takeAddresses } from './network/addresses.ts';
+import { reserveNetwork } from './network/addresses.ts';
 import { registerNode } from './node.ts';
 import type { KubeletOptions } from './options.ts';
 import { Processes } from './processes.ts';
@@ -20,7 +20,7 @@ export async function startKubelet(options: KubeletOptions): Promise<RunningKube
   const kinds = kindsOf(resources);
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   const processes = await Processes.open(join(folder, 'processes'), clock);
-  const addresses = await takeAddresses(ports);
+  const addresses = await reserveNetwork(ports);
   registerNode({ objects, nodes: kinds.nodes, name: nodeName, address: addresses.host, now: clock.now() });
   const kubelet = new Kubelet({ ...options, kinds, addresses, processes, nodeName });
   await kubelet.start();

@@ -3,64 +3,64 @@ import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { KubeObject, Ref } from '../json.ts';
 import type { Change } from '../objects.ts';
-import { isOver, type Pod } from '../pod.ts';
-import { Refusal } from '../refusal.ts';
+import { isTerminal, type Pod } from '../pod.ts';
 import { Retries } from '../retries.ts';
-import { Events } from './events.ts';
+import { StatusError } from '../status-error.ts';
+import { EventRecorder } from './events.ts';
 import type { Kinds } from './kinds.ts';
-import type { Addresses } from './network/addresses.ts';
+import type { IpAllocator } from './network/addresses.ts';
 import { type Endpoint, NetworkFiles } from './network/files.ts';
-import { Directory } from './network/services.ts';
+import { ServiceRegistry } from './network/services.ts';
 import { capacityOf } from './node.ts';
 import type { ApiAccess, KubeletOptions } from './options.ts';
-import { machineEnv } from './pod/machine-env.ts';
+import { inheritedEnv } from './pod/inherited-env.ts';
 import { PodRunner } from './pod/run-pod.ts';
 import type { Processes } from './processes.ts';
 import { Scheduler } from './scheduler.ts';
-import { Claims } from './volumes/claims.ts';
+import { ClaimController } from './volumes/claims.ts';
 import { Volumes } from './volumes/volumes.ts';
 import { ConfigReader } from './watch-config.ts';
 
-export interface KubeletParts extends KubeletOptions {
+export interface KubeletRuntimeOptions extends KubeletOptions {
   readonly kinds: Kinds;
-  readonly addresses: Addresses;
+  readonly addresses: IpAllocator;
   readonly processes: Processes;
   readonly nodeName: string;
 }
 
-const kubernetesPort = 443;
-const usualGraceSeconds = 30;
+const KUBERNETES_PORT = 443;
+const DEFAULT_GRACE_SECONDS = 30;
 
-interface Place {
+interface PodWorker {
   readonly runner: PodRunner;
   readonly podIp: string;
   readonly ended: Promise<void>;
 }
 
 export class Kubelet {
-  readonly #parts: KubeletParts;
+  readonly #options: KubeletRuntimeOptions;
   readonly #network: NetworkFiles;
-  readonly #directory: Directory;
+  readonly #serviceRegistry: ServiceRegistry;
   readonly #config: ConfigReader;
-  readonly #events: Events;
-  readonly #claims: Claims;
+  readonly #events: EventRecorder;
+  readonly #claims: ClaimController;
   readonly #scheduler: Scheduler;
   readonly #retries: Retries;
-  readonly #places = new Map<string, Place>();
-  readonly #ends: (() => void)[] = [];
+  readonly #workers = new Map<string, PodWorker>();
+  readonly #cleanups: (() => void)[] = [];
   #api: ApiAccess | undefined;
-  #isNewsDue = false;
+  #isSyncScheduled = false;
   #isClosing = false;
 
-  constructor(parts: KubeletParts) {
-    const { objects, kinds, folder, clock, nodeName } = parts;
-    this.#parts = parts;
-    this.#retries = new Retries(parts);
+  constructor(options: KubeletRuntimeOptions) {
+    const { objects, kinds, folder, clock, nodeName } = options;
+    this.#options = options;
+    this.#retries = new Retries(options);
     this.#network = new NetworkFiles(networkFolder(folder));
-    this.#directory = new Directory(this.#network);
+    this.#serviceRegistry = new ServiceRegistry(this.#network);
     this.#config = new ConfigReader(objects, kinds, clock);
-    this.#events = new Events({ ...parts, events: kinds.events });
-    this.#claims = new Claims({
+    this.#events = new EventRecorder({ ...options, events: kinds.events });
+    this.#claims = new ClaimController({
       objects,
       claims: kinds.claims,
       events: this.#events,
@@ -73,91 +73,91 @@ export class Kubelet {
 
   /** The real address of a pod's port. */
   locate(at: Endpoint): Endpoint {
-    return this.#network.locate(at, this.#parts.addresses.ports);
+    return this.#network.locate(at, this.#options.addresses.ports);
   }
 
   /** Folder with a pod's logs, volumes and container folders. */
   folderOf(uid: string): string {
-    return join(this.#parts.folder, 'pods', uid);
+    return join(this.#options.folder, 'pods', uid);
   }
 
   runnerOf(uid: string): PodRunner | undefined {
-    return this.#places.get(uid)?.runner;
+    return this.#workers.get(uid)?.runner;
   }
 
   async start(): Promise<void> {
-    const { objects, kinds, folder, api } = this.#parts;
+    const { objects, kinds, folder, api } = this.#options;
     this.#network.clear();
     this.#removeOldFolders(join(folder, 'pods'));
     this.#claims.start();
-    this.#ends.push(() => this.#claims.close(), this.#config.start());
+    this.#cleanups.push(() => this.#claims.close(), this.#config.start());
     // Handle the change after all other listeners have seen it.
-    const pods = objects.follow(kinds.pods, (change) => queueMicrotask(() => this.#see(change)));
+    const pods = objects.follow(kinds.pods, (change) => queueMicrotask(() => this.#syncPod(change)));
     const others = [kinds.services, kinds.nodes, kinds.claims].map((kind) =>
-      objects.follow(kind, () => this.#newsDue()),
+      objects.follow(kind, () => this.#scheduleSync()),
     );
-    this.#ends.push(pods, ...others);
-    void api.then((access) => this.#reach(access));
+    this.#cleanups.push(pods, ...others);
+    void api.then((access) => this.#onApiReady(access));
   }
 
   /** Stops all pods within their grace periods. They run again when the cluster is restarted. */
   async close(): Promise<void> {
     this.#isClosing = true;
-    const ending = [...this.#places].map(async ([uid, { runner, ended }]) => {
-      runner.silence();
+    const ending = [...this.#workers].map(async ([uid, { runner, ended }]) => {
+      runner.freezeStatus();
       runner.stop(this.#graceMs(this.#podOf(uid)));
       await ended;
     });
     await Promise.all(ending);
-    for (const end of this.#ends) end();
-    this.#retries.end();
-    this.#parts.addresses.close();
-    this.#parts.processes.close();
+    for (const end of this.#cleanups) end();
+    this.#retries.stop();
+    this.#options.addresses.close();
+    this.#options.processes.close();
   }
 
   /** Called when the API server is ready, so that pods can start. */
-  #reach(access: ApiAccess): void {
-    const { objects, kinds, addresses } = this.#parts;
+  #onApiReady(access: ApiAccess): void {
+    const { objects, kinds, addresses } = this.#options;
     this.#api = access;
     const host = addresses.host;
     this.#retries.run('address of the API server', () => {
       this.#network.publish('kubernetes.default', [host]);
-      this.#network.route({ host, port: kubernetesPort }, access, 'kubernetes');
+      this.#network.route({ host, port: KUBERNETES_PORT }, access, 'kubernetes');
     });
-    for (const pod of objects.list(kinds.pods).items) this.#see({ type: 'applied', object: pod });
+    for (const pod of objects.list(kinds.pods).items) this.#syncPod({ type: 'applied', object: pod });
   }
 
-  #see({ type, object }: Change): void {
+  #syncPod({ type, object }: Change): void {
     const pod = object as Pod;
     const { uid = '', deletionTimestamp, deletionGracePeriodSeconds = 0 } = pod.metadata;
-    this.#newsDue();
-    const place = this.#places.get(uid);
+    this.#scheduleSync();
+    const worker = this.#workers.get(uid);
     if (type === 'deleted') {
-      place?.runner.silence();
-      place?.runner.stop(0);
-      if (place === undefined) this.#forget(pod);
+      worker?.runner.freezeStatus();
+      worker?.runner.stop(0);
+      if (worker === undefined) this.#cleanUp(pod);
       return;
     }
-    if (place !== undefined) {
-      place.runner.update(pod);
-      if (deletionTimestamp !== undefined) place.runner.stop(deletionGracePeriodSeconds * 1000);
+    if (worker !== undefined) {
+      worker.runner.update(pod);
+      if (deletionTimestamp !== undefined) worker.runner.stop(deletionGracePeriodSeconds * 1000);
       return;
     }
-    const isMine = pod.spec.nodeName === this.#parts.nodeName;
+    const isMine = pod.spec.nodeName === this.#options.nodeName;
     if (!isMine || this.#api === undefined || this.#isClosing) return;
     if (deletionTimestamp !== undefined) this.#remove(pod);
-    else if (!isOver(pod)) this.#start(pod, this.#api);
+    else if (!isTerminal(pod)) this.#start(pod, this.#api);
   }
 
   #start(pod: Pod, api: ApiAccess): void {
     const { uid = '' } = pod.metadata;
-    const podIp = this.#parts.addresses.take();
+    const podIp = this.#options.addresses.allocate();
     const runner = this.#runner(pod, podIp, api);
     const ended = runner.run().then(
       () => this.#ended(pod, podIp),
-      (error: unknown) => this.#parts.log.error({ err: error, pod: pod.metadata.name }, 'a pod could not be run'),
+      (error: unknown) => this.#options.log.error({ err: error, pod: pod.metadata.name }, 'could not run a pod'),
     );
-    this.#places.set(uid, { runner, podIp, ended });
+    this.#workers.set(uid, { runner, podIp, ended });
   }
 
   /** Called when all containers of a pod have ended. */
@@ -165,32 +165,32 @@ export class Kubelet {
     // Write its last status before removing it.
     await new Promise((resolve) => queueMicrotask(() => resolve(undefined)));
     const { uid = '' } = pod.metadata;
-    this.#places.delete(uid);
+    this.#workers.delete(uid);
     this.#network.forget(podIp);
-    this.#parts.addresses.giveBack(podIp);
+    this.#options.addresses.release(podIp);
     if (this.#isClosing) return;
     const now = this.#podOf(uid);
-    if (now === undefined) this.#forget(pod);
+    if (now === undefined) this.#cleanUp(pod);
     else if (now.metadata.deletionTimestamp !== undefined) this.#remove(now);
     this.#releaseClaims(pod);
-    this.#newsDue();
+    this.#scheduleSync();
   }
 
   #remove(pod: Pod): void {
     const { uid = '', name, namespace = '' } = pod.metadata;
-    const { objects, kinds } = this.#parts;
+    const { objects, kinds } = this.#options;
     this.#retries.run(`removal of pod ${uid}`, () => {
       try {
         objects.delete(kinds.pods, { namespace, name }, { gracePeriodSeconds: 0, preconditions: { uid } });
       } catch (error) {
         // It has been removed meanwhile.
-        if (!(error instanceof Refusal && error.code < 500)) throw error;
+        if (!(error instanceof StatusError && error.code < 500)) throw error;
       }
     });
   }
 
   /** Deletes everything stored for a pod after the object is gone. */
-  #forget(pod: Pod): void {
+  #cleanUp(pod: Pod): void {
     const { uid = '' } = pod.metadata;
     if (uid === '') return;
     rmSync(this.folderOf(uid), { recursive: true, force: true });
@@ -200,52 +200,57 @@ export class Kubelet {
 
   #releaseClaims({ metadata: { namespace = '' }, spec: { volumes = [] } }: Pod): void {
     for (const { persistentVolumeClaim: claim } of volumes) {
-      if (claim !== undefined) this.#claims.look({ namespace, name: claim.claimName });
+      if (claim !== undefined) this.#claims.sync({ namespace, name: claim.claimName });
     }
   }
 
   #uses({ namespace, name }: Ref): boolean {
-    return this.#parts.objects.list(this.#parts.kinds.pods, { namespace }).items.some((object) => {
+    return this.#options.objects.list(this.#options.kinds.pods, { namespace }).items.some((object) => {
       const pod = object as Pod;
       const isNamed = pod.spec.volumes?.some(({ persistentVolumeClaim: claim }) => claim?.claimName === name) === true;
-      return isNamed && (this.#places.has(pod.metadata.uid ?? '') || !isOver(pod));
+      return isNamed && (this.#workers.has(pod.metadata.uid ?? '') || !isTerminal(pod));
     });
   }
 
   #podOf(uid: string): Pod | undefined {
-    return this.#parts.objects.list(this.#parts.kinds.pods).items.find(({ metadata }) => metadata.uid === uid) as
+    return this.#options.objects.list(this.#options.kinds.pods).items.find(({ metadata }) => metadata.uid === uid) as
       | Pod
       | undefined;
   }
 
   #graceMs(pod: Pod | undefined): number {
-    return (pod?.spec.terminationGracePeriodSeconds ?? usualGraceSeconds) * 1000;
+    return (pod?.spec.terminationGracePeriodSeconds ?? DEFAULT_GRACE_SECONDS) * 1000;
   }
 
-  /** Schedules one update of bindings and service names for all changes of this moment. */
-  #newsDue(): void {
-    if (this.#isNewsDue || this.#isClosing) return;
-    this.#isNewsDue = true;
+  /** Schedules one update of bindings and service names for all changes in this tick. */
+  #scheduleSync(): void {
+    if (this.#isSyncScheduled || this.#isClosing) return;
+    this.#isSyncScheduled = true;
     queueMicrotask(() => {
-      this.#isNewsDue = false;
-      const { objects, kinds } = this.#parts;
-      this.#retries.run('bindings of pods', () => this.#scheduler.placeAll());
+      this.#isSyncScheduled = false;
+      const { objects, kinds } = this.#options;
+      this.#retries.run('bindings of pods', () => this.#scheduler.scheduleAll());
       this.#retries.run('names of services', () =>
-        this.#directory.update(objects.list(kinds.services).items, objects.list(kinds.pods).items as readonly Pod[]),
+        this.#serviceRegistry.update(
+          objects.list(kinds.services).items,
+          objects.list(kinds.pods).items as readonly Pod[],
+        ),
       );
     });
   }
 
   #removeOldFolders(folder: string): void {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
-    const known = new Set(this.#parts.objects.list(this.#parts.kinds.pods).items.map(({ metadata }) => metadata.uid));
+    const known = new Set(
+      this.#options.objects.list(this.#options.kinds.pods).items.map(({ metadata }) => metadata.uid),
+    );
     for (const uid of readdirSync(folder)) {
       if (!known.has(uid)) rmSync(join(folder, uid), { recursive: true, force: true });
     }
   }
 
   #runner(pod: Pod, podIp: string, api: ApiAccess): PodRunner {
-    const { objects, kinds, folder, program, env, addresses, processes } = this.#parts;
+    const { objects, kinds, folder, program, env, addresses, processes } = this.#options;
     const { name, namespace = '', uid = '' } = pod.metadata;
     const config = this.#config.of(namespace);
     const hostIp = addresses.host;
@@ -253,32 +258,32 @@ export class Kubelet {
     const podFolder = this.folderOf(uid);
     const isSame = (object: KubeObject): boolean => object.metadata.uid === uid;
     return new PodRunner(pod, {
-      ...this.#parts,
+      ...this.#options,
       folder: podFolder,
       podIp,
       hostIp,
       volumes: new Volumes({
         folder: join(podFolder, 'volumes'),
-        setting: () => ({ config, podIp, hostIp, ca: api.ca, token: () => api.token(account) }),
+        context: () => ({ config, podIp, hostIp, ca: api.ca, token: () => api.token(account) }),
         claimFolder: (claim) => this.#claims.folderOf({ namespace, name: claim }),
       }),
-      setting: () => ({
+      context: () => ({
         program,
         api,
-        machine: machineEnv(env),
+        hostEnv: inheritedEnv(env),
         network: { folder: networkFolder(folder), ports: addresses.ports },
-        compiled: join(folder, 'compiled'),
+        compileCache: join(folder, 'compiled'),
         config,
         podIp,
         hostIp,
         allocatable: capacityOf(),
       }),
-      refusal: (image) => (program.images(image) ? undefined : otherImage(program.name)),
+      imageError: (image) => (program.images(image) ? undefined : unsupportedImage(program.name)),
       locate: (at) => this.locate(at),
-      forgetPorts: (container) => this.#network.forget(podIp, container),
+      releasePorts: (container) => this.#network.forget(podIp, container),
       start: (command, onOutput) => processes.start(command, onOutput),
-      tell: (about, said) => this.#events.tell(kinds.pods, about, said),
-      write: (change) =>
+      recordEvent: (about, fields) => this.#events.record(kinds.pods, about, fields),
+      writeStatus: (change) =>
         this.#retries.run(`status of pod ${uid}`, () =>
           objects.amend(kinds.pods, { namespace, name }, (now) =>
             isSame(now) ? { ...now, status: change(now as Pod) } : undefined,
@@ -291,5 +296,5 @@ export class Kubelet {
 
 const networkFolder = (folder: string): string => join(folder, 'network');
 
-const otherImage = (program: string): string =>
+const unsupportedImage = (program: string): string =>
   `the embedded cluster can only run images of ${program}; a kind cluster runs any image`;

@@ -6,12 +6,12 @@ import type { Ref } from '../json.ts';
 import type { Objects } from '../objects.ts';
 import type { Pod } from '../pod.ts';
 import type { Pods } from '../pod-access.ts';
-import { badRequest, notFound, Refusal } from '../refusal.ts';
+import { badRequest, notFound, StatusError } from '../status-error.ts';
 import type { Kinds } from './kinds.ts';
 import type { Kubelet } from './kubelet.ts';
 import { readLog } from './logs/reader.ts';
 import { logFile } from './logs/writer.ts';
-import { whyNot } from './pod/probe.ts';
+import { dialErrorText } from './pod/probe.ts';
 import { logFolder } from './pod/run-pod.ts';
 
 const CONNECT_MS = 10_000;
@@ -57,16 +57,16 @@ export function podsOf({ objects, kinds, clock, kubelet }: PodsOptions): Pods {
       const pod = existing(ref);
       const host = pod.status?.podIP;
       if (host === undefined || kubelet.runnerOf(pod.metadata.uid ?? '') === undefined) {
-        throw new Refusal(503, 'ServiceUnavailable', `pod "${ref.name}" is not running, so it has no ports`);
+        throw new StatusError(503, 'ServiceUnavailable', `pod "${ref.name}" is not running, so it has no ports`);
       }
       const at = { host, port };
       return new Promise((resolve, reject) => {
         const socket = connect({ ...kubelet.locate(at), noDelay: true, timeout: CONNECT_MS });
         const refuse = (why: string): void => {
           socket.destroy();
-          reject(new Refusal(503, 'ServiceUnavailable', `error trying to reach service: ${why}`));
+          reject(new StatusError(503, 'ServiceUnavailable', `error trying to reach service: ${why}`));
         };
-        const failed = (error: Error): void => refuse(whyNot(error, at));
+        const failed = (error: Error): void => refuse(dialErrorText(error, at));
         const late = (): void => refuse(`dial tcp ${host}:${port}: i/o timeout`);
         socket.once('error', failed);
         socket.once('timeout', late);
@@ -81,7 +81,7 @@ export function podsOf({ objects, kinds, clock, kubelet }: PodsOptions): Pods {
   };
 }
 
-/** Finds the requested container. @throws Refusal if a name is needed, or the pod has no such container */
+/** Finds the requested container. @throws StatusError if a name is needed, or the pod has no such container */
 function containerOf({ metadata, spec }: Pod, wanted: string | undefined): string {
   const { containers, initContainers = [] } = spec;
   const names = (of: typeof containers): string => of.map(({ name }) => name).join(' ');

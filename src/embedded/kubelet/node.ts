@@ -6,7 +6,7 @@ import { timeText } from '../json.ts';
 import type { Objects } from '../objects.ts';
 import type { Condition } from '../pod.ts';
 import type { Resource } from '../resource.ts';
-import { merged } from './pod/status.ts';
+import { mergeConditions } from './pod/status.ts';
 
 export interface NodeOptions {
   readonly objects: Objects;
@@ -66,7 +66,7 @@ export function registerNode({ objects, nodes, name, address, now }: NodeOptions
     status: {
       capacity,
       allocatable: capacity,
-      conditions: merged(conditionsOf(node), conditions, now).map(({ lastProbeTime: _, ...condition }) => ({
+      conditions: mergeConditions(conditionsOf(node), conditions, now).map(({ lastProbeTime: _, ...condition }) => ({
         ...condition,
         lastHeartbeatTime: timeText(now),
       })),

@@ -1,18 +1,18 @@
 /** Checks whether a pod fits on the node, with the messages of the Kubernetes scheduler. */
 import { parseQuantity } from '../../base/index.ts';
 import type { KubeObject } from '../json.ts';
-import { type Amounts, isSidecar, type NodeTerm, type Pod } from '../pod.ts';
+import { isSidecar, type NodeSelectorTerm, type Pod, type ResourceList } from '../pod.ts';
 
-export interface Machine extends KubeObject {
+export interface KubeNode extends KubeObject {
   readonly spec?: {
     readonly unschedulable?: boolean;
     readonly taints?: readonly { readonly key: string; readonly value?: string; readonly effect: string }[];
   };
-  readonly status?: { readonly allocatable?: Amounts };
+  readonly status?: { readonly allocatable?: ResourceList };
 }
 
-export interface Scene {
-  readonly machine: Machine;
+export interface NodeInfo {
+  readonly node: KubeNode;
   /** Pods that run on the node. */
   readonly pods: readonly Pod[];
   /** Phase of a claim, undefined if it does not exist. */
@@ -23,22 +23,22 @@ export interface Scene {
 function requestsOf({ spec }: Pod): ReadonlyMap<string, number> {
   const sum = new Map<string, number>();
   const { initContainers = [], containers } = spec;
-  const asked = ({ resources = {} }: (typeof containers)[number]): readonly (readonly [string, number])[] =>
+  const requested = ({ resources = {} }: (typeof containers)[number]): readonly (readonly [string, number])[] =>
     Object.entries({ ...resources.limits, ...resources.requests }).map(([name, amount]) => [
       name,
       parseQuantity(amount),
     ]);
   for (const container of [...containers, ...initContainers.filter(isSidecar)]) {
-    for (const [name, amount] of asked(container)) sum.set(name, (sum.get(name) ?? 0) + amount);
+    for (const [name, amount] of requested(container)) sum.set(name, (sum.get(name) ?? 0) + amount);
   }
   for (const container of initContainers.filter((one) => !isSidecar(one))) {
-    for (const [name, amount] of asked(container)) sum.set(name, Math.max(sum.get(name) ?? 0, amount));
+    for (const [name, amount] of requested(container)) sum.set(name, Math.max(sum.get(name) ?? 0, amount));
   }
   return sum;
 }
 
 /** The message for the condition PodScheduled if the pod does not fit, else undefined. */
-export function whyNotThere(pod: Pod, { machine, pods, claimPhase }: Scene): string | undefined {
+export function unschedulableReason(pod: Pod, { node, pods, claimPhase }: NodeInfo): string | undefined {
   const { volumes = [], resourceClaims = [] } = pod.spec;
   const all = (why: string): string => `0/1 nodes are available: ${why}.`;
   const none = 'preemption: 0/1 nodes are available: 1 Preemption is not helpful for scheduling.';
@@ -52,14 +52,17 @@ export function whyNotThere(pod: Pod, { machine, pods, claimPhase }: Scene): str
   if (device !== undefined) {
     return `${all(`resourceclaim "${device.resourceClaimName ?? device.name}" not found`)} ${none}`;
   }
-  const why = unfit(pod, machine);
+  const why = filterNode(pod, node);
   if (why !== undefined) return `${all(`1 ${why}`)} ${none}`;
-  const short = missingAmounts(pod, machine, pods);
+  const short = insufficientResources(pod, node, pods);
   if (short.length === 0) return undefined;
   return `${all(short.map((name) => `1 Insufficient ${name}`).join(', '))} preemption: 0/1 nodes are available: 1 No preemption victims found for incoming pod.`;
 }
 
-function unfit({ spec }: Pod, { metadata, spec: { unschedulable, taints = [] } = {} }: Machine): string | undefined {
+function filterNode(
+  { spec }: Pod,
+  { metadata, spec: { unschedulable, taints = [] } = {} }: KubeNode,
+): string | undefined {
   const { nodeSelector = {}, affinity, tolerations = [] } = spec;
   if (unschedulable === true) return 'node(s) were unschedulable';
   const taint = taints.find(
@@ -75,13 +78,13 @@ function unfit({ spec }: Pod, { metadata, spec: { unschedulable, taints = [] } =
   if (taint !== undefined) return `node(s) had untolerated taint {${taint.key}: ${taint.value ?? ''}}`;
   const labels = metadata.labels ?? {};
   const terms = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms;
-  const isChosen = Object.entries(nodeSelector).every(([key, value]) => labels[key] === value);
-  const isLiked = terms === undefined || terms.some((term) => fits(term, labels, metadata.name));
-  return isChosen && isLiked ? undefined : "node(s) didn't match Pod's node affinity/selector";
+  const matchesSelector = Object.entries(nodeSelector).every(([key, value]) => labels[key] === value);
+  const matchesAffinity = terms === undefined || terms.some((term) => matchesTerm(term, labels, metadata.name));
+  return matchesSelector && matchesAffinity ? undefined : "node(s) didn't match Pod's node affinity/selector";
 }
 
-function fits(
-  { matchExpressions = [], matchFields = [] }: NodeTerm,
+function matchesTerm(
+  { matchExpressions = [], matchFields = [] }: NodeSelectorTerm,
   labels: Readonly<Record<string, string>>,
   name: string,
 ): boolean {
@@ -101,7 +104,7 @@ function fits(
   );
 }
 
-function missingAmounts(pod: Pod, { status }: Machine, pods: readonly Pod[]): readonly string[] {
+function insufficientResources(pod: Pod, { status }: KubeNode, pods: readonly Pod[]): readonly string[] {
   const others = pods.map(requestsOf);
   return [...requestsOf(pod)]
     .filter(([name, amount]) => {

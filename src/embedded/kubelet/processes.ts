@@ -6,31 +6,31 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Clock } from '../dependencies.ts';
-import { type Command, type OnOutput, type Running, startProcess } from './pod/process.ts';
-import { identityOf, killGroup } from './system-process.ts';
+import { type Command, type OnOutput, type RunningProcess, startProcess } from './pod/process.ts';
+import { killGroup, startTimeOf } from './system-process.ts';
 import { pause } from './wait.ts';
 
 /** Time for processes to end by themselves after the kubelet was killed, seconds. */
-const patience = 5;
+const GRACE_SECONDS = 5;
 /** Waits for the end of the kubelet, then kills the processes listed in the folder `$0`. */
-const guard = `while read -r line; do :; done
+const WATCHDOG_SCRIPT = `while read -r line; do :; done
 left=$(ls "$0")
-[ -z "$left" ] || sleep ${patience}
+[ -z "$left" ] || sleep ${GRACE_SECONDS}
 for pid in $left; do kill -s KILL -- "-$pid"; done`;
-const LOOK_AGAIN_MS = 20;
+const POLL_MS = 20;
 
 export class Processes {
   readonly #folder: string;
-  readonly #guard: ChildProcess;
+  readonly #watchdog: ChildProcess;
 
   /** Resolves when no process of an earlier kubelet is left, since two must never use the same volume. */
   static async open(folder: string, clock: Clock): Promise<Processes> {
     mkdirSync(folder, { recursive: true });
     for (const name of readdirSync(folder)) {
       const identity = readFileSync(join(folder, name), 'utf8');
-      while (identity !== '' && identityOf(Number(name)) === identity) {
+      while (identity !== '' && startTimeOf(Number(name)) === identity) {
         killGroup(Number(name), 'SIGKILL');
-        await pause(clock, LOOK_AGAIN_MS, new AbortController().signal);
+        await pause(clock, POLL_MS, new AbortController().signal);
       }
       rmSync(join(folder, name));
     }
@@ -39,21 +39,24 @@ export class Processes {
 
   private constructor(folder: string) {
     this.#folder = folder;
-    this.#guard = spawn('/bin/sh', ['-c', guard, folder], { detached: true, stdio: ['pipe', 'ignore', 'ignore'] });
-    this.#guard.on('error', () => undefined);
-    this.#guard.stdin?.on('error', () => undefined);
-    this.#guard.unref();
+    this.#watchdog = spawn('/bin/sh', ['-c', WATCHDOG_SCRIPT, folder], {
+      detached: true,
+      stdio: ['pipe', 'ignore', 'ignore'],
+    });
+    this.#watchdog.on('error', () => undefined);
+    this.#watchdog.stdin?.on('error', () => undefined);
+    this.#watchdog.unref();
   }
 
   /** @throws Error when it cannot be started */
-  async start(command: Command, onOutput: OnOutput): Promise<Running> {
+  async start(command: Command, onOutput: OnOutput): Promise<RunningProcess> {
     let file: string | undefined;
     const running = await startProcess(command, onOutput, (pid) => {
       file = join(this.#folder, String(pid));
       try {
-        writeFileSync(file, identityOf(pid) ?? '');
+        writeFileSync(file, startTimeOf(pid) ?? '');
       } catch (error) {
-        // It would outlive the kubelet, and run beside its next attempt.
+        // It would outlive the kubelet, and run at the same time as its next attempt.
         killGroup(pid, 'SIGKILL');
         rmSync(file, { force: true });
         throw error;
@@ -67,6 +70,6 @@ export class Processes {
 
   /** To be called when all processes have ended. */
   close(): void {
-    this.#guard.stdin?.destroy();
+    this.#watchdog.stdin?.destroy();
   }
 }

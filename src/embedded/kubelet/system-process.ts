@@ -3,14 +3,14 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 
 /** Start time of a process, which identifies it together with its pid. Undefined if it has ended. */
-export function identityOf(pid: number): string | undefined {
+export function startTimeOf(pid: number): string | undefined {
   const [state, started] = process.platform === 'linux' ? fromProc(pid) : fromPs(pid);
   return state === undefined || state.startsWith('Z') ? undefined : started;
 }
 
-type Facts = readonly (string | undefined)[];
+type StateAndStartTime = readonly (string | undefined)[];
 
-function fromProc(pid: number): Facts {
+function fromProc(pid: number): StateAndStartTime {
   try {
     // The process name before it, in parentheses, may contain any character.
     const [state, ...numbers] = readFileSync(`/proc/${pid}/stat`, 'utf8')
@@ -22,7 +22,7 @@ function fromProc(pid: number): Facts {
   }
 }
 
-function fromPs(pid: number): Facts {
+function fromPs(pid: number): StateAndStartTime {
   try {
     const text = execFileSync('ps', ['-o', 'stat=,lstart=', '-p', String(pid)], { encoding: 'utf8' });
     const [state, ...started] = text.trim().split(/\s+/);

@@ -8,7 +8,7 @@ import type { Kinds } from './kinds.ts';
 import type { Config } from './pod/environment.ts';
 
 /** Interval at which missing objects are looked up again, ms. */
-const AGAIN_MS = 10_000;
+const RETRY_MS = 10_000;
 
 export class ConfigReader {
   readonly #objects: Objects;
@@ -45,16 +45,16 @@ export class ConfigReader {
   changed(namespace: string, signal: AbortSignal, again: boolean): Promise<void> {
     return new Promise((resolve) => {
       if (signal.aborted) return resolve();
-      const those = this.#waiting.get(namespace) ?? new Set();
-      this.#waiting.set(namespace, those);
+      const waiters = this.#waiting.get(namespace) ?? new Set();
+      this.#waiting.set(namespace, waiters);
       const done = (): void => {
-        those.delete(done);
+        waiters.delete(done);
         cancel?.();
         signal.removeEventListener('abort', done);
         resolve();
       };
-      const cancel = again ? this.#clock.after(AGAIN_MS, done) : undefined;
-      those.add(done);
+      const cancel = again ? this.#clock.after(RETRY_MS, done) : undefined;
+      waiters.add(done);
       signal.addEventListener('abort', done);
     });
   }

@@ -48,10 +48,10 @@ const REVIEWS: readonly Review[] = [
 export const reviewResources: readonly Resource[] = REVIEWS.map(({ resource }) => resource);
 
 /** Finds the type of review for a path. */
-export const reviewOf = (asked: Pick<Resource, 'group' | 'version' | 'plural'>): Review | undefined =>
+export const reviewOf = (info: Pick<Resource, 'group' | 'version' | 'plural'>): Review | undefined =>
   REVIEWS.find(
     ({ resource }) =>
-      resource.group === asked.group && resource.version === asked.version && resource.plural === asked.plural,
+      resource.group === info.group && resource.version === info.version && resource.plural === info.plural,
   );
 
 export function answerReview({ resource, status }: Review, body: unknown, user: User): Fields {

@@ -3,30 +3,30 @@
 import type { Readable } from 'node:stream';
 import { parseDocument } from 'yaml';
 import { errorMessage } from '../../base/index.ts';
-import { badRequest, Refusal } from '../refusal.ts';
+import { badRequest, StatusError } from '../status-error.ts';
 
-/** The limit of the Kubernetes API server. bytes */
-const BODY_LIMIT = 3 * 1024 * 1024;
+/** The limit of the Kubernetes API server. */
+const MAX_BODY_BYTES = 3 * 1024 * 1024;
 /** Limit for nesting, since many functions are recursive. No Kubernetes object is nested that deeply. */
-const DEPTH_LIMIT = 200;
+const MAX_DEPTH = 200;
 
-const tooLarge = (): Refusal =>
-  new Refusal(413, 'RequestEntityTooLarge', `Request entity too large: limit is ${BODY_LIMIT}`);
+const tooLarge = (): StatusError =>
+  new StatusError(413, 'RequestEntityTooLarge', `Request entity too large: limit is ${MAX_BODY_BYTES}`);
 
-/** @throws Refusal if the body is too large */
+/** @throws StatusError if the body is too large */
 export async function readBody(source: Readable, length: string | undefined): Promise<Buffer> {
-  if (Number(length ?? 0) > BODY_LIMIT) throw tooLarge();
+  if (Number(length ?? 0) > MAX_BODY_BYTES) throw tooLarge();
   const chunks: Buffer[] = [];
   let size = 0;
   for await (const chunk of source as AsyncIterable<Buffer>) {
     size += chunk.length;
-    if (size > BODY_LIMIT) throw tooLarge();
+    if (size > MAX_BODY_BYTES) throw tooLarge();
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);
 }
 
-/** @throws Refusal if the text is invalid or nested too deeply */
+/** @throws StatusError if the text is invalid or nested too deeply */
 export function parseText(bytes: Buffer, format: 'json' | 'yaml'): unknown {
   const value = format === 'json' ? parseJson(bytes) : parseYaml(bytes);
   checkShape(value);
@@ -55,7 +55,7 @@ function parseYaml(bytes: Buffer): unknown {
 function checkShape(root: unknown): void {
   let level: unknown[] = [root];
   for (let depth = 0; level.length > 0; depth += 1) {
-    if (depth > DEPTH_LIMIT) throw badRequest(`the body is nested deeper than ${DEPTH_LIMIT} levels`);
+    if (depth > MAX_DEPTH) throw badRequest(`the body is nested deeper than ${MAX_DEPTH} levels`);
     const next: unknown[] = [];
     for (const value of level) {
       if (typeof value !== 'object' || value === null) continue;

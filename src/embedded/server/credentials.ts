@@ -9,7 +9,7 @@ export interface User {
 }
 
 /** Returns the user of a token, undefined for an unknown token. Never throws. */
-export type Credentials = (token: string) => User | undefined;
+export type Authenticator = (token: string) => User | undefined;
 
 /** Creates a random token. The caller stores it and writes it into the kubeconfig. */
 export const newToken = (): string => randomBytes(32).toString('base64url');
@@ -17,7 +17,7 @@ export const newToken = (): string => randomBytes(32).toString('base64url');
 const digest = (text: string): Buffer => createHash('sha256').update(text).digest();
 
 /** Accepts this token as the administrator's. */
-export function administrator(token: string): Credentials {
+export function administrator(token: string): Authenticator {
   const expected = digest(token);
   const user: User = { name: 'kubernetes-admin', groups: ['system:masters', 'system:authenticated'] };
   return (given) => (timingSafeEqual(digest(given), expected) ? user : undefined);
@@ -25,7 +25,7 @@ export function administrator(token: string): Credentials {
 
 /** Tries several credentials in order. */
 export const anyOf =
-  (...all: readonly Credentials[]): Credentials =>
+  (...all: readonly Authenticator[]): Authenticator =>
   (token) => {
     for (const credentials of all) {
       const user = credentials(token);
@@ -35,7 +35,7 @@ export const anyOf =
   };
 
 /** Returns the user of an `Authorization` header. */
-export function userOf(authorization: string | undefined, credentials: Credentials): User | undefined {
+export function userOf(authorization: string | undefined, credentials: Authenticator): User | undefined {
   const token = /^Bearer +([^\s]+) *$/i.exec(authorization ?? '')?.[1];
   return token === undefined ? undefined : credentials(token);
 }

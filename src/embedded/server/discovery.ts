@@ -11,10 +11,10 @@ export interface Subresource {
   readonly verbs: readonly string[];
 }
 
-const CHANGE = ['get', 'patch', 'update'] as const;
+const UPDATE_VERBS = ['get', 'patch', 'update'] as const;
 
 /** Subresources of pods. */
-const OF_PODS: readonly Subresource[] = [
+const POD_SUBRESOURCES: readonly Subresource[] = [
   { name: 'binding', group: '', version: 'v1', kind: 'Binding', verbs: ['create'] },
   { name: 'eviction', group: 'policy', version: 'v1', kind: 'Eviction', verbs: ['create'] },
   { name: 'log', group: '', version: 'v1', kind: 'Pod', verbs: ['get'] },
@@ -27,7 +27,7 @@ const OF_PODS: readonly Subresource[] = [
     verbs: ['create', 'delete', 'get', 'patch', 'update'],
   },
 ];
-const OF_SERVICES: readonly Subresource[] = [
+const SERVICE_SUBRESOURCES: readonly Subresource[] = [
   {
     name: 'proxy',
     group: '',
@@ -37,19 +37,19 @@ const OF_SERVICES: readonly Subresource[] = [
   },
 ];
 
-const OF_ACCOUNTS: readonly Subresource[] = [
+const SERVICE_ACCOUNT_SUBRESOURCES: readonly Subresource[] = [
   { name: 'token', group: 'authentication.k8s.io', version: 'v1', kind: 'TokenRequest', verbs: ['create'] },
 ];
 
 function subresourcesOf({ group, version, kind, plural, hasStatus, scale }: Resource): readonly Subresource[] {
   return [
-    ...(hasStatus ? [{ name: 'status', group, version, kind, verbs: CHANGE }] : []),
+    ...(hasStatus ? [{ name: 'status', group, version, kind, verbs: UPDATE_VERBS }] : []),
     ...(scale === undefined
       ? []
-      : [{ name: 'scale', group: 'autoscaling', version: 'v1', kind: 'Scale', verbs: CHANGE }]),
-    ...(group === '' && plural === 'pods' ? OF_PODS : []),
-    ...(group === '' && plural === 'services' ? OF_SERVICES : []),
-    ...(group === '' && plural === 'serviceaccounts' ? OF_ACCOUNTS : []),
+      : [{ name: 'scale', group: 'autoscaling', version: 'v1', kind: 'Scale', verbs: UPDATE_VERBS }]),
+    ...(group === '' && plural === 'pods' ? POD_SUBRESOURCES : []),
+    ...(group === '' && plural === 'services' ? SERVICE_SUBRESOURCES : []),
+    ...(group === '' && plural === 'serviceaccounts' ? SERVICE_ACCOUNT_SUBRESOURCES : []),
   ];
 }
 

@@ -4,7 +4,7 @@ import { reviewResources } from './access-reviews.ts';
 import { aggregated, coreVersions, groupList, oneGroup, resourceList } from './discovery.ts';
 import { OpenApi } from './openapi.ts';
 import { acceptedTypes } from './output-format.ts';
-import { answer, type Cluster, missingResource } from './request.ts';
+import { type Cluster, resourceNotFound, respond } from './request.ts';
 
 /** Reported Kubernetes version, by which clients choose API features. */
 const VERSION = {
@@ -39,24 +39,24 @@ const OPENAPI_V2_TYPE = 'application/com.github.proto-openapi.spec.v2@v1.0+proto
 
 export function serveDocuments(http: FastifyInstance, { resources }: Pick<Cluster, 'resources'>): void {
   const all = () => [...resources.all, ...reviewResources];
-  const found = (reply: FastifyReply, document: Parameters<typeof answer>[1] | undefined): FastifyReply => {
-    if (document === undefined) throw missingResource();
-    return answer(reply, document);
+  const found = (reply: FastifyReply, document: Parameters<typeof respond>[1] | undefined): FastifyReply => {
+    if (document === undefined) throw resourceNotFound();
+    return respond(reply, document);
   };
   const openApi = new OpenApi();
 
-  http.get('/version', async (_request, reply) => answer(reply, VERSION));
+  http.get('/version', async (_request, reply) => respond(reply, VERSION));
   for (const path of ['/healthz', '/livez', '/readyz']) http.get(path, async (_request, reply) => reply.send('ok'));
 
   http.get('/api', async (request, reply) =>
     wantsAggregated(request)
-      ? answer(reply, aggregated(all(), 'api'), 200, DISCOVERY)
-      : answer(reply, coreVersions(request.headers.host ?? '')),
+      ? respond(reply, aggregated(all(), 'api'), 200, DISCOVERY)
+      : respond(reply, coreVersions(request.headers.host ?? '')),
   );
   http.get('/apis', async (request, reply) =>
     wantsAggregated(request)
-      ? answer(reply, aggregated(all(), 'apis'), 200, DISCOVERY)
-      : answer(reply, groupList(all())),
+      ? respond(reply, aggregated(all(), 'apis'), 200, DISCOVERY)
+      : respond(reply, groupList(all())),
   );
   http.get<{ Params: { version: string } }>('/api/:version', async ({ params }, reply) =>
     found(reply, resourceList(all(), '', params.version)),
@@ -69,10 +69,10 @@ export function serveDocuments(http: FastifyInstance, { resources }: Pick<Cluste
   );
 
   http.get('/openapi/v2', async (_request, reply) => reply.type(OPENAPI_V2_TYPE).send(OPENAPI_V2));
-  http.get('/openapi/v3', async (_request, reply) => answer(reply, openApi.index(resources.all)));
+  http.get('/openapi/v3', async (_request, reply) => respond(reply, openApi.index(resources.all)));
   http.get<{ Params: { '*': string } }>('/openapi/v3/*', async ({ params }, reply) => {
     const text = openApi.text(resources.all, params['*']);
-    if (text === undefined) throw missingResource();
+    if (text === undefined) throw resourceNotFound();
     return reply.type('application/json').send(text);
   });
 }

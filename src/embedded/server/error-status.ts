@@ -1,8 +1,8 @@
 /** Converts errors to Status objects for clients. */
 import type { Fields } from '../json.ts';
-import { Refusal } from '../refusal.ts';
+import { StatusError } from '../status-error.ts';
 
-export const unauthorized = (): Refusal => new Refusal(401, 'Unauthorized', 'Unauthorized');
+export const unauthorized = (): StatusError => new StatusError(401, 'Unauthorized', 'Unauthorized');
 
 /** Reasons for errors of the HTTP library, by status code. */
 const REASONS: Readonly<Record<number, string>> = {
@@ -15,14 +15,14 @@ const REASONS: Readonly<Record<number, string>> = {
 
 /** Converts an error to a Status. Unexpected errors become InternalError with their message only. */
 export function statusOf(error: unknown): Fields & { readonly code: number } {
-  const refusal = error instanceof Refusal ? error : refusalOf(error);
-  return { ...refusal.status, code: refusal.code };
+  const statusError = error instanceof StatusError ? error : toStatusError(error);
+  return { ...statusError.status, code: statusError.code };
 }
 
-function refusalOf(error: unknown): Refusal {
+function toStatusError(error: unknown): StatusError {
   const { message, statusCode } = error as { readonly message?: string; readonly statusCode?: number };
   const reason = REASONS[statusCode ?? 500];
   return reason === undefined
-    ? new Refusal(500, 'InternalError', `Internal error occurred: ${message ?? String(error)}`)
-    : new Refusal(statusCode ?? 500, reason, message ?? reason);
+    ? new StatusError(500, 'InternalError', `Internal error occurred: ${message ?? String(error)}`)
+    : new StatusError(statusCode ?? 500, reason, message ?? reason);
 }

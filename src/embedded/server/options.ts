@@ -3,19 +3,19 @@
 import { isRecord } from '../../base/index.ts';
 import { asRecord } from '../json.ts';
 import type { DeleteOptions, ListOptions, Selection, WatchOptions, WriteOptions } from '../objects.ts';
-import { badRequest } from '../refusal.ts';
+import { badRequest } from '../status-error.ts';
 
 /** The type without `undefined` values. */
-type Given<T> = { readonly [K in keyof T]: Exclude<T[K], undefined> };
+type Defined<T> = { readonly [K in keyof T]: Exclude<T[K], undefined> };
 
-export function given<T extends object>(all: T): Given<T> {
-  return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined)) as Given<T>;
+export function withoutUndefined<T extends object>(all: T): Defined<T> {
+  return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined)) as Defined<T>;
 }
 
 /** A query parameter, undefined if missing or empty. */
 export const textOf = (query: URLSearchParams, name: string): string | undefined => query.get(name) || undefined;
 
-/** An integer parameter. @throws Refusal if it is not a whole number */
+/** An integer parameter. @throws StatusError if it is not a whole number */
 export function numberOf(query: URLSearchParams, name: string): number | undefined {
   const text = textOf(query, name);
   if (text === undefined) return undefined;
@@ -56,7 +56,7 @@ export const writeOptions = (
   userAgent: string | undefined,
   subresource: 'status' | 'scale' | undefined,
 ): WriteOptions =>
-  given({
+  withoutUndefined({
     dryRun: dryRunOf(query.getAll('dryRun')),
     fieldManager: managerOf(query, userAgent),
     fieldValidation: oneOf(textOf(query, 'fieldValidation'), 'fieldValidation', ['Ignore', 'Warn', 'Strict']),
@@ -64,7 +64,7 @@ export const writeOptions = (
   });
 
 export const selection = (query: URLSearchParams, namespace: string | undefined): Selection =>
-  given({
+  withoutUndefined({
     namespace,
     labelSelector: textOf(query, 'labelSelector'),
     fieldSelector: textOf(query, 'fieldSelector'),
@@ -72,7 +72,7 @@ export const selection = (query: URLSearchParams, namespace: string | undefined)
 
 export const listOptions = (query: URLSearchParams, namespace: string | undefined): ListOptions => ({
   ...selection(query, namespace),
-  ...given({
+  ...withoutUndefined({
     limit: numberOf(query, 'limit') || undefined,
     continue: textOf(query, 'continue'),
     resourceVersion: textOf(query, 'resourceVersion'),
@@ -82,7 +82,7 @@ export const listOptions = (query: URLSearchParams, namespace: string | undefine
 
 export const watchOptions = (query: URLSearchParams, namespace: string | undefined): WatchOptions => ({
   ...selection(query, namespace),
-  ...given({
+  ...withoutUndefined({
     resourceVersion: textOf(query, 'resourceVersion'),
     sendInitialEvents: flagOf(query, 'sendInitialEvents'),
     allowWatchBookmarks: flagOf(query, 'allowWatchBookmarks'),
@@ -94,7 +94,7 @@ const POLICIES = ['Foreground', 'Background', 'Orphan'] as const;
 /** Options of a deletion, from the DeleteOptions in the body or else from the query. */
 export function deleteOptions(query: URLSearchParams, body: unknown): DeleteOptions {
   if (body === undefined) {
-    return given({
+    return withoutUndefined({
       dryRun: dryRunOf(query.getAll('dryRun')),
       gracePeriodSeconds: graceOf(numberOf(query, 'gracePeriodSeconds')),
       propagationPolicy:
@@ -106,7 +106,7 @@ export function deleteOptions(query: URLSearchParams, body: unknown): DeleteOpti
     throw badRequest('the body of a deletion must be a DeleteOptions');
   const { dryRun, gracePeriodSeconds, propagationPolicy, preconditions, orphanDependents } = body;
   const wanted = asRecord(preconditions);
-  return given({
+  return withoutUndefined({
     dryRun: dryRunOf([...(Array.isArray(dryRun) ? dryRun.map(String) : []), ...query.getAll('dryRun')]),
     gracePeriodSeconds: graceOf(gracePeriodSeconds ?? undefined),
     propagationPolicy:
@@ -116,7 +116,7 @@ export function deleteOptions(query: URLSearchParams, body: unknown): DeleteOpti
         POLICIES,
       ) ?? (orphanDependents === true ? ('Orphan' as const) : undefined),
     preconditions: isRecord(preconditions)
-      ? given({
+      ? withoutUndefined({
           uid: stringOf(wanted.uid, 'uid'),
           resourceVersion: stringOf(wanted.resourceVersion, 'resourceVersion'),
         })

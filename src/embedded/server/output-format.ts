@@ -1,12 +1,12 @@
 /** Formats responses as the client asks: whole objects, a table for `kubectl get`, or metadata only. */
 import type { Fields, KubeObject } from '../json.ts';
 import type { Page } from '../objects.ts';
-import { badRequest, Refusal } from '../refusal.ts';
 import { apiVersionOf, type Resource } from '../resource.ts';
+import { badRequest, StatusError } from '../status-error.ts';
 
 type IncludeObject = 'None' | 'Metadata' | 'Object';
 
-export type Form =
+export type OutputFormat =
   | { readonly type: 'whole' }
   | { readonly type: 'metadata' }
   | { readonly type: 'table'; readonly include: IncludeObject };
@@ -30,8 +30,8 @@ export const acceptedTypes = (header: string | undefined): readonly Accepted[] =
     };
   });
 
-/** Chooses a format. @throws Refusal if the client accepts none, for example only protobuf */
-export function wantedForm(accept: string | undefined, query: URLSearchParams): Form {
+/** Chooses a format. @throws StatusError if the client accepts none, for example only protobuf */
+export function negotiateFormat(accept: string | undefined, query: URLSearchParams): OutputFormat {
   for (const { type, parameters } of acceptedTypes(accept)) {
     if (!JSON_TYPES.has(type)) continue;
     const as = parameters.get('as');
@@ -40,7 +40,7 @@ export function wantedForm(accept: string | undefined, query: URLSearchParams): 
     if (as === 'Table') return { type: 'table', include: includeOf(query) };
     if (as === 'PartialObjectMetadata' || as === 'PartialObjectMetadataList') return { type: 'metadata' };
   }
-  throw new Refusal(406, 'NotAcceptable', 'only the following media types are accepted: application/json');
+  throw new StatusError(406, 'NotAcceptable', 'only the following media types are accepted: application/json');
 }
 
 function includeOf(query: URLSearchParams): IncludeObject {
@@ -56,21 +56,27 @@ const metadataOf = ({ metadata }: KubeObject): Fields => ({
 });
 
 /** Formats one object. @param first whether to include the column definitions of a table */
-export function showObject(resource: Resource, object: KubeObject, form: Form, now: number, first = true): Fields {
-  if (form.type === 'whole') return object;
-  if (form.type === 'metadata') return metadataOf(object);
-  return table(resource, [object], { resourceVersion: object.metadata.resourceVersion }, form.include, now, first);
+export function formatObject(
+  resource: Resource,
+  object: KubeObject,
+  format: OutputFormat,
+  now: number,
+  first = true,
+): Fields {
+  if (format.type === 'whole') return object;
+  if (format.type === 'metadata') return metadataOf(object);
+  return table(resource, [object], { resourceVersion: object.metadata.resourceVersion }, format.include, now, first);
 }
 
-export function showPage(resource: Resource, page: Page, form: Form, now: number): Fields {
+export function formatPage(resource: Resource, page: Page, format: OutputFormat, now: number): Fields {
   const { items, resourceVersion, remainingItemCount } = page;
   const metadata = {
     resourceVersion,
     ...(page.continue === undefined ? {} : { continue: page.continue }),
     ...(remainingItemCount === undefined ? {} : { remainingItemCount }),
   };
-  if (form.type === 'table') return table(resource, items, metadata, form.include, now, true);
-  if (form.type === 'metadata')
+  if (format.type === 'table') return table(resource, items, metadata, format.include, now, true);
+  if (format.type === 'metadata')
     return { kind: 'PartialObjectMetadataList', apiVersion: META, metadata, items: items.map(metadataOf) };
   return { kind: `${resource.kind}List`, apiVersion: apiVersionOf(resource), metadata, items };
 }

@@ -1,8 +1,8 @@
 /** Parses patches by content type. */
 import { isRecord } from '../../base/index.ts';
 import type { Patch } from '../objects.ts';
-import { badRequest } from '../refusal.ts';
 import type { Resource } from '../resource.ts';
+import { badRequest } from '../status-error.ts';
 import { parseText } from './body.ts';
 import { mediaType, unsupported } from './media-type.ts';
 
@@ -12,17 +12,17 @@ const MERGE = 'application/merge-patch+json';
 const STRATEGIC = 'application/strategic-merge-patch+json';
 
 /** Whether a group belongs to Kubernetes: those have no dot or end in .k8s.io. */
-export const isOfKubernetes = (group: string): boolean => !group.includes('.') || group.endsWith('.k8s.io');
+export const isBuiltInGroup = (group: string): boolean => !group.includes('.') || group.endsWith('.k8s.io');
 
 /** Accepted patch types. Custom resources do not support strategic merge patches, as in Kubernetes. */
 export const patchTypes = (resource: Resource): readonly string[] => [
   JSON_PATCH,
   MERGE,
-  ...(isOfKubernetes(resource.group) ? [STRATEGIC] : []),
+  ...(isBuiltInGroup(resource.group) ? [STRATEGIC] : []),
   APPLY,
 ];
 
-/** @throws Refusal if the resource does not accept the type, or the body is malformed */
+/** @throws StatusError if the resource does not accept the type, or the body is malformed */
 export function patchOf(resource: Resource, contentType: string | undefined, bytes: Buffer, force: boolean): Patch {
   const type = mediaType(contentType);
   const accepted = patchTypes(resource);

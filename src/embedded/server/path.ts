@@ -1,7 +1,7 @@
 /** Parses paths of the Kubernetes API. */
-import { badRequest } from '../refusal.ts';
+import { badRequest } from '../status-error.ts';
 
-export interface Asked {
+export interface RequestInfo {
   readonly group: string;
   readonly version: string;
   /** Undefined for all namespaces and for cluster-scoped resources. */
@@ -15,22 +15,23 @@ export interface Asked {
 }
 
 /** Subresources of namespaces, which would otherwise look like resources in a namespace. */
-const OF_NAMESPACES = new Set(['status', 'finalize']);
+const NAMESPACE_SUBRESOURCES = new Set(['status', 'finalize']);
 
-/** Undefined for a path without a resource, such as `/apis/apps/v1`. @throws Refusal if it cannot be decoded */
-export function resourcePath(pathname: string): Asked | undefined {
+/** Undefined for a path without a resource, such as `/apis/apps/v1`. @throws StatusError if it cannot be decoded */
+export function resourcePath(pathname: string): RequestInfo | undefined {
   const parts = pathname.split('/').slice(1);
   const core = parts[0] === 'api';
   if (!core && parts[0] !== 'apis') return undefined;
   const [group, version] = core ? ['', decode(parts[1])] : [decode(parts[1]), decode(parts[2])];
-  const behind = parts.slice(core ? 2 : 3);
-  const inNamespace = behind[0] === 'namespaces' && behind.length > 2 && !OF_NAMESPACES.has(behind[2] ?? '');
-  const [plural, name, subresource, ...rest] = inNamespace ? behind.slice(2) : behind;
+  const segments = parts.slice(core ? 2 : 3);
+  const inNamespace =
+    segments[0] === 'namespaces' && segments.length > 2 && !NAMESPACE_SUBRESOURCES.has(segments[2] ?? '');
+  const [plural, name, subresource, ...rest] = inNamespace ? segments.slice(2) : segments;
   if (plural === undefined || plural === '' || version === '') return undefined;
   return {
     group,
     version,
-    namespace: inNamespace ? decode(behind[1]) : undefined,
+    namespace: inNamespace ? decode(segments[1]) : undefined,
     plural: decode(plural),
     name: name === undefined || name === '' ? undefined : decode(name),
     subresource: subresource === undefined || subresource === '' ? undefined : decode(subresource),

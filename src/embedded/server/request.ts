@@ -4,12 +4,12 @@ import type { Dependencies } from '../dependencies.ts';
 import type { Fields, Ref } from '../json.ts';
 import type { Objects } from '../objects.ts';
 import type { Pods } from '../pod-access.ts';
-import { notAllowed, Refusal } from '../refusal.ts';
 import type { Resource, Resources } from '../resource.ts';
+import { methodNotAllowed, StatusError } from '../status-error.ts';
 import { parseText, readBody } from './body.ts';
 import type { User } from './credentials.ts';
 import { mediaType, unsupported } from './media-type.ts';
-import type { Asked } from './path.ts';
+import type { RequestInfo } from './path.ts';
 import { decodeObject, PROTOBUF } from './protobuf/decode.ts';
 
 /** The parts of the cluster that the server uses. */
@@ -21,11 +21,11 @@ export interface Cluster extends Dependencies {
   readonly tokenOf?: (account: Ref) => string;
 }
 
-export interface Call {
+export interface RequestContext {
   readonly cluster: Cluster;
   readonly request: FastifyRequest;
   readonly reply: FastifyReply;
-  readonly asked: Asked;
+  readonly info: RequestInfo;
   readonly query: URLSearchParams;
   readonly user: User;
   /** Aborted when the client disconnects or the server closes. */
@@ -33,18 +33,18 @@ export interface Call {
 }
 
 /** A request for one object. */
-export interface ObjectCall extends Call {
+export interface ObjectRequestContext extends RequestContext {
   readonly resource: Resource;
   readonly ref: Ref;
 }
 
-export const missingResource = (): Refusal =>
-  new Refusal(404, 'NotFound', 'the server could not find the requested resource', {});
+export const resourceNotFound = (): StatusError =>
+  new StatusError(404, 'NotFound', 'the server could not find the requested resource', {});
 
-export const methodMissing = (): Refusal =>
-  notAllowed('the server does not allow this method on the requested resource');
+export const methodNotSupported = (): StatusError =>
+  methodNotAllowed('the server does not allow this method on the requested resource');
 
-export function answer(reply: FastifyReply, body: Fields, code = 200, type = 'application/json'): FastifyReply {
+export function respond(reply: FastifyReply, body: Fields, code = 200, type = 'application/json'): FastifyReply {
   return reply.code(code).type(type).send(JSON.stringify(body));
 }
 
@@ -54,15 +54,16 @@ export function warn(reply: FastifyReply, warnings: readonly string[]): void {
   if (quoted.length > 0) reply.header('warning', quoted);
 }
 
-export const bodyOf = ({ request }: Call): Promise<Buffer> => readBody(request.raw, request.headers['content-length']);
+export const bodyOf = ({ request }: RequestContext): Promise<Buffer> =>
+  readBody(request.raw, request.headers['content-length']);
 
 const OBJECT_TYPES = ['application/json', 'application/yaml', PROTOBUF];
 
-/** Reads the object in the body, undefined if there is no body. @throws Refusal */
-export async function objectIn(call: Call): Promise<unknown> {
-  const bytes = await bodyOf(call);
+/** Reads the object in the body, undefined if there is no body. @throws StatusError */
+export async function readObject(context: RequestContext): Promise<unknown> {
+  const bytes = await bodyOf(context);
   if (bytes.length === 0) return undefined;
-  const type = mediaType(call.request.headers['content-type']) || 'application/json';
+  const type = mediaType(context.request.headers['content-type']) || 'application/json';
   if (!OBJECT_TYPES.includes(type)) throw unsupported(OBJECT_TYPES);
   if (type === PROTOBUF) return decodeObject(bytes);
   return parseText(bytes, type === 'application/yaml' ? 'yaml' : 'json');

@@ -1,17 +1,17 @@
 /** Starts the HTTPS server, with authentication, routes and error handling. */
 import Fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
-import { badRequest, Refusal } from '../refusal.ts';
+import { badRequest, StatusError } from '../status-error.ts';
 import { serveResource } from './api.ts';
 import type { Certificate } from './certificate.ts';
-import { type Credentials, type User, userOf } from './credentials.ts';
+import { type Authenticator, type User, userOf } from './credentials.ts';
 import { serveDocuments } from './documents.ts';
 import { statusOf, unauthorized } from './error-status.ts';
 import { resourcePath } from './path.ts';
-import { answer, type Call, type Cluster, missingResource } from './request.ts';
+import { type Cluster, type RequestContext, resourceNotFound, respond } from './request.ts';
 import { serveUpgrades } from './upgrade.ts';
 
 export interface ServerOptions extends Cluster {
-  readonly credentials: Credentials;
+  readonly credentials: Authenticator;
   readonly certificate: Certificate;
   /** Default: 127.0.0.1. Tokens give full access, so the server should not be reachable from other machines. */
   readonly host?: string;
@@ -28,14 +28,14 @@ export interface RunningServer {
   close(): Promise<void>;
 }
 
-/** Longer than clients keep idle connections, so that none is closed while a request is being sent. ms */
-const KEEP_ALIVE = 120_000;
+/** Longer than clients keep idle connections, so that none is closed while a request is being sent. */
+const KEEP_ALIVE_MS = 120_000;
 
 /** Created once, since creating an error takes longer than many requests. */
-const GONE = new Error('the client has gone');
+const DISCONNECTED = new Error('the client disconnected');
 
 /** Paths that need no token, as in Kubernetes. */
-const OPEN = new Set(['/healthz', '/livez', '/readyz', '/version']);
+const PUBLIC_PATHS = new Set(['/healthz', '/livez', '/readyz', '/version']);
 
 declare module 'fastify' {
   interface FastifyRequest {
@@ -48,7 +48,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   const http = Fastify({
     logger: false,
     https: { key: certificate.key, cert: certificate.certificate },
-    keepAliveTimeout: KEEP_ALIVE,
+    keepAliveTimeout: KEEP_ALIVE_MS,
     forceCloseConnections: true,
     // The error handler converts this to a Status.
     frameworkErrors: (error, _request, reply) => fail(error, reply),
@@ -61,31 +61,39 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   http.addContentTypeParser('*', (_request, _payload, done) => done(null));
   http.addHook('onRequest', async (request) => {
     // Compare the route, since the path may contain dot segments.
-    if (OPEN.has(request.routeOptions.url ?? '')) return;
+    if (PUBLIC_PATHS.has(request.routeOptions.url ?? '')) return;
     const user = userOf(request.headers.authorization, credentials);
     if (user === undefined) throw unauthorized();
     request.user = user;
   });
   http.setErrorHandler((error, request, reply) => {
     fail(error, reply);
-    // Refusals are not logged, even if a pod cannot be reached.
-    if (!(error instanceof Refusal))
+    // Status errors are not logged, even if a pod cannot be reached.
+    if (!(error instanceof StatusError))
       log.error({ err: error, method: request.method, path: request.url.split('?')[0] }, 'a request failed');
   });
   http.setNotFoundHandler((_request, reply) => {
-    fail(missingResource(), reply);
+    fail(resourceNotFound(), reply);
   });
 
   serveDocuments(http, options);
   const resources = async (request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> => {
     const { pathname, searchParams } = pathOf(request);
-    const asked = resourcePath(pathname);
-    if (asked === undefined || request.user === undefined) throw missingResource();
+    const info = resourcePath(pathname);
+    if (info === undefined || request.user === undefined) throw resourceNotFound();
     const gone = new AbortController();
-    reply.raw.on('close', () => gone.abort(GONE));
+    reply.raw.on('close', () => gone.abort(DISCONNECTED));
     const signal = AbortSignal.any([gone.signal, closing.signal]);
-    const call: Call = { cluster: options, request, reply, asked, query: searchParams, user: request.user, signal };
-    return serveResource(call);
+    const context: RequestContext = {
+      cluster: options,
+      request,
+      reply,
+      info,
+      query: searchParams,
+      user: request.user,
+      signal,
+    };
+    return serveResource(context);
   };
   http.all('/api/:version/*', resources);
   http.all('/apis/:group/:version/*', resources);
@@ -106,7 +114,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   };
 }
 
-/** @throws Refusal if the request has no valid path */
+/** @throws StatusError if the request has no valid path */
 function pathOf({ url }: FastifyRequest): URL {
   const path = URL.parse(url, 'https://localhost');
   if (path === null) throw badRequest('the request has no valid path');
@@ -115,5 +123,5 @@ function pathOf({ url }: FastifyRequest): URL {
 
 function fail(error: unknown, reply: FastifyReply): void {
   const status = statusOf(error);
-  answer(reply, status, status.code);
+  respond(reply, status, status.code);
 }

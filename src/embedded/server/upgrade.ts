@@ -2,15 +2,15 @@
 import { type IncomingMessage, type Server, STATUS_CODES } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { createWebSocketStream, WebSocketServer } from 'ws';
-import { badRequest, Refusal } from '../refusal.ts';
-import { missingAct } from './api.ts';
-import { type Credentials, userOf } from './credentials.ts';
+import { badRequest, StatusError } from '../status-error.ts';
+import { unsupportedAction } from './api.ts';
+import { type Authenticator, userOf } from './credentials.ts';
 import { statusOf, unauthorized } from './error-status.ts';
 import { resourcePath } from './path.ts';
 import { PROTOCOL as CHANNELS, serveChannelForward } from './pods/channel-forward.ts';
 import { PROTOCOL as PORT_FORWARD, serveSpdyForward } from './pods/spdy-forward.ts';
 import { isPort } from './pods/target.ts';
-import { type Cluster, missingResource } from './request.ts';
+import { type Cluster, resourceNotFound } from './request.ts';
 import { refOf } from './verbs.ts';
 
 /** SPDY/3.1 inside a WebSocket, which kubectl tries first. */
@@ -43,7 +43,7 @@ function portsOf(query: URLSearchParams): readonly number[] {
 }
 
 /** Starts handling upgrades. Returns a function that closes the upgraded connections. */
-export function serveUpgrades(server: Server, cluster: Cluster, credentials: Credentials): () => void {
+export function serveUpgrades(server: Server, cluster: Cluster, credentials: Authenticator): () => void {
   const connections = new Set<Duplex>();
   const sockets = new WebSocketServer({
     noServer: true,
@@ -55,20 +55,20 @@ export function serveUpgrades(server: Server, cluster: Cluster, credentials: Cre
   const upgrade = (request: IncomingMessage, socket: Duplex, head: Buffer): void => {
     if (userOf(request.headers.authorization, credentials) === undefined) throw unauthorized();
     const { pathname, searchParams } = new URL(request.url ?? '', 'http://localhost');
-    const asked = resourcePath(pathname);
+    const info = resourcePath(pathname);
     const pods = cluster.resources.find('', 'v1', 'pods');
-    if (asked?.plural !== 'pods' || asked.group !== '' || asked.name === undefined || pods === undefined)
-      throw missingResource();
-    if (asked.subresource === 'proxy')
+    if (info?.plural !== 'pods' || info.group !== '' || info.name === undefined || pods === undefined)
+      throw resourceNotFound();
+    if (info.subresource === 'proxy')
       throw badRequest('the embedded cluster cannot proxy WebSockets: use port-forward');
-    if (asked.subresource !== 'portforward') throw missingAct(asked.subresource ?? 'upgraded connections');
-    const pod = refOf(pods, asked.name, asked.namespace);
+    if (info.subresource !== 'portforward') throw unsupportedAction(info.subresource ?? 'upgraded connections');
+    const pod = refOf(pods, info.name, info.namespace);
     // Check that the pod exists before upgrading.
     cluster.objects.get(pods, pod);
     const to = request.headers.upgrade?.toLowerCase();
     if (to === 'spdy/3.1') {
       if (!protocolsOf(request.headers['x-stream-protocol-version']).includes(PORT_FORWARD))
-        throw new Refusal(403, 'Forbidden', `unable to negotiate protocol: the server takes ${PORT_FORWARD}`);
+        throw new StatusError(403, 'Forbidden', `unable to negotiate protocol: the server takes ${PORT_FORWARD}`);
       const answer = ['HTTP/1.1 101 Switching Protocols', 'Connection: Upgrade', 'Upgrade: SPDY/3.1'];
       socket.write(`${[...answer, `X-Stream-Protocol-Version: ${PORT_FORWARD}`].join('\r\n')}\r\n\r\n`);
       if (head.length > 0) socket.unshift(head);

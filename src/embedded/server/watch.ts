@@ -3,17 +3,17 @@ import { once } from 'node:events';
 import type { KubeObject } from '../json.ts';
 import type { Resource } from '../resource.ts';
 import { numberOf, watchOptions } from './options.ts';
-import { showObject, wantedForm } from './output-format.ts';
-import type { Call } from './request.ts';
+import { formatObject, negotiateFormat } from './output-format.ts';
+import type { RequestContext } from './request.ts';
 
-/** Longest duration of a watch, after which clients reconnect. Limits the life of dead connections. s */
-const LONGEST = 1800;
+/** Maximum duration of a watch, after which clients reconnect. It limits the lifetime of dead connections. */
+const MAX_TIMEOUT_SECONDS = 1800;
 
-export async function serveWatch(call: Call, resource: Resource): Promise<void> {
-  const { cluster, query, asked, request, reply, signal } = call;
-  const form = wantedForm(request.headers.accept, query);
-  const timeoutSeconds = Math.min(numberOf(query, 'timeoutSeconds') || LONGEST, LONGEST);
-  const options = { ...watchOptions(query, asked.namespace), timeoutSeconds };
+export async function serveWatch(context: RequestContext, resource: Resource): Promise<void> {
+  const { cluster, query, info, request, reply, signal } = context;
+  const format = negotiateFormat(request.headers.accept, query);
+  const timeoutSeconds = Math.min(numberOf(query, 'timeoutSeconds') || MAX_TIMEOUT_SECONDS, MAX_TIMEOUT_SECONDS);
+  const options = { ...watchOptions(query, info.namespace), timeoutSeconds };
   const events = cluster.objects.watch(resource, options, signal);
   reply.hijack();
   const { raw } = reply;
@@ -24,13 +24,13 @@ export async function serveWatch(call: Call, resource: Resource): Promise<void> 
   try {
     for await (const { type, object } of events) {
       const shown =
-        type === 'ERROR' ? object : showObject(resource, object as KubeObject, form, cluster.clock.now(), first);
+        type === 'ERROR' ? object : formatObject(resource, object as KubeObject, format, cluster.clock.now(), first);
       first = false;
       // Wait for slow clients, so that unread events are not buffered here.
       if (!raw.write(`${JSON.stringify({ type, object: shown })}\n`)) await once(raw, 'drain', { signal });
     }
   } catch (error) {
-    if (!signal.aborted) cluster.log.error({ err: error, path: asked.plural }, 'a watch failed');
+    if (!signal.aborted) cluster.log.error({ err: error, path: info.plural }, 'a watch failed');
   } finally {
     raw.end();
   }

@@ -10,7 +10,7 @@ import type { Log } from '../dependencies.ts';
  * @returns a function that releases the lock
  * @throws Error if another process has the lock
  */
-export async function claim(folder: string, log: Log): Promise<() => Promise<void>> {
+export async function lockFolder(folder: string, log: Log): Promise<() => Promise<void>> {
   const path = join(folder, 'in-use');
   const server = createServer((socket) => socket.destroy());
   try {
@@ -21,7 +21,7 @@ export async function claim(folder: string, log: Log): Promise<() => Promise<voi
       log.warn({ err, folder }, 'the folder cannot be locked, so a second process could open this cluster');
       return async () => {};
     }
-    if (await answers(path)) {
+    if (await isListening(path)) {
       throw new Error(
         `the cluster in ${folder} is in use by another process. Stop that process, or choose another folder`,
       );
@@ -38,7 +38,7 @@ async function listen(server: Server, path: string): Promise<void> {
   await once(server, 'listening');
 }
 
-async function answers(path: string): Promise<boolean> {
+async function isListening(path: string): Promise<boolean> {
   const socket = connect(path);
   try {
     await once(socket, 'connect');

@@ -2,15 +2,15 @@ import { closeSync, ftruncateSync, openSync, renameSync, rmSync, writeSync } fro
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { errorMessage } from '../../base/index.ts';
 import type { Log } from '../dependencies.ts';
-import { Refusal } from '../refusal.ts';
+import { StatusError } from '../status-error.ts';
 import type { Entry } from './history.ts';
-import type { Keeper, State } from './state.ts';
+import type { Persister, State } from './state.ts';
 
 /** Version of the file format. Increased for incompatible changes. */
 export const FORMAT = 1;
 
 /** The first line of the file, with the revision at which it starts. */
-export interface Head {
+export interface Header {
   readonly format: number;
   readonly revision: number;
 }
@@ -42,13 +42,13 @@ export interface JournalOptions {
  *
  * From time to time the file is compacted: a new file with the current objects and the last changes replaces it.
  */
-export class Journal implements Keeper {
+export class Journal implements Persister {
   readonly #options: JournalOptions;
   #file: number;
   #bytes: number;
   #compactAt: number;
   /** Changes during compaction. Undefined at other times. */
-  #meanwhile: string[] | undefined;
+  #duringCompaction: string[] | undefined;
   #compacting: Promise<void> = Promise.resolve();
   #closed = false;
 
@@ -58,21 +58,21 @@ export class Journal implements Keeper {
     this.#bytes = options.bytes;
     ftruncateSync(this.#file, options.bytes);
     this.#compactAt = Math.max(options.compactBytes, 2 * options.bytes);
-    if (options.bytes === 0) this.#append(headLine(options.state.revision));
+    if (options.bytes === 0) this.#append(headerLine(options.state.revision));
   }
 
-  keep(entry: Entry): void {
+  append(entry: Entry): void {
     // Start before writing the entry, since the state does not include it yet.
     if (this.#bytes > this.#compactAt) this.compact();
     const line = lineOf(entry);
     this.#append(line);
-    this.#meanwhile?.push(line);
+    this.#duringCompaction?.push(line);
   }
 
   /** Compacts the file in the background. Resolves when that is done or has failed. */
   compact(): Promise<void> {
-    if (this.#meanwhile !== undefined || this.#closed) return this.#compacting;
-    this.#meanwhile = [];
+    if (this.#duringCompaction !== undefined || this.#closed) return this.#compacting;
+    this.#duringCompaction = [];
     this.#compacting = this.#rewrite().catch((err: unknown) => {
       this.#compactAt = 2 * this.#bytes;
       this.#options.log.warn({ err, file: this.#options.file }, 'could not compact the file of the cluster');
@@ -90,35 +90,39 @@ export class Journal implements Keeper {
   #append(line: string): void {
     const bytes = Buffer.from(line);
     try {
-      writeWhole(this.#file, bytes);
+      writeAll(this.#file, bytes);
     } catch (error) {
       ftruncateSync(this.#file, this.#bytes); // remove a partial line, which would corrupt the next one
       const why = errorMessage(error);
-      throw new Refusal(500, 'InternalError', `Internal error occurred: could not write ${this.#options.file}: ${why}`);
+      throw new StatusError(
+        500,
+        'InternalError',
+        `Internal error occurred: could not write ${this.#options.file}: ${why}`,
+      );
     }
     this.#bytes += bytes.byteLength;
   }
 
-  #openBeside(path: string): number {
+  #openTemporary(path: string): number {
     try {
       rmSync(path, { force: true });
       return openSync(path, 'a', 0o600);
     } catch (error) {
-      this.#meanwhile = undefined;
+      this.#duringCompaction = undefined;
       throw error;
     }
   }
 
   async #rewrite(): Promise<void> {
     const { file, state } = this.#options;
-    const beside = `${file}.new`;
+    const temporary = `${file}.new`;
     const lines = linesOf(state); // takes a snapshot of the state now
-    const target = this.#openBeside(beside);
+    const target = this.#openTemporary(temporary);
     let bytes = 0;
     try {
       let slice = '';
       const flush = (): void => {
-        bytes += writeWhole(target, Buffer.from(slice));
+        bytes += writeAll(target, Buffer.from(slice));
         slice = '';
       };
       for (const line of lines) {
@@ -128,16 +132,16 @@ export class Journal implements Keeper {
         await nextTurn();
         if (this.#closed) break;
       }
-      slice += this.#meanwhile?.join('') ?? '';
+      slice += this.#duringCompaction?.join('') ?? '';
       flush();
       if (this.#closed) throw new Error('the cluster was stopped meanwhile');
-      renameSync(beside, file);
+      renameSync(temporary, file);
     } catch (error) {
       closeSync(target);
-      rmSync(beside, { force: true });
+      rmSync(temporary, { force: true });
       throw error;
     } finally {
-      this.#meanwhile = undefined;
+      this.#duringCompaction = undefined;
     }
     closeSync(this.#file);
     this.#file = target;
@@ -146,7 +150,7 @@ export class Journal implements Keeper {
   }
 }
 
-const headLine = (revision: number): string => `${JSON.stringify({ format: FORMAT, revision } satisfies Head)}\n`;
+const headerLine = (revision: number): string => `${JSON.stringify({ format: FORMAT, revision } satisfies Header)}\n`;
 
 const objectLine = (table: string, object: unknown): string => `${JSON.stringify({ table, object } satisfies Line)}\n`;
 
@@ -159,13 +163,13 @@ function linesOf(state: State): Iterable<string> {
   const tables = [...state.tables.keys()].map((name) => ({ name, objects: state.listAt(name, from) ?? [] }));
   const changes = state.history.after(from) ?? [];
   return (function* () {
-    yield headLine(from);
+    yield headerLine(from);
     for (const { name, objects } of tables) for (const object of objects) yield objectLine(name, object);
     for (const entry of changes) yield lineOf(entry);
   })();
 }
 
-function writeWhole(file: number, bytes: Uint8Array): number {
+function writeAll(file: number, bytes: Uint8Array): number {
   for (let at = 0; at < bytes.byteLength; ) at += writeSync(file, bytes, at);
   return bytes.byteLength;
 }

@@ -1,36 +1,36 @@
 import type { Cause } from '../cause.ts';
 import type { KubeObject } from '../json.ts';
 import type { ListOptions, Page } from '../objects.ts';
-import { badRequest, expired, invalid } from '../refusal.ts';
 import type { Resource } from '../resource.ts';
+import { badRequest, expired, invalid } from '../status-error.ts';
 import { revisionOf, tooLarge } from './resource-version.ts';
 import { fieldSelector, labelSelector } from './selectors.ts';
 import type { State } from './state.ts';
-import { formOf } from './stored-version.ts';
+import { conversionOf } from './stored-version.ts';
 import { keyOfObject } from './table.ts';
 
 const TOO_OLD =
   'The provided continue parameter is too old to display a consistent list result. ' +
   'You must start a new list without the continue parameter.';
 
-/** Returns one page of a list. All pages show the state at the time of the first one. @throws Refusal */
+/** Returns one page of a list. All pages show the state at the time of the first one. @throws StatusError */
 export function list(state: State, resource: Resource, options: ListOptions): Page {
   checkOptions(options);
-  const { table, show } = formOf(resource);
+  const { table, fromStorage } = conversionOf(resource);
   const { limit = 0, namespace } = options;
   const rest = options.continue === undefined || options.continue === '' ? undefined : tokenOf(options.continue);
-  const asked = revisionOf(options.resourceVersion);
-  if (asked > state.revision) throw tooLarge(asked, state.revision);
+  const requested = revisionOf(options.resourceVersion);
+  if (requested > state.revision) throw tooLarge(requested, state.revision);
   // With a limit, the resourceVersion has to match exactly, as in Kubernetes.
   const isExact = options.resourceVersionMatch === 'Exact' || (limit > 0 && options.resourceVersionMatch === undefined);
-  const revision = rest?.revision ?? (asked > 0 && isExact ? asked : state.revision);
+  const revision = rest?.revision ?? (requested > 0 && isExact ? requested : state.revision);
   const stored =
     revision === state.revision ? state.table(table).list(namespace) : state.listAt(table, revision, namespace);
   if (stored === undefined) {
     throw expired(rest === undefined ? `The resourceVersion for the provided list is too old.` : TOO_OLD);
   }
   const isSelective = Boolean(options.labelSelector) || Boolean(options.fieldSelector);
-  let items: KubeObject[] = stored.map(show);
+  let items: KubeObject[] = stored.map(fromStorage);
   if (isSelective) {
     const labels = labelSelector(options.labelSelector);
     const fields = fieldSelector(resource, options.fieldSelector);

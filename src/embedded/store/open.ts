@@ -3,15 +3,15 @@ import type { Dependencies } from '../dependencies.ts';
 import type { KubeObject, Ref } from '../json.ts';
 import type { Change, Objects } from '../objects.ts';
 import type { Resource, Resources } from '../resource.ts';
-import type { Core } from './core.ts';
+import type { StoreContext } from './context.ts';
 import { remove, removeAll } from './delete/delete.ts';
-import { isOver } from './delete/plan.ts';
-import { type Beginning, begin } from './initial-objects.ts';
+import { isRemovable } from './delete/plan.ts';
+import { type BootstrapOptions, bootstrap } from './initial-objects.ts';
 import { list } from './list.ts';
 import { Registry } from './registry.ts';
 import { restore } from './restore.ts';
 import { type ResourcesOf, serveDefinitions } from './serve-definitions.ts';
-import { formOf } from './stored-version.ts';
+import { conversionOf } from './stored-version.ts';
 import { keyOf } from './table.ts';
 import { watch } from './watch.ts';
 import { create } from './write/create.ts';
@@ -19,7 +19,7 @@ import { patch } from './write/patch.ts';
 import { patchScale, replaceScale, scaleOf } from './write/scale.ts';
 import { existing, replace } from './write/update.ts';
 
-export interface OpenOptions extends Dependencies, Partial<Beginning> {
+export interface StoreOptions extends Dependencies, Partial<BootstrapOptions> {
   /** Built-in kinds. */
   readonly resources: readonly Resource[];
   /** Returns the resources of a CustomResourceDefinition. */
@@ -32,7 +32,7 @@ export interface OpenOptions extends Dependencies, Partial<Beginning> {
   readonly compactBytes?: number;
 }
 
-export interface OpenObjects extends Objects {
+export interface Store extends Objects {
   readonly resources: Resources;
   /** Closes the file. No writes are allowed after that. */
   close(): Promise<void>;
@@ -41,53 +41,53 @@ export interface OpenObjects extends Objects {
 const NAMESPACES = ['default', 'kube-node-lease', 'kube-public', 'kube-system'];
 
 /** Opens the object store in a folder, or a new one. @throws Error with the reason and the fix */
-export async function openObjects(options: OpenOptions): Promise<OpenObjects> {
+export async function openStore(options: StoreOptions): Promise<Store> {
   const { clock, random, log, folder, historyLimit = 5_000, compactBytes = 16 * 1024 * 1024 } = options;
   const { state, close } = await restore({ folder, historyLimit, compactBytes, log });
   const resources = new Registry(options.resources);
-  const core: Core = { clock, random, log, state, resources };
-  serveDefinitions(core, options.resourcesOf);
-  begin(core, { namespaces: options.namespaces ?? NAMESPACES, definitions: options.definitions ?? [] });
-  return { ...verbs(core), ...insideVerbs(core), resources, close };
+  const context: StoreContext = { clock, random, log, state, resources };
+  serveDefinitions(context, options.resourcesOf);
+  bootstrap(context, { namespaces: options.namespaces ?? NAMESPACES, definitions: options.definitions ?? [] });
+  return { ...verbs(context), ...internalVerbs(context), resources, close };
 }
 
-const verbs = (core: Core): Omit<Objects, 'find' | 'amend' | 'follow'> => ({
+const verbs = (context: StoreContext): Omit<Objects, 'find' | 'amend' | 'follow'> => ({
   get(resource, ref, subresource) {
-    const object = existing(core, resource, ref);
+    const object = existing(context, resource, ref);
     return subresource === 'scale' ? scaleOf(resource, object) : object;
   },
-  list: (resource, options = {}) => list(core.state, resource, options),
-  watch: (resource, options, signal) => watch(core.state, resource, options, core.clock, signal),
-  create: (resource, namespace, body, options = {}) => create(core, resource, namespace, body, options),
+  list: (resource, options = {}) => list(context.state, resource, options),
+  watch: (resource, options, signal) => watch(context.state, resource, options, context.clock, signal),
+  create: (resource, namespace, body, options = {}) => create(context, resource, namespace, body, options),
   replace: (resource, ref, body, options = {}) =>
-    (options.subresource === 'scale' ? replaceScale : replace)(core, resource, ref, body, options),
+    (options.subresource === 'scale' ? replaceScale : replace)(context, resource, ref, body, options),
   patch: (resource, ref, by, options = {}) =>
-    (options.subresource === 'scale' ? patchScale : patch)(core, resource, ref, by, options),
-  delete: (resource, ref, options = {}) => remove(core, resource, ref, options),
-  deleteAll: (resource, which, options = {}) => removeAll(core, resource, which, options),
+    (options.subresource === 'scale' ? patchScale : patch)(context, resource, ref, by, options),
+  delete: (resource, ref, options = {}) => remove(context, resource, ref, options),
+  deleteAll: (resource, which, options = {}) => removeAll(context, resource, which, options),
 });
 
-const insideVerbs = ({ state }: Core): Pick<Objects, 'find' | 'amend' | 'follow'> => ({
+const internalVerbs = ({ state }: StoreContext): Pick<Objects, 'find' | 'amend' | 'follow'> => ({
   find: (resource, ref) => find(state, resource, ref),
   amend(resource, ref, change) {
     const before = find(state, resource, ref);
     const after = before === undefined ? undefined : change(before);
     if (before === undefined || after === undefined || deepEqual(before, after)) return after && before;
-    const { table, show, store } = formOf(resource);
-    const goes = before.metadata.deletionTimestamp !== undefined && isOver(after);
-    return show(goes ? state.remove(table, store(after)) : state.put(table, store(after)));
+    const { table, fromStorage, toStorage } = conversionOf(resource);
+    const isRemoved = before.metadata.deletionTimestamp !== undefined && isRemovable(after);
+    return fromStorage(isRemoved ? state.remove(table, toStorage(after)) : state.put(table, toStorage(after)));
   },
   follow(resource, listener) {
-    const { table, show } = formOf(resource);
-    for (const object of state.table(table).list()) listener({ type: 'applied', object: show(object) });
+    const { table, fromStorage } = conversionOf(resource);
+    for (const object of state.table(table).list()) listener({ type: 'applied', object: fromStorage(object) });
     return state.listen(table, ({ object, gone }) => {
-      listener({ type: gone ? 'deleted' : 'applied', object: show(object) } satisfies Change);
+      listener({ type: gone ? 'deleted' : 'applied', object: fromStorage(object) } satisfies Change);
     });
   },
 });
 
-function find(state: Core['state'], resource: Resource, ref: Ref): KubeObject | undefined {
-  const { table, show } = formOf(resource);
+function find(state: StoreContext['state'], resource: Resource, ref: Ref): KubeObject | undefined {
+  const { table, fromStorage } = conversionOf(resource);
   const stored = state.table(table).get(keyOf(ref));
-  return stored === undefined ? undefined : show(stored);
+  return stored === undefined ? undefined : fromStorage(stored);
 }

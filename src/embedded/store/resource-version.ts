@@ -1,6 +1,6 @@
-import { badRequest, Refusal } from '../refusal.ts';
+import { badRequest, StatusError } from '../status-error.ts';
 
-/** Parses a resourceVersion; 0 means any version. @throws Refusal */
+/** Parses a resourceVersion; 0 means any version. @throws StatusError */
 export function revisionOf(text: string | undefined): number {
   if (text === undefined || text === '') return 0;
   if (!/^\d{1,15}$/.test(text))
@@ -9,8 +9,8 @@ export function revisionOf(text: string | undefined): number {
 }
 
 /** The requested version is newer than the current one: the state was reset, or the version belongs to another server. */
-export const tooLarge = (wanted: number, present: number): Refusal =>
-  new Refusal(504, 'Timeout', `Timeout: Too large resource version: ${wanted}, current: ${present}`, {
+export const tooLarge = (wanted: number, present: number): StatusError =>
+  new StatusError(504, 'Timeout', `Timeout: Too large resource version: ${wanted}, current: ${present}`, {
     causes: [{ reason: 'ResourceVersionTooLarge', message: 'Too large resource version' }],
     retryAfterSeconds: 1,
   });

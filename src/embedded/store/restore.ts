@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { errorMessage, isRecord } from '../../base/index.ts';
 import type { Log } from '../dependencies.ts';
 import type { KubeObject } from '../json.ts';
-import { claim } from './folder-lock.ts';
-import { FORMAT, type Head, Journal, type Line } from './journal.ts';
+import { lockFolder } from './folder-lock.ts';
+import { FORMAT, type Header, Journal, type Line } from './journal.ts';
 import { State } from './state.ts';
 
 /** First revision of a new cluster. 0 has a special meaning in requests. */
@@ -32,7 +32,7 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
     return { state: new State({ revision: FIRST_REVISION, historyLimit, log }), close: async () => {} };
   }
   await mkdir(folder, { recursive: true, mode: 0o700 });
-  const release = await claim(folder, log);
+  const release = await lockFolder(folder, log);
   try {
     const { state, journal } = await read(join(folder, FILE), options);
     const close = async (): Promise<void> => {
@@ -58,12 +58,12 @@ async function read(file: string, { historyLimit, compactBytes, log }: RestoreOp
     log.info({ file, bytes: bytes.length - whole.length }, 'removed an incomplete last line');
   const state = replay(whole, file, historyLimit, log);
   const journal = new Journal({ file, bytes: whole.length, state, log, compactBytes });
-  state.keepIn(journal);
+  state.persistTo(journal);
   return { state, journal };
 }
 
 function replay(bytes: Buffer, file: string, historyLimit: number, log: Log): State {
-  const head = bytes.length === 0 ? { format: FORMAT, revision: FIRST_REVISION } : headOf(lineAt(bytes, 0), file);
+  const head = bytes.length === 0 ? { format: FORMAT, revision: FIRST_REVISION } : parseHeader(lineAt(bytes, 0), file);
   const state = new State({ revision: head.revision, historyLimit, log });
   let number = 1;
   for (let at = bytes.indexOf('\n') + 1; at > 0 && at < bytes.length; at = bytes.indexOf('\n', at) + 1) {
@@ -83,7 +83,7 @@ function replay(bytes: Buffer, file: string, historyLimit: number, log: Log): St
 
 const lineAt = (bytes: Buffer, at: number): string => bytes.toString('utf8', at, bytes.indexOf('\n', at));
 
-function headOf(line: string, file: string): Head {
+function parseHeader(line: string, file: string): Header {
   let head: unknown;
   try {
     head = JSON.parse(line);

@@ -1,6 +1,6 @@
 import type { KubeObject } from '../json.ts';
-import { badRequest } from '../refusal.ts';
 import type { Resource } from '../resource.ts';
+import { badRequest } from '../status-error.ts';
 
 export type Matches = (object: KubeObject) => boolean;
 
@@ -13,7 +13,7 @@ const SET = new RegExp(String.raw`^(${NAME})\s+(in|notin)\s*\(([^()]*)\)$`);
 const COMPARED = new RegExp(String.raw`^(${NAME})\s*(==|=|!=|>|<)\s*([-A-Za-z0-9_.]*)$`);
 const PRESENT = new RegExp(String.raw`^(!?)\s*(${NAME})$`);
 
-/** Parses a label selector such as `app=a,tier in (x, y),!old`. @throws Refusal */
+/** Parses a label selector such as `app=a,tier in (x, y),!old`. @throws StatusError */
 export function labelSelector(text: string | undefined): Matches {
   if (text === undefined || text.trim() === '') return EVERYTHING;
   // Split at commas, except inside parentheses.
@@ -48,7 +48,7 @@ function requirement(part: string, whole: string): (labels: Labels) => boolean {
 
 const ALWAYS_SELECTABLE = ['metadata.name', 'metadata.namespace'];
 
-/** Parses a field selector such as `metadata.name=a,status.phase!=Running`. @throws Refusal */
+/** Parses a field selector such as `metadata.name=a,status.phase!=Running`. @throws StatusError */
 export function fieldSelector(resource: Resource, text: string | undefined): Matches {
   if (text === undefined || text.trim() === '') return EVERYTHING;
   const tests = text.split(/(?<!\\),/).map((part): Matches => {

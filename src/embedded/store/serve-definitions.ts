@@ -2,9 +2,9 @@ import { deepEqual } from '../../base/index.ts';
 import type { Fields, KubeObject } from '../json.ts';
 import { asRecord, recordsIn, timeText } from '../json.ts';
 import type { Resource } from '../resource.ts';
-import type { Core } from './core.ts';
+import type { StoreContext } from './context.ts';
 import { removeAll } from './delete/delete.ts';
-import { CLEANUP } from './delete/plan.ts';
+import { CRD_CLEANUP_FINALIZER } from './delete/plan.ts';
 import type { Entry } from './history.ts';
 
 export const DEFINITIONS = 'customresourcedefinitions.apiextensions.k8s.io';
@@ -15,33 +15,33 @@ export type ResourcesOf = (definition: KubeObject) => readonly Resource[];
 /**
  * Serves the kinds of all CustomResourceDefinitions. When a definition is deleted, all objects of its kind are deleted first.
  */
-export function serveDefinitions(core: Core, resourcesOf: ResourcesOf): void {
-  const { state } = core;
+export function serveDefinitions(context: StoreContext, resourcesOf: ResourcesOf): void {
+  const { state } = context;
   /** Functions that stop waiting for the deletion of a kind's objects. */
   const waiting = new Map<string, () => void>();
 
-  const take = (definition: KubeObject): void => {
+  const register = (definition: KubeObject): void => {
     const { name, deletionTimestamp } = definition.metadata;
-    core.resources.define(name, resourcesOf(definition));
-    if (deletionTimestamp === undefined) accept(core, definition);
-    else if (!waiting.has(name)) waiting.set(name, empty(core, definition));
+    context.resources.define(name, resourcesOf(definition));
+    if (deletionTimestamp === undefined) accept(context, definition);
+    else if (!waiting.has(name)) waiting.set(name, deleteInstances(context, definition));
   };
-  const tell = ({ object, gone }: Entry): void => {
+  const onChange = ({ object, gone }: Entry): void => {
     const { name } = object.metadata;
     if (!gone) {
-      take(object);
+      register(object);
       return;
     }
     waiting.get(name)?.();
     waiting.delete(name);
-    core.resources.define(name, []);
+    context.resources.define(name, []);
   };
-  for (const definition of state.table(DEFINITIONS).list()) take(definition);
-  state.listen(DEFINITIONS, tell);
+  for (const definition of state.table(DEFINITIONS).list()) register(definition);
+  state.listen(DEFINITIONS, onChange);
 }
 
 /** Sets the conditions of a served definition. */
-function accept({ state, clock }: Core, definition: KubeObject): void {
+function accept({ state, clock }: StoreContext, definition: KubeObject): void {
   const spec = asRecord(definition.spec);
   const status = asRecord(definition.status);
   const versions = recordsIn(spec.versions);
@@ -67,20 +67,20 @@ function accept({ state, clock }: Core, definition: KubeObject): void {
 }
 
 /** Deletes all objects of a kind, then its definition. */
-function empty(core: Core, definition: KubeObject): () => void {
-  const { state } = core;
+function deleteInstances(context: StoreContext, definition: KubeObject): () => void {
+  const { state } = context;
   const { name } = definition.metadata;
   const finish = (): void => {
     const present = state.table(DEFINITIONS).get(name);
     if (present === undefined || state.table(name).size > 0) return;
-    const finalizers = (present.metadata.finalizers ?? []).filter((one) => one !== CLEANUP);
+    const finalizers = (present.metadata.finalizers ?? []).filter((one) => one !== CRD_CLEANUP_FINALIZER);
     const { finalizers: _, ...metadata } = present.metadata;
     if (finalizers.length > 0) state.put(DEFINITIONS, { ...present, metadata: { ...metadata, finalizers } });
     else state.remove(DEFINITIONS, { ...present, metadata });
   };
   const stop = state.listen(name, ({ gone }) => gone && finish());
-  const [resource] = core.resources.all.filter(({ group, plural }) => `${plural}.${group}` === name);
-  if (resource !== undefined) removeAll(core, resource, {}, {});
+  const [resource] = context.resources.all.filter(({ group, plural }) => `${plural}.${group}` === name);
+  if (resource !== undefined) removeAll(context, resource, {}, {});
   finish();
   return stop;
 }

@@ -4,9 +4,9 @@ import { type Entry, History } from './history.ts';
 import { keyOfObject, Table } from './table.ts';
 
 /** Saves changes, so that they survive the end of the process. */
-export interface Keeper {
+export interface Persister {
   /** Saves an entry before it returns. @throws if it could not be saved; then the change is not made */
-  keep(entry: Entry): void;
+  append(entry: Entry): void;
 }
 
 export interface StateOptions {
@@ -17,7 +17,7 @@ export interface StateOptions {
 }
 
 /**
- * All objects, with one revision counter. Each change is saved, then made, then reported. Listeners are called once for
+ * All objects, with one revision counter. Each change is saved, then committed, then reported. Listeners are called once for
  * each change, in order, including changes that listeners make.
  */
 export class State {
@@ -25,10 +25,10 @@ export class State {
   readonly #log: Log;
   readonly #tables = new Map<string, Table>();
   readonly #listeners = new Map<string, Set<(entry: Entry) => void>>();
-  #keeper: Keeper | undefined;
+  #persister: Persister | undefined;
   #revision: number;
-  #untold: Entry[] = [];
-  #telling = false;
+  #pending: Entry[] = [];
+  #isDispatching = false;
 
   constructor({ revision, historyLimit, log }: StateOptions) {
     this.#revision = revision;
@@ -44,9 +44,9 @@ export class State {
     return this.#tables;
   }
 
-  /** Saves all later changes with this keeper. */
-  keepIn(keeper: Keeper): void {
-    this.#keeper = keeper;
+  /** Saves all later changes with this persister. */
+  persistTo(persister: Persister): void {
+    this.#persister = persister;
   }
 
   table(name: string): Table {
@@ -79,7 +79,7 @@ export class State {
     if (revision !== this.#revision + 1) {
       throw new Error(`a change has version ${revision}, but the one before it has ${this.#revision}`);
     }
-    this.#make(this.#entry(name, object, gone));
+    this.#commit(this.#entry(name, object, gone));
   }
 
   /** Calls the listener for each later change of a table. Returns a function that stops it. */
@@ -113,9 +113,9 @@ export class State {
     const resourceVersion = String(this.#revision + 1);
     const versioned = { ...object, metadata: { ...object.metadata, resourceVersion } };
     const entry = this.#entry(name, versioned, gone);
-    this.#keeper?.keep(entry);
-    this.#make(entry);
-    this.#tell(entry);
+    this.#persister?.append(entry);
+    this.#commit(entry);
+    this.#dispatch(entry);
     return versioned;
   }
 
@@ -124,7 +124,7 @@ export class State {
     return { revision: this.#revision + 1, table, key, before: this.table(table).get(key), object, gone };
   }
 
-  #make(entry: Entry): void {
+  #commit(entry: Entry): void {
     const table = this.table(entry.table);
     if (entry.gone) table.delete(entry.key);
     else table.set(entry.key, entry.object);
@@ -132,18 +132,19 @@ export class State {
     this.history.add(entry);
   }
 
-  #tell(entry: Entry): void {
-    this.#untold.push(entry);
-    if (this.#telling) return;
-    this.#telling = true;
+  #dispatch(entry: Entry): void {
+    this.#pending.push(entry);
+    if (this.#isDispatching) return;
+    this.#isDispatching = true;
     try {
-      for (let next = this.#untold.shift(); next !== undefined; next = this.#untold.shift()) this.#tellAll(next);
+      for (let next = this.#pending.shift(); next !== undefined; next = this.#pending.shift())
+        this.#notifyListeners(next);
     } finally {
-      this.#telling = false;
+      this.#isDispatching = false;
     }
   }
 
-  #tellAll(entry: Entry): void {
+  #notifyListeners(entry: Entry): void {
     for (const listener of [...(this.#listeners.get(entry.table) ?? [])]) {
       try {
         listener(entry);

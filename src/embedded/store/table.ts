@@ -21,18 +21,18 @@ export class Table {
   }
 
   set(key: string, object: KubeObject): void {
-    if (!this.#objects.has(key)) this.#keys.splice(this.#placeOf(key), 0, key);
+    if (!this.#objects.has(key)) this.#keys.splice(this.#indexOf(key), 0, key);
     this.#objects.set(key, object);
   }
 
   delete(key: string): void {
-    if (this.#objects.delete(key)) this.#keys.splice(this.#placeOf(key), 1);
+    if (this.#objects.delete(key)) this.#keys.splice(this.#indexOf(key), 1);
   }
 
   /** All objects, or those of a namespace. */
   list(namespace?: string): KubeObject[] {
-    const from = namespace === undefined ? 0 : this.#placeOf(`${namespace}/`);
-    const to = namespace === undefined ? this.#keys.length : this.#placeOf(`${namespace}0`); // "0" follows "/"
+    const from = namespace === undefined ? 0 : this.#indexOf(`${namespace}/`);
+    const to = namespace === undefined ? this.#keys.length : this.#indexOf(`${namespace}0`); // "0" follows "/"
     const found: KubeObject[] = [];
     for (let at = from; at < to; at += 1) {
       const object = this.#objects.get(this.#keys[at] ?? '');
@@ -42,7 +42,7 @@ export class Table {
   }
 
   /** Index of a key, or where to insert it. */
-  #placeOf(key: string): number {
+  #indexOf(key: string): number {
     let low = 0;
     let high = this.#keys.length;
     while (low < high) {

@@ -1,56 +1,56 @@
 import type { Clock } from '../dependencies.ts';
 import type { State } from './state.ts';
 
-/** Why a watch wakes up: its table changed, a bookmark is due, its time is over, or the client disconnected. */
-export type Reason = 'news' | 'time' | 'over' | 'aborted';
+/** Why a watch wakes up: its table changed, a bookmark is due, it timed out, or the client disconnected. */
+export type WakeReason = 'change' | 'idle' | 'timeout' | 'aborted';
 
-export interface WakingOptions {
+export interface WatchTimerOptions {
   readonly state: State;
   readonly table: string;
   readonly clock: Clock;
   readonly signal: AbortSignal;
-  /** Idle time after which the reason is `time`. ms */
-  readonly quietMs: number;
-  /** Total time after which the reason is `over`. ms */
-  readonly lifeMs: number | undefined;
+  /** Idle time after which the reason is `idle`. */
+  readonly idleMs: number;
+  /** Total time after which the reason is `timeout`. */
+  readonly timeoutMs: number | undefined;
 }
 
 /**
- * Wakes up a watch that has sent all events. Releases its resources when the signal is aborted or {@link Waking.end} is
+ * Wakes up a watch that has sent all events. Releases its resources when the signal is aborted or {@link WatchTimer.end} is
  * called.
  */
-export class Waking {
-  readonly #options: WakingOptions;
+export class WatchTimer {
+  readonly #options: WatchTimerOptions;
   readonly #stops: (() => void)[];
   /** A new watch starts by reading. */
-  #reason: Reason | undefined = 'news';
-  #resolve: ((reason: Reason) => void) | undefined;
+  #reason: WakeReason | undefined = 'change';
+  #resolve: ((reason: WakeReason) => void) | undefined;
 
-  constructor(options: WakingOptions) {
+  constructor(options: WatchTimerOptions) {
     this.#options = options;
-    const { state, table, clock, signal, lifeMs } = options;
+    const { state, table, clock, signal, timeoutMs } = options;
     const onAbort = (): void => {
       this.end();
       this.#wake('aborted');
     };
     this.#stops = [
-      state.listen(table, () => this.#wake('news')),
+      state.listen(table, () => this.#wake('change')),
       () => signal.removeEventListener('abort', onAbort),
-      ...(lifeMs === undefined ? [] : [clock.after(lifeMs, () => this.#wake('over'))]),
+      ...(timeoutMs === undefined ? [] : [clock.after(timeoutMs, () => this.#wake('timeout'))]),
     ];
     signal.addEventListener('abort', onAbort, { once: true });
     if (signal.aborted) onAbort();
   }
 
   /** Resolves when there is a reason, at once if one occurred since the last call. */
-  async next(): Promise<Reason> {
-    const quiet = this.#options.clock.after(this.#options.quietMs, () => this.#wake('time'));
+  async next(): Promise<WakeReason> {
+    const cancelIdle = this.#options.clock.after(this.#options.idleMs, () => this.#wake('idle'));
     try {
-      return this.#reason ?? (await new Promise<Reason>((resolve) => (this.#resolve = resolve)));
+      return this.#reason ?? (await new Promise<WakeReason>((resolve) => (this.#resolve = resolve)));
     } finally {
-      quiet();
+      cancelIdle();
       this.#resolve = undefined;
-      if (this.#reason === 'news' || this.#reason === 'time') this.#reason = undefined;
+      if (this.#reason === 'change' || this.#reason === 'idle') this.#reason = undefined;
     }
   }
 
@@ -58,10 +58,10 @@ export class Waking {
     for (const stop of this.#stops.splice(0)) stop();
   }
 
-  /** Records a reason. `over` and `aborted` are final. */
-  #wake(reason: Reason): void {
-    if (this.#reason === 'aborted' || (this.#reason === 'over' && reason !== 'aborted')) return;
-    if (this.#reason !== 'news' || reason !== 'time') this.#reason = reason;
+  /** Records a reason. `timeout` and `aborted` are final. */
+  #wake(reason: WakeReason): void {
+    if (this.#reason === 'aborted' || (this.#reason === 'timeout' && reason !== 'aborted')) return;
+    if (this.#reason !== 'change' || reason !== 'idle') this.#reason = reason;
     this.#resolve?.(this.#reason);
   }
 }

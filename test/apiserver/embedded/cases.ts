@@ -14,7 +14,7 @@ export interface Step {
 }
 
 /** A sequence of writes to one object. */
-export interface Story {
+export interface Scenario {
   readonly title: string;
   readonly apiVersion: string;
   readonly kind: string;
@@ -33,7 +33,7 @@ const strict = (step: Step): Step => ({ ...step, strict: true });
 
 const of =
   (apiVersion: string, kind: string, plural = `${kind.toLowerCase()}s`) =>
-  (title: string, ...steps: readonly Step[]): Story => ({ title, apiVersion, kind, plural, steps });
+  (title: string, ...steps: readonly Step[]): Scenario => ({ title, apiVersion, kind, plural, steps });
 
 const map = of('v1', 'ConfigMap');
 const secret = of('v1', 'Secret');
@@ -45,7 +45,7 @@ const sample = of('embedded.test/v1', 'Sample');
 const data = (values: Json, metadata: Json = {}): Json => ({ metadata, data: values });
 const spec = (fields: Json): Json => ({ spec: fields });
 
-const MAPS: readonly Story[] = [
+const MAPS: readonly Scenario[] = [
   map(
     'that one applies',
     apply(data({ a: '1' })),
@@ -179,7 +179,7 @@ const condition = (type: string, status: string): Json => ({
   lastTransitionTime: '2026-01-01T00:00:00Z',
 });
 
-const PODS: readonly Story[] = [
+const PODS: readonly Scenario[] = [
   pod('with few fields', create(containers(container()))),
   pod('of the latest image', create(containers(container({ image: 'host:5000/i' })))),
   pod(
@@ -338,7 +338,7 @@ const PODS: readonly Story[] = [
 const port = (number: number, name: string, more: Json = {}): Json => ({ port: number, name, ...more });
 const headless = (...ports: readonly Json[]): Json => spec({ clusterIP: 'None', selector: { app: 'x' }, ports });
 
-const SERVICES: readonly Story[] = [
+const SERVICES: readonly Scenario[] = [
   service('without an address', create(headless(port(80, 'web'))), replace(headless(port(81, 'web')))),
   service(
     'with ports of several',
@@ -359,7 +359,7 @@ const SERVICES: readonly Story[] = [
 const storage = (size: string, more: Json = {}): Json =>
   spec({ accessModes: ['ReadWriteOnce'], resources: { requests: { storage: size } }, ...more });
 
-const OTHERS: readonly Story[] = [
+const OTHERS: readonly Scenario[] = [
   claim('of 1024Mi', create(storage('1024Mi')), merge(storage('2Gi')), merge({ metadata: { labels: { a: 'b' } } })),
   claim('that is applied', apply(storage('1024Mi')), apply(storage('1024Mi')), apply(storage('1Gi'), 'two')),
   claim('without a size or mode', create({ spec: {} })),
@@ -408,7 +408,7 @@ const OTHERS: readonly Story[] = [
 
 const sized = (fields: Json = {}): Json => spec({ size: 1, ...fields });
 
-const SAMPLES: readonly Story[] = [
+const SAMPLES: readonly Scenario[] = [
   sample('with defaults', create(sized())),
   sample('with defaults in a given object', create(sized({ deep: { more: {} }, parts: [{ name: 'a' }] }))),
   sample('with nulls', create(sized({ mode: null, note: null, name: null, deep: null, words: null }))),
@@ -517,7 +517,7 @@ const SAMPLES: readonly Story[] = [
 ];
 
 /** Values of the wrong type, for which built-in kinds return 400 instead of 422. */
-const MALFORMED: readonly Story[] = [
+const MALFORMED: readonly Scenario[] = [
   map(
     'with a number for a string',
     create(data({ a: 1 })),
@@ -550,12 +550,20 @@ const MALFORMED: readonly Story[] = [
 const TOLD_TWICE = ['with an invalid memory quantity', 'with "four" replicas'];
 
 /** Valid and invalid objects of our kinds, and updates. */
-const OWN: readonly Story[] = CASES.filter((one) => KINDS[one.kind].namespaced && !TOLD_TWICE.includes(one.title)).map(
-  ({ title, kind, spec: wanted, name, before }) => {
-    const body = { ...(name === undefined ? {} : { metadata: { name } }), spec: wanted };
-    const steps = before === undefined ? [create(body)] : [create({ spec: before }), replace(body)];
-    return of(API_VERSION, kind)(title, ...steps);
-  },
-);
+const OWN: readonly Scenario[] = CASES.filter(
+  (one) => KINDS[one.kind].namespaced && !TOLD_TWICE.includes(one.title),
+).map(({ title, kind, spec: wanted, name, before }) => {
+  const body = { ...(name === undefined ? {} : { metadata: { name } }), spec: wanted };
+  const steps = before === undefined ? [create(body)] : [create({ spec: before }), replace(body)];
+  return of(API_VERSION, kind)(title, ...steps);
+});
 
-export const STORIES: readonly Story[] = [...MAPS, ...PODS, ...SERVICES, ...OTHERS, ...MALFORMED, ...SAMPLES, ...OWN];
+export const SCENARIOS: readonly Scenario[] = [
+  ...MAPS,
+  ...PODS,
+  ...SERVICES,
+  ...OTHERS,
+  ...MALFORMED,
+  ...SAMPLES,
+  ...OWN,
+];

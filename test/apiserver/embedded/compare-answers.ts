@@ -1,10 +1,10 @@
-import type { Step, Story } from './cases.ts';
+import type { Scenario, Step } from './cases.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 
 /** The request body of a step. */
 export function bodyOf(
-  { apiVersion, kind }: Story,
+  { apiVersion, kind }: Scenario,
   { how, body }: Step,
   { namespace, name }: { readonly namespace: string; readonly name: string },
   resourceVersion?: string,

@@ -1,26 +1,26 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { KubeObject } from '../../../src/embedded/json.ts';
-import { kubernetesResources, ownDefinitions, resourcesOf } from '../../../src/embedded/kinds/index.ts';
+import { kubernetesResources, murmurationDefinitions, resourcesOf } from '../../../src/embedded/kinds/index.ts';
 import type { Patch, WriteOptions } from '../../../src/embedded/objects.ts';
-import { Refusal } from '../../../src/embedded/refusal.ts';
-import { type OpenObjects, openObjects } from '../../../src/embedded/store/index.ts';
+import { StatusError } from '../../../src/embedded/status-error.ts';
+import { openStore, type Store } from '../../../src/embedded/store/index.ts';
 import { apiServer } from '../harness.ts';
-import { STORIES, type Step, type Story } from './cases.ts';
+import { SCENARIOS, type Scenario, type Step } from './cases.ts';
 import { bodyOf, comparable } from './compare-answers.ts';
 import { SAMPLE } from './sample-kind.ts';
 
 const api = apiServer();
 const silent = { debug() {}, info() {}, warn() {}, error() {} };
-let objects: OpenObjects;
+let objects: Store;
 let namespace: string;
 
 beforeAll(async () => {
   namespace = await api.namespace('same');
   await api.install([SAMPLE]);
-  objects = await openObjects({
+  objects = await openStore({
     resources: kubernetesResources(),
     resourcesOf,
-    definitions: [...ownDefinitions(), SAMPLE as unknown as KubeObject],
+    definitions: [...murmurationDefinitions(), SAMPLE as unknown as KubeObject],
     namespaces: [namespace],
     clock: { now: Date.now, after: () => () => {} },
     random: Math.random,
@@ -41,7 +41,7 @@ interface Answer {
   readonly body: { readonly metadata?: { readonly resourceVersion?: string } };
 }
 
-async function byApiServer(story: Story, step: Step, name: string, version: string | undefined): Promise<Answer> {
+async function byApiServer(story: Scenario, step: Step, name: string, version: string | undefined): Promise<Answer> {
   const root = story.apiVersion.includes('/') ? `/apis/${story.apiVersion}` : `/api/${story.apiVersion}`;
   const query = new URLSearchParams({
     fieldManager: step.by ?? 'test',
@@ -59,7 +59,7 @@ async function byApiServer(story: Story, step: Step, name: string, version: stri
 const patchOf = (how: Exclude<Step['how'], 'create' | 'replace'>, body: unknown, force: boolean): Patch =>
   how === 'json' ? { type: how, operations: body } : how === 'apply' ? { type: how, body, force } : { type: how, body };
 
-function byEmbedded(story: Story, step: Step, name: string, version: string | undefined): Answer {
+function byEmbedded(story: Scenario, step: Step, name: string, version: string | undefined): Answer {
   const [group = '', apiVersion = ''] = story.apiVersion.includes('/')
     ? story.apiVersion.split('/')
     : ['', story.apiVersion];
@@ -81,13 +81,13 @@ function byEmbedded(story: Story, step: Step, name: string, version: string | un
           : objects.patch(resource, ref, patchOf(step.how, body, step.force === true), options);
     return { code: created ? 201 : 200, body: object };
   } catch (error) {
-    if (error instanceof Refusal) return { code: error.code, body: error.status };
+    if (error instanceof StatusError) return { code: error.code, body: error.status };
     throw error;
   }
 }
 
 describe('the embedded cluster answers as the API server does, for', () => {
-  it.each(STORIES.map((story, index) => [`a ${story.kind} ${story.title}`, story, index] as const))(
+  it.each(SCENARIOS.map((story, index) => [`a ${story.kind} ${story.title}`, story, index] as const))(
     '%s',
     async (_, story, index) => {
       let [real, own]: (string | undefined)[] = [];

@@ -1,42 +1,42 @@
 import { expect, it } from 'vitest';
-import { Refusal } from '../../../src/embedded/refusal.ts';
 import { Retries } from '../../../src/embedded/retries.ts';
-import { StillClock } from './store/cluster.ts';
+import { StatusError } from '../../../src/embedded/status-error.ts';
+import { FakeClock } from './store/cluster.ts';
 
 const setUp = () => {
-  const clock = new StillClock();
+  const clock = new FakeClock();
   const said: string[] = [];
   const say = (_: object, message: string): void => void said.push(message);
   return { clock, said, retries: new Retries({ clock, log: { debug() {}, info: say, warn: say, error: say } }) };
 };
 
-it('tasks that fail on a full disk are repeated until there is space, and reported once', () => {
+it('tasks that fail on a full disk are retried until there is space, and reported once', () => {
   const { clock, said, retries } = setUp();
   const done: string[] = [];
   let isFull = true;
   const write = (name: string) => () => {
-    if (isFull) throw new Refusal(500, 'InternalError', 'no space left');
+    if (isFull) throw new StatusError(500, 'InternalError', 'no space left');
     done.push(name);
   };
   retries.run('first', write('first'));
   retries.run('second', write('old'));
   retries.run('second', write('new'));
-  clock.pass(5_000);
-  expect(said).toEqual(['a task of the cluster failed, and is repeated']);
+  clock.advance(5_000);
+  expect(said).toEqual(['a cluster task failed and will be retried']);
   isFull = false;
-  clock.pass(5_000);
-  clock.pass(5_000);
+  clock.advance(5_000);
+  clock.advance(5_000);
   expect(done).toEqual(['first', 'new']);
-  expect(said.slice(1)).toEqual(['no task of the cluster fails any more']);
+  expect(said.slice(1)).toEqual(['all failed cluster tasks have succeeded']);
 });
 
-it('a task that is refused is not repeated', () => {
+it('a task that is rejected is not retried', () => {
   const { clock, retries } = setUp();
   let runs = 0;
   retries.run('one', () => {
     runs += 1;
-    throw new Refusal(409, 'Conflict', 'changed meanwhile');
+    throw new StatusError(409, 'Conflict', 'changed meanwhile');
   });
-  clock.pass(60_000);
+  clock.advance(60_000);
   expect(runs).toBe(1);
 });

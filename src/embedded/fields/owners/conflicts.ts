@@ -1,5 +1,5 @@
 import type { Cause } from '../../cause.ts';
-import { Refusal } from '../../refusal.ts';
+import { StatusError } from '../../status-error.ts';
 import { type FieldSet, pathsOf } from './field-set.ts';
 import { pathText } from './fields-v1.ts';
 import { compareTexts, type Owner } from './owners.ts';
@@ -29,13 +29,13 @@ function ownerText({ manager, operation, apiVersion, subresource }: Owner): stri
 }
 
 /** The error for an apply with conflicts that does not set `force`. */
-export function conflictRefusal(causes: readonly Cause[]): Refusal {
+export function applyConflict(causes: readonly Cause[]): StatusError {
   const [first] = causes;
   const message =
     causes.length === 1 && first !== undefined
       ? `Apply failed with 1 conflict: ${first.message}: ${first.field}`
       : `Apply failed with ${causes.length} conflicts: ${byOwner(causes).join('\n')}`;
-  return new Refusal(409, 'Conflict', message, { causes });
+  return new StatusError(409, 'Conflict', message, { causes });
 }
 
 const byOwner = (causes: readonly Cause[]): readonly string[] =>

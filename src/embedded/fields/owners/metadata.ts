@@ -4,7 +4,7 @@ import { difference, type FieldSet, fieldSet } from './field-set.ts';
 import { fieldStep } from './fields-v1.ts';
 
 /** Fields of metadata that only the API server sets. They have no owner. */
-const SERVERS = [
+const SERVER_FIELDS = [
   'name',
   'namespace',
   'creationTimestamp',
@@ -15,17 +15,17 @@ const SERVERS = [
   'managedFields',
   'resourceVersion',
 ];
-const NOBODYS = fieldSet([
+const UNOWNED = fieldSet([
   [fieldStep('apiVersion')],
   [fieldStep('kind')],
   [fieldStep('metadata')],
-  ...SERVERS.map((name) => [fieldStep('metadata'), fieldStep(name)]),
+  ...SERVER_FIELDS.map((name) => [fieldStep('metadata'), fieldStep(name)]),
 ]);
 
-export const ownable = (fields: FieldSet): FieldSet => difference(fields, NOBODYS);
+export const ownable = (fields: FieldSet): FieldSet => difference(fields, UNOWNED);
 
 /** The object without `managedFields`, which have no owner themselves. */
-export function withoutOwners(object: KubeObject): KubeObject {
+export function withoutManagedFields(object: KubeObject): KubeObject {
   const { managedFields: _, ...metadata } = object.metadata;
   return { ...object, metadata };
 }

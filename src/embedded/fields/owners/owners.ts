@@ -1,5 +1,5 @@
 import { isRecord } from '../../../base/index.ts';
-import type { Writer } from '../../field-functions.ts';
+import type { FieldManager } from '../../field-functions.ts';
 import type { ManagedFields } from '../../json.ts';
 import { type FieldSet, isEmpty } from './field-set.ts';
 import { fromFieldsV1, toFieldsV1 } from './fields-v1.ts';
@@ -21,7 +21,7 @@ export type Owners = ReadonlyMap<string, Owner>;
 export const ownerId = ({ manager, operation, apiVersion, subresource }: Omit<Owner, 'fields' | 'time'>): string =>
   JSON.stringify([manager, operation, operation === 'Apply' ? '' : apiVersion, subresource]);
 
-export const ownerOf = (writer: Writer, operation: Owner['operation'], fields: FieldSet): Owner => ({
+export const ownerOf = (writer: FieldManager, operation: Owner['operation'], fields: FieldSet): Owner => ({
   manager: writer.manager === '' ? 'unknown' : writer.manager,
   operation,
   apiVersion: writer.apiVersion,
@@ -56,7 +56,7 @@ function readOwner(entry: unknown): Owner | undefined {
   };
 }
 
-/** Writes `managedFields`: appliers first, then by time, without owners of nothing. */
+/** Writes `managedFields`: appliers first, then by time, without managers that own no field. */
 export function writeOwners(owners: Iterable<Owner>): readonly ManagedFields[] {
   const order = ({ operation, time = '', manager, apiVersion, subresource }: Owner): readonly string[] => [
     operation,

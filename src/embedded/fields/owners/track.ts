@@ -1,14 +1,14 @@
 import { deepEqual } from '../../../base/index.ts';
-import type { Writer } from '../../field-functions.ts';
+import type { FieldManager } from '../../field-functions.ts';
 import type { KubeObject, ManagedFields } from '../../json.ts';
 import type { Schema } from '../../resource.ts';
 import { compare } from '../compare.ts';
 import { difference, EMPTY, fieldSet, isEmpty, outside, union } from './field-set.ts';
 import { fieldStep } from './fields-v1.ts';
-import { blankOf, ownable, withoutOwners } from './metadata.ts';
+import { blankOf, ownable, withoutManagedFields } from './metadata.ts';
 import { type Owner, type Owners, ownerId, ownerOf, readOwners, writeOwners } from './owners.ts';
 
-/** Largest number of updaters in `managedFields`; the oldest ones are merged. */
+/** Maximum number of update managers in `managedFields`; the oldest ones are merged. */
 const MAX_UPDATERS = 10;
 const ANCIENT = 'ancient-changes';
 
@@ -16,19 +16,19 @@ const ANCIENT = 'ancient-changes';
  * `managedFields` after a write other than apply: the writer becomes the only owner of what it changed. If the client sent
  * `managedFields`, those are used; an empty list removes all ownership.
  */
-export function track(
+export function updateManagedFields(
   schema: Schema,
   before: KubeObject | undefined,
   after: KubeObject,
-  writer: Writer,
+  writer: FieldManager,
 ): readonly ManagedFields[] {
-  const owners = ownersAtFirst(before, after, writer);
+  const owners = initialOwners(before, after, writer);
   // an object without managedFields stays without them until the first apply
   if (owners.size === 0 && before !== undefined) return [];
-  return writeOwners(capped(updated(schema, before, after, owners, writer)).values());
+  return writeOwners(capUpdateManagers(ownersAfterUpdate(schema, before, after, owners, writer)).values());
 }
 
-function ownersAtFirst(before: KubeObject | undefined, after: KubeObject, writer: Writer): Owners {
+function initialOwners(before: KubeObject | undefined, after: KubeObject, writer: FieldManager): Owners {
   const stored = (): Owners => readOwners(before?.metadata.managedFields) ?? new Map();
   const given: unknown = after.metadata.managedFields;
   if (writer.subresource !== undefined || !Array.isArray(given)) return stored();
@@ -38,15 +38,15 @@ function ownersAtFirst(before: KubeObject | undefined, after: KubeObject, writer
 }
 
 /** The owners after an update. */
-export function updated(
+export function ownersAfterUpdate(
   schema: Schema,
   before: KubeObject | undefined,
   after: KubeObject,
   owners: Owners,
-  writer: Writer,
+  writer: FieldManager,
 ): Owners {
-  const old = before === undefined ? blankOf(schema, after) : withoutOwners(before);
-  const { added, modified, removed } = compare(schema, old, withoutOwners(after));
+  const old = before === undefined ? blankOf(schema, after) : withoutManagedFields(before);
+  const { added, modified, removed } = compare(schema, old, withoutManagedFields(after));
   const ignored = ignoredBy(writer);
   const changed = outside(union(added, modified), ignored);
   const lost = union(changed, outside(removed, ignored));
@@ -61,9 +61,9 @@ export function updated(
   return result.set(id, { ...own, fields: union(own.fields, result.get(id)?.fields ?? EMPTY) });
 }
 
-export const ignoredBy = (writer: Writer) => fieldSet((writer.ignores ?? []).map((name) => [fieldStep(name)]));
+export const ignoredBy = (writer: FieldManager) => fieldSet((writer.ignores ?? []).map((name) => [fieldStep(name)]));
 
-function capped(owners: Owners): Owners {
+function capUpdateManagers(owners: Owners): Owners {
   const updaters = [...owners].filter(([, { operation }]) => operation === 'Update');
   const surplus = updaters.length - MAX_UPDATERS;
   if (surplus <= 0) return owners;
@@ -83,10 +83,10 @@ function capped(owners: Owners): Owners {
 }
 
 /** Keeps the old times in `managedFields` if a write changed nothing else. */
-export function keepTimes(before: KubeObject, after: KubeObject): KubeObject {
+export function keepTimestamps(before: KubeObject, after: KubeObject): KubeObject {
   const [old, now] = [before.metadata.managedFields ?? [], after.metadata.managedFields ?? []];
   const timeless = (entries: readonly ManagedFields[]): readonly unknown[] =>
     entries.map(({ time: _, ...rest }) => rest);
   if (old.length !== now.length || !deepEqual(timeless(old), timeless(now))) return after;
-  return deepEqual(withoutOwners(before), withoutOwners(after)) ? before : after;
+  return deepEqual(withoutManagedFields(before), withoutManagedFields(after)) ? before : after;
 }

@@ -1,6 +1,6 @@
 import { deepEqual, isRecord } from '../../../base/index.ts';
 import type { Fields } from '../../json.ts';
-import { badRequest, Refusal } from '../../refusal.ts';
+import { badRequest, StatusError } from '../../status-error.ts';
 
 const MAX_OPERATIONS = 10_000;
 
@@ -11,17 +11,17 @@ interface Operation {
   readonly value: unknown;
 }
 
-/** JSON Patch, RFC 6902. @throws Refusal if the patch is malformed, does not match the value, or its test fails */
+/** JSON Patch, RFC 6902. @throws StatusError if the patch is malformed, does not match the value, or its test fails */
 export function jsonPatch(value: unknown, operations: unknown): unknown {
   if (!Array.isArray(operations)) throw badRequest('error decoding patch: a JSON patch must be a list of operations');
   if (operations.length > MAX_OPERATIONS) {
-    const most = `The allowed maximum operations in a JSON patch is ${MAX_OPERATIONS}`;
-    throw new Refusal(413, 'RequestEntityTooLarge', `${most}, got ${operations.length}`);
+    const limit = `The allowed maximum operations in a JSON patch is ${MAX_OPERATIONS}`;
+    throw new StatusError(413, 'RequestEntityTooLarge', `${limit}, got ${operations.length}`);
   }
-  return operations.map(operationOf).reduce(operated, value);
+  return operations.map(operationOf).reduce(applyOperation, value);
 }
 
-function operated(value: unknown, { op, path, from, value: given }: Operation): unknown {
+function applyOperation(value: unknown, { op, path, from, value: given }: Operation): unknown {
   switch (op) {
     case 'add':
       return added(value, path, given);
@@ -36,9 +36,9 @@ function operated(value: unknown, { op, path, from, value: given }: Operation): 
       return added(value, path, valueAt(value, from, op));
     case 'test':
       if (deepEqual(valueAt(value, path, op) ?? null, given ?? null)) return value;
-      throw misfit(`testing value ${text(path)} failed: test failed`);
+      throw invalidPatch(`testing value ${text(path)} failed: test failed`);
     default:
-      throw misfit(`Unexpected kind: ${op}`);
+      throw invalidPatch(`Unexpected kind: ${op}`);
   }
 }
 
@@ -65,13 +65,13 @@ function stepsOf(pointer: string): readonly string[] {
 const text = (path: readonly string[]): string =>
   path.map((step) => `/${step.replaceAll('~', '~0').replaceAll('/', '~1')}`).join('');
 
-function misfit(why: string): Refusal {
+function invalidPatch(why: string): StatusError {
   // Kubernetes does not include the reason
-  return new Refusal(422, 'Invalid', `the server rejected our request due to an error in our request: ${why}`, {});
+  return new StatusError(422, 'Invalid', `the server rejected our request due to an error in our request: ${why}`, {});
 }
 
-const missing = (op: string, path: readonly string[]): Refusal =>
-  misfit(`${op} operation does not apply: doc is missing path: ${text(path)}: missing value`);
+const missing = (op: string, path: readonly string[]): StatusError =>
+  invalidPatch(`${op} operation does not apply: doc is missing path: ${text(path)}: missing value`);
 
 function valueAt(value: unknown, path: readonly string[], op: string): unknown {
   return path.reduce((at, step) => {
@@ -86,7 +86,8 @@ const own = (at: Fields, name: string): unknown => (Object.hasOwn(at, name) ? at
 /** @param last largest allowed index */
 function indexOf(step: string, last: number): number {
   const index = /^(0|[1-9][0-9]{0,8})$/.test(step) ? Number(step) : -1;
-  if (index < 0 || index > last) throw misfit(`Unable to access invalid index: ${step}: invalid index referenced`);
+  if (index < 0 || index > last)
+    throw invalidPatch(`Unable to access invalid index: ${step}: invalid index referenced`);
   return index;
 }
 

@@ -1,9 +1,9 @@
 import { deepEqual, isRecord } from '../../../base/index.ts';
 import type { Fields } from '../../json.ts';
-import { badRequest } from '../../refusal.ts';
+import { badRequest } from '../../status-error.ts';
 
 /** How to merge the items of a list. */
-export interface Merging {
+export interface MergeOptions {
   /** Merge key of the items. Undefined for a list of scalars. */
   readonly key: string | undefined;
   readonly merge: (value: Fields, patch: Fields) => Fields;
@@ -14,7 +14,7 @@ export interface Merging {
 type List = readonly unknown[];
 
 /** Merges the items of a patch into a list. @param order the keys of all items from `$setElementOrder` */
-export function mergeList(merging: Merging, live: List, patch: List, order: List | undefined): List {
+export function mergeList(merging: MergeOptions, live: List, patch: List, order: List | undefined): List {
   const { key } = merging;
   if (key === undefined) {
     const merged = [...live, ...patch].filter(

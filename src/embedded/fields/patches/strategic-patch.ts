@@ -1,10 +1,10 @@
 import { isRecord } from '../../../base/index.ts';
 import type { Fields } from '../../json.ts';
 import { asRecord } from '../../json.ts';
-import { badRequest } from '../../refusal.ts';
 import type { Schema } from '../../resource.ts';
+import { badRequest } from '../../status-error.ts';
 import { fieldSchema } from '../schema/shape.ts';
-import { inOrder, type Merging, mergeList, withoutItems } from './strategic-lists.ts';
+import { inOrder, type MergeOptions, mergeList, withoutItems } from './strategic-lists.ts';
 
 const PATCH = '$patch';
 const RETAIN = '$retainKeys';
@@ -15,7 +15,7 @@ const DELETE = '$deleteFromPrimitiveList/';
  * Strategic merge patch, which kubectl uses for built-in kinds: merges objects, removes fields that are null, and merges lists by
  * their merge key. `$patch` replaces or deletes, `$retainKeys` lists the fields to keep, `$setElementOrder/x` orders a list, and
  * `$deleteFromPrimitiveList/x` removes values from a list.
- * @throws Refusal if the patch is malformed
+ * @throws StatusError if the patch is malformed
  */
 export function strategicPatch(schema: Schema, value: unknown, patch: unknown): unknown {
   if (!isRecord(patch)) throw badRequest('error decoding patch: a strategic merge patch must be an object');
@@ -50,7 +50,7 @@ function mergeObject(schema: Schema, value: Fields, patch: Fields): Fields {
     const present = result.get(name);
     if (!Array.isArray(present)) continue;
     const live = value[name];
-    const merging = mergingOf(fieldSchema(schema, name) ?? {});
+    const merging = mergeOptionsOf(fieldSchema(schema, name) ?? {});
     result.set(name, inOrder(present, listOf(directiveName, order), Array.isArray(live) ? live : [], merging.key));
   }
   return Object.fromEntries(result);
@@ -63,12 +63,12 @@ function mergeField(schema: Schema, present: unknown, change: unknown, order: un
   }
   if (Array.isArray(change) && (Array.isArray(present) || order !== undefined) && strategy.includes('merge')) {
     const live = Array.isArray(present) ? present : [];
-    return mergeList(mergingOf(schema), live, change, order === undefined ? undefined : listOf(ORDER, order));
+    return mergeList(mergeOptionsOf(schema), live, change, order === undefined ? undefined : listOf(ORDER, order));
   }
   return plain(change);
 }
 
-const mergingOf = (schema: Schema): Merging => ({
+const mergeOptionsOf = (schema: Schema): MergeOptions => ({
   key: schema['x-kubernetes-patch-merge-key'],
   merge: (value, patch) => mergeObject(schema.items ?? {}, value, patch),
   plain,

@@ -24,7 +24,7 @@ function causesOf(schema: Schema, value: unknown, path: string): readonly Cause[
   return isRecord(value) ? [...common, ...objectCauses(schema, value, path)] : common;
 }
 
-const inBody = (path: string, says: string): string => `${path} in body ${says}`;
+const inBody = (path: string, violation: string): string => `${path} in body ${violation}`;
 
 function typeCauses(schema: Schema, value: unknown, path: string): readonly Cause[] {
   const wanted = schema['x-kubernetes-int-or-string'] === true ? ['integer', 'string'] : [schema.type ?? ''];
@@ -63,9 +63,9 @@ function textCauses(schema: Schema, value: string, path: string): readonly Cause
 
 function numberCauses(schema: Schema, value: number, path: string): readonly Cause[] {
   const { minimum, maximum } = schema;
-  const says = (text: string): readonly Cause[] => [invalidValue(path, value, inBody(path, text))];
-  if (minimum !== undefined && value < minimum) return says(`should be greater than or equal to ${minimum}`);
-  if (maximum !== undefined && value > maximum) return says(`should be less than or equal to ${maximum}`);
+  const violation = (text: string): readonly Cause[] => [invalidValue(path, value, inBody(path, text))];
+  if (minimum !== undefined && value < minimum) return violation(`should be greater than or equal to ${minimum}`);
+  if (maximum !== undefined && value > maximum) return violation(`should be less than or equal to ${maximum}`);
   return [];
 }
 

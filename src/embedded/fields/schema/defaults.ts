@@ -6,14 +6,16 @@ import { fieldSchema } from './shape.ts';
  * Fills in the defaults of the schema, also inside defaults. A null that the schema does not allow is replaced by the default or
  * removed. Unchanged parts are shared with `value`.
  */
-export function complete<T>(schema: Schema, value: T): T {
-  return completed(schema, value) as T;
+export function applyDefaults<T>(schema: Schema, value: T): T {
+  return withDefaults(schema, value) as T;
 }
 
-function completed(schema: Schema, value: unknown): unknown {
+function withDefaults(schema: Schema, value: unknown): unknown {
   if (Array.isArray(value)) {
     const { items } = schema;
-    return items === undefined ? value : changed(value, (item) => completed(items, item ?? defaultOf(items) ?? null));
+    return items === undefined
+      ? value
+      : changed(value, (item) => withDefaults(items, item ?? defaultOf(items) ?? null));
   }
   if (!isRecord(value)) return value;
   const result: Record<string, unknown> = {};
@@ -21,13 +23,13 @@ function completed(schema: Schema, value: unknown): unknown {
   for (const [name, given] of Object.entries(value)) {
     const field = fieldSchema(schema, name);
     const present = given === null && field !== undefined && field.nullable !== true ? defaultOf(field) : given;
-    const filled = field === undefined ? present : completed(field, present);
+    const filled = field === undefined ? present : withDefaults(field, present);
     if (filled !== given) isSame = false;
     if (filled !== undefined) result[name] = filled;
   }
   for (const [name, field] of Object.entries(schema.properties ?? {})) {
     if (field.default === undefined || value[name] !== undefined) continue;
-    result[name] = completed(field, field.default);
+    result[name] = withDefaults(field, field.default);
     isSame = false;
   }
   return isSame ? value : result;

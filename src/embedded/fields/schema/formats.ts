@@ -6,7 +6,7 @@ const isLabel = (text: string): boolean => text.length <= 63 && LABEL.test(text)
 /** String formats that the API server checks. Others are only documentation. */
 const FORMATS: ReadonlyMap<string, (text: string) => boolean> = new Map([
   ['byte', (text) => /^[A-Za-z0-9+/]*={0,2}$/.test(text) && text.length % 4 === 0],
-  ['cidr', isRange],
+  ['cidr', isCidr],
   ['date', (text) => /^\d{4}-\d\d-\d\d$/.test(text) && !Number.isNaN(Date.parse(text))],
   ['date-time', isTime],
   ['datetime', isTime],
@@ -31,8 +31,8 @@ function isTime(text: string): boolean {
   );
 }
 
-function isRange(text: string): boolean {
+function isCidr(text: string): boolean {
   const [address = '', bits = '', ...rest] = text.split('/');
-  const most = isIP(address) === 6 ? 128 : 32;
-  return rest.length === 0 && isIP(address) !== 0 && /^\d{1,3}$/.test(bits) && Number(bits) <= most;
+  const maxBits = isIP(address) === 6 ? 128 : 32;
+  return rest.length === 0 && isIP(address) !== 0 && /^\d{1,3}$/.test(bits) && Number(bits) <= maxBits;
 }

@@ -1,6 +1,6 @@
 import { isRecord } from '../../../base/index.ts';
 import type { Cause } from '../../cause.ts';
-import { repeated } from '../../fields/index.ts';
+import { duplicateCauses } from '../../fields/index.ts';
 import { invalidValue } from '../../fields/schema/causes.ts';
 import type { Fields, KubeObject } from '../../json.ts';
 import type { Resource, Scale, Schema } from '../../resource.ts';
@@ -8,7 +8,7 @@ import { ALL_VERBS } from '../../resource.ts';
 import { metadataSchema } from '../schemas/schemas.ts';
 import { customColumns } from './custom-columns.ts';
 import { jsonPath } from './json-path.ts';
-import { ownCheck } from './murmuration-kinds.ts';
+import { murmurationValidator } from './murmuration-kinds.ts';
 
 interface Names {
   readonly plural: string;
@@ -44,7 +44,7 @@ export function resourcesOf(definition: KubeObject): readonly Resource[] {
     .map((version): Resource => {
       const { scale, status } = version.subresources ?? {};
       const schema = withMetadata(version.schema?.openAPIV3Schema ?? {});
-      const rules = ownCheck(group, version.name, names.kind, schema);
+      const rules = murmurationValidator(group, version.name, names.kind, schema);
       return {
         group,
         version: version.name,
@@ -61,7 +61,7 @@ export function resourcesOf(definition: KubeObject): readonly Resource[] {
         ...(scale === undefined ? {} : { scale }),
         check: (object, before) => [
           ...scaleCauses(scale, object),
-          ...repeated(schema, object),
+          ...duplicateCauses(schema, object),
           ...(rules?.(object, before) ?? []),
         ],
         selectable: (version.selectableFields ?? []).map(({ jsonPath }) => jsonPath.replace(/^\./, '')),
@@ -108,7 +108,7 @@ export function definitionWarnings(definition: KubeObject): readonly string[] {
   const { group, names, versions } = (definition as Definition).spec;
   const isUnchecked = versions.some(({ name, schema }) => {
     const root = schema?.openAPIV3Schema;
-    return root !== undefined && hasRules(root) && ownCheck(group, name, names.kind, root) === undefined;
+    return root !== undefined && hasRules(root) && murmurationValidator(group, name, names.kind, root) === undefined;
   });
   if (!isUnchecked) return [];
   return [`the embedded cluster does not check x-kubernetes-validations of ${names.plural}.${group}`];

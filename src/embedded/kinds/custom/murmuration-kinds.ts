@@ -7,7 +7,7 @@ import type { KubeObject } from '../../json.ts';
 import type { Resource, Schema } from '../../resource.ts';
 
 /** The CustomResourceDefinitions of Murmuration. */
-export const ownDefinitions = (): readonly KubeObject[] =>
+export const murmurationDefinitions = (): readonly KubeObject[] =>
   (Object.keys(KINDS) as readonly KindName[]).map((name) => customResourceDefinition(name) as unknown as KubeObject);
 
 /** The message of the API server when it skips the validation rules because of a type error. */
@@ -23,7 +23,7 @@ const UNCHECKED: Cause = {
  * The validation rules of a Murmuration kind, run by its zod schema, with the messages of a real API server. Undefined for other
  * kinds.
  */
-export function ownCheck(group: string, version: string, name: string, schema: Schema): Resource['check'] {
+export function murmurationValidator(group: string, version: string, name: string, schema: Schema): Resource['check'] {
   if (group !== GROUP || version !== VERSION || !Object.hasOwn(KINDS, name)) return undefined;
   const kind: Kind = KINDS[name as KindName];
   return (object, before) => {

@@ -1,25 +1,25 @@
 import { compareQuantities } from '../../../base/index.ts';
 import type { KubeObject } from '../../json.ts';
-import type { Amounts, Container, Pod, PodSpec, Resources, Toleration, Volume } from '../../pod.ts';
+import type { Container, Pod, PodSpec, ResourceList, ResourceRequirements, Toleration, Volume } from '../../pod.ts';
 
 /** Fills in defaults of a pod that depend on its other fields. */
-export function completePod(object: KubeObject, before: KubeObject | undefined): KubeObject {
+export function setPodDefaults(object: KubeObject, before: KubeObject | undefined): KubeObject {
   const { spec, status } = object as Pod;
-  const of = (container: Container): Container => completeContainer(container, spec.hostNetwork === true);
+  const of = (container: Container): Container => setContainerDefaults(container, spec.hostNetwork === true);
   // old clients read the second, deprecated name of the field
   const account = spec.serviceAccountName ?? spec.serviceAccount;
   const full: PodSpec = {
     ...spec,
     ...(spec.containers === undefined ? {} : { containers: spec.containers.map(of) }),
     ...(spec.initContainers === undefined ? {} : { initContainers: spec.initContainers.map(of) }),
-    ...(spec.volumes === undefined ? {} : { volumes: spec.volumes.map(completeVolume) }),
+    ...(spec.volumes === undefined ? {} : { volumes: spec.volumes.map(setVolumeDefaults) }),
     ...(account === undefined ? {} : { serviceAccountName: account, serviceAccount: account }),
   };
   if (before !== undefined) return { ...object, spec: full };
   return { ...object, spec: full, status: { ...status, phase: status?.phase ?? 'Pending', qosClass: qosOf(full) } };
 }
 
-function completeContainer(container: Container, hostNetwork: boolean): Container {
+function setContainerDefaults(container: Container, hostNetwork: boolean): Container {
   const { image = '', imagePullPolicy = isLatest(image) ? 'Always' : 'IfNotPresent', ports, resources } = container;
   return {
     ...container,
@@ -39,37 +39,37 @@ function isLatest(image: string): boolean {
 }
 
 /** Requests default to the limits. */
-const withRequests = (resources: Resources): Resources => ({
+const withRequests = (resources: ResourceRequirements): ResourceRequirements => ({
   ...resources,
   requests: { ...resources.limits, ...resources.requests },
 });
 
-function completeVolume(volume: Volume): Volume {
+function setVolumeDefaults(volume: Volume): Volume {
   return Object.keys(volume).length === 1 ? { ...volume, emptyDir: {} } : volume;
 }
 
 /** The quality of service class: Guaranteed, Burstable or BestEffort. */
 function qosOf({ containers = [], initContainers = [] }: PodSpec): string {
   const all = [...containers, ...initContainers].map(({ resources }) => resources ?? {});
-  const counted = (list: Amounts = {}): readonly (readonly [string, string | number])[] =>
+  const counted = (list: ResourceList = {}): readonly (readonly [string, string | number])[] =>
     ['cpu', 'memory'].flatMap((name) =>
       compareQuantities(list[name], 0) > 0 ? [[name, list[name] ?? ''] as const] : [],
     );
   if (all.every(({ requests, limits }) => [...counted(requests), ...counted(limits)].length === 0)) return 'BestEffort';
-  const isGuaranteed = ({ requests, limits }: Resources): boolean =>
+  const isGuaranteed = ({ requests, limits }: ResourceRequirements): boolean =>
     counted(limits).length === 2 &&
-    counted(limits).every(([name, most]) => compareQuantities(requests?.[name], most) === 0);
+    counted(limits).every(([name, limit]) => compareQuantities(requests?.[name], limit) === 0);
   return all.every(isGuaranteed) ? 'Guaranteed' : 'Burstable';
 }
 
-const MINUTES_5 = 300;
+const DEFAULT_TOLERATION_SECONDS = 300;
 
 /** Default tolerations, which keep a pod on an unreachable node for a while. */
-const PATIENCE: readonly Toleration[] = ['not-ready', 'unreachable'].map((state) => ({
+const DEFAULT_TOLERATIONS: readonly Toleration[] = ['not-ready', 'unreachable'].map((state) => ({
   key: `node.kubernetes.io/${state}`,
   operator: 'Exists',
   effect: 'NoExecute',
-  tolerationSeconds: MINUTES_5,
+  tolerationSeconds: DEFAULT_TOLERATION_SECONDS,
 }));
 
 /** Adds the fields that the cluster sets on every new pod. */
@@ -80,7 +80,7 @@ export function admitPod(object: KubeObject): KubeObject {
     tolerations.some(
       (one) => (one.key === key || one.key === undefined) && (one.effect ?? 'NoExecute') === 'NoExecute',
     );
-  const added = PATIENCE.filter((one) => !isTolerated(one));
+  const added = DEFAULT_TOLERATIONS.filter((one) => !isTolerated(one));
   return {
     ...object,
     spec: {

@@ -32,13 +32,13 @@ const count = (statuses: readonly ContainerStatus[], from: Counted = NONE): Coun
 export function stateOf({ metadata, spec, status = {} }: Pod): PodState {
   const sidecars = new Set((spec.initContainers ?? []).filter(isSidecar).map(({ name }) => name));
   const inits = status.initContainerStatuses ?? [];
-  const isBeside = ({ name }: ContainerStatus): boolean => sidecars.has(name);
-  const beside = count(inits.filter(isBeside));
-  const waiting = inits.findIndex((one) => !isPast(one, isBeside(one)));
+  const isSidecarStatus = ({ name }: ContainerStatus): boolean => sidecars.has(name);
+  const sidecarCounts = count(inits.filter(isSidecarStatus));
+  const waiting = inits.findIndex((one) => !isInitDone(one, isSidecarStatus(one)));
   const isStarting = waiting >= 0 && !isTrue(status.conditions, 'Initialized');
   const counted = isStarting
-    ? { ...count(inits), ready: count(inits.slice(0, waiting).filter(isBeside)).ready }
-    : count(status.containerStatuses ?? [], beside);
+    ? { ...count(inits), ready: count(inits.slice(0, waiting).filter(isSidecarStatus)).ready }
+    : count(status.containerStatuses ?? [], sidecarCounts);
   const initText = waiting < 0 ? undefined : initReason(inits[waiting], waiting, spec.initContainers?.length ?? 0);
   const phase = status.phase ?? '';
   const gated = status.conditions?.some(({ type, reason }) => type === 'PodScheduled' && reason === 'SchedulingGated');
@@ -47,21 +47,21 @@ export function stateOf({ metadata, spec, status = {} }: Pod): PodState {
     ...counted,
     containers: spec.containers.length + sidecars.size,
     status:
-      ending(metadata.deletionTimestamp, status) ??
+      deletionStatus(metadata.deletionTimestamp, status) ??
       (isStarting ? initText : runReason(status, initText ?? reason)) ??
       reason,
   };
 }
 
 /** The status of a pod that is being deleted or has no node. */
-function ending(deleted: string | undefined, { phase, reason }: PodStatus): string | undefined {
+function deletionStatus(deleted: string | undefined, { phase, reason }: PodStatus): string | undefined {
   if (deleted === undefined) return undefined;
   if (reason === 'NodeLost') return 'Unknown';
   return phase === 'Succeeded' || phase === 'Failed' ? undefined : 'Terminating';
 }
 
-const isPast = ({ state, started }: ContainerStatus, beside: boolean): boolean =>
-  state?.terminated?.exitCode === 0 || (beside && started === true);
+const isInitDone = ({ state, started }: ContainerStatus, sidecar: boolean): boolean =>
+  state?.terminated?.exitCode === 0 || (sidecar && started === true);
 
 function initReason(status: ContainerStatus | undefined, index: number, all: number): string {
   const { terminated, waiting } = status?.state ?? {};

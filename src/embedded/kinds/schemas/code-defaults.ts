@@ -6,7 +6,7 @@ const CORE = 'io.k8s.api.core.v1.';
  * Defaults that Kubernetes sets in code and that are not in its schemas, by schema. Defaults that depend on other
  * fields are in the files of their kinds.
  */
-export const STANDARDS: Readonly<Record<string, Fields>> = {
+export const CODE_DEFAULTS: Readonly<Record<string, Fields>> = {
   [`${CORE}ConfigMapVolumeSource`]: { defaultMode: 0o644 },
   [`${CORE}Container`]: { terminationMessagePath: '/dev/termination-log', terminationMessagePolicy: 'File' },
   [`${CORE}DownwardAPIVolumeSource`]: { defaultMode: 0o644 },

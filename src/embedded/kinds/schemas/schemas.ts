@@ -2,7 +2,7 @@ import { isRecord } from '../../../base/index.ts';
 import type { Fields } from '../../json.ts';
 import { asRecord } from '../../json.ts';
 import type { Schema } from '../../resource.ts';
-import { STANDARDS } from './code-defaults.ts';
+import { CODE_DEFAULTS } from './code-defaults.ts';
 import { kubernetesData, reachableSchemas, refName, refsIn } from './data.ts';
 
 const QUANTITY = 'io.k8s.apimachinery.pkg.api.resource.Quantity';
@@ -53,14 +53,14 @@ function named(name: string): Mutable {
     schema.properties = fields;
     Object.assign(schema, inline(rest));
     const [zeros, required] = [kubernetesData().omitted[name] ?? [], namesIn(source.required)];
-    const standards = STANDARDS[name] ?? {};
+    const defaults = CODE_DEFAULTS[name] ?? {};
     for (const [field, value] of Object.entries(properties)) {
       const { default: written, ...found } = inline(value);
-      const standard = standards[field] ?? written;
-      const isMissing = standard === '' && required.includes(field) && !isOfStatus(name);
+      const fieldDefault = defaults[field] ?? written;
+      const isMissing = fieldDefault === '' && required.includes(field) && !isOfStatus(name);
       fields[field] = {
         ...found,
-        ...(standard === undefined || isMissing ? {} : { default: standard }),
+        ...(fieldDefault === undefined || isMissing ? {} : { default: fieldDefault }),
         ...(zeros.includes(field) ? { omitsZero: true } : {}),
       };
     }

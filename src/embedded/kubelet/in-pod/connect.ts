@@ -1,14 +1,14 @@
 /** Redirects outgoing connections of a pod: to services, to the real ports of other pods, and to the pod itself for localhost. */
 import { isIP, Socket, type TcpSocketConnectOpts } from 'node:net';
 import type { Endpoint, NetworkFiles } from '../network/files.ts';
-import type { Inside } from './pod-parameters.ts';
+import type { PodParameters } from './pod-parameters.ts';
 
 const loopback: ReadonlySet<string> = new Set(['127.0.0.1', '::1', 'localhost']);
 
 /** The real address of a connection. Undefined if it is outside the cluster. */
 export function destination(
   to: Endpoint,
-  { address, namespace, ports }: Inside,
+  { address, namespace, ports }: PodParameters,
   network: NetworkFiles,
 ): Endpoint | undefined {
   // A localhost port that the pod does not listen on may belong to the machine, such as the API server or a proxy.
@@ -22,31 +22,31 @@ export function destination(
   return found && network.locate(found, ports);
 }
 
-export function connectInside(inside: Inside, network: NetworkFiles): void {
+export function patchConnect(pod: PodParameters, network: NetworkFiles): void {
   const { connect } = Socket.prototype;
 
   /** The same options with the real address, and the pod's address as source. */
-  function directed<T>(options: T): T {
+  function redirected<T>(options: T): T {
     const { host, port, localAddress } = options as Partial<TcpSocketConnectOpts>;
     // A Unix socket.
     if (port === undefined || port === null) return options;
-    const to = destination({ host: host || 'localhost', port: Number(port) }, inside, network);
+    const to = destination({ host: host || 'localhost', port: Number(port) }, pod, network);
     if (to === undefined) return options;
-    const isHere = inside.ports === 'own' && to.host.startsWith('127.');
-    return { ...options, ...to, ...(isHere ? { localAddress: localAddress ?? inside.address } : {}) };
+    const isHere = pod.ports === 'own' && to.host.startsWith('127.');
+    return { ...options, ...to, ...(isHere ? { localAddress: localAddress ?? pod.address } : {}) };
   }
 
-  function connectHere(this: Socket, ...words: unknown[]): Socket {
-    const [first, second, ...more] = words;
+  function connectInPod(this: Socket, ...args: unknown[]): Socket {
+    const [first, second, ...more] = args;
     // `net.connect` has already normalised its arguments to [options, callback].
-    if (Array.isArray(first)) first[0] = directed(first[0]);
-    else if (typeof first === 'object' && first !== null) words[0] = directed(first);
+    if (Array.isArray(first)) first[0] = redirected(first[0]);
+    else if (typeof first === 'object' && first !== null) args[0] = redirected(first);
     else if (typeof first === 'number' || (typeof first === 'string' && /^\d+$/.test(first))) {
-      const options = directed({ port: Number(first), ...(typeof second === 'string' ? { host: second } : {}) });
+      const options = redirected({ port: Number(first), ...(typeof second === 'string' ? { host: second } : {}) });
       return Reflect.apply(connect, this, [options, ...[second, ...more].filter((word) => typeof word === 'function')]);
     }
-    return Reflect.apply(connect, this, words) as Socket;
+    return Reflect.apply(connect, this, args) as Socket;
   }
 
-  Object.assign(Socket.prototype, { connect: connectHere });
+  Object.assign(Socket.prototype, { connect: connectInPod });
 }

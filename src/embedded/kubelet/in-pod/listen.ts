@@ -1,23 +1,23 @@
 /** Makes servers of a pod listen on the pod's address instead of the one they ask for. */
 import { type AddressInfo, Server } from 'node:net';
 import type { NetworkFiles } from '../network/files.ts';
-import type { Inside } from './pod-parameters.ts';
+import type { PodParameters } from './pod-parameters.ts';
 
-interface Asked {
+interface ListenOptions {
   readonly host?: string | undefined;
   readonly port?: number | string | undefined;
   readonly ipv6Only?: boolean | undefined;
 }
 
-const everywhere: ReadonlySet<string> = new Set(['', '0.0.0.0', '::', '127.0.0.1', '::1', 'localhost']);
+const LOCAL_HOSTS: ReadonlySet<string> = new Set(['', '0.0.0.0', '::', '127.0.0.1', '::1', 'localhost']);
 
 /** Normalises the arguments of `listen` for a port. Undefined for paths, handles and descriptors. */
-function askedOf(words: readonly unknown[]): Asked | undefined {
-  const [first, second] = words;
-  if (typeof first === 'object' && first !== null) return 'port' in first ? (first as Asked) : undefined;
+function listenOptionsOf(args: readonly unknown[]): ListenOptions | undefined {
+  const [first, second] = args;
+  if (typeof first === 'object' && first !== null) return 'port' in first ? (first as ListenOptions) : undefined;
   if (typeof first === 'function' || first === undefined || first === null) return { port: 0 };
   if (typeof first === 'string' && !/^\d+$/.test(first)) return undefined;
-  const backlog = words.find((word, at) => at > 0 && typeof word === 'number');
+  const backlog = args.find((word, at) => at > 0 && typeof word === 'number');
   return {
     port: Number(first),
     ...(typeof second === 'string' ? { host: second } : {}),
@@ -25,40 +25,40 @@ function askedOf(words: readonly unknown[]): Asked | undefined {
   };
 }
 
-export function listenInside({ address: own, container, ports }: Inside, network: NetworkFiles): void {
+export function patchListen({ address: own, container, ports }: PodParameters, network: NetworkFiles): void {
   /** The address that a server reports, if it really listens on another one. */
   const shown = new WeakMap<Server, AddressInfo>();
   const { listen, address } = Server.prototype;
 
-  function listenHere(this: Server, ...words: unknown[]): Server {
-    const asked = askedOf(words);
-    const host = asked?.host ?? '';
-    if (asked === undefined || !(everywhere.has(host) || host === own)) {
-      return Reflect.apply(listen, this, words) as Server;
+  function listenInPod(this: Server, ...args: unknown[]): Server {
+    const requested = listenOptionsOf(args);
+    const host = requested?.host ?? '';
+    if (requested === undefined || !(LOCAL_HOSTS.has(host) || host === own)) {
+      return Reflect.apply(listen, this, args) as Server;
     }
-    if (host === '::' && asked.ipv6Only) {
+    if (host === '::' && requested.ipv6Only) {
       const error = new Error(`listen EAFNOSUPPORT: pod ${own} has no IPv6 address`);
       process.nextTick(() => this.emit('error', Object.assign(error, { code: 'EAFNOSUPPORT' })));
       return this;
     }
     this.prependOnceListener('listening', () => {
       const real = address.call(this) as AddressInfo;
-      const port = ports === 'mapped' ? Number(asked.port) || real.port : real.port;
+      const port = ports === 'mapped' ? Number(requested.port) || real.port : real.port;
       const at = { host: own, port };
       shown.set(this, { address: own, family: 'IPv4', port });
       network.route(at, { host: real.address, port: real.port }, container);
       this.once('close', () => network.removeRoute(at));
     });
     const real = ports === 'mapped' ? { host: '127.0.0.1', port: 0 } : { host: own };
-    const done = words.at(-1);
-    const options = { ...asked, ...real, ipv6Only: false };
+    const done = args.at(-1);
+    const options = { ...requested, ...real, ipv6Only: false };
     return Reflect.apply(listen, this, typeof done === 'function' ? [options, done] : [options]) as Server;
   }
 
-  function addressHere(this: Server): ReturnType<Server['address']> {
+  function addressInPod(this: Server): ReturnType<Server['address']> {
     const real = address.call(this);
     return real === null ? real : (shown.get(this) ?? real);
   }
 
-  Object.assign(Server.prototype, { listen: listenHere, address: addressHere });
+  Object.assign(Server.prototype, { listen: listenInPod, address: addressInPod });
 }

@@ -2,18 +2,18 @@
 import dns, { type LookupAddress, type LookupOptions } from 'node:dns';
 import { syncBuiltinESMExports } from 'node:module';
 import type { NetworkFiles } from '../network/files.ts';
-import type { Inside } from './pod-parameters.ts';
+import type { PodParameters } from './pod-parameters.ts';
 
-type Answer = (error: Error | null, address?: string | readonly LookupAddress[], family?: number) => void;
+type LookupCallback = (error: Error | null, address?: string | readonly LookupAddress[], family?: number) => void;
 
 function notFound(hostname: string): Error {
   const error = new Error(`getaddrinfo ENOTFOUND ${hostname}`);
   return Object.assign(error, { code: 'ENOTFOUND', errno: -3008, syscall: 'getaddrinfo', hostname });
 }
 
-export function resolveInside({ namespace }: Inside, network: NetworkFiles): void {
+export function patchLookup({ namespace }: PodParameters, network: NetworkFiles): void {
   const { lookup } = dns;
-  const lookupLater = dns.promises.lookup;
+  const lookupAsync = dns.promises.lookup;
 
   /** Undefined for names outside the cluster. */
   function known(hostname: unknown, options: unknown): LookupAddress[] | undefined {
@@ -25,28 +25,28 @@ export function resolveInside({ namespace }: Inside, network: NetworkFiles): voi
   }
   const wantsAll = (options: unknown): boolean => (options as LookupOptions | null | undefined)?.all === true;
 
-  const lookupHere = (hostname: string, ...words: unknown[]): void => {
-    const [options] = words;
+  const lookupInPod = (hostname: string, ...args: unknown[]): void => {
+    const [options] = args;
     const found = known(hostname, options);
-    const answer = words.at(-1);
+    const answer = args.at(-1);
     if (found === undefined || typeof answer !== 'function') {
-      Reflect.apply(lookup, dns, [hostname, ...words]);
+      Reflect.apply(lookup, dns, [hostname, ...args]);
       return;
     }
     const [first] = found;
-    const say = answer as Answer;
-    if (first === undefined) process.nextTick(say, notFound(hostname));
-    else if (wantsAll(options)) process.nextTick(say, null, found);
-    else process.nextTick(say, null, first.address, first.family);
+    const callback = answer as LookupCallback;
+    if (first === undefined) process.nextTick(callback, notFound(hostname));
+    else if (wantsAll(options)) process.nextTick(callback, null, found);
+    else process.nextTick(callback, null, first.address, first.family);
   };
-  const lookupLaterHere = async (hostname: string, options?: unknown): Promise<unknown> => {
+  const lookupAsyncInPod = async (hostname: string, options?: unknown): Promise<unknown> => {
     const found = known(hostname, options);
-    if (found === undefined) return Reflect.apply(lookupLater, dns.promises, [hostname, options]);
+    if (found === undefined) return Reflect.apply(lookupAsync, dns.promises, [hostname, options]);
     if (found.length === 0) throw notFound(hostname);
     return wantsAll(options) ? found : found[0];
   };
 
-  Object.assign(dns, { lookup: lookupHere });
-  Object.assign(dns.promises, { lookup: lookupLaterHere });
+  Object.assign(dns, { lookup: lookupInPod });
+  Object.assign(dns.promises, { lookup: lookupAsyncInPod });
   syncBuiltinESMExports();
 }

@@ -6,23 +6,23 @@ import { flushCompileCache } from 'node:module';
 import { Socket } from 'node:net';
 import { isMainThread } from 'node:worker_threads';
 import { NetworkFiles } from '../network/files.ts';
-import { connectInside } from './connect.ts';
-import { listenInside } from './listen.ts';
-import { resolveInside } from './lookup.ts';
-import { LIFELINE, readInside } from './pod-parameters.ts';
+import { patchConnect } from './connect.ts';
+import { patchListen } from './listen.ts';
+import { patchLookup } from './lookup.ts';
+import { KUBELET_PIPE_FD, readPodParameters } from './pod-parameters.ts';
 
 /** Interval at which the compile cache is written, ms. A killed process would lose it. */
-const COMPILED_MS = 10_000;
+const FLUSH_CACHE_MS = 10_000;
 
-const inside = readInside(import.meta.url);
-const network = new NetworkFiles(inside.network);
+const pod = readPodParameters(import.meta.url);
+const network = new NetworkFiles(pod.network);
 if (isMainThread) {
-  const lifeline = new Socket({ fd: LIFELINE });
-  lifeline.on('error', () => undefined);
-  lifeline.on('close', () => process.kill(process.pid, 'SIGTERM'));
-  lifeline.resume().unref();
-  setTimeout(flushCompileCache, COMPILED_MS).unref();
+  const kubeletPipe = new Socket({ fd: KUBELET_PIPE_FD });
+  kubeletPipe.on('error', () => undefined);
+  kubeletPipe.on('close', () => process.kill(process.pid, 'SIGTERM'));
+  kubeletPipe.resume().unref();
+  setTimeout(flushCompileCache, FLUSH_CACHE_MS).unref();
 }
-resolveInside(inside, network);
-listenInside(inside, network);
-connectInside(inside, network);
+patchLookup(pod, network);
+patchListen(pod, network);
+patchConnect(pod, network);

@@ -1,5 +1,5 @@
 /** Parameters for the module in main.ts, passed in the query of its URL. */
-export interface Inside {
+export interface PodParameters {
   /** Address of the pod. */
   readonly address: string;
   readonly namespace: string;
@@ -11,17 +11,17 @@ export interface Inside {
 }
 
 /** File descriptor of a pipe to the kubelet. It closes when the kubelet ends, even if that was killed. */
-export const LIFELINE = 3;
+export const KUBELET_PIPE_FD = 3;
 
 const parameters = ['address', 'namespace', 'container', 'network', 'ports'] as const;
 
-export function insideUrl(module: URL, inside: Inside): string {
+export function preloadUrl(module: URL, pod: PodParameters): string {
   const url = new URL(module);
-  for (const name of parameters) url.searchParams.set(name, inside[name]);
+  for (const name of parameters) url.searchParams.set(name, pod[name]);
   return url.href;
 }
 
-export function readInside(url: string): Inside {
+export function readPodParameters(url: string): PodParameters {
   const { searchParams } = new URL(url);
   const text = (name: (typeof parameters)[number]): string => searchParams.get(name) ?? '';
   return {

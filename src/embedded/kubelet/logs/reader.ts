@@ -1,7 +1,7 @@
 /** Reads the log of one run of a container, for `kubectl logs`. */
 import { closeSync, openSync, readFileSync, readSync } from 'node:fs';
 import type { LogOptions } from '../../pod-access.ts';
-import { type LogWriter, logFile, olderLogFile } from './writer.ts';
+import { type LogWriter, logFile, rotatedLogFile } from './writer.ts';
 
 interface Line {
   readonly time: string;
@@ -107,7 +107,7 @@ export const lastText = (folder: string, run: number, max: number): string =>
     .join('')
     .slice(-max);
 
-export interface Reading {
+export interface LogSource {
   readonly folder: string;
   readonly run: number;
   /** The writer of a run that has not ended. */
@@ -117,7 +117,7 @@ export interface Reading {
 }
 
 export async function* readLog(
-  { folder, run, writer, now }: Reading,
+  { folder, run, writer, now }: LogSource,
   options: LogOptions,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
@@ -132,13 +132,13 @@ export async function* readLog(
     return bytes;
   };
   const present = read(logFile(folder, run));
-  const lines = linesOf(Buffer.concat([read(olderLogFile(folder, run)), present]).toString('utf8'));
+  const lines = linesOf(Buffer.concat([read(rotatedLogFile(folder, run)), present]).toString('utf8'));
   const first = shown((tailLines === undefined ? lines : lastLines(lines, tailLines)).filter(isWanted));
   // No line was written since the files were read, so none is missed or repeated.
   const more = options.follow === true && writer !== undefined;
   const rest = more ? follow(logFile(folder, run), present.length, writer, signal) : undefined;
   const started = rest?.next();
-  started?.catch(() => undefined); // thrown below, when the client has taken the first lines
+  started?.catch(() => undefined); // thrown below, when the client has read the first lines
   try {
     if (first.length > 0) yield first;
     if (rest === undefined || started === undefined) return;

@@ -6,13 +6,13 @@ import type { Clock, Log } from '../../dependencies.ts';
 export type Stream = 'stdout' | 'stderr';
 
 /** Size at which a file is rotated. One old file is kept. */
-const usualBytes = 5 * 1024 * 1024;
+const DEFAULT_MAX_BYTES = 5 * 1024 * 1024;
 /** Longer lines are split. */
 const MAX_LINE_BYTES = 16 * 1024;
 const newline = 10;
 
 export const logFile = (folder: string, run: number): string => join(folder, `${run}.log`);
-export const olderLogFile = (folder: string, run: number): string => join(folder, `${run}.older.log`);
+export const rotatedLogFile = (folder: string, run: number): string => join(folder, `${run}.older.log`);
 
 export class LogWriter {
   readonly #folder: string;
@@ -29,15 +29,15 @@ export class LogWriter {
   #isEnded = false;
   #hasFailed = false;
 
-  constructor(folder: string, run: number, parts: { clock: Clock; log: Log; maxBytes?: number }) {
+  constructor(folder: string, run: number, options: { clock: Clock; log: Log; maxBytes?: number }) {
     this.#folder = folder;
     this.#run = run;
-    this.#clock = parts.clock;
-    this.#log = parts.log;
-    this.#maxBytes = parts.maxBytes ?? usualBytes;
+    this.#clock = options.clock;
+    this.#log = options.log;
+    this.#maxBytes = options.maxBytes ?? DEFAULT_MAX_BYTES;
     this.#try(() => {
       // Only the logs of this run and the previous one are kept.
-      for (const old of [logFile(folder, run - 2), olderLogFile(folder, run - 2)]) rmSync(old, { force: true });
+      for (const old of [logFile(folder, run - 2), rotatedLogFile(folder, run - 2)]) rmSync(old, { force: true });
       this.#open();
     });
   }
@@ -106,7 +106,7 @@ export class LogWriter {
         throw error;
       }
       this.#size += bytes.length;
-      if (this.#size > this.#maxBytes) this.#setAside(file);
+      if (this.#size > this.#maxBytes) this.#rotate(file);
     });
     this.#wake();
   }
@@ -130,8 +130,8 @@ export class LogWriter {
     return this.#file;
   }
 
-  #setAside(file: number): void {
-    renameSync(logFile(this.#folder, this.#run), olderLogFile(this.#folder, this.#run));
+  #rotate(file: number): void {
+    renameSync(logFile(this.#folder, this.#run), rotatedLogFile(this.#folder, this.#run));
     closeSync(file);
     this.#file = undefined;
     this.#open();

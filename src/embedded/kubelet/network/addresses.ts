@@ -8,12 +8,12 @@ const firstNetwork = 64;
 const lastNetwork = 127;
 const perNetwork = 65_000;
 
-export interface Addresses {
+export interface IpAllocator {
   readonly ports: 'own' | 'mapped';
   /** Address of the node. */
   readonly host: string;
-  take(): string;
-  giveBack(address: string): void;
+  allocate(): string;
+  release(address: string): void;
   close(): void;
 }
 
@@ -21,10 +21,10 @@ export interface Addresses {
  * Reserves a network that no other embedded cluster on this machine uses.
  * @param ports as in the kubelet's options
  */
-export async function takeAddresses(ports: 'own' | 'mapped' | undefined): Promise<Addresses> {
+export async function reserveNetwork(ports: 'own' | 'mapped' | undefined): Promise<IpAllocator> {
   if (ports === 'mapped') return addressesIn(firstNetwork, 'mapped');
   for (let network = firstNetwork; network <= lastNetwork; network += 1) {
-    const taken = await hold(`127.${network}.0.1`);
+    const taken = await reserve(`127.${network}.0.1`);
     if (taken instanceof Object) return addressesIn(network, 'own', taken);
     if (taken === 'missing' && ports === undefined) return addressesIn(firstNetwork, 'mapped');
     if (taken === 'missing') break;
@@ -34,7 +34,7 @@ export async function takeAddresses(ports: 'own' | 'mapped' | undefined): Promis
   );
 }
 
-function hold(host: string): Promise<Server | 'missing' | 'taken'> {
+function reserve(host: string): Promise<Server | 'missing' | 'taken'> {
   return new Promise((resolve, reject) => {
     const server = createServer((socket) => socket.destroy());
     server.once('error', (error: NodeJS.ErrnoException) => {
@@ -50,25 +50,25 @@ function hold(host: string): Promise<Server | 'missing' | 'taken'> {
   });
 }
 
-function addressesIn(network: number, ports: 'own' | 'mapped', held?: Server): Addresses {
+function addressesIn(network: number, ports: 'own' | 'mapped', held?: Server): IpAllocator {
   const taken = new Set<number>();
   let last = 0;
   const text = (number: number): string => `127.${network}.${(number + 1) >> 8}.${(number + 1) & 255}`;
-  const isUsual = (number: number): boolean => ![0, 255].includes((number + 1) & 255);
+  const isUsable = (number: number): boolean => ![0, 255].includes((number + 1) & 255);
   return {
     ports,
     host: ports === 'own' ? text(0) : '127.0.0.1',
-    take() {
+    allocate() {
       for (let tries = 0; tries < perNetwork; tries += 1) {
-        // Reuse addresses as late as possible, since others may still remember the previous pod.
+        // Reuse addresses as late as possible, since other pods may have cached them.
         last = (last % perNetwork) + 1;
-        if (taken.has(last) || !isUsual(last)) continue;
+        if (taken.has(last) || !isUsable(last)) continue;
         taken.add(last);
         return text(last);
       }
       throw new Error('all pod addresses are in use');
     },
-    giveBack: (address) => {
+    release: (address) => {
       const [, , high = 0, low = 0] = address.split('.').map(Number);
       taken.delete(high * 256 + low - 1);
     },

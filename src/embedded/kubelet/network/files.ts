@@ -26,7 +26,7 @@ export interface Endpoint {
 const closed: Endpoint = { host: '127.0.0.1', port: 1 };
 
 /** Removes the cluster's domain suffix from a name. */
-const shortened = (name: string): string =>
+const withoutClusterDomain = (name: string): string =>
   name
     .toLowerCase()
     .replace(/\.$/, '')
@@ -65,7 +65,7 @@ export class NetworkFiles {
    * the name is not in the cluster.
    */
   addressesOf(name: string, namespace: string): readonly string[] | undefined {
-    const short = shortened(name);
+    const short = withoutClusterDomain(name);
     // Excludes paths and temporary files.
     if (!/^[a-z0-9-]+(\.[a-z0-9-]+)*$/.test(short)) return undefined;
     const text = read(join(this.#names, short.includes('.') ? short : `${short}.${namespace}`));
@@ -113,9 +113,9 @@ export class NetworkFiles {
 }
 
 /** Undefined if the file does not exist. Other errors are thrown. */
-function unlessMissing<T>(look: () => T): T | undefined {
+function unlessMissing<T>(read: () => T): T | undefined {
   try {
-    return look();
+    return read();
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === 'ENOENT' || code === 'ENOTDIR' || code === 'ENAMETOOLONG') return undefined;

@@ -2,7 +2,7 @@
 
 import type { Fields, KubeObject } from '../../json.ts';
 import type { Pod } from '../../pod.ts';
-import { isOver, isReady } from '../../pod.ts';
+import { isReady, isTerminal } from '../../pod.ts';
 import type { NetworkFiles } from './files.ts';
 
 interface ServicePort {
@@ -24,7 +24,7 @@ interface Service extends KubeObject {
 /** Addresses by name of the service. */
 type Names = ReadonlyMap<string, readonly string[]>;
 /** From `address/port` of a service to `address/port` of a pod. */
-type Ways = ReadonlyMap<string, string>;
+type Routes = ReadonlyMap<string, string>;
 
 const selects = (selector: Readonly<Record<string, string>>, labels: Fields = {}): boolean =>
   Object.entries(selector).every(([key, value]) => labels[key] === value);
@@ -35,7 +35,7 @@ function podsOf({ metadata, spec = {} }: Service, pods: readonly Pod[]): readonl
   if (Object.keys(selector).length === 0) return [];
   return pods.filter((pod) => {
     if (pod.metadata.namespace !== metadata.namespace || !selects(selector, pod.metadata.labels)) return false;
-    if (!pod.status?.podIP || isOver(pod)) return false;
+    if (!pod.status?.podIP || isTerminal(pod)) return false;
     return publishNotReadyAddresses || isReady(pod);
   });
 }
@@ -49,58 +49,58 @@ function portOf(pod: Pod, { port, targetPort = port }: ServicePort): number | un
 }
 
 /** Computes the names and routes of all services. */
-export function directory(
+export function serviceRecords(
   services: readonly Service[],
   pods: readonly Pod[],
-): { readonly names: Names; readonly ways: Ways } {
+): { readonly names: Names; readonly routes: Routes } {
   const names = new Map<string, readonly string[]>();
-  const ways = new Map<string, string>();
+  const routes = new Map<string, string>();
   for (const service of services) {
     const { name, namespace = '' } = service.metadata;
     const { clusterIP = 'None', ports = [] } = service.spec ?? {};
-    const behind = podsOf(service, pods);
+    const endpoints = podsOf(service, pods);
     const full = `${name}.${namespace}`;
-    for (const pod of behind) {
+    for (const pod of endpoints) {
       const { hostname, subdomain } = pod.spec;
       if (subdomain === name) names.set(`${hostname ?? pod.metadata.name}.${full}`, [ipOf(pod)]);
     }
     if (clusterIP === 'None' || clusterIP === '') {
-      names.set(full, behind.map(ipOf));
+      names.set(full, endpoints.map(ipOf));
       continue;
     }
     names.set(full, [clusterIP]);
-    const [first] = behind;
+    const [first] = endpoints;
     for (const port of first === undefined ? [] : ports) {
       const target = first === undefined ? undefined : portOf(first, port);
       if (first !== undefined && target !== undefined)
-        ways.set(`${clusterIP}/${port.port}`, `${ipOf(first)}/${target}`);
+        routes.set(`${clusterIP}/${port.port}`, `${ipOf(first)}/${target}`);
     }
   }
-  return { names, ways };
+  return { names, routes };
 }
 
 /** Writes changed names and routes to the files of the pod network. */
-export class Directory {
+export class ServiceRegistry {
   readonly #files: NetworkFiles;
   #names: Names = new Map();
-  #ways: Ways = new Map();
+  #routes: Routes = new Map();
 
   constructor(files: NetworkFiles) {
     this.#files = files;
   }
 
   update(services: readonly KubeObject[], pods: readonly Pod[]): void {
-    const { names, ways } = directory(services as readonly Service[], pods);
+    const { names, routes } = serviceRecords(services as readonly Service[], pods);
     for (const [name, addresses] of names) {
       if (this.#names.get(name)?.join() !== addresses.join()) this.#files.publish(name, addresses);
     }
     for (const name of this.#names.keys()) if (!names.has(name)) this.#files.withdraw(name);
-    for (const [from, to] of ways) {
-      if (this.#ways.get(from) !== to) this.#files.route(endpoint(from), endpoint(to), 'service');
+    for (const [from, to] of routes) {
+      if (this.#routes.get(from) !== to) this.#files.route(endpoint(from), endpoint(to), 'service');
     }
-    for (const from of this.#ways.keys()) if (!ways.has(from)) this.#files.removeRoute(endpoint(from));
+    for (const from of this.#routes.keys()) if (!routes.has(from)) this.#files.removeRoute(endpoint(from));
     this.#names = names;
-    this.#ways = ways;
+    this.#routes = routes;
   }
 }
 

@@ -1,81 +1,82 @@
-/** Converts a container of a pod spec to the command that runs on this machine. */
+/** Converts a container of a pod spec to the command that runs on the host. */
 import { join } from 'node:path';
-import type { Container, Mount } from '../../pod.ts';
-import { insideUrl } from '../in-pod/pod-parameters.ts';
+import type { Container, VolumeMount } from '../../pod.ts';
+import { preloadUrl } from '../in-pod/pod-parameters.ts';
 import type { ApiAccess, Program } from '../options.ts';
-import { accountPath } from '../volumes/volumes.ts';
+import { SERVICE_ACCOUNT_PATH } from '../volumes/volumes.ts';
 import { type Paths, pathsOf } from './container-paths.ts';
-import { environmentOf, expand, type Setting } from './environment.ts';
+import { type EnvContext, environmentOf, expand } from './environment.ts';
 import type { Command } from './process.ts';
 
-export interface CommandSetting extends Setting {
+export interface CommandContext extends EnvContext {
   readonly program: Program;
   readonly api: ApiAccess;
-  /** Variables of the machine, from `machineEnv`. */
-  readonly machine: Readonly<Record<string, string>>;
+  /** Environment variables of the host, from `inheritedEnv`. */
+  readonly hostEnv: Readonly<Record<string, string>>;
   /** Folder that the container is started in. */
   readonly root: string;
-  readonly mounts: readonly Mount[];
+  readonly mounts: readonly VolumeMount[];
   readonly network: { readonly folder: string; readonly ports: 'own' | 'mapped' };
   /** Folder of Node's compile cache. */
-  readonly compiled: string;
+  readonly compileCache: string;
 }
 
 const extension = import.meta.url.endsWith('.ts') ? 'ts' : 'js';
-const insideModule = new URL(`../in-pod/main.${extension}`, import.meta.url);
+const preloadModule = new URL(`../in-pod/main.${extension}`, import.meta.url);
 
-/** @throws MissingConfig */
-export function commandOf(container: Container, setting: CommandSetting): Command {
-  const { program, root, mounts } = setting;
+/** @throws MissingConfigError */
+export function commandOf(container: Container, context: CommandContext): Command {
+  const { program, root, mounts } = context;
   const paths = pathsOf([...mounts.map(({ mountPath }) => mountPath), '/tmp']);
-  const env = envOf(container, setting, paths);
-  const words = (texts: readonly string[]): readonly string[] => texts.map((text) => paths.inText(expand(text, env)));
+  const env = envOf(container, context, paths);
+  const expandAll = (texts: readonly string[]): readonly string[] =>
+    texts.map((text) => paths.inText(expand(text, env)));
   const { command = [], args = [], workingDir } = container;
-  const [first, ...rest] = words(command);
+  const [first, ...rest] = expandAll(command);
   const start =
-    first === undefined || first === program.name ? [...startOf(container, setting), ...rest] : [first, ...rest];
+    first === undefined || first === program.name ? [...startOf(container, context), ...rest] : [first, ...rest];
   const folder = workingDir === undefined || workingDir === '' ? root : join(root, paths.relative(workingDir));
-  return { command: [...start, ...words(args)], env, folder };
+  return { command: [...start, ...expandAll(args)], env, folder };
 }
 
 /** The command of a probe, with the container's folder and environment. */
-export function probeCommand(command: readonly string[], container: Container, setting: CommandSetting): Command {
-  const { program, root, mounts } = setting;
+export function probeCommand(command: readonly string[], container: Container, context: CommandContext): Command {
+  const { program, root, mounts } = context;
   const paths = pathsOf([...mounts.map(({ mountPath }) => mountPath), '/tmp']);
   const [first = '', ...rest] = command.map(paths.inText);
   const start = first === program.name ? program.command : [first];
-  return { command: [...start, ...rest], env: envOf(container, setting, paths), folder: root };
+  return { command: [...start, ...rest], env: envOf(container, context, paths), folder: root };
 }
 
 /** The program, preloaded with the module that connects it to the pod network. */
-function startOf(container: Container, { program, pod, podIp, network }: CommandSetting): readonly string[] {
+function startOf(container: Container, { program, pod, podIp, network }: CommandContext): readonly string[] {
   const [node, ...entry] = program.command;
-  const inside = insideUrl(insideModule, {
+  const preload = preloadUrl(preloadModule, {
     address: podIp,
     namespace: pod.metadata.namespace ?? '',
     container: container.name,
     network: network.folder,
     ports: network.ports,
   });
-  return [node, '--import', inside, ...entry];
+  return [node, '--import', preload, ...entry];
 }
 
-function envOf(container: Container, setting: CommandSetting, paths: Paths): Record<string, string> {
-  const { machine, program, api, pod, root, compiled } = setting;
+function envOf(container: Container, context: CommandContext, paths: Paths): Record<string, string> {
+  const { hostEnv, program, api, pod, root, compileCache } = context;
   const temporary = join(root, 'tmp');
   const base: Record<string, string> = {
-    ...machine,
+    ...hostEnv,
     HOME: temporary,
     TMPDIR: temporary,
-    NODE_COMPILE_CACHE: compiled,
+    NODE_COMPILE_CACHE: compileCache,
     ...program.env,
     HOSTNAME: pod.spec.hostname ?? pod.metadata.name,
     KUBERNETES_SERVICE_HOST: api.host,
     KUBERNETES_SERVICE_PORT: String(api.port),
     KUBERNETES_SERVICE_PORT_HTTPS: String(api.port),
-    SERVICE_ACCOUNT_FOLDER: paths.relative(accountPath),
+    SERVICE_ACCOUNT_FOLDER: paths.relative(SERVICE_ACCOUNT_PATH),
   };
-  const env = environmentOf(container, setting, base);
+  const env = environmentOf(container, context, base);
   // Only values from the pod spec have paths inside the container.
   return Object.fromEntries(
     Object.entries(env).map(([name, value]) => [name, value === base[name] ? value : paths.inText(value)]),

@@ -19,24 +19,24 @@ const after = '(?=$|[\\s:,;"\')\\]])';
 const quoted = (text: string): string => text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&');
 
 /** The parent folders of a path, without the root: `/a/b/c` gives `/a` and `/a/b`. */
-function above(path: string): readonly string[] {
+function parentsOf(path: string): readonly string[] {
   const parts = path.split('/').slice(1, -1);
   return parts.map((_, at) => `/${parts.slice(0, at + 1).join('/')}`);
 }
 
-export const plainPath = (path: string): string =>
+export const normalizePath = (path: string): string =>
   `/${path
     .split('/')
     .filter((part) => part !== '')
     .join('/')}`;
 
 export function pathsOf(mountPaths: readonly string[]): Paths {
-  const mounts = mountPaths.map(plainPath);
+  const mounts = mountPaths.map(normalizePath);
   const inside = mounts.map((path) => `${quoted(path)}(?:/[^\\s:,;"')\\]]*)?`);
-  const exact = [...new Set(mounts.flatMap(above))].map((path) => `${quoted(path)}/?`);
+  const exact = [...new Set(mounts.flatMap(parentsOf))].map((path) => `${quoted(path)}/?`);
   const all = [...inside, ...exact];
   const pattern = all.length === 0 ? undefined : new RegExp(`${before}(?:${all.join('|')})${after}`, 'g');
-  const relative = (path: string): string => plainPath(path).slice(1) || '.';
+  const relative = (path: string): string => normalizePath(path).slice(1) || '.';
   return {
     relative,
     inText: (text) => (pattern === undefined ? text : text.replace(pattern, relative)),

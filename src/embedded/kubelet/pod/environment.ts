@@ -1,11 +1,11 @@
 /** Computes the environment variables of a container. */
 import { parseQuantity } from '../../../base/index.ts';
 import type { Fields } from '../../json.ts';
-import type { Container, EnvVar, KeyRef, Pod } from '../../pod.ts';
+import type { Container, EnvVar, KeySelector, Pod } from '../../pod.ts';
 
 /** A container refers to a ConfigMap, Secret or key that does not exist. */
-export class MissingConfig extends Error {
-  override readonly name = 'MissingConfig';
+export class MissingConfigError extends Error {
+  override readonly name = 'MissingConfigError';
 }
 
 /** Reads ConfigMaps and Secrets. */
@@ -14,7 +14,7 @@ export interface Config {
   secret(name: string): ReadonlyMap<string, Buffer> | undefined;
 }
 
-export interface Setting {
+export interface EnvContext {
   readonly pod: Pod;
   readonly config: Config;
   readonly podIp: string;
@@ -23,21 +23,21 @@ export interface Setting {
   readonly allocatable: Readonly<Record<string, string>>;
 }
 
-/** @throws MissingConfig */
+/** @throws MissingConfigError */
 export function environmentOf(
   container: Container,
-  setting: Setting,
+  context: EnvContext,
   base: Readonly<Record<string, string>>,
 ): Record<string, string> {
   const env: Record<string, string> = { ...base };
   for (const { prefix = '', configMapRef, secretRef } of container.envFrom ?? []) {
     const [kind, ref] =
       configMapRef === undefined ? (['secret', secretRef] as const) : (['configMap', configMapRef] as const);
-    const data = dataOf(setting.config, kind, { ...ref, key: '' });
+    const data = dataOf(context.config, kind, { ...ref, key: '' });
     for (const [key, value] of data ?? []) env[prefix + key] = value.toString('utf8');
   }
   for (const variable of container.env ?? []) {
-    const value = resolved(variable, container, setting, env);
+    const value = resolved(variable, container, context, env);
     if (value !== undefined) env[variable.name] = value;
   }
   return env;
@@ -52,36 +52,37 @@ export const expand = (text: string, env: Readonly<Record<string, string>>): str
 function resolved(
   { value, valueFrom }: EnvVar,
   container: Container,
-  setting: Setting,
+  context: EnvContext,
   env: Record<string, string>,
 ): string | undefined {
   if (valueFrom === undefined) return expand(value ?? '', env);
   const { fieldRef, resourceFieldRef, configMapKeyRef, secretKeyRef } = valueFrom;
-  if (fieldRef !== undefined) return fieldOf(fieldRef.fieldPath, setting);
-  if (resourceFieldRef !== undefined) return amountOf(resourceFieldRef, container, setting);
-  if (configMapKeyRef !== undefined) return keyOf(setting, 'configMap', configMapKeyRef);
-  return secretKeyRef === undefined ? '' : keyOf(setting, 'secret', secretKeyRef);
+  if (fieldRef !== undefined) return fieldOf(fieldRef.fieldPath, context);
+  if (resourceFieldRef !== undefined) return amountOf(resourceFieldRef, container, context);
+  if (configMapKeyRef !== undefined) return keyOf(context, 'configMap', configMapKeyRef);
+  return secretKeyRef === undefined ? '' : keyOf(context, 'secret', secretKeyRef);
 }
 
 function dataOf(
   config: Config,
   kind: 'configMap' | 'secret',
-  { name = '', optional }: KeyRef,
+  { name = '', optional }: KeySelector,
 ): ReadonlyMap<string, Buffer> | undefined {
   const data = config[kind](name);
-  if (data === undefined && optional !== true) throw new MissingConfig(`${kind.toLowerCase()} "${name}" not found`);
+  if (data === undefined && optional !== true)
+    throw new MissingConfigError(`${kind.toLowerCase()} "${name}" not found`);
   return data;
 }
 
-function keyOf({ pod, config }: Setting, kind: 'configMap' | 'secret', ref: KeyRef): string | undefined {
+function keyOf({ pod, config }: EnvContext, kind: 'configMap' | 'secret', ref: KeySelector): string | undefined {
   const value = dataOf(config, kind, ref)?.get(ref.key);
   if (value !== undefined || ref.optional === true) return value?.toString('utf8');
   const named = `${kind === 'secret' ? 'Secret' : 'ConfigMap'} ${pod.metadata.namespace}/${ref.name}`;
-  throw new MissingConfig(`couldn't find key ${ref.key} in ${named}`);
+  throw new MissingConfigError(`couldn't find key ${ref.key} in ${named}`);
 }
 
 /** The value of a downward API field such as `metadata.labels['app']`. */
-export function fieldOf(path: string, { pod, podIp, hostIp }: Omit<Setting, 'config' | 'allocatable'>): string {
+export function fieldOf(path: string, { pod, podIp, hostIp }: Omit<EnvContext, 'config' | 'allocatable'>): string {
   const [, of, key] = /^metadata\.(labels|annotations)\['(.+)'\]$/.exec(path) ?? [];
   if (of !== undefined && key !== undefined) return pod.metadata[of as 'labels' | 'annotations']?.[key] ?? '';
   const all = (values: Fields | undefined): string =>
@@ -107,7 +108,7 @@ export function fieldOf(path: string, { pod, podIp, hostIp }: Omit<Setting, 'con
 function amountOf(
   { containerName, resource, divisor }: NonNullable<NonNullable<EnvVar['valueFrom']>['resourceFieldRef']>,
   container: Container,
-  { pod, allocatable }: Setting,
+  { pod, allocatable }: EnvContext,
 ): string {
   const { initContainers = [], containers } = pod.spec;
   const named = [...initContainers, ...containers].find(({ name }) => name === containerName) ?? container;

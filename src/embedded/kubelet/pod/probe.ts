@@ -6,10 +6,10 @@ import { connect } from 'node:net';
 import { errorMessage } from '../../../base/index.ts';
 import type { Container, Probe } from '../../pod.ts';
 import type { Endpoint } from '../network/files.ts';
-import type { Command, OnOutput, Running } from './process.ts';
+import type { Command, OnOutput, RunningProcess } from './process.ts';
 
 /** The failure message of a probe, undefined for success. */
-export type Finding = string | undefined;
+export type ProbeFailure = string | undefined;
 
 export interface ProbeTarget {
   readonly container: Container;
@@ -19,32 +19,32 @@ export interface ProbeTarget {
   readonly locate: (at: Endpoint) => Endpoint;
   /** Converts a command of the pod spec to the one to run. */
   readonly prepare: (command: readonly string[]) => Command;
-  readonly start: (command: Command, onOutput: OnOutput) => Promise<Running>;
+  readonly start: (command: Command, onOutput: OnOutput) => Promise<RunningProcess>;
 }
 
 const MAX_OUTPUT = 1024;
 
-export async function probe(wanted: Probe, target: ProbeTarget, signal: AbortSignal): Promise<Finding> {
+export async function probe(wanted: Probe, target: ProbeTarget, signal: AbortSignal): Promise<ProbeFailure> {
   const { exec, httpGet, tcpSocket, grpc, timeoutSeconds = 1 } = wanted;
   const limit = AbortSignal.any([signal, AbortSignal.timeout(timeoutSeconds * 1000)]);
-  if (exec !== undefined) return runs(exec.command ?? [], target, timeoutSeconds, limit);
-  if (httpGet !== undefined) return answers(httpGet, target, limit);
+  if (exec !== undefined) return execProbe(exec.command ?? [], target, timeoutSeconds, limit);
+  if (httpGet !== undefined) return httpProbe(httpGet, target, limit);
   // gRPC probes only check the connection, not the health service.
   const port = tcpSocket?.port ?? grpc?.port;
   return port === undefined
     ? undefined
-    : connects({ host: target.host, port: numberOf(port, target.container) }, target, limit);
+    : tcpProbe({ host: target.host, port: numberOf(port, target.container) }, target, limit);
 }
 
 const numberOf = (port: string | number, { ports = [] }: Container): number =>
   typeof port === 'number' ? port : (ports.find(({ name }) => name === port)?.containerPort ?? Number(port));
 
-async function runs(
+async function execProbe(
   command: readonly string[],
   target: ProbeTarget,
   seconds: number,
   limit: AbortSignal,
-): Promise<Finding> {
+): Promise<ProbeFailure> {
   let output = '';
   try {
     const running = await target.start(target.prepare(command), (_stream, bytes) => {
@@ -62,17 +62,17 @@ async function runs(
   }
 }
 
-function answers(
+function httpProbe(
   { path = '/', port, scheme, httpHeaders = [] }: NonNullable<Probe['httpGet']>,
   target: ProbeTarget,
   limit: AbortSignal,
-): Promise<Finding> {
+): Promise<ProbeFailure> {
   const at = { host: target.host, port: numberOf(port, target.container) };
   const isSecure = scheme === 'HTTPS';
   const url = `${isSecure ? 'https' : 'http'}://${at.host}:${at.port}${path.startsWith('/') ? '' : '/'}${path}`;
   const headers = Object.fromEntries(httpHeaders.map(({ name, value }) => [name, value]));
   return new Promise((resolve) => {
-    const asking = (isSecure ? requestSecurely : request)(
+    const outgoing = (isSecure ? requestSecurely : request)(
       {
         ...target.locate(at),
         path: path.startsWith('/') ? path : `/${path}`,
@@ -81,30 +81,30 @@ function answers(
         signal: limit,
         rejectUnauthorized: false,
       },
-      (answer) => {
-        answer.resume();
-        const { statusCode = 0 } = answer;
+      (response) => {
+        response.resume();
+        const { statusCode = 0 } = response;
         resolve(statusCode >= 200 && statusCode < 400 ? undefined : `HTTP probe failed with statuscode: ${statusCode}`);
       },
     );
-    asking.on('error', (error) => resolve(`Get "${url}": ${whyNot(error, at, limit)}`));
-    asking.end();
+    outgoing.on('error', (error) => resolve(`Get "${url}": ${dialErrorText(error, at, limit)}`));
+    outgoing.end();
   });
 }
 
-function connects(at: Endpoint, target: ProbeTarget, limit: AbortSignal): Promise<Finding> {
+function tcpProbe(at: Endpoint, target: ProbeTarget, limit: AbortSignal): Promise<ProbeFailure> {
   return new Promise((resolve) => {
     const socket = connect({ ...target.locate(at), signal: limit });
     socket.once('connect', () => {
       socket.destroy();
       resolve(undefined);
     });
-    socket.once('error', (error) => resolve(whyNot(error, at, limit)));
+    socket.once('error', (error) => resolve(dialErrorText(error, at, limit)));
   });
 }
 
-/** The error message in the words of Go's network library. */
-export function whyNot(error: Error, { host, port }: Endpoint, limit?: AbortSignal): string {
+/** The error message as Go's net package writes it. */
+export function dialErrorText(error: Error, { host, port }: Endpoint, limit?: AbortSignal): string {
   const { code } = error as NodeJS.ErrnoException;
   if (limit?.aborted === true) return 'context deadline exceeded';
   if (code === 'ECONNREFUSED') return `dial tcp ${host}:${port}: connect: connection refused`;

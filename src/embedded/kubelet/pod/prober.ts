@@ -2,71 +2,71 @@
 import type { Clock } from '../../dependencies.ts';
 import type { Container, Probe } from '../../pod.ts';
 import { pause } from '../wait.ts';
-import type { Finding } from './probe.ts';
+import type { ProbeFailure } from './probe.ts';
 
 export interface ProberOptions {
   readonly clock: Clock;
-  readonly look: (probe: Probe) => Promise<Finding>;
+  readonly runProbe: (probe: Probe) => Promise<ProbeFailure>;
   readonly onStarted: () => void;
   readonly onReady: (isReady: boolean) => void;
   /** Called when the container has to be restarted. */
-  readonly onDead: (probe: 'startup' | 'liveness', settings: Probe) => void;
-  readonly onFinding: (probe: string, finding: string) => void;
+  readonly onUnhealthy: (probe: 'startup' | 'liveness', settings: Probe) => void;
+  readonly onFailure: (probe: string, failure: string) => void;
 }
 
 /** Runs until the signal is aborted. */
-export async function watchOver(
+export async function runProbes(
   { startupProbe, readinessProbe, livenessProbe }: Container,
   options: ProberOptions,
   signal: AbortSignal,
 ): Promise<void> {
-  const { onStarted, onReady, onDead } = options;
+  const { onStarted, onReady, onUnhealthy } = options;
   if (startupProbe !== undefined) {
-    const isUp = await untilSettled('Startup', startupProbe, options, signal);
+    const isUp = await firstResult('Startup', startupProbe, options, signal);
     if (signal.aborted) return;
-    if (!isUp) return onDead('startup', startupProbe);
+    if (!isUp) return onUnhealthy('startup', startupProbe);
   }
   onStarted();
   if (readinessProbe === undefined) onReady(true);
   await Promise.all([
-    readinessProbe && judge('Readiness', readinessProbe, options, signal, (isWell) => onReady(isWell)),
+    readinessProbe && probeLoop('Readiness', readinessProbe, options, signal, (isHealthy) => onReady(isHealthy)),
     livenessProbe &&
-      judge('Liveness', livenessProbe, options, signal, (isWell) => {
-        if (!isWell) onDead('liveness', livenessProbe);
-        return isWell;
+      probeLoop('Liveness', livenessProbe, options, signal, (isHealthy) => {
+        if (!isHealthy) onUnhealthy('liveness', livenessProbe);
+        return isHealthy;
       }),
   ]);
 }
 
-async function untilSettled(name: string, probe: Probe, options: ProberOptions, signal: AbortSignal): Promise<boolean> {
+async function firstResult(name: string, probe: Probe, options: ProberOptions, signal: AbortSignal): Promise<boolean> {
   let is = false;
-  await judge(name, probe, options, signal, (isWell) => {
-    is = isWell;
+  await probeLoop(name, probe, options, signal, (isHealthy) => {
+    is = isHealthy;
     return false;
   });
   return is;
 }
 
-/** Calls `onVerdict` when a threshold is reached, until that returns false. */
-async function judge(
+/** Calls `onResult` when a threshold is reached, until that returns false. */
+async function probeLoop(
   name: string,
   probe: Probe,
-  { clock, look, onFinding }: ProberOptions,
+  { clock, runProbe, onFailure }: ProberOptions,
   signal: AbortSignal,
-  onVerdict: (isWell: boolean) => unknown,
+  onResult: (isHealthy: boolean) => unknown,
 ): Promise<void> {
   const { initialDelaySeconds = 0, periodSeconds = 10, successThreshold = 1, failureThreshold = 3 } = probe;
   let successes = 0;
   let failures = 0;
   await pause(clock, initialDelaySeconds * 1000, signal);
   while (!signal.aborted) {
-    const finding = await look(probe);
+    const failure = await runProbe(probe);
     if (signal.aborted) return;
-    successes = finding === undefined ? successes + 1 : 0;
-    failures = finding === undefined ? 0 : failures + 1;
-    if (finding !== undefined) onFinding(name, finding);
+    successes = failure === undefined ? successes + 1 : 0;
+    failures = failure === undefined ? 0 : failures + 1;
+    if (failure !== undefined) onFailure(name, failure);
     const isSettled = successes >= successThreshold || failures >= failureThreshold;
-    if (isSettled && onVerdict(finding === undefined) === false) return;
+    if (isSettled && onResult(failure === undefined) === false) return;
     await pause(clock, periodSeconds * 1000, signal);
   }
 }

@@ -9,15 +9,15 @@ export interface Command {
   readonly folder: string;
 }
 
-export interface Ended {
+export interface ExitStatus {
   readonly exitCode: number;
   readonly signal?: number;
 }
 
-export interface Running {
+export interface RunningProcess {
   readonly pid: number;
   /** Resolves when the process and its output have ended. */
-  readonly ended: Promise<Ended>;
+  readonly ended: Promise<ExitStatus>;
   kill(signal: 'SIGTERM' | 'SIGKILL'): void;
 }
 
@@ -25,7 +25,7 @@ export type OnOutput = (stream: Stream, bytes: Buffer) => void;
 
 /** How long to wait for output after the process has ended, ms. */
 const LATE_OUTPUT_MS = 1000;
-const numbers: Readonly<Record<string, number>> = {
+const SIGNAL_NUMBERS: Readonly<Record<string, number>> = {
   SIGHUP: 1,
   SIGINT: 2,
   SIGQUIT: 3,
@@ -45,7 +45,7 @@ export async function startProcess(
   { command, env, folder }: Command,
   onOutput: OnOutput,
   onPid: (pid: number) => void,
-): Promise<Running> {
+): Promise<RunningProcess> {
   const [program = '', ...args] = command;
   const child = spawn(program, args, {
     cwd: folder,
@@ -58,7 +58,7 @@ export async function startProcess(
   child.stdout?.on('data', (bytes: Buffer) => onOutput('stdout', bytes));
   child.stderr?.on('data', (bytes: Buffer) => onOutput('stderr', bytes));
   child.stdio[3]?.on('error', () => undefined);
-  const ended = endOf(child);
+  const ended = exitOf(child);
   await new Promise((resolve, reject) => {
     child.once('spawn', resolve);
     child.once('error', reject);
@@ -67,12 +67,12 @@ export async function startProcess(
   return { pid, ended, kill: (signal) => killGroup(pid, signal) };
 }
 
-function endOf(child: ChildProcess): Promise<Ended> {
+function exitOf(child: ChildProcess): Promise<ExitStatus> {
   return new Promise((resolve) => {
     child.once('exit', (code, signal) => {
       const { pid } = child;
       if (pid !== undefined) killGroup(pid, 'SIGKILL');
-      const number = signal === null ? undefined : numbers[signal];
+      const number = signal === null ? undefined : SIGNAL_NUMBERS[signal];
       const end = { exitCode: code ?? 128 + (number ?? 0), ...(number === undefined ? {} : { signal: number }) };
       const late = setTimeout(() => {
         for (const stream of child.stdio) stream?.destroy();

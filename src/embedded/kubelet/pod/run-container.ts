@@ -4,25 +4,25 @@ import { errorMessage } from '../../../base/index.ts';
 import type { Dependencies } from '../../dependencies.ts';
 import { timeText } from '../../json.ts';
 import type { ContainerState, ContainerStatus, Probe, Container as Spec, Terminated } from '../../pod.ts';
-import type { Said } from '../events.ts';
+import type { EventFields } from '../events.ts';
 import { lastText } from '../logs/reader.ts';
 import { LogWriter } from '../logs/writer.ts';
 import { aborted, pause } from '../wait.ts';
-import { BackOff } from './back-off.ts';
-import { MissingConfig } from './environment.ts';
-import { type Finding, type ProbeTarget, probe } from './probe.ts';
-import { watchOver } from './prober.ts';
-import type { Command, Ended, Running } from './process.ts';
+import { RestartBackoff } from './backoff.ts';
+import { MissingConfigError } from './environment.ts';
+import { type ProbeFailure, type ProbeTarget, probe } from './probe.ts';
+import { runProbes } from './prober.ts';
+import type { Command, ExitStatus, RunningProcess } from './process.ts';
 
 export interface ContainerOptions extends Dependencies {
   readonly isInit: boolean;
-  readonly restarts: 'Always' | 'OnFailure' | 'Never';
+  readonly restartPolicy: 'Always' | 'OnFailure' | 'Never';
   /** `name_namespace(uid)` of the pod, for messages. */
   readonly podText: string;
   readonly graceSeconds: number;
   /** Why an image cannot run here, undefined if it can. */
-  readonly refusal: (image: string) => string | undefined;
-  /** Returns the command to run. @throws MissingConfig */
+  readonly imageError: (image: string) => string | undefined;
+  /** Returns the command to run. @throws MissingConfigError */
   readonly prepare: () => Command;
   readonly target: ProbeTarget;
   readonly logFolder: string;
@@ -30,7 +30,7 @@ export interface ContainerOptions extends Dependencies {
   readonly onChange: () => void;
   /** Called when a run has ended. */
   readonly onEnd: () => void;
-  readonly tell: (said: Said) => void;
+  readonly recordEvent: (fields: EventFields) => void;
   /** Resolves when a ConfigMap or Secret has changed. */
   readonly configChange: (signal: AbortSignal) => Promise<void>;
 }
@@ -43,10 +43,10 @@ const waiting = (reason: string, message?: string): ContainerState => ({
 const MAX_MESSAGE = 2048;
 const IMAGE_RETRY_MS = 3000;
 
-export class Container {
+export class ContainerRunner {
   readonly spec: Spec;
   readonly #options: ContainerOptions;
-  readonly #backOff = new BackOff();
+  readonly #backoff = new RestartBackoff();
   readonly #stop = new AbortController();
   /** Aborted when the grace period is over. */
   readonly #kill = new AbortController();
@@ -60,10 +60,10 @@ export class Container {
     this.spec = spec;
     this.#options = options;
     const { running, terminated } = before?.state ?? {};
-    const last = running === undefined ? terminated : lost(running.startedAt, options.clock.now());
+    const last = running === undefined ? terminated : unknownTermination(running.startedAt, options.clock.now());
     const lastState: ContainerState = last === undefined ? (before?.lastState ?? {}) : { terminated: last };
     // Init containers run again when their pod is restarted.
-    this.#isDone = !options.isInit && last !== undefined && isFinal(options.restarts, last);
+    this.#isDone = !options.isInit && last !== undefined && isFinal(options.restartPolicy, last);
     const ranBefore = lastState.terminated !== undefined && !this.#isDone;
     this.#status = {
       name: spec.name,
@@ -96,34 +96,34 @@ export class Container {
     return this.#writer;
   }
 
-  /** Resolves when it has ended for good, with its last state; undefined if it never ran. */
+  /** Resolves when it has terminated and will not restart, with its last state; undefined if it never ran. */
   async run(): Promise<Terminated | undefined> {
-    const { refusal, clock, restarts } = this.#options;
+    const { imageError, clock, restartPolicy } = this.#options;
     const stop = this.#stop.signal;
     if (this.#isDone) return this.#status.state.terminated;
-    const why = refusal(this.spec.image ?? '');
+    const why = imageError(this.spec.image ?? '');
     if (why !== undefined) {
-      await this.#refuse(why);
+      await this.#failImagePull(why);
       return undefined;
     }
     while (!stop.aborted) {
       const command = await this.#prepared();
       if (command === undefined) break;
       const from = clock.now();
-      const end = await this.#once(command);
-      if (stop.aborted || isFinal(restarts, end)) return end;
-      await this.#wait(this.#backOff.next(clock.now() - from));
+      const end = await this.#runOnce(command);
+      if (stop.aborted || isFinal(restartPolicy, end)) return end;
+      await this.#backOffRestart(this.#backoff.next(clock.now() - from));
       if (!stop.aborted) this.#set({ restartCount: this.#status.restartCount + 1 });
     }
     return this.#status.state.terminated ?? this.#status.lastState.terminated;
   }
 
-  /** Asks it to end. `run` resolves when it has ended. */
+  /** Stops the container gracefully. `run` resolves when it has terminated. */
   stop(): void {
     this.#stop.abort();
   }
 
-  /** Kills it. */
+  /** Kills the container. */
   kill(): void {
     this.#stop.abort();
     this.#kill.abort();
@@ -134,21 +134,26 @@ export class Container {
     this.#options.onChange();
   }
 
-  #tell(type: Said['type'], reason: string, message: string): void {
-    this.#options.tell({ type, reason, message, container: { name: this.spec.name, isInit: this.#options.isInit } });
+  #recordEvent(type: EventFields['type'], reason: string, message: string): void {
+    this.#options.recordEvent({
+      type,
+      reason,
+      message,
+      container: { name: this.spec.name, isInit: this.#options.isInit },
+    });
   }
 
   /** Reports an image that cannot run here. There is no retry, since the embedded cluster cannot pull images. */
-  async #refuse(why: string): Promise<void> {
+  async #failImagePull(why: string): Promise<void> {
     const { image = '' } = this.spec;
     const { signal } = this.#stop;
-    this.#tell('Warning', 'Failed', `Failed to pull image "${image}": ${why}`);
-    this.#tell('Warning', 'Failed', 'Error: ErrImagePull');
+    this.#recordEvent('Warning', 'Failed', `Failed to pull image "${image}": ${why}`);
+    this.#recordEvent('Warning', 'Failed', 'Error: ErrImagePull');
     this.#set({ state: waiting('ErrImagePull', why) });
     await pause(this.#options.clock, IMAGE_RETRY_MS, signal);
     if (signal.aborted) return;
-    this.#tell('Normal', 'BackOff', `Back-off pulling image "${image}"`);
-    this.#tell('Warning', 'Failed', 'Error: ImagePullBackOff');
+    this.#recordEvent('Normal', 'BackOff', `Back-off pulling image "${image}"`);
+    this.#recordEvent('Warning', 'Failed', 'Error: ImagePullBackOff');
     this.#set({ state: waiting('ImagePullBackOff', `Back-off pulling image "${image}": ErrImagePull: ${why}`) });
     await aborted(signal);
   }
@@ -161,8 +166,8 @@ export class Container {
         return prepare();
       } catch (error) {
         const { message } = error as Error;
-        const reason = error instanceof MissingConfig ? 'CreateContainerConfigError' : 'CreateContainerError';
-        this.#tell('Warning', 'Failed', `Error: ${message}`);
+        const reason = error instanceof MissingConfigError ? 'CreateContainerConfigError' : 'CreateContainerError';
+        this.#recordEvent('Warning', 'Failed', `Error: ${message}`);
         this.#set({ state: waiting(reason, message) });
         await configChange(this.#stop.signal);
       }
@@ -170,33 +175,33 @@ export class Container {
     return undefined;
   }
 
-  async #once(command: Command): Promise<Terminated> {
+  async #runOnce(command: Command): Promise<Terminated> {
     const { clock, log, logFolder, target, onEnd } = this.#options;
     const { name, image } = this.spec;
     const startedAt = timeText(clock.now());
     const { restartCount } = this.#status;
     const writer = new LogWriter(logFolder, restartCount, { clock, log });
     this.#writer = writer;
-    this.#tell('Normal', 'Pulled', `Container image "${image}" already present on machine`);
-    let running: Running;
+    this.#recordEvent('Normal', 'Pulled', `Container image "${image}" already present on machine`);
+    let running: RunningProcess;
     try {
       running = await target.start(command, (stream, bytes) => writer.write(stream, bytes));
     } catch (error) {
       writer.end();
       const message = `failed to start container "${name}": ${errorMessage(error)}`;
-      this.#tell('Warning', 'Failed', `Error: ${message}`);
+      this.#recordEvent('Warning', 'Failed', `Error: ${message}`);
       return this.#ended({ exitCode: 128 }, { startedAt, reason: 'StartError', message });
     }
-    this.#tell('Normal', 'Created', `Created container: ${name}`);
-    this.#tell('Normal', 'Started', `Started container ${name}`);
+    this.#recordEvent('Normal', 'Created', `Created container: ${name}`);
+    this.#recordEvent('Normal', 'Started', `Started container ${name}`);
     this.#set({
       state: { running: { startedAt } },
       containerID: `embedded://${running.pid}`,
       imageID: `embedded://${image}`,
     });
     const over = new AbortController();
-    const ending = this.#endWhenAsked(running, over.signal);
-    const watching = this.#watch(running, over.signal);
+    const ending = this.#stopOnRequest(running, over.signal);
+    const watching = this.#runProbes(running, over.signal);
     const end = await running.ended;
     over.abort();
     writer.end();
@@ -210,7 +215,7 @@ export class Container {
   }
 
   #ended(
-    end: Ended,
+    end: ExitStatus,
     more: { readonly startedAt: string; readonly reason?: string; readonly message?: string },
   ): Terminated {
     const reason = end.exitCode === 0 ? 'Completed' : 'Error';
@@ -221,28 +226,28 @@ export class Container {
     return terminated;
   }
 
-  async #wait(ms: number): Promise<void> {
+  async #backOffRestart(ms: number): Promise<void> {
     const { podText, clock } = this.#options;
     const last = this.#status.state;
     if (ms > 0) {
       const { name } = this.spec;
-      this.#tell('Warning', 'BackOff', `Back-off restarting failed container ${name} in pod ${podText}`);
-      const message = `back-off ${spanText(ms)} restarting failed container=${name} pod=${podText}`;
+      this.#recordEvent('Warning', 'BackOff', `Back-off restarting failed container ${name} in pod ${podText}`);
+      const message = `back-off ${goDuration(ms)} restarting failed container=${name} pod=${podText}`;
       this.#set({ state: waiting('CrashLoopBackOff', message), lastState: last });
       await pause(clock, ms, this.#stop.signal);
     } else this.#set({ lastState: last });
   }
 
   /** Runs the probes of one run. */
-  async #watch(running: Running, over: AbortSignal): Promise<void> {
+  async #runProbes(running: RunningProcess, over: AbortSignal): Promise<void> {
     const { clock, target, graceSeconds } = this.#options;
     const { name } = this.spec;
-    const look = (settings: Probe): Promise<Finding> => probe(settings, target, over);
-    await watchOver(
+    const runProbe = (settings: Probe): Promise<ProbeFailure> => probe(settings, target, over);
+    await runProbes(
       this.spec,
       {
         clock,
-        look,
+        runProbe,
         onStarted: () => {
           this.#set({ started: true });
           this.#started.resolve();
@@ -250,49 +255,49 @@ export class Container {
         onReady: (ready) => {
           if (ready !== this.#status.ready) this.#set({ ready });
         },
-        onFinding: (kind, finding) => this.#tell('Warning', 'Unhealthy', `${kind} probe failed: ${finding}`),
-        onDead: (kind) => {
-          this.#tell('Normal', 'Killing', `Container ${name} failed ${kind} probe, will be restarted`);
-          void this.#end(running, graceSeconds * 1000, over);
+        onFailure: (kind, failure) => this.#recordEvent('Warning', 'Unhealthy', `${kind} probe failed: ${failure}`),
+        onUnhealthy: (kind) => {
+          this.#recordEvent('Normal', 'Killing', `Container ${name} failed ${kind} probe, will be restarted`);
+          void this.#terminate(running, graceSeconds * 1000, over);
         },
       },
       over,
     );
   }
 
-  async #endWhenAsked(running: Running, over: AbortSignal): Promise<void> {
+  async #stopOnRequest(running: RunningProcess, over: AbortSignal): Promise<void> {
     await aborted(AbortSignal.any([this.#stop.signal, over]));
     if (over.aborted) return;
-    this.#tell('Normal', 'Killing', `Stopping container ${this.spec.name}`);
-    await this.#end(running, undefined, over);
+    this.#recordEvent('Normal', 'Killing', `Stopping container ${this.spec.name}`);
+    await this.#terminate(running, undefined, over);
   }
 
-  /** Asks the process to end. Kills it after `ms`, or when `kill` is called. */
-  async #end(running: Running, ms: number | undefined, over: AbortSignal): Promise<void> {
+  /** Sends SIGTERM to the process, and SIGKILL after `ms`, or when `kill` is called. */
+  async #terminate(running: RunningProcess, ms: number | undefined, over: AbortSignal): Promise<void> {
     const limit = AbortSignal.any([over, this.#kill.signal]);
-    await this.#beforeStop(limit);
+    await this.#runPreStopHook(limit);
     if (!limit.aborted) running.kill('SIGTERM');
     if (ms === undefined) await aborted(limit);
     else await pause(this.#options.clock, ms, limit);
     if (!over.aborted) running.kill('SIGKILL');
   }
 
-  async #beforeStop(limit: AbortSignal): Promise<void> {
+  async #runPreStopHook(limit: AbortSignal): Promise<void> {
     const { preStop } = this.spec.lifecycle ?? {};
     const { clock, target, graceSeconds } = this.#options;
     if (preStop?.sleep !== undefined) await pause(clock, preStop.sleep.seconds * 1000, limit);
     if (preStop?.exec === undefined) return;
-    const finding = await probe({ exec: preStop.exec, timeoutSeconds: graceSeconds }, target, limit);
-    if (finding !== undefined) this.#tell('Warning', 'FailedPreStopHook', `PreStopHook failed: ${finding}`);
+    const failure = await probe({ exec: preStop.exec, timeoutSeconds: graceSeconds }, target, limit);
+    if (failure !== undefined) this.#recordEvent('Warning', 'FailedPreStopHook', `PreStopHook failed: ${failure}`);
   }
 }
 
 /** Whether a container with this exit code is not restarted. */
-const isFinal = (restarts: ContainerOptions['restarts'], { exitCode }: Ended): boolean =>
-  restarts === 'Never' || (restarts === 'OnFailure' && exitCode === 0);
+const isFinal = (restartPolicy: ContainerOptions['restartPolicy'], { exitCode }: ExitStatus): boolean =>
+  restartPolicy === 'Never' || (restartPolicy === 'OnFailure' && exitCode === 0);
 
 /** The state of a run that ended while no kubelet was running. */
-const lost = (startedAt: string, now: number): Terminated => ({
+const unknownTermination = (startedAt: string, now: number): Terminated => ({
   exitCode: 137,
   reason: 'ContainerStatusUnknown',
   message: 'The cluster was stopped while the container ran.',
@@ -301,7 +306,7 @@ const lost = (startedAt: string, now: number): Terminated => ({
 });
 
 /** `10s`, `1m20s`, `5m0s`, as Go writes it. */
-function spanText(ms: number): string {
+function goDuration(ms: number): string {
   const seconds = Math.round(ms / 1000);
   return seconds < 60 ? `${seconds}s` : `${Math.floor(seconds / 60)}m${seconds % 60}s`;
 }

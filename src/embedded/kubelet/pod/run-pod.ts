@@ -6,36 +6,41 @@ import type { Dependencies } from '../../dependencies.ts';
 import {
   type Container as ContainerSpec,
   isSidecar,
-  type Mount,
   type Pod,
   type PodStatus,
   type Volume,
+  type VolumeMount,
 } from '../../pod.ts';
-import type { Said } from '../events.ts';
+import type { EventFields } from '../events.ts';
 import type { Endpoint } from '../network/files.ts';
-import { VolumeProblem } from '../volumes/content.ts';
+import { VolumeError } from '../volumes/content.ts';
 import { makeRoot } from '../volumes/root.ts';
-import { accountFiles, accountPath, accountVolume, type Volumes } from '../volumes/volumes.ts';
+import {
+  SERVICE_ACCOUNT_PATH,
+  SERVICE_ACCOUNT_VOLUME,
+  serviceAccountVolume,
+  type Volumes,
+} from '../volumes/volumes.ts';
 import { aborted, pause } from '../wait.ts';
-import { type CommandSetting, commandOf, probeCommand } from './command.ts';
+import { type CommandContext, commandOf, probeCommand } from './command.ts';
 import type { ProbeTarget } from './probe.ts';
-import { Container } from './run-container.ts';
+import { ContainerRunner } from './run-container.ts';
 import { statusOf } from './status.ts';
 
 /** What the kubelet provides for running a pod. */
-export interface RunnerOptions extends Dependencies {
+export interface PodRunnerOptions extends Dependencies {
   readonly folder: string;
   readonly podIp: string;
   readonly hostIp: string;
   readonly volumes: Volumes;
   /** Settings for the commands of all containers. */
-  readonly setting: () => Omit<CommandSetting, 'pod' | 'root' | 'mounts'>;
-  readonly refusal: (image: string) => string | undefined;
+  readonly context: () => Omit<CommandContext, 'pod' | 'root' | 'mounts'>;
+  readonly imageError: (image: string) => string | undefined;
   readonly locate: (at: Endpoint) => Endpoint;
-  readonly forgetPorts: (container: string) => void;
+  readonly releasePorts: (container: string) => void;
   readonly start: ProbeTarget['start'];
-  readonly tell: (pod: Pod, said: Said) => void;
-  readonly write: (change: (pod: Pod) => PodStatus) => void;
+  readonly recordEvent: (pod: Pod, fields: EventFields) => void;
+  readonly writeStatus: (change: (pod: Pod) => PodStatus) => void;
   /**
    * Resolves when a ConfigMap, Secret or claim of the namespace has changed or the signal is aborted; with `again`,
    * also after a while.
@@ -43,24 +48,24 @@ export interface RunnerOptions extends Dependencies {
   readonly configChange: (signal: AbortSignal, again: boolean) => Promise<void>;
 }
 
-/** Shortest time for sidecars to end, ms, even if the grace period is used up. */
-const SIDECAR_MS = 2000;
+/** Minimum time for sidecars to stop, even if the grace period is over. */
+const MIN_SIDECAR_GRACE_MS = 2000;
 
 export class PodRunner {
-  readonly #options: RunnerOptions;
+  readonly #options: PodRunnerOptions;
   readonly #stop = new AbortController();
-  readonly #init: readonly Container[];
-  readonly #main: readonly Container[];
+  readonly #init: readonly ContainerRunner[];
+  readonly #main: readonly ContainerRunner[];
   #pod: Pod;
-  #isOver = false;
-  #isQuiet = false;
+  #isTerminal = false;
+  #isStatusFrozen = false;
   #isPending = false;
   #isMounted = false;
   readonly #timers: (() => void)[] = [];
-  /** Time by which it has to have ended, ms. */
+  /** End of the grace period, Unix ms. */
   #deadline = Number.POSITIVE_INFINITY;
 
-  constructor(pod: Pod, options: RunnerOptions) {
+  constructor(pod: Pod, options: PodRunnerOptions) {
     this.#pod = pod;
     this.#options = options;
     const { initContainers = [], containers, restartPolicy = 'Always' } = pod.spec;
@@ -69,7 +74,7 @@ export class PodRunner {
     this.#main = containers.map((spec) => this.#container(spec, false, restartPolicy));
   }
 
-  get containers(): readonly Container[] {
+  get containers(): readonly ContainerRunner[] {
     return [...this.#init, ...this.#main];
   }
 
@@ -82,27 +87,27 @@ export class PodRunner {
   /** Updates mounted files after changes of ConfigMaps or Secrets. */
   #refresh(): void {
     try {
-      this.#options.volumes.make(this.#pod, this.#volumes());
+      this.#options.volumes.setUp(this.#pod, this.#volumes());
     } catch (error) {
       // Keep the mounted files as they are.
-      if (!(error instanceof VolumeProblem)) this.#options.log.warn({ err: error }, 'could not update mounted files');
+      if (!(error instanceof VolumeError)) this.#options.log.warn({ err: error }, 'could not update mounted files');
     }
   }
 
-  /** Resolves when all its containers have ended for good. */
+  /** Resolves when all its containers have terminated and will not restart. */
   async run(): Promise<void> {
     this.#report();
     const isDone = this.#main.every((container) => container.isDone);
     if (!isDone && (await this.#mount())) {
       const following = this.#followConfig();
-      const sidecars: { readonly container: Container; readonly ended: Promise<unknown> }[] = [];
+      const sidecars: { readonly container: ContainerRunner; readonly ended: Promise<unknown> }[] = [];
       if (await this.#initialize(sidecars)) await Promise.all(this.#main.map((container) => container.run()));
-      await this.#endSidecars(sidecars);
+      await this.#stopSidecars(sidecars);
       this.#stop.abort();
       await following;
     }
     for (const cancel of this.#timers) cancel();
-    this.#isOver = true;
+    this.#isTerminal = true;
     this.#report();
   }
 
@@ -119,33 +124,33 @@ export class PodRunner {
       for (const container of this.#main) container.kill();
       for (const container of this.#init) if (!isSidecar(container.spec)) container.kill();
     });
-    const latest = clock.after(ms === 0 ? 0 : Math.max(ms, SIDECAR_MS), () => {
+    const latest = clock.after(ms === 0 ? 0 : Math.max(ms, MIN_SIDECAR_GRACE_MS), () => {
       for (const container of this.#init) container.kill();
     });
     this.#timers.push(late, latest);
   }
 
   /** Stops updating its status. */
-  silence(): void {
-    this.#isQuiet = true;
+  freezeStatus(): void {
+    this.#isStatusFrozen = true;
   }
 
   #volumes(): readonly Volume[] {
     const { volumes = [], automountServiceAccountToken: isWanted = true } = this.#pod.spec;
-    return isWanted ? [...volumes, accountFiles] : volumes;
+    return isWanted ? [...volumes, serviceAccountVolume] : volumes;
   }
 
   /** Waits for its volumes. False if it was stopped meanwhile. */
   async #mount(): Promise<boolean> {
     const { signal } = this.#stop;
-    const { volumes, configChange, tell } = this.#options;
+    const { volumes, configChange, recordEvent } = this.#options;
     while (!signal.aborted) {
       try {
-        volumes.make(this.#pod, this.#volumes());
+        volumes.setUp(this.#pod, this.#volumes());
         this.#isMounted = true;
         return true;
       } catch (error) {
-        tell(this.#pod, { type: 'Warning', reason: 'FailedMount', message: errorMessage(error) });
+        recordEvent(this.#pod, { type: 'Warning', reason: 'FailedMount', message: errorMessage(error) });
         await configChange(signal, true);
       }
     }
@@ -161,7 +166,7 @@ export class PodRunner {
   }
 
   /** Runs the init containers in order. Returns whether the main containers may start. */
-  async #initialize(sidecars: { container: Container; ended: Promise<unknown> }[]): Promise<boolean> {
+  async #initialize(sidecars: { container: ContainerRunner; ended: Promise<unknown> }[]): Promise<boolean> {
     for (const container of this.#init) {
       if (this.#stop.signal.aborted) return false;
       const ended = container.run();
@@ -174,15 +179,15 @@ export class PodRunner {
   }
 
   /** Stops the sidecars in reverse order. */
-  async #endSidecars(
-    sidecars: readonly { readonly container: Container; readonly ended: Promise<unknown> }[],
+  async #stopSidecars(
+    sidecars: readonly { readonly container: ContainerRunner; readonly ended: Promise<unknown> }[],
   ): Promise<void> {
     const { clock } = this.#options;
     for (const { container, ended } of sidecars.toReversed()) {
       container.stop();
       const done = new AbortController();
       const left = Math.min(this.#deadline - clock.now(), this.#graceMs());
-      const killing = pause(clock, Math.max(left, SIDECAR_MS), done.signal).then(() => container.kill());
+      const killing = pause(clock, Math.max(left, MIN_SIDECAR_GRACE_MS), done.signal).then(() => container.kill());
       await ended;
       done.abort();
       await killing;
@@ -193,44 +198,44 @@ export class PodRunner {
     return (this.#pod.spec.terminationGracePeriodSeconds ?? 30) * 1000;
   }
 
-  #container(spec: ContainerSpec, isInit: boolean, restarts: 'Always' | 'OnFailure' | 'Never'): Container {
-    const { clock, random, log, folder, podIp, refusal, locate, start, forgetPorts, tell, configChange } =
+  #container(spec: ContainerSpec, isInit: boolean, restartPolicy: 'Always' | 'OnFailure' | 'Never'): ContainerRunner {
+    const { clock, random, log, folder, podIp, imageError, locate, start, releasePorts, recordEvent, configChange } =
       this.#options;
     const { name, namespace, uid } = this.#pod.metadata;
     const statuses = isInit ? this.#pod.status?.initContainerStatuses : this.#pod.status?.containerStatuses;
     const root = join(folder, 'roots', spec.name);
-    const setting = (): CommandSetting => ({
-      ...this.#options.setting(),
+    const context = (): CommandContext => ({
+      ...this.#options.context(),
       pod: this.#pod,
       root,
       mounts: this.#mounts(spec),
     });
-    return new Container(
+    return new ContainerRunner(
       spec,
       {
         clock,
         random,
         log,
         isInit,
-        restarts,
+        restartPolicy,
         podText: `${name}_${namespace}(${uid})`,
         graceSeconds: this.#graceMs() / 1000,
-        refusal,
+        imageError,
         prepare: () => {
           makeRoot(root, this.#mounts(spec), (volume) => this.#options.volumes.folderOf(volume));
-          return commandOf(spec, setting());
+          return commandOf(spec, context());
         },
         target: {
           container: spec,
           host: podIp,
           locate,
           start,
-          prepare: (command) => probeCommand(command, spec, setting()),
+          prepare: (command) => probeCommand(command, spec, context()),
         },
         logFolder: logFolder(folder, spec.name),
         onChange: () => this.#report(),
-        onEnd: () => forgetPorts(spec.name),
-        tell: (said) => tell(this.#pod, said),
+        onEnd: () => releasePorts(spec.name),
+        recordEvent: (fields) => recordEvent(this.#pod, fields),
         configChange: (signal) => configChange(signal, true),
       },
       statuses?.find((status) => status.name === spec.name),
@@ -238,11 +243,11 @@ export class PodRunner {
     );
   }
 
-  #mounts({ volumeMounts = [] }: ContainerSpec): readonly Mount[] {
+  #mounts({ volumeMounts = [] }: ContainerSpec): readonly VolumeMount[] {
     const { automountServiceAccountToken: isWanted = true } = this.#pod.spec;
-    const has = volumeMounts.some(({ mountPath }) => mountPath === accountPath);
+    const has = volumeMounts.some(({ mountPath }) => mountPath === SERVICE_ACCOUNT_PATH);
     return isWanted && !has
-      ? [...volumeMounts, { name: accountVolume, mountPath: accountPath, readOnly: true }]
+      ? [...volumeMounts, { name: SERVICE_ACCOUNT_VOLUME, mountPath: SERVICE_ACCOUNT_PATH, readOnly: true }]
       : volumeMounts;
   }
 
@@ -252,17 +257,17 @@ export class PodRunner {
     this.#isPending = true;
     queueMicrotask(() => {
       this.#isPending = false;
-      if (this.#isQuiet) return;
-      const { podIp, hostIp, clock, write } = this.#options;
+      if (this.#isStatusFrozen) return;
+      const { podIp, hostIp, clock, writeStatus } = this.#options;
       const view = {
         init: this.#init.map(({ status }) => status),
         main: this.#main.map(({ status }) => status),
         podIp,
         hostIp,
-        isOver: this.#isOver,
+        isTerminal: this.#isTerminal,
         now: clock.now(),
       };
-      write((pod) => statusOf(pod, view));
+      writeStatus((pod) => statusOf(pod, view));
     });
   }
 }

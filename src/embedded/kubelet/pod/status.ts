@@ -7,8 +7,8 @@ export interface PodView {
   readonly main: readonly ContainerStatus[];
   readonly podIp: string | undefined;
   readonly hostIp: string;
-  /** Whether the pod has ended for good. */
-  readonly isOver: boolean;
+  /** Whether the pod has terminated and will not restart. */
+  readonly isTerminal: boolean;
   /** Wall clock, ms. */
   readonly now: number;
 }
@@ -18,11 +18,11 @@ type Phase = NonNullable<PodStatus['phase']>;
 const hasSucceeded = ({ state }: ContainerStatus): boolean => state.terminated?.exitCode === 0;
 
 /** Whether an init container lets the next one start. */
-const isPast = (status: ContainerStatus, sidecars: ReadonlySet<string>): boolean =>
+const isInitDone = (status: ContainerStatus, sidecars: ReadonlySet<string>): boolean =>
   sidecars.has(status.name) ? status.started || status.state.terminated !== undefined : hasSucceeded(status);
 
-function phaseOf({ init, main, isOver }: PodView, isInitialized: boolean): Phase {
-  if (isOver)
+function phaseOf({ init, main, isTerminal }: PodView, isInitialized: boolean): Phase {
+  if (isTerminal)
     return [...init, ...main].every(
       ({ state }) => state.terminated === undefined || hasSucceeded({ state } as ContainerStatus),
     )
@@ -39,35 +39,35 @@ export function statusOf(pod: Pod, view: PodView): PodStatus {
   const { init, main, podIp, hostIp, now } = view;
   const before = pod.status ?? {};
   const sidecars = new Set((pod.spec.initContainers ?? []).filter(isSidecar).map(({ name }) => name));
-  const behind = init.filter((status) => !isPast(status, sidecars));
-  const phase = phaseOf(view, behind.length === 0);
-  const beside = init.filter(({ name }) => sidecars.has(name));
-  const unready = [...beside, ...main].filter(({ ready }) => !ready);
+  const incomplete = init.filter((status) => !isInitDone(status, sidecars));
+  const phase = phaseOf(view, incomplete.length === 0);
+  const sidecarStatuses = init.filter(({ name }) => sidecars.has(name));
+  const unready = [...sidecarStatuses, ...main].filter(({ ready }) => !ready);
   const isDone = phase === 'Succeeded';
   const notReady = isDone
     ? { reason: 'PodCompleted' }
     : { reason: 'ContainersNotReady', message: `containers with unready status: ${named(unready)}` };
-  const areReady = unready.length === 0 && !view.isOver;
-  const closed = (pod.spec.readinessGates ?? []).filter(
+  const areReady = unready.length === 0 && !view.isTerminal;
+  const failingGates = (pod.spec.readinessGates ?? []).filter(
     ({ conditionType }) => before.conditions?.find(({ type }) => type === conditionType)?.status !== 'True',
   );
   const gates = {
     reason: 'ReadinessGatesNotReady',
-    message: `the status of pod readiness gate "${closed[0]?.conditionType}" is not "True"`,
+    message: `the status of pod readiness gate "${failingGates[0]?.conditionType}" is not "True"`,
   };
   const conditions: readonly Condition[] = [
-    verdict('PodReadyToStartContainers', podIp !== undefined && !view.isOver, {}),
-    verdict('Initialized', behind.length === 0, {
+    conditionOf('PodReadyToStartContainers', podIp !== undefined && !view.isTerminal, {}),
+    conditionOf('Initialized', incomplete.length === 0, {
       reason: 'ContainersNotInitialized',
-      message: `containers with incomplete status: ${named(behind)}`,
+      message: `containers with incomplete status: ${named(incomplete)}`,
     }),
-    verdict('Ready', areReady && closed.length === 0, areReady ? gates : notReady),
-    verdict('ContainersReady', areReady, notReady),
+    conditionOf('Ready', areReady && failingGates.length === 0, areReady ? gates : notReady),
+    conditionOf('ContainersReady', areReady, notReady),
   ];
   return {
     ...before,
     phase,
-    conditions: merged(before.conditions ?? [], conditions, now),
+    conditions: mergeConditions(before.conditions ?? [], conditions, now),
     hostIP: hostIp,
     hostIPs: [{ ip: hostIp }],
     ...(podIp === undefined ? {} : { podIP: podIp, podIPs: [{ ip: podIp }] }),
@@ -77,14 +77,18 @@ export function statusOf(pod: Pod, view: PodView): PodStatus {
   };
 }
 
-const verdict = (type: string, holds: boolean, otherwise: Pick<Condition, 'reason' | 'message'>): Condition => ({
+const conditionOf = (type: string, holds: boolean, otherwise: Pick<Condition, 'reason' | 'message'>): Condition => ({
   type,
   status: holds ? 'True' : 'False',
   ...(holds ? {} : otherwise),
 });
 
 /** Merges conditions: keeps those of other components, and keeps transition times of unchanged ones. */
-export function merged(before: readonly Condition[], mine: readonly Condition[], now: number): readonly Condition[] {
+export function mergeConditions(
+  before: readonly Condition[],
+  mine: readonly Condition[],
+  now: number,
+): readonly Condition[] {
   const timed = mine.map((condition) => {
     const known = before.find(({ type }) => type === condition.type);
     const lastTransitionTime = known?.status === condition.status ? known.lastTransitionTime : undefined;

@@ -26,7 +26,7 @@ export type Files = ReadonlyMap<string, FileContent>;
 /** Files are always readable by their owner, since all pods run as the same user. */
 const readable = 0o400;
 
-export function exchangeFiles(folder: string, files: Files): void {
+export function writeAtomically(folder: string, files: Files): void {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   const before = currentOf(folder);
   const next = mkdtempSync(`${folder}/..`);

@@ -5,7 +5,7 @@ import type { KubeObject, Ref } from '../../json.ts';
 import type { Objects } from '../../objects.ts';
 import type { Resource } from '../../resource.ts';
 import type { Retries } from '../../retries.ts';
-import type { Events } from '../events.ts';
+import type { EventRecorder } from '../events.ts';
 
 interface Claim extends KubeObject {
   readonly spec?: {
@@ -17,10 +17,10 @@ interface Claim extends KubeObject {
   readonly status?: { readonly phase?: string; readonly [field: string]: unknown };
 }
 
-export interface ClaimsOptions {
+export interface ClaimControllerOptions {
   readonly objects: Objects;
   readonly claims: Resource;
-  readonly events: Events;
+  readonly events: EventRecorder;
   readonly retries: Retries;
   readonly folder: string;
   /** Whether a pod uses the claim. */
@@ -28,15 +28,15 @@ export interface ClaimsOptions {
 }
 
 /** The only storage class, which is also the default. */
-const usualClass = 'standard';
+const STORAGE_CLASS = 'standard';
 /** Finalizer that protects a claim while pods use it. */
-const protection = 'kubernetes.io/pvc-protection';
+const PROTECTION_FINALIZER = 'kubernetes.io/pvc-protection';
 
-export class Claims {
-  readonly #options: ClaimsOptions;
+export class ClaimController {
+  readonly #options: ClaimControllerOptions;
   #end: () => void = () => undefined;
 
-  constructor(options: ClaimsOptions) {
+  constructor(options: ClaimControllerOptions) {
     this.#options = options;
   }
 
@@ -48,7 +48,7 @@ export class Claims {
     this.#end = objects.follow(claims, ({ type, object }) => {
       if (type === 'deleted') this.#removeFolder(object.metadata.uid ?? '');
       // Deferred, since other listeners are still being notified of this change.
-      else queueMicrotask(() => this.look({ namespace: object.metadata.namespace ?? '', name: object.metadata.name }));
+      else queueMicrotask(() => this.sync({ namespace: object.metadata.namespace ?? '', name: object.metadata.name }));
     });
   }
 
@@ -63,15 +63,15 @@ export class Claims {
   }
 
   /** Handles a new or changed claim, or one whose pod has ended. */
-  look(ref: Ref): void {
+  sync(ref: Ref): void {
     const { objects, claims, retries } = this.#options;
     retries.run(`claim ${ref.namespace}/${ref.name}`, () => {
       const claim = objects.find(claims, ref);
-      if (claim !== undefined) this.#settle(claim as Claim);
+      if (claim !== undefined) this.#syncClaim(claim as Claim);
     });
   }
 
-  #settle(claim: Claim): void {
+  #syncClaim(claim: Claim): void {
     const { objects, claims, isUsed } = this.#options;
     const { name, namespace = '', deletionTimestamp } = claim.metadata;
     const ref = { namespace, name };
@@ -82,13 +82,13 @@ export class Claims {
   #bind(claim: Claim, ref: Ref): void {
     const { objects, claims, events, folder } = this.#options;
     const { uid = '', finalizers = [] } = claim.metadata;
-    const { storageClassName = usualClass, accessModes = [], resources } = claim.spec ?? {};
-    if (storageClassName !== usualClass) {
-      const message = `storageclass.storage.k8s.io "${storageClassName}" not found. The embedded cluster has only "${usualClass}".`;
+    const { storageClassName = STORAGE_CLASS, accessModes = [], resources } = claim.spec ?? {};
+    if (storageClassName !== STORAGE_CLASS) {
+      const message = `storageclass.storage.k8s.io "${storageClassName}" not found. The embedded cluster has only "${STORAGE_CLASS}".`;
       const isNew = claim.status?.phase !== 'Pending';
       objects.amend(claims, ref, (now) => ({ ...now, status: { phase: 'Pending' } }));
       if (isNew) {
-        events.tell(claims, claim, {
+        events.record(claims, claim, {
           type: 'Warning',
           reason: 'ProvisioningFailed',
           message,
@@ -103,7 +103,7 @@ export class Claims {
       ...now,
       metadata: {
         ...now.metadata,
-        finalizers: finalizers.includes(protection) ? finalizers : [...finalizers, protection],
+        finalizers: finalizers.includes(PROTECTION_FINALIZER) ? finalizers : [...finalizers, PROTECTION_FINALIZER],
       },
       spec: { ...(now as Claim).spec, storageClassName, volumeName: `pvc-${uid}` },
       status: { phase: 'Bound', accessModes, capacity: { storage: resources?.requests?.storage ?? '0' } },
@@ -117,6 +117,6 @@ export class Claims {
 
 function withoutProtection(claim: KubeObject): KubeObject {
   const { finalizers = [], ...metadata } = claim.metadata;
-  const others = finalizers.filter((one) => one !== protection);
+  const others = finalizers.filter((one) => one !== PROTECTION_FINALIZER);
   return { ...claim, metadata: { ...metadata, ...(others.length === 0 ? {} : { finalizers: others }) } };
 }

@@ -1,14 +1,14 @@
 /** Creates the folder in which a container starts, with links to its mounts. */
 import { existsSync, lstatSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { Mount } from '../../pod.ts';
-import { plainPath } from '../pod/container-paths.ts';
-import { VolumeProblem } from './content.ts';
+import type { VolumeMount } from '../../pod.ts';
+import { normalizePath } from '../pod/container-paths.ts';
+import { VolumeError } from './content.ts';
 
-/** @param folderOf returns the folder of a volume. @throws VolumeProblem */
+/** @param folderOf returns the folder of a volume. @throws VolumeError */
 export function makeRoot(
   root: string,
-  mounts: readonly Mount[],
+  mounts: readonly VolumeMount[],
   folderOf: (volume: string) => string | undefined,
 ): void {
   rmSync(root, { recursive: true, force: true });
@@ -16,10 +16,10 @@ export function makeRoot(
   // Outer mounts first: an inner mount is a link inside the outer volume.
   for (const { name, mountPath, subPath } of [...mounts].sort((a, b) => a.mountPath.length - b.mountPath.length)) {
     const volume = folderOf(name);
-    if (volume === undefined) throw new VolumeProblem(`the pod has no volume "${name}"`);
-    const target = subPath === undefined || subPath === '' ? volume : join(volume, plainPath(subPath).slice(1));
+    if (volume === undefined) throw new VolumeError(`the pod has no volume "${name}"`);
+    const target = subPath === undefined || subPath === '' ? volume : join(volume, normalizePath(subPath).slice(1));
     if (!existsSync(target)) mkdirSync(target, { recursive: true });
-    const link = join(root, plainPath(mountPath).slice(1));
+    const link = join(root, normalizePath(mountPath).slice(1));
     mkdirSync(dirname(link), { recursive: true });
     if (isLink(link)) rmSync(link);
     if (!existsSync(link)) symlinkSync(target, link);

@@ -2,23 +2,23 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Pod, Volume } from '../../pod.ts';
-import { exchangeFiles, type Files } from './atomic-folder.ts';
-import { type ContentSetting, contentOf, VolumeProblem } from './content.ts';
+import { type Files, writeAtomically } from './atomic-folder.ts';
+import { contentOf, type VolumeContext, VolumeError } from './content.ts';
 
 export interface VolumesOptions {
   readonly folder: string;
-  readonly setting: () => Omit<ContentSetting, 'pod'>;
+  readonly context: () => Omit<VolumeContext, 'pod'>;
   /** Folder of a claim, undefined if it is not bound. */
   readonly claimFolder: (name: string) => string | undefined;
 }
 
 /** Name of the volume with the service account token. */
-export const accountVolume = 'kube-api-access';
-export const accountPath = '/var/run/secrets/kubernetes.io/serviceaccount';
+export const SERVICE_ACCOUNT_VOLUME = 'kube-api-access';
+export const SERVICE_ACCOUNT_PATH = '/var/run/secrets/kubernetes.io/serviceaccount';
 
 /** The volume with the service account token, which is added to pods. */
-export const accountFiles: Volume = {
-  name: accountVolume,
+export const serviceAccountVolume: Volume = {
+  name: SERVICE_ACCOUNT_VOLUME,
   projected: {
     defaultMode: 0o644,
     sources: [
@@ -43,32 +43,32 @@ export class Volumes {
     return this.#folders.get(volume);
   }
 
-  /** Creates the volumes, and updates files from ConfigMaps and Secrets. @throws VolumeProblem */
-  make(pod: Pod, volumes: readonly Volume[]): void {
+  /** Creates the volumes, and updates files from ConfigMaps and Secrets. @throws VolumeError */
+  setUp(pod: Pod, volumes: readonly Volume[]): void {
     for (const volume of volumes) {
       try {
-        this.#folders.set(volume.name, this.#make(pod, volume));
+        this.#folders.set(volume.name, this.#setUpVolume(pod, volume));
       } catch (error) {
-        if (!(error instanceof VolumeProblem)) throw error;
-        throw new VolumeProblem(`MountVolume.SetUp failed for volume "${volume.name}" : ${error.message}`);
+        if (!(error instanceof VolumeError)) throw error;
+        throw new VolumeError(`MountVolume.SetUp failed for volume "${volume.name}" : ${error.message}`);
       }
     }
   }
 
-  #make(pod: Pod, volume: Volume): string {
+  #setUpVolume(pod: Pod, volume: Volume): string {
     const folder = join(this.#options.folder, volume.name);
     const { persistentVolumeClaim: claim } = volume;
     if (claim !== undefined) {
       const of = this.#options.claimFolder(claim.claimName);
-      if (of === undefined) throw new VolumeProblem(`persistentvolumeclaim "${claim.claimName}" is not bound`);
+      if (of === undefined) throw new VolumeError(`persistentvolumeclaim "${claim.claimName}" is not bound`);
       return of;
     }
-    const files = contentOf(volume, { ...this.#options.setting(), pod });
+    const files = contentOf(volume, { ...this.#options.context(), pod });
     if (files !== undefined) this.#write(folder, files);
     else if (volume.emptyDir !== undefined) mkdirSync(folder, { recursive: true });
     else {
       const kind = Object.keys(volume).find((key) => key !== 'name') ?? 'emptyDir';
-      throw new VolumeProblem(`the embedded cluster does not support ${kind} volumes; a kind cluster does`);
+      throw new VolumeError(`the embedded cluster does not support ${kind} volumes; a kind cluster does`);
     }
     return folder;
   }
@@ -76,7 +76,7 @@ export class Volumes {
   #write(folder: string, files: Files): void {
     const text = JSON.stringify([...files].map(([path, { data, mode }]) => [path, mode, data.toString('base64')]));
     if (this.#written.get(folder) === text) return;
-    exchangeFiles(folder, files);
+    writeAtomically(folder, files);
     this.#written.set(folder, text);
   }
 }

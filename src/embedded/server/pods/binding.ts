@@ -2,13 +2,13 @@
 
 import { isRecord } from '../../../base/index.ts';
 import { asRecord, recordsIn, timeText } from '../../json.ts';
-import { badRequest, conflict, notFound } from '../../refusal.ts';
+import { badRequest, conflict, notFound } from '../../status-error.ts';
 import { writeOptions } from '../options.ts';
-import { answer, type ObjectCall, objectIn } from '../request.ts';
+import { type ObjectRequestContext, readObject, respond } from '../request.ts';
 
-export async function bind(call: ObjectCall): Promise<void> {
-  const { cluster, reply, query, resource, ref } = call;
-  const body = await objectIn(call);
+export async function bind(context: ObjectRequestContext): Promise<void> {
+  const { cluster, reply, query, resource, ref } = context;
+  const body = await readObject(context);
   const node = isRecord(body) && isRecord(body.target) ? body.target.name : undefined;
   if (typeof node !== 'string' || node === '') throw badRequest('target.name: Required value');
   const { dryRun } = writeOptions(query, undefined, undefined);
@@ -32,5 +32,5 @@ export async function bind(call: ObjectCall): Promise<void> {
     return { ...pod, spec: { ...spec, nodeName: node }, status: { ...status, conditions: [...others, scheduled] } };
   });
   if (bound === undefined) throw notFound(resource, ref.name);
-  answer(reply, { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success' }, 201);
+  respond(reply, { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success' }, 201);
 }

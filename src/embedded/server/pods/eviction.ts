@@ -4,24 +4,30 @@ import { selectorText } from '../../controllers/selector.ts';
 import type { KubeObject } from '../../json.ts';
 import { asRecord } from '../../json.ts';
 import { isReady } from '../../pod.ts';
-import { Refusal } from '../../refusal.ts';
 import type { Resource } from '../../resource.ts';
+import { StatusError } from '../../status-error.ts';
 import { deleteOptions } from '../options.ts';
-import { answer, type Cluster, type ObjectCall, objectIn } from '../request.ts';
+import { type Cluster, type ObjectRequestContext, readObject, respond } from '../request.ts';
 
-export async function evict(call: ObjectCall): Promise<void> {
-  const { cluster, reply, query, resource, ref } = call;
-  const body = asRecord(await objectIn(call));
+export async function evict(context: ObjectRequestContext): Promise<void> {
+  const { cluster, reply, query, resource, ref } = context;
+  const body = asRecord(await readObject(context));
   const options = deleteOptions(query, body.deleteOptions ?? undefined);
   const pod = cluster.objects.get(resource, ref);
   const budgets = cluster.resources.find('policy', 'v1', 'poddisruptionbudgets');
-  if (budgets !== undefined) spend(cluster, budgets, resource, pod, options.dryRun === true);
+  if (budgets !== undefined) checkAndDecrement(cluster, budgets, resource, pod, options.dryRun === true);
   cluster.objects.delete(resource, ref, options);
-  answer(reply, { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success' }, 201);
+  respond(reply, { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success' }, 201);
 }
 
-/** Uses one of the disruptions that the pod's budget allows. @throws Refusal if none is left */
-function spend({ objects }: Cluster, budgets: Resource, pods: Resource, pod: KubeObject, isTrial: boolean): void {
+/** Uses one of the disruptions that the pod's budget allows. @throws StatusError if none is left */
+function checkAndDecrement(
+  { objects }: Cluster,
+  budgets: Resource,
+  pods: Resource,
+  pod: KubeObject,
+  dryRun: boolean,
+): void {
   const { namespace = '', name } = pod.metadata;
   const covers = ({ spec }: KubeObject): boolean => {
     const labelSelector = selectorText(asRecord(spec).selector);
@@ -37,15 +43,15 @@ function spend({ objects }: Cluster, budgets: Resource, pods: Resource, pod: Kub
     const isFree =
       asRecord(budget.spec).unhealthyPodEvictionPolicy === 'AlwaysAllow' || Number(healthy) >= Number(needed);
     if (!isReady(pod) && isFree) continue;
-    if (!(Number(allowed) > 0)) throw spent(budget.metadata.name, Number(needed), Number(healthy));
+    if (!(Number(allowed) > 0)) throw budgetViolation(budget.metadata.name, Number(needed), Number(healthy));
     // Count it now, since the next eviction may come before the controller updates the status.
     const left = { ...status, disruptionsAllowed: Number(allowed) - 1 };
-    if (!isTrial) objects.amend(budgets, { namespace, name: budget.metadata.name }, (is) => ({ ...is, status: left }));
+    if (!dryRun) objects.amend(budgets, { namespace, name: budget.metadata.name }, (is) => ({ ...is, status: left }));
   }
 }
 
-const spent = (budget: string, needed: number, healthy: number): Refusal =>
-  new Refusal(429, 'TooManyRequests', "Cannot evict pod as it would violate the pod's disruption budget.", {
+const budgetViolation = (budget: string, needed: number, healthy: number): StatusError =>
+  new StatusError(429, 'TooManyRequests', "Cannot evict pod as it would violate the pod's disruption budget.", {
     causes: [
       {
         reason: 'DisruptionBudget',

@@ -1,11 +1,11 @@
 /** `pods/NAME/log`, for `kubectl logs`. */
 import { pipeline } from 'node:stream/promises';
 import type { LogOptions } from '../../pod-access.ts';
-import { flagOf, given, numberOf, textOf } from '../options.ts';
-import type { ObjectCall } from '../request.ts';
+import { flagOf, numberOf, textOf, withoutUndefined } from '../options.ts';
+import type { ObjectRequestContext } from '../request.ts';
 
 const logOptions = (query: URLSearchParams): LogOptions =>
-  given({
+  withoutUndefined({
     container: textOf(query, 'container'),
     follow: flagOf(query, 'follow'),
     previous: flagOf(query, 'previous'),
@@ -16,7 +16,7 @@ const logOptions = (query: URLSearchParams): LogOptions =>
     timestamps: flagOf(query, 'timestamps'),
   });
 
-export async function serveLog({ cluster, reply, query, ref, signal }: ObjectCall): Promise<void> {
+export async function serveLog({ cluster, reply, query, ref, signal }: ObjectRequestContext): Promise<void> {
   const lines = await cluster.pods.logs(ref, logOptions(query), signal);
   reply.hijack();
   reply.raw.writeHead(200, { 'content-type': 'text/plain' });

@@ -12,7 +12,7 @@ export const PROTOCOL = 'portforward.k8s.io';
 
 export async function serveSpdyForward(cluster: Cluster, pod: Ref, connection: Duplex): Promise<void> {
   /** Streams that wait for the second one of their pair, by type and request number. */
-  const single = new Map<string, SpdyStream>();
+  const unpaired = new Map<string, SpdyStream>();
   const join = (stream: SpdyStream): void => {
     const { headers } = stream;
     const [type, pair] = [headers.get('streamtype'), headers.get('requestid') ?? ''];
@@ -21,10 +21,10 @@ export async function serveSpdyForward(cluster: Cluster, pod: Ref, connection: D
       stream.destroy();
       return;
     }
-    const partner = single.get(`${type === 'data' ? 'error' : 'data'} ${pair}`);
+    const partner = unpaired.get(`${type === 'data' ? 'error' : 'data'} ${pair}`);
     if (partner === undefined) {
-      single.set(`${type} ${pair}`, stream);
-      stream.once('close', () => single.delete(`${type} ${pair}`));
+      unpaired.set(`${type} ${pair}`, stream);
+      stream.once('close', () => unpaired.delete(`${type} ${pair}`));
       return;
     }
     const [data, errors] = type === 'data' ? [stream, partner] : [partner, stream];

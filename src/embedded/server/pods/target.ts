@@ -3,7 +3,7 @@
 import type { Fields, KubeObject, Ref } from '../../json.ts';
 import { asRecord, recordsIn } from '../../json.ts';
 import { isReady } from '../../pod.ts';
-import { badRequest, notFound, Refusal } from '../../refusal.ts';
+import { badRequest, notFound, StatusError } from '../../status-error.ts';
 import type { Cluster } from '../request.ts';
 
 export interface Target {
@@ -11,7 +11,7 @@ export interface Target {
   readonly port: number;
 }
 
-const unavailable = (message: string): Refusal => new Refusal(503, 'ServiceUnavailable', message);
+const unavailable = (message: string): StatusError => new StatusError(503, 'ServiceUnavailable', message);
 
 /** Parses `NAME`, `NAME:PORT` or `SCHEME:NAME:PORT`. */
 function partsOf(text: string): { readonly name: string; readonly port: string } {
@@ -38,7 +38,7 @@ function portOf(pod: KubeObject, wanted: unknown): number {
   return Number(named.containerPort);
 }
 
-/** @throws Refusal if the pod or port does not exist */
+/** @throws StatusError if the pod or port does not exist */
 export function podTarget({ resources, objects }: Cluster, namespace: string, text: string): Target {
   const { name, port } = partsOf(text);
   const pods = resources.find('', 'v1', 'pods');
@@ -47,7 +47,7 @@ export function podTarget({ resources, objects }: Cluster, namespace: string, te
   return { pod, port: portOf(objects.get(pods, pod), port) };
 }
 
-/** Chooses a ready pod of a service. @throws Refusal if there is none */
+/** Chooses a ready pod of a service. @throws StatusError if there is none */
 export function serviceTarget({ resources, objects, random }: Cluster, namespace: string, text: string): Target {
   const { name, port } = partsOf(text);
   const [services, pods] = [resources.find('', 'v1', 'services'), resources.find('', 'v1', 'pods')];

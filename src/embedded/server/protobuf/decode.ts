@@ -1,6 +1,6 @@
 /** Decodes objects that Go clients send as protobuf. */
 import type { Fields } from '../../json.ts';
-import { badRequest } from '../../refusal.ts';
+import { badRequest } from '../../status-error.ts';
 import { unsupported } from '../media-type.ts';
 import { MESSAGES } from './messages.ts';
 import { items } from './wire.ts';
@@ -8,7 +8,7 @@ import { items } from './wire.ts';
 export const PROTOBUF = 'application/vnd.kubernetes.protobuf';
 const MAGIC = Buffer.from('k8s\0');
 
-/** @throws Refusal if the body is malformed, or the kind is accepted as JSON only */
+/** @throws StatusError if the body is malformed, or the kind is accepted as JSON only */
 export function decodeObject(bytes: Buffer): Fields {
   if (!bytes.subarray(0, MAGIC.length).equals(MAGIC))
     throw badRequest('the body is not a protobuf message of Kubernetes');

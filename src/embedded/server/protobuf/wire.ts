@@ -1,5 +1,5 @@
 /** Parses the protobuf wire format: a sequence of numbered values. */
-import { badRequest, type Refusal } from '../../refusal.ts';
+import { badRequest, type StatusError } from '../../status-error.ts';
 
 /** A field number with its value. The field's type determines how bytes are decoded. */
 export interface Item {
@@ -7,9 +7,9 @@ export interface Item {
   readonly value: bigint | Buffer;
 }
 
-const broken = (): Refusal => badRequest('the body is not a protobuf message of Kubernetes');
+const malformed = (): StatusError => badRequest('the body is not a protobuf message of Kubernetes');
 
-/** @throws Refusal if the bytes are truncated */
+/** @throws StatusError if the bytes are truncated */
 export function* items(bytes: Buffer): Generator<Item> {
   let at = 0;
   const varint = (): bigint => {
@@ -21,10 +21,10 @@ export function* items(bytes: Buffer): Generator<Item> {
       value |= BigInt(byte & 0x7f) << shift;
       if (byte < 0x80) return BigInt.asIntN(64, value);
     }
-    throw broken();
+    throw malformed();
   };
   const take = (length: number): Buffer => {
-    if (length < 0 || at + length > bytes.length) throw broken();
+    if (length < 0 || at + length > bytes.length) throw malformed();
     at += length;
     return bytes.subarray(at - length, at);
   };
@@ -45,7 +45,7 @@ export function* items(bytes: Buffer): Generator<Item> {
         yield { field, value: take(4) };
         break;
       default:
-        throw broken();
+        throw malformed();
     }
   }
 }

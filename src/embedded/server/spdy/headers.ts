@@ -3,10 +3,10 @@ import { constants, inflateRawSync } from 'node:zlib';
 import { DICTIONARY } from './dictionary.ts';
 import { SpdyError } from './error.ts';
 
-/** Limit for headers. A port-forward sends three short ones. bytes */
-const LIMIT = 16 * 1024;
-/** Window size of deflate. bytes */
-const WINDOW = 32 * 1024;
+/** Limit for headers. A port-forward sends three short ones. */
+const MAX_HEADER_BYTES = 16 * 1024;
+/** Window size of deflate. */
+const WINDOW_BYTES = 32 * 1024;
 /** Length of the zlib header with the dictionary's checksum. */
 const ZLIB_HEADER = 6;
 
@@ -25,12 +25,12 @@ export class HeaderReader {
       text = inflateRawSync(first ? block.subarray(ZLIB_HEADER) : block, {
         dictionary,
         finishFlush: constants.Z_SYNC_FLUSH,
-        maxOutputLength: LIMIT,
+        maxOutputLength: MAX_HEADER_BYTES,
       });
     } catch (cause) {
       throw new SpdyError('headers cannot be decompressed', { cause });
     }
-    this.#before = Buffer.concat([dictionary, text]).subarray(-WINDOW);
+    this.#before = Buffer.concat([dictionary, text]).subarray(-WINDOW_BYTES);
     return parse(text);
   }
 }

@@ -1,7 +1,7 @@
 /** The server side of a SPDY/3.1 connection. */
 import type { Duplex } from 'node:stream';
 import { SpdyError } from './error.ts';
-import { dataHead, type Frame, pingFrame, readFrames, replyFrame, resetFrame } from './frames.ts';
+import { dataHeader, type Frame, pingFrame, readFrames, replyFrame, resetFrame } from './frames.ts';
 import { HeaderReader, HeaderWriter } from './headers.ts';
 import { SpdyStream, type Wire } from './stream.ts';
 
@@ -24,7 +24,7 @@ export async function serveSpdy(connection: Duplex, onStream: (stream: SpdyStrea
         done(new SpdyError('the connection has ended'));
         return;
       }
-      connection.write(dataHead(id, bytes.length, last));
+      connection.write(dataHeader(id, bytes.length, last));
       // Wait until the data is sent, so that a slow client slows down the pod.
       connection.write(bytes, done);
     },

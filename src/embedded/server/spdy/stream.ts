@@ -11,7 +11,7 @@ export class SpdyStream extends Duplex {
   readonly id: number;
   readonly headers: ReadonlyMap<string, string>;
   readonly #wire: Wire;
-  #wanted: (() => void) | undefined;
+  #onRead: (() => void) | undefined;
 
   constructor(id: number, headers: ReadonlyMap<string, string>, wire: Wire) {
     super({ allowHalfOpen: true });
@@ -24,17 +24,17 @@ export class SpdyStream extends Duplex {
   async receive(bytes: Buffer | null): Promise<void> {
     if (this.destroyed || this.push(bytes) || bytes === null) return;
     await new Promise<void>((resolve) => {
-      this.#wanted = resolve;
+      this.#onRead = resolve;
     });
   }
 
-  #go(): void {
-    this.#wanted?.();
-    this.#wanted = undefined;
+  #unblock(): void {
+    this.#onRead?.();
+    this.#onRead = undefined;
   }
 
   override _read(): void {
-    this.#go();
+    this.#unblock();
   }
 
   override _write(bytes: Buffer, _encoding: BufferEncoding, done: (error?: Error | null) => void): void {
@@ -46,7 +46,7 @@ export class SpdyStream extends Duplex {
   }
 
   override _destroy(error: Error | null, done: (error?: Error | null) => void): void {
-    this.#go();
+    this.#unblock();
     // Both sides have finished, or one has disconnected: reset the stream, so that the other does not wait.
     if (!this.readableEnded || !this.writableFinished) this.#wire.reset(this.id);
     done(error);

@@ -5,38 +5,43 @@ import type { DeleteOptions } from '../../objects.ts';
 import { type Resource, resourceText } from '../../resource.ts';
 
 /** Finalizers that the garbage collector handles, by propagation policy. */
-const COLLECTORS = { Foreground: 'foregroundDeletion', Orphan: 'orphan' } as const;
+const GC_FINALIZERS = { Foreground: 'foregroundDeletion', Orphan: 'orphan' } as const;
 /** Finalizer of a CustomResourceDefinition while objects of its kind exist. */
-export const CLEANUP = 'customresourcecleanup.apiextensions.k8s.io';
+export const CRD_CLEANUP_FINALIZER = 'customresourcecleanup.apiextensions.k8s.io';
 
 /** The effect of a deletion request on an object. */
-export type Fate =
+export type DeletionPlan =
   | { readonly outcome: 'gone' }
   /** It stays for now, marked as being deleted. */
-  | { readonly outcome: 'held'; readonly object: KubeObject }
+  | { readonly outcome: 'terminating'; readonly object: KubeObject }
   /** It is already being deleted, and nothing changes. */
   | { readonly outcome: 'pending' };
 
 /** Whether an object that is being deleted can be removed now. */
-export function isOver(object: KubeObject): boolean {
+export function isRemovable(object: KubeObject): boolean {
   const { finalizers = [], deletionGracePeriodSeconds = 0 } = object.metadata;
-  return finalizers.length === 0 && deletionGracePeriodSeconds === 0 && !isFull(object);
+  return finalizers.length === 0 && deletionGracePeriodSeconds === 0 && !hasNamespaceFinalizers(object);
 }
 
 /** Whether this is a namespace that may still contain objects. */
-const isFull = ({ kind, spec }: KubeObject): boolean =>
+const hasNamespaceFinalizers = ({ kind, spec }: KubeObject): boolean =>
   kind === 'Namespace' && isRecord(spec) && Array.isArray(spec.finalizers) && spec.finalizers.length > 0;
 
 /** @param now Unix ms */
-export function fateOf(resource: Resource, object: KubeObject, options: DeleteOptions, now: number): Fate {
+export function planDeletion(
+  resource: Resource,
+  object: KubeObject,
+  options: DeleteOptions,
+  now: number,
+): DeletionPlan {
   const isFirst = object.metadata.deletionTimestamp === undefined;
   const grace = resourceText(resource) === 'pods' ? podGrace(object, options, now) : { seconds: 0, until: now };
-  if (grace === undefined || (!isFirst && isFull(object))) return { outcome: 'pending' };
+  if (grace === undefined || (!isFirst && hasNamespaceFinalizers(object))) return { outcome: 'pending' };
   const ending = isFirst ? termination(resource, object, now) : undefined;
-  if (ending !== undefined && !isOver(ending)) {
+  if (ending !== undefined && !isRemovable(ending)) {
     const finalizers = finalizersFor(ending.metadata.finalizers ?? [], options);
     const metadata = { ...ending.metadata, deletionTimestamp: timeText(now), finalizers };
-    return { outcome: 'held', object: withoutEmptyFinalizers({ ...ending, metadata }) };
+    return { outcome: 'terminating', object: withoutEmptyFinalizers({ ...ending, metadata }) };
   }
   const finalizers = finalizersFor(object.metadata.finalizers ?? [], options);
   const { deletionTimestamp, generation, ...metadata } = object.metadata;
@@ -51,8 +56,8 @@ export function fateOf(resource: Resource, object: KubeObject, options: DeleteOp
       finalizers,
     } as Metadata,
   };
-  if (isOver(held)) return { outcome: 'gone' };
-  return { outcome: 'held', object: withoutEmptyFinalizers(held) };
+  if (isRemovable(held)) return { outcome: 'gone' };
+  return { outcome: 'terminating', object: withoutEmptyFinalizers(held) };
 }
 
 function withoutEmptyFinalizers(object: KubeObject): KubeObject {
@@ -63,8 +68,8 @@ function withoutEmptyFinalizers(object: KubeObject): KubeObject {
 /** Sets the garbage collector's finalizers by propagation policy, or keeps those of the object. */
 function finalizersFor(present: readonly string[], { propagationPolicy: policy }: DeleteOptions): readonly string[] {
   if (policy === undefined) return present;
-  const others = present.filter((one) => one !== COLLECTORS.Foreground && one !== COLLECTORS.Orphan);
-  return policy === 'Background' ? others : [...others, COLLECTORS[policy]];
+  const others = present.filter((one) => one !== GC_FINALIZERS.Foreground && one !== GC_FINALIZERS.Orphan);
+  return policy === 'Background' ? others : [...others, GC_FINALIZERS[policy]];
 }
 
 interface Grace {
@@ -79,17 +84,17 @@ interface Grace {
 function podGrace({ metadata, spec, status }: KubeObject, options: DeleteOptions, now: number): Grace | undefined {
   const { deletionTimestamp, deletionGracePeriodSeconds: present = 0 } = metadata;
   // A negative value means the shortest grace period.
-  const asked = options.gracePeriodSeconds === undefined ? undefined : atLeastOne(options.gracePeriodSeconds);
+  const requested = options.gracePeriodSeconds === undefined ? undefined : atLeastOne(options.gracePeriodSeconds);
   if (deletionTimestamp !== undefined && present > 0) {
-    if (asked === undefined || asked >= present) return undefined;
-    const until = Date.parse(deletionTimestamp) + (asked - present) * 1000;
-    return until >= now ? { seconds: asked, until } : { seconds: Math.min(asked, 1), until: now };
+    if (requested === undefined || requested >= present) return undefined;
+    const until = Date.parse(deletionTimestamp) + (requested - present) * 1000;
+    return until >= now ? { seconds: requested, until } : { seconds: Math.min(requested, 1), until: now };
   }
   if (deletionTimestamp !== undefined) return { seconds: 0, until: now };
-  const { nodeName, terminationGracePeriodSeconds: usual } = asRecord(spec);
+  const { nodeName, terminationGracePeriodSeconds: specSeconds } = asRecord(spec);
   const { phase } = asRecord(status);
-  const runsNowhere = !nodeName || phase === 'Succeeded' || phase === 'Failed';
-  const seconds = runsNowhere ? 0 : (asked ?? (typeof usual === 'number' ? atLeastOne(usual) : 0));
+  const isNotRunning = !nodeName || phase === 'Succeeded' || phase === 'Failed';
+  const seconds = isNotRunning ? 0 : (requested ?? (typeof specSeconds === 'number' ? atLeastOne(specSeconds) : 0));
   return { seconds, until: now + seconds * 1000 };
 }
 
@@ -111,7 +116,10 @@ function termination(resource: Resource, object: KubeObject, now: number): KubeO
   };
   return {
     ...object,
-    metadata: { ...object.metadata, finalizers: [...finalizers.filter((one) => one !== CLEANUP), CLEANUP] },
+    metadata: {
+      ...object.metadata,
+      finalizers: [...finalizers.filter((one) => one !== CRD_CLEANUP_FINALIZER), CRD_CLEANUP_FINALIZER],
+    },
     status: { ...status, conditions: [...conditions.filter(({ type }) => type !== terminating.type), terminating] },
   };
 }

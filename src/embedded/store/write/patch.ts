@@ -1,50 +1,55 @@
-import {
-  apply,
-  checkConfiguration,
-  conflictRefusal,
-  jsonPatch,
-  mergePatch,
-  strategicPatch,
-} from '../../fields/index.ts';
+import { apply, applyConflict, checkConfiguration, jsonPatch, mergePatch, strategicPatch } from '../../fields/index.ts';
 import type { KubeObject, Ref } from '../../json.ts';
-import type { Patch, WriteOptions, Written } from '../../objects.ts';
-import { conflict, invalid, notFound, Refusal } from '../../refusal.ts';
+import type { Patch, WriteOptions, WriteResult } from '../../objects.ts';
 import type { Resource } from '../../resource.ts';
-import type { Core } from '../core.ts';
-import { formOf } from '../stored-version.ts';
+import { conflict, invalid, notFound, StatusError } from '../../status-error.ts';
+import type { StoreContext } from '../context.ts';
+import { conversionOf } from '../stored-version.ts';
 import { keyOf } from '../table.ts';
 import { createFrom } from './create.ts';
-import { writerOf } from './field-owner.ts';
-import { incoming, requireName } from './read-object.ts';
+import { fieldManagerOf } from './field-manager.ts';
+import { decodeBody, requireName } from './read-object.ts';
 import { existing, update } from './update.ts';
 
 type PlainPatch = Exclude<Patch, { readonly type: 'apply' }>;
 type ApplyPatch = Extract<Patch, { readonly type: 'apply' }>;
 
-/** Applies a patch to an object. @throws Refusal */
-export function patch(core: Core, resource: Resource, ref: Ref, by: Patch, options: WriteOptions): Written {
-  if (by.type === 'apply') return applyTo(core, resource, ref, by, options);
-  const before = existing(core, resource, ref);
-  const patched = patchedBy(core, resource, before, by);
-  const strict = (problem: string): Refusal => {
+/** Applies a patch to an object. @throws StatusError */
+export function patch(
+  context: StoreContext,
+  resource: Resource,
+  ref: Ref,
+  by: Patch,
+  options: WriteOptions,
+): WriteResult {
+  if (by.type === 'apply') return applyTo(context, resource, ref, by, options);
+  const before = existing(context, resource, ref);
+  const patched = patchedBy(context, resource, before, by);
+  const strict = (problem: string): StatusError => {
     const message = `Invalid value: ${JSON.stringify(JSON.stringify(patched))}: ${problem}`;
     return invalid({ group: '', plural: '', kind: '' }, '', [{ reason: 'FieldValueInvalid', message, field: 'patch' }]);
   };
-  return update(core, resource, before, incoming(resource, patched, ref, options, strict), options);
+  return update(context, resource, before, decodeBody(resource, patched, ref, options, strict), options);
 }
 
-/** Applies a patch to any value. @throws Refusal */
-export function patchedBy({ resources }: Core, resource: Resource, value: unknown, by: PlainPatch): unknown {
+/** Applies a patch to any value. @throws StatusError */
+export function patchedBy({ resources }: StoreContext, resource: Resource, value: unknown, by: PlainPatch): unknown {
   if (by.type === 'json') return jsonPatch(value, by.operations);
   if (by.type === 'merge') return mergePatch(value, by.body);
   if (!resources.isCustom(resource)) return strategicPatch(resource.schema, value, by.body);
   const accepted = ['json-patch+json', 'merge-patch+json', 'apply-patch+yaml'].map((type) => `application/${type}`);
   const message = `the body of the request was in an unknown format - accepted media types include: ${accepted.join(', ')}`;
-  throw new Refusal(415, 'UnsupportedMediaType', message);
+  throw new StatusError(415, 'UnsupportedMediaType', message);
 }
 
 /** Server-side apply. Creates missing objects. */
-function applyTo(core: Core, resource: Resource, ref: Ref, by: ApplyPatch, options: WriteOptions): Written {
+function applyTo(
+  context: StoreContext,
+  resource: Resource,
+  ref: Ref,
+  by: ApplyPatch,
+  options: WriteOptions,
+): WriteResult {
   if (options.fieldManager === undefined || options.fieldManager === '') {
     const cause = {
       reason: 'FieldValueRequired',
@@ -53,15 +58,21 @@ function applyTo(core: Core, resource: Resource, ref: Ref, by: ApplyPatch, optio
     };
     throw invalid({ group: 'meta.k8s.io', plural: '', kind: 'PatchOptions' }, '', [cause]);
   }
-  const { table, show } = formOf(resource);
-  const stored = core.state.table(table).get(keyOf(ref));
-  const live = stored === undefined ? undefined : show(stored);
+  const { table, fromStorage } = conversionOf(resource);
+  const stored = context.state.table(table).get(keyOf(ref));
+  const live = stored === undefined ? undefined : fromStorage(stored);
   if (live === undefined && options.subresource !== undefined) throw notFound(resource, ref.name);
   checkConfiguration(resource.schema, by.body);
-  const { object: config, warnings } = incoming(resource, by.body, ref, { ...options, fieldValidation: 'Ignore' });
-  const { object, conflicts } = apply(resource.schema, live, config, writerOf(core, resource, options), by.force);
-  if (conflicts.length > 0) throw conflictRefusal(conflicts);
-  if (live !== undefined) return update(core, resource, live, { object, warnings, isTracked: true }, options);
+  const { object: config, warnings } = decodeBody(resource, by.body, ref, { ...options, fieldValidation: 'Ignore' });
+  const { object, conflicts } = apply(
+    resource.schema,
+    live,
+    config,
+    fieldManagerOf(context, resource, options),
+    by.force,
+  );
+  if (conflicts.length > 0) throw applyConflict(conflicts);
+  if (live !== undefined) return update(context, resource, live, { object, warnings, isTracked: true }, options);
   const { uid, resourceVersion: _, managedFields, ...metadata } = object.metadata;
   if (uid !== undefined) {
     const why = `uid mismatch: the provided object specified uid ${uid}, and no existing object was found`;
@@ -69,7 +80,7 @@ function applyTo(core: Core, resource: Resource, ref: Ref, by: ApplyPatch, optio
   }
   requireName(by.body, ref);
   return createFrom(
-    core,
+    context,
     resource,
     { object: { ...object, metadata } as KubeObject, warnings },
     options,

@@ -2,16 +2,16 @@ import { isRecord } from '../../../base/index.ts';
 import { invalidValue } from '../../fields/schema/causes.ts';
 import type { Fields, KubeObject, Ref } from '../../json.ts';
 import { asRecord } from '../../json.ts';
-import type { Patch, WriteOptions, Written } from '../../objects.ts';
-import { badRequest, invalid, notFound } from '../../refusal.ts';
+import type { Patch, WriteOptions, WriteResult } from '../../objects.ts';
 import type { Resource } from '../../resource.ts';
-import type { Core } from '../core.ts';
+import { badRequest, invalid, notFound } from '../../status-error.ts';
+import type { StoreContext } from '../context.ts';
 import { patchedBy } from './patch.ts';
 import { existing, update } from './update.ts';
 
 const API_VERSION = 'autoscaling/v1';
 
-/** Returns the Scale of an object, for `kubectl scale` and autoscalers. @throws Refusal */
+/** Returns the Scale of an object, for `kubectl scale` and autoscalers. @throws StatusError */
 export function scaleOf(resource: Resource, object: KubeObject): KubeObject {
   const { scale } = resource;
   const { name, namespace, uid, resourceVersion, creationTimestamp } = object.metadata;
@@ -30,9 +30,15 @@ export function scaleOf(resource: Resource, object: KubeObject): KubeObject {
   };
 }
 
-/** Sets the number of replicas. @throws Refusal */
-export function replaceScale(core: Core, resource: Resource, ref: Ref, body: unknown, options: WriteOptions): Written {
-  const before = existing(core, resource, ref);
+/** Sets the number of replicas. @throws StatusError */
+export function replaceScale(
+  context: StoreContext,
+  resource: Resource,
+  ref: Ref,
+  body: unknown,
+  options: WriteOptions,
+): WriteResult {
+  const before = existing(context, resource, ref);
   if (!isRecord(body)) throw badRequest('the object provided is unrecognized (must be of type Scale)');
   const metadata = asRecord(body.metadata);
   const replicas = isRecord(body.spec) ? (body.spec.replicas ?? 0) : 0;
@@ -43,16 +49,22 @@ export function replaceScale(core: Core, resource: Resource, ref: Ref, body: unk
   const scaled = withValueAt(before, stepsOf(resource.scale?.specReplicasPath ?? ''), replicas) as KubeObject;
   const { resourceVersion = before.metadata.resourceVersion } = metadata;
   const object = { ...scaled, metadata: { ...scaled.metadata, resourceVersion } } as KubeObject;
-  const written = update(core, resource, before, { object, warnings: [] }, options);
+  const written = update(context, resource, before, { object, warnings: [] }, options);
   return { ...written, object: scaleOf(resource, written.object) };
 }
 
-/** Applies a patch to the Scale. @throws Refusal */
-export function patchScale(core: Core, resource: Resource, ref: Ref, by: Patch, options: WriteOptions): Written {
-  const present = scaleOf(resource, existing(core, resource, ref));
+/** Applies a patch to the Scale. @throws StatusError */
+export function patchScale(
+  context: StoreContext,
+  resource: Resource,
+  ref: Ref,
+  by: Patch,
+  options: WriteOptions,
+): WriteResult {
+  const present = scaleOf(resource, existing(context, resource, ref));
   // A Scale has no lists, so apply is the same as a merge patch.
-  const patched = patchedBy(core, resource, present, by.type === 'json' ? by : { type: 'merge', body: by.body });
-  return replaceScale(core, resource, ref, patched, options);
+  const patched = patchedBy(context, resource, present, by.type === 'json' ? by : { type: 'merge', body: by.body });
+  return replaceScale(context, resource, ref, patched, options);
 }
 
 const stepsOf = (path: string): readonly string[] => path.replace(/^\./, '').split('.');

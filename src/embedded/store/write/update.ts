@@ -1,64 +1,70 @@
 import { deepEqual } from '../../../base/index.ts';
-import { check, complete, keepTimes, track } from '../../fields/index.ts';
+import { applyDefaults, check, keepTimestamps, updateManagedFields } from '../../fields/index.ts';
 import { invalidValue } from '../../fields/schema/causes.ts';
 import type { KubeObject, Metadata, Ref } from '../../json.ts';
-import type { WriteOptions, Written } from '../../objects.ts';
-import { conflict, invalid, notFound } from '../../refusal.ts';
+import type { WriteOptions, WriteResult } from '../../objects.ts';
 import type { Resource } from '../../resource.ts';
-import type { Core } from '../core.ts';
-import { isOver } from '../delete/plan.ts';
-import { formOf } from '../stored-version.ts';
+import { conflict, invalid, notFound } from '../../status-error.ts';
+import type { StoreContext } from '../context.ts';
+import { isRemovable } from '../delete/plan.ts';
+import { conversionOf } from '../stored-version.ts';
 import { keyOf } from '../table.ts';
-import { countsGenerations, needsVersion } from './built-in-rules.ts';
-import { writerOf } from './field-owner.ts';
+import { hasGeneration, needsVersion } from './built-in-rules.ts';
+import { fieldManagerOf } from './field-manager.ts';
 import { metadataCauses, metadataChangeCauses } from './metadata.ts';
-import { type Incoming, incoming, refusalOf, requireName } from './read-object.ts';
+import { type DecodedObject, decodeBody, requireName, validationError } from './read-object.ts';
 
 const MODIFIED = 'the object has been modified; please apply your changes to the latest version and try again';
 
 /** The new state of an object. */
-export interface Wanted extends Incoming {
+export interface UpdatedObject extends DecodedObject {
   /** Whether `managedFields` are already updated, as after server-side apply. */
   readonly isTracked?: boolean;
 }
 
-/** Replaces an object with a request body. @throws Refusal */
-export function replace(core: Core, resource: Resource, ref: Ref, body: unknown, options: WriteOptions): Written {
-  const before = existing(core, resource, ref);
+/** Replaces an object with a request body. @throws StatusError */
+export function replace(
+  context: StoreContext,
+  resource: Resource,
+  ref: Ref,
+  body: unknown,
+  options: WriteOptions,
+): WriteResult {
+  const before = existing(context, resource, ref);
   requireName(body, ref);
-  const wanted = incoming(resource, body, ref, options);
+  const wanted = decodeBody(resource, body, ref, options);
   const { uid } = wanted.object.metadata;
   if (uid !== undefined && uid !== before.metadata.uid) {
     const why = `Precondition failed: UID in precondition: ${uid}, UID in object meta: ${before.metadata.uid}`;
     throw conflict(resource, ref.name, why);
   }
-  return update(core, resource, before, wanted, options);
+  return update(context, resource, before, wanted, options);
 }
 
-/** Returns the current object. @throws Refusal if it does not exist */
-export function existing({ state }: Core, resource: Resource, ref: Ref): KubeObject {
-  const { table, show } = formOf(resource);
+/** Returns the current object. @throws StatusError if it does not exist */
+export function existing({ state }: StoreContext, resource: Resource, ref: Ref): KubeObject {
+  const { table, fromStorage } = conversionOf(resource);
   const stored = state.table(table).get(keyOf(ref));
   if (stored === undefined) throw notFound(resource, ref.name);
-  return show(stored);
+  return fromStorage(stored);
 }
 
-/** Updates an object, keeping the fields that clients may not change. @throws Refusal */
+/** Updates an object, keeping the fields that clients may not change. @throws StatusError */
 export function update(
-  core: Core,
+  context: StoreContext,
   resource: Resource,
   before: KubeObject,
-  { object: wanted, warnings, malformed, isTracked = false }: Wanted,
+  { object: wanted, warnings, malformed, isTracked = false }: UpdatedObject,
   options: WriteOptions,
-): Written {
-  checkVersion(core, resource, before, wanted);
+): WriteResult {
+  checkVersion(context, resource, before, wanted);
   const isStatus = options.subresource === 'status';
-  const given = complete(resource.schema, wanted);
+  const given = applyDefaults(resource.schema, wanted);
   const full = isStatus ? given : (resource.complete?.(given, before) ?? given);
-  const allowed = isStatus ? statusOnly(core, resource, before, full) : withStatusOf(resource, before, full);
-  const counted = countGeneration(core, resource, before, {
+  const allowed = isStatus ? statusOnly(context, resource, before, full) : withStatusOf(resource, before, full);
+  const counted = incrementGeneration(context, resource, before, {
     ...allowed,
-    metadata: keepIdentity(before.metadata, allowed.metadata),
+    metadata: keepSystemFields(before.metadata, allowed.metadata),
   });
   const causes = [
     ...metadataCauses(resource, counted.metadata),
@@ -68,19 +74,19 @@ export function update(
       : check(resource.schema, resource.hasStatus ? withStatus(counted, undefined) : counted)),
     ...(resource.check?.(counted, before) ?? []),
   ];
-  if (causes.length > 0) throw refusalOf(core, resource, before.metadata.name, causes, malformed);
-  const after = owned(core, resource, before, counted, options, isTracked);
+  if (causes.length > 0) throw validationError(context, resource, before.metadata.name, causes, malformed);
+  const after = withManagedFields(context, resource, before, counted, options, isTracked);
   if (deepEqual(after, before)) return { object: before, created: false, warnings };
-  const said = [...warnings, ...(resource.warn?.(after) ?? [])];
-  if (options.dryRun === true) return { object: after, created: false, warnings: said };
-  const { table, show, store } = formOf(resource);
-  const goes = before.metadata.deletionTimestamp !== undefined && isOver(after);
-  const stored = goes ? core.state.remove(table, store(after)) : core.state.put(table, store(after));
-  return { object: show(stored), created: false, warnings: said };
+  const allWarnings = [...warnings, ...(resource.warn?.(after) ?? [])];
+  if (options.dryRun === true) return { object: after, created: false, warnings: allWarnings };
+  const { table, fromStorage, toStorage } = conversionOf(resource);
+  const isRemoved = before.metadata.deletionTimestamp !== undefined && isRemovable(after);
+  const stored = isRemoved ? context.state.remove(table, toStorage(after)) : context.state.put(table, toStorage(after));
+  return { object: fromStorage(stored), created: false, warnings: allWarnings };
 }
 
 /** Rejects an update that is based on an older resourceVersion. */
-function checkVersion({ resources }: Core, resource: Resource, before: KubeObject, wanted: KubeObject): void {
+function checkVersion({ resources }: StoreContext, resource: Resource, before: KubeObject, wanted: KubeObject): void {
   const { resourceVersion } = wanted.metadata;
   const { name } = before.metadata;
   if (resourceVersion === undefined || resourceVersion === '0') {
@@ -101,7 +107,12 @@ function withStatus(object: KubeObject, status: unknown): KubeObject {
 }
 
 /** For updates of the status subresource: keeps everything else, except some metadata of built-in kinds. */
-function statusOnly({ resources }: Core, resource: Resource, before: KubeObject, after: KubeObject): KubeObject {
+function statusOnly(
+  { resources }: StoreContext,
+  resource: Resource,
+  before: KubeObject,
+  after: KubeObject,
+): KubeObject {
   const { status: _, ...rest } = before;
   const { managedFields, ...given } = after.metadata;
   const { managedFields: __, ...kept } = before.metadata;
@@ -113,7 +124,7 @@ function statusOnly({ resources }: Core, resource: Resource, before: KubeObject,
 }
 
 /** Keeps the metadata that only the server sets. */
-function keepIdentity(before: Metadata, after: Metadata): Metadata {
+function keepSystemFields(before: Metadata, after: Metadata): Metadata {
   const { uid, resourceVersion, generation, creationTimestamp, deletionTimestamp, deletionGracePeriodSeconds } = before;
   const kept: Record<string, unknown> = {
     ...after,
@@ -128,11 +139,16 @@ function keepIdentity(before: Metadata, after: Metadata): Metadata {
   return kept as unknown as Metadata;
 }
 
-function countGeneration({ resources }: Core, resource: Resource, before: KubeObject, after: KubeObject): KubeObject {
+function incrementGeneration(
+  { resources }: StoreContext,
+  resource: Resource,
+  before: KubeObject,
+  after: KubeObject,
+): KubeObject {
   const { generation } = before.metadata;
   if (generation === undefined) return after;
   const isCustom = resources.isCustom(resource);
-  if (!isCustom && !countsGenerations(resource)) return after;
+  if (!isCustom && !hasGeneration(resource)) return after;
   const counted = ({ metadata: _, status, ...rest }: KubeObject): unknown =>
     isCustom && !resource.hasStatus ? { ...rest, status } : rest;
   if (deepEqual(counted(before), counted(after))) return after;
@@ -145,8 +161,8 @@ const statusCauses = ({ schema }: Resource, { status }: KubeObject) => {
 };
 
 /** Updates `managedFields`. If only their times would change, the old ones are kept. */
-function owned(
-  core: Core,
+function withManagedFields(
+  context: StoreContext,
   resource: Resource,
   before: KubeObject,
   after: KubeObject,
@@ -154,8 +170,10 @@ function owned(
   isTracked: boolean,
 ): KubeObject {
   const { managedFields: given, ...metadata } = after.metadata;
-  const tracked = isTracked ? (given ?? []) : track(resource.schema, before, after, writerOf(core, resource, options));
+  const tracked = isTracked
+    ? (given ?? [])
+    : updateManagedFields(resource.schema, before, after, fieldManagerOf(context, resource, options));
   if (tracked.length === 0) return { ...after, metadata };
   const object = { ...after, metadata: { ...metadata, managedFields: tracked } };
-  return keepTimes(before, object);
+  return keepTimestamps(before, object);
 }

@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { startCollector } from '../../../../src/embedded/controllers/index.ts';
+import { startControllers } from '../../../../src/embedded/controllers/index.ts';
 import type { KubeObject, OwnerReference } from '../../../../src/embedded/json.ts';
 import type { DeleteOptions } from '../../../../src/embedded/objects.ts';
 import type { Resource } from '../../../../src/embedded/resource.ts';
-import type { OpenObjects } from '../../../../src/embedded/store/index.ts';
-import { complaints, log, open, StillClock } from '../store/cluster.ts';
+import type { Store } from '../../../../src/embedded/store/index.ts';
+import { complaints, FakeClock, log, open } from '../store/cluster.ts';
 import { builtIn, configMaps, definitions, gadgetDefinition, kind, namespaces, pods } from '../store/kinds.ts';
 
 const free = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } as const;
@@ -16,15 +16,15 @@ const budgets = kind(
 );
 const accounts = kind('serviceaccounts', 'ServiceAccount');
 
-let objects: OpenObjects;
-let clock: StillClock;
+let objects: Store;
+let clock: FakeClock;
 let stop: () => void;
 
 beforeEach(async () => {
   complaints.length = 0;
-  clock = new StillClock();
+  clock = new FakeClock();
   objects = await open({ clock, resources: [...builtIn, budgets, accounts] });
-  stop = startCollector(objects, objects.resources, { clock, log });
+  stop = startControllers(objects, objects.resources, { clock, log });
   settle();
 });
 afterEach(() => {
@@ -34,7 +34,7 @@ afterEach(() => {
 
 /** Lets the controllers do all that they have to. */
 const settle = () => {
-  for (let turn = 0; turn < 20; turn += 1) clock.pass(0);
+  for (let turn = 0; turn < 20; turn += 1) clock.advance(0);
 };
 const at = (name: string, namespace = 'default') => ({ namespace, name });
 const make = (name: string, owners: readonly OwnerReference[] = [], resource: Resource = configMaps) =>
@@ -55,8 +55,8 @@ const remove = (name: string, options?: DeleteOptions) => {
 const finalizers = (name: string, given: readonly string[] | null) =>
   objects.patch(configMaps, at(name), { type: 'merge', body: { metadata: { finalizers: given } } });
 
-describe('what has an owner', () => {
-  it('goes after it, and what it owns itself too', () => {
+describe('a dependent', () => {
+  it('is deleted after its owner, and so are its own dependents', () => {
     const owner = make('owner');
     const child = make('child', [ownedBy(owner)]);
     make('grandchild', [ownedBy(child)]);
@@ -76,7 +76,7 @@ describe('what has an owner', () => {
     expect(names()).toEqual([]);
   });
 
-  it('goes when the owner never was, or was another of that name', () => {
+  it('is deleted if its owner does not exist or has another uid', () => {
     const owner = make('owner');
     make('of-nobody', [ownedBy(owner, { name: 'nobody' })]);
     make('of-a-namesake', [ownedBy(owner, { uid: 'another' })]);
@@ -99,7 +99,7 @@ describe('what has an owner', () => {
     settle();
     stop();
     objects.delete(configMaps, at('owner'));
-    stop = startCollector(objects, objects.resources, { clock, log });
+    stop = startControllers(objects, objects.resources, { clock, log });
     settle();
     expect(names()).toEqual([]);
   });
@@ -193,7 +193,7 @@ describe('a PodDisruptionBudget', () => {
   };
   const selector = { matchExpressions: [{ key: 'app', operator: 'In', values: ['a', 'b'] }] };
 
-  it('says how many pods may be taken down, and follows them', () => {
+  it('says how many disruptions are allowed, and is updated when pods change', () => {
     for (const [name, isReady] of [
       ['x', true],
       ['y', true],

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { apply, conflictRefusal, track } from '../../../../src/embedded/fields/index.ts';
+import { apply, applyConflict, updateManagedFields } from '../../../../src/embedded/fields/index.ts';
 import type { KubeObject } from '../../../../src/embedded/json.ts';
 import { kubernetesResources } from '../../../../src/embedded/kinds/index.ts';
 import type { Schema } from '../../../../src/embedded/resource.ts';
@@ -36,7 +36,7 @@ describe('server-side apply', () => {
 
   it('refuses to change what another owns, unless forced', () => {
     const { conflicts } = apply(schema, one, configMap({ a: '2' }), by('two'), false);
-    expect(conflictRefusal(conflicts).status).toEqual({
+    expect(applyConflict(conflicts).status).toEqual({
       kind: 'Status',
       apiVersion: 'v1',
       metadata: {},
@@ -65,7 +65,7 @@ describe('server-side apply', () => {
     const after = configMap({ a: '3', b: '1' });
     const updated = {
       ...after,
-      metadata: { ...after.metadata, managedFields: track(schema, one, after, by('kubectl-edit')) },
+      metadata: { ...after.metadata, managedFields: updateManagedFields(schema, one, after, by('kubectl-edit')) },
     };
     const { conflicts } = apply(schema, updated, configMap({ a: '1', b: '1' }), by('one'), false);
     expect(conflicts.map(({ message, field }) => `${message}: ${field}`)).toEqual([
@@ -76,7 +76,7 @@ describe('server-side apply', () => {
   it('takes over from a client-side apply of kubectl', () => {
     const last = `${JSON.stringify(configMap({ a: '1' }))}\n`;
     const first = configMap({ a: '1' }, { annotations: { 'kubectl.kubernetes.io/last-applied-configuration': last } });
-    const managedFields = track(schema, undefined, first, by('kubectl-client-side-apply'));
+    const managedFields = updateManagedFields(schema, undefined, first, by('kubectl-client-side-apply'));
     const live = { ...first, metadata: { ...first.metadata, managedFields } };
     const { conflicts, object } = apply(schema, live, configMap({ a: '2' }), by('kubectl'), false);
     expect(conflicts).toEqual([]);

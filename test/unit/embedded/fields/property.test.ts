@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { deepEqual } from '../../../../src/base/index.ts';
-import { apply, complete, mergePatch, prune, strategicPatch } from '../../../../src/embedded/fields/index.ts';
+import { apply, applyDefaults, mergePatch, prune, strategicPatch } from '../../../../src/embedded/fields/index.ts';
 import {
   difference,
   fieldSet,
@@ -154,9 +154,9 @@ describe('defaults and pruning', () => {
     fc.assert(
       fc.property(spec, fc.dictionary(word, fc.jsonValue({ maxDepth: 1 }), { maxKeys: 2 }), (fields, more) => {
         const { value } = prune(schema, object({ ...fields, ...more }));
-        const full = complete(schema, value);
+        const full = applyDefaults(schema, value);
         expect(prune(schema, full)).toEqual({ value: full, unknown: [] });
-        expect(complete(schema, full)).toBe(full);
+        expect(applyDefaults(schema, full)).toBe(full);
       }),
       SEED,
     );

@@ -1,18 +1,18 @@
 import { describe, expect, it } from 'vitest';
 import { API_VERSION, KINDS } from '../../../../src/api/index.ts';
-import { kubernetesResources, ownDefinitions, resourcesOf } from '../../../../src/embedded/kinds/index.ts';
-import { Refusal } from '../../../../src/embedded/refusal.ts';
+import { kubernetesResources, murmurationDefinitions, resourcesOf } from '../../../../src/embedded/kinds/index.ts';
+import { StatusError } from '../../../../src/embedded/status-error.ts';
 import { CASES, type Case } from '../../../apiserver/api/verdict.table.ts';
 import { open } from '../store/cluster.ts';
 
-const objects = await open({ resources: kubernetesResources(), resourcesOf, definitions: ownDefinitions() });
+const objects = await open({ resources: kubernetesResources(), resourcesOf, definitions: murmurationDefinitions() });
 
 const refusalOf = (act: () => unknown): string | undefined => {
   try {
     act();
     return undefined;
   } catch (error) {
-    if (error instanceof Refusal) return error.message;
+    if (error instanceof StatusError) return error.message;
     throw error;
   }
 };

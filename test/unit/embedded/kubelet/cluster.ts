@@ -6,7 +6,7 @@ import { kubernetesResources } from '../../../../src/embedded/kinds/index.ts';
 import { type KubeletOptions, type RunningKubelet, startKubelet } from '../../../../src/embedded/kubelet/index.ts';
 import type { Pod, PodSpec } from '../../../../src/embedded/pod.ts';
 import type { Resource } from '../../../../src/embedded/resource.ts';
-import { type OpenObjects, openObjects } from '../../../../src/embedded/store/index.ts';
+import { openStore, type Store } from '../../../../src/embedded/store/index.ts';
 
 const clock = {
   now: Date.now,
@@ -32,10 +32,10 @@ const complain = (fields: object, message: string): void => {
 /** A kubelet and its objects. Containers run their one argument as JavaScript. */
 export class TestCluster {
   readonly folder: string;
-  readonly objects: OpenObjects;
+  readonly objects: Store;
   readonly kubelet: RunningKubelet;
 
-  constructor(folder: string, objects: OpenObjects, kubelet: RunningKubelet) {
+  constructor(folder: string, objects: Store, kubelet: RunningKubelet) {
     this.folder = folder;
     this.objects = objects;
     this.kubelet = kubelet;
@@ -95,13 +95,12 @@ export class TestCluster {
 }
 
 export async function startCluster(
-  options: Partial<KubeletOptions> & { readonly objects?: OpenObjects } = {},
+  options: Partial<KubeletOptions> & { readonly objects?: Store } = {},
 ): Promise<TestCluster> {
   const folder = options.folder ?? (await realpath(await mkdtemp(join(tmpdir(), 'kubelet-'))));
   const dependencies = { clock, random: Math.random, log: { debug() {}, info() {}, warn: complain, error: complain } };
   const objects =
-    options.objects ??
-    (await openObjects({ resources: kubernetesResources(), resourcesOf: () => [], ...dependencies }));
+    options.objects ?? (await openStore({ resources: kubernetesResources(), resourcesOf: () => [], ...dependencies }));
   const kubelet = await startKubelet({
     ...dependencies,
     objects,

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { BackOff } from '../../../../src/embedded/kubelet/pod/back-off.ts';
+import { RestartBackoff } from '../../../../src/embedded/kubelet/pod/backoff.ts';
 import { statusOf } from '../../../../src/embedded/kubelet/pod/status.ts';
-import { type Machine, whyNotThere } from '../../../../src/embedded/kubelet/pod-fits.ts';
+import { type KubeNode, unschedulableReason } from '../../../../src/embedded/kubelet/pod-fits.ts';
 import type { ContainerState, ContainerStatus, Pod, PodSpec } from '../../../../src/embedded/pod.ts';
 
 const podOf = (spec: Partial<PodSpec>): Pod => ({
@@ -11,8 +11,8 @@ const podOf = (spec: Partial<PodSpec>): Pod => ({
   spec: { containers: [{ name: 'main' }], ...spec },
 });
 
-describe('the place of a pod', () => {
-  const machine: Machine = {
+describe('the scheduling of a pod', () => {
+  const machine: KubeNode = {
     apiVersion: 'v1',
     kind: 'Node',
     metadata: { name: 'embedded', labels: { disk: 'ssd' } },
@@ -21,9 +21,9 @@ describe('the place of a pod', () => {
   const needs = (cpu: string): Partial<PodSpec> => ({
     containers: [{ name: 'main', resources: { requests: { cpu } } }],
   });
-  const why = (spec: Partial<PodSpec>, more: Partial<Machine> = {}): string | undefined =>
-    whyNotThere(podOf(spec), {
-      machine: { ...machine, ...more },
+  const why = (spec: Partial<PodSpec>, more: Partial<KubeNode> = {}): string | undefined =>
+    unschedulableReason(podOf(spec), {
+      node: { ...machine, ...more },
       pods: [podOf(needs('1500m'))],
       claimPhase: (name) => ({ bound: 'Bound', waiting: 'Pending' })[name],
     })?.replace(/^0\/1 nodes are available: (.*?)\. preemption.*/, '$1');
@@ -44,7 +44,7 @@ describe('the place of a pod', () => {
     expect(why(spec)).toBe(expected);
   });
 
-  it('is not on a machine that is closed, or only where the pod tolerates it', () => {
+  it('avoids an unschedulable node, and taints that the pod does not tolerate', () => {
     expect(why({}, { spec: { unschedulable: true } })).toBe('1 node(s) were unschedulable');
     const taints = [{ key: 'gpu', value: 'yes', effect: 'NoSchedule' }];
     expect(why({}, { spec: { taints } })).toBe('1 node(s) had untolerated taint {gpu: yes}');
@@ -52,9 +52,9 @@ describe('the place of a pod', () => {
   });
 });
 
-describe('the time between runs', () => {
+describe('the restart backoff', () => {
   it('is none at first, then doubles up to five minutes, and begins anew after a long run', () => {
-    const backOff = new BackOff();
+    const backOff = new RestartBackoff();
     const seconds = Array.from({ length: 8 }, () => backOff.next(1000) / 1000);
     expect(seconds).toEqual([0, 10, 20, 40, 80, 160, 300, 300]);
     expect([backOff.next(600_000), backOff.next(0)]).toEqual([0, 10_000]);
@@ -76,8 +76,8 @@ describe('the status of a pod', () => {
     ...{ name, state, lastState, ready, started: ready, restartCount: 0, image: '', imageID: '' },
   });
   const pod = podOf({ initContainers: [{ name: 'side', restartPolicy: 'Always' }, { name: 'init' }] });
-  const view = (side: ContainerStatus, init: ContainerStatus, main: ContainerStatus, isOver = false) =>
-    statusOf(pod, { init: [side, init], main: [main], podIp: '127.64.0.2', hostIp: '127.64.0.1', isOver, now: 0 });
+  const view = (side: ContainerStatus, init: ContainerStatus, main: ContainerStatus, isTerminal = false) =>
+    statusOf(pod, { init: [side, init], main: [main], podIp: '127.64.0.2', hostIp: '127.64.0.1', isTerminal, now: 0 });
   const up = one('side', running, true);
   const done = one('init', ended(0));
 
@@ -105,7 +105,14 @@ describe('the status of a pod', () => {
     const other = { type: 'example.com/open', status: 'True' } as const;
     const { conditions = [] } = statusOf(
       { ...pod, status: { ...before, conditions: [...(before.conditions ?? []), other] } },
-      { init: [up, done], main: [one('main', running)], podIp: '127.64.0.2', hostIp: '', isOver: false, now: 60_000 },
+      {
+        init: [up, done],
+        main: [one('main', running)],
+        podIp: '127.64.0.2',
+        hostIp: '',
+        isTerminal: false,
+        now: 60_000,
+      },
     );
     const times = Object.fromEntries(conditions.map(({ type, lastTransitionTime }) => [type, lastTransitionTime]));
     expect(times).toMatchObject({ Initialized: '1970-01-01T00:00:00Z', Ready: '1970-01-01T00:01:00Z' });

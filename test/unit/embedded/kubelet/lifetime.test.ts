@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { identityOf } from '../../../../src/embedded/kubelet/system-process.ts';
+import { startTimeOf } from '../../../../src/embedded/kubelet/system-process.ts';
 import { image, startCluster } from './cluster.ts';
 
 describe('processes of pods', () => {
@@ -16,7 +16,7 @@ describe('processes of pods', () => {
     });
     await once(victim.stdout, 'data');
     const pids = readdirSync(join(folder, 'kubelet', 'processes')).map(Number);
-    const left = (): readonly number[] => pids.filter((pid) => identityOf(pid) !== undefined);
+    const left = (): readonly number[] => pids.filter((pid) => startTimeOf(pid) !== undefined);
     expect(left()).toHaveLength(3);
     victim.kill('SIGKILL');
     await expect.poll(left).toEqual([]);

@@ -5,17 +5,17 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { lastText, readLog } from '../../../../src/embedded/kubelet/logs/reader.ts';
 import { LogWriter } from '../../../../src/embedded/kubelet/logs/writer.ts';
 import type { LogOptions } from '../../../../src/embedded/pod-access.ts';
-import { StillClock } from '../store/cluster.ts';
+import { FakeClock } from '../store/cluster.ts';
 
 const log = { debug() {}, info() {}, warn() {}, error() {} };
 
 describe('the log of a container', () => {
   let folder: string;
-  let clock: StillClock;
+  let clock: FakeClock;
 
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), 'log-'));
-    clock = new StillClock();
+    clock = new FakeClock();
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
@@ -52,7 +52,7 @@ describe('the log of a container', () => {
   it('knows when each line came', async () => {
     const to = writer();
     to.write('stdout', Buffer.from('early\n'));
-    clock.pass(60_000);
+    clock.advance(60_000);
     to.write('stderr', Buffer.from('late\n'));
     expect(await read({ sinceSeconds: 10 })).toBe('late\n');
     expect(await read({ sinceTime: '2026-01-01T00:00:30Z' })).toBe('late\n');
@@ -60,7 +60,7 @@ describe('the log of a container', () => {
     to.end();
   });
 
-  it('is followed to its end, over files that are set aside', async () => {
+  it('is followed to its end, across rotated files', async () => {
     const to = writer(0, 2000);
     to.write('stdout', Buffer.from('line 0\n'));
     const following = read({ follow: true }, to);

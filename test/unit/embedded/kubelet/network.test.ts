@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { afterEach, describe, expect, it } from 'vitest';
-import { directory } from '../../../../src/embedded/kubelet/network/services.ts';
+import { serviceRecords } from '../../../../src/embedded/kubelet/network/services.ts';
 import type { Pod } from '../../../../src/embedded/pod.ts';
 import { image, isReady, startCluster, type TestCluster } from './cluster.ts';
 
@@ -53,7 +53,7 @@ describe.each(['own', 'mapped'] as const)('the network of pods with %s ports', (
   });
 });
 
-describe('the directory of services', () => {
+describe('the service registry', () => {
   const pod = (name: string, podIP: string, ready: boolean): Pod => ({
     apiVersion: 'v1',
     kind: 'Pod',
@@ -74,24 +74,24 @@ describe('the directory of services', () => {
   });
 
   it('has pods that are ready, and others only where the service says so', () => {
-    expect(directory([service({})], pods).names.get('web.a')).toEqual(['127.64.0.2']);
-    const { names } = directory([service({ publishNotReadyAddresses: true })], pods);
+    expect(serviceRecords([service({})], pods).names.get('web.a')).toEqual(['127.64.0.2']);
+    const { names } = serviceRecords([service({ publishNotReadyAddresses: true })], pods);
     expect(names.get('web.a')).toEqual(['127.64.0.2', '127.64.0.3']);
     expect(names.get('two.web.a')).toEqual(['127.64.0.3']);
   });
 
   it('leads from the ports of a service with an address to those of a pod', () => {
-    const { names, ways } = directory(
+    const { names, routes } = serviceRecords(
       [service({ clusterIP: '10.0.0.7', ports: [{ port: 443, targetPort: 'http' }] })],
       pods,
     );
     expect(names.get('web.a')).toEqual(['10.0.0.7']);
-    expect([...ways]).toEqual([['10.0.0.7/443', '127.64.0.2/80']]);
+    expect([...routes]).toEqual([['10.0.0.7/443', '127.64.0.2/80']]);
   });
 
   it('has no pods for a service without a selector, or of another namespace', () => {
-    expect(directory([service({ selector: {} })], pods).names.get('web.a')).toEqual([]);
+    expect(serviceRecords([service({ selector: {} })], pods).names.get('web.a')).toEqual([]);
     const elsewhere = { ...service({}), metadata: { name: 'web', namespace: 'b' } };
-    expect(directory([elsewhere], pods).names.get('web.b')).toEqual([]);
+    expect(serviceRecords([elsewhere], pods).names.get('web.b')).toEqual([]);
   });
 });

@@ -17,7 +17,7 @@ test('the certificate is for this machine, for years, and signed by its own key'
   expect(new X509Certificate(newCertificate(now).certificate).serialNumber).not.toBe(read.serialNumber);
 });
 
-test('a token is for one user, and others are nobody', () => {
+test('a token authenticates one user, and unknown tokens authenticate none', () => {
   const [one, two] = [newToken(), newToken()];
   const credentials = anyOf(administrator(one), (token) => (token === two ? { name: 'two', groups: [] } : undefined));
   expect([one, two, `${one}x`, ''].map((token) => credentials(token)?.name)).toEqual([

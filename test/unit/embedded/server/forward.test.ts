@@ -5,8 +5,8 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { serveSpdyForward } from '../../../../src/embedded/server/pods/spdy-forward.ts';
 import { readFrames } from '../../../../src/embedded/server/spdy/frames.ts';
+import { KINDS, standInServer, TOKEN } from './fakes.ts';
 import { Compressor, data, open } from './spdy-client.ts';
-import { KINDS, standInServer, TOKEN } from './stand-in.ts';
 
 let served: Awaited<ReturnType<typeof standInServer>>;
 beforeEach(async () => {

@@ -1,6 +1,6 @@
 import { get } from 'node:https';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { KINDS, standInServer, TOKEN } from './stand-in.ts';
+import { KINDS, standInServer, TOKEN } from './fakes.ts';
 
 let served: Awaited<ReturnType<typeof standInServer>>;
 beforeEach(async () => {

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { Refusal } from '../../../../src/embedded/refusal.ts';
 import { decodeObject } from '../../../../src/embedded/server/protobuf/decode.ts';
+import { StatusError } from '../../../../src/embedded/status-error.ts';
 
 /** As kubectl 1.33 sends them. */
 const SECRET = 'azhzAAoMCgJ2MRIGU2VjcmV0EioKFwoDb25lEgAaBG1hZGUiACoAMgA4AEIAEg0KA2tleRIGaGlkZGVuGgAaACIA';
@@ -47,7 +47,7 @@ test('whatever bytes come, they are an object or refused', () => {
         try {
           expect(decodeObject(body)).toBeTypeOf('object');
         } catch (error) {
-          expect(error).toBeInstanceOf(Refusal);
+          expect(error).toBeInstanceOf(StatusError);
         }
       },
     ),

@@ -1,7 +1,7 @@
 /** The other side of a SPDY connection, as far as kubectl speaks it. */
 import { constants, createDeflate } from 'node:zlib';
 import { DICTIONARY } from '../../../../src/embedded/server/spdy/dictionary.ts';
-import { dataHead } from '../../../../src/embedded/server/spdy/frames.ts';
+import { dataHeader } from '../../../../src/embedded/server/spdy/frames.ts';
 
 export const number = (value: number): Buffer => {
   const bytes = Buffer.alloc(4);
@@ -35,4 +35,4 @@ export const control = (type: number, body: Buffer, flags = 0): Buffer => {
 export const open = (stream: number, headers: Buffer, flags = 0): Buffer =>
   control(1, Buffer.concat([number(stream), number(0), Buffer.alloc(2), headers]), flags);
 export const data = (stream: number, bytes: string, last = false): Buffer =>
-  Buffer.concat([dataHead(stream, bytes.length, last), Buffer.from(bytes)]);
+  Buffer.concat([dataHeader(stream, bytes.length, last), Buffer.from(bytes)]);

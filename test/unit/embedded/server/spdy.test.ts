@@ -3,7 +3,7 @@ import { text } from 'node:stream/consumers';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { SpdyError } from '../../../../src/embedded/server/spdy/error.ts';
-import { dataHead, type Frame, readFrames } from '../../../../src/embedded/server/spdy/frames.ts';
+import { dataHeader, type Frame, readFrames } from '../../../../src/embedded/server/spdy/frames.ts';
 import { HeaderReader, HeaderWriter } from '../../../../src/embedded/server/spdy/headers.ts';
 import { serveSpdy } from '../../../../src/embedded/server/spdy/session.ts';
 import { Compressor, control, data, number, open } from './spdy-client.ts';
@@ -61,7 +61,7 @@ describe('frames', () => {
 
   test('that are none, or too long, end the connection', async () => {
     await expect(read([Buffer.from('GET / HTTP/1.1\r\n\r\n')])).rejects.toThrow(SpdyError);
-    await expect(read([dataHead(1, 2 ** 24 - 1, false)])).rejects.toThrow(/too long/);
+    await expect(read([dataHeader(1, 2 ** 24 - 1, false)])).rejects.toThrow(/too long/);
     await expect(read([control(1, Buffer.alloc(3))])).rejects.toThrow(/ends too early/);
   });
 });

@@ -1,10 +1,10 @@
 import type { Clock } from '../../../../src/embedded/dependencies.ts';
-import type { OpenObjects, OpenOptions } from '../../../../src/embedded/store/index.ts';
-import { openObjects } from '../../../../src/embedded/store/index.ts';
+import type { Store, StoreOptions } from '../../../../src/embedded/store/index.ts';
+import { openStore } from '../../../../src/embedded/store/index.ts';
 import { builtIn, resourcesOf } from './kinds.ts';
 
 /** A clock that stands still until it is moved. */
-export class StillClock implements Clock {
+export class FakeClock implements Clock {
   #now = Date.parse('2026-01-01T00:00:00Z');
   #timers: { readonly at: number; readonly run: () => void }[] = [];
 
@@ -20,7 +20,7 @@ export class StillClock implements Clock {
     };
   }
 
-  pass(ms: number): void {
+  advance(ms: number): void {
     this.#now += ms;
     const due = this.#timers.filter(({ at }) => at <= this.#now);
     this.#timers = this.#timers.filter(({ at }) => at > this.#now);
@@ -28,8 +28,8 @@ export class StillClock implements Clock {
   }
 }
 
-/** Chance from a seed. */
-export function chance(seed = 1): () => number {
+/** Seeded random numbers. */
+export function seededRandom(seed = 1): () => number {
   let state = seed;
   return () => {
     state = (Math.imul(state, 1_103_515_245) + 12_345) & 0x7fffffff;
@@ -37,7 +37,7 @@ export function chance(seed = 1): () => number {
   };
 }
 
-/** What parts of the cluster complain of; a test that expects none looks here. */
+/** Logged warnings and errors, for tests that expect none. */
 export const complaints: string[] = [];
 export const log = {
   debug() {},
@@ -46,6 +46,6 @@ export const log = {
   error: (fields: object, message: string) => void complaints.push(`${message}: ${JSON.stringify(fields)}`),
 };
 
-/** The objects of a cluster with few kinds, in memory unless told. */
-export const open = (options: Partial<OpenOptions> = {}): Promise<OpenObjects> =>
-  openObjects({ resources: builtIn, resourcesOf, clock: new StillClock(), random: chance(), log, ...options });
+/** A store with a few kinds, in memory by default. */
+export const open = (options: Partial<StoreOptions> = {}): Promise<Store> =>
+  openStore({ resources: builtIn, resourcesOf, clock: new FakeClock(), random: seededRandom(), log, ...options });

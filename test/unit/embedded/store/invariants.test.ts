@@ -5,8 +5,8 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { KubeObject } from '../../../../src/embedded/json.ts';
 import type { Selection } from '../../../../src/embedded/objects.ts';
-import type { OpenObjects } from '../../../../src/embedded/store/index.ts';
-import { open, StillClock } from './cluster.ts';
+import type { Store } from '../../../../src/embedded/store/index.ts';
+import { FakeClock, open } from './cluster.ts';
 import { configMaps, namespaces } from './kinds.ts';
 
 const settings = { seed: 17, numRuns: 60 };
@@ -23,7 +23,7 @@ const steps = fc.array(
 );
 type Step = typeof steps extends fc.Arbitrary<readonly (infer One)[]> ? One : never;
 
-function take(objects: OpenObjects, { verb, namespace, name, label }: Step): void {
+function take(objects: Store, { verb, namespace, name, label }: Step): void {
   const merge = (metadata: object) =>
     objects.patch(configMaps, { namespace, name }, { type: 'merge', body: { metadata } });
   const acts = {
@@ -72,7 +72,7 @@ it('replays its file to the same objects in the same versions', async () => {
 it('shows by a list at any version and a watch from there what is there now, to every selection', async () => {
   await fc.assert(
     fc.asyncProperty(steps, fc.nat(40), fc.constantFrom(...selections), async (taken, when, selection) => {
-      const clock = new StillClock();
+      const clock = new FakeClock();
       const objects = await open({ clock });
       objects.create(namespaces, '', { metadata: { name: 'other' } });
       for (const step of taken.slice(0, when)) take(objects, step);
@@ -84,7 +84,7 @@ it('shows by a list at any version and a watch from there what is there now, to 
       const now = objects.list(configMaps, selection);
       const seen = new Map(items.map((object) => [keyOf(object), object]));
       const options = { ...selection, resourceVersion, allowWatchBookmarks: true, timeoutSeconds: 1 };
-      setImmediate(() => clock.pass(1_000));
+      setImmediate(() => clock.advance(1_000));
       let last = Number(resourceVersion);
       for await (const { type, object } of objects.watch(configMaps, options, new AbortController().signal)) {
         const event = object as KubeObject;

@@ -1,10 +1,10 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { ListOptions } from '../../../../src/embedded/objects.ts';
-import type { OpenObjects } from '../../../../src/embedded/store/index.ts';
+import type { Store } from '../../../../src/embedded/store/index.ts';
 import { open } from './cluster.ts';
 import { configMaps, namespaces, pods } from './kinds.ts';
 
-let objects: OpenObjects;
+let objects: Store;
 
 beforeEach(async () => {
   objects = await open({ historyLimit: 20 });

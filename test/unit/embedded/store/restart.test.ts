@@ -13,12 +13,12 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { OpenObjects } from '../../../../src/embedded/store/index.ts';
+import type { Store } from '../../../../src/embedded/store/index.ts';
 import { open } from './cluster.ts';
 import { configMaps, definitions, gadgetDefinition } from './kinds.ts';
 
 let folder: string;
-let objects: OpenObjects;
+let objects: Store;
 const file = () => join(folder, 'objects.jsonl');
 const at = (name: string) => ({ namespace: 'default', name });
 const put = (name: string, value = '') =>
@@ -87,7 +87,7 @@ describe('after a kill', () => {
     expect(everything()).toEqual(after);
   });
 
-  it('nothing is lost of what was written while the file was made smaller', async () => {
+  it('nothing is lost of what was written during compaction', async () => {
     for (let count = 0; count < 7; count += 1) put(`m${count}`);
     await kill({ compactBytes: 20_000 });
     for (let count = 0; count < 3_000; count += 1) {
@@ -102,7 +102,7 @@ describe('after a kill', () => {
     expect(readdirSync(folder).sort()).toEqual(['in-use', 'objects.jsonl']);
   });
 
-  it('the file is made smaller later, if there was no space for that at first', async () => {
+  it('the file is compacted later, if there was no space for that at first', async () => {
     put('one');
     await kill({ compactBytes: 20_000 });
     const write = async (times: number): Promise<void> => {

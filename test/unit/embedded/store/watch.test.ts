@@ -1,15 +1,15 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { WatchEvent, WatchOptions } from '../../../../src/embedded/objects.ts';
-import type { OpenObjects } from '../../../../src/embedded/store/index.ts';
-import { open, StillClock } from './cluster.ts';
+import type { Store } from '../../../../src/embedded/store/index.ts';
+import { FakeClock, open } from './cluster.ts';
 import { configMaps, pods } from './kinds.ts';
 
-let objects: OpenObjects;
-let clock: StillClock;
+let objects: Store;
+let clock: FakeClock;
 let stop: AbortController;
 
 beforeEach(async () => {
-  clock = new StillClock();
+  clock = new FakeClock();
   objects = await open({ clock, historyLimit: 10 });
   stop = new AbortController();
 });
@@ -29,7 +29,7 @@ const text = ({ type, object }: WatchEvent): string => {
 function watch(options: WatchOptions = {}) {
   const events = objects.watch(configMaps, options, stop.signal)[Symbol.asyncIterator]();
   return {
-    /** The next events, so many. */
+    /** The next `count` events. */
     async next(count: number): Promise<readonly string[]> {
       const texts: string[] = [];
       while (texts.length < count) {
@@ -110,10 +110,10 @@ describe('a watch', () => {
     const told = next(3);
     await new Promise(setImmediate);
     const first = objects.create(pods, 'default', { metadata: { name: 'p' } }).object.metadata.resourceVersion;
-    clock.pass(60_000);
+    clock.advance(60_000);
     await new Promise(setImmediate);
     const second = objects.create(pods, 'default', { metadata: { name: 'q' } }).object.metadata.resourceVersion;
-    clock.pass(30_000);
+    clock.advance(30_000);
     expect(await told).toEqual([`BOOKMARK ${first}`, `BOOKMARK ${second}`, 'end']);
   });
 

@@ -1,11 +1,11 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { KubeObject } from '../../../../src/embedded/json.ts';
 import type { Resource } from '../../../../src/embedded/resource.ts';
-import type { OpenObjects } from '../../../../src/embedded/store/index.ts';
+import type { Store } from '../../../../src/embedded/store/index.ts';
 import { open } from './cluster.ts';
 import { configMaps, definitions, gadgetDefinition, pods } from './kinds.ts';
 
-let objects: OpenObjects;
+let objects: Store;
 let gadgets: Resource;
 const at = (name: string) => ({ namespace: 'default', name });
 const map = (name: string, data: Record<string, string> = {}) => ({ metadata: { name }, data });
@@ -35,7 +35,7 @@ describe('creating', () => {
     expect(objects.get(configMaps, at('a'))).toBe(object);
   });
 
-  it('makes up the end of a name', () => {
+  it('generates a name from generateName', () => {
     expect(create(configMaps, { metadata: { generateName: 'a-' } }).metadata.name).toMatch(/^a-[a-z0-9]{5}$/);
   });
 
@@ -91,7 +91,7 @@ describe('changing', () => {
   const merge = (resource: Resource, name: string, body: unknown, subresource?: 'status') =>
     objects.patch(resource, at(name), { type: 'merge', body }, subresource === undefined ? {} : { subresource }).object;
 
-  it('counts changes of the spec, and of nothing else', () => {
+  it('increments the generation only if the spec changes', () => {
     expect(create(gadgets, { metadata: { name: 'g' } }).metadata.generation).toBe(1);
     expect(merge(gadgets, 'g', { metadata: { labels: { a: 'b' } } }).metadata.generation).toBe(1);
     expect(merge(gadgets, 'g', { status: { replicas: 3 } }, 'status').metadata.generation).toBe(1);
@@ -198,7 +198,7 @@ describe('deleting', () => {
     expect(objects.find(gadgets, at('g'))).toBeUndefined();
   });
 
-  it('gives a pod that runs its time, and less when asked again', () => {
+  it('gives a running pod its grace period, which a second request can shorten', () => {
     create(pods, { metadata: { name: 'p' }, spec: { nodeName: 'n', terminationGracePeriodSeconds: 30 } });
     expect(objects.delete(pods, at('p')).object.metadata).toMatchObject({
       deletionTimestamp: '2026-01-01T00:00:30Z',
@@ -219,7 +219,7 @@ describe('deleting', () => {
     expect(objects.delete(pods, at('p')).gone).toBe(true);
   });
 
-  it('leaves a mark for the garbage collector', () => {
+  it('adds a finalizer for the garbage collector', () => {
     for (const name of ['a', 'b']) create(configMaps, map(name));
     const finalizers = (name: string, propagationPolicy: 'Foreground' | 'Orphan') =>
       objects.delete(configMaps, at(name), { propagationPolicy }).object.metadata.finalizers;

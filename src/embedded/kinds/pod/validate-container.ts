@@ -1,7 +1,7 @@
 import { compareQuantities, isRecord } from '../../../base/index.ts';
 import type { Cause } from '../../cause.ts';
 import { duplicate, invalidValue, required, tooLong, unsupported } from '../../fields/schema/causes.ts';
-import type { Container, EnvVar, Port, Resources, Volume } from '../../pod.ts';
+import type { Container, ContainerPort, EnvVar, ResourceRequirements, Volume } from '../../pod.ts';
 import { labelProblems } from '../../store/write/names.ts';
 
 const PULL_POLICIES = ['Always', 'IfNotPresent', 'Never'];
@@ -31,7 +31,7 @@ export function containerCauses(container: Container, path: string, volumes: rea
   return causes;
 }
 
-function portCauses(port: Port, path: string, earlier: readonly Port[]): readonly Cause[] {
+function portCauses(port: ContainerPort, path: string, earlier: readonly ContainerPort[]): readonly Cause[] {
   const { name = '', containerPort, protocol } = port;
   const causes: Cause[] = [];
   if (name.length > 15) causes.push(tooLong(`${path}.name`, 15));
@@ -57,12 +57,12 @@ function envCauses({ name, value = '', valueFrom }: EnvVar, path: string): reado
   }
   if (valueFrom === undefined) return [];
   const sources = Object.keys(valueFrom).length;
-  const says = (problem: string): readonly Cause[] => [invalidValue(`${path}.valueFrom`, '', problem)];
+  const invalidSource = (problem: string): readonly Cause[] => [invalidValue(`${path}.valueFrom`, '', problem)];
   if (sources === 0) {
-    return says('must specify one of: `fieldRef`, `resourceFieldRef`, `configMapKeyRef` or `secretKeyRef`');
+    return invalidSource('must specify one of: `fieldRef`, `resourceFieldRef`, `configMapKeyRef` or `secretKeyRef`');
   }
-  if (value !== '') return says('may not be specified when `value` is not empty');
-  return sources > 1 ? says('may not have more than one field specified at a time') : [];
+  if (value !== '') return invalidSource('may not be specified when `value` is not empty');
+  return sources > 1 ? invalidSource('may not have more than one field specified at a time') : [];
 }
 
 function mountCauses({ volumeMounts = [] }: Container, path: string, volumes: readonly Volume[]): readonly Cause[] {
@@ -80,7 +80,7 @@ function mountCauses({ volumeMounts = [] }: Container, path: string, volumes: re
   });
 }
 
-function resourceCauses({ requests = {}, limits = {} }: Resources, path: string): readonly Cause[] {
+function resourceCauses({ requests = {}, limits = {} }: ResourceRequirements, path: string): readonly Cause[] {
   const negative = Object.entries({ limits, requests }).flatMap(([part, list]) =>
     Object.entries(list)
       .filter(([, amount]) => compareQuantities(amount, 0) < 0)

@@ -5,21 +5,22 @@ import { itemKey } from '../item-key.ts';
 import { duplicate } from './causes.ts';
 
 /** Reports duplicate items in sets and keyed lists of custom resources. Built-in kinds have their own rules. */
-export function repeated(schema: Schema, value: unknown, path = ''): readonly Cause[] {
+export function duplicateCauses(schema: Schema, value: unknown, path = ''): readonly Cause[] {
   const { properties = {}, additionalProperties: others, items } = schema;
   if (Array.isArray(value)) {
-    const inner = items === undefined ? [] : value.flatMap((item, at) => repeated(items, item, `${path}[${at}]`));
-    return [...repeatedItems(schema, value, path), ...inner];
+    const inner =
+      items === undefined ? [] : value.flatMap((item, at) => duplicateCauses(items, item, `${path}[${at}]`));
+    return [...duplicateItems(schema, value, path), ...inner];
   }
   if (!isRecord(value)) return [];
   return Object.entries(value).flatMap(([name, field]) => {
     const known = Object.hasOwn(properties, name) ? properties[name] : undefined;
-    if (known !== undefined) return repeated(known, field, path === '' ? name : `${path}.${name}`);
-    return isRecord(others) ? repeated(others, field, `${path}[${name}]`) : [];
+    if (known !== undefined) return duplicateCauses(known, field, path === '' ? name : `${path}.${name}`);
+    return isRecord(others) ? duplicateCauses(others, field, `${path}[${name}]`) : [];
   });
 }
 
-function repeatedItems(schema: Schema, value: readonly unknown[], path: string): readonly Cause[] {
+function duplicateItems(schema: Schema, value: readonly unknown[], path: string): readonly Cause[] {
   const type = schema['x-kubernetes-list-type'];
   if (type !== 'set' && type !== 'map') return [];
   const keys = type === 'map' ? (schema['x-kubernetes-list-map-keys'] ?? []) : undefined;

@@ -5,9 +5,9 @@ import { Agent, request } from 'undici';
 import type { KubeObject, Ref } from '../../../../src/embedded/json.ts';
 import type { Objects, WatchEvent, WriteOptions } from '../../../../src/embedded/objects.ts';
 import type { Pods } from '../../../../src/embedded/pod-access.ts';
-import { alreadyExists, notFound, Refusal } from '../../../../src/embedded/refusal.ts';
 import type { Resource, Resources } from '../../../../src/embedded/resource.ts';
 import { administrator, newCertificate, startServer } from '../../../../src/embedded/server/index.ts';
+import { alreadyExists, notFound, StatusError } from '../../../../src/embedded/status-error.ts';
 
 export const TOKEN = 'a-token-for-tests';
 
@@ -163,7 +163,7 @@ export class FakePods implements Pods {
   async open(pod: Ref, port: number): Promise<Duplex> {
     const local = this.#ports.get(port);
     if (local === undefined)
-      throw new Refusal(503, 'ServiceUnavailable', `dial tcp ${pod.name}:${port}: connect: connection refused`);
+      throw new StatusError(503, 'ServiceUnavailable', `dial tcp ${pod.name}:${port}: connect: connection refused`);
     return connect({ port: local, host: '127.0.0.1', allowHalfOpen: true });
   }
   close(): void {
@@ -171,7 +171,7 @@ export class FakePods implements Pods {
   }
 }
 
-/** A server with nothing behind it but stand-ins. Its clock stands still; `pass` lets time go. */
+/** A server with a fake store and fake pods. Its clock stands still; `pass` lets time go. */
 export async function standInServer() {
   const objects = new StandIn();
   const pods = new FakePods();

@@ -1,15 +1,15 @@
-import type { Writer } from '../../field-functions.ts';
+import type { FieldManager } from '../../field-functions.ts';
 import { timeText } from '../../json.ts';
 import type { WriteOptions } from '../../objects.ts';
 import { apiVersionOf, type Resource } from '../../resource.ts';
-import type { Core } from '../core.ts';
+import type { StoreContext } from '../context.ts';
 
 /** The owner of the fields that a write changes. */
-export const writerOf = (
-  { clock }: Core,
+export const fieldManagerOf = (
+  { clock }: StoreContext,
   resource: Resource,
   { fieldManager = 'unknown', subresource }: WriteOptions,
-): Writer => ({
+): FieldManager => ({
   manager: fieldManager,
   apiVersion: apiVersionOf(resource),
   time: timeText(clock.now()),

@@ -3,14 +3,14 @@ import { duplicate, invalidValue, required, unsupported } from '../../fields/sch
 import type { KubeObject } from '../../json.ts';
 import type { Container, Pod, Volume } from '../../pod.ts';
 import { labelProblems } from '../../store/write/names.ts';
-import { changeCauses } from './change.ts';
-import { containerCauses } from './container-check.ts';
+import { containerCauses } from './validate-container.ts';
+import { validatePodUpdate } from './validate-update.ts';
 
-const RESTARTS = ['Always', 'OnFailure', 'Never'];
-const DNS = ['ClusterFirstWithHostNet', 'ClusterFirst', 'Default', 'None'];
+const RESTART_POLICIES = ['Always', 'OnFailure', 'Never'];
+const DNS_POLICIES = ['ClusterFirstWithHostNet', 'ClusterFirst', 'Default', 'None'];
 
 /** Validates a new or changed pod. */
-export function checkPod(object: KubeObject, before: KubeObject | undefined): readonly Cause[] {
+export function validatePod(object: KubeObject, before: KubeObject | undefined): readonly Cause[] {
   const { spec } = object as Pod;
   const { containers = [], initContainers = [], volumes = [], restartPolicy, dnsPolicy } = spec;
   const causes: Cause[] = [...volumeCauses(volumes)];
@@ -25,9 +25,9 @@ export function checkPod(object: KubeObject, before: KubeObject | undefined): re
     });
   inspect(containers, 'spec.containers');
   inspect(initContainers, 'spec.initContainers');
-  if (!RESTARTS.includes(String(restartPolicy)))
-    causes.push(unsupported('spec.restartPolicy', restartPolicy, RESTARTS));
-  if (!DNS.includes(String(dnsPolicy))) causes.push(unsupported('spec.dnsPolicy', dnsPolicy, DNS));
+  if (!RESTART_POLICIES.includes(String(restartPolicy)))
+    causes.push(unsupported('spec.restartPolicy', restartPolicy, RESTART_POLICIES));
+  if (!DNS_POLICIES.includes(String(dnsPolicy))) causes.push(unsupported('spec.dnsPolicy', dnsPolicy, DNS_POLICIES));
   for (const name of ['hostname', 'subdomain'] as const) {
     const value = spec[name];
     if (typeof value !== 'string' || value === '') continue;
@@ -37,7 +37,7 @@ export function checkPod(object: KubeObject, before: KubeObject | undefined): re
   if (typeof grace === 'number' && grace < 0) {
     causes.push(invalidValue('spec.terminationGracePeriodSeconds', grace, 'must be greater than or equal to 0'));
   }
-  return before === undefined || causes.length > 0 ? causes : changeCauses(object as Pod, before as Pod);
+  return before === undefined || causes.length > 0 ? causes : validatePodUpdate(object as Pod, before as Pod);
 }
 
 const volumeCauses = (volumes: readonly Volume[]): readonly Cause[] =>

@@ -1,5 +1,5 @@
 /** Environment variables of this process that are passed to pods: only those that any process needs on this machine. */
-const needed: ReadonlySet<string> = new Set([
+const INHERITED: ReadonlySet<string> = new Set([
   'PATH',
   'LANG',
   'LC_ALL',
@@ -14,7 +14,7 @@ const needed: ReadonlySet<string> = new Set([
   'SSL_CERT_DIR',
 ]);
 
-export const machineEnv = (env: Readonly<Record<string, string | undefined>>): Readonly<Record<string, string>> =>
+export const inheritedEnv = (env: Readonly<Record<string, string | undefined>>): Readonly<Record<string, string>> =>
   Object.fromEntries(
-    Object.entries(env).filter((entry): entry is [string, string] => needed.has(entry[0]) && entry[1] !== undefined),
+    Object.entries(env).filter((entry): entry is [string, string] => INHERITED.has(entry[0]) && entry[1] !== undefined),
   );

@@ -3,7 +3,7 @@ import type { Cause } from '../../cause.ts';
 import { forbiddenChange, invalidValue } from '../../fields/schema/causes.ts';
 import type { Container, Pod, PodSpec } from '../../pod.ts';
 
-const CHANGEABLE = [
+const UPDATABLE_FIELDS = [
   '`spec.containers[*].image`',
   '`spec.initContainers[*].image`',
   '`spec.activeDeadlineSeconds`',
@@ -12,7 +12,7 @@ const CHANGEABLE = [
 ];
 
 /** Rejects changes of pods, except for the few fields that may change. */
-export function changeCauses({ spec }: Pod, { spec: before }: Pod): readonly Cause[] {
+export function validatePodUpdate({ spec }: Pod, { spec: before }: Pod): readonly Cause[] {
   const causes: Cause[] = [];
   const { tolerations = [] } = spec;
   if (!(before.tolerations ?? []).every((old) => tolerations.some((one) => deepEqual(one, old)))) {
@@ -25,18 +25,18 @@ export function changeCauses({ spec }: Pod, { spec: before }: Pod): readonly Cau
     const why = 'must be less than or equal to previous value';
     causes.push(invalidValue('spec.activeDeadlineSeconds', deadline ?? null, why));
   }
-  const [now, old] = [fixed(spec), fixed(before)];
+  const [now, old] = [immutableFields(spec), immutableFields(before)];
   const changed = [...new Set([...Object.keys(now), ...Object.keys(old)])].filter(
     (name) => !deepEqual(now[name], old[name]),
   );
   if (changed.length === 0) return causes;
   const names = changed.map((name) => `spec.${name}`).join(', ');
-  const why = `pod updates may not change fields other than ${CHANGEABLE.join(',')}\nchanged: ${names}`;
+  const why = `pod updates may not change fields other than ${UPDATABLE_FIELDS.join(',')}\nchanged: ${names}`;
   return [...causes, forbiddenChange('spec', why)];
 }
 
 /** The part of a spec that may not change. */
-function fixed(spec: PodSpec): Readonly<Record<string, unknown>> {
+function immutableFields(spec: PodSpec): Readonly<Record<string, unknown>> {
   const { tolerations: _, activeDeadlineSeconds: __, containers, initContainers = [], ...rest } = spec;
   const withoutImage = ({ image: ___, ...container }: Container): unknown => container;
   return { ...rest, containers: containers.map(withoutImage), initContainers: initContainers.map(withoutImage) };

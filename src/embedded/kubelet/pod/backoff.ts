@@ -6,7 +6,7 @@ const MAX_MS = 5 * 60 * 1000;
 const RESET_AFTER_MS = 2 * MAX_MS;
 
 /** Delay before a container is restarted: none at first, then 10 s, doubled each time up to 5 min. */
-export class BackOff {
+export class RestartBackoff {
   #restarts = 0;
 
   /** @param ranMs duration of the run that has just ended */
