@@ -9,7 +9,7 @@ export const CLASSES = 10;
 
 export const layer = (class_name: string, config: object = {}) => ({ class_name, config });
 
-/** A function that trains a model as a validator for the steps of a task, and gives the steps for each second of CPU time. */
+/** A function that trains a model as a validator for the steps of a task, and returns the steps per second of CPU time. */
 export async function stepper({ columns, steps }: Task, layers: readonly object[]): Promise<() => number> {
   const spec = ModelSpec.parse({
     architecture: { layers },

@@ -3,8 +3,8 @@ import { type MergeRule, mergeShare } from './merge.ts';
 import { type Candidate, type LocalModel, type Payload, rangeOf, type Strategy } from './strategy.ts';
 
 /**
- * Momentum follows a merge only if the two models are less than this number of exchanges apart. A validator that is new or was away catches up in
- * one large move, and must not keep moving after it.
+ * Momentum follows a merge only if the two models are less than this number of exchanges apart. A validator that is new or was
+ * away catches up in one large move, and must not keep moving after it.
  */
 const FOLLOWED_EXCHANGES = 4;
 

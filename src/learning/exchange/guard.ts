@@ -62,13 +62,15 @@ export interface GuardOptions {
  * Judges a received model before it is merged. The validation set decides whether it is good enough, clipping limits how far it can
  * move the local model, and the reputation of its sender weighs it.
  *
- * Where validators have different data, a model that was just trained on two labels is bad at all others, but useful to a validator
- * that does not know these two. So there a model is also accepted when merging it improves the local model. The sender's reputation
- * always depends on the effect of the merge. The validator with the hardest rows often sends the worst models. If it were refused, the fleet would
- * never learn these rows. So a near model is shortened until it is good enough, which gives its sender nothing that it could not have sent itself.
+ * Where validators have different data, a model that was just trained on two labels is bad at all others, but useful to a
+ * validator that does not know these two. So there a model is also accepted when merging it improves the local model. The
+ * sender's reputation always depends on the effect of the merge. The validator with the hardest rows often sends the worst
+ * models. If it were refused, the fleet would never learn these rows. So a near model is shortened until it is good enough, which
+ * gives its sender nothing that it could not have sent itself.
  *
- * Where they have the same kind of data, the loss on the validation set can fall to almost 0 while one validator still has rows to learn. Its models
- * are accepted if the loss after the merge is negligible. Otherwise the fleet would never learn these rows, and refuse it for ever.
+ * Where they have the same kind of data, the loss on the validation set can fall to almost 0 while one validator still has rows
+ * to learn. Its models are accepted if the loss after the merge is negligible. Otherwise the fleet would never learn these rows,
+ * and refuse it for ever.
  */
 export class Guard {
   readonly #judged: Judged;

@@ -7,7 +7,7 @@ export interface MergeRule {
 
 /**
  * Share of the received model in the merged one, 0..1, from the ages of both models.
- * - `ageWeighted`: t_r / (t_k + t_r) (Hegedus, Danner, Jelasity 2021), so a new validator takes over the fleet's model;
+ * - `ageWeighted`: t_r / (t_k + t_r) (Hegedus, Danner, Jelasity 2021), so a new validator adopts the fleet's model;
  * - `mean`: a half, whatever the ages;
  * - `limited`: as `ageWeighted`, but if the ages differ by more than the limit, the model with the higher age is taken alone.
  * Two untrained models have a half each.

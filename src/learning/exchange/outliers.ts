@@ -11,8 +11,9 @@ const NEAR = 0.2;
 const POWER = 4;
 
 /**
- * Lets models count less that are much further away than most: the further, the less they move the local weights. This is for validators with
- * different data, where the validation set does not find attackers: an old or a blank model can be better there than one just trained on a single class.
+ * Lets models count less that are much further away than most: the further, the less they move the local weights. This is for
+ * validators with different data, where the validation set does not find attackers: an old or a blank model can be better there
+ * than one just trained on a single class.
  *
  * A validator that is far from the others catches up at once if their models are better than what it serves. Otherwise it does so when they
  * have moved the median. In this way the smaller side of a network partition joins the larger one. See docs/adr/0021.

@@ -2,7 +2,10 @@ import { mergeInto } from '../model/weight-layout.ts';
 
 /** The average covers about 1 / (1 - 0.95) = 20 updates. */
 const DECAY = 0.95;
-/** At least one of this number of consecutive merged weights is included. The validation set is small, and does not show all that a fleet learns. */
+/**
+ * At least one of this number of consecutive merged weights is included. The validation set is small, and does not show all that
+ * a fleet learns.
+ */
 const PATIENCE = 20;
 
 /** The loss on the validation set that `average` would have after taking in `weights` with this share. */

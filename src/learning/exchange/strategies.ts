@@ -81,8 +81,8 @@ export const isDrifting = (partition: ModelData['partition'], validators: number
   partition !== 'iid' && validators > 1;
 
 /**
- * Outliers count less where validators have different data. Distances can be compared only between whole models of equal peers. The parts of a model differ in how far they are apart, and so do the
- * members and the other groups of an aggregator.
+ * Outliers count less where validators have different data. Distances can be compared only between whole models of equal peers.
+ * The parts of a model differ in how far they are apart, and so do the members and the other groups of an aggregator.
  */
 export function outliersOf(
   { data, learning }: GuardSpec,

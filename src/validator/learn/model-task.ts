@@ -270,7 +270,7 @@ export class ModelTask {
     });
   }
 
-  /** Calls `act` after each wait; the first wait is given, and each call gives the next. */
+  /** Calls `act` after each wait; the first wait is given, and each call returns the next. */
   async #every(first: number, signal: AbortSignal, act: () => Promise<number>): Promise<void> {
     let wait = first;
     while (!signal.aborted) {

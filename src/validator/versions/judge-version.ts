@@ -7,8 +7,9 @@ import type { CharterModel } from '../../membership/index.ts';
 import type { Proposal, Verdict } from '../../trust/index.ts';
 
 /**
- * A proposal is accepted when its loss on the validation set is at most the local model's loss times this factor, plus the
- * task's margin. Honest models differ by what they were trained on last, most where each validator has only some labels; bad ones differ far more.
+ * A proposal is accepted when its loss on the validation set is at most the local model's loss times this factor, plus the task's
+ * margin. Honest models differ by what they were trained on last, most where each validator has only some labels; bad ones differ
+ * far more.
  */
 const LOSS_FACTOR = 1.5;
 
@@ -18,7 +19,7 @@ export const JUDGE_MS = 10_000;
 export interface JudgeOptions {
   readonly model: (uid: string) => CharterModel | undefined;
   readonly learner: (uid: string) => Pick<Learner, 'score'> | undefined;
-  /** Fetches a proposed version; undefined where the volume has no room for it. */
+  /** Fetches a proposed version; undefined where the volume has no space for it. */
   readonly open: (proposal: Proposal) => Promise<OpenedVersion | undefined>;
   readonly log: Logger;
 }

@@ -78,7 +78,7 @@ export function fleet(of: number, options: EngineOptions = {}): Promise<Engine[]
 
 /**
  * Gossips: in every exchange each validator, in turn, pushes its model to a random neighbour, which merges it and
- * trains. Gives the number of refused messages.
+ * trains. Returns the number of refused messages.
  */
 export function gossip(engines: readonly Engine[], exchanges: number, seed = 1): number {
   const random = seeded(seed);

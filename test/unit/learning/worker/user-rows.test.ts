@@ -6,7 +6,7 @@ import { digits, digitsSpec, engine } from '../fleet.ts';
 const table = await digits();
 const rowAt = (row: number): Float32Array => table.read(Int32Array.of(row));
 
-/** Rows of the bundled digits that have this label, as a user would lend them. */
+/** Rows of the bundled digits that have this label, as a user would send them. */
 function rowsOf(label: number, from = 0, to = Number.POSITIVE_INFINITY): LentRows {
   const rows = [...table.labels.keys()].filter((row) => table.labels[row] === label).slice(from, to);
   const features = rows.flatMap((row) => [...rowAt(row)]);
@@ -29,7 +29,7 @@ function toldRight(one: Awaited<ReturnType<typeof engine>>, { features, labels }
 
 const own = { spec: digitsSpec({ data: { partition: 'own' } }), ownData: csv((label) => label !== 9) };
 
-describe('rows lent by users', () => {
+describe('user rows', () => {
   it('teach a class that is missing in the local data, which is forgotten after the rows were removed', async () => {
     const one = await engine(own);
     const asked = rowsOf(9, 100);
@@ -111,7 +111,7 @@ describe('a model from a user', () => {
 });
 
 describe('adopt', () => {
-  it('takes over the weights and the age of a frame', async () => {
+  it('adopts the weights and the age of a frame', async () => {
     const [one, two] = [
       await engine({ spec: digitsSpec({ learning: { compression: { bits: 32 } } }) }),
       await engine(),

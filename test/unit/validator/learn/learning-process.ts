@@ -12,7 +12,7 @@ import { createValidatorMetrics } from '../../../../src/validator/report/metrics
 
 /**
  * A process that learns one model as a validator does, alone, and tells every step on stdout. Started by tests, to be
- * killed. A checkpoint is due every so many updates, and learning waits for it: so what a kill may cost is exact.
+ * killed. A checkpoint is due after a fixed number of updates, and learning waits for it: so what a kill may cost is exact.
  *
  *     node learning-process.ts FOLDER UPDATES
  */

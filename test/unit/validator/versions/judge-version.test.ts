@@ -38,7 +38,7 @@ const failing = (error: Error): Partial<JudgeOptions> => ({
 });
 
 describe('a proposal', () => {
-  it('is accepted when it is about as good as our own model', async () => {
+  it('is accepted when it is about as good as the local model', async () => {
     expect(await judged(ours).verdict).toBe('accept');
     expect(await judged(ours * 1.5 + 0.249).verdict).toBe('accept');
   });
