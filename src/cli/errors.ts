@@ -22,7 +22,7 @@ export const failed = (message: string, fix?: string, cause?: unknown): CommandE
   new CommandError(exitCodes.failed, message, fix, cause);
 
 /** The command line or its input is wrong: exit code 2. */
-export const misused = (message: string, fix?: string): CommandError =>
+export const usageError = (message: string, fix?: string): CommandError =>
   new CommandError(exitCodes.misused, message, fix);
 
 /** The command stopped waiting: exit code 3. What it waited for may still happen. */
@@ -31,14 +31,14 @@ export const timedOut = (message: string, fix?: string): CommandError =>
 
 /** The message of an error and of its causes, as one line without a stack. */
 export function reasonOf(error: unknown): string {
-  const said: string[] = [];
+  const messages: string[] = [];
   let at = error;
   for (let depth = 0; depth < 6 && at !== undefined && at !== null; depth += 1) {
     const text = at instanceof Error ? at.message || codeOf(at) || at.name : String(at);
-    if (text !== '' && !said.some((earlier) => earlier.includes(text))) said.push(text);
+    if (text !== '' && !messages.some((earlier) => earlier.includes(text))) messages.push(text);
     at = at instanceof AggregateError ? at.errors[0] : at instanceof Error ? at.cause : undefined;
   }
-  return said.join(': ').replace(/\s+/g, (blanks) => (blanks.includes('\n') ? ' ' : blanks));
+  return messages.join(': ').replace(/\s+/g, (blanks) => (blanks.includes('\n') ? ' ' : blanks));
 }
 
 /** Why a file cannot be read or written, such as `no such file or directory`, for a sentence that names the file. */

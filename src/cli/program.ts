@@ -2,12 +2,12 @@
 import { Command } from 'commander';
 import { withExamples } from './flags.ts';
 import type { Io } from './io.ts';
-import { addDoctor, addDrain, addLogs, addPeers, addSupportBundle } from './program/care-commands.ts';
 import { addDown, addStatus, addTop, addUp } from './program/cluster-commands.ts';
 import { clusterFlagsAnywhere } from './program/cluster-flags.ts';
 import { addEvidence } from './program/evidence-commands.ts';
 import { addHelp, debugAnywhere, pointToHelp } from './program/help.ts';
 import { addKey } from './program/key-commands.ts';
+import { addDoctor, addDrain, addLogs, addPeers, addSupportBundle } from './program/maintenance-commands.ts';
 import { addData, addPlot, addPredict, addPull, addSearch } from './program/model-commands.ts';
 import { addCluster, addOperator, addSigner, addValidator } from './program/pod-commands.ts';
 import { addCompletion } from './program/shell-commands.ts';

@@ -5,8 +5,8 @@ import { exitCodes } from './errors.ts';
 import { processIo } from './io.ts';
 import { run } from './run.ts';
 
-/** How long a finished command may take to close its connections, milliseconds. */
-const patience = 5000;
+/** How long a finished command may take to close its connections. */
+const EXIT_TIMEOUT_MS = 5000;
 
 /** Runs the command given on the command line. */
 export async function start(): Promise<void> {
@@ -27,5 +27,5 @@ export async function start(): Promise<void> {
   process.off('exit', cutShort);
   process.exitCode = code;
   // An open handle must not keep the process, and with it the pod, alive.
-  setTimeout(() => process.exit(), patience).unref();
+  setTimeout(() => process.exit(), EXIT_TIMEOUT_MS).unref();
 }

@@ -4,7 +4,7 @@ import { domainToASCII } from 'node:url';
 import { failed } from '../errors.ts';
 import type { Io } from '../io.ts';
 import type { ClusterFields } from './kubeconfig-fields.ts';
-import { type Entry, wrongField } from './read-kubeconfig.ts';
+import { type Entry, invalidField } from './read-kubeconfig.ts';
 
 const SCHEMES = ['http:', 'https:', 'socks5:', 'socks5h:'];
 const EXPECTED = 'it must be an http, https or socks5 URL, such as http://host:port';
@@ -14,7 +14,7 @@ export function chooseProxy(server: URL, cluster: Entry<ClusterFields>, env: Io[
   const own = cluster.fields['proxy-url'];
   if (own !== undefined) {
     const proxy = parseProxy(own);
-    if (proxy === undefined) throw wrongField(cluster, 'proxy-url', EXPECTED);
+    if (proxy === undefined) throw invalidField(cluster, 'proxy-url', EXPECTED);
     return proxy;
   }
   const variable = (name: string): string => env[name] || env[name.toLowerCase()] || '';

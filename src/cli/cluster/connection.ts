@@ -22,7 +22,7 @@ import { Tunnels } from '../pod/tunnels.ts';
 import { whereText } from '../repeated-flags.ts';
 import { embeddedName } from './embedded-paths.ts';
 import { loadKubeConfig, namespaceOf } from './find-kubeconfig.ts';
-import type { Reached } from './reached.ts';
+import type { ResolvedConfig } from './resolve-config.ts';
 
 /** What commands need to talk to a cluster. */
 export interface Connection {
@@ -63,7 +63,7 @@ export async function withConnection<T>(
 }
 
 /** Opens a connection for a kubeconfig. The caller closes it. */
-export function connect(config: Reached, namespace: string, signal: AbortSignal): Connection {
+export function connect(config: ResolvedConfig, namespace: string, signal: AbortSignal): Connection {
   const direct = new HttpTransport({ config, clock: systemClock });
   const client = new Client({
     transport: direct,
@@ -72,7 +72,7 @@ export function connect(config: Reached, namespace: string, signal: AbortSignal)
     signal,
     signIn: () => config.signIn(signal),
   });
-  const tunnels = new Tunnels(config.whole, namespace);
+  const tunnels = new Tunnels(config.toKubeConfig, namespace);
   const transport = new ForwardFallback({ transport: direct, tunnels, namespace, clock: systemClock });
   const close = async (): Promise<void> => {
     await tunnels.close();

@@ -6,7 +6,7 @@ import { cacheFolder } from './cache-folder.ts';
 import { kubeconfigOf } from './find-kubeconfig.ts';
 
 /** Paths of one embedded cluster. */
-export interface Place {
+export interface ClusterPaths {
   readonly name: string;
   /** Everything the cluster stores except its kubeconfig. Readable by its owner only. */
   readonly folder: string;
@@ -17,7 +17,7 @@ export interface Place {
   readonly kubeconfig: string;
 }
 
-export function placeOf(name: string, env: Io['env']): Place {
+export function placeOf(name: string, env: Io['env']): ClusterPaths {
   const folder = join(cacheFolder(env), `embedded-${name}`);
   return {
     name,
@@ -29,7 +29,7 @@ export function placeOf(name: string, env: Io['env']): Place {
 }
 
 /** Whether an embedded cluster of this name exists, running or not. */
-export const isThere = ({ folder }: Place): boolean => existsSync(folder);
+export const clusterExists = ({ folder }: ClusterPaths): boolean => existsSync(folder);
 
 /** Name of the context in its kubeconfig. */
 export const contextOf = (name: string): string => `embedded-${name}`;

@@ -7,59 +7,59 @@ import { ownProgram } from '../project.ts';
 import { duration } from '../render/duration.ts';
 import { compiledFolder } from './cache-folder.ts';
 import { clock } from './clock.ts';
-import type { Place } from './embedded-paths.ts';
+import type { ClusterPaths } from './embedded-paths.ts';
 import { isCluster, type ProcessRecord, runningProcess } from './process-record.ts';
 
-/** How long the API server may take to answer. A busy machine is slow to start it. ms */
-const startLimit = 300_000;
-/** How long the process may take to stop; its pods have 20 s. ms */
-const stopLimit = 40_000;
-const pause = 100;
+/** How long the API server may take to answer. A busy machine is slow to start it. */
+const START_TIMEOUT_MS = 300_000;
+/** How long the process may take to stop; its pods have 20 s. */
+const STOP_TIMEOUT_MS = 40_000;
+const POLL_MS = 100;
 
-type World = Pick<Io, 'env' | 'now' | 'wait' | 'signal'>;
+type ProcessIo = Pick<Io, 'env' | 'now' | 'wait' | 'signal'>;
 
 /** The running process, and what was done to get it running. */
 export interface Started {
   readonly server: string;
-  /** made: a new cluster. back: started again with its data. renewed: restarted with this version. unchanged: it was running. */
-  readonly was: 'made' | 'back' | 'renewed' | 'unchanged';
+  /** created: a new cluster. restarted: started again with its data. upgraded: restarted with this version. unchanged: it was running. */
+  readonly outcome: 'created' | 'restarted' | 'upgraded' | 'unchanged';
 }
 
 /** Makes sure that the cluster runs this version of the program and that its API server answers. */
 export async function ensureProcess(
-  place: Place,
+  paths: ClusterPaths,
   image: string,
-  world: World,
+  io: ProcessIo,
   say: (line: string) => void,
 ): Promise<Started> {
-  const before = await runningProcess(place);
+  const before = await runningProcess(paths);
   if (before?.image === image) {
-    return { server: await answering(place, before.pid, world), was: 'unchanged' };
+    return { server: await waitForServer(paths, before.pid, io), outcome: 'unchanged' };
   }
   if (before !== undefined) {
     say('restarting the cluster with this version of murmur');
-    await stopProcess(place, world);
+    await stopProcess(paths, io);
   }
-  const isNew = await mkdir(place.folder, { recursive: true, mode: 0o700 });
-  const pid = await startProcess(place, world.env);
-  const was = before !== undefined ? 'renewed' : isNew === undefined ? 'back' : 'made';
-  return { server: await answering(place, pid, world), was };
+  const isNew = await mkdir(paths.folder, { recursive: true, mode: 0o700 });
+  const pid = await startProcess(paths, io.env);
+  const outcome = before !== undefined ? 'upgraded' : isNew === undefined ? 'restarted' : 'created';
+  return { server: await waitForServer(paths, pid, io), outcome };
 }
 
 /** Stops the process and its pods, and waits for the end. Does nothing if it is not running. */
-export async function stopProcess(place: Place, { now, wait, signal }: World): Promise<void> {
-  const begun = now();
-  const pid = (await runningProcess(place))?.pid;
+export async function stopProcess(paths: ClusterPaths, { now, wait, signal }: ProcessIo): Promise<void> {
+  const startedAt = now();
+  const pid = (await runningProcess(paths))?.pid;
   if (pid === undefined) return;
-  endProcess(pid, 'SIGTERM');
+  killProcess(pid, 'SIGTERM');
   // The process removes its record shortly before it exits, so the record cannot tell that it has exited.
-  while (await isCluster(pid, place)) {
-    if (now() - begun > stopLimit) endProcess(pid, 'SIGKILL');
-    await wait(pause, signal);
+  while (await isCluster(pid, paths)) {
+    if (now() - startedAt > STOP_TIMEOUT_MS) killProcess(pid, 'SIGKILL');
+    await wait(POLL_MS, signal);
   }
 }
 
-function endProcess(pid: number, by: NodeJS.Signals): void {
+function killProcess(pid: number, by: NodeJS.Signals): void {
   try {
     process.kill(pid, by);
   } catch (error) {
@@ -68,14 +68,14 @@ function endProcess(pid: number, by: NodeJS.Signals): void {
 }
 
 /** Starts the process detached from the terminal, since it keeps running after this command. */
-async function startProcess(place: Place, env: Io['env']): Promise<number> {
+async function startProcess(paths: ClusterPaths, env: Io['env']): Promise<number> {
   // The previous log may tell why the process ended.
-  await rename(place.log, `${place.log}.previous`).catch(() => undefined);
-  const log = await open(place.log, 'a', 0o600);
+  await rename(paths.log, `${paths.log}.previous`).catch(() => undefined);
+  const log = await open(paths.log, 'a', 0o600);
   try {
     const { KUBECONFIG: _, ...inherited } = env;
     const [program = '', ...words] = ownProgram();
-    const child = spawn(program, [...words, 'cluster', '--name', place.name], {
+    const child = spawn(program, [...words, 'cluster', '--name', paths.name], {
       cwd: '/',
       detached: true,
       env: { ...inherited, NODE_COMPILE_CACHE: compiledFolder(env) },
@@ -93,24 +93,24 @@ async function startProcess(place: Place, env: Io['env']): Promise<number> {
 }
 
 /** Waits for the API server and returns its URL. @throws CommandError if the process ends or takes too long */
-async function answering(place: Place, pid: number, { now, wait, signal }: World): Promise<string> {
-  const begun = now();
+async function waitForServer(paths: ClusterPaths, pid: number, { now, wait, signal }: ProcessIo): Promise<string> {
+  const startedAt = now();
   for (;;) {
-    const record: ProcessRecord | undefined = await runningProcess(place);
+    const record: ProcessRecord | undefined = await runningProcess(paths);
     if (record?.server !== undefined) return record.server;
     if (record === undefined && !isAlive(pid)) {
       throw failed(
-        `The embedded cluster "${place.name}" failed to start. The end of its log:\n  ${await lastWords(place)}`,
-        `Run this again. If that does not help, read ${place.log}, or delete the cluster with: murmur down`,
+        `The embedded cluster "${paths.name}" failed to start. The end of its log:\n  ${await logTail(paths)}`,
+        `Run this again. If that does not help, read ${paths.log}, or delete the cluster with: murmur down`,
       );
     }
-    if (now() - begun > startLimit) {
+    if (now() - startedAt > START_TIMEOUT_MS) {
       throw failed(
-        `The embedded cluster "${place.name}" does not answer after ${duration(now() - begun)}.`,
-        `Read ${place.log}. If the machine is busy, run this again later.`,
+        `The embedded cluster "${paths.name}" does not answer after ${duration(now() - startedAt)}.`,
+        `Read ${paths.log}. If the machine is busy, run this again later.`,
       );
     }
-    await wait(pause, signal);
+    await wait(POLL_MS, signal);
   }
 }
 
@@ -123,7 +123,7 @@ function isAlive(pid: number): boolean {
   }
 }
 
-async function lastWords({ log, folder }: Place): Promise<string> {
+async function logTail({ log, folder }: ClusterPaths): Promise<string> {
   const text = (await readFile(log, 'utf8')).trimEnd();
   if (text !== '') return text.split('\n').slice(-8).join('\n  ');
   const { bavail } = await statfs(folder);
@@ -131,7 +131,7 @@ async function lastWords({ log, folder }: Place): Promise<string> {
 }
 
 /** Deletes all files of the cluster. Its process must have ended. */
-export async function removeFiles({ folder, kubeconfig }: Place): Promise<void> {
+export async function removeFiles({ folder, kubeconfig }: ClusterPaths): Promise<void> {
   const { removeCluster } = await import('../../embedded/index.ts');
   await removeCluster(folder, clock);
   await rm(kubeconfig, { force: true });

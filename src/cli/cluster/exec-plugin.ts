@@ -17,7 +17,7 @@ export interface PluginCredential {
 }
 
 /** Where a plugin runs. Its prompts go straight to the standard error of this process. */
-export interface Surroundings extends Pick<Io, 'env' | 'folder'>, Partial<Pick<Io, 'now' | 'signal'>> {
+export interface PluginIo extends Pick<Io, 'env' | 'folder'>, Partial<Pick<Io, 'now' | 'signal'>> {
   /** Whether standard input is a terminal. By default, the operating system is asked. */
   readonly hasTerminal?: boolean;
 }
@@ -28,7 +28,7 @@ const text = z
   .string()
   .nullish()
   .transform((value) => value || undefined);
-const output = z.object({
+const credentialSchema = z.object({
   status: z.object({
     token: text,
     clientCertificateData: text,
@@ -44,7 +44,7 @@ export class ExecPlugin {
   readonly #exec: ExecFields;
   readonly #origin: string;
   readonly #cluster: object | undefined;
-  readonly #io: Surroundings;
+  readonly #io: PluginIo;
   readonly #cache: Map<string, PluginCredential>;
   readonly #key: string;
   #running: Promise<PluginCredential> | undefined;
@@ -53,7 +53,7 @@ export class ExecPlugin {
    * @param origin the user's entry in the kubeconfig, for messages
    * @param cluster `spec.cluster` of the ExecCredential, which is passed only with `provideClusterInfo`
    */
-  constructor(exec: ExecFields, origin: string, cluster: object, io: Surroundings) {
+  constructor(exec: ExecFields, origin: string, cluster: object, io: PluginIo) {
     this.#exec = exec;
     this.#origin = origin;
     this.#cluster = exec.provideClusterInfo === true ? cluster : undefined;
@@ -143,7 +143,7 @@ export class ExecPlugin {
     } catch {
       throw this.#failure('did not print JSON');
     }
-    const status = output.safeParse(json).data?.status;
+    const status = credentialSchema.safeParse(json).data?.status;
     if (status === undefined) throw this.#failure('did not print an ExecCredential with a valid status');
     const { token, clientCertificateData: cert, clientKeyData: key, expirationTimestamp } = status;
     if ((cert === undefined) !== (key === undefined)) {

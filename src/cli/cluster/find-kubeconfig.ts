@@ -2,36 +2,39 @@
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
-import { failed, misused } from '../errors.ts';
+import { failed, usageError } from '../errors.ts';
 import type { ClusterFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { cacheFolder } from './cache-folder.ts';
-import type { Surroundings } from './exec-plugin.ts';
-import { type Reached, reach } from './reached.ts';
+import type { PluginIo } from './exec-plugin.ts';
 import { podContext, readContext } from './read-kubeconfig.ts';
+import { type ResolvedConfig, resolveConfig } from './resolve-config.ts';
 
-const account = '/var/run/secrets/kubernetes.io/serviceaccount';
-const inPod = join(account, 'token');
+const SERVICE_ACCOUNT_FOLDER = '/var/run/secrets/kubernetes.io/serviceaccount';
+const SERVICE_ACCOUNT_TOKEN = join(SERVICE_ACCOUNT_FOLDER, 'token');
 
 /** Path of the kubeconfig that `murmur up` writes for a cluster, embedded or kind. */
 export const kubeconfigOf = (name: string, env: Io['env']): string => join(cacheFolder(env), `kubeconfig-${name}`);
 
 /** Reads the kubeconfig that applies. Never falls back to a default address such as localhost:8080. */
-export async function loadKubeConfig(flags: ClusterFlags, io: Surroundings): Promise<Reached> {
+export async function loadKubeConfig(flags: ClusterFlags, io: PluginIo): Promise<ResolvedConfig> {
   const files = candidates(flags, io);
-  if (files.length === 0 && !existsSync(inPod)) throw noCluster();
-  return reach(files.length === 0 ? podContext(io.env, account, flags.context) : readContext(files, flags.context), io);
+  if (files.length === 0 && !existsSync(SERVICE_ACCOUNT_TOKEN)) throw noCluster();
+  return resolveConfig(
+    files.length === 0 ? podContext(io.env, SERVICE_ACCOUNT_FOLDER, flags.context) : readContext(files, flags.context),
+    io,
+  );
 }
 
 /** The namespace given with --namespace, else that of the context, else `default`. */
-export const namespaceOf = (config: Reached, flags: ClusterFlags): string =>
+export const namespaceOf = (config: ResolvedConfig, flags: ClusterFlags): string =>
   flags.namespace ?? config.namespace ?? 'default';
 
 function candidates(flags: ClusterFlags, { env, folder }: Pick<Io, 'env' | 'folder'>): readonly string[] {
   if (flags.kubeconfig !== undefined) {
     const file = resolve(folder, flags.kubeconfig);
     if (!existsSync(file))
-      throw misused(`The kubeconfig ${file} does not exist.`, 'Check the path given to --kubeconfig.');
+      throw usageError(`The kubeconfig ${file} does not exist.`, 'Check the path given to --kubeconfig.');
     return [file];
   }
   const named = (env.KUBECONFIG ?? '').split(delimiter).filter((file) => file !== '');
@@ -40,7 +43,7 @@ function candidates(flags: ClusterFlags, { env, folder }: Pick<Io, 'env' | 'fold
     if (present.length > 0) return present;
     throw failed(`KUBECONFIG is set to ${named.join(', ')}, which does not exist.`, 'Correct KUBECONFIG, or unset it.');
   }
-  if (existsSync(inPod)) return [];
+  if (existsSync(SERVICE_ACCOUNT_TOKEN)) return [];
   const own = kubeconfigOf('murmuration', env);
   const usual = join(env.HOME ?? homedir(), '.kube', 'config');
   // A context given by name is looked up where kubectl looks first.

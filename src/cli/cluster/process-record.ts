@@ -4,9 +4,9 @@ import { randomUUID } from 'node:crypto';
 import { link, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { z } from 'zod';
-import type { Place } from './embedded-paths.ts';
+import type { ClusterPaths } from './embedded-paths.ts';
 
-const shape = z.object({
+const recordSchema = z.object({
   pid: z.number().int().positive(),
   /** The image of its pods. It changes with every version of the program. */
   image: z.string(),
@@ -14,40 +14,40 @@ const shape = z.object({
   server: z.string().optional(),
 });
 
-export type ProcessRecord = z.output<typeof shape>;
+export type ProcessRecord = z.output<typeof recordSchema>;
 
 /** The running process of this cluster. Undefined if there is none, even if a crashed one left a record. */
-export async function runningProcess(place: Place): Promise<ProcessRecord | undefined> {
-  const record = await readRecord(place);
-  return record !== undefined && (await isCluster(record.pid, place)) ? record : undefined;
+export async function runningProcess(paths: ClusterPaths): Promise<ProcessRecord | undefined> {
+  const record = await readRecord(paths);
+  return record !== undefined && (await isCluster(record.pid, paths)) ? record : undefined;
 }
 
 /** Records this process as that of the cluster. @returns the process that already runs the cluster, if any */
-export async function claim(place: Place, record: ProcessRecord): Promise<ProcessRecord | undefined> {
+export async function claim(paths: ClusterPaths, record: ProcessRecord): Promise<ProcessRecord | undefined> {
   for (;;) {
-    const own = await aside(place, record);
+    const own = await writeTemporary(paths, record);
     try {
       // Unlike a rename, a link fails if the file exists: of two processes that start at once, one wins.
-      await link(own, place.record);
+      await link(own, paths.record);
       return undefined;
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
     } finally {
       await rm(own, { force: true });
     }
-    const other = await runningProcess(place);
+    const other = await runningProcess(paths);
     if (other !== undefined) return other;
-    await rm(place.record, { force: true });
+    await rm(paths.record, { force: true });
   }
 }
 
 /** Replaces the record of this process. */
-export async function rewrite(place: Place, record: ProcessRecord): Promise<void> {
-  await rename(await aside(place, record), place.record);
+export async function rewrite(paths: ClusterPaths, record: ProcessRecord): Promise<void> {
+  await rename(await writeTemporary(paths, record), paths.record);
 }
 
-async function aside(place: Place, record: ProcessRecord): Promise<string> {
-  const file = `${place.record}.${randomUUID()}`;
+async function writeTemporary(paths: ClusterPaths, record: ProcessRecord): Promise<string> {
+  const file = `${paths.record}.${randomUUID()}`;
   try {
     await writeFile(file, `${JSON.stringify(record)}\n`, { mode: 0o600 });
   } catch (error) {
@@ -57,16 +57,16 @@ async function aside(place: Place, record: ProcessRecord): Promise<string> {
   return file;
 }
 
-async function readRecord(place: Place): Promise<ProcessRecord | undefined> {
+async function readRecord(paths: ClusterPaths): Promise<ProcessRecord | undefined> {
   try {
-    return shape.parse(JSON.parse(await readFile(place.record, 'utf8')));
+    return recordSchema.parse(JSON.parse(await readFile(paths.record, 'utf8')));
   } catch {
     return undefined; // no record yet, or one cut short by a crash of the machine
   }
 }
 
 /** Whether this process id belongs to the cluster. Ids are reused, mostly after a reboot, so the command line is compared. */
-export async function isCluster(pid: number, { name }: Place): Promise<boolean> {
+export async function isCluster(pid: number, { name }: ClusterPaths): Promise<boolean> {
   try {
     process.kill(pid, 0);
   } catch (error) {

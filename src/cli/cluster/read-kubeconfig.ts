@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { LineCounter, parseAllDocuments } from 'yaml';
 import type { z } from 'zod';
-import { type CommandError, failed, fileReason, misused } from '../errors.ts';
+import { type CommandError, failed, fileReason, usageError } from '../errors.ts';
 import type { Io } from '../io.ts';
 import { decodeText } from '../text.ts';
 import {
@@ -39,7 +39,7 @@ const CORRECT = 'Correct the file, or choose another with --kubeconfig.';
 const CHOOSE = 'Choose a context with --context, or run: kubectl config use-context NAME';
 
 /** The error for a field that cannot be used. `why` must not contain its value, which may be secret. */
-export const wrongField = ({ origin }: Pick<Entry<unknown>, 'origin'>, field: string, why: string): CommandError =>
+export const invalidField = ({ origin }: Pick<Entry<unknown>, 'origin'>, field: string, why: string): CommandError =>
   failed(`The field ${field} of the ${origin} cannot be used: ${why}.`, CORRECT);
 
 /**
@@ -99,7 +99,7 @@ export function podContext(env: Io['env'], folder: string, wanted: string | unde
 }
 
 const noContext = (name: string, known: readonly string[]): CommandError =>
-  misused(
+  usageError(
     `The kubeconfig has no context "${name}".`,
     known.length === 0 ? 'It has no contexts.' : `Choose one of: ${[...new Set(known)].join(', ')}.`,
   );
@@ -132,16 +132,16 @@ function find<Fields>(
   files: readonly File[],
   kind: 'context' | 'cluster' | 'user',
   name: string | undefined,
-  shape: z.ZodType<Fields>,
+  schema: z.ZodType<Fields>,
 ): Found<Fields> | undefined {
   for (const { path, content } of files) {
     const entry = content[`${kind}s`]?.find((entry) => entry.name === name);
     if (entry === undefined) continue;
     const origin = `${kind} "${name ?? ''}" in ${path}`;
-    const parsed = shape.safeParse(entry[kind] ?? {});
+    const parsed = schema.safeParse(entry[kind] ?? {});
     if (!parsed.success) {
       const [issue] = parsed.error.issues;
-      throw wrongField({ origin }, issue?.path.join('.') || kind, issue?.message ?? 'it is invalid');
+      throw invalidField({ origin }, issue?.path.join('.') || kind, issue?.message ?? 'it is invalid');
     }
     return { origin, fields: parsed.data, absolute: (file) => file && resolve(dirname(path), file) };
   }

@@ -4,7 +4,7 @@ import type { RequestOptions } from 'node:https';
 import type { KubeConfig } from '@kubernetes/client-node';
 import { fileReason } from '../errors.ts';
 import type { UserFields } from './kubeconfig-fields.ts';
-import { type Entry, wrongField } from './read-kubeconfig.ts';
+import { type Entry, invalidField } from './read-kubeconfig.ts';
 
 type User = Entry<UserFields>;
 type Headers = Record<string, string | string[]>;
@@ -25,11 +25,11 @@ export function checkUser(user: User): void {
   const { fields } = user;
   for (const field of ['as-uid', 'as-groups', 'as-user-extra'] as const) {
     if (fields.as === undefined && Object.keys(fields[field] ?? {}).length > 0) {
-      throw wrongField(user, field, 'it needs the field "as", which names the user to impersonate');
+      throw invalidField(user, field, 'it needs the field "as", which names the user to impersonate');
     }
   }
   if (hasCertificate(fields) && (fields['client-key'] ?? fields['client-key-data']) === undefined) {
-    throw wrongField(user, 'client-certificate', 'it needs client-key or client-key-data');
+    throw invalidField(user, 'client-certificate', 'it needs client-key or client-key-data');
   }
   const provider = fields['auth-provider'];
   if (provider === undefined || fields.exec !== undefined) return;
@@ -38,7 +38,7 @@ export function checkUser(user: User): void {
     !provider.config?.tokenFile &&
     !provider.config?.exec
   ) {
-    throw wrongField(
+    throw invalidField(
       user,
       'auth-provider',
       `"${provider.name ?? ''}" is not supported. Use a credential plugin (exec)`,
@@ -89,7 +89,7 @@ export function authorizationOf(user: User): () => Promise<string | undefined> {
     } catch (error) {
       if (last === undefined) throw error;
     }
-    if (last === undefined) throw wrongField(user, 'tokenFile', `${tokenFile} is empty`);
+    if (last === undefined) throw invalidField(user, 'tokenFile', `${tokenFile} is empty`);
     return `Bearer ${last}`;
   };
 }
@@ -113,6 +113,6 @@ async function readField(entry: Entry<unknown>, field: string, file: string): Pr
   try {
     return await readFile(file);
   } catch (error) {
-    throw wrongField(entry, field, `${file} cannot be read: ${fileReason(error)}`);
+    throw invalidField(entry, field, `${file} cannot be read: ${fileReason(error)}`);
   }
 }

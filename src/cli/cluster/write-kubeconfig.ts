@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { stringify } from 'yaml';
-import { contextOf, type Place } from './embedded-paths.ts';
+import { type ClusterPaths, contextOf } from './embedded-paths.ts';
 
 /** Address and credentials of its API server. */
 export interface Access {
@@ -15,11 +15,11 @@ export interface Access {
 }
 
 /** Writes the file atomically and readable by its owner only, since the token gives full access. */
-export async function writeKubeconfig({ name, kubeconfig }: Place, access: Access): Promise<void> {
-  const aside = `${kubeconfig}.${randomUUID()}`;
+export async function writeKubeconfig({ name, kubeconfig }: ClusterPaths, access: Access): Promise<void> {
+  const temporary = `${kubeconfig}.${randomUUID()}`;
   await mkdir(dirname(kubeconfig), { recursive: true });
-  await writeFile(aside, stringify(kubeconfigOf(contextOf(name), access)), { mode: 0o600 });
-  await rename(aside, kubeconfig);
+  await writeFile(temporary, stringify(kubeconfigOf(contextOf(name), access)), { mode: 0o600 });
+  await rename(temporary, kubeconfig);
 }
 
 const kubeconfigOf = (name: string, { server, ca, token }: Access): object => ({

@@ -3,8 +3,8 @@ import { basename, resolve } from 'node:path';
 import { stringify } from 'yaml';
 import { ModelSpec } from '../../api/index.ts';
 import { DataError, type DataFile, type Dataset, readTable, type TableSpec } from '../../data/index.ts';
-import { described, type Reading, specFor, storedName } from '../data/describe.ts';
-import { failed, fileReason, misused } from '../errors.ts';
+import { type DataSummary, specFor, storedName, summarize } from '../data/describe.ts';
+import { failed, fileReason, usageError } from '../errors.ts';
 import type { OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { printJson } from '../render/json.ts';
@@ -30,7 +30,7 @@ export async function data(flags: DataFlags, io: Io): Promise<void> {
   const spec = specOf(flags);
   const shared = await readFile(flags.file, spec, io, flags.labels);
   try {
-    const reading = withName(described(shared, spec), basename(flags.file));
+    const reading = withName(summarize(shared, spec), basename(flags.file));
     const size = await sizeOf(resolve(io.folder, flags.file));
     const model = { data: specFor(shared, spec, { name: basename(flags.file), size }) };
     const own = flags.own === undefined ? undefined : await readOwn(flags.own, spec, shared, io);
@@ -52,20 +52,20 @@ export async function data(flags: DataFlags, io: Io): Promise<void> {
 }
 
 /** Adds a warning if a volume cannot have a file of this name. */
-function withName(reading: Reading, name: string): Reading {
+function withName(reading: DataSummary, name: string): DataSummary {
   const stored = storedName(name);
   if (stored === name) return reading;
   const warning = `For the Model, rename the file to ${stored}: its name can have letters, digits, ".", "_" and "-" only.`;
   return { ...reading, warnings: [...reading.warnings, warning] };
 }
 
-async function readOwn(file: string, spec: TableSpec, shared: Dataset, io: Io): Promise<Reading> {
+async function readOwn(file: string, spec: TableSpec, shared: Dataset, io: Io): Promise<DataSummary> {
   const { label, ...rest } = spec;
   const { schema, classes } = shared;
   const isNamed = schema?.label !== undefined;
   const own = await readFile(file, { ...(isNamed ? rest : { ...rest, label }), classes, schema }, io);
   try {
-    if (own.columns === shared.columns) return described(own, spec);
+    if (own.columns === shared.columns) return summarize(own, spec);
     throw failed(
       `${file} has ${own.columns} feature columns, the first file has ${shared.columns}.`,
       'Use the same columns.',
@@ -75,7 +75,7 @@ async function readOwn(file: string, spec: TableSpec, shared: Dataset, io: Io): 
   }
 }
 
-/** What the flags say, checked as the API server checks a Model. */
+/** Builds the data spec from the flags, and validates it as the API server validates a Model. */
 function specOf(flags: DataFlags): TableSpec {
   const { label, classes, format = 'auto', labels, ignore, categories, missing } = flags;
   const dialect = flags.dialect && Object.fromEntries(flags.dialect.map((pair) => pair.split(/=(.*)/s, 2)));
@@ -86,7 +86,7 @@ function specOf(flags: DataFlags): TableSpec {
   });
   if (!parsed.success) {
     const [issue] = parsed.error.issues;
-    throw misused(
+    throw usageError(
       `${issue?.path.join('.')}: ${issue?.message}.`,
       'See murmur data --help and kubectl explain model.spec.data',
     );
@@ -95,12 +95,12 @@ function specOf(flags: DataFlags): TableSpec {
   return { ...spec, classes };
 }
 
-async function sizeOf(place: string): Promise<number> {
-  const found = await stat(place);
+async function sizeOf(path: string): Promise<number> {
+  const found = await stat(path);
   return found.isDirectory() ? Number.POSITIVE_INFINITY : found.size;
 }
 
-/** Reads a file as a validator does. @throws CommandError with what is wrong with it */
+/** Reads a file as a validator does. @throws CommandError that says why the file is invalid */
 async function readFile(file: string, spec: TableSpec, io: Io, labels?: string): Promise<Dataset> {
   const opened: FileHandle[] = [];
   const stored = async (name: string): Promise<Exclude<DataFile, { readonly records: unknown }>> => {
@@ -111,7 +111,7 @@ async function readFile(file: string, spec: TableSpec, io: Io, labels?: string):
       opened.push(handle);
       return { descriptor: handle.fd, size: (await handle.stat()).size };
     } catch (error) {
-      throw misused(
+      throw usageError(
         `The file ${name} cannot be read: ${fileReason(error)}.`,
         'Give a table, arrays, or images in folders.',
       );

@@ -9,19 +9,19 @@ import { findingsText } from '../render/findings.ts';
 import { printJson } from '../render/json.ts';
 import { plural } from '../render/numbers.ts';
 
-/** Checks what fleets need from the cluster. @throws CommandError (code 1) if something must be mended */
+/** Checks what fleets need from the cluster. @throws CommandError (code 1) if something must be fixed */
 export async function doctor(flags: ClusterFlags & OutputFlags, io: Io): Promise<void> {
-  const findings = await found(flags, io);
+  const findings = await collectFindings(flags, io);
   if (flags.output === 'json') printJson(io.out, 'Findings', { findings });
   else io.out.write(`${findingsText(findings).join('\n')}\n`);
   const errors = findings.filter(({ level }) => level === 'error').length;
-  if (errors > 0) throw failed(`${plural(errors, 'problem')} to mend, see above.`);
+  if (errors > 0) throw failed(`${plural(errors, 'problem')} to fix, see above.`);
 }
 
 /** A cluster that does not answer is a finding too. */
-async function found(flags: ClusterFlags, io: Io): Promise<readonly Finding[]> {
+async function collectFindings(flags: ClusterFlags, io: Io): Promise<readonly Finding[]> {
   try {
-    return await withConnection(flags, io, async (there) => examine(await readFacts(there, io)));
+    return await withConnection(flags, io, async (connection) => examine(await readFacts(connection, io)));
   } catch (error) {
     if (!(error instanceof CommandError) || error.exitCode !== exitCodes.failed) throw error;
     return [findingsOf('cluster').error(reasonOf(error), error.fix ?? 'Check the connection to the cluster.')];

@@ -1,5 +1,5 @@
 import { type Connection, connect, inWords } from '../cluster/connection.ts';
-import { isThere, placeOf } from '../cluster/embedded-paths.ts';
+import { clusterExists, placeOf } from '../cluster/embedded-paths.ts';
 import { removeFiles, stopProcess } from '../cluster/embedded-process.ts';
 import { loadKubeConfig, namespaceOf } from '../cluster/find-kubeconfig.ts';
 import type { Io } from '../io.ts';
@@ -10,23 +10,36 @@ import { removeRelease, systemNamespace } from '../up/helm-release.ts';
 import { deleteManifest, readManifest } from '../up/manifest.ts';
 import { removeOperator } from '../up/operator-pod.ts';
 import { type ToolOptions, tryTool } from '../up/run-program.ts';
-import { type Asked, program, readSetting, type SettingFlags, script, toolOptions } from '../up/settings.ts';
+import {
+  program,
+  type RequestedSettings,
+  readSettings,
+  type SettingFlags,
+  script,
+  toolOptions,
+} from '../up/settings.ts';
 import { runSteps, type Step } from '../up/show-steps.ts';
 
 /** Removes what `up` created. Skips what is already gone, so that it can be repeated after an interruption. */
 export async function down(flags: SettingFlags, io: Io): Promise<void> {
-  const asked = readSetting(flags, io);
+  const requested = readSettings(flags, io);
   const abort = new AbortController();
   const signal = AbortSignal.any([io.signal, abort.signal]);
   const steps =
-    asked.cluster === 'current' ? presentSteps(asked, flags, io, signal) : await ownSteps(asked, io, signal);
-  if (steps.length === 0) io.err.write(`Nothing to remove: \`murmur up\` has made no cluster "${asked.name}".\n`);
+    requested.cluster === 'current'
+      ? uninstallSteps(requested, flags, io, signal)
+      : await deleteClusterSteps(requested, io, signal);
+  if (steps.length === 0) io.err.write(`Nothing to remove: \`murmur up\` has made no cluster "${requested.name}".\n`);
   await runSteps(steps, io, (reason) => abort.abort(reason));
 }
 
 /** Deletes the clusters that exist under this name, with all their objects. */
-async function ownSteps({ cluster, name }: Asked, io: Io, signal: AbortSignal): Promise<readonly Step[]> {
-  const embedded = cluster !== 'kind' && isThere(placeOf(name, io.env));
+async function deleteClusterSteps(
+  { cluster, name }: RequestedSettings,
+  io: Io,
+  signal: AbortSignal,
+): Promise<readonly Step[]> {
+  const embedded = cluster !== 'kind' && clusterExists(placeOf(name, io.env));
   const kind = cluster !== 'embedded' && isCheckout() && (cluster === 'kind' || (await hasTracesOfKind(name, io.env)));
   return [...(embedded ? [embeddedStep(name, io, signal)] : []), ...(kind ? [kindStep(name, io, signal)] : [])];
 }
@@ -35,10 +48,10 @@ function embeddedStep(name: string, io: Io, signal: AbortSignal): Step {
   return {
     name: 'cluster',
     run: async (report) => {
-      const place = placeOf(name, io.env);
+      const paths = placeOf(name, io.env);
       report.say('stopping its processes');
-      await stopProcess(place, { ...io, signal });
-      await removeFiles(place);
+      await stopProcess(paths, { ...io, signal });
+      await removeFiles(paths);
       return `embedded "${name}" deleted`;
     },
   };
@@ -51,7 +64,7 @@ function kindStep(name: string, io: Io, signal: AbortSignal): Step {
     run: async (report) => {
       const options = toolOptions(io, signal, report.say);
       await script('cluster', ['delete', name], options);
-      const others = await othersIn(options);
+      const others = await countContainers(options);
       if (others > 0) return `kind "${name}" deleted; Docker keeps running for ${plural(others, 'other container')}`;
       await script('docker', ['stop'], options);
       return `kind "${name}" deleted`;
@@ -60,18 +73,23 @@ function kindStep(name: string, io: Io, signal: AbortSignal): Step {
 }
 
 /** Number of containers that still run. Others may use the daemon that `up` started. */
-async function othersIn(options: ToolOptions): Promise<number> {
+async function countContainers(options: ToolOptions): Promise<number> {
   const { code, result } = await tryTool(['docker', 'ps', '--quiet'], options);
   return code === 0 ? result.split('\n').filter((line) => line !== '').length : 0;
 }
 
 /** Deletes the objects before the operator, which has to process their finalizers. */
-function presentSteps(setting: Asked, flags: SettingFlags, io: Io, signal: AbortSignal): readonly Step[] {
+function uninstallSteps(
+  settings: RequestedSettings,
+  flags: SettingFlags,
+  io: Io,
+  signal: AbortSignal,
+): readonly Step[] {
   return [
     {
       name: 'objects',
       run: async (report) => {
-        const objects = await readManifest(setting.manifest);
+        const objects = await readManifest(settings.manifest);
         const config = await loadKubeConfig(flags, io);
         const connection = connect(config, namespaceOf(config, flags), signal);
         try {
@@ -83,10 +101,10 @@ function presentSteps(setting: Asked, flags: SettingFlags, io: Io, signal: Abort
             report.say,
           );
           report.say('removing the operator');
-          const had = await removeFrom(
+          const had = await uninstallOperator(
             connection,
             config.getCurrentContext(),
-            setting.name,
+            settings.name,
             flags,
             toolOptions(io, signal, report.say),
           );
@@ -102,7 +120,7 @@ function presentSteps(setting: Asked, flags: SettingFlags, io: Io, signal: Abort
 }
 
 /** Removes the operator. @returns a phrase for the step's line */
-async function removeFrom(
+async function uninstallOperator(
   { embedded, client }: Connection,
   context: string,
   name: string,

@@ -22,40 +22,40 @@ export interface DrainFlags extends ClusterFlags {
 
 type Node = Existing<ValidatorNode>;
 
-const pause = 1000;
-/** How long a validator must have no place for its chunks before the command gives up. ms */
-const stuckFor = 15_000;
-/** Time between two lines of progress. ms */
-const sayEvery = 10_000;
+const POLL_MS = 1000;
+/** How long a validator's chunks may be unschedulable before the command gives up. */
+const STUCK_TIMEOUT_MS = 15_000;
+/** Time between two lines of progress. */
+const PROGRESS_INTERVAL_MS = 10_000;
 
 /**
- * Sets spec.cordon, and waits until the operator has had all chunks of the validators copied to others. The operator never lets
- * a chunk have fewer copies than the Model asks for, so a drain without another place does not end.
+ * Sets spec.cordon, and waits until the operator has moved all chunks of the validators to others. The operator never lets
+ * a chunk have fewer copies than the Model asks for, so a drain never ends if no other validator can take a chunk.
  */
 export async function drain(flags: DrainFlags, io: Io): Promise<void> {
-  await withConnection(flags, io, async (there) => {
-    const { nodes, machine } = findDrained(await listNodes(there, io), flags.name, there);
-    const again = `murmur drain ${flags.name} --undo ${there.where}`;
+  await withConnection(flags, io, async (connection) => {
+    const { nodes, nodeName } = findDrained(await listNodes(connection, io), flags.name, connection);
+    const undo = `murmur drain ${flags.name} --undo ${connection.where}`;
     if (flags.undo === true) {
-      for (const node of nodes) await setCordon(there, node, false);
+      for (const node of nodes) await setCordon(connection, node, false);
       io.out.write(`${namesOf(nodes)} ${nodes.length === 1 ? 'takes' : 'take'} chunks again.\n`);
       return;
     }
-    for (const node of nodes) await setCordon(there, node, true);
-    io.err.write(`Draining ${namesOf(nodes)}. To undo this: ${again}\n`);
-    await drained(there, nodes, flags.timeout, again, io);
+    for (const node of nodes) await setCordon(connection, node, true);
+    io.err.write(`Draining ${namesOf(nodes)}. To undo this: ${undo}\n`);
+    await waitUntilDrained(connection, nodes, flags.timeout, undo, io);
     const next =
-      machine === undefined
-        ? `It goes on learning and voting until its pod is stopped.`
-        : `Now its pods can be moved: kubectl drain ${machine} --ignore-daemonsets --delete-emptydir-data`;
+      nodeName === undefined
+        ? `It keeps learning and voting until its pod is stopped.`
+        : `Now its pods can be moved: kubectl drain ${nodeName} --ignore-daemonsets --delete-emptydir-data`;
     io.out.write(
       `${namesOf(nodes)} ${nodes.length === 1 ? 'is' : 'are'} drained: other validators hold copies of all chunks.\n` +
-        `${next}\nAfter the maintenance: ${again}\n`,
+        `${next}\nAfter the maintenance: ${undo}\n`,
     );
   });
 }
 
-/** The validators of all namespaces, since a machine has pods of any; without the right to list them, those of one. */
+/** Lists the validators of all namespaces, since a Kubernetes node runs pods of any. Without that permission, lists one namespace. */
 async function listNodes({ client, namespace }: Connection, { signal }: Io): Promise<readonly Node[]> {
   try {
     return (await client.list(listedKinds.nodes, { signal })).items;
@@ -72,19 +72,19 @@ const setCordon = async ({ client }: Connection, { metadata, spec }: Node, cordo
   await client.patch(listedKinds.nodes, key, { spec: { cordon: cordon || null } }, { fieldManager: 'murmur' });
 };
 
-/** Waits until all are drained. @throws CommandError if there is no other place for their chunks, or it takes too long */
-async function drained(
+/** Waits until all are drained. @throws CommandError if no other validator can take their chunks, or it takes too long */
+async function waitUntilDrained(
   { client }: Connection,
   nodes: readonly Node[],
   timeout: number,
-  again: string,
+  undo: string,
   io: Io,
 ): Promise<void> {
-  const begun = io.now();
+  const startedAt = io.now();
   const names = new Set(nodes.map(({ metadata }) => metadata.uid));
   const namespaces = [...new Set(nodes.map(({ metadata }) => metadata.namespace ?? ''))];
-  let movedAt = begun;
-  let saidAt = Number.NEGATIVE_INFINITY;
+  let movedAt = startedAt;
+  let reportedAt = Number.NEGATIVE_INFINITY;
   for (;;) {
     const lists = await Promise.all(
       namespaces.map((namespace) => client.list(listedKinds.nodes, { namespace, signal: io.signal })),
@@ -99,20 +99,20 @@ async function drained(
     const now = io.now();
     const stuck = open.filter(({ phase }) => phase === 'stuck');
     if (stuck.length < open.length) movedAt = now;
-    if (now - movedAt >= stuckFor) {
-      throw failed(`${stuck.map(stateText).join('\n')}`, `Then run this again. To undo the drain: ${again}`);
+    if (now - movedAt >= STUCK_TIMEOUT_MS) {
+      throw failed(`${stuck.map(stateText).join('\n')}`, `Then run this again. To undo the drain: ${undo}`);
     }
-    if (now - begun >= timeout) {
+    if (now - startedAt >= timeout) {
       throw timedOut(
         `Not drained after ${duration(timeout)}. ${open.map(stateText).join('\n')}`,
-        `The operator goes on; to wait longer, run this again. To undo it: ${again}`,
+        `The operator continues; to wait longer, run this again. To undo it: ${undo}`,
       );
     }
-    if (now - saidAt >= sayEvery) {
-      saidAt = now;
+    if (now - reportedAt >= PROGRESS_INTERVAL_MS) {
+      reportedAt = now;
       for (const state of open.slice(0, 5)) io.err.write(`${stateText(state)}\n`);
     }
-    await io.wait(pause, io.signal);
+    await io.wait(POLL_MS, io.signal);
   }
 }
 

@@ -2,7 +2,7 @@ import { writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { showEvidence } from '../../trust/index.ts';
 import { type Connection, withConnection } from '../cluster/connection.ts';
-import { failed, fileReason, misused } from '../errors.ts';
+import { failed, fileReason, usageError } from '../errors.ts';
 import { askEvidence, type Collected } from '../evidence/ask-evidence.ts';
 import {
   type EvidenceLine,
@@ -19,7 +19,7 @@ import type { Io } from '../io.ts';
 import { runningIn } from '../predict/choose.ts';
 import { jsonText, printJson } from '../render/json.ts';
 
-/** Most validators of a network that are asked. They pass evidence on to each other. */
+/** Maximum number of validators to ask in each network. They gossip evidence to each other. */
 const MAX_ASKED = 32;
 
 export interface EvidenceGetFlags extends ClusterFlags {
@@ -44,7 +44,7 @@ export async function evidenceGet({ which, out, ...flags }: EvidenceGetFlags, io
   const found = line && evidence.get(line.id);
   if (found === undefined) {
     const known = lines.map(({ id }) => id);
-    throw misused(
+    throw usageError(
       `No validator in namespace ${namespace} has evidence "${which}".`,
       known.length === 0 ? 'There is none at all.' : `Choose one of: ${known.join(', ')}.`,
     );

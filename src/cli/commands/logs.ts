@@ -1,5 +1,5 @@
 import { withConnection } from '../cluster/connection.ts';
-import { failed, misused, reasonOf } from '../errors.ts';
+import { failed, reasonOf, usageError } from '../errors.ts';
 import type { ClusterFlags } from '../flags.ts';
 import { chooseNodes } from '../fleet/choose-nodes.ts';
 import { listedKinds } from '../fleet/read.ts';
@@ -16,7 +16,7 @@ export interface LogsFlags extends ClusterFlags {
   readonly names: readonly string[];
   readonly container: 'validator' | 'signer';
   readonly follow?: boolean;
-  /** Of the containers before their last restart. */
+  /** Read the logs of the containers from before their last restart. */
   readonly previous?: boolean;
   /** Milliseconds. */
   readonly since?: number;
@@ -24,36 +24,36 @@ export interface LogsFlags extends ClusterFlags {
   readonly raw?: boolean;
 }
 
-/** Most logs that are read at once, each with a connection of its own. */
+/** Maximum number of logs that are read at once. Each needs its own connection. */
 const MAX_VALIDATORS = 64;
 /** Lines of each validator if neither --tail nor --since is given. */
-const usualTail = 100;
+const DEFAULT_TAIL = 100;
 
-/** Prints the logs of validators, merged by time. With --follow it goes on until Ctrl-C. */
+/** Prints the logs of validators, merged by time. With --follow it continues until Ctrl-C. */
 export async function logs(flags: LogsFlags, io: Io): Promise<void> {
   const { container, since, previous } = flags;
   if (previous === true && flags.follow === true) {
-    throw misused('The log from before a restart does not go on.', 'Use --previous or --follow, not both.');
+    throw usageError('The log from before a restart cannot be followed.', 'Use --previous or --follow, not both.');
   }
-  const tail = flags.tail ?? (since === undefined ? usualTail : undefined);
-  await withConnection(flags, io, async (there) => {
-    const { client, transport, namespace, where } = there;
+  const tail = flags.tail ?? (since === undefined ? DEFAULT_TAIL : undefined);
+  await withConnection(flags, io, async (connection) => {
+    const { client, transport, namespace, where } = connection;
     const { items } = await client.list(listedKinds.nodes, { namespace, signal: io.signal });
-    const nodes = chooseNodes(items, flags.names, there);
+    const nodes = chooseNodes(items, flags.names, connection);
     if (nodes.length === 0) throw failed(`Namespace ${namespace} has no validators.`, 'Choose another --namespace.');
     if (nodes.length > MAX_VALIDATORS) {
-      throw misused(`These are ${nodes.length} validators, more than ${MAX_VALIDATORS}.`, 'Name some of them.');
+      throw usageError(`These are ${nodes.length} validators, more than ${MAX_VALIDATORS}.`, 'Name some of them.');
     }
     const logs = nodes.map(({ metadata: { name }, status }) => ({
       name,
-      wish: { namespace, pod: status?.podName ?? name, container },
+      request: { namespace, pod: status?.podName ?? name, container },
     }));
     const print = printer(flags, logs, io);
     const refusals: string[] = [];
     const positions = new Map<string, Position>();
-    const sources = logs.map(({ name, wish }) => ({
+    const sources = logs.map(({ name, request }) => ({
       name,
-      lines: readLines(transport, { ...wish, previous, tail, ...seconds(since) }, io.signal),
+      lines: readLines(transport, { ...request, previous, tail, ...seconds(since) }, io.signal),
     }));
     const started = io.now();
     for await (const line of mergeLogs(sources, (_name, error) => refusals.push(reasonOf(error)))) {
@@ -67,9 +67,9 @@ export async function logs(flags: LogsFlags, io: Io): Promise<void> {
     for (const refusal of refusals) io.err.write(`${refusal}\n`);
     if (flags.follow !== true) return;
     await Promise.all(
-      logs.map(async ({ name, wish }) => {
+      logs.map(async ({ name, request }) => {
         const from = positions.get(name) ?? { at: BigInt(started) * 1_000_000n, lines: 0 };
-        for await (const { text } of followLog(transport, wish, from, io)) print(name, text);
+        for await (const { text } of followLog(transport, request, from, io)) print(name, text);
       }),
     );
   });

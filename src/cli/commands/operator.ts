@@ -3,7 +3,7 @@ import { parseListenAddress } from '../../api/listen-address.ts';
 import { systemClock } from '../../base/index.ts';
 import type { ClusterConfig } from '../../kube/index.ts';
 import type { RunningPage } from '../../ui/index.ts';
-import { misused } from '../errors.ts';
+import { usageError } from '../errors.ts';
 import type { ClusterFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { imageOfPod } from '../pod/image-of-pod.ts';
@@ -27,7 +27,7 @@ export interface OperatorFlags extends ClusterFlags {
 export async function operator(flags: OperatorFlags, io: Io): Promise<void> {
   const namespace = flags.namespace ?? io.env.POD_NAMESPACE;
   if (namespace === undefined || namespace === '') {
-    throw misused(
+    throw usageError(
       'The operator needs to know its own namespace, where it keeps its lease and the authority key.',
       'Set POD_NAMESPACE, as the Helm chart does, or --namespace.',
     );

@@ -16,19 +16,19 @@ export interface PeersFlags extends ClusterFlags, OutputFlags {
 }
 
 /** The part of a validator's `GET /status` that is used. */
-const statusShape = z.object({ peerId: z.string().max(128), peers: z.array(z.string().max(128)).max(100_000) });
+const statusSchema = z.object({ peerId: z.string().max(128), peers: z.array(z.string().max(128)).max(100_000) });
 
-/** Prints whom a validator is connected to, how it rates them, and how many models it has exchanged. */
+/** Prints a validator's peers, their reputation, and how many models it has exchanged. */
 export async function peers(flags: PeersFlags, io: Io): Promise<void> {
-  await withConnection(flags, io, async (there) => {
-    const { client, transport, namespace, where } = there;
+  await withConnection(flags, io, async (connection) => {
+    const { client, transport, namespace, where } = connection;
     const { items } = await client.list(listedKinds.nodes, { namespace, signal: io.signal });
-    const node = chooseNode(items, flags.validator, there);
+    const node = chooseNode(items, flags.validator, connection);
     const { name } = node.metadata;
     const pod = { transport, namespace, pod: node.status?.podName ?? name };
-    const status = await askFor(pod, '/status', statusShape, io.signal);
+    const status = await askFor(pod, '/status', statusSchema, io.signal);
     if ('refusal' in status) {
-      throw failed(`${saidBy(name, status.refusal)}.`, `See how it is: murmur status ${where}`);
+      throw failed(`${saidBy(name, status.refusal)}.`, `Check the validator: murmur status ${where}`);
     }
     const metrics = await metricsOf(pod, io.signal);
     const known = knownPeers(node, items, status.value.peers, metrics);

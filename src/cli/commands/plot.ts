@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { withConnection } from '../cluster/connection.ts';
-import { failed, fileReason, misused } from '../errors.ts';
+import { failed, fileReason, usageError } from '../errors.ts';
 import type { ClusterFlags } from '../flags.ts';
 import { listFleets } from '../fleet/read.ts';
 import type { Io } from '../io.ts';
@@ -26,16 +26,16 @@ export interface PlotFlags extends ClusterFlags {
 }
 
 /** Smallest and largest width and height, pixels. */
-const sides = { least: 200, most: 10_000 };
+const SIZE_LIMITS = { min: 200, max: 10_000 };
 
 /** Draws the learning curves of a model, from the history that its validators keep. */
 export async function plot(flags: PlotFlags, io: Io): Promise<void> {
   const { model, width, height } = flags;
   const output = flags.output ?? plotFormats.find((format) => flags.file?.endsWith(`.${format}`)) ?? 'svg';
-  if ([width, height].some((side) => side < sides.least || side > sides.most)) {
-    throw misused(
+  if ([width, height].some((side) => side < SIZE_LIMITS.min || side > SIZE_LIMITS.max)) {
+    throw usageError(
       `The size ${width} x ${height} is out of range.`,
-      `Set --width and --height to values from ${sides.least} to ${sides.most}.`,
+      `Set --width and --height to values from ${SIZE_LIMITS.min} to ${SIZE_LIMITS.max}.`,
     );
   }
   const { curves, target, namespace, network } = await withConnection(flags, io, async (connection) => {

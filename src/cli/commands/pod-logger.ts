@@ -1,5 +1,5 @@
 import { type DestinationStream, type Logger, pino } from 'pino';
-import { misused } from '../errors.ts';
+import { usageError } from '../errors.ts';
 import type { Io } from '../io.ts';
 
 const levels = ['trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent'];
@@ -16,7 +16,7 @@ export function podLogger(
 ): Logger {
   const level = debug === true ? 'debug' : (io.env.LOG_LEVEL ?? 'info');
   if (!levels.includes(level)) {
-    throw misused(
+    throw usageError(
       `LOG_LEVEL is "${level}", which is not a log level.`,
       `Set it to one of ${levels.join(', ')}, or unset it.`,
     );

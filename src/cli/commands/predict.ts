@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { withConnection } from '../cluster/connection.ts';
-import { failed, fileReason, misused, saidBy } from '../errors.ts';
+import { failed, fileReason, saidBy, usageError } from '../errors.ts';
 import type { ClusterFlags, OutputFlags } from '../flags.ts';
 import { listFleets } from '../fleet/read.ts';
 import type { Io } from '../io.ts';
@@ -18,7 +18,7 @@ export interface PredictFlags extends ClusterFlags, OutputFlags {
   readonly file: string;
 }
 
-/** Asks a ready validator of the model's network, through the API server; the next one if it does not answer. */
+/** Asks a ready validator of the model's network, through the API server. Tries the next one if it does not answer. */
 export async function predict(flags: PredictFlags, io: Io): Promise<void> {
   const instances = readInstances(await readInput(flags.file, io), flags.file);
   const answer = await withConnection(flags, io, async (connection): Promise<Answer> => {
@@ -37,8 +37,8 @@ export async function predict(flags: PredictFlags, io: Io): Promise<void> {
       });
       if ('predictions' in result) return { ...result, validator: pod };
       if (result.blames === 'request') {
-        throw misused(
-          `Model ${flags.model} cannot be asked that: ${result.refusal}`,
+        throw usageError(
+          `Model ${flags.model} rejected the request: ${result.refusal}`,
           correctionOf(result.refusal, flags.file),
         );
       }
@@ -46,7 +46,7 @@ export async function predict(flags: PredictFlags, io: Io): Promise<void> {
     }
     throw failed(
       `No validator answered for model ${flags.model}. ${refusals.join('; ')}.`,
-      `See how they are: murmur status ${where}`,
+      `Check the validators: murmur status ${where}`,
     );
   });
   if (flags.output === 'json') printJson(io.out, 'Prediction', { model: flags.model, ...answer });
@@ -57,6 +57,6 @@ async function readInput(file: string, io: Io): Promise<string> {
   try {
     return file === '-' ? await io.readInput() : decodeText(await readFile(namedFile(file, io.folder)));
   } catch (error) {
-    throw misused(`The file ${file} cannot be read: ${fileReason(error)}.`, 'Give --file a JSON file with rows.');
+    throw usageError(`The file ${file} cannot be read: ${fileReason(error)}.`, 'Give --file a JSON file with rows.');
   }
 }

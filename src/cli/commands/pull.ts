@@ -1,11 +1,11 @@
 import { resolve } from 'node:path';
 import { parseBlockCid } from '../../chunks/index.ts';
 import { inWords, withConnection } from '../cluster/connection.ts';
-import { failed, misused } from '../errors.ts';
+import { failed, usageError } from '../errors.ts';
 import type { ClusterFlags, OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
-import { lookAt } from '../pull/folder.ts';
-import { noteName } from '../pull/model-files.ts';
+import { inspectFolder } from '../pull/folder.ts';
+import { METADATA_FILE } from '../pull/model-files.ts';
 import { type Pulled, pullSteps } from '../pull/steps.ts';
 import { printJson } from '../render/json.ts';
 import { bytes, count } from '../render/numbers.ts';
@@ -26,26 +26,32 @@ export interface PullFlags extends ClusterFlags, OutputFlags {
 export async function pull(flags: PullFlags, io: Io): Promise<void> {
   const { model, version, authority, release } = flags;
   if (version !== undefined && parseBlockCid(version) === undefined) {
-    throw misused(`"${version}" is not the CID of a version.`, 'Get the CID of a version with: murmur search -o wide');
+    throw usageError(
+      `"${version}" is not the CID of a version.`,
+      'Get the CID of a version with: murmur search -o wide',
+    );
   }
   const shown = flags.out ?? `./${model}`;
   const out = resolve(io.folder, shown);
-  const present = await lookAt(out, noteName);
+  const present = await inspectFolder(out, METADATA_FILE);
   if (present.is === 'other') {
-    throw misused(`${shown} exists and is not a pulled model: ${present.what}.`, 'Choose another folder with --out.');
+    throw usageError(
+      `${shown} exists and is not a pulled model: ${present.what}.`,
+      'Choose another folder with --out.',
+    );
   }
-  const setting = { model, version, authority, out, shown, present, release };
+  const pullOptions = { model, version, authority, out, shown, present, release };
   const pulled = await withConnection(flags, io, async (connection) => {
     const abort = new AbortController();
-    const run = pullSteps(setting, connection, io, AbortSignal.any([io.signal, abort.signal]));
+    const run = pullSteps(pullOptions, connection, io, AbortSignal.any([io.signal, abort.signal]));
     try {
       await runSteps(run.steps, io, (reason) => abort.abort(reason));
       return await run.outcome();
     } catch (error) {
       if (!io.signal.aborted) throw inWords(error, connection);
       const cid = run.version();
-      const goOn = [...given('--version', cid), ...given('--authority', authority), connection.where].join(' ');
-      const command = `murmur pull ${model} --out ${quoted(shown)} ${goOn}`;
+      const resumeFlags = [...given('--version', cid), ...given('--authority', authority), connection.where].join(' ');
+      const command = `murmur pull ${model} --out ${quoted(shown)} ${resumeFlags}`;
       throw failed('Interrupted. The chunks downloaded so far are kept.', `Continue with: ${command}`);
     }
   });

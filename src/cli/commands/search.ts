@@ -1,9 +1,9 @@
 import { withConnection } from '../cluster/connection.ts';
-import { failed, misused } from '../errors.ts';
+import { failed, usageError } from '../errors.ts';
 import type { ClusterFlags } from '../flags.ts';
 import { listFleets } from '../fleet/read.ts';
 import type { Io } from '../io.ts';
-import { runningIn, type There } from '../predict/choose.ts';
+import { type Location, runningIn } from '../predict/choose.ts';
 import { printJson } from '../render/json.ts';
 import { modelsText } from '../render/models.ts';
 import { type Found, searchNetwork } from '../search/search-network.ts';
@@ -14,14 +14,14 @@ export interface SearchFlags extends ClusterFlags {
   readonly output?: 'json' | 'wide';
 }
 
-/** Longest query that validators accept, characters. */
+/** Maximum number of characters in a query that validators accept. */
 const MAX_LENGTH = 256;
 
 /** Asks one validator of each network in the namespace for the models that match all words. */
 export async function search(flags: SearchFlags, io: Io): Promise<void> {
   const { words, output } = flags;
   if (words.join(' ').length > MAX_LENGTH) {
-    throw misused(`The search is too long: at most ${MAX_LENGTH} characters are allowed.`, 'Use fewer words.');
+    throw usageError(`The search is too long: at most ${MAX_LENGTH} characters are allowed.`, 'Use fewer words.');
   }
   const { found, there } = await withConnection(flags, io, async (there) => {
     const { client, transport, namespace } = there;
@@ -35,7 +35,7 @@ export async function search(flags: SearchFlags, io: Io): Promise<void> {
     );
     const silent = answers.flatMap((answer) => ('refusals' in answer ? [answer] : []));
     const found = answers.flatMap((answer) => ('models' in answer ? [answer] : []));
-    if (found.length === 0) throw nobody(silent, there);
+    if (found.length === 0) throw noAnswerError(silent, there);
     for (const { network, refusals } of silent) {
       io.err.write(
         `Network ${network} could not be searched: ${refusals.join('; ') || 'none of its validators is running'}.\n`,
@@ -50,19 +50,19 @@ export async function search(flags: SearchFlags, io: Io): Promise<void> {
   } else if (models.length > 0) {
     io.out.write(`${modelsText(models, output === 'wide', io.out.columns ?? Number.POSITIVE_INFINITY).join('\n')}\n`);
   } else {
-    io.out.write(`${nothing(words, there)}\n`);
+    io.out.write(`${noMatchText(words, there)}\n`);
   }
 }
 
-function nothing(words: readonly string[], { namespace, where }: There): string {
+function noMatchText(words: readonly string[], { namespace, where }: Location): string {
   if (words.length === 0) return `Namespace ${namespace} has no models.`;
   const wanted = words.map((word) => `"${word}"`).join(' and ');
   return `No model in namespace ${namespace} has ${wanted} in its name, task or labels.\nList all models with: murmur search ${where}`;
 }
 
-function nobody(
+function noAnswerError(
   silent: readonly { readonly network: string; readonly refusals: readonly string[] }[],
-  { namespace, where }: There,
+  { namespace, where }: Location,
 ): Error {
   const asked = silent.flatMap(({ refusals }) => refusals);
   return asked.length === 0

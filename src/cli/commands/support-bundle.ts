@@ -2,12 +2,12 @@ import { writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { withConnection } from '../cluster/connection.ts';
-import { failed, misused } from '../errors.ts';
+import { failed, usageError } from '../errors.ts';
 import type { ClusterFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { bytes } from '../render/numbers.ts';
 import { table } from '../render/table.ts';
-import { collect, type Piece } from '../support/collect.ts';
+import { type BundleFile, collect } from '../support/collect.ts';
 import { tarOf } from '../support/tar.ts';
 
 /** Flags of `murmur support-bundle`. */
@@ -23,7 +23,7 @@ export async function supportBundle(flags: SupportBundleFlags, io: Io): Promise<
   const stamp = new Date(io.now()).toISOString().slice(0, 19).replaceAll(':', '').replace('T', '-');
   const name = `murmuration-support-${stamp}`;
   const file = resolve(io.folder, flags.out ?? `${name}.tgz`);
-  const { pieces, missing } = await withConnection(flags, io, (there) => collect(there, flags.tail, io));
+  const { pieces, missing } = await withConnection(flags, io, (connection) => collect(connection, flags.tail, io));
   const files = pieces.map((piece) => ({ name: `${name}/${piece.name}`, content: Buffer.from(piece.text) }));
   const archive = gzipSync(tarOf(files, io.now() / 1000));
   await writeNew(file, archive);
@@ -31,13 +31,13 @@ export async function supportBundle(flags: SupportBundleFlags, io: Io): Promise<
   for (const one of missing) io.err.write(`Not included: ${one}\n`);
   io.err.write(
     `Wrote ${file} (${bytes(archive.byteLength)}). Secrets and ConfigMaps were not read; passwords, tokens and keys in other ` +
-      'places were removed. Names of objects, images and machines are in it: read it before you pass it on.\n',
+      'places were removed. Names of objects, images and nodes are in it: read it before you share it.\n',
   );
 }
 
 const columns = [
-  { head: 'FILE', cell: ({ name }: Piece) => name },
-  { head: 'SIZE', cell: ({ text }: Piece) => bytes(Buffer.byteLength(text)) },
+  { head: 'FILE', cell: ({ name }: BundleFile) => name },
+  { head: 'SIZE', cell: ({ text }: BundleFile) => bytes(Buffer.byteLength(text)) },
 ];
 
 /** Creates the file. An existing one is never replaced. */
@@ -46,7 +46,7 @@ async function writeNew(file: string, content: Uint8Array): Promise<void> {
     await writeFile(file, content, { flag: 'wx' });
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EEXIST') {
-      throw misused(`${file} exists already.`, 'Choose another file with --out.');
+      throw usageError(`${file} exists already.`, 'Choose another file with --out.');
     }
     throw failed(`${file} cannot be written.`, 'Choose another file with --out.', error);
   }

@@ -1,5 +1,5 @@
 import { inWords, withConnection } from '../cluster/connection.ts';
-import { CommandError, misused, reasonOf } from '../errors.ts';
+import { CommandError, reasonOf, usageError } from '../errors.ts';
 import type { ClusterFlags } from '../flags.ts';
 import { readFleets } from '../fleet/read.ts';
 import type { Io } from '../io.ts';
@@ -15,7 +15,7 @@ export interface TopFlags extends ClusterFlags {
 /** Redraws the state of a namespace until Ctrl-C. If the API server is unreachable for a while, says so and keeps trying. */
 export async function top(flags: TopFlags, io: Io): Promise<void> {
   if (io.out.isTTY !== true) {
-    throw misused('murmur top needs a terminal to draw on.', 'Use `murmur status`, or `murmur status -o json`.');
+    throw usageError('murmur top needs a terminal to draw on.', 'Use `murmur status`, or `murmur status -o json`.');
   }
   const block = new LiveBlock(io.out);
   await withConnection(flags, io, async (connection) => {
@@ -28,9 +28,9 @@ export async function top(flags: TopFlags, io: Io): Promise<void> {
         seen = true;
       } catch (error) {
         if (io.signal.aborted) break;
-        const said = inWords(error, connection);
-        if (!seen || !(said instanceof CommandError)) throw said;
-        block.draw([reasonOf(said), 'Trying again. Press Ctrl-C to stop.']);
+        const converted = inWords(error, connection);
+        if (!seen || !(converted instanceof CommandError)) throw converted;
+        block.draw([reasonOf(converted), 'Trying again. Press Ctrl-C to stop.']);
       }
       await io.wait(flags.every, io.signal).catch(() => undefined);
     }

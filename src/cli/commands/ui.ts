@@ -1,7 +1,7 @@
 import { systemClock } from '../../base/index.ts';
 import { startPage } from '../../ui/index.ts';
 import { withConnection } from '../cluster/connection.ts';
-import { failed, misused, reasonOf } from '../errors.ts';
+import { failed, reasonOf, usageError } from '../errors.ts';
 import type { ClusterFlags } from '../flags.ts';
 import { problemsOf } from '../fleet/problems.ts';
 import type { Io } from '../io.ts';
@@ -16,7 +16,7 @@ export interface UiFlags extends ClusterFlags {
 /** Serves the web page on this machine until Ctrl-C, and prints its address. */
 export async function ui(flags: UiFlags, io: Io): Promise<void> {
   const { port = 0 } = flags;
-  if (port > 65_535) throw misused(`--port ${port} is not a port.`, 'Choose a number from 1 to 65535.');
+  if (port > 65_535) throw usageError(`--port ${port} is not a port.`, 'Choose a number from 1 to 65535.');
   await withConnection(flags, io, async (connection) => {
     const { client, namespace, server, embedded } = connection;
     const page = await startPage({

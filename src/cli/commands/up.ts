@@ -10,7 +10,7 @@ import { follow } from '../up/follow.ts';
 import { upSteps } from '../up/helm-steps.ts';
 import { type ManifestObject, readManifest } from '../up/manifest.ts';
 import { nextText, resumeText } from '../up/next-commands.ts';
-import { readSetting, type SettingFlags, toolOptions } from '../up/settings.ts';
+import { readSettings, type SettingFlags, toolOptions } from '../up/settings.ts';
 import { runSteps } from '../up/show-steps.ts';
 
 /** Flags of `murmur up`. */
@@ -24,35 +24,35 @@ export interface UpFlags extends SettingFlags, OutputFlags {
  * running after a timeout or Ctrl-C.
  */
 export async function up(flags: UpFlags, io: Io): Promise<void> {
-  const asked = readSetting(flags, io);
-  const objects = await readManifest(asked.manifest);
+  const requested = readSettings(flags, io);
+  const objects = await readManifest(requested.manifest);
   const abort = new AbortController();
   const signal = AbortSignal.any([io.signal, abort.signal]);
-  const setting = await choose(asked, flags, io, toolOptions(io, signal));
+  const settings = await choose(requested, flags, io, toolOptions(io, signal));
   const { steps, outcome } =
-    setting.cluster === 'embedded'
-      ? embeddedSteps(setting, objects, io, signal)
-      : upSteps(setting, flags, objects, io, signal);
+    settings.cluster === 'embedded'
+      ? embeddedSteps(settings, objects, io, signal)
+      : upSteps(settings, flags, objects, io, signal);
   try {
     await runSteps(steps, io, (reason) => abort.abort(reason));
     const { cluster, kubectl, changed } = await outcome;
     if (!changed) io.err.write('Everything was already up to date.\n');
     const reach = flags.namespace === undefined ? cluster : { ...cluster, namespace: flags.namespace };
     await withConnection(reach, io, async (connection) => {
-      const state = await follow(connection, { ...wishedOf(objects), timeout: flags.timeout }, io);
+      const state = await follow(connection, { ...objectNamesOf(objects), timeout: flags.timeout }, io);
       const { namespace } = connection;
-      const situation = { ...setting, reach, kubectl, namespace, state, env: io.env, isCheckout: isCheckout() };
+      const situation = { ...settings, reach, kubectl, namespace, state, env: io.env, isCheckout: isCheckout() };
       const next = nextText(situation);
       io.err.write(`${next.join('\n')}\n`);
       if (flags.output === 'json') printJson(io.out, 'FleetState', state);
     });
   } catch (error) {
     if (!io.signal.aborted) throw error;
-    throw failed('Interrupted. What was started keeps running.', resumeText({ ...asked, ...flags }, io.folder));
+    throw failed('Interrupted. What was started keeps running.', resumeText({ ...requested, ...flags }, io.folder));
   }
 }
 
-function wishedOf(objects: readonly ManifestObject[]) {
+function objectNamesOf(objects: readonly ManifestObject[]) {
   const named = (kind: string): readonly string[] =>
     objects
       .filter((one) => one.kind === kind && one.apiVersion.startsWith('murmuration.dev/'))

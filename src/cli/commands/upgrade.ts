@@ -21,24 +21,24 @@ type Fleet = Existing<Awaited<ReturnType<typeof fleetsOf>>[number]>;
 const fleetsOf = async ({ client, namespace }: Connection, io: Io) =>
   (await client.list(listedKinds.fleets, { namespace, signal: io.signal })).items;
 
-const withFleet = (flags: UpgradeFlags, io: Io, act: (fleet: Fleet, place: Connection) => Promise<string>) =>
-  withConnection(flags, io, async (place) => {
-    const fleet = chooseFleet(await fleetsOf(place, io), flags.fleet, place.namespace);
-    io.out.write(`${await act(fleet, place)}\n`);
+const withFleet = (flags: UpgradeFlags, io: Io, act: (fleet: Fleet, scope: Connection) => Promise<string>) =>
+  withConnection(flags, io, async (scope) => {
+    const fleet = chooseFleet(await fleetsOf(scope, io), flags.fleet, scope.namespace);
+    io.out.write(`${await act(fleet, scope)}\n`);
   });
 
-/** Changes the fleet, unless somebody else has changed it since it was read. */
+/** Patches the fleet. Fails with a conflict if it has changed since it was read. */
 const change = ({ client }: Connection, { metadata }: Fleet, patch: object): Promise<unknown> =>
   client.patch(listedKinds.fleets, { namespace: metadata.namespace ?? '', name: metadata.name }, patch, {
     resourceVersion: metadata.resourceVersion,
     fieldManager: 'murmur',
   });
 
-/** Prints how far the upgrades of fleets are, and what they wait for. */
+/** Prints the progress of fleet upgrades, and what they wait for. */
 export async function upgradeStatus(flags: UpgradeFlags & OutputFlags, io: Io): Promise<void> {
-  const fleets = await withConnection(flags, io, async (place) => {
-    const all = await fleetsOf(place, io);
-    return flags.fleet === undefined ? all : [chooseFleet(all, flags.fleet, place.namespace)];
+  const fleets = await withConnection(flags, io, async (scope) => {
+    const all = await fleetsOf(scope, io);
+    return flags.fleet === undefined ? all : [chooseFleet(all, flags.fleet, scope.namespace)];
   });
   const upgrades = fleets.map(fleetUpgrade);
   if (flags.output === 'json') return printJson(io.out, 'FleetUpgrades', { fleets: upgrades });
@@ -49,15 +49,15 @@ export async function upgradeStatus(flags: UpgradeFlags & OutputFlags, io: Io): 
 
 /** Keeps the operator from updating more validators. */
 export const upgradePause = (flags: UpgradeFlags, io: Io): Promise<void> =>
-  withFleet(flags, io, async (fleet, place) => {
+  withFleet(flags, io, async (fleet, scope) => {
     const { name } = fleet.metadata;
-    if (!fleet.spec.updateStrategy.paused) await change(place, fleet, { spec: { updateStrategy: { paused: true } } });
-    return `Updates of ${name} are paused. To go on: murmur upgrade resume ${name}`;
+    if (!fleet.spec.updateStrategy.paused) await change(scope, fleet, { spec: { updateStrategy: { paused: true } } });
+    return `Updates of ${name} are paused. To resume: murmur upgrade resume ${name}`;
   });
 
 /** Ends a pause, whether a user or a regression has caused it, or the wait for the canaries. */
 export const upgradeResume = (flags: UpgradeFlags, io: Io): Promise<void> =>
-  withFleet(flags, io, async (fleet, place) => {
+  withFleet(flags, io, async (fleet, scope) => {
     const { name } = fleet.metadata;
     const { paused } = fleet.spec.updateStrategy;
     const { phase, since } = fleet.status?.upgrade ?? {};
@@ -65,26 +65,26 @@ export const upgradeResume = (flags: UpgradeFlags, io: Io): Promise<void> =>
     if (!paused && !isStopped && phase !== 'Canary') {
       throw failed(
         `No upgrade of ${name} is waiting, paused or rolled back.`,
-        `To see what it does: murmur upgrade status ${name}`,
+        `To see its state: murmur upgrade status ${name}`,
       );
     }
-    const goesOn = isStopped || !paused;
-    await change(place, fleet, {
+    const continues = isStopped || !paused;
+    await change(scope, fleet, {
       ...(paused ? { spec: { updateStrategy: { paused: null } } } : {}),
-      ...(goesOn ? { metadata: { annotations: { [ANNOTATIONS.resumeUpgrade]: since } } } : {}),
+      ...(continues ? { metadata: { annotations: { [ANNOTATIONS.resumeUpgrade]: since } } } : {}),
     });
     if (phase === 'RolledBack') return `The upgrade of ${name} is tried again.`;
-    return goesOn ? `The other validators of ${name} are updated now.` : `Updates of ${name} go on.`;
+    return continues ? `The other validators of ${name} are updated now.` : `Updates of ${name} are resumed.`;
   });
 
 /** Changes the spec back to an earlier revision, as `kubectl rollout undo` does it for a Deployment. */
 export const upgradeUndo = (flags: UpgradeFlags & { readonly toRevision?: number }, io: Io): Promise<void> =>
-  withFleet(flags, io, async (fleet, place) => {
+  withFleet(flags, io, async (fleet, scope) => {
     const { name } = fleet.metadata;
     const revision = earlierRevision(fleet, flags.toRevision);
     const { patch, isPinned } = returnTo(fleet, revision);
     if (patch === undefined) return `${name} asks for revision ${revision.number} already.`;
-    await change(place, fleet, patch);
+    await change(scope, fleet, patch);
     return [
       `${name} returns to revision ${revision.number}, with image ${revision.image}.`,
       ...(isPinned

@@ -4,13 +4,13 @@ import { PORTS } from '../../api/index.ts';
 import { Forbidden, Pod } from '../../kube/index.ts';
 import { addressText, generateIdentity } from '../../membership/index.ts';
 import { invitationText } from '../../user/index.ts';
-import { failed, fileReason, misused } from '../errors.ts';
+import { failed, fileReason, usageError } from '../errors.ts';
 import type { OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { printJson } from '../render/json.ts';
 import { plural } from '../render/numbers.ts';
-import { checkName, checkTakesUsers, letIn, takeBack } from '../user/admission.ts';
-import { atPlace, type Place, type SessionFlags } from '../user/join-overlay.ts';
+import { admitPeer, checkAcceptsUsers, checkName, removeMembership } from '../user/admission.ts';
+import { type ModelConnection, type SessionFlags, withModel } from '../user/join-overlay.ts';
 
 /** Flags of `murmur user invite`. */
 export interface UserInviteFlags extends SessionFlags, OutputFlags {
@@ -30,21 +30,21 @@ export interface UserInviteFlags extends SessionFlags, OutputFlags {
 export async function userInvite(flags: UserInviteFlags, io: Io): Promise<void> {
   checkName(flags.name);
   const given = new Map(flags.address.map(readAddress));
-  const invited = await atPlace(flags, io, async (place) => {
-    checkTakesUsers(place);
+  const invited = await withModel(flags, io, async (scope) => {
+    checkAcceptsUsers(scope);
     const { key, peerId } = await generateIdentity();
-    const { entry, trusted } = await letIn(place, { peerId, isNew: true }, flags, io);
-    const network = `${place.namespace}/${entry.network}`;
+    const { entry, trusted } = await admitPeer(scope, { peerId, isNew: true }, flags, io);
+    const network = `${scope.namespace}/${entry.network}`;
     const until = new Date(entry.until);
     const validators = trusted.charter.members.filter(({ role }) => role === 'validator');
     const unknown = [...given.keys()].filter((name) => !validators.some((one) => one.name === name));
     try {
       if (unknown.length > 0) {
         const names = validators.map(({ name }) => name).join(', ');
-        throw misused(`Network ${network} has no validator ${unknown.join(', ')}.`, `Choose from: ${names}.`);
+        throw usageError(`Network ${network} has no validator ${unknown.join(', ')}.`, `Choose from: ${names}.`);
       }
       const ways = await Promise.all(
-        validators.map(async ({ name, peerId }) => [peerId, given.get(name) ?? (await podAddress(place, name, io))]),
+        validators.map(async ({ name, peerId }) => [peerId, given.get(name) ?? (await podAddress(scope, name, io))]),
       );
       const addresses = Object.fromEntries(ways.filter(([, address]) => address !== undefined));
       const text = invitationText({
@@ -53,10 +53,10 @@ export async function userInvite(flags: UserInviteFlags, io: Io): Promise<void> 
         identity: key,
         charter: trusted.signed,
       });
-      await keep(flags.out, text, io);
+      await writeInvitation(flags.out, text, io);
       return { network, model: flags.model, peerId, name: flags.name, until: until.toISOString(), addresses };
     } catch (error) {
-      await takeBack(place, entry, io);
+      await removeMembership(scope, entry, io);
       throw error;
     }
   });
@@ -72,14 +72,18 @@ export async function userInvite(flags: UserInviteFlags, io: Io): Promise<void> 
 function readAddress(text: string): readonly [validator: string, address: string] {
   const [, validator = '', address = ''] = /^([^=]+)=(.+)$/.exec(text) ?? [];
   if (addressText.safeParse(address).success) return [validator, address];
-  throw misused(
+  throw usageError(
     `"${text}" is not an address of a validator.`,
     'Write --address flock-0=/dns4/v0.example.org/tcp/30401',
   );
 }
 
 /** The pod's own address. It works if the pod network is reachable, as on the machine of an embedded cluster. */
-async function podAddress({ client, namespace, listed }: Place, name: string, io: Io): Promise<string | undefined> {
+async function podAddress(
+  { client, namespace, listed }: ModelConnection,
+  name: string,
+  io: Io,
+): Promise<string | undefined> {
   const pod = listed.nodes.find(({ metadata }) => metadata.name === name)?.status?.podName;
   if (pod === undefined) return undefined;
   try {
@@ -91,7 +95,7 @@ async function podAddress({ client, namespace, listed }: Place, name: string, io
   }
 }
 
-async function keep(file: string, text: string, io: Io): Promise<void> {
+async function writeInvitation(file: string, text: string, io: Io): Promise<void> {
   if (file === '-') return void io.out.write(text);
   const path = resolve(io.folder, file);
   try {

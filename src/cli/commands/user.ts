@@ -2,10 +2,10 @@ import { readFile, stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { DataError, type DataFile } from '../../data/index.ts';
 import { forgetAt, type Round, type Share, User, UserError } from '../../user/index.ts';
-import { failed, fileReason, misused } from '../errors.ts';
+import { failed, fileReason, usageError } from '../errors.ts';
 import type { OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
-import { readTrusted } from '../pull/read-charter.ts';
+import { readVerifiedCharter } from '../pull/read-charter.ts';
 import { duration } from '../render/duration.ts';
 import { printJson } from '../render/json.ts';
 import { count, measure, plural, share as shareText } from '../render/numbers.ts';
@@ -13,13 +13,13 @@ import { given } from '../repeated-flags.ts';
 import { decodeText, hasUtf16Mark } from '../text.ts';
 import { admit, checkName, withdraw } from '../user/admission.ts';
 import { identityFile, readIdentity } from '../user/identity.ts';
-import { atPlace, openSession, type Place, type Session, type SessionFlags } from '../user/join-overlay.ts';
+import { type ModelConnection, openSession, type Session, type SessionFlags, withModel } from '../user/join-overlay.ts';
 import { type Entry, removeEntry, writeEntry } from '../user/membership.ts';
 
 const second = 1000;
 /** Shortest time between rounds: each round sends three requests to every chosen validator. */
-const SHORTEST_ROUND_MS = 2 * second;
-const USUAL_ROUNDS = 10;
+const MIN_ROUND_MS = 2 * second;
+const DEFAULT_ROUNDS = 10;
 /** How many of the last rounds -o json prints. */
 const KEPT_ROUNDS = 100;
 
@@ -46,7 +46,7 @@ export interface UserLeaveFlags extends SessionFlags, OutputFlags {
 export async function userJoin(flags: UserJoinFlags, io: Io): Promise<void> {
   checkName(flags.name);
   const data = await readTable(flags.data, io);
-  const joined = await atPlace(flags, io, async (place) => {
+  const joined = await withModel(flags, io, async (place) => {
     const { namespace, model, where } = place;
     const { network } = model.spec;
     const admission = await admit(place, identityFile(flags.identity, io), flags, io);
@@ -58,7 +58,7 @@ export async function userJoin(flags: UserJoinFlags, io: Io): Promise<void> {
     const rounds: Round[] = [];
     try {
       await using session = await openSession(place, trusted, identity, flags);
-      await takePart(flags, data, { ...place, session, entry: admission.entry }, rounds, io);
+      await runRounds(flags, data, { ...place, session, entry: admission.entry }, rounds, io);
     } catch (error) {
       if (rounds.length === 0 && !io.signal.aborted) {
         if (identity.isNew) io.err.write('Nothing was sent, so the new key and its membership are removed.\n');
@@ -70,21 +70,21 @@ export async function userJoin(flags: UserJoinFlags, io: Io): Promise<void> {
   });
   const { where, ...result } = joined;
   if (flags.output === 'json') return printJson(io.out, 'UserJoined', result);
-  const leave = ['murmur user leave', flags.model, where, ...ownFlags(flags)].join(' ');
+  const leave = ['murmur user leave', flags.model, where, ...sharedFlags(flags)].join(' ');
   io.out.write(`To have validators delete your rows now: ${leave}\n`);
 }
 
 /** Flags that `join` and `leave` share, as they were given. */
-const ownFlags = ({ identity, authority }: UserLeaveFlags): readonly string[] => [
+const sharedFlags = ({ identity, authority }: UserLeaveFlags): readonly string[] => [
   ...given('--identity', identity),
   ...given('--authority', authority),
 ];
 
 /** Runs rounds until enough are done. `rounds` has the finished ones, even if a later one fails. */
-async function takePart(
+async function runRounds(
   flags: UserJoinFlags,
   data: DataFile,
-  place: Place & { readonly session: Session; readonly entry: Entry },
+  place: ModelConnection & { readonly session: Session; readonly entry: Entry },
   rounds: Round[],
   io: Io,
 ): Promise<void> {
@@ -102,24 +102,24 @@ async function takePart(
     reach: session.reach,
     now: io.now,
     signal: io.signal,
-  }).catch(inWords);
+  }).catch(throwAsCommandError);
   try {
-    const most = roundsOf(flags);
+    const maxRounds = roundsOf(flags);
     for (let done = 1; ; done++) {
       const round = await user.round(io.signal);
       // With --watch there may be days of rounds.
       if (rounds.push(round) > KEPT_ROUNDS) rounds.shift();
       if (flags.output !== 'json') io.out.write(`${roundText(round, done, io).join('\n')}\n`);
-      if (done >= most) break;
+      if (done >= maxRounds) break;
       if (entry.until - io.now() < flags.for / 2) {
         entry = { ...entry, until: io.now() + flags.for };
         await writeEntry(client, entry, io.signal);
       }
-      await io.wait(Math.max(SHORTEST_ROUND_MS, model.spec.learning.waitMilliseconds), io.signal);
+      await io.wait(Math.max(MIN_ROUND_MS, model.spec.learning.waitMilliseconds), io.signal);
     }
   } catch (error) {
     // Ctrl-C after at least one round is a normal end.
-    if (!io.signal.aborted || rounds.length === 0) throw withWhy(error, session.refusals(), place.where);
+    if (!io.signal.aborted || rounds.length === 0) throw explainRoundError(error, session.refusals(), place.where);
   } finally {
     await user.close();
   }
@@ -128,7 +128,7 @@ async function takePart(
 /** Has validators delete the user's rows, and ends the membership. */
 export async function userLeave(flags: UserLeaveFlags, io: Io): Promise<void> {
   const identity = await readIdentity(identityFile(flags.identity, io));
-  const left = await atPlace(flags, io, async (place) => {
+  const left = await withModel(flags, io, async (place) => {
     const { client, namespace, model } = place;
     const { network } = model.spec;
     const forgotten = await forgetRows(place, flags, identity, io);
@@ -140,7 +140,7 @@ export async function userLeave(flags: UserLeaveFlags, io: Io): Promise<void> {
 }
 
 async function forgetRows(
-  place: Place,
+  place: ModelConnection,
   flags: UserLeaveFlags,
   identity: Awaited<ReturnType<typeof readIdentity>>,
   io: Io,
@@ -148,7 +148,7 @@ async function forgetRows(
   const { client, namespace, model, pods } = place;
   const { network } = model.spec;
   const from = { client, namespace, network, pod: pods[0] ?? '', authority: flags.authority, signal: io.signal };
-  const trusted = await readTrusted(from);
+  const trusted = await readVerifiedCharter(from);
   const member = trusted.charter.members.find(({ peerId }) => peerId === identity.peerId);
   // Validators delete a user's rows when the membership ends, so a former member has none left.
   if (member?.role !== 'user') return [];
@@ -165,7 +165,7 @@ async function readTable(file: string, io: Io): Promise<DataFile> {
     const bytes = await readFile(place);
     return hasUtf16Mark(bytes) ? Buffer.from(decodeText(bytes)) : new Uint8Array(bytes);
   } catch (error) {
-    throw misused(
+    throw usageError(
       `The file ${file} cannot be read: ${fileReason(error)}.`,
       'Set --data to a table, or to a folder with one folder of PNG or JPEG images per class.',
     );
@@ -174,7 +174,7 @@ async function readTable(file: string, io: Io): Promise<DataFile> {
 
 /** One round is enough to send rows; models get better with more rounds. */
 const roundsOf = ({ watch, rounds, share }: UserJoinFlags): number =>
-  watch === true ? Number.POSITIVE_INFINITY : (rounds ?? (share === 'data' ? 1 : USUAL_ROUNDS));
+  watch === true ? Number.POSITIVE_INFINITY : (rounds ?? (share === 'data' ? 1 : DEFAULT_ROUNDS));
 
 function roundText(
   { rows, own, sent, found, accuracy }: Round,
@@ -187,13 +187,13 @@ function roundText(
   const lines = sent.map(({ validator, data, model, refused }) => {
     if (refused !== undefined) return `  ${validator}: refused: ${refused}`;
     const left = data === undefined ? 0 : data.until * second - io.now();
-    const said = [
+    const details = [
       ...(data === undefined ? [] : [`keeps ${plural(data.rows, 'row')} of yours for ${duration(left)}`]),
       ...(model === undefined
         ? []
         : [model.accepted ? 'merged your model' : `did not merge your model: ${model.reason}`]),
     ];
-    return `  ${validator}: ${said.join('; ')}`;
+    return `  ${validator}: ${details.join('; ')}`;
   });
   return [head, ...lines];
 }
@@ -216,16 +216,16 @@ function leftText({
   ];
 }
 
-/** Errors of the user library as errors of the command. */
-function inWords(error: unknown): never {
+/** Converts errors of the user library to CommandErrors. */
+function throwAsCommandError(error: unknown): never {
   if (error instanceof DataError || error instanceof UserError)
-    throw misused(error.message, 'Correct the file or the flags.');
+    throw usageError(error.message, 'Correct the file or the flags.');
   throw error;
 }
 
-function withWhy(error: unknown, refusals: readonly string[], where: string): unknown {
+function explainRoundError(error: unknown, refusals: readonly string[], where: string): unknown {
   if (error instanceof DataError || (error instanceof UserError && error.reason === 'data'))
-    return misused(error.message, 'Correct the file given with --data.');
+    return usageError(error.message, 'Correct the file given with --data.');
   if (!(error instanceof UserError)) return error;
   const why = refusals.length === 0 ? '' : ` (${refusals.join('; ')})`;
   return failed(

@@ -1,25 +1,25 @@
-/** What can follow the words of a command line, from the declared commands. Pure. */
+/** Computes the completions of a command line from the declared commands. Pure. */
 import type { Command, Option } from 'commander';
 
-/** A word to choose, and what it means. */
+/** A completion and its description. */
 export interface Candidate {
   readonly word: string;
-  readonly meaning?: string | undefined;
+  readonly description?: string | undefined;
 }
 
-/** Objects of the cluster whose names can be the word. */
-export type Named = 'validators' | 'fleets' | 'models' | 'namespaces';
+/** Resources whose names are offered as completions. */
+export type ResourceKind = 'validators' | 'fleets' | 'models' | 'namespaces';
 
-/** What the last word can be. */
+/** The completions of the last word. */
 export interface Completion {
   readonly candidates: readonly Candidate[];
-  readonly named: readonly Named[];
+  readonly named: readonly ResourceKind[];
   /** Flags that were typed before, with their values, to find the cluster. */
   readonly flags: Readonly<Record<string, string>>;
 }
 
-/** What arguments name, by their own name. */
-const namedBy: Readonly<Record<string, readonly Named[]>> = {
+/** The resources that an argument refers to, by the argument's name. */
+const resourcesByArgument: Readonly<Record<string, readonly ResourceKind[]>> = {
   model: ['models'],
   validator: ['validators'],
   fleet: ['fleets'],
@@ -53,7 +53,7 @@ export function complete(program: Command, typed: readonly string[]): Completion
       else command = child;
     }
   }
-  const from = (candidates: readonly Candidate[], named: readonly Named[] = []): Completion => ({
+  const from = (candidates: readonly Candidate[], named: readonly ResourceKind[] = []): Completion => ({
     candidates: candidates.filter(({ word }) => word.startsWith(last)),
     named,
     flags,
@@ -66,16 +66,16 @@ export function complete(program: Command, typed: readonly string[]): Completion
   }
   if (last.startsWith('-')) {
     const shown = command.options.filter(({ hidden }) => !hidden);
-    return from(shown.map(({ long, short, description }) => ({ word: long ?? short ?? '', meaning: description })));
+    return from(shown.map(({ long, short, description }) => ({ word: long ?? short ?? '', description })));
   }
   const commands = command.createHelp().visibleCommands(command);
   if (commands.length > 0) {
-    return from(commands.map((one) => ({ word: one.name(), meaning: one.description() })));
+    return from(commands.map((one) => ({ word: one.name(), description: one.description() })));
   }
   const all = command.registeredArguments;
   const argument = all[position] ?? (all.at(-1)?.variadic === true ? all.at(-1) : undefined);
   return from(
     (argument?.argChoices ?? []).map((word) => ({ word })),
-    namedBy[argument?.name() ?? ''] ?? [],
+    resourcesByArgument[argument?.name() ?? ''] ?? [],
   );
 }

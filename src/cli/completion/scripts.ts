@@ -1,4 +1,4 @@
-/** What shells load to complete `murmur`. Each asks the program, so that the words always fit its version. */
+/** Shell completion scripts. Each calls the program, so that the completions always match its version. */
 
 /** Shells for which there is a script. */
 export const shells = ['bash', 'zsh', 'fish'] as const;

@@ -1,8 +1,8 @@
-/** What a table was read as, in a form for people and programs. */
+/** Describes how a table was parsed, for text and JSON output. */
 import type { Dataset, SourceColumn, TableSpec } from '../../data/index.ts';
 
 /** A table as `murmur data` shows it. */
-export interface Reading {
+export interface DataSummary {
   readonly rows: number;
   readonly columns: readonly {
     readonly name: string;
@@ -12,7 +12,7 @@ export interface Reading {
   readonly label: { readonly column: string; readonly classes: readonly string[] };
   /** How features are scaled: divided by a number, or each to mean 0 and deviation 1. */
   readonly scaling: { readonly divisor: number } | 'standardized';
-  /** Values of the first rows, before scaling. Of a category: its place in `categories`. */
+  /** Values of the first rows, before scaling. For a category, its index in `categories`. */
   readonly first: readonly (readonly number[])[];
   /** Classes of the same rows. */
   readonly labels: readonly number[];
@@ -21,12 +21,12 @@ export interface Reading {
 
 const FIRST_ROWS = 10;
 const BYTE_SCALE = 255;
-/** What a ConfigMap can hold, with some room for the rest of it. */
+/** The size limit of a ConfigMap, less a margin for its metadata. */
 const MAX_CONFIGMAP_BYTES = 1_000_000;
 /** Rows that are held out if the Model does not say how many. */
-const USUAL_TEST_ROWS = 360;
+const DEFAULT_TEST_ROWS = 360;
 
-export function described(table: Dataset, spec: TableSpec): Reading {
+export function summarize(table: Dataset, spec: TableSpec): DataSummary {
   const { rows, schema, notes = [], labels, classes } = table;
   const columns: readonly SourceColumn[] =
     schema !== undefined && schema.columns.length > 0
@@ -84,7 +84,7 @@ function shortest(value: number): number {
   return Number(value.toPrecision(9));
 }
 
-/** The section `data` of a Model for a file that is read so. */
+/** The `data` section of a Model that reads the file in this way. */
 export function specFor(
   table: Dataset,
   { split: _, ...spec }: TableSpec & { readonly split?: unknown },
@@ -103,11 +103,11 @@ export function specFor(
     classes: table.classes,
     ...Object.fromEntries(Object.entries(rest).filter(([, value]) => value !== undefined)),
     // Nothing would be left to learn from.
-    ...(table.rows > USUAL_TEST_ROWS * 2 ? {} : { split: { testRows: Math.max(1, Math.floor(table.rows / 5)) } }),
+    ...(table.rows > DEFAULT_TEST_ROWS * 2 ? {} : { split: { testRows: Math.max(1, Math.floor(table.rows / 5)) } }),
   };
 }
 
-/** A file name as volumes may have it: without blanks and other special characters. */
+/** A file name that is valid in a volume: without spaces and other special characters. */
 export const storedName = (file: string): string => file.replace(/[^\w.-]+/g, '-').replace(/^[.-]+/, '') || 'data';
 
 const objectName = (file: string): string =>

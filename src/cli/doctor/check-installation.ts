@@ -1,4 +1,4 @@
-/** Checks the version of Kubernetes, the kinds and the operator. Pure. */
+/** Checks the version of Kubernetes, the CRDs and the operator. Pure. */
 import { customResourceDefinition, KINDS, type KindName, VERSION } from '../../api/index.ts';
 import type { Lease, Pod } from '../../kube/index.ts';
 import { isPodReady } from '../pod/ready.ts';
@@ -6,26 +6,26 @@ import type { Facts } from './facts.ts';
 import { type Finding, findingsOf, whyUnknown } from './finding.ts';
 
 /** Oldest supported Kubernetes, the same as in the chart. */
-const oldestMinor = 29;
-/** A lease is renewed every few seconds. An older one has no holder that works. ms */
-const leaseLasts = 60_000;
+const MIN_MINOR_VERSION = 29;
+/** A lease is renewed every few seconds. An older one has no working holder. */
+const LEASE_DURATION_MS = 60_000;
 const upgrade = 'Upgrade the installation, which upgrades the kinds too: docs/install.md, "Upgrade".';
 
 export function checkVersion({ version, server }: Facts): readonly Finding[] {
   const { ok, error, unknown } = findingsOf('cluster');
   const [, major, minor] = /^v?(\d+)\.(\d+)/.exec(version) ?? [];
   if (minor === undefined) return [unknown(`${server} answers, with the unknown version "${version}".`)];
-  return Number(major) === 1 && Number(minor) < oldestMinor
+  return Number(major) === 1 && Number(minor) < MIN_MINOR_VERSION
     ? [
         error(
-          `Kubernetes ${version} is too old: Murmuration needs 1.${oldestMinor} or later.`,
+          `Kubernetes ${version} is too old: Murmuration needs 1.${MIN_MINOR_VERSION} or later.`,
           'Upgrade the cluster, or choose another --context.',
         ),
       ]
     : [ok(`Kubernetes ${version} answers at ${server}.`)];
 }
 
-/** Whether the kinds exist, and have all fields that this release knows. */
+/** Checks that the CRDs exist and have all fields that this release knows. */
 export function checkKinds({ definitions }: Facts): readonly Finding[] {
   const { ok, error, warning, unknown } = findingsOf('kinds');
   if ('unknown' in definitions) return [unknown(whyUnknown(definitions, 'customresourcedefinitions'))];
@@ -59,7 +59,7 @@ interface Schema {
   readonly items?: Schema;
 }
 
-/** Paths of fields that `wanted` has and `present` does not, such as `spec.backend`. Of a missing object only its own path. */
+/** Paths of fields that `wanted` has and `present` does not, such as `spec.backend`. For a missing object, only its own path is listed. */
 function missingFields(wanted: Schema = {}, present: Schema = {}, path = ''): readonly string[] {
   const inItems = wanted.items === undefined ? [] : missingFields(wanted.items, present.items, `${path}[]`);
   const inside = Object.entries(wanted.properties ?? {}).flatMap(([name, field]) => {
@@ -126,7 +126,7 @@ function leaderOf({ leases, serverNow }: Facts, ready: readonly Pod[]): Finding 
 const nameOf = ({ metadata }: Pod): string => `${metadata.namespace}/${metadata.name}`;
 
 const isHeld = ({ spec }: Lease, now: number): boolean =>
-  (spec?.holderIdentity ?? '') !== '' && now - Date.parse(String(spec?.renewTime)) < leaseLasts;
+  (spec?.holderIdentity ?? '') !== '' && now - Date.parse(String(spec?.renewTime)) < LEASE_DURATION_MS;
 
 const argsOf = ({ spec }: Pod): readonly string[] => spec?.containers.flatMap(({ args }) => args ?? []) ?? [];
 

@@ -1,23 +1,23 @@
-/** Checks what a namespace demands of pods: PodSecurity and quotas. Pure. */
+/** Checks the PodSecurity level and the quotas of a namespace. Pure. */
 import { parseQuantity } from '../../base/index.ts';
 import { plural } from '../render/numbers.ts';
 import type { Facts, ResourceQuota } from './facts.ts';
 import { type Finding, findingsOf } from './finding.ts';
 import { type SpecUse, specsOf } from './validator-specs.ts';
 
-const enforced = 'pod-security.kubernetes.io/enforce';
-/** What a podTemplate can set that the levels baseline and restricted refuse. */
-const refused = ['hostNetwork', 'hostPID', 'hostIPC', 'hostPath', 'privileged'] as const;
+const ENFORCE_LABEL = 'pod-security.kubernetes.io/enforce';
+/** Fields of a podTemplate that the levels baseline and restricted forbid. */
+const forbiddenFields = ['hostNetwork', 'hostPID', 'hostIPC', 'hostPath', 'privileged'] as const;
 
 /** Validators meet the strictest level, unless their podTemplate changes that. */
 export function checkPodSecurity({ ownNamespace, listed, namespace }: Facts): readonly Finding[] {
   const { ok, error, unknown } = findingsOf('pod-security');
   if ('unknown' in ownNamespace) return [unknown(`You may not read namespace ${namespace}.`)];
-  const level = ownNamespace.value.metadata.labels?.[enforced] ?? 'privileged';
+  const level = ownNamespace.value.metadata.labels?.[ENFORCE_LABEL] ?? 'privileged';
   const all = 'value' in listed ? specsOf(listed.value) : [];
   const bad = all.flatMap(({ of, spec }) => {
     const template = JSON.stringify(spec.podTemplate?.spec ?? {});
-    const fields = refused.filter((field) => new RegExp(`"${field}":(?!false|null)`).test(template));
+    const fields = forbiddenFields.filter((field) => new RegExp(`"${field}":(?!false|null)`).test(template));
     return fields.length === 0 ? [] : [`${of} (${fields.join(', ')})`];
   });
   if (level === 'privileged' || bad.length === 0) {
@@ -26,7 +26,7 @@ export function checkPodSecurity({ ownNamespace, listed, namespace }: Facts): re
   return [
     error(
       `Namespace ${namespace} enforces the level ${level}, which refuses pods of ${bad.join('; ')}.`,
-      `Remove these fields from podTemplate, or allow them: kubectl label namespace ${namespace} ${enforced}=privileged --overwrite`,
+      `Remove these fields from podTemplate, or allow them: kubectl label namespace ${namespace} ${ENFORCE_LABEL}=privileged --overwrite`,
     ),
   ];
 }
@@ -36,15 +36,15 @@ export function checkQuotas({ quotas, listed, namespace }: Facts): readonly Find
   if ('unknown' in quotas) {
     return quotas.unknown === 'NotServed' ? [] : [unknown(`You may not list resourcequotas in ${namespace}.`)];
   }
-  // Scopes choose pods by priority or lifetime, which cannot be judged here.
+  // Scopes choose pods by priority or lifetime, which cannot be evaluated here.
   const plain = quotas.value.filter(({ spec }) => spec?.scopes === undefined && spec?.scopeSelector === undefined);
   const all = 'value' in listed ? specsOf(listed.value) : [];
-  const findings = plain.flatMap((quota) => all.flatMap((use) => judge(quota, use)));
+  const findings = plain.flatMap((quota) => all.flatMap((use) => checkQuota(quota, use)));
   if (findings.length > 0) return findings;
   return [ok(plain.length === 0 ? `Namespace ${namespace} has no quotas.` : `The quotas of ${namespace} leave room.`)];
 }
 
-function judge({ metadata, status }: ResourceQuota, { of, spec, missing }: SpecUse): readonly Finding[] {
+function checkQuota({ metadata, status }: ResourceQuota, { of, spec, missing }: SpecUse): readonly Finding[] {
   const { error } = findingsOf('quotas');
   const { hard = {}, used = {} } = status ?? {};
   const { requests, limits } = spec.resources;
@@ -70,10 +70,10 @@ function judge({ metadata, status }: ResourceQuota, { of, spec, missing }: SpecU
     'limits.memory': limits.memory,
   };
   const short = Object.entries(need).flatMap(([resource, amount]) => {
-    const most = hard[resource];
-    if (most === undefined || amount === undefined) return [];
-    const free = parseQuantity(most) - parseQuantity(used[resource] ?? 0);
-    return free < parseQuantity(amount) ? [`${resource} (${used[resource] ?? 0} of ${most} used)`] : [];
+    const limit = hard[resource];
+    if (limit === undefined || amount === undefined) return [];
+    const free = parseQuantity(limit) - parseQuantity(used[resource] ?? 0);
+    return free < parseQuantity(amount) ? [`${resource} (${used[resource] ?? 0} of ${limit} used)`] : [];
   });
   if (short.length === 0 || missing === 0) return [];
   return [

@@ -6,7 +6,7 @@ import { type Finding, findingsOf } from './finding.ts';
 type Labels = Readonly<Record<string, string>>;
 
 /** A pod at one end of a connection. */
-interface End {
+interface Endpoint {
   readonly labels: Labels;
   readonly namespace: { readonly name: string; readonly labels: Labels };
 }
@@ -17,13 +17,13 @@ interface Port {
   readonly protocol: 'TCP' | 'UDP';
 }
 
-const ofValidators: readonly Port[] = [
+const validatorPorts: readonly Port[] = [
   { name: 'p2p', number: PORTS.p2p, protocol: 'TCP' },
   { name: 'lines', number: PORTS.lines, protocol: 'TCP' },
 ];
-const ofDns: readonly Port[] = [{ name: 'dns', number: 53, protocol: 'UDP' }];
+const dnsPorts: readonly Port[] = [{ name: 'dns', number: 53, protocol: 'UDP' }];
 
-const dns: End = {
+const dns: Endpoint = {
   labels: { 'k8s-app': 'kube-dns' },
   namespace: { name: 'kube-system', labels: { 'kubernetes.io/metadata.name': 'kube-system' } },
 };
@@ -43,15 +43,15 @@ export function checkNetwork(facts: Facts): readonly Finding[] {
   const operator = operatorIn(facts);
   const between = 'Connections between validators';
   const blocked = [
-    { what: between, by: blockers(policies.value, 'Ingress', validator, validator, ofValidators) },
-    { what: between, by: blockers(policies.value, 'Egress', validator, validator, ofValidators) },
-    { what: 'DNS requests of validators', by: blockers(policies.value, 'Egress', validator, dns, ofDns) },
+    { what: between, by: blockers(policies.value, 'Ingress', validator, validator, validatorPorts) },
+    { what: between, by: blockers(policies.value, 'Egress', validator, validator, validatorPorts) },
+    { what: 'DNS requests of validators', by: blockers(policies.value, 'Egress', validator, dns, dnsPorts) },
     ...(operator === undefined
       ? []
       : [
           {
             what: 'Connections from the operator to validators',
-            by: blockers(policies.value, 'Ingress', validator, operator, ofValidators),
+            by: blockers(policies.value, 'Ingress', validator, operator, validatorPorts),
           },
         ]),
   ].filter(({ by }) => by.length > 0);
@@ -66,8 +66,8 @@ export function checkNetwork(facts: Facts): readonly Finding[] {
   ];
 }
 
-/** A validator's pod as most policies see it: with the labels that all have. */
-function validatorIn({ namespace, ownNamespace, listed }: Facts): End {
+/** A validator's pod, with the labels that all validators share. */
+function validatorIn({ namespace, ownNamespace, listed }: Facts): Endpoint {
   const network = 'value' in listed ? listed.value.nodes[0]?.spec.network : undefined;
   return {
     labels: {
@@ -80,7 +80,7 @@ function validatorIn({ namespace, ownNamespace, listed }: Facts): End {
   };
 }
 
-function operatorIn({ operators }: Facts): End | undefined {
+function operatorIn({ operators }: Facts): Endpoint | undefined {
   const pod = 'value' in operators ? operators.value[0] : undefined;
   if (pod === undefined) return undefined;
   const { namespace = '', labels = {} } = pod.metadata;
@@ -89,23 +89,23 @@ function operatorIn({ operators }: Facts): End | undefined {
 }
 
 /**
- * Names of the policies because of which `pod` cannot connect with `other` on all these ports; empty if it can. A pod
+ * Names of the policies that keep `pod` from connecting with `other` on all these ports; empty if it can. A pod
  * that no policy selects is open; otherwise one rule of any of these policies must allow the connection.
  */
 function blockers(
   policies: readonly NetworkPolicy[],
-  way: 'Ingress' | 'Egress',
-  pod: End,
-  other: End,
+  direction: 'Ingress' | 'Egress',
+  pod: Endpoint,
+  other: Endpoint,
   ports: readonly Port[],
 ): readonly string[] {
   const applied = policies.filter(({ spec }) => {
     const types = spec.policyTypes ?? (spec.egress === undefined ? ['Ingress'] : ['Ingress', 'Egress']);
-    return types.includes(way) && matches(spec.podSelector ?? {}, pod.labels);
+    return types.includes(direction) && matches(spec.podSelector ?? {}, pod.labels);
   });
-  const rules = applied.flatMap(({ spec }) => (way === 'Ingress' ? spec.ingress : spec.egress) ?? []);
+  const rules = applied.flatMap(({ spec }) => (direction === 'Ingress' ? spec.ingress : spec.egress) ?? []);
   const isOpen = ports.every((port) =>
-    rules.some((rule) => hasPort(rule, port) && hasPeer(way === 'Ingress' ? rule.from : rule.to, other, pod)),
+    rules.some((rule) => hasPort(rule, port) && hasPeer(direction === 'Ingress' ? rule.from : rule.to, other, pod)),
   );
   return isOpen ? [] : applied.map(({ metadata }) => metadata.name);
 }
@@ -119,11 +119,11 @@ const hasPort = (rule: PolicyRule, port: Port): boolean =>
     return from <= port.number && port.number <= (endPort ?? from);
   });
 
-const hasPeer = (peers: readonly PolicyPeer[] | undefined, other: End, pod: End): boolean =>
+const hasPeer = (peers: readonly PolicyPeer[] | undefined, other: Endpoint, pod: Endpoint): boolean =>
   peers === undefined ||
   peers.length === 0 ||
   peers.some(({ ipBlock, namespaceSelector, podSelector }) => {
-    // Addresses of pods are not known here, so a range counts as one that has them.
+    // Addresses of pods are not known here, so every IP block is assumed to include them.
     if (ipBlock !== undefined) return true;
     const isThere =
       namespaceSelector === undefined

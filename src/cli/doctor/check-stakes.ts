@@ -3,7 +3,7 @@ import type { Facts } from './facts.ts';
 import { type Finding, findingsOf } from './finding.ts';
 
 /** With fewer voters, seven of them are a third, and can stop all versions. */
-const FEWEST = 21;
+const MIN_VOTERS = 21;
 
 export function checkStakes({ listed }: Facts): readonly Finding[] {
   if ('unknown' in listed) return [];
@@ -12,13 +12,13 @@ export function checkStakes({ listed }: Facts): readonly Finding[] {
     networks.set(spec.network, [...(networks.get(spec.network) ?? []), spec.stake.amount]);
   }
   const { warning } = findingsOf('stakes');
-  // Where nobody has set a stake, all have 1.
+  // The default stake is 1.
   return [...networks]
-    .filter(([, stakes]) => stakes.length < FEWEST && stakes.some((stake) => stake > 1))
+    .filter(([, stakes]) => stakes.length < MIN_VOTERS && stakes.some((stake) => stake > 1))
     .map(([network, stakes]) =>
       warning(
         `Network ${network} has stakes, but only ${stakes.length} validators. A few of them can decide on its versions.`,
-        `Have at least ${FEWEST} validators, of different owners if possible, before a stake is worth anything.`,
+        `Have at least ${MIN_VOTERS} validators, of different owners if possible, before a stake is worth anything.`,
       ),
     );
 }

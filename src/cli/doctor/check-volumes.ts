@@ -12,7 +12,7 @@ export function checkVolumes({ storageClasses, listed, isEmbedded }: Facts): rea
   if (isEmbedded) return [ok('Embedded clusters keep volumes in folders.')];
   if ('unknown' in storageClasses) return [unknown(whyUnknown(storageClasses, 'storageclasses'))];
   const classes = storageClasses.value;
-  const usual = classes.filter(isDefault);
+  const defaults = classes.filter(isDefault);
   const wanted = 'value' in listed ? namedClasses(listed.value) : new Set<string | undefined>();
   const findings: Finding[] = [];
   for (const name of wanted) {
@@ -24,7 +24,7 @@ export function checkVolumes({ storageClasses, listed, isEmbedded }: Facts): rea
       ),
     );
   }
-  if (usual.length === 0) {
+  if (defaults.length === 0) {
     const fix = `Mark one as default: kubectl annotate storageclass NAME storageclass.kubernetes.io/is-default-class=true. Or name one in storage.storageClassName; there are: ${namesOf(classes)}.`;
     const message = 'No storage class is the default';
     // Validators that name a class do not need a default.

@@ -1,9 +1,9 @@
 /** All checks of `murmur doctor`, in the order in which they are shown. Pure. */
 import { checkKinds, checkOperator, checkVersion } from './check-installation.ts';
-import { checkClocks, checkDns, checkGpus } from './check-machines.ts';
 import { checkPodSecurity, checkQuotas } from './check-namespace.ts';
 import { checkNetwork } from './check-network.ts';
-import { checkRights } from './check-rights.ts';
+import { checkClocks, checkDns, checkGpus } from './check-nodes.ts';
+import { checkPermissions } from './check-permissions.ts';
 import { checkStakes } from './check-stakes.ts';
 import { checkVolumes } from './check-volumes.ts';
 import type { Facts } from './facts.ts';
@@ -13,7 +13,7 @@ const checks: readonly ((facts: Facts) => readonly Finding[])[] = [
   checkVersion,
   checkKinds,
   checkOperator,
-  checkRights,
+  checkPermissions,
   checkVolumes,
   checkGpus,
   checkDns,

@@ -1,4 +1,4 @@
-/** What `murmur doctor` has read from the cluster. The checks are functions of it. */
+/** What `murmur doctor` has read from the cluster. The checks are pure functions of it. */
 import type { KubeObject, Lease, Namespace, Node, Pod } from '../../kube/index.ts';
 import type { Listed } from '../fleet/listed.ts';
 
@@ -65,18 +65,18 @@ export interface NetworkPolicy extends KubeObject {
   };
 }
 
-/** Whether the user may do something. */
-export interface Right {
+/** An RBAC permission, and whether the user has it. */
+export interface Permission {
   readonly verb: string;
   /** `pods/log`, or `validatornodes.murmuration.dev`. */
   readonly resource: string;
-  /** What it is needed for, as commands. */
+  /** The commands that need it. */
   readonly use: string;
   readonly isAllowed: boolean;
 }
 
 export interface Facts {
-  /** Of this program, such as 0.1.0. */
+  /** Release of this program, such as 0.1.0. */
   readonly release: string;
   /** Whether it is an embedded cluster, which needs less. */
   readonly isEmbedded: boolean;
@@ -84,22 +84,22 @@ export interface Facts {
   readonly namespace: string;
   /** Flags that select this cluster and namespace. */
   readonly where: string;
-  /** Of the API server, such as v1.33.0. */
+  /** Version of the API server, such as v1.33.0. */
   readonly version: string;
   /** How far the clock of the API server is ahead of that of this machine, ms. Unknown if a proxy removed its time. */
   readonly serverAheadMs: number | undefined;
   /** Clock of the API server, unix ms. */
   readonly serverNow: number;
   readonly definitions: Read<readonly Definition[]>;
-  /** Pods of operators in all namespaces, or in the usual one. */
+  /** Pods of operators in all namespaces, or in the default one for operators. */
   readonly operators: Read<readonly Pod[]>;
   /** Their leases. */
   readonly leases: Read<readonly Lease[]>;
-  readonly rights: readonly Right[];
+  readonly permissions: readonly Permission[];
   readonly listed: Read<Listed>;
   readonly storageClasses: Read<readonly StorageClass[]>;
   readonly nodes: Read<readonly Node[]>;
-  /** Leases by which kubelets show that they are alive. */
+  /** The heartbeat leases of kubelets. */
   readonly nodeLeases: Read<readonly Lease[]>;
   /** Number of devices that drivers offer for dynamic resource allocation; read only if a validator asks for one. */
   readonly devices: Read<number> | undefined;

@@ -1,6 +1,6 @@
-/** What `murmur doctor` says about one thing that fleets need. */
+/** The result of one check of `murmur doctor`. */
 
-/** ok; warning: works, but not as well as it could; error: must be mended; unknown: could not be read. */
+/** ok; warning: works, but not as well as it could; error: must be fixed; unknown: could not be read. */
 export type Level = 'ok' | 'warning' | 'error' | 'unknown';
 
 /** With the fields of `-o json`. */
@@ -17,7 +17,7 @@ export interface Finding {
 export const whyUnknown = ({ unknown }: { readonly unknown: 'Forbidden' | 'NotServed' }, what: string): string =>
   unknown === 'Forbidden' ? `You may not list ${what}.` : `This cluster has no ${what}.`;
 
-/** Makes the findings of one check. */
+/** Creates the findings of one check. */
 export const findingsOf = (check: string) => ({
   ok: (message: string): Finding => ({ check, level: 'ok', message }),
   warning: (message: string, fix: string): Finding => ({ check, level: 'warning', message, fix }),

@@ -17,8 +17,8 @@ import type { Io } from '../io.ts';
 import { parseJson, readBytes } from '../pod/exchange.ts';
 import { releaseVersion } from '../project.ts';
 import { systemNamespace } from '../up/helm-release.ts';
-import { neededRights } from './check-rights.ts';
-import type { Definition, Facts, NetworkPolicy, Read, ResourceQuota, Right, StorageClass } from './facts.ts';
+import { neededPermissions } from './check-permissions.ts';
+import type { Definition, Facts, NetworkPolicy, Permission, Read, ResourceQuota, StorageClass } from './facts.ts';
 import { specsOf } from './validator-specs.ts';
 
 const kind = <T extends KubeObject>(group: string, name: string, plural: string, namespaced: boolean): Kind<T> =>
@@ -36,14 +36,14 @@ export const networkPolicies = kind<NetworkPolicy>('networking.k8s.io', 'Network
 
 const operatorLabels = { 'app.kubernetes.io/name': 'murmuration', 'app.kubernetes.io/component': 'operator' };
 const leaseName = 'murmuration-operator';
-const MAX_ANSWER = 64 * 1024;
+const MAX_RESPONSE_BYTES = 64 * 1024;
 
 /** @throws KubeError if the API server does not answer, or rejects the credentials */
-export async function readFacts(there: Connection, io: Io): Promise<Facts> {
-  const { client, namespace, server, where, embedded } = there;
+export async function readFacts(connection: Connection, io: Io): Promise<Facts> {
+  const { client, namespace, server, where, embedded } = connection;
   const { signal } = io;
-  // First, and alone: it shows whether there is a cluster, and its time must not wait for other requests.
-  const { version, ...clock } = await readVersion(there, io);
+  // This runs first and alone: it shows whether there is a cluster, and other requests would distort the clock comparison.
+  const { version, ...clock } = await readVersion(connection, io);
   const list = <T extends KubeObject>(of: Kind<T>, options: ListOptions = {}) =>
     attempt(async () => (await client.list(of, { ...options, signal })).items);
   const [listed, operators] = await Promise.all([
@@ -61,13 +61,13 @@ export async function readFacts(there: Connection, io: Io): Promise<Facts> {
         ),
       ).then((found) => found.filter((lease) => lease !== undefined)),
     ),
-    together({
+    awaitAll({
       definitions: list(definitions),
-      rights: readRights(there, signal),
+      permissions: readPermissions(connection, signal),
       storageClasses: list(storageClasses),
       nodes: list(Node),
       nodeLeases: list(Lease, { namespace: 'kube-node-lease' }),
-      devices: claims ? attempt(() => countDevices(there, signal)) : Promise.resolve(undefined),
+      devices: claims ? attempt(() => countDevices(connection, signal)) : Promise.resolve(undefined),
       dnsPods: list(Pod, { namespace: 'kube-system', selector: { labels: { 'k8s-app': 'kube-dns' } } }),
       ownNamespace: attempt(() => client.get(Namespace, { namespace: '', name: namespace }, { signal })),
       quotas: list(resourceQuotas, { namespace }),
@@ -101,7 +101,7 @@ async function attempt<T>(read: () => Promise<T>): Promise<Read<T>> {
 }
 
 /** Waits for all fields of an object. */
-async function together<T extends Readonly<Record<string, Promise<unknown>>>>(
+async function awaitAll<T extends Readonly<Record<string, Promise<unknown>>>>(
   parts: T,
 ): Promise<{ readonly [K in keyof T]: Awaited<T[K]> }> {
   const values = await Promise.all(Object.entries(parts).map(async ([name, part]) => [name, await part] as const));
@@ -110,7 +110,7 @@ async function together<T extends Readonly<Record<string, Promise<unknown>>>>(
 
 type List = <T extends KubeObject>(of: Kind<T>, options?: ListOptions) => Promise<Read<readonly T[]>>;
 
-/** Operators of all namespaces; without the right to list them, those in the usual one. */
+/** Operators of all namespaces; without permission to list them, those in the operator's default namespace. */
 async function findOperators(list: List): Promise<Read<readonly Pod[]>> {
   const selector = { labels: operatorLabels };
   const all = await list(Pod, { selector });
@@ -122,7 +122,7 @@ async function readVersion(
   { now, signal }: Io,
 ): Promise<Pick<Facts, 'version' | 'serverNow' | 'serverAheadMs'>> {
   // Opens the connection, which would delay the answer whose time is compared.
-  const said = (await client.raw('/version', { signal })) as { readonly gitVersion?: unknown };
+  const response = (await client.raw('/version', { signal })) as { readonly gitVersion?: unknown };
   const before = now();
   const { body, date } = await transport.request({
     method: 'GET',
@@ -132,21 +132,21 @@ async function readVersion(
     streaming: false,
   });
   const after = now();
-  await readBytes(body, MAX_ANSWER);
-  // The header has whole seconds. A slow answer is no difference: the times only differ if they cannot have been the same.
+  await readBytes(body, MAX_RESPONSE_BYTES);
+  // The header has whole seconds. Latency is not skew: the clocks differ only if their intervals do not overlap.
   const at = Date.parse(date ?? '');
   const ahead = at > after ? at - after : Math.min(0, at + 1000 - before);
   return {
-    version: typeof said.gitVersion === 'string' ? said.gitVersion : '',
+    version: typeof response.gitVersion === 'string' ? response.gitVersion : '',
     serverNow: Number.isNaN(at) ? after : at,
     serverAheadMs: Number.isNaN(at) ? undefined : ahead,
   };
 }
 
 /** Asks the API server whether the user may do what the commands need. */
-function readRights({ transport, namespace }: Connection, signal: AbortSignal): Promise<readonly Right[]> {
+function readPermissions({ transport, namespace }: Connection, signal: AbortSignal): Promise<readonly Permission[]> {
   return Promise.all(
-    neededRights.map(async (wanted) => {
+    neededPermissions.map(async (wanted) => {
       const { verb, group, resource, use } = wanted;
       const subresource = 'subresource' in wanted ? wanted.subresource : undefined;
       const { body } = await transport.request({
@@ -161,7 +161,7 @@ function readRights({ transport, namespace }: Connection, signal: AbortSignal): 
         signal,
         streaming: false,
       });
-      const answer = parseJson(await readBytes(body, MAX_ANSWER)) as {
+      const answer = parseJson(await readBytes(body, MAX_RESPONSE_BYTES)) as {
         readonly status?: { readonly allowed?: unknown };
       };
       const name = subresource === undefined ? resource : `${resource}/${subresource}`;

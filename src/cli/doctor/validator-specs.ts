@@ -7,7 +7,7 @@ export interface SpecUse {
   /** `ValidatorFleet flock` or `ValidatorNode lone`. */
   readonly of: string;
   readonly spec: Omit<ValidatorNodeSpec, 'identity' | 'stake'>;
-  /** Validators that there should be. */
+  /** Desired number of validators. */
   readonly wanted: number;
   /** Of these, validators that have no pod. */
   readonly missing: number;

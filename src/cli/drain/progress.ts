@@ -1,17 +1,17 @@
-/** How far the drain of a validator is, as its conditions say. Pure. */
+/** Reads the progress of a drain from a validator's conditions. Pure. */
 import { findCondition, NODE_CONDITIONS, REASONS, type ValidatorNode } from '../../api/index.ts';
 
 /** One validator that is drained. */
 export interface DrainState {
   readonly namespace: string;
   readonly name: string;
-  /** stuck: there is no other place for its chunks, until somebody changes something. */
+  /** stuck: no other validator can take its chunks, and a user has to act. */
   readonly phase: 'waiting' | 'drained' | 'stuck';
   readonly message: string;
 }
 
-/** Reasons why the chunks of a validator have no other place. */
-const unplaceable: ReadonlySet<string> = new Set([REASONS.UnderReplicated, REASONS.CapacityExceeded]);
+/** Reasons why no other validator can take a validator's chunks. */
+const unschedulable: ReadonlySet<string> = new Set([REASONS.UnderReplicated, REASONS.CapacityExceeded]);
 
 export function drainState(node: ValidatorNode): DrainState {
   const { name, namespace = '', generation } = node.metadata;
@@ -27,6 +27,6 @@ export function drainState(node: ValidatorNode): DrainState {
   }
   const { status, reason, message } = condition;
   const isStopped = findCondition(node, NODE_CONDITIONS.PodReady)?.reason === REASONS.ScaledToZero;
-  const phase = status === 'True' ? 'drained' : isStopped || unplaceable.has(reason) ? 'stuck' : 'waiting';
+  const phase = status === 'True' ? 'drained' : isStopped || unschedulable.has(reason) ? 'stuck' : 'waiting';
   return { namespace, name, phase, message };
 }

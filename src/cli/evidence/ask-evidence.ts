@@ -5,8 +5,8 @@ import { type Evidence, evidenceId, readEvidence } from '../../trust/index.ts';
 import { saidBy } from '../errors.ts';
 import { askFor, type Pod } from '../pod/exchange.ts';
 
-const atATime = 8;
-const answerShape = z.object({ evidence: z.array(z.unknown()).max(2000) });
+const CONCURRENCY = 8;
+const responseSchema = z.object({ evidence: z.array(z.unknown()).max(2000) });
 
 export interface Collected {
   /** By id. */
@@ -24,19 +24,22 @@ export async function askEvidence(
   const evidence = new Map<string, Evidence>();
   const asked: string[] = [];
   const refusals: string[] = [];
-  for (let first = 0; first < pods.length; first += atATime) {
+  for (let first = 0; first < pods.length; first += CONCURRENCY) {
     const answers = await Promise.all(
       pods
-        .slice(first, first + atATime)
-        .map(async (pod) => ({ pod, said: await askFor({ ...where, pod }, '/v1/evidence', answerShape, signal) })),
+        .slice(first, first + CONCURRENCY)
+        .map(async (pod) => ({
+          pod,
+          response: await askFor({ ...where, pod }, '/v1/evidence', responseSchema, signal),
+        })),
     );
-    for (const { pod, said } of answers) {
-      if ('refusal' in said) {
-        refusals.push(saidBy(pod, said.refusal));
+    for (const { pod, response } of answers) {
+      if ('refusal' in response) {
+        refusals.push(saidBy(pod, response.refusal));
         continue;
       }
       asked.push(pod);
-      for (const shown of said.value.evidence) {
+      for (const shown of response.value.evidence) {
         const valid = verified(shown);
         if (valid !== undefined) evidence.set(evidenceId(valid), valid);
       }

@@ -1,4 +1,4 @@
-/** Evidence as people and scripts read it. Pure. */
+/** Formats evidence as text and JSON. Pure. */
 import { shortCid } from '../../api/index.ts';
 import { type Evidence, evidenceId, showEvidence } from '../../trust/index.ts';
 import { printable } from '../pod/exchange.ts';
@@ -25,7 +25,7 @@ export interface Names {
   readonly models: ReadonlyMap<string, string>;
 }
 
-/** The texts in votes were written by whoever signed them. */
+/** The strings in a vote come from its signer, so they are sanitised. */
 export function evidenceLine(evidence: Evidence, names?: Names): EvidenceLine {
   const { a, b } = evidence;
   const { voter, network, model, age } = a.vote;

@@ -2,7 +2,7 @@
 import { readFile, stat } from 'node:fs/promises';
 import { MalformedError } from '../../codec/index.ts';
 import { decodeEvidence, type Evidence, readEvidence } from '../../trust/index.ts';
-import { failed, fileReason, misused, reasonOf } from '../errors.ts';
+import { failed, fileReason, reasonOf, usageError } from '../errors.ts';
 import type { Io } from '../io.ts';
 import { printable } from '../pod/exchange.ts';
 import { namedFile } from '../project.ts';
@@ -33,14 +33,14 @@ async function read(file: string, io: Io): Promise<Uint8Array> {
     if (size > MAX_BYTES) throw new Error(`it has ${size} bytes, and evidence has at most ${MAX_BYTES}`);
     return await readFile(path);
   } catch (error) {
-    throw misused(
+    throw usageError(
       `The file ${file} cannot be read: ${fileReason(error)}.`,
       'Name a file with evidence, or - for standard input.',
     );
   }
 }
 
-/** DAG-CBOR of evidence begins with a map of three fields, which is no character of JSON. */
+/** DAG-CBOR of evidence begins with a map of three fields, and that byte cannot start a JSON document. */
 const isJson = ([first]: Uint8Array): boolean => first !== 0xa3;
 
 function parsed(text: string): unknown {

@@ -1,15 +1,15 @@
-/** The validators that a command names: by their own names, or by the name of their fleet. Pure. */
+/** Selects validators by their names or by the name of their fleet. Pure. */
 import { LABELS, type ValidatorNode } from '../../api/index.ts';
 import type { Connection } from '../cluster/connection.ts';
-import { misused } from '../errors.ts';
+import { usageError } from '../errors.ts';
 import { compareNames } from '../text.ts';
 
-/** Most names that a message lists. */
+/** Maximum number of names in a message. */
 const MAX_LISTED = 12;
 
 /**
- * The ValidatorNodes with these names or of fleets with these names, by name and each once; all of them without names.
- * @throws CommandError (misused) that lists the names there are
+ * The ValidatorNodes with these names or of fleets with these names, sorted and without duplicates. All of them if no names are given.
+ * @throws CommandError (exit code 2) that lists the valid names
  */
 export function chooseNodes<Node extends ValidatorNode>(
   nodes: readonly Node[],
@@ -21,12 +21,12 @@ export function chooseNodes<Node extends ValidatorNode>(
     node.metadata.name === name || node.metadata.labels?.[LABELS.fleet] === name;
   const missing = names.find((name) => !nodes.some((node) => isNamed(node, name)));
   if (missing !== undefined) {
-    throw misused(`Namespace ${namespace} has no validator or fleet "${missing}".`, namesText(sorted));
+    throw usageError(`Namespace ${namespace} has no validator or fleet "${missing}".`, namesText(sorted));
   }
   return names.length === 0 ? sorted : sorted.filter((node) => names.some((name) => isNamed(node, name)));
 }
 
-/** The ValidatorNode with this name. @throws CommandError (misused) that lists the names there are */
+/** The ValidatorNode with this name. @throws CommandError (exit code 2) that lists the valid names */
 export function chooseNode<Node extends ValidatorNode>(
   nodes: readonly Node[],
   name: string,
@@ -34,7 +34,7 @@ export function chooseNode<Node extends ValidatorNode>(
 ): Node {
   const node = nodes.find(({ metadata }) => metadata.name === name);
   if (node !== undefined) return node;
-  throw misused(`Namespace ${namespace} has no validator "${name}".`, namesText(byName(nodes)));
+  throw usageError(`Namespace ${namespace} has no validator "${name}".`, namesText(byName(nodes)));
 }
 
 const byName = <Node extends ValidatorNode>(nodes: readonly Node[]): readonly Node[] =>

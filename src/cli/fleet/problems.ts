@@ -25,7 +25,7 @@ export interface Problem {
 }
 
 /** Normal states, never a problem. */
-const ordinary: ReadonlySet<string> = new Set<string>([
+const normalReasons: ReadonlySet<string> = new Set<string>([
   REASONS.Reconciled,
   REASONS.Pending,
   REASONS.InProgress,
@@ -41,7 +41,7 @@ const ordinary: ReadonlySet<string> = new Set<string>([
 ]);
 
 /** States that occur during every start, and are a problem only if they last. */
-const passing: ReadonlySet<string> = new Set<string>([
+const transientReasons: ReadonlySet<string> = new Set<string>([
   REASONS.PodNotReady,
   REASONS.VolumePending,
   REASONS.Unschedulable,
@@ -53,12 +53,12 @@ const passing: ReadonlySet<string> = new Set<string>([
 ]);
 
 /** Reasons that are caused by a Model, though its validators report them too. */
-const ofModels: ReadonlySet<string> = new Set<string>([...UNTRAINABLE, REASONS.VersionLost]);
+const modelReasons: ReadonlySet<string> = new Set<string>([...UNTRAINABLE, REASONS.VersionLost]);
 
-/** How long a state of `passing` may last before it is a problem, milliseconds. */
-export const patience = 60_000;
+/** How long a transient state may last before it is a problem. */
+export const GRACE_PERIOD_MS = 60_000;
 
-interface Judged extends Conditioned {
+interface Resource extends Conditioned {
   readonly kind: string;
   readonly metadata: { readonly namespace?: string | undefined; readonly name: string };
 }
@@ -69,12 +69,12 @@ interface Judged extends Conditioned {
  * @param now milliseconds since the epoch
  */
 export function problemsOf(listed: Listed, now: number): readonly Problem[] {
-  const objects: readonly Judged[] = [...listed.models, ...listed.fleets, ...listed.nodes, ...listed.shards];
+  const objects: readonly Resource[] = [...listed.models, ...listed.fleets, ...listed.nodes, ...listed.shards];
   const all = objects.flatMap((object) =>
-    [problemOf(object, now), doubtOf(object), lossOf(object)].filter((one) => one !== undefined),
+    [problemOf(object, now), evidenceProblemOf(object), lostVersionOf(object)].filter((one) => one !== undefined),
   );
   return all.filter((problem) => {
-    const origin = ofModels.has(problem.reason) ? 'Model' : 'ValidatorNode';
+    const origin = modelReasons.has(problem.reason) ? 'Model' : 'ValidatorNode';
     const begins = all.some(
       (one) => one.kind === origin && one.reason === problem.reason && one.namespace === problem.namespace,
     );
@@ -82,7 +82,7 @@ export function problemsOf(listed: Listed, now: number): readonly Problem[] {
   });
 }
 
-function problemOf(object: Judged, now: number): Problem | undefined {
+function problemOf(object: Resource, now: number): Problem | undefined {
   const ready = findCondition(object, COMMON_CONDITIONS.Ready);
   const stalled = findCondition(object, COMMON_CONDITIONS.Stalled);
   const saved = findCondition(object, NODE_CONDITIONS.Checkpointed);
@@ -91,24 +91,24 @@ function problemOf(object: Judged, now: number): Problem | undefined {
     ready?.status === 'True' ? undefined : ready,
     saved?.status === 'False' ? saved : undefined,
   ].find((one) => one !== undefined);
-  if (bad === undefined || ordinary.has(bad.reason)) return undefined;
-  if (passing.has(bad.reason) && now - Date.parse(bad.lastTransitionTime) < patience) return undefined;
-  return shown(object, bad);
+  if (bad === undefined || normalReasons.has(bad.reason)) return undefined;
+  if (transientReasons.has(bad.reason) && now - Date.parse(bad.lastTransitionTime) < GRACE_PERIOD_MS) return undefined;
+  return toProblem(object, bad);
 }
 
 /** Evidence against a validator: a problem of its own, whatever else is wrong with it. */
-function doubtOf(object: Judged): Problem | undefined {
+function evidenceProblemOf(object: Resource): Problem | undefined {
   const trusted = findCondition(object, NODE_CONDITIONS.Trusted);
-  return trusted?.status === 'False' ? shown(object, trusted) : undefined;
+  return trusted?.status === 'False' ? toProblem(object, trusted) : undefined;
 }
 
 /** A lost version: a problem of its own, also while new validators make the Model ready. */
-function lossOf(object: Judged): Problem | undefined {
+function lostVersionOf(object: Resource): Problem | undefined {
   const replicated = findCondition(object, MODEL_CONDITIONS.Replicated);
-  return replicated?.reason === REASONS.VersionLost ? shown(object, replicated) : undefined;
+  return replicated?.reason === REASONS.VersionLost ? toProblem(object, replicated) : undefined;
 }
 
-const shown = ({ kind, metadata }: Judged, { reason, message, lastTransitionTime }: Condition): Problem => ({
+const toProblem = ({ kind, metadata }: Resource, { reason, message, lastTransitionTime }: Condition): Problem => ({
   kind,
   namespace: metadata.namespace ?? '',
   name: metadata.name,

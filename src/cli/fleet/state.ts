@@ -107,10 +107,10 @@ export function fleetState(listed: Listed, now: number): FleetState {
   const fleets = listed.fleets.map(fleetLine).sort(byName);
   const validators = listed.nodes.map(validatorLine).sort(byName);
   const problems = problemsOf(listed, now);
-  return { verdict: judge(models, validators, problems), models, fleets, validators, problems };
+  return { verdict: verdictOf(models, validators, problems), models, fleets, validators, problems };
 }
 
-function judge(
+function verdictOf(
   models: readonly ModelLine[],
   validators: readonly ValidatorLine[],
   problems: readonly Problem[],
@@ -124,7 +124,7 @@ function judge(
 
 function fleetLine(fleet: ValidatorFleet): FleetLine {
   return {
-    ...placeOf(fleet),
+    ...objectKeyOf(fleet),
     network: fleet.spec.template.spec.network,
     ready: isReady(fleet),
     desiredReplicas: fleet.spec.replicas,
@@ -140,24 +140,24 @@ function modelLine(model: Model, shards: readonly ModelShard[]): ModelLine {
   const target = model.spec.learning.target;
   const converged = isCurrent ? findCondition(model, MODEL_CONDITIONS.Converged) : undefined;
   return {
-    ...placeOf(model),
+    ...objectKeyOf(model),
     network: model.spec.network,
     ready: isCurrent && isReady(model),
     converged: converged?.status === 'True',
-    ...known(
+    ...optionalField(
       'scaledToZero',
       findCondition(model, MODEL_CONDITIONS.Ready)?.reason === REASONS.ScaledToZero || undefined,
     ),
-    ...known('convergedAfter', convergedAfter(model, converged)),
-    ...known('timeToTarget', milliseconds(status?.target?.secondsTaken)),
-    ...known('timeLeft', milliseconds(status?.target?.secondsLeft)),
-    ...known('target', target && { metric: target.metric, value: Number(target.value) }),
-    ...known('accuracy', number(status?.accuracy)),
-    ...known('loss', number(status?.loss)),
-    ...known('divergence', number(status?.divergence)),
-    ...known('updates', status?.updates),
-    ...known('version', versionOf(model)),
-    ...known('faultTolerance', status?.faultTolerance),
+    ...optionalField('convergedAfter', convergedAfter(model, converged)),
+    ...optionalField('timeToTarget', milliseconds(status?.target?.secondsTaken)),
+    ...optionalField('timeLeft', milliseconds(status?.target?.secondsLeft)),
+    ...optionalField('target', target && { metric: target.metric, value: Number(target.value) }),
+    ...optionalField('accuracy', number(status?.accuracy)),
+    ...optionalField('loss', number(status?.loss)),
+    ...optionalField('divergence', number(status?.divergence)),
+    ...optionalField('updates', status?.updates),
+    ...optionalField('version', versionOf(model)),
+    ...optionalField('faultTolerance', status?.faultTolerance),
     shards: shardsOf(model, shards),
   };
 }
@@ -166,13 +166,13 @@ function versionOf(model: Model): ModelLine['version'] {
   const version = model.status?.version;
   if (version === undefined) return undefined;
   const { cid, short, age, certifiedBy, bytes, chunks } = version;
-  return { cid, short, updates: age, ...known('certifiedBy', certifiedBy), bytes, chunks };
+  return { cid, short, updates: age, ...optionalField('certifiedBy', certifiedBy), bytes, chunks };
 }
 
 /** Taken from the Model's status, which includes shards that do not exist yet; counted from the shards if it has none. */
 function shardsOf(model: Model, shards: readonly ModelShard[]): ModelLine['shards'] {
-  const said = model.status?.shards;
-  if (said !== undefined) return { total: said.total, replicated: said.ready };
+  const reported = model.status?.shards;
+  if (reported !== undefined) return { total: reported.total, replicated: reported.ready };
   const own = shards.filter(
     (shard) =>
       shard.metadata.namespace === model.metadata.namespace && shard.spec.modelRef.name === model.metadata.name,
@@ -193,26 +193,26 @@ function validatorLine(node: ValidatorNode): ValidatorLine {
   const ready = findCondition(node, NODE_CONDITIONS.Ready);
   const chunks = status?.chunks;
   return {
-    ...placeOf(node),
+    ...objectKeyOf(node),
     network: node.spec.network,
     ready: isReady(node),
     readyText: ready === undefined ? 'no: not seen yet' : readyText(ready),
-    ...known('podName', status?.podName),
-    ...known('nodeName', status?.nodeName),
-    ...known('peerId', status?.peerId),
-    ...known('backend', status?.backend),
-    ...known('peers', status?.peers),
-    ...known('chunks', chunks && { held: chunks.held, assigned: chunks.assigned, bytes: chunks.bytes }),
-    ...known('updates', status?.updates ?? model?.age),
-    ...known('loss', number(model?.loss)),
-    ...known('accuracy', number(model?.accuracy)),
-    ...known('reputation', number(status?.reputation?.score)),
+    ...optionalField('podName', status?.podName),
+    ...optionalField('nodeName', status?.nodeName),
+    ...optionalField('peerId', status?.peerId),
+    ...optionalField('backend', status?.backend),
+    ...optionalField('peers', status?.peers),
+    ...optionalField('chunks', chunks && { held: chunks.held, assigned: chunks.assigned, bytes: chunks.bytes }),
+    ...optionalField('updates', status?.updates ?? model?.age),
+    ...optionalField('loss', number(model?.loss)),
+    ...optionalField('accuracy', number(model?.accuracy)),
+    ...optionalField('reputation', number(status?.reputation?.score)),
   };
 }
 
 const isReady = (object: Conditioned): boolean => findCondition(object, NODE_CONDITIONS.Ready)?.status === 'True';
 
-const placeOf = (object: {
+const objectKeyOf = (object: {
   readonly metadata: { readonly namespace?: string | undefined; readonly name: string };
 }) => ({
   namespace: object.metadata.namespace ?? '',
@@ -234,6 +234,6 @@ const milliseconds = (seconds: number | undefined): number | undefined =>
   seconds === undefined ? undefined : seconds * 1000;
 
 /** An object with the field, or an empty one if the value is undefined. */
-function known<K extends string, V>(key: K, value: V | undefined): { readonly [P in K]?: V } {
+function optionalField<K extends string, V>(key: K, value: V | undefined): { readonly [P in K]?: V } {
   return value === undefined ? {} : ({ [key]: value } as { readonly [P in K]: V });
 }

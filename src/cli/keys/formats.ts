@@ -1,18 +1,18 @@
-/** The two kinds of keys of a validator, and the forms in which they are kept in files. */
+/** The two kinds of keys of a validator, and their file formats. */
 import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { generateKeyPairFromSeed, privateKeyToProtobuf } from '@libp2p/crypto/keys';
 import { secp256k1 } from '@noble/curves/secp256k1.js';
 import { parseIdentity } from '../../membership/index.ts';
 import { addressOf as addressBytes, parseStakeKey, publicKeyOf } from '../../trust/index.ts';
-import { failed, misused, reasonOf } from '../errors.ts';
-import { KeystoreError, looksLikeKeystore, openKeystore, sealKeystore } from './keystore.ts';
+import { failed, reasonOf, usageError } from '../errors.ts';
+import { decryptKeystore, encryptKeystore, KeystoreError, looksLikeKeystore } from './keystore.ts';
 
 export const keyKinds = ['stake', 'identity'] as const;
 export type KeyKind = (typeof keyKinds)[number];
 export type KeyFormat = 'keystore' | 'pem' | 'hex';
 
 /** A key of a validator. */
-export interface OwnKey {
+export interface ValidatorKey {
   readonly kind: KeyKind;
   /** 32 bytes: the private key of a stake key, the seed of an identity key. */
   readonly secret: Uint8Array;
@@ -22,8 +22,8 @@ export interface OwnKey {
   readonly name: string;
 }
 
-/** Reads a key as a Secret of a validator has it. @throws MalformedKeyError of the room that uses the key */
-export function storedKey(kind: KeyKind, stored: Uint8Array, where: string): OwnKey {
+/** Reads a key as it is stored in a validator's Secret. @throws MalformedKeyError of the module that uses the key */
+export function storedKey(kind: KeyKind, stored: Uint8Array, where: string): ValidatorKey {
   if (kind === 'stake') {
     const secret = parseStakeKey(stored, where);
     return { kind, secret, stored, name: publicKeyOf(secret) };
@@ -33,7 +33,7 @@ export function storedKey(kind: KeyKind, stored: Uint8Array, where: string): Own
 }
 
 /** @param secret 32 bytes */
-async function keyOf(kind: KeyKind, secret: Uint8Array, where: string): Promise<OwnKey> {
+async function keyOf(kind: KeyKind, secret: Uint8Array, where: string): Promise<ValidatorKey> {
   if (kind === 'stake') return storedKey(kind, secret, where);
   return storedKey(kind, privateKeyToProtobuf(await generateKeyPairFromSeed('Ed25519', secret)), where);
 }
@@ -42,7 +42,7 @@ async function keyOf(kind: KeyKind, secret: Uint8Array, where: string): Promise<
 export const addressOf = (publicKey: string): string => Buffer.from(addressBytes(publicKey)).toString('hex');
 
 /** The text of a key file. @param password required for `keystore`; with it, `pem` is encrypted too */
-export async function writeKey(key: OwnKey, format: KeyFormat, password: string | undefined): Promise<string> {
+export async function writeKey(key: ValidatorKey, format: KeyFormat, password: string | undefined): Promise<string> {
   if (format === 'hex') return `${Buffer.from(key.secret).toString('hex')}\n`;
   if (format === 'pem') {
     const encrypted = password === undefined ? {} : { cipher: 'aes-256-cbc', passphrase: password };
@@ -52,10 +52,10 @@ export async function writeKey(key: OwnKey, format: KeyFormat, password: string 
   }
   if (password === undefined) throw new TypeError('a keystore needs a password');
   const address = key.kind === 'stake' ? addressOf(key.name) : undefined;
-  return sealKeystore(key.secret, password, { key: key.kind, address });
+  return encryptKeystore(key.secret, password, { key: key.kind, address });
 }
 
-function keyObject({ kind, secret }: OwnKey): KeyObject {
+function keyObject({ kind, secret }: ValidatorKey): KeyObject {
   const d = Buffer.from(secret).toString('base64url');
   if (kind === 'identity') {
     // RFC 8410: the fixed beginning of a PKCS #8 document with an Ed25519 seed.
@@ -81,13 +81,13 @@ export async function readKey(
   where: string,
   kind: KeyKind | undefined,
   ask: AskPassword,
-): Promise<OwnKey> {
+): Promise<ValidatorKey> {
   const text = bytes.byteLength <= 64 * 1024 ? Buffer.from(bytes).toString('utf8') : '';
   try {
     if (looksLikeKeystore(text)) {
-      const { secret, key } = await openKeystore(text, await ask());
+      const { secret, key } = await decryptKeystore(text, await ask());
       const named = keyKinds.find((one) => one === key);
-      const found = agreed(named, kind, where) ?? 'stake';
+      const found = resolveKind(named, kind, where) ?? 'stake';
       const whole = fullLength(found, secret);
       if (whole === undefined) throw new KeystoreError(`its key has ${secret.byteLength} bytes instead of 32`);
       return await keyOf(found, whole, where);
@@ -116,18 +116,18 @@ export async function readKey(
 }
 
 /** One random key in 2^40 is shorter than this without its leading zeros. A shorter value is something else. bytes */
-const SHORTEST_KEY = 28;
+const MIN_KEY_BYTES = 28;
 
 /**
  * The 32 bytes of a key. A stake key is a number, so some programs drop its leading zeros, as early releases of geth did, and Java adds one for the
- * sign. The seed of an identity key is no number, and must be complete.
+ * sign. The seed of an identity key is not a number, and must be complete.
  */
 function fullLength(kind: KeyKind, secret: Uint8Array): Uint8Array | undefined {
   const { byteLength } = secret;
   if (byteLength === 32) return secret;
   if (kind !== 'stake') return undefined;
   if (byteLength === 33 && secret[0] === 0) return secret.subarray(1);
-  if (byteLength < SHORTEST_KEY || byteLength > 32) return undefined;
+  if (byteLength < MIN_KEY_BYTES || byteLength > 32) return undefined;
   return Buffer.concat([Buffer.alloc(32 - byteLength), secret]);
 }
 
@@ -138,7 +138,12 @@ function hexKey(kind: KeyKind, text: string): Uint8Array | undefined {
   return kind === 'stake' ? fullLength(kind, Buffer.from(`0${digits}`, 'hex')) : undefined;
 }
 
-async function fromPem(text: string, where: string, kind: KeyKind | undefined, ask: AskPassword): Promise<OwnKey> {
+async function fromPem(
+  text: string,
+  where: string,
+  kind: KeyKind | undefined,
+  ask: AskPassword,
+): Promise<ValidatorKey> {
   const passphrase = /ENCRYPTED/.test(text) ? await ask() : undefined;
   let key: KeyObject;
   try {
@@ -157,13 +162,13 @@ async function fromPem(text: string, where: string, kind: KeyKind | undefined, a
       'A stake key is a secp256k1 key, an identity key an Ed25519 key.',
     );
   }
-  return keyOf(agreed(found, kind, where) ?? found, Buffer.from(d, 'base64url'), where);
+  return keyOf(resolveKind(found, kind, where) ?? found, Buffer.from(d, 'base64url'), where);
 }
 
-function agreed(found: KeyKind | undefined, wanted: KeyKind | undefined, where: string): KeyKind | undefined {
+function resolveKind(found: KeyKind | undefined, wanted: KeyKind | undefined, where: string): KeyKind | undefined {
   if (found === undefined || wanted === undefined || found === wanted) return found ?? wanted;
   const article = found === 'identity' ? 'an' : 'a';
-  throw misused(
+  throw usageError(
     `The file ${where} has ${article} ${found} key, not the ${wanted} key that you asked for.`,
     `Use --key ${found}.`,
   );

@@ -1,6 +1,6 @@
 import type { ReadStream } from 'node:tty';
 
-/** Keys with a meaning, as a terminal in raw mode sends them. */
+/** Control keys, as a terminal in raw mode sends them. */
 const enter: readonly string[] = ['\r', '\n', '\u0004'];
 const interrupt = '\u0003';
 const erase: readonly string[] = ['\u007f', '\b'];

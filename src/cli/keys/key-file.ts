@@ -4,7 +4,7 @@ import { failed, fileReason } from '../errors.ts';
 import type { Io } from '../io.ts';
 
 /**
- * Writes a file that only its owner can read, and never over another one. `-` is the standard output.
+ * Writes a file that only its owner can read, and never overwrites one. `-` is the standard output.
  * @returns the path, or undefined for the standard output
  */
 export async function writeKeyFile(file: string, text: string, io: Io): Promise<string | undefined> {

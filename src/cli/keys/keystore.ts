@@ -32,8 +32,8 @@ export class KeystoreError extends Error {
 }
 
 const MIB = 1024 * 1024;
-/** Most memory that a file may make scrypt use. geth's files need 256 MiB. bytes */
-const MAX_MEMORY = 1024 * MIB;
+/** Maximum memory that a file may make scrypt use. geth's files need 256 MiB. */
+const MAX_MEMORY_BYTES = 1024 * MIB;
 const MAX_ROUNDS = 10_000_000;
 
 const hex = z
@@ -69,7 +69,7 @@ const fileSchema = z.object({
   key: z.string().max(32).optional(),
 });
 
-export interface OpenedKeystore {
+export interface DecryptedKeystore {
   readonly secret: Uint8Array;
   /** The kind of key that murmur has written into the file. */
   readonly key: string | undefined;
@@ -81,7 +81,7 @@ export function looksLikeKeystore(text: string): boolean {
 }
 
 /** @throws KeystoreError for another format, and for a wrong password */
-export async function openKeystore(text: string, password: string): Promise<OpenedKeystore> {
+export async function decryptKeystore(text: string, password: string): Promise<DecryptedKeystore> {
   const { crypto, key } = parse(text);
   // ethers normalises passwords, geth takes the bytes as they are typed.
   for (const form of new Set([password, password.normalize('NFKC')])) {
@@ -127,14 +127,14 @@ async function derive(crypto: z.output<typeof kdf>, password: string): Promise<B
   }
   const { n, r, p, dklen, salt } = crypto.kdfparams;
   const memory = 128 * r * (n + p);
-  if (memory > MAX_MEMORY || p > 64) throw new KeystoreError('it asks for more than 1 GiB of memory');
+  if (memory > MAX_MEMORY_BYTES || p > 64) throw new KeystoreError('it asks for more than 1 GiB of memory');
   if (n < 2 || !Number.isInteger(Math.log2(n))) throw new KeystoreError('crypto.kdfparams.n must be a power of two');
   // OpenSSL takes the limit on n from RFC 7914. Files with r = 1, as in the definition's own example, exceed it.
   if (n >= 2 ** (16 * r)) return Buffer.from(await slowScrypt(password, salt, { N: n, r, p, dkLen: dklen }));
   return scrypt(password, salt, dklen, { N: n, r, p, maxmem: memory + MIB });
 }
 
-export interface SealOptions {
+export interface EncryptOptions {
   /** Kind of key, such as `stake`. */
   readonly key: string;
   /** Ethereum address of a secp256k1 key, 40 hex digits. */
@@ -145,7 +145,7 @@ export interface SealOptions {
 }
 
 /** Encrypts a key with scrypt and a password. */
-export async function sealKeystore(secret: Uint8Array, password: string, options: SealOptions): Promise<string> {
+export async function encryptKeystore(secret: Uint8Array, password: string, options: EncryptOptions): Promise<string> {
   const { key, address, cost: n = 2 ** 18, random = randomBytes } = options;
   const [salt, iv] = [random(32), random(16)];
   const kdfparams = { dklen: 32, n, r: 8, p: 1, salt: Buffer.from(salt) };

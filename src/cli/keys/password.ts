@@ -1,7 +1,7 @@
 /** Passwords of key files. They come from a file or a prompt, never from a flag's value, which every user of the machine can see. */
 import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { failed, fileReason, misused } from '../errors.ts';
+import { failed, fileReason, usageError } from '../errors.ts';
 import type { Io } from '../io.ts';
 
 export interface PasswordFlags {
@@ -17,7 +17,7 @@ export async function oldPassword({ passwordFile }: PasswordFlags, io: Io): Prom
 export async function newPassword({ passwordFile }: PasswordFlags, io: Io): Promise<string> {
   const password =
     passwordFile === undefined ? await ask('Password for the key file: ', io) : await fromFile(passwordFile, io);
-  if (password === '') throw misused('The password is empty.', 'Choose a password, or another --format.');
+  if (password === '') throw usageError('The password is empty.', 'Choose a password, or another --format.');
   if (passwordFile === undefined && (await ask('Repeat the password: ', io)) !== password) {
     throw failed('The two passwords differ.', 'Run the command again.');
   }
@@ -26,7 +26,7 @@ export async function newPassword({ passwordFile }: PasswordFlags, io: Io): Prom
 
 async function ask(question: string, io: Io): Promise<string> {
   if (io.askHidden === undefined) {
-    throw misused(
+    throw usageError(
       'The key file needs a password, and there is no terminal to ask for it.',
       'Use --password-file FILE.',
     );
@@ -40,6 +40,6 @@ async function fromFile(file: string, io: Io): Promise<string> {
     const text = file === '-' ? await io.readInput() : await readFile(resolve(io.folder, file), 'utf8');
     return text.split(/\r?\n/, 1)[0] ?? '';
   } catch (error) {
-    throw misused(`The password file ${file} cannot be read: ${fileReason(error)}.`, 'Check --password-file.');
+    throw usageError(`The password file ${file} cannot be read: ${fileReason(error)}.`, 'Check --password-file.');
   }
 }

@@ -3,8 +3,8 @@ import { Conflict, type Existing, Secret } from '../../kube/index.ts';
 import { announceIdentity, generateIdentity } from '../../membership/index.ts';
 import { announceKey, generateStakeKey } from '../../trust/index.ts';
 import { failed } from '../errors.ts';
-import { type KeyKind, type OwnKey, storedKey } from './formats.ts';
-import { heldKey, type Place } from './validator-keys.ts';
+import { type KeyKind, storedKey, type ValidatorKey } from './formats.ts';
+import { readValidatorKey, type Scope } from './validator-keys.ts';
 
 export interface Replaced {
   /** Name of the Secret. */
@@ -19,14 +19,14 @@ export interface Replaced {
  * pod. An old stake key stays reserved until its signer has stopped.
  * @throws CommandError if an earlier replacement is not finished, or the operator is too old for it
  */
-export async function replaceKey(place: Place, node: Existing<ValidatorNode>, kind: KeyKind): Promise<Replaced> {
+export async function replaceKey(scope: Scope, node: Existing<ValidatorNode>, kind: KeyKind): Promise<Replaced> {
   const { name } = node.metadata;
   const { status } = node;
-  const old = await heldKey(place, node, kind);
+  const old = await readValidatorKey(scope, node, kind);
   if ((kind === 'stake' ? status?.stake?.publicKey : status?.peerId) !== old.name) {
     throw failed(
-      `The operator has not taken over the present key of ${name} yet.`,
-      `Wait until it has: kubectl describe vn ${name} -n ${place.namespace}`,
+      `The operator has not adopted the current key of ${name} yet.`,
+      `Wait until it has: kubectl describe vn ${name} -n ${scope.namespace}`,
     );
   }
   // Operators of release 0.1.0 do not record the pod, and do not accept a new key.
@@ -38,8 +38,8 @@ export async function replaceKey(place: Place, node: Existing<ValidatorNode>, ki
   const base64 = (data: Uint8Array | string): string => Buffer.from(data).toString('base64');
   const data = { [KEY_FILE[kind]]: base64(stored), [ROTATION_FILE[kind]]: base64(statement) };
   const { resourceVersion, name: secret } = old.secretObject.metadata;
-  await place.client
-    .patch(Secret, { namespace: place.namespace, name: secret }, { data }, { resourceVersion })
+  await scope.client
+    .patch(Secret, { namespace: scope.namespace, name: secret }, { data }, { resourceVersion })
     .catch((error: unknown) => {
       if (!(error instanceof Conflict)) throw error;
       throw failed(`Secret ${secret} was changed at the same time.`, 'Run the command again.', error);
@@ -47,5 +47,5 @@ export async function replaceKey(place: Place, node: Existing<ValidatorNode>, ki
   return { secret, from: old.name, to };
 }
 
-const newKey = async (kind: KeyKind): Promise<OwnKey> =>
+const newKey = async (kind: KeyKind): Promise<ValidatorKey> =>
   storedKey(kind, kind === 'stake' ? generateStakeKey() : (await generateIdentity()).key, 'the new key');

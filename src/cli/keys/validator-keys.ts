@@ -5,16 +5,16 @@ import { keySecretName } from '../../operator/index.ts';
 import { stakePublicKey } from '../../trust/index.ts';
 import { failed } from '../errors.ts';
 import { listedKinds } from '../fleet/read.ts';
-import { type KeyKind, type OwnKey, storedKey } from './formats.ts';
+import { type KeyKind, storedKey, type ValidatorKey } from './formats.ts';
 
-/** Where a command looks. */
-export interface Place {
+/** The cluster and namespace of a command. */
+export interface Scope {
   readonly client: Client;
   readonly namespace: string;
 }
 
 /** @throws CommandError if there is no such ValidatorNode */
-export async function findValidator({ client, namespace }: Place, name: string): Promise<Existing<ValidatorNode>> {
+export async function findValidator({ client, namespace }: Scope, name: string): Promise<Existing<ValidatorNode>> {
   const node = await client.find(listedKinds.nodes, { namespace, name });
   if (node !== undefined) return node;
   throw failed(
@@ -24,12 +24,16 @@ export async function findValidator({ client, namespace }: Place, name: string):
 }
 
 /** A key of a validator with its Secret. */
-export interface HeldKey extends OwnKey {
+export interface KeyWithSecret extends ValidatorKey {
   readonly secretObject: Existing<Secret>;
 }
 
 /** Reads a key from its Secret. @throws CommandError */
-export async function heldKey({ client, namespace }: Place, node: ValidatorNode, kind: KeyKind): Promise<HeldKey> {
+export async function readValidatorKey(
+  { client, namespace }: Scope,
+  node: ValidatorNode,
+  kind: KeyKind,
+): Promise<KeyWithSecret> {
   const name = keySecretName(node, kind);
   const secretObject = await client.find(Secret, { namespace, name });
   const text = secretObject?.data?.[KEY_FILE[kind]];

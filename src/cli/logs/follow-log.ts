@@ -1,10 +1,10 @@
 /** Follows the log of a validator, also when its pod is replaced. */
 import type { Transport } from '../../kube/index.ts';
 import type { Io } from '../io.ts';
-import { type LogLine, type LogWish, readLines } from './read-lines.ts';
+import { type LogLine, type LogRequest, readLines } from './read-lines.ts';
 
-/** Wait before a log is opened again: the pod may be gone, starting, or on a node that does not answer. ms */
-const pause = 1000;
+/** Delay before a log is opened again: the pod may be gone, starting, or on a node that does not answer. */
+const RETRY_MS = 1000;
 
 /** How far a log was read: the time of the last line, and how many lines have this time. */
 export interface Position {
@@ -18,10 +18,10 @@ export const after = (position: Position | undefined, { at }: LogLine): Position
   lines: position?.at === at ? position.lines + 1 : 1,
 });
 
-/** The lines after a position, without end. It ends when the signal is aborted. */
+/** Yields the lines after a position until the signal is aborted. */
 export async function* followLog(
   transport: Transport,
-  wish: LogWish,
+  request: LogRequest,
   start: Position,
   { wait, signal }: Pick<Io, 'wait' | 'signal'>,
 ): AsyncGenerator<LogLine, void> {
@@ -32,14 +32,14 @@ export async function* followLog(
     const { at, lines } = position;
     let again = 0;
     try {
-      for await (const line of readLines(transport, { ...wish, follow: true, sinceTime }, signal)) {
+      for await (const line of readLines(transport, { ...request, follow: true, sinceTime }, signal)) {
         if (line.at < at || (line.at === at && again++ < lines)) continue;
         position = after(position, line);
         yield line;
       }
     } catch {
-      // The next attempt shows whether it has passed. `murmur status` says why a validator does not run.
+      // The loop retries. `murmur status` says why a validator does not run.
     }
-    await wait(pause, signal).catch(() => undefined);
+    await wait(RETRY_MS, signal).catch(() => undefined);
   }
 }

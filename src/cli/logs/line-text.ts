@@ -1,4 +1,4 @@
-/** Makes log lines of pods readable: they are JSON, one object a line. Pure. */
+/** Makes log lines of pods readable: they are JSON, one object per line. Pure. */
 
 import { isRecord } from '../../base/index.ts';
 import { printable } from '../pod/exchange.ts';
@@ -15,11 +15,11 @@ export function lineText(line: string): string {
   if (entry === undefined) return printable(line);
   const { time, level, msg, err } = entry;
   const why = errorText(err);
-  const said = [typeof msg === 'string' ? msg : '', why].filter((text) => text !== '').join(': ');
+  const details = [typeof msg === 'string' ? msg : '', why].filter((text) => text !== '').join(': ');
   const fields = Object.entries(entry)
     .filter(([name]) => !placed.has(name))
     .map(([name, value]) => `${name}=${valueText(value)}`);
-  const head = `${timeText(time)}  ${String(level).padEnd(5)}  ${said}`;
+  const head = `${timeText(time)}  ${String(level).padEnd(5)}  ${details}`;
   return printable([head, ...fields].join('  ')).trimEnd();
 }
 

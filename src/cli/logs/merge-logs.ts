@@ -14,7 +14,7 @@ export interface NamedLine<Name> extends LogLine {
 
 /**
  * All lines, the oldest first. Lines of one log keep their order. Holds one line of each log in memory.
- * @param onFailure called for a log that cannot be read, or not to its end; the others go on
+ * @param onFailure called for a log that cannot be read, or not to its end; the others continue
  */
 export async function* mergeLogs<Name>(
   sources: readonly Source<Name>[],

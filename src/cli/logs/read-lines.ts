@@ -4,17 +4,17 @@ import { failed } from '../errors.ts';
 import { readBytes, refusalOf } from '../pod/exchange.ts';
 
 /** The container whose log is read, and which part of it. */
-export interface LogWish {
+export interface LogRequest {
   readonly namespace: string;
   readonly pod: string;
   readonly container: string;
-  /** Go on with new lines until the container ends. */
+  /** Stream new lines until the container ends. */
   readonly follow?: boolean;
-  /** Of the container before its last restart. */
+  /** Read the log from before the container's last restart. */
   readonly previous?: boolean | undefined;
-  /** Only so many of the last lines. */
+  /** Number of lines to read from the end. */
   readonly tail?: number | undefined;
-  /** Only lines of the last so many seconds. */
+  /** Maximum age of the lines, in seconds. */
   readonly sinceSeconds?: number | undefined;
   /** Only lines from this second on, RFC 3339. */
   readonly sinceTime?: string | undefined;
@@ -29,22 +29,22 @@ export interface LogLine {
 
 /** A longer line is cut into pieces of this many characters. */
 const MAX_LINE = 1024 * 1024;
-const MAX_REFUSAL = 64 * 1024;
+const MAX_ERROR_BYTES = 64 * 1024;
 
 /** @throws CommandError if the API server refuses, for example because the container has not started yet */
 export async function* readLines(
   transport: Transport,
-  wish: LogWish,
+  request: LogRequest,
   signal: AbortSignal,
 ): AsyncGenerator<LogLine, void> {
   const { status, body } = await transport.request({
     method: 'GET',
-    path: pathOf(wish),
+    path: pathOf(request),
     headers: { accept: '*/*' },
     signal,
     streaming: true,
   });
-  if (status !== 200) throw failed(`${wish.pod}: ${refusalOf(status, await readBytes(body, MAX_REFUSAL))}`);
+  if (status !== 200) throw failed(`${request.pod}: ${refusalOf(status, await readBytes(body, MAX_ERROR_BYTES))}`);
   const decoder = new TextDecoder();
   let rest = '';
   let at = 0n;
@@ -62,7 +62,7 @@ export async function* readLines(
   if (rest !== '') yield lineOf(rest, at);
 }
 
-function pathOf({ namespace, pod, container, follow, previous, tail, sinceSeconds, sinceTime }: LogWish): string {
+function pathOf({ namespace, pod, container, follow, previous, tail, sinceSeconds, sinceTime }: LogRequest): string {
   const query = new URLSearchParams({ container, timestamps: 'true' });
   if (follow === true) query.set('follow', 'true');
   if (previous === true) query.set('previous', 'true');

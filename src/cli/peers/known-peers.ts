@@ -1,11 +1,11 @@
-/** What a validator knows of the others, from its status and its metrics. Pure. */
+/** Reads a validator's view of its peers from its status and metrics. Pure. */
 import type { ValidatorNode } from '../../api/index.ts';
 import { printable } from '../pod/exchange.ts';
 import { compareNames } from '../text.ts';
 import { samplesOf } from './read-metrics.ts';
 
-/** How a validator rates a peer, each part from 0 to 1. */
-export interface Rating {
+/** A peer's reputation at one validator. Each part is from 0 to 1. */
+export interface Reputation {
   readonly score?: number;
   readonly storage?: number;
   readonly learning?: number;
@@ -14,12 +14,12 @@ export interface Rating {
 
 /** A peer of a validator, with the fields of `-o json`. */
 export interface KnownPeer {
-  /** Name of the ValidatorNode, absent for a peer that is none: the operator, or a user of the network. */
+  /** Name of the ValidatorNode, absent for the operator and for users. */
   readonly name?: string;
   readonly peerId?: string;
   /** Whether there is a connection now. */
   readonly connected: boolean;
-  readonly reputation?: Rating;
+  readonly reputation?: Reputation;
 }
 
 /** The models that a validator has sent to others and received from them since it started. */
@@ -30,14 +30,14 @@ export interface Exchanges {
   readonly failed: number;
   /** Received and merged. */
   readonly merged: number;
-  /** Received, but not merged: it would have made the own model worse. */
+  /** Received, but not merged: it would have made the local model worse. */
   readonly refused: number;
   readonly sentBytes: number;
   readonly receivedBytes: number;
 }
 
 /**
- * The other validators of the network, by name, then connected peers that are no validators.
+ * The other validators of the network, by name, then connected peers that are not validators.
  * @param connected peer ids
  * @param metrics of the validator, as text
  */
@@ -51,7 +51,7 @@ export function knownPeers(
     samplesOf(metrics, 'murmuration_peer_reputation_ratio'),
     ({ labels }) => labels.peer ?? '',
   );
-  const ratingOf = (name: string): { readonly reputation?: Rating } => {
+  const ratingOf = (name: string): { readonly reputation?: Reputation } => {
     const parts = ratings.get(name);
     if (parts === undefined) return {};
     return { reputation: Object.fromEntries(parts.map(({ labels, value }) => [labels.part ?? '', value])) };
@@ -69,8 +69,8 @@ export function knownPeers(
       };
     });
   const named = new Set(others.map(({ peerId }) => peerId));
-  const strangers = connected.filter((peerId) => !named.has(peerId)).sort();
-  return [...others, ...strangers.map((peerId) => ({ peerId: printable(peerId), connected: true }))];
+  const nonValidators = connected.filter((peerId) => !named.has(peerId)).sort();
+  return [...others, ...nonValidators.map((peerId) => ({ peerId: printable(peerId), connected: true }))];
 }
 
 /** Exchanged models by name of the Model. */

@@ -5,7 +5,7 @@ import { isRecord } from '../../base/index.ts';
 import type { Transport } from '../../kube/index.ts';
 import { reasonOf } from '../errors.ts';
 
-const deadline = 15_000;
+const DEFAULT_TIMEOUT_MS = 15_000;
 /** Largest JSON answer that is accepted. */
 export const MAX_JSON_BYTES = 16 * 1024 * 1024;
 
@@ -17,7 +17,7 @@ export interface Pod {
 }
 
 /** A request to a validator. */
-export interface Wish {
+export interface PodRequest {
   /** Path and query at the validator. */
   readonly path: string;
   readonly accept: string;
@@ -26,7 +26,7 @@ export interface Wish {
   /** Largest answer that is accepted. */
   readonly maxBytes: number;
   /** Milliseconds. Default: 15 s. */
-  readonly deadline?: number;
+  readonly timeoutMs?: number;
   readonly signal: AbortSignal;
 }
 
@@ -34,11 +34,11 @@ export interface Wish {
 const proxied = ({ namespace, pod }: Pod, path: string): string =>
   `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(pod)}:${PORTS.http}/proxy${path}`;
 
-const proxiedShape = new RegExp(`^/api/v1/namespaces/([^/]+)/pods/([^/]+):${PORTS.http}/proxy(/.*)$`);
+const PROXY_PATH = new RegExp(`^/api/v1/namespaces/([^/]+)/pods/([^/]+):${PORTS.http}/proxy(/.*)$`);
 
 /** The reverse of `proxied`. Undefined for other paths of the API server. */
 export function unproxied(apiPath: string): (Omit<Pod, 'transport'> & { readonly path: string }) | undefined {
-  const [, namespace, pod, path] = proxiedShape.exec(apiPath) ?? [];
+  const [, namespace, pod, path] = PROXY_PATH.exec(apiPath) ?? [];
   if (namespace === undefined || pod === undefined || path === undefined) return undefined;
   return { namespace: decodeURIComponent(namespace), pod: decodeURIComponent(pod), path };
 }
@@ -46,14 +46,14 @@ export function unproxied(apiPath: string): (Omit<Pod, 'transport'> & { readonly
 /** Returns status and body. Rejects if there is no answer, or it is too large or too late. */
 export async function exchange(
   pod: Pod,
-  { path, accept, body: sent, maxBytes, signal, ...wish }: Wish,
+  { path, accept, body: sent, maxBytes, signal, ...options }: PodRequest,
 ): Promise<{ readonly status: number; readonly bytes: Buffer }> {
   const { status, body } = await pod.transport.request({
     path: proxied(pod, path),
     ...(sent === undefined
       ? { method: 'GET', headers: { accept } }
       : { method: 'POST', headers: { 'content-type': 'application/json', accept }, body: sent }),
-    signal: AbortSignal.any([signal, AbortSignal.timeout(wish.deadline ?? deadline)]),
+    signal: AbortSignal.any([signal, AbortSignal.timeout(options.timeoutMs ?? DEFAULT_TIMEOUT_MS)]),
     streaming: false,
   });
   return { status, bytes: await readBytes(body, maxBytes) };
@@ -72,15 +72,15 @@ export async function readBytes(body: AsyncIterable<Uint8Array>, maxBytes: numbe
 }
 
 /** The answer of a validator, or the reason why there is none; then another validator can be tried. */
-export type Said<T> = { readonly value: T } | { readonly refusal: string };
+export type Result<T> = { readonly value: T } | { readonly refusal: string };
 
 /** Requests JSON and checks it against a schema. Throws only when `signal` is aborted. */
 export async function askFor<S extends z.ZodType>(
   pod: Pod,
   path: string,
-  shape: S,
+  schema: S,
   signal: AbortSignal,
-): Promise<Said<z.output<S>>> {
+): Promise<Result<z.output<S>>> {
   try {
     const { status, bytes } = await exchange(pod, {
       path,
@@ -89,7 +89,7 @@ export async function askFor<S extends z.ZodType>(
       signal,
     });
     if (status !== 200) return { refusal: refusalOf(status, bytes) };
-    const parsed = shape.safeParse(parseJson(bytes));
+    const parsed = schema.safeParse(parseJson(bytes));
     return parsed.success ? { value: parsed.data } : { refusal: 'its answer has an unexpected format' };
   } catch (error) {
     signal.throwIfAborted();

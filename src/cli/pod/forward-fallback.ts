@@ -13,8 +13,8 @@ import { reasonOf } from '../errors.ts';
 import { MAX_JSON_BYTES, parseJson, readBytes, refusalOf, unproxied } from './exchange.ts';
 import type { Tunnels } from './tunnels.ts';
 
-/** How long the preferred route may take before the other one is tried too. ms */
-const headStart = 2000;
+/** How long the preferred route may take before the other one is tried too. */
+const HEAD_START_MS = 2000;
 
 type Route = 'proxy' | 'forward';
 const routeNames = { proxy: 'the pod proxy', forward: 'the port forward' } as const;
@@ -72,7 +72,7 @@ export class ForwardFallback implements Transport {
     const stops = { proxy: new AbortController(), forward: new AbortController() };
     const failures: Partial<Record<Route, string>> = {};
     const secondMayStart = Promise.withResolvers<void>();
-    const cancelTimer = this.#options.clock.after(headStart, secondMayStart.resolve);
+    const cancelTimer = this.#options.clock.after(HEAD_START_MS, secondMayStart.resolve);
     const attempt = async (route: Route) => {
       const own = AbortSignal.any([signal, stops[route].signal]);
       own.throwIfAborted();

@@ -1,5 +1,5 @@
 import { Client, type ClusterConfig, Pod } from '../../kube/index.ts';
-import { misused } from '../errors.ts';
+import { usageError } from '../errors.ts';
 
 /** The image of the operator's own container, so that installations without Helm name the image in one place. */
 export async function imageOfPod(config: ClusterConfig, namespace: string, name: string | undefined): Promise<string> {
@@ -13,7 +13,7 @@ export async function imageOfPod(config: ClusterConfig, namespace: string, name:
       await client.close();
     }
   }
-  throw misused(
+  throw usageError(
     'The operator needs to know the image of validators, and it does not run in a pod with a container named "operator".',
     'Set --image, for example --image murmuration:0.3.0.',
   );

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 
 /** Text without control characters, which is safe to print on a terminal. */
-export const shownText = (max: number) =>
+export const printableText = (max: number) =>
   z
     .string()
     .max(max)

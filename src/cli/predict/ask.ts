@@ -1,11 +1,11 @@
-/** One question to one validator, through the API server's proxy to its pod. */
+/** Sends a prediction request to one validator, through the API server's proxy to its pod. */
 import type { Instance } from '../../data/index.ts';
 import { reasonOf } from '../errors.ts';
 import { errorIn, exchange, MAX_JSON_BYTES, type Pod, parseJson, printable } from '../pod/exchange.ts';
 import { type Answer, overflowIn, readPredictions } from './instances.ts';
 
-/** What to ask whom. */
-export interface Question extends Pod {
+/** A prediction request and the pod to send it to. */
+export interface PredictRequest extends Pod {
   readonly model: string;
   readonly instances: readonly Instance[];
   readonly signal: AbortSignal;
@@ -14,11 +14,11 @@ export interface Question extends Pod {
 /** Predictions, or why there are none: the request is wrong, or this validator cannot answer and another one may. */
 export type Reply = Omit<Answer, 'validator'> | { readonly refusal: string; readonly blames: 'request' | 'validator' };
 
-/** Asks one pod. Does not throw but when `signal` is aborted. */
-export async function askValidator(question: Question): Promise<Reply> {
-  const { model, instances, signal } = question;
+/** Asks one pod. Throws only when `signal` is aborted. */
+export async function askValidator(request: PredictRequest): Promise<Reply> {
+  const { model, instances, signal } = request;
   try {
-    const { status, bytes } = await exchange(question, {
+    const { status, bytes } = await exchange(request, {
       path: `/v1/models/${encodeURIComponent(model)}:predict`,
       accept: 'application/json',
       body: JSON.stringify({ instances }),
@@ -35,10 +35,10 @@ export async function askValidator(question: Question): Promise<Reply> {
         blames: 'request',
       };
     }
-    const said = errorIn(bytes) ?? printable(bytes.toString('utf8').slice(0, 200));
+    const text = errorIn(bytes) ?? printable(bytes.toString('utf8').slice(0, 200));
     // 404: the pod, or the model in it, is not there (yet).
     const wrong = status >= 400 && status < 500 && status !== 404;
-    return wrong ? { refusal: said, blames: 'request' } : { refusal: `${status} ${said}`.trim(), blames: 'validator' };
+    return wrong ? { refusal: text, blames: 'request' } : { refusal: `${status} ${text}`.trim(), blames: 'validator' };
   } catch (error) {
     if (signal.aborted) throw signal.reason;
     return { refusal: reasonOf(error), blames: 'validator' };

@@ -1,22 +1,20 @@
-/** Which validators to ask: of the model's network, ready ones first. Pure. */
+/** Selects the validators to ask: those of the model's network, ready ones first. Pure. */
 import { isTrue, type Model, NODE_CONDITIONS } from '../../api/index.ts';
 import type { Connection } from '../cluster/connection.ts';
-import { failed, misused } from '../errors.ts';
+import { failed, usageError } from '../errors.ts';
 import type { Listed } from '../fleet/listed.ts';
 
 /** Where the objects were listed, for messages. */
-export type There = Pick<Connection, 'namespace' | 'where'>;
+export type Location = Pick<Connection, 'namespace' | 'where'>;
 
-/** The Model of that name. @throws CommandError (misused) that names those there are */
-export function chooseModel(listed: Pick<Listed, 'models'>, modelName: string, { namespace }: There): Model {
+/** The Model of that name. @throws CommandError (exit code 2) that lists the valid names */
+export function chooseModel(listed: Pick<Listed, 'models'>, modelName: string, { namespace }: Location): Model {
   const model = listed.models.find((one) => one.metadata.name === modelName);
   if (model !== undefined) return model;
   const known = listed.models.map((one) => one.metadata.name);
-  throw misused(
+  throw usageError(
     `There is no model "${modelName}" in namespace ${namespace}.`,
-    known.length === 0
-      ? 'There is none at all there: choose another --namespace.'
-      : `Choose one of: ${known.join(', ')}.`,
+    known.length === 0 ? 'It has no models: choose another --namespace.' : `Choose one of: ${known.join(', ')}.`,
   );
 }
 
@@ -39,16 +37,16 @@ export function runningIn(network: string, { nodes }: Pick<Listed, 'nodes'>): re
   return [...ready, ...others];
 }
 
-/** Validators that know a model, in the order in which to ask them. @throws CommandError where none runs */
-export function runningFor({ metadata, spec }: Model, listed: Listed, there: There): readonly Running[] {
+/** Validators that know a model, in the order in which to ask them. @throws CommandError if none is running */
+export function runningFor({ metadata, spec }: Model, listed: Listed, location: Location): readonly Running[] {
   const running = runningIn(spec.network, listed);
   if (running.length > 0) return running;
   throw failed(
-    `No validator of network ${spec.network} in namespace ${there.namespace} runs, so model ${metadata.name} cannot be asked.`,
-    `See why: murmur status ${there.where}`,
+    `No validator of network ${spec.network} in namespace ${location.namespace} runs, so model ${metadata.name} cannot be asked.`,
+    `See why: murmur status ${location.where}`,
   );
 }
 
 /** Names of pods to ask in this order. @throws CommandError */
-export const chooseValidators = (listed: Listed, modelName: string, there: There): readonly string[] =>
-  runningFor(chooseModel(listed, modelName, there), listed, there).map(({ pod }) => pod);
+export const chooseValidators = (listed: Listed, modelName: string, location: Location): readonly string[] =>
+  runningFor(chooseModel(listed, modelName, location), listed, location).map(({ pod }) => pod);

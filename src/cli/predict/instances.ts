@@ -1,7 +1,7 @@
-/** Rows to ask about, and answers about them: TensorFlow Serving's REST format. Pure. */
+/** Parses instances and predictions in TensorFlow Serving's REST format. Pure. */
 import { z } from 'zod';
 import type { Cell, Instance } from '../../data/index.ts';
-import { misused, reasonOf } from '../errors.ts';
+import { reasonOf, usageError } from '../errors.ts';
 import { printable } from '../pod/exchange.ts';
 
 /** Includes Infinity, which JSON such as 1e999 is read as, so that `checkRange` can name its row. */
@@ -32,18 +32,21 @@ export function readInstances(text: string, file: string): readonly Instance[] {
   try {
     value = JSON.parse(text);
   } catch (error) {
-    throw misused(`${file} is not JSON: ${reasonOf(error)}.`, 'Write rows of numbers: {"instances": [[0, 1, 2]]}');
+    throw usageError(`${file} is not JSON: ${reasonOf(error)}.`, 'Write rows of numbers: {"instances": [[0, 1, 2]]}');
   }
   const parsed = body.safeParse(value);
   if (!parsed.success) {
-    throw misused(`${file} holds no rows of numbers.`, 'Write {"instances": [[0, 1, 2]]}, a list of rows, or one row.');
+    throw usageError(
+      `${file} holds no rows of numbers.`,
+      'Write {"instances": [[0, 1, 2]]}, a list of rows, or one row.',
+    );
   }
   const [first] = parsed.data;
   parsed.data.forEach((one, i) => {
     checkKnown(one, `${file}: row ${i + 1}`);
     checkRange(one, `${file}: row ${i + 1}`);
     if (!isList(one) || first === undefined || !isList(first) || one.length === first.length) return;
-    throw misused(
+    throw usageError(
       `${file}: row ${i + 1} has ${one.length} numbers, row 1 has ${first.length}.`,
       'Give every row as many numbers as the model has inputs.',
     );
@@ -53,11 +56,11 @@ export function readInstances(text: string, file: string): readonly Instance[] {
 
 const isList = (one: Instance): one is readonly Cell[] => Array.isArray(one);
 
-/** A null is what programs write for a number that they do not have. */
+/** Rejects null, which programs write for a missing number. */
 function checkKnown(one: Instance, where: string): void {
   const at = Object.entries(one).find(([, value]) => value === null)?.[0];
   if (at === undefined) return;
-  throw misused(
+  throw usageError(
     `${where} has null in column ${columnName(one, at)}.`,
     'Write its value, or "" if the Model fills missing cells (data.missing: fill).',
   );
@@ -67,7 +70,7 @@ function checkKnown(one: Instance, where: string): void {
 function checkRange(one: Instance, where: string): void {
   const at = Object.entries(one).find(([, value]) => typeof value === 'number' && !Number.isFinite(value))?.[0];
   if (at === undefined) return;
-  throw misused(
+  throw usageError(
     `${where} has a number in column ${columnName(one, at)} that is outside the range of float32 (±3.4e38).`,
     "Write values in the range of the model's training data.",
   );

@@ -1,4 +1,4 @@
-/** The commands that make and remove a cluster with a fleet, and show how it is doing. */
+/** The commands that create and remove a cluster with a fleet, and show its status. */
 import { type Command, Option } from 'commander';
 import { readDuration, withCluster, withExamples, withOutput } from '../flags.ts';
 import type { Io } from '../io.ts';

@@ -1,4 +1,4 @@
-/** Lets -n, --kubeconfig and --context stand anywhere, as users of kubectl write them. */
+/** Accepts -n, --kubeconfig and --context anywhere on the command line, as kubectl does. */
 import { type Command, Option } from 'commander';
 
 const flags = [

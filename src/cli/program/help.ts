@@ -1,4 +1,4 @@
-/** `murmur help`, and what every command says about its use. */
+/** `murmur help`, and the usage hints of all commands. */
 import { type Command, Option } from 'commander';
 import { withExamples } from '../flags.ts';
 

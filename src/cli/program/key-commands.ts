@@ -80,9 +80,7 @@ function addRotate(key: Command, io: Io): void {
 function addRevoke(key: Command, io: Io): void {
   const revoke = key
     .command('revoke')
-    .description(
-      'Bar the stake key of a validator from use in this cluster, for example after a leak, and create a new one.',
-    )
+    .description('Revoke the stake key of a validator in this cluster, for example after a leak, and create a new one.')
     .argument('<validator>', 'name of the ValidatorNode')
     .option('--stop', 'create no new key: the validator stays stopped');
   withExamples(withOutput(withCluster(revoke)), [

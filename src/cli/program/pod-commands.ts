@@ -47,7 +47,7 @@ export function addValidator(program: Command, io: Io): void {
     .option('--listen <multiaddr>', 'address for peers', `/ip4/0.0.0.0/tcp/${PORTS.p2p}`)
     .option(
       '--lines-port <port>',
-      'port for bulk connections between members (default: the port of --listen plus 1)',
+      'port for direct channels between members (default: the port of --listen plus 1)',
       readCount,
     )
     .option(
@@ -89,7 +89,7 @@ export function addSigner(program: Command, io: Io): void {
   const stateDir = ['--state-dir <folder>', 'folder of the slashing protection records', MOUNTS.state] as const;
   const exported = signer
     .command('export')
-    .description('Print for which ages the stake keys of a signer have voted, as JSON. The signer can go on.')
+    .description('Print for which ages the stake keys of a signer have voted, as JSON. The signer can keep running.')
     .option(...stateDir);
   withExamples(exported, [
     ['kubectl exec flock-0 -c signer -- murmur signer export > votes.json', 'save the history of a validator'],

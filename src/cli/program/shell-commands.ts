@@ -1,4 +1,4 @@
-/** Completion of words in shells. */
+/** The commands for shell completion. */
 import { Argument, type Command } from 'commander';
 import { completionScripts, type Shell, shells } from '../completion/scripts.ts';
 import { withExamples } from '../flags.ts';

@@ -1,4 +1,4 @@
-/** The commands that watch and steer upgrades of fleets. */
+/** The commands that watch and control upgrades of fleets. */
 import { type Command, Option } from 'commander';
 import { readCount, withCluster, withExamples, withOutput } from '../flags.ts';
 import type { Io } from '../io.ts';
@@ -6,13 +6,13 @@ import type { Io } from '../io.ts';
 export function addUpgrade(program: Command, io: Io): void {
   const upgrade = program.command('upgrade').description('Watch, pause, resume and undo upgrades of fleets.');
   withExamples(upgrade, [
-    ['murmur upgrade status', 'how far the upgrades are, and what they wait for'],
+    ['murmur upgrade status', 'the progress of upgrades, and what they wait for'],
     ['murmur upgrade undo flock', 'return to what the validators ran before'],
   ]);
   const command = (name: string, does: string): Command =>
     upgrade.command(name).description(does).argument('[fleet]', 'name of the ValidatorFleet (default: the only one)');
 
-  withExamples(withOutput(withCluster(command('status', 'Show how far upgrades are, and what they wait for.'))), [
+  withExamples(withOutput(withCluster(command('status', 'Show the progress of upgrades, and what they wait for.'))), [
     ['murmur upgrade status', 'all fleets of the namespace'],
     ['murmur upgrade status flock -o json', 'one fleet with its revisions, as JSON'],
   ]).action(async (fleet, flags) => (await import('../commands/upgrade.ts')).upgradeStatus({ ...flags, fleet }, io));
@@ -22,7 +22,7 @@ export function addUpgrade(program: Command, io: Io): void {
     ['murmur upgrade pause -n vision', 'the only fleet of another namespace'],
   ]).action(async (fleet, flags) => (await import('../commands/upgrade.ts')).upgradePause({ ...flags, fleet }, io));
 
-  withExamples(withCluster(command('resume', 'Go on with an upgrade that is paused, waits or was rolled back.')), [
+  withExamples(withCluster(command('resume', 'Resume an upgrade that is paused, waiting or rolled back.')), [
     ['murmur upgrade resume flock', 'update the other validators now'],
     ['murmur upgrade resume -n vision', 'the only fleet of another namespace'],
   ]).action(async (fleet, flags) => (await import('../commands/upgrade.ts')).upgradeResume({ ...flags, fleet }, io));

@@ -1,4 +1,4 @@
-/** `murmur user`: taking part in a model with your own rows. */
+/** `murmur user`: the commands that contribute user rows to a model. */
 import { type Command, Option } from 'commander';
 import { readCount, readDuration, withCluster, withExamples, withOutput } from '../flags.ts';
 import type { Io } from '../io.ts';

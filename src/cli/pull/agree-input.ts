@@ -1,4 +1,4 @@
-/** Finds out what the input of a model is, which is not part of its signed version, from the answers of validators. Pure. */
+/** Determines a model's input by a majority of validators, because it is not part of the signed version. Pure. */
 import { z } from 'zod';
 import { Layers } from '../../api/index.ts';
 import { type TableSchema, tableSchema } from '../../data/index.ts';
@@ -9,7 +9,7 @@ const finite = z.number();
 const columns = z.int().min(1).max(10_000_000);
 
 /** What one validator says about the input of a model. */
-export const inputShape = z.object({
+export const inputSchema = z.object({
   columns,
   shape: z.array(columns).max(4).optional(),
   layers: Layers.optional(),
@@ -20,7 +20,7 @@ export const inputShape = z.object({
   // A later release may describe tables in another way. Weights and scaling are usable without it.
   schema: tableSchema.optional().catch(undefined),
 });
-export type InputClaim = z.output<typeof inputShape>;
+export type InputClaim = z.output<typeof inputSchema>;
 
 /** How input rows are scaled, what their columns mean, and where that was read. */
 export interface Input {
@@ -41,7 +41,7 @@ export function inputOf(claims: readonly InputClaim[], { spec }: CharterModel): 
   if (claims.length === 0) {
     return { refusal: 'no validator has loaded the model, so the scaling of its input is unknown' };
   }
-  const inputs = claims.filter(isWhole).map(({ schema: _, ...input }) => input);
+  const inputs = claims.filter(isConsistent).map(({ schema: _, ...input }) => input);
   const agreeing = majorityOf(inputs, claims.length);
   const [input] = agreeing;
   if (input === undefined) return { refusal: 'validators disagree on how the input of the model is scaled' };
@@ -59,7 +59,7 @@ function majorityOf<T>(values: readonly T[], all: number): readonly T[] {
   return groups.find((group) => group.length * 2 > all) ?? [];
 }
 
-const isWhole = ({ columns: wide, shape, scaling }: InputClaim): boolean =>
+const isConsistent = ({ columns: wide, shape, scaling }: InputClaim): boolean =>
   (shape === undefined || shape.reduce((product, side) => product * side, 1) === wide) &&
   (scaling.offset === undefined || (scaling.offset.length === wide && scaling.factor.length === wide));
 

@@ -12,12 +12,12 @@ import {
   verifyCertificate,
   votesOf,
 } from '../../trust/index.ts';
-import { count, shownText } from '../pod/shapes.ts';
-import { inputShape } from './agree-input.ts';
+import { count, printableText } from '../pod/shapes.ts';
+import { inputSchema } from './agree-input.ts';
 import { readSetAnswer, setAnswerFields } from './set-answer.ts';
 
 /** A certificate in JSON, with signatures in hex. */
-const certificateShape = z
+const certificateSchema = z
   .looseObject({
     signatures: z
       .array(
@@ -40,11 +40,11 @@ const certificateShape = z
 
 /** The used part of `GET /v1/models/<name>/certificate`. Members and quorum are taken from the charter, not from this answer. */
 const answerFields = z.object({
-  input: inputShape.optional(),
+  input: inputSchema.optional(),
   holders: z
     .array(
       z.object({
-        name: shownText(253),
+        name: printableText(253),
         chunks: count,
         ranges: z
           .array(z.tuple([count, count]))
@@ -55,11 +55,11 @@ const answerFields = z.object({
     .max(2000),
 });
 
-export const answerShape = z.union([
-  answerFields.extend({ certificate: certificateShape }),
+export const responseSchema = z.union([
+  answerFields.extend({ certificate: certificateSchema }),
   answerFields.extend(setAnswerFields).transform(readSetAnswer),
 ]);
-export type CertificateAnswer = z.output<typeof answerShape>;
+export type CertificateAnswer = z.output<typeof responseSchema>;
 
 /** What a certificate has to match. */
 export interface Expected {

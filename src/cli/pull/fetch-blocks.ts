@@ -4,11 +4,11 @@ import { matches } from '../../chunks/index.ts';
 import { reasonOf, saidBy } from '../errors.ts';
 
 /** Parallel requests: per validator, and in total. */
-const perSource = 4;
-const total = 16;
+const MAX_REQUESTS_PER_SOURCE = 4;
+const MAX_REQUESTS = 16;
 /** How often all validators are tried, with a pause in between. One that was busy may answer later. */
-const rounds = 3;
-const pause = 1_000;
+const MAX_ROUNDS = 3;
+const RETRY_MS = 1_000;
 
 /** A validator that may have blocks. */
 export interface Source {
@@ -41,7 +41,7 @@ export class BlockMissing extends Error {
   override readonly name = 'BlockMissing';
 }
 
-interface Standing extends Source {
+interface SourceState extends Source {
   inFlight: number;
   served: number;
   failures: number;
@@ -55,17 +55,17 @@ export async function fetchBlocks(
   sources: readonly Source[],
   options: BlockOptions,
 ): Promise<void> {
-  const standings = sources.map((source) => ({ ...source, inFlight: 0, served: 0, failures: 0, lied: false }));
+  const states = sources.map((source) => ({ ...source, inFlight: 0, served: 0, failures: 0, lied: false }));
   const stop = new AbortController();
   const signal = AbortSignal.any([options.signal, stop.signal]);
   const rest = wanted[Symbol.iterator]();
   const worker = async (): Promise<void> => {
     for (let next = rest.next(); next.done !== true; next = rest.next()) {
       signal.throwIfAborted();
-      await fetchOne(next.value, standings, { ...options, signal });
+      await fetchOne(next.value, states, { ...options, signal });
     }
   };
-  const workers = Math.max(1, Math.min(total, perSource * standings.length, wanted.length));
+  const workers = Math.max(1, Math.min(MAX_REQUESTS, MAX_REQUESTS_PER_SOURCE * states.length, wanted.length));
   try {
     await Promise.all(Array.from({ length: workers }, worker));
   } catch (error) {
@@ -74,27 +74,35 @@ export async function fetchBlocks(
   }
 }
 
-async function fetchOne(block: WantedBlock, standings: readonly Standing[], options: BlockOptions): Promise<void> {
+async function fetchOne(block: WantedBlock, states: readonly SourceState[], options: BlockOptions): Promise<void> {
   const { onBlock, wait, signal } = options;
   const reasons = new Map<string, string>();
-  for (let round = 0; round < rounds; round++) {
-    if (round > 0) await wait(pause, signal);
-    const tried = new Set<Standing>();
-    for (let source = best(block, standings, tried); source !== undefined; source = best(block, standings, tried)) {
+  for (let round = 0; round < MAX_ROUNDS; round++) {
+    if (round > 0) await wait(RETRY_MS, signal);
+    const tried = new Set<SourceState>();
+    for (
+      let source = pickSource(block, states, tried);
+      source !== undefined;
+      source = pickSource(block, states, tried)
+    ) {
       tried.add(source);
-      const taken = await take(block, source, options);
+      const taken = await requestBlock(block, source, options);
       if (typeof taken !== 'string') return onBlock(block, taken, source.name);
       reasons.set(source.name, taken);
     }
   }
-  const said = [...reasons].slice(0, 4).map(([source, reason]) => saidBy(source, reason));
+  const details = [...reasons].slice(0, 4).map(([source, reason]) => saidBy(source, reason));
   throw new BlockMissing(
-    `Block ${block.cid} could not be downloaded. ${said.length === 0 ? 'No validator is running' : said.join('; ')}.`,
+    `Block ${block.cid} could not be downloaded. ${details.length === 0 ? 'No validator is running' : details.join('; ')}.`,
   );
 }
 
 /** Requests a block from one source. Returns the checked bytes, or the reason why it failed. */
-async function take(block: WantedBlock, source: Standing, { ask, signal }: BlockOptions): Promise<Uint8Array | string> {
+async function requestBlock(
+  block: WantedBlock,
+  source: SourceState,
+  { ask, signal }: BlockOptions,
+): Promise<Uint8Array | string> {
   source.inFlight += 1;
   try {
     const bytes = await ask(source.name, block, signal);
@@ -113,16 +121,16 @@ async function take(block: WantedBlock, source: Standing, { ask, signal }: Block
 }
 
 /** Picks the next source: first those reported to hold the block, then the least busy one. */
-function best(
+function pickSource(
   { index }: WantedBlock,
-  standings: readonly Standing[],
-  tried: ReadonlySet<Standing>,
-): Standing | undefined {
-  const unlikely = ({ ranges }: Standing): number => {
+  states: readonly SourceState[],
+  tried: ReadonlySet<SourceState>,
+): SourceState | undefined {
+  const unlikely = ({ ranges }: SourceState): number => {
     if (ranges === undefined || index === undefined) return 1;
     return ranges.some(([from, to]) => from <= index && index < to) ? 0 : 2;
   };
-  const [first] = standings
+  const [first] = states
     .filter((source) => !source.lied && !tried.has(source))
     .sort(
       (a, b) => unlikely(a) - unlikely(b) || a.inFlight - b.inFlight || a.failures - b.failures || a.served - b.served,

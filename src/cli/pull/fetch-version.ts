@@ -5,7 +5,7 @@ import { chunkLength, decodeManifest, MAX_MANIFEST_BYTES, type Manifest, parseBl
 import { MalformedError } from '../../codec/index.ts';
 import type { Charter, CharterModel } from '../../membership/index.ts';
 import type { Connection } from '../cluster/connection.ts';
-import { CommandError, failed, misused, reasonOf } from '../errors.ts';
+import { CommandError, failed, reasonOf, usageError } from '../errors.ts';
 import type { Io } from '../io.ts';
 import { readBytes, refusalOf } from '../pod/exchange.ts';
 import { bar } from '../render/bar.ts';
@@ -13,11 +13,11 @@ import { duration } from '../render/duration.ts';
 import { bytes as bytesText, count, plural } from '../render/numbers.ts';
 import { BlockMissing, type BlockOptions, fetchBlocks, type WantedBlock } from './fetch-blocks.ts';
 import type { Certified } from './find-certificate.ts';
-import { missingIn, type Present, PulledFolder } from './folder.ts';
+import { type FolderState, missingIn, PulledFolder } from './folder.ts';
 
 const second = 1000;
 /** Time limit for one block. */
-const blockDeadline = 30 * second;
+const BLOCK_TIMEOUT_MS = 30 * second;
 /** An error message may be longer than a short block. */
 const minAnswerBytes = 4096;
 const barWidth = 20;
@@ -28,24 +28,24 @@ export interface Target {
   /** The folder as an absolute path, and as it was typed. */
   readonly out: string;
   readonly shown: string;
-  readonly present: Present;
+  readonly present: FolderState;
 }
 
 /** Connection, clock and abort signal of a pull. */
-export interface Around {
+export interface PullContext {
   readonly connection: Connection;
   readonly io: Pick<Io, 'now' | 'wait'>;
   readonly signal: AbortSignal;
 }
 
 /** The manifest of a version, decoded and as the block it came in. */
-export interface Known {
+export interface FetchedManifest {
   readonly manifest: Manifest;
   readonly manifestBlock: Uint8Array;
 }
 
 /** The result of downloading all chunks. */
-export interface Bytes {
+export interface FetchedChunks {
   /** Undefined if the folder was already complete. */
   readonly folder: PulledFolder | undefined;
   /** Number of downloaded chunks by pod. */
@@ -57,17 +57,17 @@ export interface Bytes {
 export async function readManifest(
   { certificate, sources }: Certified,
   { model, charter }: { readonly model: CharterModel; readonly charter: Charter },
-  around: Around,
-): Promise<Known> {
+  context: PullContext,
+): Promise<FetchedManifest> {
   const { version, age } = certificate;
   let manifestBlock = new Uint8Array();
   await fetchBlocks([{ cid: cidOf(version) }], sources, {
-    ...optionsOf(around),
+    ...optionsOf(context),
     onBlock: async (_, block) => {
       manifestBlock = new Uint8Array(block);
     },
   }).catch((error: unknown) => {
-    throw missing(error, model.name, around);
+    throw missing(error, model.name, context);
   });
   try {
     const manifest = decodeManifest(manifestBlock);
@@ -86,10 +86,10 @@ export async function readManifest(
 /** Downloads the missing chunks into the folder and reports progress. @throws CommandError */
 export async function fetchChunks(
   target: Target,
-  version: Certified & Known,
-  around: Around,
+  version: Certified & FetchedManifest,
+  context: PullContext,
   say: (line: string) => void,
-): Promise<Bytes> {
+): Promise<FetchedChunks> {
   const { manifest, certificate, sources } = version;
   const { model, out, shown, present } = target;
   if (present.is === 'pulled') {
@@ -106,9 +106,9 @@ export async function fetchChunks(
     index: chunk,
   }));
   const fetched = new Map<string, number>();
-  const progress = new Progress(manifest, folder.missing.length, around.io.now);
+  const progress = new Progress(manifest, folder.missing.length, context.io.now);
   await fetchBlocks(wanted, sources, {
-    ...optionsOf(around),
+    ...optionsOf(context),
     onBlock: async ({ cid }, bytes, source) => {
       for (const chunk of places.get(cid.toString()) ?? []) {
         await folder.write(chunk, bytes).catch((error: unknown) => {
@@ -120,7 +120,7 @@ export async function fetchChunks(
       say(progress.text());
     },
   }).catch((error: unknown) => {
-    throw missing(error, model, around);
+    throw missing(error, model, context);
   });
   return { folder, fetched, alreadyHere: manifest.chunks.length - folder.missing.length };
 }
@@ -129,10 +129,10 @@ export async function fetchChunks(
 async function checkPulled(
   found: string,
   { out, shown }: Target,
-  { manifest, certificate: { version } }: Certified & Known,
+  { manifest, certificate: { version } }: Certified & FetchedManifest,
 ): Promise<void> {
   if (found !== version) {
-    throw misused(
+    throw usageError(
       `${shown} already has another version, ${shortCid(found)}, not ${shortCid(version)}.`,
       'Choose another folder with --out, or delete this one.',
     );
@@ -170,28 +170,28 @@ class Progress {
 
   text(): string {
     const share = this.#chunks === 0 ? 1 : this.#here / this.#chunks;
-    const spent = this.#now() - this.#begun;
-    const rate = spent > 0 ? (this.#bytes * second) / spent : 0;
+    const elapsed = this.#now() - this.#begun;
+    const rate = elapsed > 0 ? (this.#bytes * second) / elapsed : 0;
     const left =
       rate > 0 ? `  ${bytesText(rate)}/s  ${duration(((1 - share) * this.#total * second) / rate)} left` : '';
     return `${bar(share, barWidth)} ${count(this.#here)} of ${plural(this.#chunks, 'chunk')}, ${bytesText(this.#total)}${left}`;
   }
 }
 
-const optionsOf = ({ connection, io, signal }: Around): Omit<BlockOptions, 'onBlock'> => ({
-  ask: (pod, block, until) => askFor(pod, block, connection, until),
+const optionsOf = ({ connection, io, signal }: PullContext): Omit<BlockOptions, 'onBlock'> => ({
+  ask: (pod, block, until) => fetchBlock(pod, block, connection, until),
   wait: io.wait,
   signal,
 });
 
-async function askFor(
+async function fetchBlock(
   pod: string,
   block: WantedBlock,
   { tunnels }: Connection,
   signal: AbortSignal,
 ): Promise<Uint8Array> {
   const port = await tunnels.to(pod, PORTS.blocks);
-  const limit = AbortSignal.any([signal, AbortSignal.timeout(blockDeadline)]);
+  const limit = AbortSignal.any([signal, AbortSignal.timeout(BLOCK_TIMEOUT_MS)]);
   const answer = await fetch(`http://127.0.0.1:${port}/ipfs/${block.cid}?format=raw`, { signal: limit }).catch(
     (error: unknown) => {
       throw new Error(tunnels.refusal(pod) ?? reasonOf(error), { cause: error });
@@ -203,7 +203,7 @@ async function askFor(
   throw new Error(refusalOf(answer.status, bytes));
 }
 
-function missing(error: unknown, model: string, { connection }: Around): unknown {
+function missing(error: unknown, model: string, { connection }: PullContext): unknown {
   if (!(error instanceof BlockMissing)) return error;
   return failed(
     error.message,

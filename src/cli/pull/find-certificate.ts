@@ -4,14 +4,14 @@ import type { Certificate, VotingSet } from '../../trust/index.ts';
 import { failed, saidBy } from '../errors.ts';
 import { askFor, type Pod } from '../pod/exchange.ts';
 import { type Input, inputOf } from './agree-input.ts';
-import { answerShape, check, type Signer } from './check-certificate.ts';
+import { check, responseSchema, type Signer } from './check-certificate.ts';
 import type { Source } from './fetch-blocks.ts';
 
-/** At most so many validators are asked, ready ones first. Certificates reach all of them within seconds. */
+/** Maximum number of validators to ask, ready ones first. Certificates reach all of them within seconds. */
 const MAX_ASKED = 32;
 
 /** The validators to ask, and the version to find. */
-export interface CertifiedFrom extends Omit<Pod, 'pod'> {
+export interface FindCertifiedOptions extends Omit<Pod, 'pod'> {
   /** Pods of the network by the names of their ValidatorNodes, ready ones first. */
   readonly pods: ReadonlyMap<string, string>;
   readonly charter: Charter;
@@ -36,22 +36,22 @@ export interface Certified {
 }
 
 /** Asks the network's validators for certificates and returns the newest valid one. @throws CommandError */
-export async function findCertified(from: CertifiedFrom): Promise<Certified> {
+export async function findCertified(from: FindCertifiedOptions): Promise<Certified> {
   const { transport, namespace, pods, model, version, signal } = from;
   const query = version === undefined ? '' : `?version=${encodeURIComponent(version)}`;
   const path = `/v1/models/${encodeURIComponent(model.name)}/certificate${query}`;
   const answers = await Promise.all(
     [...pods.values()].slice(0, MAX_ASKED).map(async (pod) => ({
       pod,
-      said: await askFor({ transport, namespace, pod }, path, answerShape, signal),
+      response: await askFor({ transport, namespace, pod }, path, responseSchema, signal),
     })),
   );
   const refusals: string[] = [];
-  const proven = answers.flatMap(({ pod, said }) => {
+  const proven = answers.flatMap(({ pod, response }) => {
     const checked =
-      'refusal' in said
-        ? said
-        : check(said.value.certificate, from, 'votingSet' in said.value ? said.value.votingSet : undefined);
+      'refusal' in response
+        ? response
+        : check(response.value.certificate, from, 'votingSet' in response.value ? response.value.votingSet : undefined);
     if ('refusal' in checked) {
       refusals.push(saidBy(pod, checked.refusal));
       return [];
@@ -67,7 +67,7 @@ export async function findCertified(from: CertifiedFrom): Promise<Certified> {
         : 'Validators keep only the newest few versions. Leave out --version to get the newest.',
     );
   }
-  const values = answers.flatMap(({ said }) => ('value' in said ? [said.value] : []));
+  const values = answers.flatMap(({ response }) => ('value' in response ? [response.value] : []));
   const input = inputOf(
     values.flatMap((value) => value.input ?? []),
     model,

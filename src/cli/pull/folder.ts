@@ -30,7 +30,7 @@ export class Shards {
   }
 
   /** File and offset of a chunk. */
-  placeOf(chunk: number): { readonly file: string; readonly offset: number; readonly bytes: number } {
+  locate(chunk: number): { readonly file: string; readonly offset: number; readonly bytes: number } {
     const start = chunk * this.#manifest.chunkBytes;
     const file = this.names[Math.floor(start / this.#bytes)] ?? '';
     return { file, offset: start % this.#bytes, bytes: chunkLength(this.#manifest, chunk) };
@@ -69,7 +69,7 @@ export class PulledFolder {
 
   /** Writes a chunk. The caller has checked its bytes. */
   async write(chunk: number, bytes: Uint8Array): Promise<void> {
-    const { file, offset } = this.#shards.placeOf(chunk);
+    const { file, offset } = this.#shards.locate(chunk);
     const shard = await open(join(this.part, file), 'r+');
     try {
       // A write can be short, for example when the disk gets full. The next one then says why.
@@ -101,13 +101,13 @@ export class PulledFolder {
 }
 
 /** What exists at the path of the folder. */
-export type Present =
+export type FolderState =
   | { readonly is: 'nothing' }
   | { readonly is: 'other'; readonly what: string }
   | { readonly is: 'pulled'; readonly version: string };
 
 /** Checks what exists at the path before anything is downloaded. @param note file that every pulled folder has */
-export async function lookAt(out: string, note: string): Promise<Present> {
+export async function inspectFolder(out: string, note: string): Promise<FolderState> {
   try {
     if (!(await stat(out)).isDirectory()) return { is: 'other', what: 'it is not a folder' };
   } catch (error) {
@@ -128,7 +128,7 @@ export async function missingIn(folder: string, manifest: Manifest): Promise<rea
   const shards = new Shards(manifest);
   const missing: number[] = [];
   for (const [chunk, cid] of manifest.chunks.entries()) {
-    const { file, offset, bytes } = shards.placeOf(chunk);
+    const { file, offset, bytes } = shards.locate(chunk);
     const found = await readAt(join(folder, file), offset, bytes);
     if (found === undefined || !matches(cid, found)) missing.push(chunk);
   }

@@ -9,7 +9,7 @@ import type { PulledFile } from './folder.ts';
 import type { Authority } from './read-charter.ts';
 
 /** File that describes a pulled folder: version, certificate and what they were checked against. */
-export const noteName = 'murmuration.json';
+export const METADATA_FILE = 'murmuration.json';
 /** The manifest, which lists the chunks. The version's CID has its sha2-256. */
 const manifestName = 'manifest.cbor';
 const scalingName = 'group2-shard1of1.bin';
@@ -60,7 +60,7 @@ export function modelFiles(pulled: PulledVersion, shards: readonly string[]): re
     ...(scaling.length === 0 ? [] : [{ name: scalingName, content: littleEndian(scaling) }]),
     { name: schemaName, content: json(schemaOf(input, model.spec.data.classes)) },
     { name: manifestName, content: manifestBlock },
-    { name: noteName, content: json(noteOf(pulled)) },
+    { name: METADATA_FILE, content: json(metadataOf(pulled)) },
   ];
 }
 
@@ -79,7 +79,7 @@ function schemaOf({ input, schema }: Input, classes: number): object {
 }
 
 /** Describes the version and how it was verified, in enough detail to verify it again without the cluster. */
-function noteOf(pulled: PulledVersion): object {
+function metadataOf(pulled: PulledVersion): object {
   const { namespace, model, version, manifest, certificate, votingSet, signers, input, authority, charterSeq, now } =
     pulled;
   return {

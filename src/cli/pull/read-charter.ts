@@ -9,7 +9,7 @@ import {
   peerIdText,
   type SignedCharter,
 } from '../../membership/index.ts';
-import { failed, misused, reasonOf } from '../errors.ts';
+import { failed, reasonOf, usageError } from '../errors.ts';
 import { systemNamespace } from '../up/helm-release.ts';
 
 /** The key that signs charters. */
@@ -21,7 +21,7 @@ export interface Authority {
 }
 
 /** A charter with a valid signature of the authority. */
-export interface Trusted {
+export interface VerifiedCharter {
   readonly charter: Charter;
   /** The charter with its signature, undecoded. */
   readonly signed: SignedCharter;
@@ -29,7 +29,7 @@ export interface Trusted {
 }
 
 /** The network, and where to find its authority. */
-export interface TrustedFrom {
+export interface CharterOptions {
   readonly client: Client;
   readonly namespace: string;
   readonly network: string;
@@ -41,7 +41,7 @@ export interface TrustedFrom {
 }
 
 /** Reads the charter that the operator stored in the cluster and verifies it. @throws CommandError */
-export async function readTrusted(where: TrustedFrom): Promise<Trusted> {
+export async function readVerifiedCharter(where: CharterOptions): Promise<VerifiedCharter> {
   const { client, namespace, network, signal } = where;
   const key = { namespace, name: charterName(network) };
   const record = await client.find(ConfigMap, key, { signal });
@@ -66,10 +66,10 @@ export async function readTrusted(where: TrustedFrom): Promise<Trusted> {
   }
 }
 
-async function authorityOf({ client, namespace, pod, authority, signal }: TrustedFrom): Promise<Authority> {
+async function authorityOf({ client, namespace, pod, authority, signal }: CharterOptions): Promise<Authority> {
   if (authority !== undefined) {
     if (peerIdText.safeParse(authority).success) return { peerId: authority, from: '--authority' };
-    throw misused(
+    throw usageError(
       `"${authority}" is not a peer id.`,
       'Set --authority to the peer id that murmur pull -o json prints, 12D3KooW...',
     );

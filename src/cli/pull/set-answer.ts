@@ -55,7 +55,7 @@ export function readSetAnswer<T extends Shown>(
   });
   const certificate = set && votes.length === signatures.length ? certificateOf(votes, set) : undefined;
   if (set !== undefined && certificate !== undefined) return { ...rest, certificate, votingSet: set };
-  context.addIssue({ code: 'custom', message: 'the certificate does not fit to its voting set' });
+  context.addIssue({ code: 'custom', message: 'the certificate does not fit its voting set' });
   return z.NEVER;
 }
 

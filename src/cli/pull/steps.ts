@@ -13,16 +13,23 @@ import { chooseModel, runningFor } from '../predict/choose.ts';
 import { bytes as bytesText, count, plural } from '../render/numbers.ts';
 import type { Step } from '../up/show-steps.ts';
 import { signedText } from './check-certificate.ts';
-import { type Bytes, fetchChunks, type Known, readManifest, type Target, unwritable } from './fetch-version.ts';
+import {
+  type FetchedChunks,
+  type FetchedManifest,
+  fetchChunks,
+  readManifest,
+  type Target,
+  unwritable,
+} from './fetch-version.ts';
 import { type Certified, findCertified } from './find-certificate.ts';
 import { Shards } from './folder.ts';
 import { modelFiles } from './model-files.ts';
-import { readTrusted, type Trusted } from './read-charter.ts';
+import { readVerifiedCharter, type VerifiedCharter } from './read-charter.ts';
 
 const second = 1000;
 
 /** What to pull, where to write it, and which authority to trust. */
-export interface PullSetting extends Target {
+export interface PullOptions extends Target {
   /** CID of the version; undefined for the newest. */
   readonly version: string | undefined;
   /** Peer id of the authority, if given with --authority. */
@@ -60,7 +67,7 @@ export interface Pulled {
   readonly alreadyHere: number;
 }
 
-interface Chosen extends Trusted {
+interface Chosen extends VerifiedCharter {
   readonly model: CharterModel;
   /** Pods by the names of their ValidatorNodes, ready ones first. */
   readonly pods: ReadonlyMap<string, string>;
@@ -68,7 +75,7 @@ interface Chosen extends Trusted {
 
 /** Returns the steps and their outcome. `version` is known once a certificate was found. */
 export function pullSteps(
-  setting: PullSetting,
+  pullOptions: PullOptions,
   connection: Connection,
   io: Io,
   signal: AbortSignal,
@@ -77,22 +84,22 @@ export function pullSteps(
   readonly outcome: () => Promise<Pulled>;
   readonly version: () => string | undefined;
 } {
-  const { shown } = setting;
-  const around = { connection, io, signal };
+  const { shown } = pullOptions;
+  const context = { connection, io, signal };
   let version: string | undefined;
-  const chosen = once(() => choose(setting, connection, signal));
+  const chosen = once(() => choose(pullOptions, connection, signal));
   const known = once(async () => {
     const from = await chosen();
     const now = Math.floor(io.now() / second);
-    const found = await findCertified({ ...connection, ...from, version: setting.version, now, signal });
+    const found = await findCertified({ ...connection, ...from, version: pullOptions.version, now, signal });
     version = found.certificate.version;
-    return { ...found, ...(await readManifest(found, from, around)) };
+    return { ...found, ...(await readManifest(found, from, context)) };
   });
-  const bytes = Promise.withResolvers<Bytes>();
+  const bytes = Promise.withResolvers<FetchedChunks>();
   bytes.promise.catch(() => undefined); // The step reports the failure.
   const outcome = once(async () => {
     const all = { ...(await chosen()), ...(await known()), ...(await bytes.promise) };
-    return finish(setting, connection.namespace, all, io.now());
+    return finish(pullOptions, connection.namespace, all, io.now());
   });
   const steps: readonly Step[] = [
     {
@@ -119,7 +126,7 @@ export function pullSteps(
         try {
           const what = await known();
           report.begin();
-          const got = await fetchChunks(setting, what, around, report.say);
+          const got = await fetchChunks(pullOptions, what, context, report.say);
           bytes.resolve(got);
           return chunksText(what.manifest, got);
         } catch (error) {
@@ -143,24 +150,24 @@ export function pullSteps(
 
 /** Writes the files beside the weights and renames the folder to its final name. @throws CommandError */
 async function finish(
-  setting: PullSetting,
+  pullOptions: PullOptions,
   namespace: string,
-  all: Chosen & Certified & Known & Bytes,
+  all: Chosen & Certified & FetchedManifest & FetchedChunks,
   now: number,
 ): Promise<Pulled> {
   const { charter, authority, model, certificate, signers, input, manifest, folder } = all;
   const { version, age } = certificate;
   if (folder !== undefined) {
-    const about = { ...all, namespace, version, charterSeq: charter.seq, release: setting.release, now };
+    const about = { ...all, namespace, version, charterSeq: charter.seq, release: pullOptions.release, now };
     await folder.finish(modelFiles(about, new Shards(manifest).names)).catch((error: unknown) => {
-      throw unwritable(setting.shown, error);
+      throw unwritable(pullOptions.shown, error);
     });
   }
   return {
     namespace,
     network: model.spec.network,
-    model: setting.model,
-    folder: setting.out,
+    model: pullOptions.model,
+    folder: pullOptions.out,
     version: {
       cid: version,
       short: shortCid(version),
@@ -177,25 +184,32 @@ async function finish(
   };
 }
 
-async function choose(setting: PullSetting, connection: Connection, signal: AbortSignal): Promise<Chosen> {
+async function choose(pullOptions: PullOptions, connection: Connection, signal: AbortSignal): Promise<Chosen> {
   const { client, namespace } = connection;
   const listed = await listFleets(client, namespace, signal);
-  const chosen = chooseModel(listed, setting.model, connection);
+  const chosen = chooseModel(listed, pullOptions.model, connection);
   const running = runningFor(chosen, listed, connection);
   const pod = running[0]?.pod ?? '';
   const { network } = chosen.spec;
-  const trusted = await readTrusted({ client, namespace, network, pod, authority: setting.authority, signal });
+  const trusted = await readVerifiedCharter({
+    client,
+    namespace,
+    network,
+    pod,
+    authority: pullOptions.authority,
+    signal,
+  });
   const model = trusted.charter.models.find(({ uid }) => uid === chosen.metadata.uid);
   if (model === undefined) {
     throw failed(
-      `Model ${setting.model} is not yet in the charter of network ${network} (number ${trusted.charter.seq}).`,
+      `Model ${pullOptions.model} is not yet in the charter of network ${network} (number ${trusted.charter.seq}).`,
       'The operator adds new models within seconds. Try again, or check its log.',
     );
   }
   return { ...trusted, model, pods: new Map(running.map((one) => [one.node, one.pod])) };
 }
 
-function chunksText({ chunks, bytes }: Manifest, { fetched, alreadyHere }: Bytes): string {
+function chunksText({ chunks, bytes }: Manifest, { fetched, alreadyHere }: FetchedChunks): string {
   const here = alreadyHere === 0 ? '' : `, ${count(alreadyHere)} already downloaded`;
   const from = fetched.size === 0 ? '' : `, from ${plural(fetched.size, 'validator')}`;
   return `${plural(chunks.length, 'chunk')}, ${bytesText(bytes)}${here}${from}`;

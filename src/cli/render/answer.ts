@@ -1,9 +1,9 @@
-/** Predictions as people read them. Pure. */
+/** Formats predictions. Pure. */
 import type { Answer } from '../predict/instances.ts';
 import { measure, share } from './numbers.ts';
 import { table } from './table.ts';
 
-/** A line a row: the likeliest class, how likely it is, and the runner-up; the number itself for a single output. */
+/** One line per row: the top class, its probability and the runner-up. For a single output, its value. */
 export function answerText(answer: Answer): readonly string[] {
   const nameOf = (label: number | undefined): string =>
     label === undefined ? '-' : (answer.classes?.[label] ?? String(label));

@@ -14,7 +14,7 @@ export function findingsText(findings: readonly Finding[]): readonly string[] {
   ]);
   const of = (wanted: Level): number => findings.filter(({ level }) => level === wanted).length;
   const summary = [
-    ...(of('error') === 0 ? [] : [`${plural(of('error'), 'problem')} to mend`]),
+    ...(of('error') === 0 ? [] : [`${plural(of('error'), 'problem')} to fix`]),
     ...(of('warning') === 0 ? [] : [plural(of('warning'), 'warning')]),
     ...(of('unknown') === 0 ? [] : [`${of('unknown')} could not be checked`]),
   ];

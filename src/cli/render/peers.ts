@@ -1,4 +1,4 @@
-/** Formats what a validator knows of the others. Pure. */
+/** Formats a validator's view of its peers. Pure. */
 import type { Exchanges, KnownPeer } from '../peers/known-peers.ts';
 import { bytes, count, share, unknown } from './numbers.ts';
 import { type Column, table } from './table.ts';

@@ -1,5 +1,5 @@
-/** How a data file is read, for people. Pure. */
-import type { Reading } from '../data/describe.ts';
+/** Formats how a data file was parsed. Pure. */
+import type { DataSummary } from '../data/describe.ts';
 import { plural } from './numbers.ts';
 import { table } from './table.ts';
 
@@ -15,7 +15,7 @@ const some = (names: readonly string[]): string =>
   names.slice(0, 8).map(brief).join(', ') + (names.length > 8 ? `, ... (${names.length})` : '');
 
 /** Size, columns, label, the first rows and what was assumed. */
-export function readingText(file: string, reading: Reading): readonly string[] {
+export function readingText(file: string, reading: DataSummary): readonly string[] {
   const { rows, columns, label, scaling, warnings } = reading;
   const scaled = scaling === 'standardized' ? 'each column to mean 0 and deviation 1' : `divided by ${scaling.divisor}`;
   return [
@@ -38,7 +38,7 @@ export function readingText(file: string, reading: Reading): readonly string[] {
   ];
 }
 
-function firstRows({ columns, first, labels, label }: Reading): readonly string[] {
+function firstRows({ columns, first, labels, label }: DataSummary): readonly string[] {
   const rows = first.slice(0, SHOWN_ROWS).map((values, row) => ({ values, row }));
   const shown = columns.slice(0, SHOWN_COLUMNS).map(({ name, kind, categories }, i) => ({
     head: brief(name),

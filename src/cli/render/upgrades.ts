@@ -1,4 +1,4 @@
-/** Upgrades of fleets as people read them. Pure. */
+/** Formats the upgrades of fleets. Pure. */
 import type { FleetUpgrade } from '../upgrade/fleet-upgrade.ts';
 import { duration } from './duration.ts';
 import { part, unknown } from './numbers.ts';

@@ -3,31 +3,31 @@ import { z } from 'zod';
 import { shortCid } from '../../api/index.ts';
 import { saidBy } from '../errors.ts';
 import { askFor, type Pod } from '../pod/exchange.ts';
-import { count, shownText } from '../pod/shapes.ts';
+import { count, printableText } from '../pod/shapes.ts';
 
 /** Answer of `GET /v1/models` of a validator. */
-const indexShape = z.object({
+const indexSchema = z.object({
   models: z
     .array(
       z.object({
-        name: shownText(253),
-        uid: shownText(64),
-        task: shownText(2200),
-        architecture: shownText(64),
-        labels: z.record(shownText(317), shownText(63)),
+        name: printableText(253),
+        uid: printableText(64),
+        task: printableText(2200),
+        architecture: printableText(64),
+        labels: z.record(printableText(317), printableText(63)),
         age: count,
         accuracy: z.number().min(0).max(1).optional(),
         certified: z
           .object({
-            cid: shownText(128),
+            cid: printableText(128),
             age: count,
             voters: count,
-            at: shownText(64).optional(),
+            at: printableText(64).optional(),
             bytes: count.optional(),
             chunks: count.optional(),
           })
           .optional(),
-        holders: z.object({ validators: count, everyChunk: count, names: z.array(shownText(253)).max(2000) }),
+        holders: z.object({ validators: count, everyChunk: count, names: z.array(printableText(253)).max(2000) }),
       }),
     )
     .max(256),
@@ -78,35 +78,37 @@ export async function searchNetwork(
   const refusals: string[] = [];
   for (const pod of pods) {
     const path = `/v1/models?q=${encodeURIComponent(words.join(' '))}`;
-    const said = await askFor({ transport, namespace, pod }, path, indexShape, signal);
-    if ('refusal' in said) {
-      refusals.push(saidBy(pod, said.refusal));
+    const response = await askFor({ transport, namespace, pod }, path, indexSchema, signal);
+    if ('refusal' in response) {
+      refusals.push(saidBy(pod, response.refusal));
       continue;
     }
-    const models = said.value.models.map(({ name, task, architecture, labels, age, accuracy, certified, holders }) => ({
-      namespace,
-      network,
-      name,
-      task,
-      architecture,
-      labels,
-      updates: age,
-      ...(accuracy === undefined ? {} : { accuracy }),
-      ...(certified === undefined
-        ? {}
-        : {
-            version: {
-              cid: certified.cid,
-              short: shortCid(certified.cid),
-              updates: certified.age,
-              certifiedBy: certified.voters,
-              ...(certified.at === undefined ? {} : { certifiedAt: certified.at }),
-              ...(certified.bytes === undefined ? {} : { bytes: certified.bytes }),
-              ...(certified.chunks === undefined ? {} : { chunks: certified.chunks }),
-            },
-          }),
-      holders,
-    }));
+    const models = response.value.models.map(
+      ({ name, task, architecture, labels, age, accuracy, certified, holders }) => ({
+        namespace,
+        network,
+        name,
+        task,
+        architecture,
+        labels,
+        updates: age,
+        ...(accuracy === undefined ? {} : { accuracy }),
+        ...(certified === undefined
+          ? {}
+          : {
+              version: {
+                cid: certified.cid,
+                short: shortCid(certified.cid),
+                updates: certified.age,
+                certifiedBy: certified.voters,
+                ...(certified.at === undefined ? {} : { certifiedAt: certified.at }),
+                ...(certified.bytes === undefined ? {} : { bytes: certified.bytes }),
+                ...(certified.chunks === undefined ? {} : { chunks: certified.chunks }),
+              },
+            }),
+        holders,
+      }),
+    );
     return { models, validator: pod };
   }
   return { refusals };

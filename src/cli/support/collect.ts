@@ -1,4 +1,4 @@
-/** Collects what helps to find out why a fleet does not work. It never asks for Secrets or ConfigMaps. */
+/** Collects diagnostics of a fleet. It never reads Secrets or ConfigMaps. */
 import { isTrue, NODE_CONDITIONS, PORTS, type ValidatorNode } from '../../api/index.ts';
 import {
   type AnyKind,
@@ -22,20 +22,20 @@ import { exchange, MAX_JSON_BYTES, printable, refusalOf } from '../pod/exchange.
 import { redactObject, redactText } from './redact.ts';
 
 /** A file of the bundle, already without secrets. */
-export interface Piece {
+export interface BundleFile {
   readonly name: string;
   readonly text: string;
 }
 
 export interface Collected {
-  readonly pieces: readonly Piece[];
+  readonly pieces: readonly BundleFile[];
   /** What could not be read, and why. */
   readonly missing: readonly string[];
 }
 
-/** Most validators whose logs, status and metrics are collected; those that are not ready first. */
+/** Maximum number of validators whose logs, status and metrics are collected. Those that are not ready come first. */
 const MAX_VALIDATORS = 32;
-const atATime = 4;
+const CONCURRENCY = 4;
 
 /** Kinds whose objects are collected: in the namespace, or of the whole cluster. */
 const kinds: readonly AnyKind[] = [
@@ -48,10 +48,10 @@ const kinds: readonly AnyKind[] = [
 ];
 
 /** @param lines last lines of each log */
-export async function collect(there: Connection, lines: number, io: Io): Promise<Collected> {
-  const { client, namespace } = there;
+export async function collect(connection: Connection, lines: number, io: Io): Promise<Collected> {
+  const { client, namespace } = connection;
   const { signal } = io;
-  const pieces: Piece[] = [];
+  const pieces: BundleFile[] = [];
   const missing: string[] = [];
   const add = async (name: string, read: () => Promise<string>): Promise<void> => {
     try {
@@ -65,7 +65,7 @@ export async function collect(there: Connection, lines: number, io: Io): Promise
     }
   };
 
-  const facts = await readFacts(there, io);
+  const facts = await readFacts(connection, io);
   const { release, version, serverAheadMs } = facts;
   const { node } = process.versions;
   const versions = { murmur: release, node, platform: process.platform, kubernetes: version, serverAheadMs, namespace };
@@ -91,8 +91,8 @@ export async function collect(there: Connection, lines: number, io: Io): Promise
     ),
     ...worstFirst(nodes).map((one) => () => validator(one)),
   ];
-  for (let first = 0; first < jobs.length; first += atATime) {
-    await Promise.all(jobs.slice(first, first + atATime).map((job) => job()));
+  for (let first = 0; first < jobs.length; first += CONCURRENCY) {
+    await Promise.all(jobs.slice(first, first + CONCURRENCY).map((job) => job()));
   }
   return { pieces: pieces.toSorted((a, b) => a.name.localeCompare(b.name, 'en')), missing };
 
@@ -106,15 +106,15 @@ export async function collect(there: Connection, lines: number, io: Io): Promise
   async function logOf(where: string, pod: string, container: string, previous = false): Promise<void> {
     await add(`logs/${pod}.${container}${previous ? '.previous' : ''}.log`, async () => {
       const texts: string[] = [];
-      const wish = { namespace: where, pod, container, previous, tail: lines };
-      for await (const { text } of readLines(there.transport, wish, signal)) texts.push(text);
+      const request = { namespace: where, pod, container, previous, tail: lines };
+      for await (const { text } of readLines(connection.transport, request, signal)) texts.push(text);
       return redactText(texts.map((text) => `${text}\n`).join(''));
     });
     if (!previous && restarted.has(`${pod}.${container}`)) await logOf(where, pod, container, true);
   }
 
   async function ask(pod: string, path: string): Promise<string> {
-    const asked = { transport: there.transport, namespace, pod };
+    const asked = { transport: connection.transport, namespace, pod };
     const { status, bytes } = await exchange(asked, { path, accept: '*/*', maxBytes: MAX_JSON_BYTES, signal });
     if (status !== 200) throw new Error(`port ${PORTS.http}: ${refusalOf(status, bytes)}`);
     return bytes.toString('utf8');

@@ -1,4 +1,4 @@
-/** Removes what must stay secret from text and objects, for files that are passed on. Pure. */
+/** Redacts secrets from text and objects, for files that are shared. Pure. */
 import { createHash } from 'node:crypto';
 
 const removed = '(removed)';
@@ -15,10 +15,10 @@ type Rule = readonly [pattern: RegExp, by: string | ((found: string, ...groups: 
  */
 const rules: readonly Rule[] = [
   [/-----BEGIN [^-]{0,64}PRIVATE KEY[^-]{0,64}-----[\s\S]*?(?:-----END [^-]{0,160}-----|$)/g, removed],
-  // User and password of an address. The second form is for a password with a slash; a port is none.
+  // User and password in a URL. The second form matches a password with a slash, but not a port.
   [/(\w:\/\/)[^\s/@"'\\]*@/g, `$1${removed}@`],
   [/(\w:\/\/)[^\s/:@"']+:(?!\d+\/)[^\s@"']*(@)?/g, (found, scheme, at) => (at ? `${scheme}${removed}@` : found)],
-  // Addresses of downloads can contain their permission.
+  // The query of a presigned URL contains credentials.
   [/(\w:\/\/[^\s"'?\\]+)(\?[^\s"'\\]+)?/g, (found, address, query) => (query ? `${address}?${removed}` : found)],
   [/\b(Bearer|Basic)\s+[\w.~+/=-]{6,}/gi, `$1 ${removed}`],
   [/\beyJ[\w-]{8,}(\.[\w-]+(?:\.[\w-]*)?)?/g, (found, claims) => (claims ? removed : found)],
@@ -38,7 +38,7 @@ const rules: readonly Rule[] = [
   // Keys as libp2p writes them, and 32 bytes in base64.
   [/\bCA[A-Z]S[A-Za-z0-9+/]{40,}={0,2}/g, removed],
   [/(?<![A-Za-z0-9+/=])[A-Za-z0-9+/]{43}=(?!=)/g, removed],
-  // 32 or 64 bytes in hex can be a key. A name made from them still shows where the same ones occur. Digests of images stay.
+  // 32 or 64 bytes in hex can be a key. Their hash still shows where the same value occurs. Digests of images stay.
   [/(?<![0-9a-f:])(?:0x)?(?:[0-9a-f]{64}|[0-9a-f]{128})(?![0-9a-f])/gi, (hex) => `(hex ${nameOf(hex)})`],
 ];
 

@@ -4,9 +4,9 @@ import { plural } from '../render/numbers.ts';
 import type { ManifestObject } from './manifest.ts';
 
 const mebibyte = 1024 * 1024;
-/** Memory of the cluster with the operator, and of each validator with its signer. bytes */
-const base = 300 * mebibyte;
-const perValidator = 250 * mebibyte;
+/** Memory of the cluster with the operator, and of each validator with its signer. */
+const BASE_BYTES = 300 * mebibyte;
+const BYTES_PER_VALIDATOR = 250 * mebibyte;
 
 /** Free memory and load of the machine. */
 export interface Machine {
@@ -25,9 +25,9 @@ const thisMachine = (): Machine => ({
 });
 
 /** A warning if memory or CPU is short, else undefined. */
-export function shortOf(objects: readonly ManifestObject[], machine = thisMachine()): string | undefined {
+export function resourceWarning(objects: readonly ManifestObject[], machine = thisMachine()): string | undefined {
   const validators = objects.map(validatorsOf).reduce((sum, one) => sum + one, 0);
-  const needed = base + validators * perValidator;
+  const needed = BASE_BYTES + validators * BYTES_PER_VALIDATOR;
   const { free, processors, load } = machine;
   const mib = (bytes: number): string => `${Math.round(bytes / mebibyte)} MiB`;
   if (free !== undefined && free < needed) {

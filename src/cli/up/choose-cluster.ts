@@ -5,50 +5,55 @@ import { join } from 'node:path';
 import { parse } from 'yaml';
 import { z } from 'zod';
 import { cacheFolder } from '../cluster/cache-folder.ts';
-import { embeddedName, isThere, placeOf } from '../cluster/embedded-paths.ts';
+import { clusterExists, embeddedName, placeOf } from '../cluster/embedded-paths.ts';
 import { kubeconfigOf, loadKubeConfig } from '../cluster/find-kubeconfig.ts';
-import { misused } from '../errors.ts';
+import { usageError } from '../errors.ts';
 import type { ClusterFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { isCheckout } from '../project.ts';
 import { type ToolOptions, tryTool } from './run-program.ts';
-import { type Asked, findProgram, type Setting } from './settings.ts';
+import { findProgram, type RequestedSettings, type Settings } from './settings.ts';
 
 /** Chooses the cluster, and rejects flags that contradict it. @param options `say` is called with progress */
-export async function choose(asked: Asked, flags: ClusterFlags, io: Io, options: ToolOptions): Promise<Setting> {
+export async function choose(
+  requested: RequestedSettings,
+  flags: ClusterFlags,
+  io: Io,
+  options: ToolOptions,
+): Promise<Settings> {
   const { env } = io;
-  if (asked.cluster === 'current') {
+  if (requested.cluster === 'current') {
     const config = await loadKubeConfig(flags, io);
     // Before the spinner starts, which would draw over the prompt of a credential plugin.
     await config.signIn(io.signal);
     const name = embeddedName(config.getCurrentContext());
-    if (name !== undefined) return { ...asked, cluster: 'embedded', name };
-    if (asked.image !== undefined || isCheckout()) return { ...asked, cluster: 'current' };
-    throw misused(
+    if (name !== undefined) return { ...requested, cluster: 'embedded', name };
+    if (requested.image !== undefined || isCheckout()) return { ...requested, cluster: 'current' };
+    throw usageError(
       'An installed package cannot build the operator image.',
       'Give an image that the cluster can pull: IMAGE=registry/murmuration:tag murmur up --cluster current',
     );
   }
-  const present = await presentCluster(asked.name, env);
-  if (present !== undefined && asked.cluster !== undefined && present !== asked.cluster) {
-    throw misused(
-      `The cluster "${asked.name}" already exists, as ${present === 'kind' ? 'a kind' : 'an embedded'} cluster.`,
-      `Remove it with: murmur down --name ${asked.name}. Or create a second one: --name ${asked.name}-2`,
+  const present = await existingCluster(requested.name, env);
+  if (present !== undefined && requested.cluster !== undefined && present !== requested.cluster) {
+    throw usageError(
+      `The cluster "${requested.name}" already exists, as ${present === 'kind' ? 'a kind' : 'an embedded'} cluster.`,
+      `Remove it with: murmur down --name ${requested.name}. Or create a second one: --name ${requested.name}-2`,
     );
   }
-  const cluster = asked.cluster ?? present ?? (await newCluster(env, options));
-  if (cluster === 'embedded' && asked.image !== undefined) {
-    throw misused(
-      `IMAGE is "${asked.image}", but an embedded cluster cannot run container images.`,
+  const cluster = requested.cluster ?? present ?? (await newCluster(env, options));
+  if (cluster === 'embedded' && requested.image !== undefined) {
+    throw usageError(
+      `IMAGE is "${requested.image}", but an embedded cluster cannot run container images.`,
       'Unset IMAGE, or choose another cluster: --cluster kind, --cluster current',
     );
   }
-  return { ...asked, cluster };
+  return { ...requested, cluster };
 }
 
 /** The kind of an existing cluster of this name that an earlier `up` created. */
-export async function presentCluster(name: string, env: Io['env']): Promise<'embedded' | 'kind' | undefined> {
-  if (isThere(placeOf(name, env))) return 'embedded';
+export async function existingCluster(name: string, env: Io['env']): Promise<'embedded' | 'kind' | undefined> {
+  if (clusterExists(placeOf(name, env))) return 'embedded';
   return (await hasKind(name, env)) ? 'kind' : undefined;
 }
 
@@ -83,4 +88,4 @@ async function hasKind(name: string, env: Io['env']): Promise<boolean> {
 export const hasTracesOfKind = async (name: string, env: Io['env']): Promise<boolean> =>
   (await hasKind(name, env)) ||
   existsSync(join(cacheFolder(env), `kind-${name}.yaml`)) ||
-  (!isThere(placeOf(name, env)) && existsSync(join(cacheFolder(env), 'dockerd.pid')));
+  (!clusterExists(placeOf(name, env)) && existsSync(join(cacheFolder(env), 'dockerd.pid')));

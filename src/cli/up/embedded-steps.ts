@@ -9,23 +9,23 @@ import { runningProcess } from '../cluster/process-record.ts';
 import type { ClusterFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { isCheckout } from '../project.ts';
-import { shortOf } from './check-machine.ts';
+import { resourceWarning } from './check-machine.ts';
 import type { Applied, ManifestObject } from './manifest.ts';
 import { installOperator, operatorReady } from './operator-pod.ts';
-import { findProgram, type Setting } from './settings.ts';
+import { findProgram, type Settings } from './settings.ts';
 import { manifestStep, type Outcome, step } from './shared-steps.ts';
 import type { Step } from './show-steps.ts';
 
 /** Returns the steps in the order in which they are shown, and their outcome. */
 export function embeddedSteps(
-  setting: Setting,
+  settings: Settings,
   objects: readonly ManifestObject[],
   io: Io,
   signal: AbortSignal,
 ): { readonly steps: readonly Step[]; readonly outcome: Promise<Outcome> } {
-  const place = placeOf(setting.name, io.env);
-  const flags: ClusterFlags = { kubeconfig: place.kubeconfig, namespace: 'default' };
-  const world = { env: io.env, now: io.now, wait: io.wait, signal };
+  const paths = placeOf(settings.name, io.env);
+  const flags: ClusterFlags = { kubeconfig: paths.kubeconfig, namespace: 'default' };
+  const processIo = { env: io.env, now: io.now, wait: io.wait, signal };
   const cluster = Promise.withResolvers<Started>();
   const operator = Promise.withResolvers<'installed' | 'upgraded' | 'unchanged'>();
   const changes = Promise.withResolvers<readonly Applied[]>();
@@ -39,16 +39,16 @@ export function embeddedSteps(
       return `node ${process.versions.node}${isCheckout() ? ', npm packages' : ''}`;
     }),
     step('cluster', [cluster], io, signal, async ({ say = () => undefined }, _begin, note) => {
-      const short = (await runningProcess(place)) === undefined ? shortOf(objects) : undefined;
+      const short = (await runningProcess(paths)) === undefined ? resourceWarning(objects) : undefined;
       if (short !== undefined) note(short);
-      const started = await ensureProcess(place, image, world, say);
+      const started = await ensureProcess(paths, image, processIo, say);
       cluster.resolve(started);
       const state = {
-        made: '',
-        back: '; restarted with its data',
-        renewed: '; updated to this version',
+        created: '',
+        restarted: '; restarted with its data',
+        upgraded: '; updated to this version',
         unchanged: '',
-      }[started.was];
+      }[started.outcome];
       return `embedded (for trying it out; use kind or your own cluster for more)${state}`;
     }),
     step('operator', [operator], io, signal, async (_options, begin) => {
@@ -56,8 +56,8 @@ export function embeddedSteps(
       begin();
       const connection = connect(await loadKubeConfig(flags, io), 'default', signal);
       try {
-        const done = await installOperator(connection.client, image, world);
-        await operatorReady(connection.client, world);
+        const done = await installOperator(connection.client, image, processIo);
+        await operatorReady(connection.client, processIo);
         operator.resolve(done);
         return done === 'upgraded' ? 'running, updated' : 'running';
       } catch (error) {
@@ -72,11 +72,11 @@ export function embeddedSteps(
     }),
   ];
   const outcome = Promise.all([cluster.promise, operator.promise, changes.promise]).then(
-    ([{ was }, done, applied]): Outcome => ({
+    ([{ outcome: started }, done, applied]): Outcome => ({
       cluster: flags,
       kubectl: findProgram('kubectl', io.env),
       changes: applied,
-      changed: was !== 'unchanged' || done !== 'unchanged' || applied.some(({ change }) => change !== 'unchanged'),
+      changed: started !== 'unchanged' || done !== 'unchanged' || applied.some(({ change }) => change !== 'unchanged'),
     }),
   );
   outcome.catch(() => undefined); // The step reports the failure.

@@ -17,38 +17,38 @@ import type { Io } from '../io.ts';
 import { duration } from '../render/duration.ts';
 import { fleetLineText, fleetText, problemsText } from '../render/fleet.ts';
 import { LiveBlock } from '../render/live.ts';
-import { missingOf, type Wished } from './not-ready.ts';
+import { missingOf, type ObjectNames } from './not-ready.ts';
 
-const pause = 1000;
-const lineEvery = 10_000;
+const POLL_MS = 1000;
+const PROGRESS_INTERVAL_MS = 10_000;
 
 /** The objects to wait for, and the time limit in milliseconds. */
-export interface Wanted extends Wished {
+export interface FollowOptions extends ObjectNames {
   readonly timeout: number;
 }
 
 /** Waits until all objects are ready and returns the last state. @throws CommandError (timed out) that lists what is not ready */
-export async function follow(connection: Connection, wanted: Wanted, io: Io): Promise<FleetState> {
-  const begun = io.now();
+export async function follow(connection: Connection, wanted: FollowOptions, io: Io): Promise<FleetState> {
+  const startedAt = io.now();
   const show = io.err.isTTY === true ? onTerminal(io) : inLines(io);
   for (;;) {
-    const seen = await look(connection, io);
-    const spent = io.now() - begun;
+    const seen = await readState(connection, io);
+    const elapsed = io.now() - startedAt;
     if ('state' in seen) {
       const missing = missingOf(seen.state, wanted);
       show(seen.state, missing.length === 0);
       if (missing.length === 0) return seen.state;
-      if (spent >= wanted.timeout) throw late(missing, seen.state.problems, spent, connection.namespace);
+      if (elapsed >= wanted.timeout) throw timeoutError(missing, seen.state.problems, elapsed, connection.namespace);
     } else {
-      if (spent >= wanted.timeout) throw seen.error;
+      if (elapsed >= wanted.timeout) throw seen.error;
       io.err.write(` · ${reasonOf(seen.error)} Trying again.\n`);
     }
-    await io.wait(pause, io.signal);
+    await io.wait(POLL_MS, io.signal);
   }
 }
 
 /** Reads the state. Errors of an API server that is temporarily unavailable are returned, all others thrown. */
-async function look(
+async function readState(
   connection: Connection,
   io: Io,
 ): Promise<{ readonly state: FleetState } | { readonly error: unknown }> {
@@ -56,12 +56,19 @@ async function look(
     return { state: await readFleets(connection.client, connection.namespace, io.now, io.signal) };
   } catch (error) {
     io.signal.throwIfAborted();
-    if (away.some((kind) => error instanceof kind)) return { error: inWords(error, connection) };
+    if (transientErrors.some((kind) => error instanceof kind)) return { error: inWords(error, connection) };
     throw error;
   }
 }
 
-const away = [ConnectionFailed, DeadlineExceeded, ServiceUnavailable, ServerTimeout, TooManyRequests, InternalError];
+const transientErrors = [
+  ConnectionFailed,
+  DeadlineExceeded,
+  ServiceUnavailable,
+  ServerTimeout,
+  TooManyRequests,
+  InternalError,
+];
 
 type Show = (state: FleetState, last: boolean) => void;
 
@@ -75,15 +82,15 @@ function onTerminal(io: Io): Show {
 }
 
 function inLines(io: Io): Show {
-  let told = Number.NEGATIVE_INFINITY;
+  let printedAt = Number.NEGATIVE_INFINITY;
   let known: readonly Problem[] = [];
   return (state, last) => {
     const fresh = state.problems.filter((one) => !known.some((old) => sameProblem(old, one)));
     known = state.problems;
     for (const line of problemsText(fresh)) io.err.write(` ${line}\n`);
     if (last) io.err.write(`${fleetText(state, Number.POSITIVE_INFINITY).join('\n')}\n`);
-    else if (io.now() - told >= lineEvery) {
-      told = io.now();
+    else if (io.now() - printedAt >= PROGRESS_INTERVAL_MS) {
+      printedAt = io.now();
       io.err.write(` · ${fleetLineText(state)}\n`);
     }
   };
@@ -93,14 +100,14 @@ function inLines(io: Io): Show {
 const sameProblem = (a: Problem, b: Problem): boolean =>
   a.kind === b.kind && a.name === b.name && a.reason === b.reason;
 
-function late(
+function timeoutError(
   missing: readonly string[],
   problems: readonly Problem[],
-  spent: number,
+  elapsed: number,
   namespace: string,
 ): CommandError {
   return timedOut(
-    [`Not ready after ${duration(spent)}: ${missing.join('; ')}.`, ...problemsText(problems)].join('\n'),
+    [`Not ready after ${duration(elapsed)}: ${missing.join('; ')}.`, ...problemsText(problems)].join('\n'),
     `Everything keeps running. To find the cause: kubectl describe vf,mdl -n ${namespace}; kubectl get events -n ${namespace}; murmur top -n ${namespace}. ` +
       'To wait longer: murmur up --timeout 30m',
   );

@@ -27,7 +27,7 @@ export interface Release {
 }
 
 /** Identifies a release. */
-export type Known = Pick<Release, 'helm' | 'kubeconfig' | 'context' | 'name'>;
+export type ReleaseRef = Pick<Release, 'helm' | 'kubeconfig' | 'context' | 'name'>;
 
 const rendered = z.looseObject({
   manifest: z.string(),
@@ -42,11 +42,11 @@ export async function installRelease(
   release: Release,
   options: ToolOptions,
 ): Promise<'installed' | 'upgraded' | 'unchanged'> {
-  const present = await presentRelease(release, options);
+  const present = await installedRelease(release, options);
   if (present?.status === 'deployed' && present.manifest === (await wantedManifest(release, options))) {
     return 'unchanged';
   }
-  if (present?.status.startsWith('pending-') === true) await takeOver(release, present, options);
+  if (present?.status.startsWith('pending-') === true) await clearPending(release, present, options);
   await tool(
     [...locked(release), ...upgrade(release), '--create-namespace', '--wait', '--timeout', '5m'],
     options,
@@ -61,13 +61,13 @@ export async function installRelease(
 }
 
 /** Removes the release. @returns whether it existed */
-export async function removeRelease(release: Known, options: ToolOptions): Promise<boolean> {
-  if ((await presentRelease(release, options)) === undefined) return false;
+export async function removeRelease(release: ReleaseRef, options: ToolOptions): Promise<boolean> {
+  if ((await installedRelease(release, options)) === undefined) return false;
   await tool([release.helm, 'uninstall', ...target(release), release.name, '--wait', '--timeout', '2m'], options);
   return true;
 }
 
-interface Present {
+interface InstalledRelease {
   /** Helm's status: deployed, failed, pending-install, ... */
   readonly status: string;
   /** Time of the last change, RFC 3339. */
@@ -77,14 +77,14 @@ interface Present {
 }
 
 /** The installed release, undefined if there is none. */
-async function presentRelease(release: Known, options: ToolOptions): Promise<Present | undefined> {
+async function installedRelease(release: ReleaseRef, options: ToolOptions): Promise<InstalledRelease | undefined> {
   const status = await tryTool(
     [release.helm, 'status', ...target(release), release.name, '-o', 'json'],
     quiet(options),
   );
   if (status.code !== 0) {
-    if (status.said.some((line) => line.includes('not found'))) return undefined;
-    throw failed(`helm could not read the release ${release.name}: ${status.said.slice(-3).join(' ')}`);
+    if (status.stderr.some((line) => line.includes('not found'))) return undefined;
+    throw failed(`helm could not read the release ${release.name}: ${status.stderr.slice(-3).join(' ')}`);
   }
   const { manifest, info } = rendered.parse(JSON.parse(status.result));
   return { status: info.status, at: info.last_deployed ?? 'an unknown time', manifest: manifest.trim() };
@@ -94,7 +94,7 @@ async function presentRelease(release: Known, options: ToolOptions): Promise<Pre
  * A killed helm leaves the release in a pending state, in which every later helm refuses to change it. Deletes the pending
  * record if no other helm can be running. The installed objects stay, and the next install adopts them.
  */
-async function takeOver(release: Release, { status, at }: Present, options: ToolOptions): Promise<void> {
+async function clearPending(release: Release, { status, at }: InstalledRelease, options: ToolOptions): Promise<void> {
   const records = `owner=helm,name=${release.name},status in (pending-install,pending-upgrade,pending-rollback)`;
   const namespace = ['--namespace', systemNamespace];
   if (release.lock === undefined) {

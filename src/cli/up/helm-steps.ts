@@ -11,7 +11,7 @@ import { installRelease, systemNamespace } from './helm-release.ts';
 import type { Applied, ManifestObject } from './manifest.ts';
 import { versionOf } from './program-versions.ts';
 import { quiet, type ToolOptions, tryTool } from './run-program.ts';
-import { program, type Setting, script } from './settings.ts';
+import { program, type Settings, script } from './settings.ts';
 import { manifestStep, type Outcome, step } from './shared-steps.ts';
 import type { Step } from './show-steps.ts';
 
@@ -20,7 +20,7 @@ const imageTarget = 'murmuration';
 interface Cluster {
   readonly flags: ClusterFlags;
   readonly text: string;
-  readonly made: boolean;
+  readonly created: boolean;
 }
 
 interface Image {
@@ -30,7 +30,7 @@ interface Image {
 
 /** Returns the steps in the order in which they are shown, and their outcome. */
 export function upSteps(
-  setting: Setting,
+  settings: Settings,
   flags: ClusterFlags,
   objects: readonly ManifestObject[],
   io: Io,
@@ -42,7 +42,7 @@ export function upSteps(
   const image = Promise.withResolvers<Image>();
   const release = Promise.withResolvers<'installed' | 'upgraded' | 'unchanged'>();
   const changes = Promise.withResolvers<readonly Applied[]>();
-  const needsDocker = setting.cluster === 'kind' || setting.image === undefined;
+  const needsDocker = settings.cluster === 'kind' || settings.image === undefined;
 
   const steps: readonly Step[] = [
     step('tools', [docker, programs], io, signal, async (options) => {
@@ -50,7 +50,7 @@ export function upSteps(
       docker.resolve();
       const helm = await program('helm', options);
       const kubectl = await program('kubectl', options);
-      const kind = setting.cluster === 'kind' ? [await program('kind', options)] : [];
+      const kind = settings.cluster === 'kind' ? [await program('kind', options)] : [];
       programs.resolve({ helm, kubectl });
       const versions = await Promise.all([
         ...kind.map((path) => versionOf('kind', path, options)),
@@ -62,14 +62,15 @@ export function upSteps(
     step('cluster', [cluster], io, signal, async (options, begin) => {
       if (needsDocker) await docker.promise;
       begin();
-      const made = setting.cluster === 'kind' ? await ownCluster(setting, options) : await presentCluster(flags, io);
+      const made =
+        settings.cluster === 'kind' ? await kindCluster(settings, options) : await existingCluster(flags, io);
       cluster.resolve(made);
       return made.text;
     }),
     step('image', [image], io, signal, async (options, begin) => {
       if (needsDocker) await docker.promise;
       begin();
-      const ready = await provideImage(setting, cluster.promise, options);
+      const ready = await provideImage(settings, cluster.promise, options);
       image.resolve(ready);
       return ready.text;
     }),
@@ -88,15 +89,15 @@ export function upSteps(
           kubectl,
           kubeconfig,
           context,
-          name: setting.name,
-          chart: setting.chart,
+          name: settings.name,
+          chart: settings.chart,
           values: imageValues(reference),
-          lock: setting.cluster === 'kind' ? kubeconfig : undefined,
+          lock: settings.cluster === 'kind' ? kubeconfig : undefined,
         },
         options,
       );
       release.resolve(done);
-      return `release "${setting.name}" in namespace ${systemNamespace}, ${done}`;
+      return `release "${settings.name}" in namespace ${systemNamespace}, ${done}`;
     }),
     manifestStep(objects, changes, io, signal, async () => {
       const [reached] = await Promise.all([cluster.promise, release.promise]);
@@ -108,35 +109,36 @@ export function upSteps(
       cluster: reached.flags,
       kubectl,
       changes: applied,
-      changed: reached.made || done !== 'unchanged' || applied.some((one) => one.change !== 'unchanged'),
+      changed: reached.created || done !== 'unchanged' || applied.some((one) => one.change !== 'unchanged'),
     }),
   );
   outcome.catch(() => undefined); // The step reports the failure.
   return { steps, outcome };
 }
 
-async function ownCluster(setting: Setting, options: ToolOptions): Promise<Cluster> {
-  const made = (await tryTool(['tools/cluster.sh', 'exists', setting.name], quiet(options))).code !== 0;
-  const kubeconfig = await script('cluster', ['create', setting.name], options);
-  const text = `kind "${setting.name}", 3 nodes${made ? '' : ', unchanged'}`;
-  return { flags: { kubeconfig, namespace: 'default' }, text, made };
+async function kindCluster(settings: Settings, options: ToolOptions): Promise<Cluster> {
+  const created = (await tryTool(['tools/cluster.sh', 'exists', settings.name], quiet(options))).code !== 0;
+  const kubeconfig = await script('cluster', ['create', settings.name], options);
+  const text = `kind "${settings.name}", 3 nodes${created ? '' : ', unchanged'}`;
+  return { flags: { kubeconfig, namespace: 'default' }, text, created };
 }
 
-async function presentCluster(flags: ClusterFlags, io: Io): Promise<Cluster> {
+async function existingCluster(flags: ClusterFlags, io: Io): Promise<Cluster> {
   const config = await loadKubeConfig(flags, io);
   const context = config.getCurrentContext();
   const server = config.getCurrentCluster()?.server ?? '';
-  return { flags: { ...flags, context }, text: `context "${context}" at ${server}`, made: false };
+  return { flags: { ...flags, context }, text: `context "${context}" at ${server}`, created: false };
 }
 
 /** Builds the image while the cluster is being created, and loads it when the cluster is ready. */
-async function provideImage(setting: Setting, cluster: Promise<Cluster>, options: ToolOptions): Promise<Image> {
-  if (setting.image !== undefined) return { reference: setting.image, text: `${setting.image}, pulled by the cluster` };
+async function provideImage(settings: Settings, cluster: Promise<Cluster>, options: ToolOptions): Promise<Image> {
+  if (settings.image !== undefined)
+    return { reference: settings.image, text: `${settings.image}, pulled by the cluster` };
   const tag = await script('image', ['tag'], options);
   await script('image', ['build', imageTarget, tag], options);
   options.say?.(`${tag} is built; waiting for the cluster`);
   const { flags } = await cluster;
-  const kindName = setting.cluster === 'kind' ? setting.name : /^kind-(.+)$/.exec(flags.context ?? '')?.[1];
+  const kindName = settings.cluster === 'kind' ? settings.name : /^kind-(.+)$/.exec(flags.context ?? '')?.[1];
   if (kindName === undefined) {
     throw failed(
       `The image ${tag} was built on this machine, and the cluster of context "${flags.context}" has no access to it.`,

@@ -4,21 +4,21 @@ import { parseAllDocuments } from 'yaml';
 import { z } from 'zod';
 import { deepEqual } from '../../base/index.ts';
 import { type AnyKind, type Client, defineKind, type KubeObject, NotFound } from '../../kube/index.ts';
-import { failed, fileReason, misused } from '../errors.ts';
+import { failed, fileReason, usageError } from '../errors.ts';
 import type { Io } from '../io.ts';
 import { decodeText } from '../text.ts';
 
 const fieldManager = 'murmur-up';
-const deletionLimit = 120_000;
+const DELETE_TIMEOUT_MS = 120_000;
 
-const document = z.looseObject({
+const objectSchema = z.looseObject({
   apiVersion: z.string().min(1),
   kind: z.string().min(1),
   metadata: z.looseObject({ name: z.string().min(1), namespace: z.string().optional() }),
 });
 
 /** One object of a manifest. */
-export type ManifestObject = z.output<typeof document>;
+export type ManifestObject = z.output<typeof objectSchema>;
 
 /** What applying one object changed. */
 export interface Applied {
@@ -34,7 +34,7 @@ export async function readManifest(file: string): Promise<readonly ManifestObjec
   try {
     text = decodeText(await readFile(file));
   } catch (error) {
-    throw misused(
+    throw usageError(
       `The manifest ${file} cannot be read: ${fileReason(error)}.`,
       'Set --manifest to a YAML file with Kubernetes objects.',
     );
@@ -48,18 +48,21 @@ export function parseManifest(text: string, file: string): readonly ManifestObje
   for (const [index, part] of parseAllDocuments(text).entries()) {
     const [problem] = part.errors;
     if (problem !== undefined) {
-      throw misused(`${file}: ${problem.message.split('\n')[0]}`, 'Correct the YAML there.');
+      throw usageError(`${file}: ${problem.message.split('\n')[0]}`, 'Correct the YAML there.');
     }
     for (const { value, place } of itemsOf(part.toJS(), `document ${index + 1}`)) {
-      const parsed = document.safeParse(value);
+      const parsed = objectSchema.safeParse(value);
       if (!parsed.success) {
-        throw misused(`${file}: ${place} is not a Kubernetes object.`, 'It needs apiVersion, kind and metadata.name.');
+        throw usageError(
+          `${file}: ${place} is not a Kubernetes object.`,
+          'It needs apiVersion, kind and metadata.name.',
+        );
       }
-      objects.push(withoutServersWords(parsed.data));
+      objects.push(withoutServerFields(parsed.data));
     }
   }
   if (objects.length === 0)
-    throw misused(`${file} has no objects.`, 'Set --manifest to a YAML file with Kubernetes objects.');
+    throw usageError(`${file} has no objects.`, 'Set --manifest to a YAML file with Kubernetes objects.');
   return objects;
 }
 
@@ -80,7 +83,7 @@ function itemsOf(value: unknown, place: string): readonly Item[] {
 const listOfObjects = z.object({ kind: z.string().regex(/List$/), items: z.array(z.unknown()) });
 
 /** Removes the fields that only the server sets. An object printed by `kubectl get` has them, and would be rejected. */
-function withoutServersWords({ metadata, ...object }: ManifestObject): ManifestObject {
+function withoutServerFields({ metadata, ...object }: ManifestObject): ManifestObject {
   const { uid, resourceVersion, generation, creationTimestamp, managedFields, selfLink, ...own } = metadata;
   return { ...object, metadata: own };
 }
@@ -95,7 +98,7 @@ export async function applyManifest(
   const applied: Applied[] = [];
   for (const object of objects) {
     const kind = await kinds.of(object);
-    const placed = place(object, kind, namespace);
+    const placed = withNamespace(object, kind, namespace);
     const key = { namespace: placed.metadata.namespace ?? '', name: placed.metadata.name };
     const before = await client.find(kind, key);
     const after = await client.apply(kind, placed, { fieldManager });
@@ -114,20 +117,20 @@ export async function deleteManifest(
   say: (line: string) => void,
 ): Promise<number> {
   const kinds = new Kinds(client);
-  const doomed: { readonly kind: AnyKind; readonly object: KubeObject }[] = [];
+  const deleting: { readonly kind: AnyKind; readonly object: KubeObject }[] = [];
   for (const object of [...objects].reverse()) {
     const kind = await kinds.find(object);
     if (kind === undefined) continue;
-    const placed = place(object, kind, namespace);
+    const placed = withNamespace(object, kind, namespace);
     try {
       await client.delete(kind, keyOf(placed), { propagation: 'Foreground', signal: io.signal });
-      doomed.push({ kind, object: placed });
+      deleting.push({ kind, object: placed });
     } catch (error) {
       if (!(error instanceof NotFound)) throw error;
     }
   }
-  const end = io.now() + deletionLimit;
-  for (const { kind, object } of doomed) {
+  const end = io.now() + DELETE_TIMEOUT_MS;
+  for (const { kind, object } of deleting) {
     while ((await client.find(kind, keyOf(object), { signal: io.signal })) !== undefined) {
       say(`waiting until ${object.kind} ${object.metadata.name} is gone`);
       if (io.now() > end) {
@@ -139,7 +142,7 @@ export async function deleteManifest(
       await io.wait(500, io.signal);
     }
   }
-  return doomed.length;
+  return deleting.length;
 }
 
 /** Whether at most the status differs, which the operator may have written meanwhile. */
@@ -156,7 +159,7 @@ function isSame(before: KubeObject, after: KubeObject): boolean {
 
 const keyOf = (object: KubeObject) => ({ namespace: object.metadata.namespace ?? '', name: object.metadata.name });
 
-function place(object: ManifestObject, kind: AnyKind, namespace: string): KubeObject {
+function withNamespace(object: ManifestObject, kind: AnyKind, namespace: string): KubeObject {
   const { namespace: own, ...metadata } = object.metadata;
   return { ...object, metadata: kind.namespaced ? { ...metadata, namespace: own ?? namespace } : metadata };
 }

@@ -7,13 +7,13 @@ import type { Io } from '../io.ts';
 import { table } from '../render/table.ts';
 import { given } from '../repeated-flags.ts';
 import type { ClusterKind } from './cluster-kinds.ts';
-import type { Asked } from './settings.ts';
+import type { RequestedSettings } from './settings.ts';
 
 /** Default name of a cluster. */
-const usualName = 'murmuration';
+const DEFAULT_NAME = 'murmuration';
 
 /** What the suggested commands depend on. */
-export interface Situation {
+export interface NextOptions {
   readonly reach: ClusterFlags;
   readonly cluster: ClusterKind;
   /** Name of the cluster. */
@@ -30,14 +30,14 @@ export interface Situation {
 type Row = readonly [command: string, meaning: string];
 
 /** Commands to copy, each with a description. */
-export function nextText(situation: Situation): readonly string[] {
-  const { reach, name, namespace, state, env, isCheckout } = situation;
-  const kubectl = kubectlOf(situation);
+export function nextText(options: NextOptions): readonly string[] {
+  const { reach, name, namespace, state, env, isCheckout } = options;
+  const kubectl = kubectlOf(options);
   // A package installed in a folder is run with npx, which sets this variable.
   const murmur = isCheckout ? './murmur' : env.npm_command === 'exec' ? 'npx murmur' : 'murmur';
   const where = namespace === 'default' ? '' : ` -n ${namespace}`;
   // murmur finds a cluster with the default name by itself.
-  const others = [...(kubectl === undefined ? [] : ['kubectl']), ...(name === usualName ? [] : ['murmur'])];
+  const others = [...(kubectl === undefined ? [] : ['kubectl']), ...(name === DEFAULT_NAME ? [] : ['murmur'])];
   const own = reach.context === undefined && reach.kubeconfig !== undefined && env.KUBECONFIG !== reach.kubeconfig;
   const pod = state.validators.find((line) => line.podName !== undefined)?.podName;
   const [model] = state.models;
@@ -55,7 +55,7 @@ export function nextText(situation: Situation): readonly string[] {
         `${kubectl} get --raw /api/v1/namespaces/${namespace}/pods/${pod}:${PORTS.http}/proxy/metrics`,
         'metrics in Prometheus format',
       ],
-    [downCommand(situation, murmur), 'remove everything'],
+    [downCommand(options, murmur), 'remove everything'],
   ];
   return [
     'Next:',
@@ -70,11 +70,14 @@ export function nextText(situation: Situation): readonly string[] {
 }
 
 /** How to continue or remove an `up` that was interrupted. The commands repeat the flags that select the cluster. */
-export function resumeText(asked: ClusterFlags & Pick<Asked, 'cluster' | 'name' | 'manifest'>, folder: string): string {
-  const { cluster, name, manifest, kubeconfig, context, namespace } = asked;
+export function resumeText(
+  requested: ClusterFlags & Pick<RequestedSettings, 'cluster' | 'name' | 'manifest'>,
+  folder: string,
+): string {
+  const { cluster, name, manifest, kubeconfig, context, namespace } = requested;
   const same = [
     ...given('--cluster', cluster),
-    ...given('--name', name === usualName ? undefined : name),
+    ...given('--name', name === DEFAULT_NAME ? undefined : name),
     ...given('--kubeconfig', kubeconfig),
     ...given('--context', context),
     ...given('--namespace', namespace),
@@ -86,14 +89,14 @@ export function resumeText(asked: ClusterFlags & Pick<Asked, 'cluster' | 'name' 
 }
 
 /** `kubectl` if it is on PATH, else its path. */
-function kubectlOf({ kubectl, env }: Situation): string | undefined {
+function kubectlOf({ kubectl, env }: NextOptions): string | undefined {
   if (kubectl === undefined) return undefined;
   return (env.PATH ?? '').split(':').includes(dirname(kubectl)) ? 'kubectl' : kubectl;
 }
 
-function downCommand({ cluster, name, reach, isCheckout }: Situation, murmur: string): string {
+function downCommand({ cluster, name, reach, isCheckout }: NextOptions, murmur: string): string {
   if (cluster === 'current') return `${murmur} down --cluster current --context ${reach.context}`;
-  if (name !== usualName) return `${murmur} down --name ${name}`;
+  if (name !== DEFAULT_NAME) return `${murmur} down --name ${name}`;
   return isCheckout ? 'make down' : `${murmur} down`;
 }
 

@@ -3,18 +3,18 @@ import type { FleetState } from '../fleet/state.ts';
 import { count, measure, plural, share } from '../render/numbers.ts';
 
 /** Names of the objects in a manifest. */
-export interface Wished {
+export interface ObjectNames {
   readonly models: readonly string[];
   readonly fleets: readonly string[];
   readonly nodes: readonly string[];
 }
 
 /** One phrase per object that is not ready; empty when all are. A model has to reach its target, or be Ready if it has none. */
-export function missingOf(state: FleetState, wished: Wished): readonly string[] {
+export function missingOf(state: FleetState, names: ObjectNames): readonly string[] {
   return [
-    ...wished.models.flatMap((name) => missingOfModel(state, name) ?? []),
-    ...wished.fleets.flatMap((name) => missingOfFleet(state, name) ?? []),
-    ...wished.nodes.flatMap((name) => missingOfNode(state, name) ?? []),
+    ...names.models.flatMap((name) => missingOfModel(state, name) ?? []),
+    ...names.fleets.flatMap((name) => missingOfFleet(state, name) ?? []),
+    ...names.nodes.flatMap((name) => missingOfNode(state, name) ?? []),
   ];
 }
 

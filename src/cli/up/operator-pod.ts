@@ -8,11 +8,11 @@ import { systemNamespace } from './helm-release.ts';
 const name = 'murmuration-operator';
 const key = { namespace: systemNamespace, name };
 const fieldManager = 'murmur-up';
-/** How long the operator may take to get ready. ms */
-const limit = 300_000;
-const pause = 100;
+/** How long the operator may take to become ready. */
+const READY_TIMEOUT_MS = 300_000;
+const POLL_MS = 100;
 
-type World = Pick<Io, 'now' | 'wait' | 'signal'>;
+type PollIo = Pick<Io, 'now' | 'wait' | 'signal'>;
 
 /** The pod of the Helm chart's Deployment, without fields that an embedded cluster ignores, such as security contexts. */
 export const operatorPod = (image: string): Pod => ({
@@ -69,7 +69,7 @@ export const operatorPod = (image: string): Pod => ({
 export async function installOperator(
   client: Client,
   image: string,
-  world: World,
+  io: PollIo,
 ): Promise<'installed' | 'upgraded' | 'unchanged'> {
   const present = await client.find(Pod, key);
   if (present !== undefined && imageOf(present) === image && present.metadata.deletionTimestamp === undefined) {
@@ -83,7 +83,7 @@ export async function installOperator(
     );
   } else {
     await client.delete(Pod, key);
-    while ((await client.find(Pod, key)) !== undefined) await world.wait(pause, world.signal);
+    while ((await client.find(Pod, key)) !== undefined) await io.wait(POLL_MS, io.signal);
   }
   await client.create(Pod, operatorPod(image), { fieldManager });
   return present === undefined ? 'installed' : 'upgraded';
@@ -99,14 +99,14 @@ export async function removeOperator(client: Client): Promise<boolean> {
 const imageOf = (pod: Existing<Pod>): string | undefined => pod.spec?.containers[0]?.image;
 
 /** Waits until the operator is ready. @throws CommandError with the reason if it fails or takes too long */
-export async function operatorReady(client: Client, { now, wait, signal }: World): Promise<void> {
-  const begun = now();
+export async function operatorReady(client: Client, { now, wait, signal }: PollIo): Promise<void> {
+  const startedAt = now();
   for (;;) {
     const pod = await client.find(Pod, key);
     if (pod !== undefined && isPodReady(pod)) return;
     const [container] = pod?.status?.containerStatuses ?? [];
     const isFailing = (container?.restartCount ?? 0) >= 3;
-    if (isFailing || now() - begun > limit) {
+    if (isFailing || now() - startedAt > READY_TIMEOUT_MS) {
       const ended = container?.lastState?.terminated;
       const why =
         ended === undefined
@@ -117,6 +117,6 @@ export async function operatorReady(client: Client, { now, wait, signal }: World
         `Read its log: kubectl -n ${systemNamespace} logs ${name}. To start over: murmur down`,
       );
     }
-    await wait(pause, signal);
+    await wait(POLL_MS, signal);
   }
 }

@@ -8,7 +8,7 @@ import { failed } from '../errors.ts';
 import type { Io } from '../io.ts';
 
 const keptLines = 40;
-const MAX_RESULT = 64 * 1024 * 1024;
+const MAX_OUTPUT_LENGTH = 64 * 1024 * 1024;
 
 /** How to run a program. */
 export interface ToolOptions {
@@ -26,16 +26,16 @@ export interface ToolOptions {
 export const quiet = ({ say: _, ...options }: ToolOptions): ToolOptions => options;
 
 /** How a program ended. */
-export interface ToolEnd {
+export interface ToolResult {
   readonly code: number;
   /** stdout, trimmed. */
   readonly result: string;
   /** The last lines of stderr. */
-  readonly said: readonly string[];
+  readonly stderr: readonly string[];
 }
 
 /** Runs a program and returns its exit code and output. Rejects only if it cannot be started, or on abort. */
-export async function tryTool(command: readonly string[], options: ToolOptions): Promise<ToolEnd> {
+export async function tryTool(command: readonly string[], options: ToolOptions): Promise<ToolResult> {
   const [program = '', ...words] = command;
   options.signal.throwIfAborted();
   const child = spawn(program, words, {
@@ -46,12 +46,12 @@ export async function tryTool(command: readonly string[], options: ToolOptions):
   const stop = (): void => void child.kill('SIGTERM');
   options.signal.addEventListener('abort', stop, { once: true });
   try {
-    const said: string[] = [];
+    const stderr: string[] = [];
     const lines = createInterface({ input: child.stderr });
     lines.on('line', (line) => {
       if (line.trim() === '') return;
-      said.push(line);
-      if (said.length > keptLines) said.shift();
+      stderr.push(line);
+      if (stderr.length > keptLines) stderr.shift();
       options.say?.(line.trim());
     });
     const parts: string[] = [];
@@ -59,7 +59,7 @@ export async function tryTool(command: readonly string[], options: ToolOptions):
     child.stdout.setEncoding('utf8');
     child.stdout.on('data', (text: string) => {
       size += text.length;
-      if (size <= MAX_RESULT) parts.push(text);
+      if (size <= MAX_OUTPUT_LENGTH) parts.push(text);
     });
     child.stdin.on('error', () => undefined); // A program may end without reading its input.
     child.stdin.end(options.input ?? '');
@@ -68,7 +68,7 @@ export async function tryTool(command: readonly string[], options: ToolOptions):
       child.on('close', (exit) => resolve(exit ?? 1));
     });
     options.signal.throwIfAborted();
-    return { code, result: parts.join('').trim(), said };
+    return { code, result: parts.join('').trim(), stderr };
   } catch (error) {
     if (options.signal.aborted) throw options.signal.reason;
     throw failed(`${program} could not be started.`, `Check that ${program} is installed and executable.`, error);
@@ -83,6 +83,6 @@ export async function tool(command: readonly string[], options: ToolOptions): Pr
   if (end.code === 0) return end.result;
   const [program = '', ...words] = command;
   const name = `${program.split('/').pop()} ${words.slice(0, 3).join(' ')}`.trim();
-  const why = end.said.slice(-12).join('\n  ');
+  const why = end.stderr.slice(-12).join('\n  ');
   throw failed(`${name} failed with exit code ${end.code}${why === '' ? '.' : `:\n  ${why}`}`);
 }

@@ -1,7 +1,7 @@
 /** The settings of `up` and `down`, from flags and environment variables. */
 import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import { failed, misused } from '../errors.ts';
+import { failed, usageError } from '../errors.ts';
 import type { ClusterFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { isCheckout, namedFile, projectFolder } from '../project.ts';
@@ -17,7 +17,7 @@ export interface SettingFlags extends ClusterFlags {
 }
 
 /** The settings as the user gave them. */
-export interface Asked {
+export interface RequestedSettings {
   /** The requested kind of cluster. Undefined if `up` should choose. */
   readonly cluster: ClusterKind | undefined;
   readonly name: string;
@@ -29,25 +29,28 @@ export interface Asked {
 }
 
 /** The settings after a cluster was chosen. */
-export interface Setting extends Asked {
+export interface Settings extends RequestedSettings {
   /** `up` creates and `down` deletes kind and embedded clusters. With `current` they only add and remove objects. */
   readonly cluster: ClusterKind;
 }
 
 /** Reads flags and environment: `CLUSTER=current` means `--cluster current`, `IMAGE` is the image to use. */
-export function readSetting(flags: SettingFlags, io: Io): Asked {
+export function readSettings(flags: SettingFlags, io: Io): RequestedSettings {
   const cluster = flags.cluster ?? fromEnvironment(io.env.CLUSTER);
   if (cluster !== 'current' && (flags.context !== undefined || flags.kubeconfig !== undefined)) {
-    throw misused(
+    throw usageError(
       '--context and --kubeconfig select an existing cluster, but without --cluster current `up` and `down` use their own.',
       'Add --cluster current to use the existing cluster.',
     );
   }
   if (!/^[a-z0-9]([-a-z0-9]{0,40}[a-z0-9])?$/.test(flags.name)) {
-    throw misused(`"${flags.name}" is not a valid cluster name.`, 'Use at most 42 lower-case letters, digits and "-".');
+    throw usageError(
+      `"${flags.name}" is not a valid cluster name.`,
+      'Use at most 42 lower-case letters, digits and "-".',
+    );
   }
   if (cluster === 'kind' && !isCheckout()) {
-    throw misused(
+    throw usageError(
       'Kind clusters can only be created from a checkout of the project, which has the scripts for it.',
       'Leave out --cluster for an embedded cluster, or use an existing one: --cluster current --context NAME',
     );
@@ -61,12 +64,12 @@ export function readSetting(flags: SettingFlags, io: Io): Asked {
   };
 }
 
-function fromEnvironment(asked: string | undefined): ClusterKind | undefined {
-  if (asked === undefined || asked === '') return undefined;
-  const known = clusterKinds.find((kind) => kind === asked);
+function fromEnvironment(requested: string | undefined): ClusterKind | undefined {
+  if (requested === undefined || requested === '') return undefined;
+  const known = clusterKinds.find((kind) => kind === requested);
   if (known !== undefined) return known;
-  throw misused(
-    `CLUSTER is "${asked}", which is not a kind of cluster.`,
+  throw usageError(
+    `CLUSTER is "${requested}", which is not a kind of cluster.`,
     `Set it to ${clusterKinds.join(', ')}, or unset it.`,
   );
 }

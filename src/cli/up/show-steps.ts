@@ -8,7 +8,7 @@ const nameWidth = 10;
 const textWidth = 68;
 /** Width of the mark, the spaces and the longest duration. */
 const aroundText = 30;
-const quietFor = 10_000;
+const PROGRESS_INTERVAL_MS = 10_000;
 
 /** How a step reports progress. */
 export interface Report {
@@ -28,8 +28,8 @@ export interface Step {
 
 /** ` ✔ cluster    kind "murmuration", 3 nodes        27 s`, without the mark, in at most `columns` characters. Pure. */
 export function stepLine(name: string, text: string, milliseconds: number, columns = 100): string {
-  const room = Math.max(20, Math.min(textWidth, columns - aroundText));
-  return `${name.padEnd(nameWidth)} ${cut(text, columns - aroundText).padEnd(room)} ${duration(milliseconds)}`;
+  const width = Math.max(20, Math.min(textWidth, columns - aroundText));
+  return `${name.padEnd(nameWidth)} ${cut(text, columns - aroundText).padEnd(width)} ${duration(milliseconds)}`;
 }
 
 /**
@@ -39,7 +39,7 @@ export function stepLine(name: string, text: string, milliseconds: number, colum
 export async function runSteps(steps: readonly Step[], io: Io, abort: (reason: unknown) => void): Promise<void> {
   // listr2 needs stdout to be a terminal too.
   if (io.err.isTTY === true && io.out.isTTY === true) await drawSteps(steps, io, abort);
-  else await tellSteps(steps, io, abort);
+  else await printSteps(steps, io, abort);
 }
 
 async function drawSteps(steps: readonly Step[], io: Io, abort: (reason: unknown) => void): Promise<void> {
@@ -48,11 +48,11 @@ async function drawSteps(steps: readonly Step[], io: Io, abort: (reason: unknown
     steps.map((step) => ({
       title: step.name,
       task: async (_context: unknown, task: { title: string; output: string }): Promise<void> => {
-        let begun = io.now();
+        let startedAt = io.now();
         const notes: string[] = [];
         const report: Report = {
           begin: (at) => {
-            begun = at ?? io.now();
+            startedAt = at ?? io.now();
           },
           say: (line) => {
             task.output = [...notes, line].join('\n');
@@ -63,7 +63,7 @@ async function drawSteps(steps: readonly Step[], io: Io, abort: (reason: unknown
           },
         };
         try {
-          task.title = stepLine(step.name, await step.run(report), io.now() - begun, io.err.columns);
+          task.title = stepLine(step.name, await step.run(report), io.now() - startedAt, io.err.columns);
         } catch (error) {
           if (failures.length === 0) abort(error);
           failures.push(error);
@@ -90,21 +90,21 @@ async function drawSteps(steps: readonly Step[], io: Io, abort: (reason: unknown
   if (failures.length > 0) throw failures[0];
 }
 
-async function tellSteps(steps: readonly Step[], io: Io, abort: (reason: unknown) => void): Promise<void> {
+async function printSteps(steps: readonly Step[], io: Io, abort: (reason: unknown) => void): Promise<void> {
   const failures: unknown[] = [];
   await Promise.all(
     steps.map(async (step) => {
-      let begun = io.now();
-      let told = Number.NEGATIVE_INFINITY;
+      let startedAt = io.now();
+      let printedAt = Number.NEGATIVE_INFINITY;
       const notes = new Set<string>();
       const tell = (mark: string, line: string): void => void io.err.write(` ${mark} ${line}\n`);
       const report: Report = {
         begin: (at) => {
-          begun = at ?? io.now();
+          startedAt = at ?? io.now();
         },
         say: (line) => {
-          if (io.now() - told < quietFor) return;
-          told = io.now();
+          if (io.now() - printedAt < PROGRESS_INTERVAL_MS) return;
+          printedAt = io.now();
           tell('·', `${step.name.padEnd(nameWidth)} ${line}`);
         },
         note: (line) => {
@@ -114,7 +114,7 @@ async function tellSteps(steps: readonly Step[], io: Io, abort: (reason: unknown
         },
       };
       try {
-        tell('✔', stepLine(step.name, await step.run(report), io.now() - begun, Number.POSITIVE_INFINITY));
+        tell('✔', stepLine(step.name, await step.run(report), io.now() - startedAt, Number.POSITIVE_INFINITY));
       } catch (error) {
         if (failures.length === 0) {
           tell('✖', step.name);

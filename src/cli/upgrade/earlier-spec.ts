@@ -1,7 +1,7 @@
 /** Finds the revision to return to, and the change of the spec that asks for it. Pure. */
 import { POD_FIELDS, type ValidatorFleet, type ValidatorFleetStatus } from '../../api/index.ts';
 import { mergePatchOf } from '../../kube/index.ts';
-import { failed, misused } from '../errors.ts';
+import { failed, usageError } from '../errors.ts';
 
 type Revision = NonNullable<ValidatorFleetStatus['revisions']>[number];
 
@@ -21,7 +21,7 @@ export function earlierRevision({ metadata, status }: ValidatorFleet, number: nu
   const found = revisions.find((revision) => revision.number === wanted);
   if (found !== undefined && found !== newest) return found;
   const others = revisions.slice(0, -1).map((revision) => revision.number);
-  throw misused(
+  throw usageError(
     found === newest
       ? `Fleet ${metadata.name} asks for revision ${wanted} already.`
       : `Fleet ${metadata.name} has no revision ${wanted}.`,
@@ -41,7 +41,7 @@ export interface Return {
 export function returnTo({ spec, status }: ValidatorFleet, revision: Revision): Return {
   const present: Readonly<Record<string, unknown>> = spec.template.spec;
   const fields = JSON.parse(revision.pod) as Readonly<Record<string, unknown>>;
-  // The default image may be another one since then.
+  // The default image may have changed since then.
   const isPinned = fields.image === undefined && status?.defaultImage !== revision.image;
   const earlier = { ...fields, ...(isPinned ? { image: revision.image } : {}) };
   const pick = (from: Readonly<Record<string, unknown>>) =>

@@ -1,6 +1,6 @@
 /** What the status of a fleet says about its upgrade. Pure. */
 import { findCondition, type ValidatorFleet, type ValidatorFleetStatus } from '../../api/index.ts';
-import { failed, misused } from '../errors.ts';
+import { failed, usageError } from '../errors.ts';
 
 type Revision = NonNullable<ValidatorFleetStatus['revisions']>[number];
 
@@ -60,7 +60,7 @@ export function chooseFleet<F extends ValidatorFleet>(
   if (name === undefined && fleets.length === 1) return only;
   const found = fleets.find(({ metadata }) => metadata.name === name);
   if (found !== undefined) return found;
-  throw misused(
+  throw usageError(
     name === undefined ? `Namespace ${namespace} has ${fleets.length} fleets.` : `There is no fleet "${name}".`,
     `Choose one of: ${names.join(', ')}.`,
   );

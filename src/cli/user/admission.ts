@@ -1,14 +1,14 @@
 /** Admits users to a model's network, and undoes that if it fails. Needs write access to ConfigMaps in the cluster. */
 import { USER_NAME } from '../../api/index.ts';
-import { exitCodeOf, exitCodes, failed, misused, reasonOf } from '../errors.ts';
+import { exitCodeOf, exitCodes, failed, reasonOf, usageError } from '../errors.ts';
 import type { Io } from '../io.ts';
-import type { Trusted } from '../pull/read-charter.ts';
+import type { VerifiedCharter } from '../pull/read-charter.ts';
 import { discardIdentity, type UserIdentity, userIdentity } from './identity.ts';
-import type { Place } from './join-overlay.ts';
-import { type Entry, removeEntry, untilLetIn, writeEntry } from './membership.ts';
+import type { ModelConnection } from './join-overlay.ts';
+import { type Entry, removeEntry, waitForAdmission, writeEntry } from './membership.ts';
 
 /** Name and duration of a membership. */
-export interface Terms {
+export interface MembershipOptions {
   readonly name: string;
   /** Milliseconds. */
   readonly for: number;
@@ -17,26 +17,26 @@ export interface Terms {
 }
 
 /** Output, clock and abort signal. */
-export type World = Pick<Io, 'err' | 'now' | 'wait' | 'signal'>;
+export type AdmissionIo = Pick<Io, 'err' | 'now' | 'wait' | 'signal'>;
 
 /** A user that is in the charter. */
 export interface Admission {
   readonly identity: UserIdentity;
   readonly entry: Entry;
-  readonly trusted: Trusted;
+  readonly trusted: VerifiedCharter;
 }
 
-/** Checks a user's name. @throws CommandError (misused) if the operator would ignore the entry because of it */
+/** Checks a user's name. @throws CommandError (exit code 2) if the operator would ignore the entry because of it */
 export function checkName(name: string): void {
   if (USER_NAME.test(name)) return;
-  throw misused(
+  throw usageError(
     `"${name}" is not a valid user name.`,
     'Use at most 63 letters, digits, "-", ".", "_" and "@", starting and ending with a letter or digit, such as jane.doe.',
   );
 }
 
 /** @throws CommandError if the Model does not accept data from users */
-export function checkTakesUsers({ model, where }: Place): void {
+export function checkAcceptsUsers({ model, where }: ModelConnection): void {
   if (model.spec.data.users !== undefined) return;
   const { name } = model.metadata;
   throw failed(
@@ -50,31 +50,36 @@ export function checkTakesUsers({ model, where }: Place): void {
  * fails, but keeps it if it only takes too long.
  * @throws CommandError
  */
-export async function letIn(
-  place: Place,
+export async function admitPeer(
+  scope: ModelConnection,
   { peerId, isNew }: Pick<UserIdentity, 'peerId' | 'isNew'>,
-  terms: Terms,
-  io: World,
+  options: MembershipOptions,
+  io: AdmissionIo,
 ): Promise<Omit<Admission, 'identity'>> {
-  const { client, namespace, model, pods } = place;
+  const { client, namespace, model, pods } = scope;
   const { network } = model.spec;
-  const entry = { namespace, network, peerId, name: terms.name, until: io.now() + terms.for };
+  const entry = { namespace, network, peerId, name: options.name, until: io.now() + options.for };
   await writeEntry(client, entry, io.signal);
-  const from = { client, namespace, network, pod: pods[0] ?? '', authority: terms.authority, signal: io.signal };
+  const from = { client, namespace, network, pod: pods[0] ?? '', authority: options.authority, signal: io.signal };
   try {
-    return { entry, trusted: await untilLetIn(from, entry, io) };
+    return { entry, trusted: await waitForAdmission(from, entry, io) };
   } catch (error) {
-    if (isNew && isRefusal(error, io)) await takeBack(place, entry, io);
+    if (isNew && isRefusal(error, io)) await removeMembership(scope, entry, io);
     throw error;
   }
 }
 
-/** Like {@link letIn}, with the key in a file. Creates the file if it is missing, and deletes it again on failure. */
-export async function admit(place: Place, keyFile: string, terms: Terms, io: World): Promise<Admission> {
-  checkTakesUsers(place);
+/** Like {@link admitPeer}, with the key in a file. Creates the file if it is missing, and deletes it again on failure. */
+export async function admit(
+  scope: ModelConnection,
+  keyFile: string,
+  options: MembershipOptions,
+  io: AdmissionIo,
+): Promise<Admission> {
+  checkAcceptsUsers(scope);
   const identity = await userIdentity(keyFile);
   try {
-    return { identity, ...(await letIn(place, identity, terms, io)) };
+    return { identity, ...(await admitPeer(scope, identity, options, io)) };
   } catch (error) {
     if (identity.isNew && isRefusal(error, io)) await discardIdentity(identity);
     throw error;
@@ -82,14 +87,18 @@ export async function admit(place: Place, keyFile: string, terms: Terms, io: Wor
 }
 
 /** Undoes the admission of a new user. Does nothing for someone who was already a user. */
-export async function withdraw(place: Place, { identity, entry }: Admission, io: Pick<Io, 'err'>): Promise<void> {
+export async function withdraw(
+  scope: ModelConnection,
+  { identity, entry }: Admission,
+  io: Pick<Io, 'err'>,
+): Promise<void> {
   if (!identity.isNew) return;
-  await takeBack(place, entry, io);
+  await removeMembership(scope, entry, io);
   await discardIdentity(identity);
 }
 
 /** Removes a membership. One that cannot be removed expires. */
-export async function takeBack({ client }: Place, entry: Entry, io: Pick<Io, 'err'>): Promise<void> {
+export async function removeMembership({ client }: ModelConnection, entry: Entry, io: Pick<Io, 'err'>): Promise<void> {
   try {
     await removeEntry(client, entry);
   } catch (error) {

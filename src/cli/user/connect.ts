@@ -62,7 +62,7 @@ async function fromCluster(way: WithKubeconfig, signal: AbortSignal): Promise<Co
   const [
     { loadKubeConfig, namespaceOf },
     cluster,
-    { findPlace, openSession },
+    { findModel, openSession },
     { admit, checkName },
     { identityFile },
     errors,
@@ -75,7 +75,7 @@ async function fromCluster(way: WithKubeconfig, signal: AbortSignal): Promise<Co
     import('../errors.ts'),
   ]);
   const { model, name = 'user', forMilliseconds = DAY_MS, authority } = way;
-  const world = {
+  const io = {
     env: process.env,
     folder: process.cwd(),
     err: { write: () => undefined },
@@ -86,13 +86,13 @@ async function fromCluster(way: WithKubeconfig, signal: AbortSignal): Promise<Co
   let connection: Connection | undefined;
   try {
     checkName(name);
-    const config = await loadKubeConfig(way, world);
+    const config = await loadKubeConfig(way, io);
     connection = cluster.connect(config, namespaceOf(config, way), signal);
     const { close } = connection;
-    const place = await findPlace(connection, model, signal);
-    const terms = { name, for: forMilliseconds, authority };
-    const admission = await admit(place, identityFile(way.identity, world), terms, world);
-    const session = await openSession(place, admission.trusted, admission.identity);
+    const scope = await findModel(connection, model, signal);
+    const membership = { name, for: forMilliseconds, authority };
+    const admission = await admit(scope, identityFile(way.identity, io), membership, io);
+    const session = await openSession(scope, admission.trusted, admission.identity);
     return connected(session, { model, until: new Date(admission.entry.until) }, async () => {
       await session.close();
       await close();
@@ -100,8 +100,8 @@ async function fromCluster(way: WithKubeconfig, signal: AbortSignal): Promise<Co
   } catch (error) {
     await connection?.close();
     signal.throwIfAborted();
-    const said = connection === undefined ? error : cluster.inWords(error, connection);
-    const fix = said instanceof errors.CommandError && said.fix !== undefined ? ` ${said.fix}` : '';
-    throw new UserError('cluster', `${errors.reasonOf(said)}${fix}`, { cause: error });
+    const converted = connection === undefined ? error : cluster.inWords(error, connection);
+    const fix = converted instanceof errors.CommandError && converted.fix !== undefined ? ` ${converted.fix}` : '';
+    throw new UserError('cluster', `${errors.reasonOf(converted)}${fix}`, { cause: error });
   }
 }

@@ -9,7 +9,7 @@ import type { Listed } from '../fleet/listed.ts';
 import { listFleets } from '../fleet/read.ts';
 import type { Io } from '../io.ts';
 import { chooseModel, runningFor } from '../predict/choose.ts';
-import type { Trusted } from '../pull/read-charter.ts';
+import type { VerifiedCharter } from '../pull/read-charter.ts';
 import type { UserIdentity } from './identity.ts';
 
 /** Flags that all `murmur user` commands share. */
@@ -20,7 +20,7 @@ export interface SessionFlags extends ClusterFlags {
 }
 
 /** A model, and the objects and pods of its network. */
-export interface Place extends Connection {
+export interface ModelConnection extends Connection {
   readonly model: Model;
   readonly listed: Listed;
   /** Pods of the network's validators, ready ones first. */
@@ -28,11 +28,11 @@ export interface Place extends Connection {
 }
 
 /** Finds the model and the validators of its network. @throws CommandError */
-export const atPlace = <T>(flags: SessionFlags, io: Io, act: (place: Place) => Promise<T>): Promise<T> =>
-  withConnection(flags, io, async (connection) => act(await findPlace(connection, flags.model, io.signal)));
+export const withModel = <T>(flags: SessionFlags, io: Io, act: (scope: ModelConnection) => Promise<T>): Promise<T> =>
+  withConnection(flags, io, async (connection) => act(await findModel(connection, flags.model, io.signal)));
 
 /** @throws CommandError if there is no such model, or no validator of its network runs */
-export async function findPlace(connection: Connection, name: string, signal: AbortSignal): Promise<Place> {
+export async function findModel(connection: Connection, name: string, signal: AbortSignal): Promise<ModelConnection> {
   const listed = await listFleets(connection.client, connection.namespace, signal);
   const model = chooseModel(listed, name, connection);
   return { ...connection, model, listed, pods: runningFor(model, listed, connection).map(({ pod }) => pod) };
@@ -46,8 +46,8 @@ export interface Session extends UserPeer, AsyncDisposable {
 
 /** Joins the overlay. Connects to pods through the API server's port-forward. */
 export async function openSession(
-  { namespace, tunnels, listed, model }: Pick<Place, 'namespace' | 'tunnels' | 'listed' | 'model'>,
-  { signed, authority }: Trusted,
+  { namespace, tunnels, listed, model }: Pick<ModelConnection, 'namespace' | 'tunnels' | 'listed' | 'model'>,
+  { signed, authority }: VerifiedCharter,
   identity: UserIdentity,
   { debug = false }: Pick<SessionFlags, 'debug'> = {},
 ): Promise<Session> {

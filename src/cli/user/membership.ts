@@ -1,12 +1,12 @@
 /** Memberships of users: ConfigMaps that the operator reads and adds to the charter. */
 import { USER_ENTRY_FIELDS, userEntryLabels, userEntryName } from '../../api/index.ts';
 import { type Client, ConfigMap, NotFound } from '../../kube/index.ts';
-import { misused, timedOut } from '../errors.ts';
+import { timedOut, usageError } from '../errors.ts';
 import type { Io } from '../io.ts';
-import { readTrusted, type Trusted, type TrustedFrom } from '../pull/read-charter.ts';
+import { type CharterOptions, readVerifiedCharter, type VerifiedCharter } from '../pull/read-charter.ts';
 
 const second = 1000;
-const LET_IN_MS = 60 * second;
+const ADMISSION_TIMEOUT_MS = 60 * second;
 
 /** The membership of one user in one network. */
 export interface Entry {
@@ -51,15 +51,19 @@ export async function removeEntry(
 }
 
 /** Waits until the charter includes the user and returns it. @throws CommandError if that takes too long */
-export async function untilLetIn(from: TrustedFrom, entry: Entry, io: Pick<Io, 'now' | 'wait'>): Promise<Trusted> {
-  const end = io.now() + LET_IN_MS;
+export async function waitForAdmission(
+  from: CharterOptions,
+  entry: Entry,
+  io: Pick<Io, 'now' | 'wait'>,
+): Promise<VerifiedCharter> {
+  const end = io.now() + ADMISSION_TIMEOUT_MS;
   const seconds = Math.floor(entry.until / second);
   for (;;) {
-    const trusted = await readTrusted(from);
+    const trusted = await readVerifiedCharter(from);
     const member = trusted.charter.members.find(({ peerId }) => peerId === entry.peerId);
     if (member !== undefined && (member.role !== 'user' || member.notAfter >= seconds)) return trusted;
     if (io.now() >= entry.until) {
-      throw misused(
+      throw usageError(
         `The membership in network ${entry.network} expired before the operator had added it, which takes some seconds.`,
         'Choose a longer time with --for.',
       );
@@ -67,7 +71,7 @@ export async function untilLetIn(from: TrustedFrom, entry: Entry, io: Pick<Io, '
     if (io.now() >= end) {
       const name = userEntryName(entry.network, entry.peerId);
       throw timedOut(
-        `The operator did not add the membership in network ${entry.network} within ${LET_IN_MS / second} s (ConfigMap ${entry.namespace}/${name}).`,
+        `The operator did not add the membership in network ${entry.network} within ${ADMISSION_TIMEOUT_MS / second} s (ConfigMap ${entry.namespace}/${name}).`,
         'Check that the operator is running: kubectl get pods -n murmuration-system. A network has at most 256 users.',
       );
     }

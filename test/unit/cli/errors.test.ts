@@ -1,10 +1,10 @@
 import { readFile } from 'node:fs/promises';
 import { describe, expect, it } from 'vitest';
-import { exitCodeOf, explain, failed, fileReason, misused, reasonOf, timedOut } from '../../../src/cli/errors.ts';
+import { exitCodeOf, explain, failed, fileReason, reasonOf, timedOut, usageError } from '../../../src/cli/errors.ts';
 
 describe('errors in words', () => {
   it('have the exit codes that --help promises', () => {
-    expect([failed('x'), misused('x'), timedOut('x'), new Error('x'), 'x'].map(exitCodeOf)).toEqual([1, 2, 3, 1, 1]);
+    expect([failed('x'), usageError('x'), timedOut('x'), new Error('x'), 'x'].map(exitCodeOf)).toEqual([1, 2, 3, 1, 1]);
   });
 
   it('say what failed, why, and what to do, without a stack', () => {

@@ -102,11 +102,11 @@ describe('murmur --help', () => {
     expect([stdout, stderr]).toEqual(['E', '']);
   });
 
-  it('loads no room but its own', async () => {
+  it('loads no module but its own', async () => {
     const end = await started(['--help'], { NODE_DEBUG: 'esm' });
     expect(end.err).toContain('src/cli/program.ts');
-    for (const room of ['kube', 'operator', 'validator', 'trust', 'overlay']) {
-      expect(end.err).not.toContain(`src/${room}/`);
+    for (const module of ['kube', 'operator', 'validator', 'trust', 'overlay']) {
+      expect(end.err).not.toContain(`src/${module}/`);
     }
   });
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Listed } from '../../../src/cli/fleet/listed.ts';
-import { askValidator, type Question } from '../../../src/cli/predict/ask.ts';
+import { askValidator, type PredictRequest } from '../../../src/cli/predict/ask.ts';
 import { chooseValidators } from '../../../src/cli/predict/choose.ts';
 import { correctionOf, readInstances } from '../../../src/cli/predict/instances.ts';
 import { answerText } from '../../../src/cli/render/answer.ts';
@@ -94,7 +94,7 @@ describe('one validator, asked through the API server', () => {
       };
     };
     const transport = { host: 'h', request, refreshCredentials: () => undefined, close: async () => undefined };
-    const question: Question = {
+    const question: PredictRequest = {
       transport,
       namespace: 'default',
       pod: 'flock-0',

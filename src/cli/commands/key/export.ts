@@ -1,13 +1,13 @@
 import { stringify } from 'yaml';
 import { Secret } from '../../../kube/index.ts';
 import { withConnection } from '../../cluster/connection.ts';
-import { failed, misused } from '../../errors.ts';
+import { failed, usageError } from '../../errors.ts';
 import type { ClusterFlags } from '../../flags.ts';
 import type { Io } from '../../io.ts';
 import { type KeyFormat, type KeyKind, writeKey } from '../../keys/formats.ts';
 import { writeKeyFile } from '../../keys/key-file.ts';
 import { newPassword, type PasswordFlags } from '../../keys/password.ts';
-import { findValidator, heldKey } from '../../keys/validator-keys.ts';
+import { findValidator, readValidatorKey } from '../../keys/validator-keys.ts';
 import { systemNamespace } from '../../up/helm-release.ts';
 
 const authoritySecret = 'murmuration-authority';
@@ -23,7 +23,7 @@ export interface KeyExportFlags extends ClusterFlags, PasswordFlags {
 export async function keyExport(validator: string | undefined, flags: KeyExportFlags, io: Io): Promise<void> {
   if (validator !== undefined) return exportValidatorKey(validator, flags, io);
   if (flags.key !== undefined || flags.format !== undefined || flags.passwordFile !== undefined) {
-    throw misused(
+    throw usageError(
       '--key, --format and --password-file are for keys of validators.',
       'Name the validator: murmur key export flock-0 --out FILE',
     );
@@ -34,10 +34,10 @@ export async function keyExport(validator: string | undefined, flags: KeyExportF
 async function exportValidatorKey(validator: string, flags: KeyExportFlags, io: Io): Promise<void> {
   const { key: kind = 'stake', format = 'keystore' } = flags;
   if (format === 'hex' && flags.passwordFile !== undefined) {
-    throw misused('Format hex cannot be encrypted.', 'Use --format keystore or pem, or leave --password-file out.');
+    throw usageError('Format hex cannot be encrypted.', 'Use --format keystore or pem, or leave --password-file out.');
   }
-  const key = await withConnection(flags, io, async (place) =>
-    heldKey(place, await findValidator(place, validator), kind),
+  const key = await withConnection(flags, io, async (scope) =>
+    readValidatorKey(scope, await findValidator(scope, validator), kind),
   );
   const isEncrypted = format === 'keystore' || flags.passwordFile !== undefined;
   const password = isEncrypted ? await newPassword(flags, io) : undefined;

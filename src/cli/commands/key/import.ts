@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { KEY_FILE } from '../../../api/index.ts';
 import { AlreadyExists, Secret } from '../../../kube/index.ts';
 import { withConnection } from '../../cluster/connection.ts';
-import { failed, fileReason, misused } from '../../errors.ts';
+import { failed, fileReason, usageError } from '../../errors.ts';
 import type { ClusterFlags, OutputFlags } from '../../flags.ts';
 import { listedKinds } from '../../fleet/read.ts';
 import type { Io } from '../../io.ts';
@@ -24,7 +24,7 @@ const fields = { stake: 'spec.stake.keySecretRef', identity: 'spec.identity.secr
 /** Creates a Secret with the key in a file, for a ValidatorNode to name. An existing Secret is never changed. */
 export async function keyImport(file: string, flags: KeyImportFlags, io: Io): Promise<void> {
   const bytes = await readFile(resolve(io.folder, file)).catch((error: unknown) => {
-    throw misused(`The key file ${file} cannot be read: ${fileReason(error)}.`, 'Check its name.');
+    throw usageError(`The key file ${file} cannot be read: ${fileReason(error)}.`, 'Check its name.');
   });
   const { kind, stored, name } = await readKey(new Uint8Array(bytes), file, flags.key, () => oldPassword(flags, io));
   const done = await withConnection(flags, io, async ({ client, namespace }) => {

@@ -19,16 +19,16 @@ const Reservation = clientKind<StakeKeyReservation>(KINDS.StakeKeyReservation);
 
 /** Revokes the stake key of a validator, so that no validator of the cluster can use it again, and gives it a new one. */
 export async function keyRevoke(validator: string, flags: KeyRevokeFlags, io: Io): Promise<void> {
-  const revoked = await withConnection(flags, io, async (place) => {
-    const node = await findValidator(place, validator);
+  const revoked = await withConnection(flags, io, async (scope) => {
+    const node = await findValidator(scope, validator);
     const publicKey = node.status?.stake?.publicKey;
     if (publicKey === undefined) {
       throw failed(`ValidatorNode ${validator} has no stake key yet.`, 'There is nothing to revoke.');
     }
-    const nodeRef = { namespace: place.namespace, name: validator, uid: node.metadata.uid };
-    await revoke(place.client, { publicKey, nodeRef }, new Date(io.now()).toISOString());
-    const replaced: Replaced | undefined = flags.stop === true ? undefined : await replaceKey(place, node, 'stake');
-    return { namespace: place.namespace, validator, revoked: publicKey, to: replaced?.to };
+    const nodeRef = { namespace: scope.namespace, name: validator, uid: node.metadata.uid };
+    await revoke(scope.client, { publicKey, nodeRef }, new Date(io.now()).toISOString());
+    const replaced: Replaced | undefined = flags.stop === true ? undefined : await replaceKey(scope, node, 'stake');
+    return { namespace: scope.namespace, validator, revoked: publicKey, to: replaced?.to };
   });
   if (flags.output === 'json') return printJson(io.out, 'KeyRevoked', revoked);
   io.out.write(

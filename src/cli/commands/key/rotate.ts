@@ -13,9 +13,9 @@ export interface KeyRotateFlags extends ClusterFlags, OutputFlags {
 /** Replaces a key of a validator by a new one. */
 export async function keyRotate(validator: string, flags: KeyRotateFlags, io: Io): Promise<void> {
   const { key = 'stake' } = flags;
-  const rotated = await withConnection(flags, io, async (place) => {
-    const replaced = await replaceKey(place, await findValidator(place, validator), key);
-    return { namespace: place.namespace, validator, key, ...replaced };
+  const rotated = await withConnection(flags, io, async (scope) => {
+    const replaced = await replaceKey(scope, await findValidator(scope, validator), key);
+    return { namespace: scope.namespace, validator, key, ...replaced };
   });
   if (flags.output === 'json') return printJson(io.out, 'KeyRotated', rotated);
   const after =

@@ -4,7 +4,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { connect, inWords } from '../../../../src/cli/cluster/connection.ts';
-import type { Surroundings } from '../../../../src/cli/cluster/exec-plugin.ts';
+import type { PluginIo } from '../../../../src/cli/cluster/exec-plugin.ts';
 import { loadKubeConfig } from '../../../../src/cli/cluster/find-kubeconfig.ts';
 import { explain } from '../../../../src/cli/errors.ts';
 import { Client, CredentialsUnavailable, Namespace } from '../../../../src/kube/index.ts';
@@ -23,7 +23,7 @@ afterEach(async () => {
 });
 
 const signal = new AbortController().signal;
-const load = (more: Partial<Surroundings> = {}) =>
+const load = (more: Partial<PluginIo> = {}) =>
   loadKubeConfig({}, { env: stage.env, folder: stage.folder, hasTerminal: false, ...more });
 const tokens = () => stage.seen.map(({ authorization }) => String(authorization).slice('Bearer '.length));
 

@@ -3,8 +3,8 @@ import { connect as connectTo } from 'node:net';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { connect, withConnection } from '../../../../src/cli/cluster/connection.ts';
 import { loadKubeConfig, namespaceOf } from '../../../../src/cli/cluster/find-kubeconfig.ts';
-import { reach } from '../../../../src/cli/cluster/reached.ts';
 import { podContext } from '../../../../src/cli/cluster/read-kubeconfig.ts';
+import { resolveConfig } from '../../../../src/cli/cluster/resolve-config.ts';
 import { explain } from '../../../../src/cli/errors.ts';
 import { Client, type ClusterConfig, InCluster, Namespace } from '../../../../src/kube/index.ts';
 import { fakeIo } from '../fake-io.ts';
@@ -150,7 +150,7 @@ describe('a kubeconfig', () => {
 describe('a pod with HTTPS_PROXY reaches its API server directly', () => {
   it.each([
     ['as the operator', async (): Promise<ClusterConfig> => new InCluster(stage.env, stage.folder)],
-    ['as a command', () => reach(podContext(stage.env, stage.folder, undefined), stage)],
+    ['as a command', () => resolveConfig(podContext(stage.env, stage.folder, undefined), stage)],
   ])('%s', async (_who, configOf) => {
     stage.write('token', 'account');
     stage.write('ca.crt', serverPair.certificate);

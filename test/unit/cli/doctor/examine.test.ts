@@ -34,7 +34,7 @@ describe('the doctor', () => {
     const bad = sick.filter(({ level }) => level === 'error');
     expect(bad).toHaveLength(3);
     for (const { fix } of bad) expect(fix).toMatch(/\w+/);
-    expect(findingsText(sick).at(-1)).toBe('3 problems to mend.');
+    expect(findingsText(sick).at(-1)).toBe('3 problems to fix.');
   });
 
   it.each<readonly [string, Partial<Facts>, string]>([
@@ -59,12 +59,12 @@ describe('the doctor', () => {
     ['another release', { release: '0.2.0' }, 'operator warning: The operator is release 0.1.0, this program 0.2.0.'],
     [
       'a missing right',
-      { rights: [{ verb: 'get', resource: 'pods/log', use: 'logs', isAllowed: false }] },
+      { permissions: [{ verb: 'get', resource: 'pods/log', use: 'logs', isAllowed: false }] },
       'rights warning: In namespace default you may not: get pods/log (for logs).',
     ],
     [
       'the missing right that all commands need',
-      { rights: [{ verb: 'list', resource: 'validatornodes', use: 'every command', isAllowed: false }] },
+      { permissions: [{ verb: 'list', resource: 'validatornodes', use: 'every command', isAllowed: false }] },
       'rights error: ',
     ],
     [

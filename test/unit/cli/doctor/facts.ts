@@ -57,7 +57,7 @@ export const healthy = (): Facts => ({
     value: [pod('operator-x', 'murmuration-system', true, { 'app.kubernetes.io/component': 'operator' })],
   },
   leases: { value: [lease('murmuration-operator', 'operator-x_1f', -4000)] },
-  rights: [{ verb: 'list', resource: 'validatornodes.murmuration.dev', use: 'every command', isAllowed: true }],
+  permissions: [{ verb: 'list', resource: 'validatornodes.murmuration.dev', use: 'every command', isAllowed: true }],
   listed: { value: { fleets: [fleet(1, 1)], nodes: [readyNode('lone')], models: [], shards: [] } },
   storageClasses: { value: [storageClass('standard', true, true)] },
   nodes: { value: [node('worker')] },

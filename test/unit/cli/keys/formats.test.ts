@@ -3,16 +3,16 @@ import { CommandError } from '../../../../src/cli/errors.ts';
 import {
   type KeyFormat,
   type KeyKind,
-  type OwnKey,
   readKey,
   storedKey,
+  type ValidatorKey,
   writeKey,
 } from '../../../../src/cli/keys/formats.ts';
-import { sealKeystore } from '../../../../src/cli/keys/keystore.ts';
+import { encryptKeystore } from '../../../../src/cli/keys/keystore.ts';
 import { generateIdentity } from '../../../../src/membership/index.ts';
 import { generateStakeKey } from '../../../../src/trust/index.ts';
 
-const keys: Readonly<Record<KeyKind, OwnKey>> = {
+const keys: Readonly<Record<KeyKind, ValidatorKey>> = {
   stake: storedKey('stake', generateStakeKey(), 'the test'),
   identity: storedKey('identity', (await generateIdentity()).key, 'the test'),
 };
@@ -79,7 +79,8 @@ describe('a key file', () => {
 describe('a stake key that is written as a number', () => {
   const stored = async (text: string, kind?: KeyKind): Promise<string> =>
     Buffer.from((await readKey(bytes(text), 'file', kind, async () => 'password')).stored).toString('hex');
-  const keystore = (hex: string, key = 'stake') => sealKeystore(Buffer.from(hex, 'hex'), 'password', { key, cost: 2 });
+  const keystore = (hex: string, key = 'stake') =>
+    encryptKeystore(Buffer.from(hex, 'hex'), 'password', { key, cost: 2 });
 
   it.each([31, 30, 28])('is read from a keystore, hex or PEM with %i bytes', async (length) => {
     const short = 'fa'.repeat(length);

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { openKeystore } from '../../../../src/cli/keys/keystore.ts';
+import { decryptKeystore } from '../../../../src/cli/keys/keystore.ts';
 import { PASSWORD, published, SECRET } from './published.ts';
 
 // OpenSSL refuses r = 1 with this cost, and without it scrypt takes many seconds.
 it('an encrypted key file of Ethereum opens as its definition says, with scrypt', async () => {
-  const { secret } = await openKeystore(JSON.stringify(published.scrypt), PASSWORD);
+  const { secret } = await decryptKeystore(JSON.stringify(published.scrypt), PASSWORD);
   expect(Buffer.from(secret).toString('hex')).toBe(SECRET);
 });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { addressOf, storedKey } from '../../../../src/cli/keys/formats.ts';
-import { KeystoreError, openKeystore, sealKeystore } from '../../../../src/cli/keys/keystore.ts';
+import { decryptKeystore, encryptKeystore, KeystoreError } from '../../../../src/cli/keys/keystore.ts';
 import { PASSWORD, published, SECRET } from './published.ts';
 
 /** Written by ethers 6.15, with a field Crypto and a password that Unicode can write in several ways. */
@@ -12,7 +12,7 @@ const byEthers = {
 };
 
 const hexOf = async (text: string, password: string): Promise<string> =>
-  Buffer.from((await openKeystore(text, password)).secret).toString('hex');
+  Buffer.from((await decryptKeystore(text, password)).secret).toString('hex');
 
 describe('an encrypted key file of Ethereum', () => {
   it('opens as its definition says, with pbkdf2', async () => {
@@ -28,15 +28,15 @@ describe('an encrypted key file of Ethereum', () => {
 
   it('opens again after it was written, and says what it contains', async () => {
     const secret = Buffer.from(SECRET, 'hex');
-    const text = await sealKeystore(secret, 'pässword', { key: 'stake', address: 'ab', cost: 2 });
+    const text = await encryptKeystore(secret, 'pässword', { key: 'stake', address: 'ab', cost: 2 });
     expect(text).not.toContain(SECRET);
     expect(JSON.parse(text)).toMatchObject({ version: 3, address: 'ab', crypto: { kdf: 'scrypt' } });
-    expect(await openKeystore(text, 'pässword')).toEqual({ secret: new Uint8Array(secret), key: 'stake' });
+    expect(await decryptKeystore(text, 'pässword')).toEqual({ secret: new Uint8Array(secret), key: 'stake' });
   });
 
   it('does not open with another password', async () => {
-    const text = await sealKeystore(new Uint8Array(32), 'a', { key: 'stake', cost: 2 });
-    const error = await openKeystore(text, 'b').catch((thrown: unknown) => thrown);
+    const text = await encryptKeystore(new Uint8Array(32), 'a', { key: 'stake', cost: 2 });
+    const error = await decryptKeystore(text, 'b').catch((thrown: unknown) => thrown);
     expect(error).toBeInstanceOf(KeystoreError);
     expect(error).toMatchObject({ isWrongPassword: true });
   });
@@ -49,7 +49,7 @@ describe('an encrypted key file of Ethereum', () => {
     ['endless work', changed({ kdfparams: { ...published.scrypt.crypto.kdfparams, n: 2 ** 30 } }), 'more than 1 GiB'],
     ['odd costs', changed({ kdfparams: { ...published.scrypt.crypto.kdfparams, n: 1000 } }), 'a power of two'],
   ])('is refused with %s', async (_, file, why) => {
-    await expect(openKeystore(JSON.stringify(file), PASSWORD)).rejects.toThrow(why);
+    await expect(decryptKeystore(JSON.stringify(file), PASSWORD)).rejects.toThrow(why);
   });
 });
 

@@ -60,7 +60,7 @@ describe('murmur logs', () => {
     expect(asked).toContain(`${pods}/flock-0/log?container=signer&timestamps=true&sinceSeconds=900`);
   });
 
-  it('names the validators whose log cannot be read, and goes on', async () => {
+  it('names the validators whose log cannot be read, and continues', async () => {
     const { code, out, err } = await logs([]);
     expect(code).toBe(0);
     expect(out).toContain('flock-0  ');

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { type InputClaim, inputOf, inputShape } from '../../../../src/cli/pull/agree-input.ts';
+import { type InputClaim, inputOf, inputSchema } from '../../../../src/cli/pull/agree-input.ts';
 import type { CharterModel } from '../../../../src/membership/index.ts';
 import { digits } from '../../validator/flock.ts';
 
@@ -64,6 +64,6 @@ describe('what columns and classes mean', () => {
 
   it('is left out if a later release describes it in another way', () => {
     const later = { ...input, schema: { columns: [{ kind: 'place' }] } };
-    expect(inputShape.parse(later)).toEqual({ ...input, schema: undefined });
+    expect(inputSchema.parse(later)).toEqual({ ...input, schema: undefined });
   });
 });

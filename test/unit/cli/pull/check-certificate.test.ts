@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { answerShape, check, signedText } from '../../../../src/cli/pull/check-certificate.ts';
+import { check, responseSchema, signedText } from '../../../../src/cli/pull/check-certificate.ts';
 import type { Charter, CharterModel } from '../../../../src/membership/index.ts';
 import {
   certificateOf,
@@ -142,7 +142,7 @@ describe('what a validator answers', () => {
   };
 
   it('is read, signatures and all', () => {
-    const { certificate, input } = answerShape.parse(JSON.parse(JSON.stringify(answer)));
+    const { certificate, input } = responseSchema.parse(JSON.parse(JSON.stringify(answer)));
     expect(certificate).toEqual({ ...rest, signatures });
     expect(input).toEqual(answer.input);
   });
@@ -159,7 +159,7 @@ describe('what a validator answers', () => {
     ['no columns', { input: { columns: 0, scaling: { factor: 1 } } }],
     ['no finite factor', { input: { columns: 1, scaling: { factor: null } } }],
   ])('is not taken with %s', (_what, change) => {
-    expect(answerShape.safeParse({ ...answer, ...change }).success).toBe(false);
+    expect(responseSchema.safeParse({ ...answer, ...change }).success).toBe(false);
   });
 });
 
@@ -178,7 +178,7 @@ describe('a certificate of a voting set', () => {
   };
   const named = { ...model, voting: [{ from: 0, set: set.digest }] };
   const checkAnswer = (change: object, against: CharterModel) => {
-    const { certificate, ...said } = answerShape.parse(JSON.parse(JSON.stringify({ ...answer, ...change })));
+    const { certificate, ...said } = responseSchema.parse(JSON.parse(JSON.stringify({ ...answer, ...change })));
     // Nobody of the voters is a member any more, except the first.
     return check(
       certificate,

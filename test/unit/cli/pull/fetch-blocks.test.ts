@@ -90,7 +90,7 @@ describe('blocks from several validators', () => {
     expect([error, got, waited()]).toEqual([undefined, all, 0]);
   });
 
-  it('are not what somebody says they are: it is asked no more', async () => {
+  it('are rejected if they do not match their CID, and their source is not asked again', async () => {
     const { got, asked, from, error } = await fetched(wanted, three, async (source, block) => {
       const bytes = bytesOf(block);
       if (source === 'a') bytes[7]! ^= 1;

@@ -349,7 +349,7 @@ describe('murmur pull', () => {
     expect(await readdir(cluster.folder)).not.toContain('forged');
   });
 
-  it('goes on where it was cut off', async () => {
+  it('resumes where it was interrupted', async () => {
     let given = 0;
     cluster.meddle = (_pod, path, answer) => {
       if (!path.startsWith('/ipfs/bafk')) return answer;

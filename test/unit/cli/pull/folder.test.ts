@@ -2,7 +2,7 @@ import { mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { buildVersion } from '../../../../src/chunks/index.ts';
-import { lookAt, missingIn, PulledFolder, Shards } from '../../../../src/cli/pull/folder.ts';
+import { inspectFolder, missingIn, PulledFolder, Shards } from '../../../../src/cli/pull/folder.ts';
 import { folder } from '../../validator/fixtures.ts';
 
 /** Nine mebibytes and a bit in chunks that do not divide four mebibytes evenly. */
@@ -35,9 +35,9 @@ describe('a folder that is being pulled', () => {
     const pulled = await PulledFolder.open(out, version, manifest);
     expect(pulled.missing).toHaveLength(chunks.length);
     await fill(pulled, [...pulled.missing].reverse());
-    expect(await lookAt(out, note)).toEqual({ is: 'nothing' });
+    expect(await inspectFolder(out, note)).toEqual({ is: 'nothing' });
     await pulled.finish(files);
-    expect(await lookAt(out, note)).toEqual({ is: 'pulled', version });
+    expect(await inspectFolder(out, note)).toEqual({ is: 'pulled', version });
     const { names } = new Shards(manifest);
     expect(names).toEqual(['group1-shard1of3.bin', 'group1-shard2of3.bin', 'group1-shard3of3.bin']);
     const parts = await Promise.all(names.map((name) => readFile(join(out, name))));
@@ -58,7 +58,7 @@ describe('a folder that is being pulled', () => {
     expect(await Promise.all(['.', '..'].map(modeOf))).toEqual(Array(2).fill(0o777 & ~umask));
   });
 
-  it('goes on from what is there and right, not from what is there', async () => {
+  it('resumes with the valid chunks only', async () => {
     const out = join(await folder(), 'model');
     const first = await PulledFolder.open(out, version, manifest);
     await fill(first, [0, 1, 2, 14]);
@@ -94,12 +94,12 @@ describe('a folder that is being pulled', () => {
 describe('what is at a place', () => {
   it('is told apart: nothing, something else, a pulled version, a damaged one', async () => {
     const home = await folder();
-    expect(await lookAt(join(home, 'none'), note)).toEqual({ is: 'nothing' });
-    expect(await lookAt(home, note)).toEqual({ is: 'other', what: 'it has no murmuration.json' });
+    expect(await inspectFolder(join(home, 'none'), note)).toEqual({ is: 'nothing' });
+    expect(await inspectFolder(home, note)).toEqual({ is: 'other', what: 'it has no murmuration.json' });
     await writeFile(join(home, 'file'), '');
-    expect(await lookAt(join(home, 'file'), note)).toEqual({ is: 'other', what: 'it is not a folder' });
+    expect(await inspectFolder(join(home, 'file'), note)).toEqual({ is: 'other', what: 'it is not a folder' });
     await writeFile(join(home, note), '{"version": 7}');
-    expect(await lookAt(home, note)).toMatchObject({ is: 'other' });
+    expect(await inspectFolder(home, note)).toMatchObject({ is: 'other' });
   });
 
   it('is missing chunks that changed since', async () => {

@@ -27,7 +27,7 @@ describe('a table', () => {
     { head: 'SIZE', cell: (row: { name: string; size: string }) => row.size },
   ];
 
-  it('gives each column the room that its widest cell needs', () => {
+  it('gives each column the width that its widest cell needs', () => {
     expect(
       table(columns, [
         { name: 'flock-0', size: '1' },

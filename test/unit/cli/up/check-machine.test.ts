@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { shortOf } from '../../../../src/cli/up/check-machine.ts';
+import { resourceWarning } from '../../../../src/cli/up/check-machine.ts';
 import { parseManifest } from '../../../../src/cli/up/manifest.ts';
 
 const fleet = (replicas: number) =>
@@ -10,17 +10,17 @@ const fleet = (replicas: number) =>
 const gib = 1024 ** 3;
 const machine = { free: 8 * gib, processors: 2, load: 0.5 };
 
-describe('room for a fleet on this machine', () => {
+describe('resources for a fleet on this machine', () => {
   it('is nothing to speak of where there is enough', () => {
-    expect(shortOf(fleet(4), machine)).toBeUndefined();
-    expect(shortOf(fleet(4), { ...machine, free: undefined })).toBeUndefined();
+    expect(resourceWarning(fleet(4), machine)).toBeUndefined();
+    expect(resourceWarning(fleet(4), { ...machine, free: undefined })).toBeUndefined();
   });
   it('is told where memory is low, with what to do', () => {
-    expect(shortOf(fleet(4), { ...machine, free: 0.5 * gib })).toMatch(
+    expect(resourceWarning(fleet(4), { ...machine, free: 0.5 * gib })).toMatch(
       /^low on memory: 512 MiB free, but 4 validators need about \d+ MiB\. .*lower spec\.replicas/,
     );
   });
   it('is told where other work takes the processors', () => {
-    expect(shortOf(fleet(4), { ...machine, load: 9 })).toContain('load 9 on 2 processors');
+    expect(resourceWarning(fleet(4), { ...machine, load: 9 })).toContain('load 9 on 2 processors');
   });
 });

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { choose, hasTracesOfKind } from '../../../../src/cli/up/choose-cluster.ts';
-import type { Asked } from '../../../../src/cli/up/settings.ts';
+import type { RequestedSettings } from '../../../../src/cli/up/settings.ts';
 import { fakeIo } from '../fake-io.ts';
 
 let cache: string;
@@ -12,10 +12,13 @@ beforeEach(async () => {
 });
 afterEach(() => rm(cache, { recursive: true, force: true }));
 
-const asked: Asked = { cluster: undefined, name: 'birds', manifest: 'm', chart: 'c', image: undefined };
+const asked: RequestedSettings = { cluster: undefined, name: 'birds', manifest: 'm', chart: 'c', image: undefined };
 
 /** @param programs scripts by name; no Docker but the one given is ever found */
-async function chosen(change: Partial<Asked> = {}, programs: Readonly<Record<string, string>> = {}): Promise<string> {
+async function chosen(
+  change: Partial<RequestedSettings> = {},
+  programs: Readonly<Record<string, string>> = {},
+): Promise<string> {
   const bin = join(cache, 'programs');
   await mkdir(bin, { recursive: true });
   for (const [name, script] of Object.entries(programs)) {

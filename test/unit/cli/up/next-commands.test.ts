@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { fleetState } from '../../../../src/cli/fleet/state.ts';
-import { nextText, resumeText, type Situation } from '../../../../src/cli/up/next-commands.ts';
+import { type NextOptions, nextText, resumeText } from '../../../../src/cli/up/next-commands.ts';
 import { convergedModel, fleet, now, readyNode } from '../fleet/objects.ts';
 
 const listed = { fleets: [fleet(1, 1)], nodes: [readyNode('flock-0')], models: [convergedModel()], shards: [] };
-const situation: Situation = {
+const situation: NextOptions = {
   reach: { kubeconfig: '/people/kim/.cache/murmuration/kubeconfig-murmuration' },
   cluster: 'kind',
   name: 'murmuration',
@@ -45,7 +45,7 @@ describe('what comes next', () => {
   });
 
   it('removes just what was made, whatever it is called and wherever it is', () => {
-    const down = (change: Partial<Situation>) =>
+    const down = (change: Partial<NextOptions>) =>
       /(\S.*\S) +remove/.exec(nextText({ ...situation, ...change }).join('\n'))?.[1];
     expect(down({})).toBe('make down');
     expect(down({ isCheckout: false })).toBe('murmur down');

@@ -33,8 +33,8 @@ describe('a program that is run', () => {
     await expect(failure).rejects.toThrow(/exit code 7:\n {2}Go is missing\.\n {2}Run: apt-get install golang/);
   });
 
-  it('may fail where that is an answer', async () => {
-    expect(await tryTool(sh('echo no >&2; exit 1'), options())).toEqual({ code: 1, result: '', said: ['no'] });
+  it('returns the exit code and stderr of a program that fails', async () => {
+    expect(await tryTool(sh('echo no >&2; exit 1'), options())).toEqual({ code: 1, result: '', stderr: ['no'] });
   });
 
   it('that does not exist is named', async () => {

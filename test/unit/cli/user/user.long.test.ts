@@ -140,7 +140,7 @@ describe('murmur user', () => {
     expect(people.filter(({ peerId }) => !before.some((one) => one.peerId === peerId))).toEqual([]);
   }, 120_000);
 
-  it('invites somebody who needs no rights in the cluster', async () => {
+  it('invites a user who needs no access to the cluster', async () => {
     const [member] = flock.birds.get('flock-0')!.member.addresses;
     const words = [
       'user',

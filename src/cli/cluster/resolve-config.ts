@@ -3,23 +3,23 @@ import type { RequestOptions } from 'node:https';
 import type { KubeConfig } from '@kubernetes/client-node';
 import type { ClusterConfig } from '../../kube/index.ts';
 import { chooseProxy } from './choose-proxy.ts';
-import { ExecPlugin, type PluginCredential, type Surroundings } from './exec-plugin.ts';
-import { type Context, wrongField } from './read-kubeconfig.ts';
+import { ExecPlugin, type PluginCredential, type PluginIo } from './exec-plugin.ts';
+import { type Context, invalidField } from './read-kubeconfig.ts';
 import { authorizationOf, checkUser, hasCredentials, impersonation, pemOf } from './user-credentials.ts';
 
 /** The API server, credentials and namespace that a command uses. */
-export interface Reached extends ClusterConfig {
+export interface ResolvedConfig extends ClusterConfig {
   getCurrentCluster(): { readonly server: string; readonly proxyUrl?: string | undefined };
   /** Namespace of the context, if it has one. */
   readonly namespace: string | undefined;
   /** Runs the credential plugin, if there is one and its credential is missing or has expired. */
   signIn(signal: AbortSignal): Promise<void>;
   /** The same configuration for the WebSockets of the Kubernetes client library, which takes a second to load. */
-  readonly whole: () => Promise<KubeConfig>;
+  readonly toKubeConfig: () => Promise<KubeConfig>;
 }
 
 /** Runs no plugin and opens no connection. @throws CommandError that names a field which cannot be used */
-export async function reach(context: Context, io: Surroundings): Promise<Reached> {
+export async function resolveConfig(context: Context, io: PluginIo): Promise<ResolvedConfig> {
   const { cluster } = context;
   checkUser(context.user);
   const { server, hasScheme } = serverOf(context);
@@ -33,7 +33,7 @@ export async function reach(context: Context, io: Surroundings): Promise<Reached
       : new ExecPlugin(exec, user.origin, await clusterInfo(context), io);
   const authorization = authorizationOf(user);
   const given = new WeakMap<RequestOptions, PluginCredential>();
-  const reached: Reached = {
+  const resolved: ResolvedConfig = {
     namespace: context.namespace,
     getCurrentCluster: () => (proxyUrl === undefined ? { server } : { server, proxyUrl }),
     getCurrentContext: () => context.name,
@@ -57,9 +57,9 @@ export async function reach(context: Context, io: Surroundings): Promise<Reached
       return credential !== undefined && plugin?.forget(credential) === true;
     },
     signIn: async (signal) => void (await plugin?.credential(signal)),
-    whole: () => forWebSockets(reached),
+    toKubeConfig: () => forWebSockets(resolved),
   };
-  return reached;
+  return resolved;
 }
 
 function serverOf({ cluster }: Context): { readonly server: string; readonly hasScheme: boolean } {
@@ -67,7 +67,7 @@ function serverOf({ cluster }: Context): { readonly server: string; readonly has
   const hasScheme = server.includes('://');
   const url = URL.parse(hasScheme ? server : `http://${server}`);
   if (url === null || !['http:', 'https:'].includes(url.protocol)) {
-    throw wrongField(cluster, 'server', 'it must be a URL, such as https://host:6443');
+    throw invalidField(cluster, 'server', 'it must be a URL, such as https://host:6443');
   }
   return { server: `${url.origin}${url.pathname.replace(/\/$/, '')}`, hasScheme };
 }
@@ -87,16 +87,16 @@ async function clusterInfo({ cluster }: Context): Promise<object> {
 }
 
 /** The library opens a WebSocket with what these two methods give, so it gets the same credentials and proxy as requests. */
-async function forWebSockets(reached: Reached): Promise<KubeConfig> {
+async function forWebSockets(resolved: ResolvedConfig): Promise<KubeConfig> {
   const [{ KubeConfig }, { connectorTo }] = await Promise.all([
     import('@kubernetes/client-node'),
     import('../../kube/index.ts'),
   ]);
-  const { server, proxyUrl } = reached.getCurrentCluster();
+  const { server, proxyUrl } = resolved.getCurrentCluster();
   const config = new KubeConfig();
-  config.getCurrentCluster = () => ({ name: reached.getCurrentContext(), server, skipTLSVerify: false });
+  config.getCurrentCluster = () => ({ name: resolved.getCurrentContext(), server, skipTLSVerify: false });
   config.applyToHTTPSOptions = async (options: RequestOptions) => {
-    await reached.applyToHTTPSOptions(options);
+    await resolved.applyToHTTPSOptions(options);
     const open = connectorTo(new URL(server), proxyUrl === undefined ? undefined : new URL(proxyUrl), options);
     const socket = await open();
     options.createConnection = () => socket;

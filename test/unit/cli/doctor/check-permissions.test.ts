@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest';
-import { checkRights, neededRights } from '../../../../src/cli/doctor/check-rights.ts';
+import { checkPermissions, neededPermissions } from '../../../../src/cli/doctor/check-permissions.ts';
 import { healthy } from './facts.ts';
 
 /** The finding for a user who may do everything but this with pods/portforward. */
 function without(verb: string, version: string) {
-  const rights = neededRights.map((right) => {
+  const rights = neededPermissions.map((right) => {
     const resource = 'subresource' in right ? `${right.resource}/${right.subresource}` : right.resource;
     return { ...right, resource, isAllowed: resource !== 'pods/portforward' || right.verb !== verb };
   });
-  return checkRights({ ...healthy(), version, rights })[0]?.message;
+  return checkPermissions({ ...healthy(), version, permissions: rights })[0]?.message;
 }
 
 it.each(['v1.34.1-eks-1', 'v1.35.0'])('asks for get on pods/portforward in Kubernetes %s', (version) => {

@@ -1,4 +1,4 @@
-/** The commands for the person who looks after running fleets. */
+/** The commands for maintenance and troubleshooting. */
 import { type Command, Option } from 'commander';
 import { readCount, readDuration, withCluster, withExamples, withOutput } from '../flags.ts';
 import type { Io } from '../io.ts';
@@ -9,7 +9,7 @@ export function addDoctor(program: Command, io: Io): void {
   const doctor = program
     .command('doctor')
     .description(
-      'Check what fleets need from the cluster, and say how to mend it. Exit code 1: something must be mended.',
+      'Check what fleets need from the cluster, and say how to fix it. Exit code 1: something must be fixed.',
     );
   withExamples(withOutput(withCluster(doctor)), [
     ['murmur doctor -n vision', 'whether fleets can run in a namespace'],
@@ -22,7 +22,7 @@ export function addLogs(program: Command, io: Io): void {
     .command('logs')
     .description('Show the logs of validators together, by time (UTC).')
     .argument('[names...]', 'validators or fleets (default: all in the namespace)')
-    .option('-f, --follow', 'go on with new lines until Ctrl-C')
+    .option('-f, --follow', 'stream new lines until Ctrl-C')
     .option('-p, --previous', 'the logs from before the last restart of the containers')
     .addOption(new Option('--since <duration>', 'only the last 90s, 15m or 1h30m').argParser(readDuration))
     .addOption(
@@ -30,7 +30,9 @@ export function addLogs(program: Command, io: Io): void {
         readCount,
       ),
     )
-    .addOption(new Option('-c, --container <name>', 'whose log').choices(['validator', 'signer']).default('validator'))
+    .addOption(
+      new Option('-c, --container <name>', 'container to read').choices(['validator', 'signer']).default('validator'),
+    )
     .option('--raw', 'the original JSON lines, without names');
   withExamples(withCluster(logs), [
     ['murmur logs -f', 'all validators, with new lines as they come'],
@@ -41,7 +43,7 @@ export function addLogs(program: Command, io: Io): void {
 export function addPeers(program: Command, io: Io): void {
   const peers = program
     .command('peers')
-    .description('Show whom a validator is connected to, how it rates them, and how many models it has exchanged.')
+    .description('Show the peers of a validator, their reputation, and how many models it has exchanged.')
     .argument('<validator>', 'name of the ValidatorNode');
   withExamples(withOutput(withCluster(peers)), [
     ['murmur peers flock-0', 'as a table'],
@@ -52,14 +54,14 @@ export function addPeers(program: Command, io: Io): void {
 export function addDrain(program: Command, io: Io): void {
   const drain = program
     .command('drain')
-    .description('Have all chunks of validators copied to others before maintenance, and wait until that is done.')
+    .description('Copy all chunks of validators to others before maintenance, and wait until that is done.')
     .argument('<name>', 'a validator, or a Kubernetes node for all validators on it')
     .option('--undo', 'let the validators take chunks again')
     .addOption(
       new Option('--timeout <duration>', 'how long to wait').argParser(readDuration).default(15 * minute, '15 min'),
     );
   withExamples(withCluster(drain), [
-    ['murmur drain flock-2', 'before its volume or machine is changed'],
+    ['murmur drain flock-2', 'before its volume or node is changed'],
     ['murmur drain worker-1', 'before `kubectl drain worker-1`'],
     ['murmur drain flock-2 --undo', 'after the maintenance'],
   ]).action(async (name, flags) => (await import('../commands/drain.ts')).drain({ ...flags, name }, io));

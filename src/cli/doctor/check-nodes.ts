@@ -8,19 +8,20 @@ import type { Facts } from './facts.ts';
 import { type Finding, findingsOf, whyUnknown } from './finding.ts';
 import { specsOf } from './validator-specs.ts';
 
-/** Resource of a GPU if a spec names none. */
-const usualGpu = 'nvidia.com/gpu';
+/** The default resource name of a GPU. */
+const DEFAULT_GPU_RESOURCE = 'nvidia.com/gpu';
 
-/** Whether the cluster offers the GPUs that validators ask for. Nothing if none does. */
+/** Checks that the cluster has the GPUs that validators request. Has no findings if they request none. */
 export function checkGpus({ listed, nodes, devices }: Facts): readonly Finding[] {
   const { ok, error, warning, unknown } = findingsOf('gpus');
   if ('unknown' in listed) return [];
   const asking = specsOf(listed.value).filter(({ spec }) => spec.resources.gpu !== undefined);
   const findings: Finding[] = [];
-  if (asking.some(({ spec }) => spec.resources.gpu?.resourceClaims !== undefined)) findings.push(claimed(devices));
+  if (asking.some(({ spec }) => spec.resources.gpu?.resourceClaims !== undefined))
+    findings.push(checkDeviceClaims(devices));
   const wanted = new Map<string, number>();
   for (const { spec, wanted: replicas } of asking) {
-    const { resourceClaims, resourceName = usualGpu, count = 1 } = spec.resources.gpu ?? {};
+    const { resourceClaims, resourceName = DEFAULT_GPU_RESOURCE, count = 1 } = spec.resources.gpu ?? {};
     if (resourceClaims === undefined) wanted.set(resourceName, (wanted.get(resourceName) ?? 0) + replicas * count);
   }
   for (const [resource, count] of wanted) {
@@ -48,7 +49,7 @@ export function checkGpus({ listed, nodes, devices }: Facts): readonly Finding[]
   return findings;
 }
 
-function claimed(devices: Facts['devices']): Finding {
+function checkDeviceClaims(devices: Facts['devices']): Finding {
   const { ok, error, unknown } = findingsOf('gpus');
   if (devices === undefined || ('unknown' in devices && devices.unknown === 'Forbidden')) {
     return unknown('Validators claim devices, but you may not list resourceslices.');
@@ -85,34 +86,34 @@ export function checkDns({ dnsPods, isEmbedded }: Facts): readonly Finding[] {
       ];
 }
 
-/** Smaller differences are within what can be measured. ms */
-const tolerated = 5_000;
-/** From here on credentials and memberships seem to be expired, or not valid yet. ms */
-const harmful = 60_000;
+/** A smaller clock skew is within the measurement error. */
+const SKEW_WARNING_MS = 5_000;
+/** With this clock skew, credentials and memberships appear to be expired or not yet valid. */
+const SKEW_ERROR_MS = 60_000;
 const setClock = 'Let NTP set the clock, for example with chrony or systemd-timesyncd.';
 
 /** Compares the clocks of this machine and of the nodes with that of the API server. */
 export function checkClocks({ serverAheadMs, nodeLeases }: Facts): readonly Finding[] {
   const { ok, unknown } = findingsOf('clocks');
-  const wrong = serverAheadMs === undefined ? [] : judged('this machine', -serverAheadMs);
+  const wrong = serverAheadMs === undefined ? [] : checkSkew('this machine', -serverAheadMs);
   if ('unknown' in nodeLeases)
     return [...wrong, unknown('You may not list leases in kube-node-lease, which show the clocks of nodes.')];
   const ahead = nodeLeases.value.flatMap((lease) => {
     const by = aheadBy(lease);
     return by === undefined ? [] : [{ name: lease.metadata.name, by }];
   });
-  const all = [...wrong, ...ahead.flatMap(({ name, by }) => judged(`node ${name}`, by))];
+  const all = [...wrong, ...ahead.flatMap(({ name, by }) => checkSkew(`node ${name}`, by))];
   if (all.length > 0) return all;
   const others = ahead.length === 0 ? '' : ` and of ${plural(ahead.length, 'node')}`;
   return [ok(`The clocks of this machine${others} agree with the API server.`)];
 }
 
-function judged(whose: string, ahead: number): readonly Finding[] {
+function checkSkew(whose: string, ahead: number): readonly Finding[] {
   const { error, warning } = findingsOf('clocks');
   const by = Math.abs(ahead);
-  if (by < tolerated) return [];
+  if (by < SKEW_WARNING_MS) return [];
   const message = `The clock of ${whose} is ${duration(by)} ${ahead > 0 ? 'ahead of' : 'behind'} the API server.`;
-  return [by < harmful ? warning(message, setClock) : error(message, setClock)];
+  return [by < SKEW_ERROR_MS ? warning(message, setClock) : error(message, setClock)];
 }
 
 /**
