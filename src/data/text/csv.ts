@@ -12,7 +12,7 @@ import type { LabelsBeside } from './labels-beside.ts';
 import { type Layout, layoutOf } from './layout.ts';
 import { type Head, headOf, recordsOf } from './records.ts';
 import { hasAllColumns, RowWriter } from './row-writer.ts';
-import { ColumnSurvey, checkCategories } from './survey.ts';
+import { ColumnSurvey, checkCategories, checkSurveyWidth } from './survey.ts';
 import { unitNotes } from './units.ts';
 import { type DateOrder, type Decimal, kindOf } from './values.ts';
 
@@ -158,6 +158,7 @@ async function surveyOf(
 ): Promise<{ readonly opened: Opened; readonly columns: readonly SourceColumn[] }> {
   const { source, form, dialect, layout, wanted, room } = opened;
   const { features, names, width, above } = layout;
+  checkSurveyWidth(features.length, source.name, room.limits.columns);
   const terms = {
     file: source.name,
     decimal: dialect.decimal,

@@ -19,6 +19,21 @@ export interface SurveyOptions {
   readonly isFilled: boolean;
 }
 
+/**
+ * Refuses a table that is too wide to survey. A ColumnSurvey takes several hundred bytes, so a million of them would exhaust the heap.
+ * @param maxFeatures maximum number of features in a record
+ * @throws DataError if there are more than half as many columns
+ */
+export function checkSurveyWidth(columns: number, file: string, maxFeatures: number): void {
+  const limit = Math.floor(maxFeatures / 2);
+  if (columns <= limit) return;
+  throw new DataError(
+    'DataTooLarge',
+    `${file} has ${columns} feature columns, but the limit for a table with text, dates or cells to fill is ${limit}. ` +
+      'Use fewer columns, or only numbers.',
+  );
+}
+
 /** Ends a survey before the categories of very many columns fill the memory. @throws DataError if they are more than `limit` */
 export function checkCategories(surveys: readonly ColumnSurvey[], file: string, limit: number): void {
   if (surveys.length * MAX_CATEGORIES <= limit) return;

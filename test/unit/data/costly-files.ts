@@ -27,6 +27,10 @@ function packed(start: string, piece: string | Buffer, mebibytes = 400): Buffer 
 /** A table whose first column has this cell below an ordinary text. */
 const withCell = (cell: string): Input => text(`${TEXTS}"${cell}",5,0\n`);
 
+/** A table of two rows and `count` feature columns, whose cells start with `prefix`. */
+const wide = (prefix: string, count: number): Input =>
+  text(times(2, (row) => `${`${prefix}${row},`.repeat(count)}${row}\n`).join(''));
+
 function pngWithSecondHeader(): Buffer {
   const header = Buffer.from(PIXEL.subarray(12, 29));
   header.writeUInt32BE(30_000, 4);
@@ -71,6 +75,13 @@ export const QUICK: readonly CostlyFile[] = [
     () => text(`${names(20_000)}\n${times(20_000, () => 'x')}\n${'x\n'.repeat(MIB)}`),
     /1 columns/,
   ],
+  [
+    'too many text columns',
+    () => ({ ...wide('x', 501), limits: { columns: 1000 } }),
+    /has 501 feature columns.* limit .* is 500\./,
+  ],
+  ['the maximum of text columns', () => ({ ...wide('x', 500), limits: { columns: 1000 } }), /^2 rows/],
+  ['the maximum of numeric columns', () => ({ ...wide('', 1000), limits: { columns: 1000 } }), /^2 rows/],
   ['spaces after a time', () => withCell(`2024-01-31 1:02${' '.repeat(MIB / 2)}x`), /^3 rows/],
   ...['2024-01-31', '31/1/2024', '31 Jan 2024', 'Jan 31 2024'].map(
     (date): CostlyFile => [`spaces after ${date}`, () => withCell(`${date}${' '.repeat(MIB / 2)}x\rx`), /^3 rows/],
@@ -134,6 +145,7 @@ export const LONG: readonly CostlyFile[] = [
     () => ({ file: Buffer.concat(times(200, (i) => gzipSync(`${`x${i},`.repeat(100_000)}0\n`))) }),
     /categories in all/,
   ],
+  ['a million text columns', () => wide('x', 1_000_000), /has 1000000 feature columns.* limit .* is 524288\./],
   ['a long number', () => withCell(`1${"'000".repeat(7 * MIB)}`), /^3 rows/],
   ['a long number in Arabic digits', () => withCell('٩'.repeat(15 * MIB)), /^3 rows/],
   [
