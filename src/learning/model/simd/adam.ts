@@ -1,5 +1,5 @@
-import { type Elementwise, type ElementwiseProgram, loadElementwise } from './elementwise.ts';
-import { LEAST, type Optimizer, type OptimizerSpace } from './optimizer.ts';
+import { type Elementwise, type ElementwiseKernel, loadElementwise } from './elementwise.ts';
+import { FLUSH_THRESHOLD, type Optimizer, type OptimizerMemory } from './optimizer.ts';
 import { f32x4, flushToZero, local, v128 } from './wasm-code.ts';
 import type { WasmMemory } from './wasm-engine.ts';
 
@@ -8,13 +8,22 @@ const BETA_1 = 0.9;
 const BETA_2 = 0.999;
 const EPSILON = 1e-7;
 
-const MOVE: Elementwise = {
+const UPDATE: Elementwise = {
   arrays: 4,
-  factors: 8,
+  scalars: 8,
   variables: 3,
   body: (
     [weight = [], mean = [], square = [], gradients = []],
-    [beta1 = [], rest1 = [], beta2 = [], rest2 = [], minusPace = [], spread = [], epsilon = [], least = []],
+    [
+      beta1 = [],
+      rest1 = [],
+      beta2 = [],
+      rest2 = [],
+      minusStepSize = [],
+      correction2 = [],
+      epsilon = [],
+      threshold = [],
+    ],
     [gradient = 0, first = 0, second = 0],
   ) => [
     ...local.set(gradient, v128.load(gradients, 0)),
@@ -27,41 +36,41 @@ const MOVE: Elementwise = {
         f32x4.mul(f32x4.mul(local.get(gradient), local.get(gradient)), rest2),
       ),
     ),
-    ...v128.store(mean, 0, flushToZero(first, least)),
-    ...v128.store(square, 0, flushToZero(second, least)),
+    ...v128.store(mean, 0, flushToZero(first, threshold)),
+    ...v128.store(square, 0, flushToZero(second, threshold)),
     ...local.set(
       first,
       f32x4.div(
-        f32x4.mul(local.get(first), minusPace),
-        f32x4.add(f32x4.sqrt(f32x4.mul(local.get(second), spread)), epsilon),
+        f32x4.mul(local.get(first), minusStepSize),
+        f32x4.add(f32x4.sqrt(f32x4.mul(local.get(second), correction2)), epsilon),
       ),
     ),
     ...v128.store(weight, 0, f32x4.add(v128.load(weight, 0), local.get(first))),
   ],
 };
 
-/** Adam, which keeps moving means of the gradients and of their squares. TensorFlow.js takes the same steps. */
+/** Adam, with moving averages of the gradients and of their squares. The steps are the same as in TensorFlow.js. */
 export class Adam implements Optimizer {
-  readonly #space: OptimizerSpace;
-  readonly #move: ElementwiseProgram;
+  readonly #space: OptimizerMemory;
+  readonly #update: ElementwiseKernel;
   #steps = 0;
 
-  constructor(memory: WasmMemory, space: OptimizerSpace) {
+  constructor(memory: WasmMemory, space: OptimizerMemory) {
     this.#space = space;
-    this.#move = loadElementwise(memory, MOVE);
+    this.#update = loadElementwise(memory, UPDATE);
   }
 
   begin(rate: number): void {
     this.#steps++;
-    // Both means start at 0, which is corrected here.
-    const pace = rate / (1 - BETA_1 ** this.#steps);
-    const spread = 1 / (1 - BETA_2 ** this.#steps);
-    const { numbers, factors } = this.#space;
-    numbers.set([BETA_1, 1 - BETA_1, BETA_2, 1 - BETA_2, -pace, spread, EPSILON, LEAST], factors);
+    // Bias correction, since both moments start at 0.
+    const stepSize = rate / (1 - BETA_1 ** this.#steps);
+    const correction2 = 1 / (1 - BETA_2 ** this.#steps);
+    const { heap, scalars } = this.#space;
+    heap.set([BETA_1, 1 - BETA_1, BETA_2, 1 - BETA_2, -stepSize, correction2, EPSILON, FLUSH_THRESHOLD], scalars);
   }
 
-  move(weights: number, gradients: number, count: number): void {
-    const { kept, weights: all, factors } = this.#space;
-    this.#move([weights, kept + weights, kept + all + weights, gradients], count, factors);
+  update(weights: number, gradients: number, count: number): void {
+    const { state, weights: all, scalars } = this.#space;
+    this.#update([weights, state + weights, state + all + weights, gradients], count, scalars);
   }
 }

@@ -1,11 +1,11 @@
 import type { Images } from './placement.ts';
 
 /**
- * Compares logits with labels, and sets their gradient times `scale`.
- * @returns the sum of the cross-entropies
+ * Computes the softmax cross-entropy, and writes the gradient of the logits times `scale`.
+ * @returns the sum of the losses
  */
-export function compare(
-  numbers: Float32Array,
+export function softmaxCrossEntropy(
+  heap: Float32Array,
   { at, gradient, pixel, channels }: Images & { readonly gradient: number },
   labels: Int32Array,
   scale: number,
@@ -15,16 +15,16 @@ export function compare(
     const [from, into] = [at + row * pixel, gradient + row * pixel];
     const label = labels[row] as number;
     let top = Number.NEGATIVE_INFINITY;
-    for (let i = 0; i < channels; i++) top = Math.max(top, numbers[from + i] as number);
+    for (let i = 0; i < channels; i++) top = Math.max(top, heap[from + i] as number);
     let sum = 0;
     for (let i = 0; i < channels; i++) {
-      const power = Math.exp((numbers[from + i] as number) - top);
-      numbers[into + i] = power;
+      const power = Math.exp((heap[from + i] as number) - top);
+      heap[into + i] = power;
       sum += power;
     }
-    for (let i = 0; i < channels; i++) numbers[into + i] = ((numbers[into + i] as number) / sum) * scale;
-    numbers[into + label] = (numbers[into + label] as number) - scale;
-    loss += top + Math.log(sum) - (numbers[from + label] as number);
+    for (let i = 0; i < channels; i++) heap[into + i] = ((heap[into + i] as number) / sum) * scale;
+    heap[into + label] = (heap[into + label] as number) - scale;
+    loss += top + Math.log(sum) - (heap[from + label] as number);
   }
   return loss;
 }

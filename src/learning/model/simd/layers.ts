@@ -1,16 +1,16 @@
 import type { LayersModel } from '@tensorflow/tfjs-layers';
 import { type Shape, type Window, wholeWindow } from './window.ts';
 
-/** A convolution, or a fully connected layer, which is one with a window as large as the image. */
+/** A convolution, or a dense layer, which is a convolution with a window as large as the image. */
 export interface WeightedLayer {
   readonly kind: 'weighted';
   readonly window: Window;
   readonly hasBias: boolean;
-  /** Whether negative results become 0 (relu). */
+  /** Whether the activation is ReLU. */
   readonly isRectified: boolean;
 }
 
-/** Gives the greatest numbers in each window, one for each channel. */
+/** Max pooling. */
 export interface PoolingLayer {
   readonly kind: 'pooling';
   readonly window: Window;
@@ -18,38 +18,39 @@ export interface PoolingLayer {
 
 export type Layer = WeightedLayer | PoolingLayer;
 
-/** Layers that change only the shape of a record, not the order of its numbers. */
+/** Layers that change only the shape of a record, not the order of its values. */
 const RESHAPING = ['InputLayer', 'Reshape', 'Flatten'];
 
-/** Whether a model of layers of these classes may be one of fully connected layers. */
+/** Whether a model with these layer classes may consist of dense layers only. */
 export const mayBeDense = (classes: readonly string[]): boolean =>
   classes.every((name) => [...RESHAPING, 'Dense', 'Activation'].includes(name));
 
-/**
- * The layers of a model that has only fully connected layers, convolutions and pooling. Undefined if it has others, or weights that are
- * not trained.
- */
+/** The layers of a model that has only dense layers, convolutions and max pooling. Undefined if it has others, or frozen weights. */
 export function layersOf(model: LayersModel): readonly Layer[] | undefined {
   if (model.trainableWeights.length !== model.weights.length) return undefined;
   const found: Layer[] = [];
-  let takes = model.inputs[0]?.shape.slice(1) ?? [];
+  let inputShape = model.inputs[0]?.shape.slice(1) ?? [];
   for (const layer of model.layers) {
     const kind = layer.getClassName();
-    const gives = layer.outputShape.slice(1) as number[];
+    const outputShape = layer.outputShape.slice(1) as number[];
     if (!RESHAPING.includes(kind)) {
       const before = found.at(-1);
       const config = layer.getConfig() as unknown as Config;
-      if (kind === 'Activation' && before?.kind === 'weighted' && isKnown(config)) {
+      if (kind === 'Activation' && before?.kind === 'weighted' && isSupported(config)) {
         found[found.length - 1] = { ...before, isRectified: before.isRectified || config.activation === 'relu' };
       } else {
-        const next = layerOf(kind, config, { takes: takes as number[], gives, before: before?.window.gives });
+        const next = layerOf(kind, config, {
+          inputShape: inputShape as number[],
+          outputShape,
+          before: before?.window.outputShape,
+        });
         if (next === undefined) return undefined;
         found.push(next);
       }
     }
-    takes = gives;
+    inputShape = outputShape;
   }
-  const logits = found.at(-1)?.window.gives;
+  const logits = found.at(-1)?.window.outputShape;
   return logits === undefined || logits.height * logits.width > 1 ? undefined : found;
 }
 
@@ -65,56 +66,57 @@ interface Config {
   readonly dilationRate?: number | readonly number[];
 }
 
-interface Between {
-  /** Shapes of what the layer takes and gives for a record. */
-  readonly takes: readonly number[];
-  readonly gives: readonly number[];
-  /** What the layer before gives; undefined for the first one. */
+interface LayerShapes {
+  /** Input and output shapes of the layer, without the batch dimension. */
+  readonly inputShape: readonly number[];
+  readonly outputShape: readonly number[];
+  /** Output shape of the previous layer; undefined for the first one. */
   readonly before: Shape | undefined;
 }
 
-const isKnown = ({ activation }: Config): boolean => activation === 'relu' || activation === 'linear';
+const isSupported = ({ activation }: Config): boolean => activation === 'relu' || activation === 'linear';
 
-function layerOf(kind: string, config: Config, between: Between): Layer | undefined {
-  const { takes, gives, before } = between;
+function layerOf(kind: string, config: Config, shapes: LayerShapes): Layer | undefined {
+  const { inputShape, outputShape, before } = shapes;
   const weighted = {
     kind: 'weighted',
     hasBias: config.useBias !== false,
     isRectified: config.activation === 'relu',
   } as const;
-  if (kind === 'Dense' && isKnown(config) && gives.length === 1) {
-    const [inputs, units] = [takes[0] ?? 0, gives[0] ?? 0];
+  if (kind === 'Dense' && isSupported(config) && outputShape.length === 1) {
+    const [inputs, units] = [inputShape[0] ?? 0, outputShape[0] ?? 0];
     return { ...weighted, window: wholeWindow(before ?? { height: 1, width: 1, channels: inputs }, units) };
   }
-  if (kind === 'Conv2D' && isKnown(config) && [config.dilationRate ?? 1].flat().every((rate) => rate === 1)) {
-    const window = slidingWindow(config.kernelSize, config, between);
+  if (kind === 'Conv2D' && isSupported(config) && [config.dilationRate ?? 1].flat().every((rate) => rate === 1)) {
+    const window = slidingWindow(config.kernelSize, config, shapes);
     return window && { ...weighted, window };
   }
-  // The numbers of records lie closer together than pooling needs them.
+  // Pooling needs padded channels, which the input records lack, so it cannot be the first layer.
   if (kind === 'MaxPooling2D' && before !== undefined) {
-    const window = slidingWindow(config.poolSize, config, between);
+    const window = slidingWindow(config.poolSize, config, shapes);
     return window && { kind: 'pooling', window };
   }
   return undefined;
 }
 
-/** Undefined if the channels do not come last, or if a layer between gives the numbers of the one before another shape. */
+/** Undefined unless the format is channels-last, or if the output of the previous layer was reshaped. */
 function slidingWindow(
   sides: readonly [number, number] | undefined,
   { strides = [1, 1], padding, dataFormat }: Config,
-  { takes: from, gives: to, before }: Between,
+  { inputShape: from, outputShape: to, before }: LayerShapes,
 ): Window | undefined {
-  const [takes, gives] = [imageOf(from), imageOf(to)];
+  const [inputShape, outputShape] = [imageOf(from), imageOf(to)];
   const isSame =
-    before === undefined || (['height', 'width', 'channels'] as const).every((side) => before[side] === takes[side]);
+    before === undefined ||
+    (['height', 'width', 'channels'] as const).every((side) => before[side] === inputShape[side]);
   if (!isSame || sides === undefined || dataFormat !== 'channelsLast') return undefined;
-  const [[height, width], [down, across]] = [sides, strides];
-  /** Half of what is beyond the image, which is rounded down. */
-  const border = (taken: number, given: number, side: number, stride: number): number =>
-    padding === 'same' ? Math.max(0, Math.floor(((given - 1) * stride + side - taken) / 2)) : 0;
-  const top = border(takes.height, gives.height, height, down);
-  const left = border(takes.width, gives.width, width, across);
-  return { takes, gives, height, width, down, across, top, left };
+  const [[height, width], [strideY, strideX]] = [sides, strides];
+  /** Half of the total padding, rounded down. */
+  const paddingOf = (inputSize: number, outputSize: number, side: number, stride: number): number =>
+    padding === 'same' ? Math.max(0, Math.floor(((outputSize - 1) * stride + side - inputSize) / 2)) : 0;
+  const padTop = paddingOf(inputShape.height, outputShape.height, height, strideY);
+  const padLeft = paddingOf(inputShape.width, outputShape.width, width, strideX);
+  return { inputShape, outputShape, height, width, strideY, strideX, padTop, padLeft };
 }
 
 const imageOf = ([height = 1, width = 1, channels = 1]: readonly number[]): Shape => ({ height, width, channels });

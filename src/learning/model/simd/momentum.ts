@@ -1,75 +1,75 @@
 import type { MomentumOptions } from '../momentum.ts';
-import { type Elementwise, type ElementwiseProgram, loadElementwise } from './elementwise.ts';
-import { LEAST, type Optimizer, type OptimizerSpace } from './optimizer.ts';
-import { eachPiece, type Placement } from './placement.ts';
+import { type Elementwise, type ElementwiseKernel, loadElementwise } from './elementwise.ts';
+import { FLUSH_THRESHOLD, type Optimizer, type OptimizerMemory } from './optimizer.ts';
+import { eachRange, type Placement } from './placement.ts';
 import { loadSumOfSquares, type SumOfSquares } from './sum-of-squares.ts';
 import { f32x4, flushToZero, local, v128 } from './wasm-code.ts';
 import type { WasmMemory } from './wasm-engine.ts';
 
 const ADD_GRADIENTS: Elementwise = {
   arrays: 2,
-  factors: 2,
+  scalars: 2,
   variables: 1,
-  body: ([velocity = [], gradient = []], [momentum = [], least = []], [speed = 0]) => [
+  body: ([velocity = [], gradient = []], [momentum = [], threshold = []], [speed = 0]) => [
     ...local.set(speed, f32x4.relaxed_madd(v128.load(velocity, 0), momentum, v128.load(gradient, 0))),
-    ...v128.store(velocity, 0, flushToZero(speed, least)),
+    ...v128.store(velocity, 0, flushToZero(speed, threshold)),
   ],
 };
 
-const MOVE: Elementwise = {
+const UPDATE: Elementwise = {
   arrays: 2,
-  factors: 2,
+  scalars: 2,
   variables: 1,
-  body: ([weight = [], velocity = []], [kept = [], minusRate = []], [speed = 0]) => [
-    ...local.set(speed, f32x4.mul(v128.load(velocity, 0), kept)),
+  body: ([weight = [], velocity = []], [clip = [], minusRate = []], [speed = 0]) => [
+    ...local.set(speed, f32x4.mul(v128.load(velocity, 0), clip)),
     ...v128.store(velocity, 0, local.get(speed)),
     ...v128.store(weight, 0, f32x4.relaxed_madd(local.get(speed), minusRate, v128.load(weight, 0))),
   ],
 };
 
-type Space = OptimizerSpace & Pick<Placement, 'layers'>;
+type Space = OptimizerMemory & Pick<Placement, 'layers'>;
 
-/** Gradient descent with momentum; see MomentumTerms. */
+/** SGD with momentum and a clipped velocity. */
 export class Momentum implements Optimizer {
   readonly #space: Space;
   readonly #options: MomentumOptions;
-  readonly #addGradients: ElementwiseProgram;
+  readonly #addGradients: ElementwiseKernel;
   readonly #sumOfSquares: SumOfSquares;
-  readonly #move: ElementwiseProgram;
+  readonly #update: ElementwiseKernel;
 
   constructor(memory: WasmMemory, space: Space, options: MomentumOptions) {
     this.#space = space;
     this.#options = options;
     this.#addGradients = loadElementwise(memory, ADD_GRADIENTS);
-    this.#sumOfSquares = loadSumOfSquares(memory, space.factors);
-    this.#move = loadElementwise(memory, MOVE);
+    this.#sumOfSquares = loadSumOfSquares(memory, space.scalars);
+    this.#update = loadElementwise(memory, UPDATE);
   }
 
   begin(): void {
-    this.#space.numbers.set([this.#options.momentum, LEAST], this.#space.factors);
+    this.#space.heap.set([this.#options.momentum, FLUSH_THRESHOLD], this.#space.scalars);
   }
 
-  move(weights: number, gradients: number, count: number): void {
-    const { kept, factors } = this.#space;
-    this.#addGradients([kept + weights, gradients], count, factors);
+  update(weights: number, gradients: number, count: number): void {
+    const { state, scalars } = this.#space;
+    this.#addGradients([state + weights, gradients], count, scalars);
   }
 
   end(rate: number): void {
-    const { numbers, layers, weights, kept, factors } = this.#space;
+    const { heap, layers, weights, state, scalars } = this.#space;
     let squares = 0;
-    eachPiece(layers, (position, start, end) => {
-      squares += this.#sumOfSquares(kept + position, end - start);
+    eachRange(layers, (position, start, end) => {
+      squares += this.#sumOfSquares(state + position, end - start);
     });
-    numbers.set([Math.min(1, this.#options.maxVelocity / Math.sqrt(squares)), -rate], factors);
-    this.#move([0, kept], weights, factors);
+    heap.set([Math.min(1, this.#options.maxVelocity / Math.sqrt(squares)), -rate], scalars);
+    this.#update([0, state], weights, scalars);
   }
 
   /** Adds `factor * (to - from)` to the velocity. */
   add(from: Float32Array, to: Float32Array, factor: number): void {
-    const { numbers, layers, kept } = this.#space;
-    eachPiece(layers, (position, start, end) => {
-      for (let i = start, at = kept + position; i < end; i++, at++) {
-        numbers[at] = (numbers[at] as number) + factor * ((to[i] as number) - (from[i] as number));
+    const { heap, layers, state } = this.#space;
+    eachRange(layers, (position, start, end) => {
+      for (let i = start, at = state + position; i < end; i++, at++) {
+        heap[at] = (heap[at] as number) + factor * ((to[i] as number) - (from[i] as number));
       }
     });
   }

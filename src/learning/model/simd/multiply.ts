@@ -1,11 +1,11 @@
-import { type Code, f32x4, i32, ifNonZero, type Local, local, programOf, repeat, v128 } from './wasm-code.ts';
-import { loadProgram, type WasmMemory } from './wasm-engine.ts';
+import { assemble, type Code, f32x4, i32, ifNonZero, type Local, local, repeat, v128 } from './wasm-code.ts';
+import { instantiate, type WasmMemory } from './wasm-engine.ts';
 
-/** Rows and columns of the result that are computed together: as many as the registers of a processor hold. */
+/** The tile of the result that is computed at once. It fits into the processor's registers. */
 export const ROWS = 4;
 export const COLUMNS = 8;
 
-/** Products that are added up without a jump between them. */
+/** The unroll factor of the inner loop. */
 const STEPS = 4;
 
 const VECTORS = COLUMNS / 4;
@@ -13,32 +13,29 @@ const BYTES = Float32Array.BYTES_PER_ELEMENT;
 const VECTOR_BYTES = 4 * BYTES;
 const STRIP_BYTES = COLUMNS * BYTES;
 
-/** A matrix in the memory, in numbers: where it starts, and how far apart its rows are. The numbers of a row are side by side. */
+/** A row-major matrix: its position and its row stride, in floats. */
 export interface Matrix {
   readonly at: number;
   readonly row: number;
 }
 
-/** A matrix whose rows are side by side. */
+/** A column-major matrix: its position and its column stride, in floats. */
 export interface Transposed {
   readonly at: number;
   readonly column: number;
 }
 
-/** How many products are summed up for each number of the result, and the size of that: multiples of ROWS and COLUMNS, above 0. */
+/** The dimensions of a matrix product, all above 0. `rows` and `columns` are multiples of ROWS and COLUMNS. */
 export interface Size {
   readonly rows: number;
   readonly inner: number;
   readonly columns: number;
 }
 
-/** c += a b, for matrices of float32 numbers in one memory. */
+/** c += a b (GEMM), for float32 matrices in one memory. */
 export type MultiplyAdd = (c: Matrix, a: Matrix | Transposed, b: Matrix, size: Size) => void;
 
-/**
- * The program of MultiplyAdd, made here since JavaScript itself has no vector instructions. Its parameters are addresses and distances in bytes,
- * and numbers of blocks.
- */
+/** Assembles the GEMM kernel. Its parameters are addresses and strides in bytes, and counts of tiles. */
 function program(isTransposed: boolean): Uint8Array<ArrayBuffer> {
   const [a, aStep, b, bRow, c, cRow, strip, rows, inner, blocks, rest, columns] = [
     0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11,
@@ -50,11 +47,11 @@ function program(isTransposed: boolean): Uint8Array<ArrayBuffer> {
   const [fromB, intoStrip, isWide, source] = several(4) as [Local, Local, Local, Local];
   const fromA = several(isTransposed ? 1 : ROWS);
   const intoC = several(ROWS);
-  const numbers = last - parameters;
+  const integers = last - parameters;
   const factor = several(1)[0] as Local;
   const factors = several(VECTORS);
   const sums = Array.from({ length: ROWS }, () => several(VECTORS));
-  const vectors = last - parameters - numbers;
+  const vectors = last - parameters - integers;
 
   const move = (pointer: Local, distance: Code): Code => local.set(pointer, i32.add(local.get(pointer), distance));
   const each = (make: (row: number, vector: number) => Code): Code =>
@@ -69,7 +66,7 @@ function program(isTransposed: boolean): Uint8Array<ArrayBuffer> {
     ]),
     ...intoC.flatMap((into) => [...local.set(into, local.get(nextC)), ...move(nextC, local.get(cRow))]),
   ];
-  /** Adds up so many products. */
+  /** Accumulates `steps` products. */
   const multiplyAdd = (steps: number): Code => [
     ...[...Array(steps).keys()].flatMap((step) => [
       ...factors.flatMap((into, vector) =>
@@ -92,7 +89,7 @@ function program(isTransposed: boolean): Uint8Array<ArrayBuffer> {
     ...(isTransposed ? [] : fromA.flatMap((from) => move(from, i32.const(steps * BYTES)))),
     ...move(fromB, i32.const(steps * STRIP_BYTES)),
   ];
-  // The rows of a wide `b` are so far apart that its blocks would not stay in the cache. So each is copied to one place first.
+  // The rows of a wide `b` are too far apart to stay in the cache, so each strip is first packed into a contiguous buffer.
   const copyStrip = [
     ...local.set(source, local.get(strip)),
     ...local.set(fromB, local.get(b)),
@@ -107,8 +104,8 @@ function program(isTransposed: boolean): Uint8Array<ArrayBuffer> {
       move(intoStrip, i32.const(STRIP_BYTES)),
     ),
   ];
-  return programOf(
-    { parameters, numbers, vectors },
+  return assemble(
+    { parameters, integers, vectors },
     repeat(
       columns,
       local.set(source, local.get(b)),
@@ -135,12 +132,12 @@ function program(isTransposed: boolean): Uint8Array<ArrayBuffer> {
 }
 
 /**
- * Undefined if this processor has no vector instructions.
- * @param strip position of free memory for COLUMNS columns of any `b`
+ * Returns undefined if the processor lacks WebAssembly SIMD.
+ * @param strip position of scratch space for COLUMNS columns of any `b`
  */
 export function loadMultiplyAdd(memory: WasmMemory, strip: number): MultiplyAdd | undefined {
   const load = (isTransposed: boolean) =>
-    loadProgram(program(isTransposed), memory) as ((...parameters: readonly number[]) => void) | undefined;
+    instantiate(program(isTransposed), memory) as ((...parameters: readonly number[]) => void) | undefined;
   const [upright, transposed] = [load(false), load(true)];
   if (upright === undefined || transposed === undefined) return undefined;
   return (c, a, b, { rows, inner, columns }) => {

@@ -1,25 +1,25 @@
-/** Takes steps that depend on earlier gradients, for weights in the memory of a trainer. Positions are in numbers. */
+/** An optimizer with state, for weights in WebAssembly memory. Positions are indices of floats. */
 export interface Optimizer {
-  /** Begins a step, in which `move` is called for all weights, part by part. */
+  /** Begins a step, in which `update` is called for each block of weights. */
   begin(rate: number): void;
-  /** Moves weights against their gradients. The count is a multiple of four. */
-  move(weights: number, gradients: number, count: number): void;
-  /** Ends the step. An optimizer that needs all gradients first moves the weights only now. */
+  /** Applies gradients to weights. The count is a multiple of four. */
+  update(weights: number, gradients: number, count: number): void;
+  /** Ends the step. An optimizer that needs all gradients first updates the weights only now. */
   end?(rate: number): void;
 }
 
 /** Memory of an optimizer. */
-export interface OptimizerSpace {
-  readonly numbers: Float32Array;
-  /** Number of weights, which are the first numbers in memory. */
+export interface OptimizerMemory {
+  readonly heap: Float32Array;
+  /** Number of weights, which are at the start of the memory. */
   readonly weights: number;
-  /** Two numbers for each weight, which start at 0: first one for all weights, then the other. */
-  readonly kept: number;
-  /** Room for FACTORS numbers. */
-  readonly factors: number;
+  /** The optimizer state: up to two arrays with one float for each weight, initially 0. */
+  readonly state: number;
+  /** Space for MAX_SCALARS floats. */
+  readonly scalars: number;
 }
 
-export const FACTORS = 8;
+export const MAX_SCALARS = 8;
 
-/** Smaller numbers are not kept. */
-export const LEAST = 1e-30;
+/** Smaller values in the optimizer state are flushed to zero. */
+export const FLUSH_THRESHOLD = 1e-30;

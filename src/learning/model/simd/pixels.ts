@@ -1,13 +1,10 @@
-import { type Code, f32x4, i32, type Local, local, programOf, repeat, v128 } from './wasm-code.ts';
-import { loadProgram, type WasmMemory } from './wasm-engine.ts';
+import { assemble, type Code, f32x4, i32, type Local, local, repeat, v128 } from './wasm-code.ts';
+import { instantiate, type WasmMemory } from './wasm-engine.ts';
 
 const BYTES = Float32Array.BYTES_PER_ELEMENT;
 export const PAIR = 3;
 
-/**
- * Pairs of pixels in memory, in PAIR int32 numbers each: distances in bytes from the positions that a program is called with, and how many
- * pixels follow each other there.
- */
+/** A table of pixel pairs. An entry has PAIR int32 values: two byte offsets from the kernel's base positions, and a run length. */
 export interface Pairs {
   readonly at: number;
   readonly count: number;
@@ -19,26 +16,26 @@ export interface Positions {
   readonly into: number;
 }
 
-/** Does something with so many numbers of each pair of pixels. @param gradients of the images, if the program uses them */
-export type PixelProgram = (pairs: Pairs, images: Positions, channels: number, gradients?: Positions) => void;
+/** Runs a kernel over `count` channels of each pair of pixels. @param gradients of the images, if the kernel uses them */
+export type PixelKernel = (pairs: Pairs, images: Positions, count: number, gradients?: Positions) => void;
 
-/** Programs that compute with each number of two pixels, `from` and `into`. */
-export interface PixelPrograms {
-  readonly copy: PixelProgram;
+/** Kernels that work on each channel of two pixels, `from` and `into`. */
+export interface PixelKernels {
+  readonly copy: PixelKernel;
   /** Adds `into` to `from`. */
-  readonly addBack: PixelProgram;
-  /** Keeps the greater number in `into`. */
-  readonly raise: PixelProgram;
-  /** Adds the gradient of `into` to that of `from` if the numbers are equal. Then it becomes 0, so that it is added only once. */
-  readonly passBack: PixelProgram;
+  readonly accumulate: PixelKernel;
+  /** Stores the maximum of both in `into`. */
+  readonly max: PixelKernel;
+  /** Adds the gradient of `into` to that of `from` if their values are equal, and then zeroes it, so that it is added only once. */
+  readonly maxBackward: PixelKernel;
 }
 
 const [PAIRS, COUNT, FROM, INTO, STEPS, TO_FROM_GRADIENT, TO_INTO_GRADIENT] = [0, 1, 2, 3, 4, 5, 6] as const;
 const PARAMETERS = 7;
 const [A, B, LEFT, ARE_EQUAL, MOVED] = [7, 8, 9, 10, 11] as const;
-const VARIABLES = { parameters: PARAMETERS, numbers: 3, vectors: 2 };
+const VARIABLES = { parameters: PARAMETERS, integers: 3, vectors: 2 };
 
-/** How many numbers are computed at once. */
+/** Number of lanes that are computed at once. */
 interface Lanes {
   readonly count: number;
   readonly load: (address: Code) => Code;
@@ -55,11 +52,11 @@ const FOUR: Lanes = {
 const [a, b] = [local.get(A), local.get(B)];
 const [fromGradient, intoGradient] = [i32.add(a, local.get(TO_FROM_GRADIENT)), i32.add(b, local.get(TO_INTO_GRADIENT))];
 
-const BODIES: Readonly<Record<keyof PixelPrograms, (lanes: Lanes) => Code>> = {
+const BODIES: Readonly<Record<keyof PixelKernels, (lanes: Lanes) => Code>> = {
   copy: ({ load, store }) => store(b, load(a)),
-  addBack: ({ load, store }) => store(a, f32x4.add(load(a), load(b))),
-  raise: ({ load, store }) => store(b, f32x4.max(load(b), load(a))),
-  passBack: ({ load, store }) => [
+  accumulate: ({ load, store }) => store(a, f32x4.add(load(a), load(b))),
+  max: ({ load, store }) => store(b, f32x4.max(load(b), load(a))),
+  maxBackward: ({ load, store }) => [
     ...local.set(ARE_EQUAL, f32x4.eq(load(a), load(b))),
     ...local.set(MOVED, load(intoGradient)),
     ...store(fromGradient, f32x4.add(load(fromGradient), v128.and(local.get(MOVED), local.get(ARE_EQUAL)))),
@@ -70,7 +67,7 @@ const BODIES: Readonly<Record<keyof PixelPrograms, (lanes: Lanes) => Code>> = {
 const move = (pointer: Local, bytes: number): Code => local.set(pointer, i32.add(local.get(pointer), i32.const(bytes)));
 
 const program = (body: Code, lanes: number): Uint8Array<ArrayBuffer> =>
-  programOf(
+  assemble(
     VARIABLES,
     repeat(
       COUNT,
@@ -82,10 +79,10 @@ const program = (body: Code, lanes: number): Uint8Array<ArrayBuffer> =>
     ),
   );
 
-/** The processor must have vector instructions. */
-export function loadPixelPrograms(memory: WasmMemory): PixelPrograms {
-  const load = (name: keyof PixelPrograms): PixelProgram => {
-    const [one, four] = [ONE, FOUR].map((lanes) => loadProgram(program(BODIES[name](lanes), lanes.count), memory));
+/** Requires WebAssembly SIMD. */
+export function loadPixelKernels(memory: WasmMemory): PixelKernels {
+  const load = (name: keyof PixelKernels): PixelKernel => {
+    const [one, four] = [ONE, FOUR].map((lanes) => instantiate(program(BODIES[name](lanes), lanes.count), memory));
     return ({ at, count }, { from, into }, channels, gradients = { from, into }) => {
       const [run, steps] = channels % FOUR.count === 0 ? [four, channels / FOUR.count] : [one, channels];
       const distances = [(gradients.from - from) * BYTES, (gradients.into - into) * BYTES] as const;
@@ -101,8 +98,8 @@ export function loadPixelPrograms(memory: WasmMemory): PixelPrograms {
   };
   return {
     copy: load('copy'),
-    addBack: load('addBack'),
-    raise: load('raise'),
-    passBack: load('passBack'),
+    accumulate: load('accumulate'),
+    max: load('max'),
+    maxBackward: load('maxBackward'),
   };
 }

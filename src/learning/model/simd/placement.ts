@@ -1,57 +1,57 @@
-import { coverageSize } from './coverage.ts';
 import type { Layer, PoolingLayer, WeightedLayer } from './layers.ts';
 import { COLUMNS, ROWS } from './multiply.ts';
-import { FACTORS } from './optimizer.ts';
+import { MAX_SCALARS } from './optimizer.ts';
 import type { Shape } from './window.ts';
+import { windowIndexSize } from './window-index.ts';
 
-/** Rows of a fully connected layer's weights that are transposed, or whose gradients are kept, at once. */
+/** Rows of a dense layer's kernel that are transposed, or whose gradients are stored, at once. */
 const BLOCK = 64;
-/** Numbers of the patches that are gathered at once, if four lines of results need no more. They fit into the cache of a processor. */
+/** Floats of patches that are gathered at once, unless four output rows need more. They fit into the processor's cache. */
 const PATCHES = 65_536;
-/** Numbers in a line of the processor's cache. All parts begin with one. */
-const LINE = 16;
-/** Records that are computed at once outside of steps, if their results are at most so many numbers. */
-const RECORDS = 64;
-const RESULTS = 4 * 1024 * 1024;
+/** Floats in a cache line. All buffers are aligned to it. */
+const CACHE_LINE = 16;
+/** The batch size for inference, unless the activations would exceed MAX_ACTIVATIONS floats. */
+const INFERENCE_BATCH = 64;
+const MAX_ACTIVATIONS = 4 * 1024 * 1024;
 
-/** Images of all records, one after the other in memory. Positions and distances are in numbers. */
+/** A batch of images in NHWC layout. Positions and strides are in floats. */
 export interface Images extends Shape {
   readonly at: number;
-  /** From one pixel to the next: at least the number of channels. */
+  /** The stride between pixels: at least the number of channels. */
   readonly pixel: number;
-  /** Where their gradient is; undefined for records. */
+  /** Position of the gradient; undefined for the input records. */
   readonly gradient: number | undefined;
 }
 
 interface Placed {
-  readonly taken: Images;
-  readonly given: Images & { readonly gradient: number };
+  readonly input: Images;
+  readonly output: Images & { readonly gradient: number };
 }
 
 export interface PlacedPooling extends PoolingLayer, Placed {
-  /** Room for a Coverage. */
-  readonly coverage: number;
+  /** Position of the WindowIndex. */
+  readonly windowIndex: number;
 }
 
 /**
- * A layer with weights as a product of matrices: patches times kernel. A patch is what the window covers at one place. Matrices are padded
- * to full blocks of MultiplyAdd. What the padding holds does not matter, because sums run only over real rows and columns.
+ * A layer with weights, as a matrix product of patches and kernel. A patch is the input in the window at one position. Matrices are
+ * padded to full GEMM tiles. The content of the padding does not matter, because sums run only over real rows and columns.
  */
 export interface PlacedWeighted extends WeightedLayer, Placed {
-  /** Numbers of a patch. */
+  /** Floats in a patch. */
   readonly inputs: number;
-  /** The kernel: `height` rows, one for each of the inputs, of `width` numbers, one for each channel given. */
+  /** The kernel: `height` rows, one for each input, and `width` columns, one for each output channel. */
   readonly kernel: number;
   readonly height: number;
   readonly width: number;
   readonly bias: number;
   /** Whether a record in memory is a patch already. If not, patches are gathered. */
   readonly isPatch: boolean;
-  /** Room for a Coverage if patches are gathered. */
-  readonly coverage: number;
-  /** Rows of the kernel that are transposed, or whose gradients are kept, at once. */
+  /** Position of the WindowIndex, if patches are gathered. */
+  readonly windowIndex: number;
+  /** Rows of the kernel that are transposed, or whose gradients are stored, at once. */
   readonly block: number;
-  /** Lines of results that are computed at once. */
+  /** Output rows that are computed at once. */
   readonly lines: number;
 }
 
@@ -59,20 +59,20 @@ export type PlacedLayer = PlacedWeighted | PlacedPooling;
 
 export interface Placement {
   readonly layers: readonly PlacedLayer[];
-  /** All weights come first, in so many numbers. */
+  /** Number of floats that the weights take at the start of the memory. */
   readonly weights: number;
-  /** Room for a block of any layer's weights. */
+  /** Scratch space for a block of any layer's weights. */
   readonly block: number;
-  /** Room for the patches that are gathered at once. */
+  /** Scratch space for the patches that are gathered at once. */
   readonly patches: number;
-  /** Room for COLUMNS columns of any matrix, which MultiplyAdd needs. */
+  /** Scratch space for COLUMNS columns of any matrix, which MultiplyAdd needs. */
   readonly strip: number;
-  /** So many numbers as MultiplyAdd has ROWS, which must be set to 1. */
+  /** Position of ROWS floats, which must be set to 1. */
   readonly ones: number;
-  /** Room for an optimizer; see OptimizerSpace. */
-  readonly kept: number;
-  readonly factors: number;
-  /** How many records are computed at once. */
+  /** Positions of the optimizer's buffers; see OptimizerMemory. */
+  readonly state: number;
+  readonly scalars: number;
+  /** Number of records that are computed at once. */
   readonly records: number;
   readonly size: number;
 }
@@ -81,91 +81,96 @@ const sizeOf = ({ height, width }: Shape, pixel: number): number => height * wid
 const largest = (counts: readonly number[]): number => Math.max(0, ...counts);
 
 /**
- * Places layers in memory.
- * @param batchSize most records in a step
- * @param kinds how many numbers the optimizer keeps for each weight
+ * Allocates the buffers of all layers.
+ * @param batchSize maximum number of records in a step
+ * @param slots number of floats of optimizer state for each weight
  */
-export function placementOf(layers: readonly Layer[], batchSize: number, kinds: number): Placement {
+export function placementOf(layers: readonly Layer[], batchSize: number, slots: number): Placement {
   let size = 0;
-  const take = (count: number): number => {
+  const allocate = (count: number): number => {
     const start = size;
-    size += padded(count, LINE);
+    size += padded(count, CACHE_LINE);
     return start;
   };
-  const results = layers.map(({ window: { gives } }) => sizeOf(gives, padded(gives.channels, COLUMNS)));
-  const enough = Math.floor(RESULTS / results.reduce((all, count) => all + count, 0));
-  const records = padded(Math.max(batchSize, Math.min(RECORDS, enough)), ROWS);
+  const results = layers.map(({ window: { outputShape } }) =>
+    sizeOf(outputShape, padded(outputShape.channels, COLUMNS)),
+  );
+  const enough = Math.floor(MAX_ACTIVATIONS / results.reduce((all, count) => all + count, 0));
+  const records = padded(Math.max(batchSize, Math.min(INFERENCE_BATCH, enough)), ROWS);
 
-  const weighted = layers.map((layer) => (layer.kind === 'pooling' ? layer : withWeights(layer, records, take)));
+  const weighted = layers.map((layer) => (layer.kind === 'pooling' ? layer : withWeights(layer, records, allocate)));
   const weights = size;
-  const [kept, factors, ones] = [take(kinds * weights), take(FACTORS), take(ROWS)];
+  const [state, scalars, ones] = [allocate(slots * weights), allocate(MAX_SCALARS), allocate(ROWS)];
   const own = weighted.filter((layer) => layer.kind === 'weighted');
-  const block = take(largest(own.map((layer) => layer.block * layer.width)));
-  const rows = ({ lines, window }: (typeof own)[0]): number => lines * window.gives.width;
-  const patches = take(largest(own.map((layer) => (layer.isPatch ? 0 : rows(layer) * layer.height))));
-  const strip = take(COLUMNS * largest(own.flatMap((layer) => [rows(layer), layer.height, layer.width])));
-  // A gradient is needed only until that of the layer before is known.
-  const gradients = [0, 1].map(() => take(records * largest(results)));
+  const block = allocate(largest(own.map((layer) => layer.block * layer.width)));
+  const rows = ({ lines, window }: (typeof own)[0]): number => lines * window.outputShape.width;
+  const patches = allocate(largest(own.map((layer) => (layer.isPatch ? 0 : rows(layer) * layer.height))));
+  const strip = allocate(COLUMNS * largest(own.flatMap((layer) => [rows(layer), layer.height, layer.width])));
+  // Two buffers alternate, since a gradient is needed only until that of the previous layer is known.
+  const gradients = [0, 1].map(() => allocate(records * largest(results)));
 
-  const first = (layers[0] as Layer).window.takes;
-  let taken: Images = {
+  const first = (layers[0] as Layer).window.inputShape;
+  let input: Images = {
     ...first,
     pixel: first.channels,
-    at: take(records * sizeOf(first, first.channels)),
+    at: allocate(records * sizeOf(first, first.channels)),
     gradient: undefined,
   };
   const placed = weighted.map((layer, i): PlacedLayer => {
-    const { gives } = layer.window;
-    const given = {
-      ...gives,
-      pixel: padded(gives.channels, COLUMNS),
-      at: take(records * (results[i] as number)),
+    const { outputShape } = layer.window;
+    const output = {
+      ...outputShape,
+      pixel: padded(outputShape.channels, COLUMNS),
+      at: allocate(records * (results[i] as number)),
       gradient: gradients[i % 2] as number,
     };
-    const coverage = take(layer.kind === 'weighted' && layer.isPatch ? 0 : coverageSize(layer.window));
-    const found = { ...layer, taken, given, coverage };
-    taken = given;
+    const windowIndex = allocate(layer.kind === 'weighted' && layer.isPatch ? 0 : windowIndexSize(layer.window));
+    const found = { ...layer, input, output, windowIndex };
+    input = output;
     return found;
   });
-  return { layers: placed, weights, block, patches, strip, ones, kept, factors, records, size };
+  return { layers: placed, weights, block, patches, strip, ones, state, scalars, records, size };
 }
 
 function withWeights(
   layer: WeightedLayer,
   records: number,
-  take: (count: number) => number,
-): Omit<PlacedWeighted, 'taken' | 'given' | 'coverage'> {
-  const { takes, gives, height: down, width: across } = layer.window;
-  const inputs = down * across * takes.channels;
-  const [height, width] = [padded(inputs, COLUMNS), padded(gives.channels, COLUMNS)];
-  const isWhole = down === takes.height && across === takes.width && gives.height * gives.width === 1;
-  const isPatch = isWhole && (takes.height * takes.width === 1 || takes.channels % COLUMNS === 0);
-  const lines = Math.floor(PATCHES / (height * gives.width * ROWS)) * ROWS;
+  allocate: (count: number) => number,
+): Omit<PlacedWeighted, 'input' | 'output' | 'windowIndex'> {
+  const { inputShape, outputShape, height: windowHeight, width: windowWidth } = layer.window;
+  const inputs = windowHeight * windowWidth * inputShape.channels;
+  const [height, width] = [padded(inputs, COLUMNS), padded(outputShape.channels, COLUMNS)];
+  const isWhole =
+    windowHeight === inputShape.height &&
+    windowWidth === inputShape.width &&
+    outputShape.height * outputShape.width === 1;
+  const isPatch = isWhole && (inputShape.height * inputShape.width === 1 || inputShape.channels % COLUMNS === 0);
+  const lines = Math.floor(PATCHES / (height * outputShape.width * ROWS)) * ROWS;
   return {
     ...layer,
     inputs,
     height,
     width,
-    kernel: take(height * width),
-    bias: take(width),
+    kernel: allocate(height * width),
+    bias: allocate(width),
     isPatch,
     block: isPatch ? Math.min(BLOCK, height) : height,
-    lines: isPatch ? records : Math.min(records * gives.height, Math.max(ROWS, lines)),
+    lines: isPatch ? records : Math.min(records * outputShape.height, Math.max(ROWS, lines)),
   };
 }
 
 export const padded = (count: number, block: number): number => Math.ceil(count / block) * block;
 
-/** Calls `use` for each piece of the flat weights that is also in one piece in memory. */
-export function eachPiece(
+/** Calls `use` for each range of the flat weights that is contiguous in memory. */
+export function eachRange(
   layers: readonly PlacedLayer[],
   use: (position: number, start: number, end: number) => void,
 ): void {
   let start = 0;
   for (const layer of layers) {
     if (layer.kind === 'pooling') continue;
-    const { inputs, hasBias, kernel, bias, width, given } = layer;
-    const { channels } = given;
+    const { inputs, hasBias, kernel, bias, width, output } = layer;
+    const { channels } = output;
     const [pieces, length] = width === channels ? [1, inputs * channels] : [inputs, channels];
     for (let i = 0; i < pieces; i++, start += length) use(kernel + i * width, start, start + length);
     if (!hasBias) continue;

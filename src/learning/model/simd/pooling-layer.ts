@@ -1,36 +1,40 @@
-import type { ComputedLayer, Workspace } from './computed-layer.ts';
-import { Coverage } from './coverage.ts';
 import type { PlacedPooling } from './placement.ts';
+import type { SimdLayer, Workspace } from './simd-layer.ts';
+import { WindowIndex } from './window-index.ts';
 
-/** Gives the greatest numbers in each window, one for each channel. */
-export class ComputedPooling implements ComputedLayer {
-  readonly #place: PlacedPooling;
+/** Max pooling. */
+export class SimdPooling implements SimdLayer {
+  readonly #placement: PlacedPooling;
   readonly #space: Workspace;
-  readonly #coverage: Coverage;
+  readonly #windowIndex: WindowIndex;
 
   constructor(place: PlacedPooling, space: Workspace) {
-    const { pixel } = place.given;
-    this.#place = place;
+    const { pixel } = place.output;
+    this.#placement = place;
     this.#space = space;
-    this.#coverage = new Coverage(space.numbers, place.coverage, place.window, { pixel, result: pixel, place: 0 });
+    this.#windowIndex = new WindowIndex(space.heap, place.windowIndex, place.window, {
+      pixel,
+      result: pixel,
+      place: 0,
+    });
   }
 
-  compute(records: number): void {
-    const { taken, given } = this.#place;
-    const { numbers, pixels } = this.#space;
-    const lines = records * given.height;
-    numbers.fill(Number.NEGATIVE_INFINITY, given.at, given.at + lines * given.width * given.pixel);
-    this.#coverage.run(pixels.raise, { first: 0, count: lines }, { from: taken.at, into: given.at }, given.pixel);
+  forward(records: number): void {
+    const { input, output } = this.#placement;
+    const { heap, pixels } = this.#space;
+    const lines = records * output.height;
+    heap.fill(Number.NEGATIVE_INFINITY, output.at, output.at + lines * output.width * output.pixel);
+    this.#windowIndex.run(pixels.max, { first: 0, count: lines }, { from: input.at, into: output.at }, output.pixel);
   }
 
-  /** The gradient of a result goes to the first number in the window that is as great. */
-  learn(records: number): void {
-    const { taken, given } = this.#place;
-    const { numbers, pixels } = this.#space;
-    const from = taken.gradient ?? 0;
-    const lines = { first: 0, count: records * given.height };
-    numbers.fill(0, from, from + records * taken.height * taken.width * taken.pixel);
-    const images = { from: taken.at, into: given.at };
-    this.#coverage.run(pixels.passBack, lines, images, given.pixel, { from, into: given.gradient });
+  /** The gradient of an output goes to the first maximum in its window. */
+  backward(records: number): void {
+    const { input, output } = this.#placement;
+    const { heap, pixels } = this.#space;
+    const from = input.gradient ?? 0;
+    const lines = { first: 0, count: records * output.height };
+    heap.fill(0, from, from + records * input.height * input.width * input.pixel);
+    const images = { from: input.at, into: output.at };
+    this.#windowIndex.run(pixels.maxBackward, lines, images, output.pixel, { from, into: output.gradient });
   }
 }

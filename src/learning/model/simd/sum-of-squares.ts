@@ -2,19 +2,19 @@ import { loadElementwise, VECTOR } from './elementwise.ts';
 import { f32x4, i32, local, v128 } from './wasm-code.ts';
 import type { WasmMemory } from './wasm-engine.ts';
 
-/** Fewer numbers are added sooner than a program is called. */
-const FEW = 64;
+/** For fewer values, a plain loop is faster than calling the kernel. */
+const MIN_VECTORIZED = 64;
 
-/** The sum of the squares of `count` numbers from a position on. */
+/** The sum of the squares of `count` floats, starting at a position. */
 export type SumOfSquares = (position: number, count: number) => number;
 
-/** @param scratch position of four numbers that may be overwritten */
+/** @param scratch position of four floats that may be overwritten */
 export function loadSumOfSquares(memory: WasmMemory, scratch: number): SumOfSquares {
-  const numbers = new Float32Array(memory.buffer);
-  const sums = numbers.subarray(scratch, scratch + VECTOR);
+  const heap = new Float32Array(memory.buffer);
+  const sums = heap.subarray(scratch, scratch + VECTOR);
   const addSquares = loadElementwise(memory, {
     arrays: 1,
-    factors: 0,
+    scalars: 0,
     variables: 1,
     body: ([values = []], _, [sum = 0]) => [
       ...local.set(sum, f32x4.relaxed_madd(v128.load(values, 0), v128.load(values, 0), local.get(sum))),
@@ -22,14 +22,14 @@ export function loadSumOfSquares(memory: WasmMemory, scratch: number): SumOfSqua
     ],
   });
   return (position, count) => {
-    const inVectors = count < FEW ? 0 : count - (count % VECTOR);
+    const inVectors = count < MIN_VECTORIZED ? 0 : count - (count % VECTOR);
     let sum = 0;
     if (inVectors > 0) {
       addSquares([position], inVectors);
       for (const part of sums) sum += part;
     }
     for (let at = position + inVectors; at < position + count; at++) {
-      const value = numbers[at] as number;
+      const value = heap[at] as number;
       sum += value * value;
     }
     return sum;

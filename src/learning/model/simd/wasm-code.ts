@@ -87,23 +87,20 @@ export const ifNonZero = (condition: Local, ...body: readonly Code[]): Code => [
 export const flushToZero = (value: Local, threshold: Code): Code =>
   v128.and(local.get(value), f32x4.gt(f32x4.abs(local.get(value)), threshold));
 
-/** Variables of a function. */
-export interface Variables {
-  /** Whole numbers that the caller passes. */
+/** The parameters and locals of a function. */
+export interface Locals {
+  /** Number of i32 parameters. */
   readonly parameters: number;
-  /** Further whole numbers; their indices follow those of the parameters. */
-  readonly numbers: number;
-  /** Vectors of four float32 numbers; their indices come last. */
+  /** Number of i32 locals. Their indices follow those of the parameters. */
+  readonly integers: number;
+  /** Number of v128 locals. Their indices come last. */
   readonly vectors: number;
 }
 
-/** A WebAssembly program with one function, `run`, which returns nothing and works on the memory `env.memory`. */
-export function programOf(
-  { parameters, numbers, vectors }: Variables,
-  ...body: readonly Code[]
-): Uint8Array<ArrayBuffer> {
+/** Assembles a module with one function, `run`, which returns nothing and works on the memory `env.memory`. */
+export function assemble({ parameters, integers, vectors }: Locals, ...body: readonly Code[]): Uint8Array<ArrayBuffer> {
   const locals = list([
-    [...unsigned(numbers), I32],
+    [...unsigned(integers), I32],
     [...unsigned(vectors), V128],
   ]);
   const code = [...locals, ...body.flat(), END];

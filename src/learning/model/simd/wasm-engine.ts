@@ -1,4 +1,4 @@
-/** Memory of WebAssembly programs. */
+/** A `WebAssembly.Memory`. */
 export interface WasmMemory {
   readonly buffer: ArrayBuffer;
 }
@@ -15,22 +15,22 @@ interface WasmEngine {
 }
 
 const PAGE_BYTES = 65_536;
-/** Most pages that a memory can have. */
+/** Maximum number of pages in a memory. */
 const MAX_PAGES = 65_536;
 
 const engine = (): WasmEngine => (globalThis as unknown as { readonly WebAssembly: WasmEngine }).WebAssembly;
 
-/** A memory of so many bytes, filled with zeros; undefined if it would be larger than the 4 GiB that a program can address. */
+/** Allocates `bytes` zeroed bytes. Returns undefined above the 4 GiB that wasm32 can address. */
 export function createMemory(bytes: number): WasmMemory | undefined {
   const pages = Math.ceil(bytes / PAGE_BYTES);
   return pages > MAX_PAGES ? undefined : new (engine().Memory)({ initial: pages, maximum: pages });
 }
 
 /**
- * Loads a program made by `programOf`, which works on the given memory.
+ * Instantiates a module from `assemble` with the given memory.
  * @returns its function; undefined if this processor lacks one of the instructions
  */
-export function loadProgram(program: Uint8Array, memory: WasmMemory): unknown {
+export function instantiate(program: Uint8Array, memory: WasmMemory): unknown {
   const { validate, Module, Instance } = engine();
   return validate(program) ? new Instance(new Module(program), { env: { memory } }).exports.run : undefined;
 }

@@ -1,32 +1,32 @@
-/** Sides of an image, and how many numbers a pixel has. A row of a table is an image of one pixel. */
+/** The shape of an image. A row of a table is an image of one pixel. */
 export interface Shape {
   readonly height: number;
   readonly width: number;
   readonly channels: number;
 }
 
-/** A window that slides over images. Each of its places gives one pixel of the result. */
+/** A sliding window. Each of its positions produces one output pixel. */
 export interface Window {
-  readonly takes: Shape;
-  readonly gives: Shape;
-  /** Sides of the window, and how far it moves. */
+  readonly inputShape: Shape;
+  readonly outputShape: Shape;
+  /** Size and strides of the window. */
   readonly height: number;
   readonly width: number;
-  readonly down: number;
-  readonly across: number;
-  /** How far the first place reaches beyond the image. */
-  readonly top: number;
-  readonly left: number;
+  readonly strideY: number;
+  readonly strideX: number;
+  /** Padding above and to the left of the image. */
+  readonly padTop: number;
+  readonly padLeft: number;
 }
 
 /** A window as large as the image. */
-export const wholeWindow = (takes: Shape, channels: number): Window => ({
-  takes,
-  gives: { height: 1, width: 1, channels },
-  height: takes.height,
-  width: takes.width,
-  down: 1,
-  across: 1,
-  top: 0,
-  left: 0,
+export const wholeWindow = (inputShape: Shape, channels: number): Window => ({
+  inputShape,
+  outputShape: { height: 1, width: 1, channels },
+  height: inputShape.height,
+  width: inputShape.width,
+  strideY: 1,
+  strideX: 1,
+  padTop: 0,
+  padLeft: 0,
 });

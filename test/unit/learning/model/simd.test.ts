@@ -55,10 +55,10 @@ describe('a model learns as in TensorFlow.js', () => {
       {},
     ],
     ['reshaped records', [image(6, 6), flat, dense(10)], {}],
-    ['a falling learning rate', [dense(32, RELU), dense(10)], { optimizer: { learningRate: '0.5', decaySteps: 5 } }],
+    ['a decaying learning rate', [dense(32, RELU), dense(10)], { optimizer: { learningRate: '0.5', decaySteps: 5 } }],
     ['momentum', [dense(70, RELU), dense(10)], MOMENTUM],
-    ['a limited velocity, with padding', [dense(70, RELU), dense(13), dense(10)], LIMITED],
-    ['a limited velocity, with convolutions', [image(6, 6, 1), convolution(8, 3), flat, dense(10)], LIMITED],
+    ['a clipped velocity, with padding', [dense(70, RELU), dense(13), dense(10)], LIMITED],
+    ['a clipped velocity, with convolutions', [image(6, 6, 1), convolution(8, 3), flat, dense(10)], LIMITED],
     ['adam', [dense(70, RELU), dense(10)], ADAM],
     [
       'convolutions and pooling',
@@ -145,7 +145,7 @@ describe('a model learns as in TensorFlow.js', () => {
 });
 
 describe.each([
-  ['with vector instructions', []],
+  ['with SIMD', []],
   ['in TensorFlow.js', [DROPOUT]],
 ])('momentum %s', (_, first) => {
   const layers = [...first, dense(10, { use_bias: false })];
