@@ -2,14 +2,14 @@ import { DataError } from './errors.ts';
 import { labelOf } from './labels.ts';
 import { folded, plainText } from './names.ts';
 import { caseNotes } from './text/column-names.ts';
-import { hasControlCharacter, isGarbled, visible } from './text/control-characters.ts';
+import { escapeInvisible, hasControlCharacter, isGarbled } from './text/control-characters.ts';
 import { type Decimal, numberOf } from './text/values.ts';
 
 /** What is known about the classes before the labels are read. */
 export interface ClassOptions {
   /** Name of the file, for messages. */
   readonly file: string;
-  /** Number of classes; absent: as many as the labels have. */
+  /** Number of classes; by default, it is inferred from the labels. */
   readonly classes?: number | undefined;
   /** Names of classes 0, 1, 2 ..., if another table defines them. */
   readonly names?: readonly string[] | undefined;
@@ -33,9 +33,9 @@ export interface Classes {
   readonly notes: readonly string[];
 }
 
-/** Labels of a Model are 0 to 65535. */
-const MOST = 65_536;
-/** With at least so many rows a class, numbers such as 2 and 4 are taken for labels, not for measurements. */
+/** Labels range from 0 to 65535. */
+const MAX_CLASSES = 65_536;
+/** With at least this many rows per class, numbers such as 2 and 4 are treated as labels, not as measurements. */
 const ROWS_PER_CLASS = 5;
 
 /**
@@ -45,13 +45,13 @@ const ROWS_PER_CLASS = 5;
 export class ClassNames {
   readonly #options: ClassOptions;
   readonly #ids = new Map<string, number>();
-  /** Labels that are spelled otherwise than in `#ids`, for example with other Unicode characters. */
-  readonly #spelled = new Map<string, number>();
+  /** Labels that are spelled differently from those in `#ids`, for example with other Unicode characters. */
+  readonly #aliases = new Map<string, number>();
   /** Row in which each label occurs first. */
   readonly #rows: number[] = [];
   /** Classes by name, in any letter case if that is unambiguous. */
   readonly #known: ReadonlyMap<string, number> | undefined;
-  /** The different labels: 1 and 1.0 are one. */
+  /** The distinct labels: 1 and 1.0 are the same. */
   readonly #distinct = new Set<string | number>();
   #count = 0;
 
@@ -61,13 +61,13 @@ export class ClassNames {
   }
 
   /**
-   * A preliminary number for a label; `finish` returns its class.
-   * @param text trimmed
-   * @throws DataError if there is no such class, or too many classes
+   * Returns a provisional ID for a label; `finish` maps it to a class.
+   * @param text the trimmed label
+   * @throws DataError if there is no such class, or there are too many classes
    */
   add(text: string, row: number): number {
     this.#count++;
-    return this.#ids.get(text) ?? this.#spelled.get(text) ?? this.#meet(text, row);
+    return this.#ids.get(text) ?? this.#aliases.get(text) ?? this.#register(text, row);
   }
 
   /** @throws DataError if the labels do not fit the number of classes */
@@ -90,7 +90,7 @@ export class ClassNames {
     return this.#named(texts, numbers, given);
   }
 
-  #meet(text: string, row: number): number {
+  #register(text: string, row: number): number {
     if (isGarbled(text)) {
       throw new DataError(
         'DataMalformed',
@@ -101,13 +101,13 @@ export class ClassNames {
     if (hasControlCharacter(text)) {
       throw new DataError(
         'DataMalformed',
-        `Row ${row} of ${this.#options.file} has the label "${visible(text.slice(0, 40))}" with a control character. Remove this character.`,
+        `Row ${row} of ${this.#options.file} has the label "${escapeInvisible(text.slice(0, 40))}" with a control character. Remove this character.`,
       );
     }
     const plain = plainLabel(text, this.#options.decimal);
     if (plain !== text) {
-      const same = this.#ids.get(plain) ?? this.#meet(plain, row);
-      this.#spelled.set(Buffer.from(text).toString(), same);
+      const same = this.#ids.get(plain) ?? this.#register(plain, row);
+      this.#aliases.set(Buffer.from(text).toString(), same);
       return same;
     }
     // Copied, because a part of a long line would keep the whole line in memory.
@@ -117,7 +117,7 @@ export class ClassNames {
     this.#distinct.add(Number.isNaN(numberIn(copy)) ? copy : numberIn(copy));
     this.#rows.push(row);
     if (this.#known !== undefined) this.#classOf(text);
-    else if (this.#distinct.size > (this.#options.classes ?? MOST)) throw this.#tooMany(text, row);
+    else if (this.#distinct.size > (this.#options.classes ?? MAX_CLASSES)) throw this.#tooMany(text, row);
     return id;
   }
 
@@ -128,7 +128,7 @@ export class ClassNames {
     throw new DataError(
       'LabelOutOfRange',
       `Row ${this.#rows[this.#ids.get(text) ?? 0]} of ${file} has class "${text.slice(0, 100)}", but the classes of the model's data ` +
-        `are ${some(names)}. Fix the row, or add the class to the model's data.`,
+        `are ${preview(names)}. Fix the row, or add the class to the model's data.`,
     );
   }
 
@@ -158,7 +158,7 @@ export class ClassNames {
       names: sorted,
       relabelled: texts.map((text, i) => order.get(areNumbers ? String(numbers[i]) : text) ?? 0),
       notes: [
-        `Classes are numbered as follows: ${some(sorted.map((name, i) => `${name} is ${i}`))}.`,
+        `Classes are numbered as follows: ${preview(sorted.map((name, i) => `${name} is ${i}`))}.`,
         ...few,
         ...caseNotes('Classes', sorted),
       ],
@@ -192,24 +192,24 @@ export class ClassNames {
   }
 
   #tooMany(text: string, row: number): DataError {
-    const { file, classes = MOST } = this.#options;
+    const { file, classes = MAX_CLASSES } = this.#options;
     const texts = [...this.#ids.keys()];
     const numbers = texts.map(numberIn);
     if (!numbers.some(Number.isNaN)) return this.#outOfRange(texts, numbers, classes);
     return new DataError(
       'LabelOutOfRange',
       `Row ${row} of ${file} has class "${text.slice(0, 100)}", but data.classes is ${classes}, and the rows above already have ` +
-        `${classes} classes (${some(texts.slice(0, -1))}). Fix the row or data.classes. If another column has the labels, set data.label to its ` +
+        `${classes} classes (${preview(texts.slice(0, -1))}). Fix the row or data.classes. If another column has the labels, set data.label to its ` +
         'name, its number or first.',
     );
   }
 }
 
-/** The number of classes if the spec does not say it. Labels that are numbers from 0 on may lack some classes. */
+/** The number of classes if the spec does not set it. Labels that are numbers from 0 on may lack some classes. */
 function countOf(numbers: readonly number[], distinct: number): number {
-  const most = largest(numbers);
+  const max = largest(numbers);
   const isFromZero = numbers.includes(0) && numbers.every((value) => Number.isInteger(value) && value >= 0);
-  return Math.max(2, isFromZero && most < 2 * distinct ? most + 1 : distinct);
+  return Math.max(2, isFromZero && max < 2 * distinct ? max + 1 : distinct);
 }
 
 /** A label in plain characters. Whole numbers may have other digits, or a decimal comma: 1,0 is 1. */
@@ -229,7 +229,7 @@ const foldedLabel = (name: string): string => {
   const value = numberIn(name);
   return Number.isNaN(value) ? folded(name) : String(value);
 };
-const some = (names: readonly string[]): string =>
+const preview = (names: readonly string[]): string =>
   names.slice(0, 8).join(', ').slice(0, 300) + (names.length > 8 ? ', ...' : '');
 
 function knownBy(names: readonly string[], mayBeNumbers: boolean): ReadonlyMap<string, number> {

@@ -4,28 +4,28 @@ import { needsOrigin, originOf } from './text/origin.ts';
 /** The range of each column, to find those with numbers that would become equal as float32, such as timestamps. */
 export class ColumnRanges {
   readonly #columns: readonly SourceColumn[];
-  readonly #least: Float64Array;
-  readonly #most: Float64Array;
+  readonly #min: Float64Array;
+  readonly #max: Float64Array;
 
   constructor(columns: readonly SourceColumn[]) {
     this.#columns = columns;
-    this.#least = new Float64Array(columns.length).fill(Number.POSITIVE_INFINITY);
-    this.#most = new Float64Array(columns.length).fill(Number.NEGATIVE_INFINITY);
+    this.#min = new Float64Array(columns.length).fill(Number.POSITIVE_INFINITY);
+    this.#max = new Float64Array(columns.length).fill(Number.NEGATIVE_INFINITY);
   }
 
   add(value: number, column: number): void {
-    if (value < (this.#least[column] as number)) this.#least[column] = value;
-    if (value > (this.#most[column] as number)) this.#most[column] = value;
+    if (value < (this.#min[column] as number)) this.#min[column] = value;
+    if (value > (this.#max[column] as number)) this.#max[column] = value;
   }
 
   /** All columns, with the offsets to subtract from their numbers; undefined if no column needs one. */
   shifted(): readonly SourceColumn[] | undefined {
     let isAny = false;
     const columns = this.#columns.map((column, i): SourceColumn => {
-      const [least, most] = [this.#least[i] as number, this.#most[i] as number];
-      if (column.kind !== 'number' || column.origin !== undefined || !needsOrigin(least, most)) return column;
+      const [min, max] = [this.#min[i] as number, this.#max[i] as number];
+      if (column.kind !== 'number' || column.origin !== undefined || !needsOrigin(min, max)) return column;
       isAny = true;
-      return { ...column, origin: originOf(least, most) };
+      return { ...column, origin: originOf(min, max) };
     });
     return isAny ? columns : undefined;
   }

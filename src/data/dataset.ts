@@ -8,7 +8,7 @@ import type { TableSchema } from './schema.ts';
 /** A table of labelled rows of numbers, in memory or on the scratch volume. */
 export interface Dataset {
   readonly rows: number;
-  /** How many numbers a record has. */
+  /** Number of features in a record. */
   readonly columns: number;
   /** Shape of a record: [64], or [28, 28, 1] for an image (height, width, channels). */
   readonly shape: readonly number[];
@@ -21,7 +21,7 @@ export interface Dataset {
   readonly scale?: number | undefined;
   /** Names and kinds of columns and labels; absent if they are plain numbers. */
   readonly schema?: TableSchema | undefined;
-  /** What was assumed because the file does not say it, as sentences for people. */
+  /** Notes for the user on what was inferred rather than stated in the file. */
   readonly notes?: readonly string[] | undefined;
   /** Copies the features of these rows, unscaled, one row after another. */
   read(rows: Int32Array): Float32Array;
@@ -41,7 +41,8 @@ export interface TableShape {
   readonly scale?: number | undefined;
 }
 
-export interface TableRoom {
+/** The limits, scratch space and progress callback for reading a table. */
+export interface ReadContext {
   readonly limits: DataLimits;
   /** Folder for tables beyond `limits.memoryBytes`. */
   readonly scratch: string;
@@ -53,7 +54,7 @@ export interface TableRoom {
 interface Finish {
   /** Number of classes, if it was not known before. */
   readonly classes?: number;
-  /** The final label for each preliminary label that `add` was given. */
+  /** The final label for each provisional label that `add` was given. */
   readonly relabelled?: readonly number[];
   readonly schema?: TableSchema | undefined;
   readonly notes?: readonly string[] | undefined;
@@ -67,7 +68,7 @@ const RUN_BYTES = 256 * 1024;
 /** Builds a table row by row, in memory or, above the memory limit, on the scratch volume. */
 export class TableBuilder {
   readonly #table: TableShape;
-  readonly #room: TableRoom;
+  readonly #context: ReadContext;
   readonly #columns: number;
   readonly #rowsPerBlock: number;
   readonly #bytesPerRow: number;
@@ -80,10 +81,10 @@ export class TableBuilder {
   #scratch: ScratchFile | undefined;
 
   /** @throws DataError if a record is larger than the limit */
-  constructor(table: TableShape, room: TableRoom) {
-    const { limits } = room;
+  constructor(table: TableShape, context: ReadContext) {
+    const { limits } = context;
     this.#table = table;
-    this.#room = room;
+    this.#context = context;
     this.#columns = columnsOf(table.shape, table.file, limits);
     this.#bytesPerRow = this.#columns * (table.kind === 'uint8' ? 1 : 4);
     this.#rowsPerBlock = Math.max(1, Math.floor(BLOCK_BYTES / this.#bytesPerRow));
@@ -114,7 +115,7 @@ export class TableBuilder {
     }
     if (this.#rows === this.#labels.length) this.#labels = grown(this.#labels);
     this.#labels[this.#rows++] = label;
-    if (++this.#inOpen === this.#rowsPerBlock) this.#full();
+    if (++this.#inOpen === this.#rowsPerBlock) this.#flush();
   }
 
   finish({ relabelled, schema, notes, classes: counted }: Finish = {}): Dataset {
@@ -135,8 +136,8 @@ export class TableBuilder {
       ...(notes === undefined || notes.length === 0 ? {} : { notes }),
       read: (rows) =>
         scratch === undefined
-          ? gathered(blocks, rowsPerBlock, columns, rows)
-          : gatheredFrom(scratch.descriptor, rows, columns, kind, this.#table.file),
+          ? gatherFromMemory(blocks, rowsPerBlock, columns, rows)
+          : gatherFromDisk(scratch.descriptor, rows, columns, kind, this.#table.file),
       close: () => scratch?.close(),
     };
   }
@@ -147,8 +148,8 @@ export class TableBuilder {
     this.#blocks = [];
   }
 
-  #full(): void {
-    this.#room.onProgress?.({ file: this.#table.file, step: 'reading', rows: this.#rows });
+  #flush(): void {
+    this.#context.onProgress?.({ file: this.#table.file, step: 'reading', rows: this.#rows });
     this.#keep(this.#open);
     // A block that was written to disk can be reused.
     if (this.#scratch === undefined) this.#open = this.#newBlock();
@@ -158,8 +159,8 @@ export class TableBuilder {
   #keep(block: Block): void {
     if (this.#scratch === undefined) {
       this.#blocks.push(block);
-      if (this.#rows * this.#bytesPerRow <= this.#room.limits.memoryBytes) return;
-      this.#scratch = new ScratchFile(this.#room.scratch, this.#table.file);
+      if (this.#rows * this.#bytesPerRow <= this.#context.limits.memoryBytes) return;
+      this.#scratch = new ScratchFile(this.#context.scratch, this.#table.file);
       for (const kept of this.#blocks) this.#scratch.append(bytesOf(kept));
       this.#blocks = [];
     } else {
@@ -173,7 +174,7 @@ export class TableBuilder {
   }
 }
 
-/** How many numbers a record of this shape has. @throws DataError if there are none or too many */
+/** The number of features in a record of this shape. @throws DataError if there are none or too many */
 export function columnsOf(shape: readonly number[], file: string, limits: DataLimits): number {
   const columns = shape.reduce((product, side) => product * side, 1);
   if (columns >= 1 && columns <= limits.columns) return columns;
@@ -192,7 +193,7 @@ function grown(labels: Int32Array<ArrayBuffer>): Int32Array<ArrayBuffer> {
   return larger;
 }
 
-function gathered(
+function gatherFromMemory(
   blocks: readonly Block[],
   rowsPerBlock: number,
   columns: number,
@@ -210,7 +211,7 @@ function gathered(
 const bytesOf = (block: Block): Uint8Array => new Uint8Array(block.buffer, block.byteOffset, block.byteLength);
 
 /** Reads rows from the scratch volume, consecutive ones at once. */
-function gatheredFrom(
+function gatherFromDisk(
   descriptor: number,
   rows: Int32Array,
   columns: number,
@@ -219,11 +220,11 @@ function gatheredFrom(
 ): Float32Array<ArrayBuffer> {
   const features = new Float32Array(rows.length * columns);
   const rowBytes = columns * (kind === 'uint8' ? 1 : 4);
-  const most = Math.max(1, Math.floor(RUN_BYTES / rowBytes));
+  const maxRun = Math.max(1, Math.floor(RUN_BYTES / rowBytes));
   for (let i = 0; i < rows.length; ) {
     const first = rows[i] as number;
     let run = 1;
-    while (run < most && i + run < rows.length && rows[i + run] === first + run) run++;
+    while (run < maxRun && i + run < rows.length && rows[i + run] === first + run) run++;
     const bytes = new Uint8Array(run * rowBytes);
     if (readFully(descriptor, bytes, first * rowBytes) < bytes.length) {
       throw new DataError(

@@ -1,8 +1,8 @@
 /** Converts the cells of a table into the numbers that a model takes, according to the table's schema. Pure. */
-import { listed, placeOf, plainText } from './names.ts';
+import { indexOfName, listed, plainText } from './names.ts';
 import type { SourceColumn, TableSchema } from './schema.ts';
 import { splitUnit } from './text/units.ts';
-import { type Decimal, dateOf, isMissing, numberOf, truthOf } from './text/values.ts';
+import { booleanOf, type Decimal, dateOf, isMissing, numberOf } from './text/values.ts';
 
 /** Number of features of a column. */
 export const widthOf = ({ categories }: SourceColumn): number => categories?.length ?? 1;
@@ -19,8 +19,8 @@ export function originsOf(schema: TableSchema | undefined): Float64Array | undef
   );
 }
 
-/** Why a cell has no value for its column. */
-export type Problem = 'missing' | 'unfit';
+/** Why a cell cannot be encoded. */
+export type Problem = 'missing' | 'invalid';
 
 /**
  * Writes the value of a cell into the features of its column.
@@ -37,12 +37,12 @@ export function writeCell(
   if (isMissing(cell)) return 'missing';
   if (column.categories !== undefined) return writeCategory(cell, column.categories, into, at);
   const value = cellValue(cell, column, decimal);
-  if (!Number.isFinite(Math.fround(value))) return 'unfit';
+  if (!Number.isFinite(Math.fround(value))) return 'invalid';
   into[at] = value - (column.origin ?? 0);
   return undefined;
 }
 
-/** Writes the replacement for a missing cell. @returns false if the column has none */
+/** Writes the imputed value for a missing cell. @returns false if the column has none */
 export function writeFill(column: SourceColumn, into: Float32Array | Uint8Array, at: number): boolean {
   const { fill, categories, origin = 0 } = column;
   if (fill === undefined) return false;
@@ -58,7 +58,7 @@ function writeCategory(
   at: number,
 ): Problem | undefined {
   const found = categoryOf(cell, categories);
-  if (found < 0) return 'unfit';
+  if (found < 0) return 'invalid';
   into.fill(0, at, at + categories.length);
   into[at + found] = 1;
   return undefined;
@@ -67,7 +67,7 @@ function writeCategory(
 /** Index of a category by its name, in any letter case if that is unambiguous; -1 if there is none. */
 export function categoryOf(cell: string, categories: readonly string[]): number {
   const exact = categories.indexOf(cell);
-  return exact >= 0 ? exact : placeOf(categories, plainText(cell));
+  return exact >= 0 ? exact : indexOfName(categories, plainText(cell));
 }
 
 /** A cell as a number; NaN if it is not of the column's kind. */
@@ -75,7 +75,7 @@ export function cellValue(cell: string, { kind, dates, unit }: SourceColumn, dec
   if (kind === 'date') return dateOf(cell, dates);
   if (unit !== undefined) return withUnit(cell, unit, decimal);
   if (kind !== 'boolean') return numberOf(cell, decimal);
-  const truth = truthOf(cell);
+  const truth = booleanOf(cell);
   if (!Number.isNaN(truth)) return truth;
   return cell === '0' || cell === '1' ? Number(cell) : Number.NaN;
 }
@@ -88,7 +88,7 @@ function withUnit(cell: string, unit: string, decimal: Decimal): number {
 }
 
 /** What a cell of the column must be, for messages: "a number". */
-export function wantedBy({ kind, categories, unit }: SourceColumn): string {
+export function expectedValue({ kind, categories, unit }: SourceColumn): string {
   if (unit !== undefined) return `a number with ${unit}`;
   if (categories !== undefined) return `one of ${listed(categories)}`;
   return { number: 'a number', boolean: 'true or false', date: 'a date such as 2024-01-31', category: 'a category' }[

@@ -1,4 +1,4 @@
-// Data sets: sources and file formats, read into rows and a schema, and split for training and testing.
+// Datasets: sources and file formats, read into rows and a schema, and split for training and testing.
 // It imports base, api and disk. Files are fetched by a function that is passed in. Other modules import only this file.
 
 export type { Dataset } from './dataset.ts';

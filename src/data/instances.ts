@@ -1,10 +1,11 @@
+import { isRecord } from '../base/index.ts';
 import { BadInputError } from './errors.ts';
-import { featuresIn, wantedBy, widthOf, writeCell, writeFill } from './features.ts';
+import { expectedValue, featuresIn, widthOf, writeCell, writeFill } from './features.ts';
 import { folded } from './names.ts';
 import type { SourceColumn, TableSchema } from './schema.ts';
 import { isMissing } from './text/values.ts';
 
-/** Highest number of records in one call of `predict`. */
+/** Maximum number of records in one call of `predict`. */
 const MAX_INSTANCES = 4096;
 
 /** One value of a record for `predict`. */
@@ -53,12 +54,9 @@ export function featuresOf(instances: readonly Instance[], shape: InstanceShape)
   return features;
 }
 
-/** Says that an instance overflows when it is scaled, or in a layer of the model. */
+/** The message for an instance that overflows when it is scaled, or in a layer of the model. */
 export const overflowMessage = (i: number, { model }: InstanceShape): string =>
   `Instance ${i} has values so large that model ${model} overflows float32. Send values in the range of its training data.`;
-
-const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** The values of a record in the order of the table's features. The record may also have a label, which is ignored. */
 function valuesByName(
@@ -77,7 +75,7 @@ function valuesByName(
     const exact = Object.hasOwn(instance, name);
     const found = exact ? { value: instance[name] } : given.get(folded(name));
     if (found === undefined)
-      throw new BadInputError(`Instance ${i} has no value for "${name}"; model ${model} takes ${some(names)}.`);
+      throw new BadInputError(`Instance ${i} has no value for "${name}"; model ${model} takes ${preview(names)}.`);
     given.delete(folded(name));
     return found.value;
   });
@@ -85,11 +83,11 @@ function valuesByName(
   const [unknown] = [...given.values()].filter(({ name }) => !names.includes(name));
   if (unknown === undefined) return values;
   throw new BadInputError(
-    `Instance ${i} has a value for "${unknown.name}", which is not a column of model ${model}: it takes ${some(names)}.`,
+    `Instance ${i} has a value for "${unknown.name}", which is not a column of model ${model}: it takes ${preview(names)}.`,
   );
 }
 
-const some = (names: readonly string[]): string => names.slice(0, 8).join(', ') + (names.length > 8 ? ', ...' : '');
+const preview = (names: readonly string[]): string => names.slice(0, 8).join(', ') + (names.length > 8 ? ', ...' : '');
 
 function writeNumbers(instance: unknown, i: number, shape: InstanceShape, into: Float32Array): void {
   const { model, columns, vocabulary } = shape;
@@ -129,10 +127,10 @@ function writeValues(
     const value: unknown = instance[c];
     const cell = value === null ? '' : String(value).trim();
     // Numbers must not be sent as strings, except for an empty string, which is a missing value.
-    const isFit = typeof value !== 'object' && (typeof value === 'number' || column.kind !== 'number');
-    const problem = isFit || isMissing(cell) ? writeCell(cell, column, 'point', into, at) : 'unfit';
-    const isNone = problem === 'missing' || (problem !== undefined && column.kind === 'category');
-    const isFilled = isNone && writeFill(column, into, at);
+    const hasValidType = typeof value !== 'object' && (typeof value === 'number' || column.kind !== 'number');
+    const problem = hasValidType || isMissing(cell) ? writeCell(cell, column, 'point', into, at) : 'invalid';
+    const isAbsent = problem === 'missing' || (problem !== undefined && column.kind === 'category');
+    const isFilled = isAbsent && writeFill(column, into, at);
     if (problem !== undefined && !isFilled) {
       const where = column.name === undefined ? `at position ${c}` : `for "${column.name}"`;
       if (typeof value === 'number' && !Number.isFinite(Math.fround(value))) {
@@ -141,7 +139,7 @@ function writeValues(
         );
       }
       const shown = value === undefined ? 'no value' : JSON.stringify(value)?.slice(0, 60);
-      throw new BadInputError(`Instance ${i} has ${shown} ${where}, which must be ${wantedBy(column)}.`);
+      throw new BadInputError(`Instance ${i} has ${shown} ${where}, which must be ${expectedValue(column)}.`);
     }
     at += widthOf(column);
   });

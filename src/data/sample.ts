@@ -8,15 +8,15 @@ export interface Examples {
   readonly labels: Int32Array;
 }
 
-/** Samples of up to so many numbers keep their scaled rows if these are needed repeatedly. */
-const KEPT_NUMBERS = 4 * 1024 * 1024;
+/** Samples with up to this many values cache their scaled rows. */
+const MAX_CACHED_VALUES = 4 * 1024 * 1024;
 
-/** Some rows of a table, for example those to train on or to test with. Their features are scaled when they are read. */
+/** A subset of a table's rows, such as the training or test set. Features are scaled when they are read. */
 export class Sample {
   readonly #table: Dataset;
   readonly #rows: Rows;
   readonly #scaling: Scaling;
-  readonly #kept = new Map<string, Examples>();
+  readonly #cache = new Map<string, Examples>();
   /** What `at` returned last. */
   #features = new Float32Array();
 
@@ -33,8 +33,8 @@ export class Sample {
   /** Like `slice`, but cached: for rows that are needed repeatedly. Do not change the result. */
   again(start: number, end: number): Examples {
     const key = `${start}-${end}`;
-    const examples = this.#kept.get(key) ?? this.slice(start, end);
-    if (this.size * this.#table.columns <= KEPT_NUMBERS) this.#kept.set(key, examples);
+    const examples = this.#cache.get(key) ?? this.slice(start, end);
+    if (this.size * this.#table.columns <= MAX_CACHED_VALUES) this.#cache.set(key, examples);
     return examples;
   }
 
@@ -46,7 +46,7 @@ export class Sample {
   /** Scaled features and labels of the rows at these positions. The next call may overwrite the features. */
   at(positions: Int32Array): Examples {
     const { columns } = this.#table;
-    if (this.size * columns > KEPT_NUMBERS) return this.#read(positions.map((at) => this.#rows[at] as number));
+    if (this.size * columns > MAX_CACHED_VALUES) return this.#read(positions.map((at) => this.#rows[at] as number));
     const all = this.again(0, this.size);
     const length = positions.length * columns;
     if (this.#features.length !== length) this.#features = new Float32Array(length);

@@ -22,7 +22,7 @@ export interface SourceColumn {
   readonly kind: ColumnKind;
   /** The categories, in the order of their features. */
   readonly categories?: readonly string[];
-  /** Replacement for missing cells, if `data.missing` is `fill`. */
+  /** The imputed value for missing cells, if `data.missing` is `fill`. */
   readonly fill?: number | string;
   /** Which comes first in dates such as 3/4/2024. */
   readonly dates?: 'dayFirst' | 'monthFirst';

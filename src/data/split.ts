@@ -1,7 +1,8 @@
 import { seeded, shuffle } from '../base/index.ts';
+import type { Dataset } from './dataset.ts';
 import { DataError, ModelError } from './errors.ts';
 
-/** Part `index` of `of` equal parts of the training rows. */
+/** Partition `index` of `of` equal partitions of the training rows. */
 export interface PartitionSlot {
   readonly index: number;
   readonly of: number;
@@ -12,13 +13,11 @@ export type InputScaling =
   | { readonly factor: number; readonly offset?: undefined }
   | { readonly factor: readonly number[]; readonly offset: readonly number[] };
 
-import type { Dataset } from './dataset.ts';
-
 /** Row numbers of a dataset. */
 export type Rows = Int32Array;
 
-/** Number of rows in the shared probe. */
-export const PROBE_ROWS = 200;
+/** Number of rows in the shared validation set. */
+export const VALIDATION_ROWS = 200;
 
 export interface Split {
   readonly train: Rows;
@@ -75,27 +74,27 @@ export function partitionRows(
 }
 
 /**
- * The shared probe: 200 labelled rows (or all, if there are fewer) on which validators compare models.
- * They are training rows, not held-out ones: merges and votes depend on the probe, and a test set that influenced decisions would
- * overestimate the result. Each probe row is also trained on by one validator, which lowers its loss a little. That does not matter,
- * since the probe only has to tell good models from bad ones.
+ * The shared validation set: 200 labelled rows (or all, if there are fewer) on which validators compare models. They are training
+ * rows, not test rows: merges and votes depend on them, and a test set that influenced decisions would overestimate the result. One
+ * validator also trains on each of these rows, which lowers its loss a little. That does not matter, since the validation set only
+ * has to tell good models from bad ones.
  */
 export function probeRows(train: Rows, seed: number): Rows {
-  return shuffle(train.slice(), seeded(seed)).slice(0, PROBE_ROWS);
+  return shuffle(train.slice(), seeded(seed)).slice(0, VALIDATION_ROWS);
 }
 
-/** Probe rows for judging a received model, if all validators have the same kind of data. */
+/** Number of validation rows for evaluating a received model, if the data are IID. */
 const JUDGED_ROWS = 64;
-/** The same for networks with convolutions, which need much more time for each row. */
+/** The same for convolutional networks, which take much longer per row. */
 const JUDGED_IMAGES = 24;
 
 /**
- * The probe rows that are used to judge received models, the same for all validators. Each model is evaluated on them one to three
- * times; with the whole probe this would take a fifth of the training time. If all validators have the same kind of data, honest
- * models are similar and a few rows are enough to detect a bad one. Otherwise all are needed, to have enough rows of each class.
+ * The validation rows on which received models are evaluated, the same for all validators. Each model is evaluated one to three
+ * times; on the whole validation set this would take a fifth of the training time. With IID data, honest models are similar and a
+ * few rows are enough to detect a bad one. Otherwise all are needed, to have enough rows of each class.
  */
-export const judgedRows = (probe: Rows, partition: 'iid' | 'byLabel' | 'own', isConvolutional = false): Rows =>
-  partition === 'iid' ? probe.subarray(0, isConvolutional ? JUDGED_IMAGES : JUDGED_ROWS) : probe;
+export const judgedRows = (validation: Rows, partition: 'iid' | 'byLabel' | 'own', isConvolutional = false): Rows =>
+  partition === 'iid' ? validation.subarray(0, isConvolutional ? JUDGED_IMAGES : JUDGED_ROWS) : validation;
 
 /** Features are scaled as `(x - offset) * factor`, with one offset and one factor for each column. */
 export interface Scaling {

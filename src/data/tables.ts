@@ -2,8 +2,8 @@ import { tmpdir } from 'node:os';
 import type { ModelData } from '../api/index.ts';
 import { readIdx } from './arrays/idx.ts';
 import { readNpy, readNpz } from './arrays/npz.ts';
-import { BUILTIN_FACTS } from './builtin.ts';
-import type { Dataset, TableRoom } from './dataset.ts';
+import { BUILTIN_DATASETS } from './builtin.ts';
+import type { Dataset, ReadContext } from './dataset.ts';
 import { DataError } from './errors.ts';
 import { readArchivedTable } from './files/archived-table.ts';
 import { type ByteSource, diskSource, memorySource, watchedSource } from './files/byte-source.ts';
@@ -13,8 +13,8 @@ import { DEFAULT_DATA_LIMITS } from './files/limits.ts';
 import { shownAddress } from './files/shown-address.ts';
 import { readImages } from './images/images.ts';
 import type { TableSchema } from './schema.ts';
-import { type CsvShape, readCsv } from './text/csv.ts';
-import { labelsBeside } from './text/labels-beside.ts';
+import { type CsvOptions, readCsv } from './text/csv.ts';
+import { readSeparateLabels } from './text/separate-labels.ts';
 
 /** The tables of a model: the shared one and, for partition `own`, the validator's own to train on. */
 export interface Tables {
@@ -24,12 +24,12 @@ export interface Tables {
   readonly scale: number | undefined;
 }
 
-/** Highest value of a byte, the default divisor for bytes. */
+/** Maximum value of a byte, the default divisor for bytes. */
 const BYTE_SCALE = 255;
 
 /** Name of the file that `spec.data.source` points to, for messages. */
 export function fileNameOf(source: ModelData['source']): string {
-  if (source.builtin !== undefined) return BUILTIN_FACTS[source.builtin].file;
+  if (source.builtin !== undefined) return BUILTIN_DATASETS[source.builtin].file;
   if (source.url !== undefined) return new URL(source.url).pathname.split('/').at(-1) || shownAddress(source.url);
   if (source.configMap !== undefined) return source.configMap.key;
   return source.claim?.path ?? 'the data file';
@@ -47,15 +47,15 @@ export async function prepareData(
     /** Columns and classes of the model's table, if the data are a different table. */
     readonly schema?: TableSchema | undefined;
   },
-  room: TableRoom,
+  context: ReadContext,
 ): Promise<Tables> {
   const { data } = init.model.spec;
-  const facts = data.source.builtin === undefined ? undefined : BUILTIN_FACTS[data.source.builtin];
+  const facts = data.source.builtin === undefined ? undefined : BUILTIN_DATASETS[data.source.builtin];
   const spec = { ...data, missing: data.missing ?? facts?.missing, schema: init.schema };
-  const shared = await readTable(init.data, fileNameOf(spec.source), spec, room);
+  const shared = await readTable(init.data, fileNameOf(spec.source), spec, context);
   try {
-    const usual = shared.scale ?? (shared.kind === 'uint8' ? BYTE_SCALE : Number.NaN);
-    const scale = Number(spec.scale ?? facts?.scale ?? usual);
+    const defaultScale = shared.scale ?? (shared.kind === 'uint8' ? BYTE_SCALE : Number.NaN);
+    const scale = Number(spec.scale ?? facts?.scale ?? defaultScale);
     const tables = { shared, scale: Number.isNaN(scale) ? undefined : scale };
     if (spec.partition !== 'own') return tables;
     if (init.ownData === undefined) {
@@ -65,7 +65,7 @@ export async function prepareData(
           'ValidatorNode, or set data.partition of the Model to iid.',
       );
     }
-    const own = await readTable(init.ownData, "the validator's own data", ownSpec(spec, shared.schema), room);
+    const own = await readTable(init.ownData, "the validator's own data", ownSpec(spec, shared.schema), context);
     if (own.columns !== shared.columns) {
       own.close();
       throw new DataError(
@@ -92,13 +92,13 @@ function ownSpec(spec: TableSpec, schema: TableSchema | undefined): TableSpec {
 export interface TableSpec
   extends Pick<ModelData, 'format'>,
     Partial<Pick<ModelData, 'shape' | 'label' | 'labels' | 'ignore' | 'categories' | 'missing' | 'dialect'>> {
-  /** Number of classes; absent: as many as the labels have. */
+  /** Number of classes; by default, it is inferred from the labels. */
   readonly classes?: number | undefined;
   /** Columns and classes, if another table defines them. */
   readonly schema?: TableSchema | undefined;
 }
 
-const USUAL_ROOM: TableRoom = { limits: DEFAULT_DATA_LIMITS, scratch: tmpdir() };
+const DEFAULT_CONTEXT: ReadContext = { limits: DEFAULT_DATA_LIMITS, scratch: tmpdir() };
 
 /**
  * Reads one file of any supported format into a table.
@@ -109,7 +109,7 @@ export async function readTable(
   file: DataFile,
   name: string,
   spec: TableSpec,
-  room: TableRoom = USUAL_ROOM,
+  context: ReadContext = DEFAULT_CONTEXT,
 ): Promise<Dataset> {
   const { records, labels } = 'records' in file ? file : { records: file, labels: undefined };
   if ('folder' in records) {
@@ -119,23 +119,25 @@ export async function readTable(
         `${name} is a folder, but data.format is ${spec.format}. Give the path of a file in it.`,
       );
     }
-    return readImages({ folder: records.folder, name }, spec, room);
+    return readImages({ folder: records.folder, name }, spec, context);
   }
-  const source = watchedSource(sourceOf(records, name), room.onProgress);
-  const format = await formatOf(source, spec.format, room);
+  const source = watchedSource(sourceOf(records, name), context.onProgress);
+  const format = await formatOf(source, spec.format, context);
   switch (format) {
     case 'csv':
-      return readCsv(source, await tableSpec(spec, labels, room), room);
+      return readCsv(source, await tableSpec(spec, labels, context), context);
     case 'archivedCsv': {
-      const own = await tableSpec(spec, labels, room);
-      return readArchivedTable(source, room, (table, companions) => readCsv(table, { ...companions, ...own }, room));
+      const own = await tableSpec(spec, labels, context);
+      return readArchivedTable(source, context, (table, companions) =>
+        readCsv(table, { ...companions, ...own }, context),
+      );
     }
     case 'npy':
-      return readNpy(source, spec, room);
+      return readNpy(source, spec, context);
     case 'npz':
-      return readNpz(source, spec, room);
+      return readNpz(source, spec, context);
     case 'images':
-      return readImages(source, spec, room);
+      return readImages(source, spec, context);
     case 'idx':
       if (labels === undefined || 'folder' in labels) {
         throw new DataError(
@@ -143,14 +145,14 @@ export async function readTable(
           `${name} is an IDX file, which has no labels. Set data.labels.file to the file with the labels.`,
         );
       }
-      return readIdx(source, labelsSource(labels, spec), spec, room);
+      return readIdx(source, labelsSource(labels, spec), spec, context);
   }
 }
 
 /** The spec for the CSV reader, with the labels if they are in a separate file. */
-async function tableSpec(spec: TableSpec, labels: DataBytes | undefined, room: TableRoom): Promise<CsvShape> {
+async function tableSpec(spec: TableSpec, labels: DataBytes | undefined, context: ReadContext): Promise<CsvOptions> {
   if (labels === undefined || 'folder' in labels) return spec;
-  return { ...spec, beside: await labelsBeside(labelsSource(labels, spec), room) };
+  return { ...spec, beside: await readSeparateLabels(labelsSource(labels, spec), context) };
 }
 
 const labelsSource = (labels: Exclude<DataBytes, { readonly folder: string }>, spec: TableSpec): ByteSource =>

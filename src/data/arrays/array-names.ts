@@ -12,7 +12,7 @@ const FEATURES = ['x', 'X', 'features', 'images', 'data', 'x_train'];
 /** Further usual names, in any letter case and without a prefix or suffix such as `train`. */
 const MORE_LABELS = new Set(['y', 'labels', 'label', 'target', 'targets', 'class', 'classes']);
 const MORE_FEATURES = new Set(['x', 'features', 'images', 'data', 'image', 'inputs', 'input', 'samples', 'records']);
-/** Parts of a data set, in order of preference for training. */
+/** Splits of a dataset, in order of preference for training. */
 const PARTS = ['', 'train', 'val', 'test'] as const;
 type Part = (typeof PARTS)[number];
 const PART_NAMES: Readonly<Record<string, Part>> = {
@@ -45,13 +45,13 @@ function partsOf(name: string): { readonly base: string; readonly part: Part } {
  * @throws DataError if the names are unusual or ambiguous
  */
 export function pairOf(names: readonly string[], wanted: string, file: string): Pair {
-  const held = `it has ${names.length === 0 ? 'no arrays' : names.slice(0, 8).join(', ').slice(0, 300)}`;
+  const contents = `it has ${names.length === 0 ? 'no arrays' : names.slice(0, 8).join(', ').slice(0, 300)}`;
   const label = wanted === 'last' ? usualLabel(names) : wanted;
   if (label === undefined || !names.includes(label)) {
     const missing = wanted === 'last' ? 'no array with a usual name for labels, such as y' : `no array "${wanted}"`;
     throw new DataError(
       'DataMalformed',
-      `${file} has ${missing}; ${held}. Set data.label to the name of the array of labels.`,
+      `${file} has ${missing}; ${contents}. Set data.label to the name of the array of labels.`,
     );
   }
   const features = featuresFor(
@@ -61,7 +61,7 @@ export function pairOf(names: readonly string[], wanted: string, file: string): 
   if (features !== undefined) return { label, features };
   throw new DataError(
     'DataMalformed',
-    `${file} has no array with a usual name for records, such as x; ${held}. Save it with numpy.savez(file, x=..., y=...).`,
+    `${file} has no array with a usual name for records, such as x; ${contents}. Save it with numpy.savez(file, x=..., y=...).`,
   );
 }
 
@@ -75,19 +75,19 @@ function usualLabel(names: readonly string[]): string | undefined {
 function featuresFor(label: string, others: readonly string[]): string | undefined {
   const { part } = partsOf(label);
   const same = others.filter((name) => partsOf(name).part === part);
-  // Records of the same part are preferred, since labels for testing do not belong to records for training.
+  // Records of the same split are preferred, since test labels do not belong to training records.
   const usual = FEATURES.find((name) => same.includes(name)) ?? firstPart(same, MORE_FEATURES);
   if (usual !== undefined) return usual;
   const elsewhere = FEATURES.find((name) => others.includes(name)) ?? firstPart(others, MORE_FEATURES);
   return elsewhere ?? (others.length === 1 ? others[0] : undefined);
 }
 
-/** The usual name in the first part of the data set that has one; undefined if that part has several. */
+/** The usual name in the first split that has one; undefined if that split has several. */
 function firstPart(names: readonly string[], kind: ReadonlySet<string>): string | undefined {
   for (const part of PARTS) {
     const found = names.filter((name) => {
-      const said = partsOf(name);
-      return said.part === part && kind.has(said.base);
+      const parsed = partsOf(name);
+      return parsed.part === part && kind.has(parsed.base);
     });
     if (found.length > 0) return found.length === 1 ? found[0] : undefined;
   }

@@ -21,7 +21,7 @@ export interface TextElement {
 
 export type Element = NumberElement | TextElement;
 
-const GETTERS: Readonly<Record<string, (isLittle: boolean) => Get>> = {
+const GETTERS: Readonly<Record<string, (isLittleEndian: boolean) => Get>> = {
   b1: () => (view, at) => (view.getUint8(at) === 0 ? 0 : 1),
   i1: () => (view, at) => view.getInt8(at),
   u1: () => (view, at) => view.getUint8(at),
@@ -36,20 +36,20 @@ const GETTERS: Readonly<Record<string, (isLittle: boolean) => Get>> = {
   f8: (little) => (view, at) => view.getFloat64(8 * at, little),
 };
 const WIDE = new Set(['i4', 'u4', 'i8', 'u8', 'f8']);
-/** Highest number of characters in a label. */
+/** Maximum number of characters in a label. */
 const MAX_CHARACTERS = 4096;
 /** Bytes of a character in NumPy's type U. */
 const CHARACTER_BYTES = 4;
 
-/** The numbers of a NumPy type without byte order, such as `f4` or `u1`; undefined for an unknown type. */
-export function numbersOf(type: string, isLittle: boolean): NumberElement | undefined {
-  const get = Object.hasOwn(GETTERS, type) ? GETTERS[type]?.(isLittle) : undefined;
+/** The reader for a NumPy dtype without byte order, such as `f4` or `u1`; undefined for an unknown type. */
+export function numbersOf(type: string, isLittleEndian: boolean): NumberElement | undefined {
+  const get = Object.hasOwn(GETTERS, type) ? GETTERS[type]?.(isLittleEndian) : undefined;
   if (get === undefined) return undefined;
   return { kind: 'number', bytes: Number(type[1]), isByte: type === 'u1', isWide: WIDE.has(type), get };
 }
 
 /** Strings of up to `length` characters, `U` as Unicode and `S` as bytes; undefined if they are too long for labels. */
-export function textsOf(type: 'U' | 'S', length: number, isLittle: boolean): TextElement | undefined {
+export function textsOf(type: 'U' | 'S', length: number, isLittleEndian: boolean): TextElement | undefined {
   if (length < 1 || length > MAX_CHARACTERS) return undefined;
   if (type === 'S') {
     return {
@@ -69,7 +69,7 @@ export function textsOf(type: 'U' | 'S', length: number, isLittle: boolean): Tex
     get(view, at) {
       let text = '';
       for (let start = at * bytes, i = 0; i < length; i++) {
-        const character = view.getUint32(start + CHARACTER_BYTES * i, isLittle);
+        const character = view.getUint32(start + CHARACTER_BYTES * i, isLittleEndian);
         if (character === 0) break;
         text += character > 0x10ffff ? '\uFFFD' : String.fromCodePoint(character);
       }

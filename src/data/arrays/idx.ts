@@ -1,9 +1,9 @@
-import type { Dataset, TableRoom } from '../dataset.ts';
+import type { Dataset, ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { ByteReader, type ByteSource, unpacked } from '../files/byte-source.ts';
 import { numbersOf } from './elements.ts';
 import { readLabels } from './read-labels.ts';
-import { type ArrayShape, type OpenArray, readRecords } from './read-records.ts';
+import { type ArrayOptions, type OpenArray, readRecords } from './read-records.ts';
 import { truncated } from './record-array.ts';
 
 /** Types of numbers by the third byte of an IDX file. They are stored in big-endian order. */
@@ -26,18 +26,18 @@ export const isIdx = (head: Buffer): boolean =>
 export async function readIdx(
   records: ByteSource,
   labels: ByteSource,
-  wanted: ArrayShape,
-  room: TableRoom,
+  wanted: ArrayOptions,
+  context: ReadContext,
 ): Promise<Dataset> {
-  const found = await arrayIn(labels, room)((array) => readLabels(array, wanted, room));
-  return readRecords(arrayIn(records, room), found, wanted, room);
+  const found = await arrayIn(labels, context)((array) => readLabels(array, wanted, context));
+  return readRecords(arrayIn(records, context), found, wanted, context);
 }
 
 const arrayIn =
-  (source: ByteSource, room: TableRoom): OpenArray =>
+  (source: ByteSource, context: ReadContext): OpenArray =>
   async (use) => {
     const { name } = source;
-    const reader = new ByteReader(unpacked(source, room.limits));
+    const reader = new ByteReader(unpacked(source, context.limits));
     try {
       const head = Buffer.from(await reader.take(4));
       const element = isIdx(head) ? numbersOf(TYPES[head[2] ?? 0] ?? '', false) : undefined;
@@ -48,7 +48,7 @@ const arrayIn =
       const sides = await reader.take(4 * dimensions);
       if (sides.length < 4 * dimensions) throw truncated(name);
       const shape = Array.from({ length: dimensions }, (_, i) => sides.readUInt32BE(4 * i));
-      return await use({ reader, shape, isByColumn: false, element, name });
+      return await use({ reader, shape, isFortranOrder: false, element, name });
     } finally {
       await reader.close();
     }

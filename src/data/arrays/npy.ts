@@ -7,7 +7,7 @@ import { truncated } from './record-array.ts';
 export interface NpyHeader {
   readonly shape: readonly number[];
   /** Whether it is in Fortran order. */
-  readonly isByColumn: boolean;
+  readonly isFortranOrder: boolean;
   readonly element: Element;
 }
 
@@ -63,14 +63,16 @@ function headerOf(text: string, file: string): NpyHeader {
   if (shape.includes('') || numbers.length > MAX_DIMENSIONS || !numbers.every(Number.isSafeInteger)) {
     throw malformed(file, `its shape is (${sides.slice(0, 80)})`);
   }
-  return { shape: numbers, isByColumn: order === 'True', element: elementOf(described, file) };
+  return { shape: numbers, isFortranOrder: order === 'True', element: elementOf(described, file) };
 }
 
 function elementOf(descr: string, file: string): Element {
   const [, order, type = '', length = ''] = /^([<>|=]?)([a-zA-Z])([0-9]{0,9})(\[.*)?$/.exec(descr) ?? [];
-  const isLittle = order !== '>';
+  const isLittleEndian = order !== '>';
   const element =
-    type === 'U' || type === 'S' ? textsOf(type, Number(length), isLittle) : numbersOf(`${type}${length}`, isLittle);
+    type === 'U' || type === 'S'
+      ? textsOf(type, Number(length), isLittleEndian)
+      : numbersOf(`${type}${length}`, isLittleEndian);
   if (element === undefined) throw malformed(file, `its values are ${ADVICE[type] ?? otherType(descr)}`);
   return element;
 }

@@ -1,13 +1,13 @@
-import type { Dataset, TableRoom } from '../dataset.ts';
+import type { Dataset, ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { ByteReader, type ByteSource, unpacked } from '../files/byte-source.ts';
-import { isMeant, zipEntries } from '../files/zip.ts';
+import { isContent, zipEntries } from '../files/zip.ts';
 import { pairOf } from './array-names.ts';
 import { readNpyHeader } from './npy.ts';
 import { readLabels } from './read-labels.ts';
-import { type ArrayShape, type OpenArray, readRecords } from './read-records.ts';
+import { type ArrayOptions, type OpenArray, readRecords } from './read-records.ts';
 
-export interface NpzShape extends ArrayShape {
+export interface NpzOptions extends ArrayOptions {
   /** Name of the array of labels; absent or `last`: one of the usual names. */
   readonly label?: string | undefined;
 }
@@ -18,15 +18,15 @@ const MAX_ARRAYS = 1000;
  * Reads a file from numpy.savez with an array of records and one of labels, or with one array that has the labels in a column.
  * @throws DataError
  */
-export async function readNpz(source: ByteSource, wanted: NpzShape, room: TableRoom): Promise<Dataset> {
-  const names = await namesIn(source, room);
+export async function readNpz(source: ByteSource, wanted: NpzOptions, context: ReadContext): Promise<Dataset> {
+  const names = await namesIn(source, context);
   const [only] = names;
   if (names.length === 1 && only !== undefined && wanted.label !== only) {
-    return readSingle(arrayIn(source, only, room), `array ${only} of ${source.name}`, wanted, room);
+    return readSingle(arrayIn(source, only, context), `array ${only} of ${source.name}`, wanted, context);
   }
   const { label, features } = pairOf(names, wanted.label ?? 'last', source.name);
-  const labels = await arrayIn(source, label, room)((array) => readLabels(array, wanted, room));
-  const table = await readRecords(arrayIn(source, features, room), labels, wanted, room);
+  const labels = await arrayIn(source, label, context)((array) => readLabels(array, wanted, context));
+  const table = await readRecords(arrayIn(source, features, context), labels, wanted, context);
   const left = names.filter((name) => name !== label && name !== features);
   if (left.length === 0) return table;
   const note = `The records are in array ${features}, the labels in array ${label}. Not used: ${left.slice(0, 8).join(', ').slice(0, 200)}.`;
@@ -37,20 +37,20 @@ export async function readNpz(source: ByteSource, wanted: NpzShape, room: TableR
  * Reads a file from numpy.save with one array, which has the labels in the column that data.label names.
  * @throws DataError
  */
-export function readNpy(source: ByteSource, wanted: NpzShape, room: TableRoom): Promise<Dataset> {
+export function readNpy(source: ByteSource, wanted: NpzOptions, context: ReadContext): Promise<Dataset> {
   const { name } = source;
   const open: OpenArray = async (use) => {
-    const reader = new ByteReader(unpacked(source, room.limits));
+    const reader = new ByteReader(unpacked(source, context.limits));
     try {
       return await use({ reader, ...(await readNpyHeader(reader, name)), name });
     } finally {
       await reader.close();
     }
   };
-  return readSingle(open, name, wanted, room);
+  return readSingle(open, name, wanted, context);
 }
 
-async function readSingle(open: OpenArray, name: string, wanted: NpzShape, room: TableRoom): Promise<Dataset> {
+async function readSingle(open: OpenArray, name: string, wanted: NpzOptions, context: ReadContext): Promise<Dataset> {
   const { label = 'last' } = wanted;
   const column = await open(async ({ shape }) => {
     const [, width = 0] = shape;
@@ -62,13 +62,13 @@ async function readSingle(open: OpenArray, name: string, wanted: NpzShape, room:
         'or save an array with two dimensions and set data.label to the column with the labels: first, last or its number.',
     );
   });
-  return readRecords(open, { column }, wanted, room);
+  return readRecords(open, { column }, wanted, context);
 }
 
-async function namesIn(source: ByteSource, room: TableRoom): Promise<string[]> {
+async function namesIn(source: ByteSource, context: ReadContext): Promise<string[]> {
   const names: string[] = [];
-  for await (const { path } of zipEntries(source, room.limits)) {
-    if (path.endsWith('.npy') && isMeant(path)) names.push(path.slice(0, -'.npy'.length));
+  for await (const { path } of zipEntries(source, context.limits)) {
+    if (path.endsWith('.npy') && isContent(path)) names.push(path.slice(0, -'.npy'.length));
     if (names.length > MAX_ARRAYS) {
       throw new DataError(
         'DataMalformed',
@@ -80,9 +80,9 @@ async function namesIn(source: ByteSource, room: TableRoom): Promise<string[]> {
 }
 
 const arrayIn =
-  (source: ByteSource, wanted: string, room: TableRoom): OpenArray =>
+  (source: ByteSource, wanted: string, context: ReadContext): OpenArray =>
   async (use) => {
-    for await (const entry of zipEntries(source, room.limits)) {
+    for await (const entry of zipEntries(source, context.limits)) {
       if (entry.path !== `${wanted}.npy`) continue;
       const name = `array ${wanted} of ${source.name}`;
       const reader = new ByteReader(entry.bytes());

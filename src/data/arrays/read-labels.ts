@@ -1,12 +1,12 @@
 import { type Classes, ClassNames } from '../class-names.ts';
-import type { TableRoom } from '../dataset.ts';
+import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import type { TableSchema } from '../schema.ts';
 import { eachRow, type RecordArray } from './record-array.ts';
 
 /** What is known about the classes. */
 export interface Labelling {
-  /** Number of classes; absent: as many as the labels have. */
+  /** Number of classes; by default, it is inferred from the labels. */
   readonly classes?: number | undefined;
   /** Columns and classes of the model's table, if this is a different table. */
   readonly schema?: TableSchema | undefined;
@@ -30,7 +30,7 @@ export const classNamesOf = (file: string, { classes, schema }: Labelling): Clas
   });
 
 /** @throws DataError if the array is not a list of labels */
-export async function readLabels(array: RecordArray, labelling: Labelling, room: TableRoom): Promise<ArrayLabels> {
+export async function readLabels(array: RecordArray, labelling: Labelling, context: ReadContext): Promise<ArrayLabels> {
   const { shape, name, element } = array;
   const [rows = 0, ...rest] = shape;
   if (shape.length === 0 || rest.some((side) => side !== 1)) {
@@ -40,10 +40,10 @@ export async function readLabels(array: RecordArray, labelling: Labelling, room:
         'If they are one-hot, save numpy.argmax(labels, axis=1).',
     );
   }
-  checkRows(rows, name, room);
+  checkRows(rows, name, context);
   const names = classNamesOf(name, labelling);
   const ids = new Int32Array(rows);
-  await eachRow(array, room, (view, at, row) => {
+  await eachRow(array, context, (view, at, row) => {
     ids[row] = names.add(String(element.get(view, at)).trim(), row + 1);
   });
   const { relabelled, ...classes } = names.finish();
@@ -51,7 +51,7 @@ export async function readLabels(array: RecordArray, labelling: Labelling, room:
 }
 
 /** To be called before memory is allocated for the rows. @throws DataError if there are more than allowed */
-export function checkRows(rows: number, name: string, { limits }: TableRoom): void {
+export function checkRows(rows: number, name: string, { limits }: ReadContext): void {
   if (rows <= limits.rows) return;
   throw new DataError(
     'DataTooLarge',

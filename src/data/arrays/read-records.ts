@@ -1,5 +1,5 @@
 import { ColumnRanges } from '../column-ranges.ts';
-import { columnsOf, type Dataset, TableBuilder, type TableRoom } from '../dataset.ts';
+import { columnsOf, type Dataset, type ReadContext, TableBuilder } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { originsOf } from '../features.ts';
 import type { SourceColumn, TableSchema } from '../schema.ts';
@@ -8,11 +8,11 @@ import { type ArrayLabels, checkRows, classNamesOf, type Labelling } from './rea
 import { eachRow, type RecordArray } from './record-array.ts';
 
 /** What is known about classes and records. */
-export interface ArrayShape extends Labelling {
+export interface ArrayOptions extends Labelling {
   readonly shape?: readonly number[] | undefined;
 }
 
-/** Opens the array of records at its first one. It may be called twice, since some arrays are read a second time. */
+/** Opens the array at its first record. It may be called twice, since some arrays are read a second time. */
 export type OpenArray = <T>(use: (array: RecordArray) => Promise<T>) => Promise<T>;
 
 /** The labels from a separate array, or the column of the records that has them. */
@@ -32,11 +32,11 @@ interface Layout {
 export async function readRecords(
   open: OpenArray,
   labels: LabelPlace,
-  wanted: ArrayShape,
-  room: TableRoom,
+  wanted: ArrayOptions,
+  context: ReadContext,
 ): Promise<Dataset> {
   const read = (columns?: readonly SourceColumn[]) =>
-    open((array) => tableOf(numbersIn(array), labels, wanted, room, columns));
+    open((array) => tableOf(numbersIn(array), labels, wanted, context, columns));
   const { table, shifted } = await read(wanted.schema?.columns);
   if (shifted === undefined) return table;
   table.close();
@@ -55,12 +55,12 @@ function numbersIn(array: RecordArray): RecordArray<NumberElement> {
 async function tableOf(
   array: RecordArray<NumberElement>,
   labels: LabelPlace,
-  wanted: ArrayShape,
-  room: TableRoom,
+  wanted: ArrayOptions,
+  context: ReadContext,
   known: readonly SourceColumn[] | undefined,
 ): Promise<{ readonly table: Dataset; readonly shifted?: readonly SourceColumn[] | undefined }> {
   const { element, name } = array;
-  const { shape, columns, kind } = layoutOf(array, labels, wanted, room);
+  const { shape, columns, kind } = layoutOf(array, labels, wanted, context);
   const origins = known && originsOf({ columns: known });
   const ranges =
     known === undefined && element.isWide
@@ -68,9 +68,9 @@ async function tableOf(
       : undefined;
   const inside = 'column' in labels ? { at: labels.column, names: classNamesOf(name, wanted) } : undefined;
   const classes = 'column' in labels ? (wanted.classes ?? 0) : labels.classes;
-  const builder = new TableBuilder({ file: name, shape, classes, kind }, room);
+  const builder = new TableBuilder({ file: name, shape, classes, kind }, context);
   try {
-    await eachRow(array, room, (view, at, row) => {
+    await eachRow(array, context, (view, at, row) => {
       const into = builder.next;
       for (let i = 0; i < columns; i++) {
         const value = element.get(view, at + (inside === undefined || i < inside.at ? i : i + 1));
@@ -102,8 +102,8 @@ function schemaOf(
 function layoutOf(
   { shape: sizes, element, name }: RecordArray<NumberElement>,
   labels: LabelPlace,
-  wanted: ArrayShape,
-  room: TableRoom,
+  wanted: ArrayOptions,
+  context: ReadContext,
 ): Layout {
   const [rows = 0, ...sides] = sizes;
   if (sizes.length === 0 || rows === 0) {
@@ -115,10 +115,10 @@ function layoutOf(
       `${name} has ${rows} records, but ${labels.name} has ${labels.values.length} labels. Each record needs one label.`,
     );
   }
-  checkRows(rows, name, room);
-  const width = columnsOf(sides.length === 0 ? [1] : sides, name, room.limits);
+  checkRows(rows, name, context);
+  const width = columnsOf(sides.length === 0 ? [1] : sides, name, context.limits);
   const own = 'column' in labels ? [width - 1] : sides.length === 0 ? [1] : sides;
-  const columns = columnsOf(own, name, room.limits);
+  const columns = columnsOf(own, name, context.limits);
   const shape = wanted.shape ?? own;
   if (shape.reduce((product, side) => product * side, 1) !== columns) {
     throw new DataError(

@@ -1,4 +1,4 @@
-import type { TableRoom } from '../dataset.ts';
+import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import type { ByteReader, ByteSource } from '../files/byte-source.ts';
 import { unpackedFile } from '../files/unpacked-file.ts';
@@ -9,7 +9,7 @@ export interface RecordArray<E extends Element = Element> {
   readonly reader: ByteReader;
   readonly shape: readonly number[];
   /** Whether it is in Fortran order: the first elements of all records, then the second ones, and so on. */
-  readonly isByColumn: boolean;
+  readonly isFortranOrder: boolean;
   readonly element: E;
   /** Name of the array or its file, for messages. */
   readonly name: string;
@@ -21,17 +21,17 @@ type Use = (view: DataView, at: number, row: number) => void;
 /** Bytes that are read at once. */
 const READ_BYTES = 256 * 1024;
 /** Bytes that are transposed at once. */
-const TURNED_BYTES = 32 * 1024 * 1024;
+const TRANSPOSE_BYTES = 32 * 1024 * 1024;
 
 /** Calls `use` for each row, with its elements in C order. @throws DataError if the array is shorter or longer than its header says */
-export async function eachRow(array: RecordArray, room: TableRoom, use: Use): Promise<void> {
+export async function eachRow(array: RecordArray, context: ReadContext, use: Use): Promise<void> {
   const [rows = 0, ...sides] = array.shape;
   const columns = sides.reduce((product, side) => product * side, 1);
-  if (array.isByColumn && columns > 1 && rows > 1) return eachTurned(array, rows, sides, room, use);
+  if (array.isFortranOrder && columns > 1 && rows > 1) return eachTransposed(array, rows, sides, context, use);
   const { reader, element, name } = array;
-  const most = Math.max(1, Math.floor(READ_BYTES / (columns * element.bytes)));
+  const maxRows = Math.max(1, Math.floor(READ_BYTES / (columns * element.bytes)));
   for (let row = 0; row < rows; ) {
-    const count = Math.min(most, rows - row);
+    const count = Math.min(maxRows, rows - row);
     const bytes = await reader.take(count * columns * element.bytes);
     if (bytes.length < count * columns * element.bytes) throw truncated(name);
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
@@ -41,25 +41,25 @@ export async function eachRow(array: RecordArray, room: TableRoom, use: Use): Pr
 }
 
 /** For an array in Fortran order: reads a part of each column and transposes them into rows. */
-async function eachTurned(
+async function eachTransposed(
   array: RecordArray,
   rows: number,
   sides: readonly number[],
-  room: TableRoom,
+  context: ReadContext,
   use: Use,
 ): Promise<void> {
   const { bytes: size } = array.element;
-  const places = placesOf(sides);
-  const file = await unpackedFile(array.name, elementsOf(array, rows * places.length), room);
+  const places = cOrderIndexes(sides);
+  const file = await unpackedFile(array.name, elementsOf(array, rows * places.length), context);
   try {
-    const most = Math.max(1, Math.floor(TURNED_BYTES / (places.length * size)));
-    const turned = Buffer.alloc(Math.min(most, rows) * places.length * size);
-    const view = new DataView(turned.buffer, turned.byteOffset, turned.byteLength);
-    for (let start = 0; start < rows; start += most) {
-      const count = Math.min(most, rows - start);
+    const maxRows = Math.max(1, Math.floor(TRANSPOSE_BYTES / (places.length * size)));
+    const transposed = Buffer.alloc(Math.min(maxRows, rows) * places.length * size);
+    const view = new DataView(transposed.buffer, transposed.byteOffset, transposed.byteLength);
+    for (let start = 0; start < rows; start += maxRows) {
+      const count = Math.min(maxRows, rows - start);
       places.forEach((place, column) => {
         const piece = pieceOf(file.source, (column * rows + start) * size, count * size, array.name);
-        copyApart(piece, turned, place, places.length, size);
+        scatter(piece, transposed, place, places.length, size);
       });
       for (let i = 0; i < count; i++) use(view, i * places.length, start + i);
     }
@@ -69,7 +69,7 @@ async function eachTurned(
 }
 
 /** For each element of a record in Fortran order, its index in C order. */
-function placesOf(sides: readonly number[]): Uint32Array {
+function cOrderIndexes(sides: readonly number[]): Uint32Array {
   const places = new Uint32Array(sides.reduce((product, side) => product * side, 1));
   for (let i = 0; i < places.length; i++) {
     let [rest, step, place] = [i, places.length, 0];
@@ -90,7 +90,7 @@ function pieceOf(source: ByteSource, offset: number, length: number, name: strin
 }
 
 /** Copies the elements of a column into their rows. */
-function copyApart(piece: Buffer, into: Buffer, place: number, columns: number, size: number): void {
+function scatter(piece: Buffer, into: Buffer, place: number, columns: number, size: number): void {
   for (let from = 0, to = place * size; from < piece.length; from += size, to += columns * size) {
     for (let i = 0; i < size; i++) into[to + i] = piece[from + i] as number;
   }

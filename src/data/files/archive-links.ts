@@ -1,13 +1,13 @@
 import path from 'node:path/posix';
 import { DataError } from '../errors.ts';
-import { sizeOf } from './limits.ts';
+import { sizeText } from './limits.ts';
 
-/** Highest number of links in a chain of links to a file. */
-const MAX_STEPS = 8;
-/** Highest number of paths to one file. */
+/** Maximum number of links in a chain of links to a file. */
+const MAX_LINK_DEPTH = 8;
+/** Maximum number of paths to one file. */
 export const MAX_PATHS = 1000;
 const MAX_LINKS = 200_000;
-/** What a path counts as, besides its name and content: the size of a header in a tar. */
+/** The cost of a path besides its name and content: the size of a tar header. */
 const HEADER_BYTES = 512;
 
 /** Path of a link's target in an archive; empty if it is outside. */
@@ -53,7 +53,7 @@ export class ArchiveLinks {
   pathsTo(file: string, bytes: number): readonly string[] {
     const found = new Set<string>();
     let last: readonly string[] = [path.normalize(file)];
-    for (let step = 0; step < MAX_STEPS && last.length > 0; step++) {
+    for (let step = 0; step < MAX_LINK_DEPTH && last.length > 0; step++) {
       last = last.flatMap((each) => this.#linksTo(each)).filter((each) => !found.has(each));
       for (const each of last) found.add(each);
       if (found.size > MAX_PATHS) throw this.#tooMany(MAX_PATHS);
@@ -80,7 +80,7 @@ export class ArchiveLinks {
     if (this.#spent <= this.#limit) return;
     throw new DataError(
       'DataTooLarge',
-      `The links in ${this.#file} stand for more than ${sizeOf(this.#limit)}, the limit for a file of its size. Use fewer links.`,
+      `The links in ${this.#file} stand for more than ${sizeText(this.#limit)}, the limit for a file of its size. Use fewer links.`,
     );
   }
 

@@ -1,12 +1,12 @@
-import type { Dataset, TableRoom } from '../dataset.ts';
+import type { Dataset, ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
-import { type LabelsBeside, labelsBeside, withClassNames } from '../text/labels-beside.ts';
 import { headOf } from '../text/records.ts';
-import { archived } from './archive.ts';
+import { readSeparateLabels, type SeparateLabels, withClassNames } from '../text/separate-labels.ts';
+import { archiveEntries } from './archive.ts';
 import type { ByteSource } from './byte-source.ts';
 import { classNamesIn, columnNamesIn, type SplitTable, splitTableIn } from './table-companions.ts';
 import { unpackedFile } from './unpacked-file.ts';
-import { type ArchivedFile, isMeant } from './zip.ts';
+import { type ArchivedFile, isContent } from './zip.ts';
 
 /** File names of tables, the most certain first. */
 const TABLES = [/\.(csv|tsv|tab|psv)(\.gz)?$/i, /\.(data|dat|txt)(\.gz)?$/i] as const;
@@ -17,11 +17,11 @@ const MAX_NAMES = 10_000;
 
 /** Whether a file in an archive may be a table, according to its name. */
 export const mayBeTable = ({ path, isFolder, linkTo }: ArchivedFile): boolean =>
-  !isFolder && linkTo === undefined && isMeant(path) && !TEXTS.test(path) && TABLES.some((name) => name.test(path));
+  !isFolder && linkTo === undefined && isContent(path) && !TEXTS.test(path) && TABLES.some((name) => name.test(path));
 
 /** What other files of the archive say about its table. */
 export interface Companions {
-  readonly beside?: LabelsBeside;
+  readonly beside?: SeparateLabels;
   /** Names of the columns, for a table without a header. */
   readonly columnNames?: readonly string[];
 }
@@ -33,15 +33,15 @@ export interface Companions {
  */
 export async function readArchivedTable(
   source: ByteSource,
-  room: TableRoom,
+  context: ReadContext,
   read: (table: ByteSource, companions: Companions) => Promise<Dataset>,
 ): Promise<Dataset> {
-  const names = await tablesIn(source, room);
+  const names = await tablesIn(source, context);
   const split = splitTableIn(names);
   const { path, left } =
     split === undefined ? chosen(names, source.name) : { path: split.records, left: othersIn(names, split) };
-  const companions = split === undefined ? {} : await companionsOf(split, source, room);
-  return inArchive(source, path, room, async (file) => {
+  const companions = split === undefined ? {} : await companionsOf(split, source, context);
+  return inArchive(source, path, context, async (file) => {
     const table = await read(file, companions);
     if (left.length === 0) return table;
     const note = `The table is ${path} in ${source.name}. Not used: ${listed(left)}.`;
@@ -52,12 +52,12 @@ export async function readArchivedTable(
 async function inArchive<T>(
   source: ByteSource,
   path: string,
-  room: TableRoom,
+  context: ReadContext,
   use: (file: ByteSource) => Promise<T>,
 ): Promise<T> {
-  for await (const entry of archived(source, room)) {
+  for await (const entry of archiveEntries(source, context)) {
     if (entry.path !== path) continue;
-    const file = await unpackedFile(`${path} in ${source.name}`, entry.bytes(), room);
+    const file = await unpackedFile(`${path} in ${source.name}`, entry.bytes(), context);
     try {
       return await use({ ...file.source, archiveSize: source.size });
     } finally {
@@ -72,23 +72,23 @@ const othersIn = (names: readonly string[], split: SplitTable): readonly string[
   return names.filter((name) => !used.includes(name));
 };
 
-async function companionsOf(split: SplitTable, source: ByteSource, room: TableRoom): Promise<Companions> {
+async function companionsOf(split: SplitTable, source: ByteSource, context: ReadContext): Promise<Companions> {
   const linesOf = async (path: string | undefined): Promise<readonly string[]> =>
     path === undefined
       ? []
-      : inArchive(source, path, room, async (file) => (await headOf(file, room)).lines.map(({ text }) => text));
+      : inArchive(source, path, context, async (file) => (await headOf(file, context)).lines.map(({ text }) => text));
   const columnNames = columnNamesIn(await linesOf(split.columns));
   const classNames = classNamesIn(await linesOf(split.classes));
-  const labels = await inArchive(source, split.labels, room, (file) => labelsBeside(file, room));
+  const labels = await inArchive(source, split.labels, context, (file) => readSeparateLabels(file, context));
   return {
     beside: withClassNames(labels, classNames),
     ...(columnNames.length === 0 ? {} : { columnNames }),
   };
 }
 
-async function tablesIn(source: ByteSource, room: TableRoom): Promise<string[]> {
+async function tablesIn(source: ByteSource, context: ReadContext): Promise<string[]> {
   const names: string[] = [];
-  for await (const entry of archived(source, room)) {
+  for await (const entry of archiveEntries(source, context)) {
     if (mayBeTable(entry)) names.push(entry.path);
     if (names.length > MAX_NAMES) {
       throw new DataError(

@@ -3,7 +3,7 @@ import { pipeline, Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { errorMessage } from '../../base/index.ts';
 import { DataError } from '../errors.ts';
-import { type DataLimits, sizeOf, unpackedLimit } from './limits.ts';
+import { type DataLimits, sizeText, unpackedLimit } from './limits.ts';
 import type { OnDataProgress } from './progress.ts';
 
 const CHUNK_BYTES = 256 * 1024;
@@ -104,7 +104,7 @@ export async function* unpacked(source: ByteSource, limits: DataLimits): AsyncGe
   try {
     for await (const part of gunzip as AsyncIterable<Buffer>) {
       total += part.length;
-      if (total > limit) throw bomb(source.name, limit);
+      if (total > limit) throw unpackedTooLarge(source.name, limit);
       yield part;
     }
   } catch (error) {
@@ -123,16 +123,16 @@ export async function* unpacked(source: ByteSource, limits: DataLimits): AsyncGe
 }
 
 /** Collects a stream into one buffer. Only for small content, since there is no limit. */
-export async function gathered(parts: AsyncIterable<Buffer>): Promise<Buffer> {
+export async function readAll(parts: AsyncIterable<Buffer>): Promise<Buffer> {
   const held: Buffer[] = [];
   for await (const part of parts) held.push(part);
   return Buffer.concat(held);
 }
 
-export function bomb(name: string, limit: number): DataError {
+export function unpackedTooLarge(name: string, limit: number): DataError {
   return new DataError(
     'DataTooLarge',
-    `${name} unpacks to more than ${sizeOf(limit)}, the limit for a file of its size. Use fewer rows, or do not pack it.`,
+    `${name} unpacks to more than ${sizeText(limit)}, the limit for a file of its size. Use fewer rows, or do not pack it.`,
   );
 }
 

@@ -3,7 +3,7 @@ import { diskSource, memorySource, unpacked } from './byte-source.ts';
 import type { DataBytes } from './data-file.ts';
 import { DEFAULT_DATA_LIMITS } from './limits.ts';
 import { shownAddress } from './shown-address.ts';
-import { type ByteRoom, type StoredBytes, storeBytes } from './store-bytes.ts';
+import { type StoredBytes, type StoreOptions, storeBytes } from './store-bytes.ts';
 
 /** The part of `fetch` that a download needs. */
 export type FetchLike = (
@@ -15,11 +15,11 @@ export type FetchLike = (
   readonly body: AsyncIterable<Uint8Array> | null;
   /** Content-Encoding of `body`. Absent if `fetch` has decoded it already. */
   readonly encoding?: string | undefined;
-  /** Bytes of `body`, if the server says it. */
+  /** Bytes of `body`, if the server sends Content-Length. */
   readonly size?: number | undefined;
 }>;
 
-export interface DownloadOptions extends ByteRoom {
+export interface DownloadOptions extends StoreOptions {
   readonly fetch: FetchLike;
   readonly signal: AbortSignal;
   readonly onPart: (bytes: number, of?: number) => void;

@@ -1,15 +1,15 @@
 import { isIdx } from '../arrays/idx.ts';
 import { isNpy } from '../arrays/npy.ts';
-import type { TableRoom } from '../dataset.ts';
+import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { isImage } from '../images/images.ts';
 import { isText, strayCharacter } from '../text/control-characters.ts';
-import { archived } from './archive.ts';
+import { archiveEntries } from './archive.ts';
 import { mayBeTable } from './archived-table.ts';
 import { ByteReader, type ByteSource, isGzip, unpacked } from './byte-source.ts';
 import { type ForeignFormat, foreignFormat, foreignZip } from './foreign-format.ts';
 import { isTar } from './tar.ts';
-import { isMeant, isZip } from './zip.ts';
+import { isContent, isZip } from './zip.ts';
 
 /** The detected format of a file. `npy` is one array, `npz` several; `archivedCsv` is a table in a zip or tar. */
 export type FoundFormat = 'csv' | 'archivedCsv' | 'npy' | 'npz' | 'idx' | 'images';
@@ -41,13 +41,13 @@ const ADVICE =
 export async function formatOf(
   source: ByteSource,
   wanted: 'auto' | 'csv' | 'npz' | 'idx' | 'images',
-  room: TableRoom,
+  context: ReadContext,
 ): Promise<FoundFormat> {
-  const container = await containerOf(source, room);
+  const container = await containerOf(source, context);
   if (wanted !== 'auto') {
     if (!CONTAINERS[wanted].includes(container)) throw other(source.name, NAMES[container], wanted);
     if (wanted === 'csv' && container !== 'text') {
-      if (await holdsTable(source, room)) return 'archivedCsv';
+      if (await holdsTable(source, context)) return 'archivedCsv';
       throw other(source.name, `${NAMES[container]} without a table`, wanted);
     }
     return wanted === 'npz' && container === 'npy' ? 'npy' : wanted;
@@ -60,7 +60,7 @@ export async function formatOf(
       return container;
     case 'tar':
     case 'zip':
-      return formatOfArchive(source, container, room);
+      return formatOfArchive(source, container, context);
     case 'unknown':
       throw new DataError('DataFormatUnknown', `${source.name} is ${NAMES.unknown}. ${ADVICE}.`);
   }
@@ -75,15 +75,15 @@ const other = (name: string, found: string, wanted: string): DataError =>
 const unsupported = (name: string, { name: format, fix }: ForeignFormat): DataError =>
   new DataError('DataFormatUnknown', `${name} is ${format}, which cannot be read. ${fix}`);
 
-async function holdsTable(source: ByteSource, room: TableRoom): Promise<boolean> {
-  for await (const entry of archived(source, room)) if (mayBeTable(entry)) return true;
+async function holdsTable(source: ByteSource, context: ReadContext): Promise<boolean> {
+  for await (const entry of archiveEntries(source, context)) if (mayBeTable(entry)) return true;
   return false;
 }
 
-async function containerOf(source: ByteSource, room: TableRoom): Promise<Container> {
+async function containerOf(source: ByteSource, context: ReadContext): Promise<Container> {
   const stored = source.read(0, HEAD_BYTES);
   if (isZip(stored)) return 'zip';
-  const reader = new ByteReader(unpacked(source, room.limits));
+  const reader = new ByteReader(unpacked(source, context.limits));
   try {
     const head = await reader.take(HEAD_BYTES);
     if (isNpy(head) && !isGzip(source)) return 'npy';
@@ -101,14 +101,18 @@ async function containerOf(source: ByteSource, room: TableRoom): Promise<Contain
   }
 }
 
-async function formatOfArchive(source: ByteSource, container: 'tar' | 'zip', room: TableRoom): Promise<FoundFormat> {
+async function formatOfArchive(
+  source: ByteSource,
+  container: 'tar' | 'zip',
+  context: ReadContext,
+): Promise<FoundFormat> {
   let hasTable = false;
   let inner: string | undefined;
-  for await (const entry of archived(source, room)) {
+  for await (const entry of archiveEntries(source, context)) {
     const foreign = container === 'zip' ? foreignZip(entry.path) : undefined;
     if (foreign !== undefined) throw unsupported(source.name, foreign);
-    if (ARCHIVE.test(entry.path) && isMeant(entry.path)) inner ??= entry.path;
-    if (container === 'zip' && entry.path.endsWith('.npy') && isMeant(entry.path)) return 'npz';
+    if (ARCHIVE.test(entry.path) && isContent(entry.path)) inner ??= entry.path;
+    if (container === 'zip' && entry.path.endsWith('.npy') && isContent(entry.path)) return 'npz';
     if (isImage(entry.path)) return 'images';
     hasTable ||= mayBeTable(entry);
   }

@@ -5,8 +5,8 @@ import { folderDigest } from './data-digest.ts';
 import { placesOf, type SourceContext } from './source.ts';
 
 /**
- * Identifies the current content of a model's mounted files without reading them: by their real paths, sizes and times of change.
- * Undefined if the files cannot change, or cannot be read now.
+ * A fingerprint of a model's mounted files that does not need their content: real paths, sizes and modification times. Undefined if
+ * the files cannot change, or cannot be read now.
  */
 export async function dataMark(
   spec: ModelData,

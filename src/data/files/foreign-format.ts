@@ -1,4 +1,4 @@
-/** Recognizes files of formats that are not supported, to name them and the way out in the error. Pure. */
+/** Recognizes unsupported formats, so that the error can name the format and a fix. Pure. */
 
 /** A format that is not supported. */
 export interface ForeignFormat {
@@ -13,7 +13,7 @@ const UNPACK = 'Unpack it, or pack it with gzip or zip.';
 const withPandas = (reader: string): string =>
   `Convert it to CSV, for example with pandas: ${reader}(...).to_csv(...).`;
 
-/** First bytes of binary formats, as latin1. */
+/** Magic bytes of binary formats, as latin1. */
 const BINARY: readonly (readonly [string | RegExp, string, string])[] = [
   ['\xd0\xcf\x11\xe0', 'an Excel workbook (XLS)', SAVE],
   ['PAR1', 'a Parquet file', withPandas('read_parquet')],
@@ -52,7 +52,7 @@ const TEXT: readonly (readonly [RegExp, string, string])[] = [
 const SPARSE = /^[-+\d.,e]+(\s+\d+:[-+\d.e]+)+\s*$/i;
 const TIME = /^\d{1,2}:\d{2}$/;
 
-/** The format of a file of text or bytes that starts so; undefined if it is not one of these formats. */
+/** The unsupported format of a file that starts with `head`; undefined if it is not recognized. */
 export function foreignFormat(head: Buffer, isText: boolean): ForeignFormat | undefined {
   const start = head.toString('latin1').replace(/^\xef\xbb\xbf/, '');
   const found = isText
@@ -82,14 +82,14 @@ function isSparse(start: string): boolean {
   );
 }
 
-/** Spreadsheets are zips with these files, of which the first ones tell it: they may contain images too. */
+/** Entries that identify a zip as a spreadsheet. They come early, before any embedded images could be mistaken for data. */
 const ZIPPED: readonly (readonly [RegExp, string])[] = [
   [/^xl\/(workbook\.(xml|bin)$|media\/)/, 'an Excel workbook (XLSX)'],
   [/^Index\/Document\.iwa$/, 'a Numbers spreadsheet'],
   [/^mimetype$/, 'an OpenDocument file'],
 ];
 
-/** The format of a zip that holds this file; undefined if the file does not tell. */
+/** The format of a zip that contains this path; undefined if the path does not identify one. */
 export function foreignZip(path: string): ForeignFormat | undefined {
   const found = ZIPPED.find(([mark]) => mark.test(path));
   return found && { name: found[1], fix: SAVE };

@@ -8,11 +8,11 @@ export interface DataLimits {
   readonly unpackedRatio: number;
   readonly freelyUnpackedBytes: number;
   readonly rows: number;
-  /** Highest number of columns. */
+  /** Maximum number of columns. */
   readonly columns: number;
-  /** Features of a table that are kept in memory. Larger tables are written to the scratch volume. */
+  /** Maximum size of the features in memory. Larger tables are written to the scratch volume. */
   readonly memoryBytes: number;
-  /** Features on the scratch volume. */
+  /** Maximum size of the features on the scratch volume. */
   readonly scratchBytes: number;
 }
 
@@ -40,13 +40,13 @@ export function unpackedLimit(stored: number, limits: DataLimits): number {
 }
 
 /**
- * Highest number of lines in a table of `stored` bytes, including blank ones: two for each row that is allowed, or one for each byte.
- * Only packed files can have more. A line takes about as long to read if it is empty, but then it packs to nearly nothing.
+ * Maximum number of lines in a table of `stored` bytes, including blank ones: two for each row that is allowed, or one for each byte.
+ * Only compressed files can have more. An empty line takes about as long to read as any other, but compresses to almost nothing.
  */
 export const lineLimit = (stored: number, limits: DataLimits): number => Math.max(2 * limits.rows, stored);
 
-/** A size with its unit. */
-export function sizeOf(bytes: number): string {
+/** Formats a size with its unit. */
+export function sizeText(bytes: number): string {
   if (bytes >= gibibyte) return `${Math.round(bytes / gibibyte)} GiB`;
   return bytes >= mebibyte ? `${Math.round(bytes / mebibyte)} MiB` : `${bytes} bytes`;
 }

@@ -12,10 +12,10 @@ import { DEFAULT_DATA_LIMITS } from './limits.ts';
 import type { OnDataProgress } from './progress.ts';
 import { shownAddress } from './shown-address.ts';
 import { StallTimer } from './stall-timer.ts';
-import { type ByteRoom, storeBytes, tooLarge } from './store-bytes.ts';
+import { type StoreOptions, storeBytes, tooLarge } from './store-bytes.ts';
 
 export interface SourceContext {
-  /** Directory of the data sets that are part of the release. */
+  /** Directory of the datasets that are part of the release. */
   readonly dataDir: string;
   /** Directories where the ConfigMap or claim is mounted. */
   readonly mounts?: { readonly configMap?: string | undefined; readonly claim?: string | undefined };
@@ -27,7 +27,7 @@ export interface SourceContext {
   readonly maxBytes?: number | undefined;
   /** Bytes of the largest file that is kept in memory. */
   readonly memoryBytes?: number | undefined;
-  /** How long loading may make no progress. Default: 120 000. */
+  /** How long loading may stall. Default: 120 000. */
   readonly deadlineMilliseconds?: number | undefined;
   readonly onProgress?: OnDataProgress | undefined;
 }
@@ -35,7 +35,7 @@ export interface SourceContext {
 /** Data files as stored. They stay open until `release` is called. */
 export interface LoadedFile {
   readonly file: DataFile;
-  /** Changes when the data change. Absent for a URL and a built-in data set, which cannot change. */
+  /** Changes when the data change. Absent for a URL and a built-in dataset, which cannot change. */
   readonly digest?: string | undefined;
   /** Closes open files, which also deletes copies in the scratch folder. */
   release(): Promise<void>;
@@ -48,7 +48,7 @@ const second = 1000;
 const mebibyte = 1024 * 1024;
 const DEFAULT_DEADLINE_MS = 120 * second;
 /** Fewer bytes within the deadline do not count as progress. */
-const LEAST_BYTES = 64 * 1024;
+const MIN_PROGRESS_BYTES = 64 * 1024;
 const DEFAULT_MEMORY_BYTES = 32 * mebibyte;
 const COPY_BYTES = mebibyte;
 
@@ -59,7 +59,7 @@ const COPY_BYTES = mebibyte;
  * @throws DataError: DataUnreachable, DataTooLarge or DataDigestMismatch; the message says how to fix it
  */
 export async function loadData(spec: ModelData, context: SourceContext): Promise<LoadedFile> {
-  const watch = new LoadingWatch(context);
+  const watchdog = new LoadingWatchdog(context);
   const opened: FileHandle[] = [];
   const release = async () => {
     for (const handle of opened.splice(0)) await handle.close();
@@ -69,7 +69,7 @@ export async function loadData(spec: ModelData, context: SourceContext): Promise
     maxBytes: context.maxBytes ?? DEFAULT_DATA_LIMITS.fileBytes,
     memoryBytes: context.memoryBytes ?? DEFAULT_MEMORY_BYTES,
     fetch: context.fetch,
-    watch,
+    watchdog,
     opened,
     digests: [],
   };
@@ -78,7 +78,7 @@ export async function loadData(spec: ModelData, context: SourceContext): Promise
     const records = await load(placeOf(spec.source, file, context), spec.sha256, 'data.sha256', loading);
     const { labels } = spec;
     if (labels === undefined) return { file: records, digest: digestOf(spec, loading), release };
-    const beside = besideOf(spec.source, labels.file);
+    const beside = siblingOf(spec.source, labels.file);
     const place = placeOf(beside, fileNameOf(beside), context);
     const both = { records, labels: await load(place, labels.sha256, 'data.labels.sha256', loading) };
     return { file: both, digest: digestOf(spec, loading), release };
@@ -86,7 +86,7 @@ export async function loadData(spec: ModelData, context: SourceContext): Promise
     await release();
     throw error;
   } finally {
-    watch.end();
+    watchdog.end();
   }
 }
 
@@ -99,21 +99,21 @@ export async function loadWhole(
   maxBytes: number,
   context: Pick<SourceContext, 'fetch' | 'signal' | 'deadlineMilliseconds'>,
 ): Promise<Uint8Array> {
-  const watch = new LoadingWatch(context);
+  const watchdog = new LoadingWatchdog(context);
   const { fetch } = context;
   try {
-    const loading = { scratch: '', maxBytes, memoryBytes: maxBytes, fetch, watch, opened: [], digests: [] };
+    const loading = { scratch: '', maxBytes, memoryBytes: maxBytes, fetch, watchdog, opened: [], digests: [] };
     const bytes = await load(place, undefined, '', loading);
     if (bytes instanceof Uint8Array) return bytes;
     throw new DataError('DataUnreachable', `${place.file} is a folder. ${place.fix}`);
   } finally {
-    watch.end();
+    watchdog.end();
   }
 }
 
-interface Loading extends ByteRoom {
+interface Loading extends StoreOptions {
   readonly fetch: FetchLike;
-  readonly watch: LoadingWatch;
+  readonly watchdog: LoadingWatchdog;
   /** Digests of the mounted files so far. */
   readonly digests: string[];
 }
@@ -136,7 +136,7 @@ export interface Place {
 
 /** Where the files of `spec.data` are. @throws DataError if they are not mounted */
 export function placesOf({ source, labels }: ModelData, context: PlaceContext): readonly Place[] {
-  const sources = labels === undefined ? [source] : [source, besideOf(source, labels.file)];
+  const sources = labels === undefined ? [source] : [source, siblingOf(source, labels.file)];
   return sources.map((each) => placeOf(each, fileNameOf(each), context));
 }
 
@@ -153,7 +153,7 @@ function placeOf(source: Source, file: string, { dataDir, mounts }: PlaceContext
 }
 
 /** The source of another file in the same place. */
-function besideOf(source: Source, file: string): Source {
+function siblingOf(source: Source, file: string): Source {
   if (source.url !== undefined) return { url: new URL(file, source.url).href };
   if (source.configMap !== undefined) return { configMap: { ...source.configMap, key: file } };
   if (source.claim === undefined) return source;
@@ -179,18 +179,18 @@ function fixFor(source: Source): string {
 
 async function load(place: Place, expected: string | undefined, field: string, loading: Loading): Promise<DataBytes> {
   const { file, at, fix } = place;
-  const { watch } = loading;
+  const { watchdog } = loading;
   const mismatch = (found: string) => wrongDigest(found, expected, field, file);
-  const onPart = (bytes: number, of?: number) => watch.came(file, bytes, of);
+  const onPart = (bytes: number, of?: number) => watchdog.report(file, bytes, of);
   try {
     return 'url' in at
-      ? await download(at.url, expected, mismatch, { ...loading, signal: watch.signal, onPart })
+      ? await download(at.url, expected, mismatch, { ...loading, signal: watchdog.signal, onPart })
       : await readLocal(at, file, expected, mismatch, { ...loading, onPart });
   } catch (error) {
     if (error instanceof DataError) throw error;
     const isRemote = 'url' in at;
     const what = isRemote ? shownAddress(at.url) : file;
-    const why = isRemote ? whyOf(error).replaceAll(at.url, what) : whyOf(error);
+    const why = isRemote ? causeMessage(error).replaceAll(at.url, what) : causeMessage(error);
     // The error of a download is not passed on as the cause, since it may contain the whole address with secrets.
     throw new DataError('DataUnreachable', `${what} cannot be read (${why}). ${fix}`, isRemote ? {} : { cause: error });
   }
@@ -201,7 +201,7 @@ async function readLocal(
   file: string,
   expected: string | undefined,
   mismatch: (found: string) => DataError,
-  room: Omit<Loading, 'fetch' | 'watch'> & { readonly onPart: (bytes: number, of: number) => void },
+  options: Omit<Loading, 'fetch' | 'watch'> & { readonly onPart: (bytes: number, of: number) => void },
 ): Promise<DataBytes> {
   // Mounted ConfigMaps consist of links inside the volume. A link to outside could read other mounts.
   const location = await realpath(at.path);
@@ -215,7 +215,7 @@ async function readLocal(
   const found = await stat(location);
   if (found.isDirectory()) {
     if (expected === undefined) {
-      room.digests.push(await folderDigest(location));
+      options.digests.push(await folderDigest(location));
       return { folder: location };
     }
     throw new DataError(
@@ -228,17 +228,17 @@ async function readLocal(
   let isKept = false;
   try {
     const { size } = await handle.stat();
-    if (size > room.maxBytes) throw tooLarge(file, room.maxBytes);
-    if (size > room.memoryBytes && expected === undefined) {
+    if (size > options.maxBytes) throw tooLarge(file, options.maxBytes);
+    if (size > options.memoryBytes && expected === undefined) {
       isKept = true;
-      room.opened.push(handle);
-      room.digests.push(await sampledDigest(handle, size));
+      options.opened.push(handle);
+      options.digests.push(await sampledDigest(handle, size));
       return { descriptor: handle.fd, size };
     }
     const parts = handle.createReadStream({ autoClose: false, highWaterMark: COPY_BYTES });
-    const { bytes, sha256 } = await storeBytes(parts, file, room, (done) => room.onPart(done, size));
+    const { bytes, sha256 } = await storeBytes(parts, file, options, (done) => options.onPart(done, size));
     if (expected !== undefined && sha256 !== expected) throw mismatch(sha256);
-    room.digests.push(sha256);
+    options.digests.push(sha256);
     return bytes;
   } finally {
     if (!isKept) await handle.close();
@@ -246,7 +246,7 @@ async function readLocal(
 }
 
 /** Aborts loading if it makes no progress, and reports the progress. */
-class LoadingWatch {
+class LoadingWatchdog {
   readonly signal: AbortSignal;
   readonly #stalled = new AbortController();
   readonly #timer: StallTimer;
@@ -267,10 +267,10 @@ class LoadingWatch {
   }
 
   /** Reports the number of bytes loaded so far. @throws the reason of the abort, if loading was aborted */
-  came(file: string, bytes: number, of?: number): void {
+  report(file: string, bytes: number, of?: number): void {
     this.signal.throwIfAborted();
     if (bytes < this.#counted) this.#counted = 0; // another file
-    if (bytes - this.#counted >= LEAST_BYTES) {
+    if (bytes - this.#counted >= MIN_PROGRESS_BYTES) {
       this.#counted = bytes;
       this.#timer.advance();
     }
@@ -283,7 +283,7 @@ class LoadingWatch {
 }
 
 /** The message of the cause, if there is one: the error itself only says "fetch failed". */
-function whyOf(error: unknown): string {
+function causeMessage(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   return error.cause instanceof Error ? error.cause.message : error.message;
 }

@@ -1,4 +1,4 @@
-/** Ends work that makes no progress for longer than a limit. There is no limit for the total time. */
+/** A watchdog for work that makes no progress for longer than a limit. There is no limit on the total time. */
 export class StallTimer {
   readonly #milliseconds: number;
   readonly #onStall: () => void;

@@ -3,10 +3,10 @@ import { type FileHandle, open, unlink } from 'node:fs/promises';
 import path from 'node:path';
 import { isVolumeFull } from '../../disk/index.ts';
 import { DataError } from '../errors.ts';
-import { sizeOf } from './limits.ts';
+import { sizeText } from './limits.ts';
 
 /** Where files are stored, and how large they may be. */
-export interface ByteRoom {
+export interface StoreOptions {
   /** Folder for files that are too large for memory. */
   readonly scratch: string;
   /** Bytes of the largest file that is accepted. */
@@ -31,7 +31,7 @@ export interface StoredBytes {
 export async function storeBytes(
   parts: AsyncIterable<Uint8Array> | readonly Uint8Array[],
   name: string,
-  room: ByteRoom,
+  options: StoreOptions,
   onPart: (bytes: number) => void,
 ): Promise<StoredBytes> {
   const hash = createHash('sha256');
@@ -41,12 +41,12 @@ export async function storeBytes(
   for await (const part of parts) {
     size += part.length;
     onPart(size);
-    if (size > room.maxBytes) throw tooLarge(name, room.maxBytes);
+    if (size > options.maxBytes) throw tooLarge(name, options.maxBytes);
     hash.update(part);
     held.push(part);
-    if (size <= room.memoryBytes) continue;
-    file ??= await scratchFile(room);
-    for (const each of held) await write(file, each, room.scratch);
+    if (size <= options.memoryBytes) continue;
+    file ??= await scratchFile(options);
+    for (const each of held) await write(file, each, options.scratch);
     held = [];
   }
   const bytes = file === undefined ? Buffer.concat(held) : { descriptor: file.fd, size };
@@ -54,11 +54,11 @@ export async function storeBytes(
 }
 
 export function tooLarge(file: string, maxBytes: number): DataError {
-  return new DataError('DataTooLarge', `${file} is larger than ${sizeOf(maxBytes)}, the limit. Use fewer rows.`);
+  return new DataError('DataTooLarge', `${file} is larger than ${sizeText(maxBytes)}, the limit. Use fewer rows.`);
 }
 
 /** A file that is unlinked while open, so that its space is freed even if the process is killed. */
-async function scratchFile({ scratch, opened }: ByteRoom): Promise<FileHandle> {
+async function scratchFile({ scratch, opened }: StoreOptions): Promise<FileHandle> {
   const name = path.join(scratch, `data-${process.pid}-${crypto.randomUUID()}`);
   const handle = await open(name, 'wx+', 0o600);
   opened.push(handle);

@@ -1,11 +1,11 @@
-/** Finds the files in an archive that belong to a table whose labels and names are kept apart, as in UCI's human activity data. Pure. */
+/** Finds the files in an archive that belong to a table whose labels and names are in separate files, as in UCI's human activity data. Pure. */
 
 /** Paths of the files that together are one table. */
 export interface SplitTable {
   readonly records: string;
   /** One label for each record. */
   readonly labels: string;
-  /** Names of the columns, one a line, possibly after their numbers. */
+  /** Names of the columns, one per line, possibly after their numbers. */
   readonly columns?: string;
   /** Names of the classes, each after its label. */
   readonly classes?: string;
@@ -19,9 +19,9 @@ const CLASSES = /^(activity[-_ ]labels|class[-_ ](labels|names)|classes|label[-_
 export function splitTableIn(paths: readonly string[]): SplitTable | undefined {
   const inLowerCase = (folder: string, name: string): string => `${folder}/${name.toLowerCase()}`;
   // Reversed, so that the first of several spellings is found.
-  const byName = new Map(paths.toReversed().map((path) => [inLowerCase(...placeOf(path)), path]));
+  const byName = new Map(paths.toReversed().map((path) => [inLowerCase(...splitPath(path)), path]));
   const found = paths.flatMap((records) => {
-    const [folder, name] = placeOf(records);
+    const [folder, name] = splitPath(records);
     if (!RECORDS.test(name)) return [];
     const labels = byName.get(inLowerCase(folder, name.replace(/^x/i, 'y')));
     return labels === undefined ? [] : [{ records, labels, folder }];
@@ -38,16 +38,16 @@ export function splitTableIn(paths: readonly string[]): SplitTable | undefined {
   };
 }
 
-/** A file in a folder, or else in the folder around it. */
+/** A file in a folder, or else in its parent. */
 function nearest(paths: readonly string[], folder: string, name: RegExp): string | undefined {
-  const [around] = placeOf(folder);
-  return [folder, around]
-    .map((place) => paths.find((path) => placeOf(path)[0] === place && name.test(placeOf(path)[1])))
+  const [parent] = splitPath(folder);
+  return [folder, parent]
+    .map((place) => paths.find((path) => splitPath(path)[0] === place && name.test(splitPath(path)[1])))
     .find((path) => path !== undefined);
 }
 
 /** Folder and name of a path. */
-function placeOf(path: string): readonly [string, string] {
+function splitPath(path: string): readonly [string, string] {
   const end = path.lastIndexOf('/');
   return [path.slice(0, Math.max(0, end)), path.slice(end + 1)];
 }
@@ -60,7 +60,7 @@ export function columnNamesIn(lines: readonly string[]): readonly string[] {
     : lines.map((line) => line.trim());
 }
 
-/** Names of classes by their labels, from lines such as `1 WALKING`. Empty if a line is written otherwise. */
+/** Names of classes by their labels, from lines such as `1 WALKING`. Empty if a line has another format. */
 export function classNamesIn(lines: readonly string[]): ReadonlyMap<string, string> {
   const pairs = lines.map((line) => /^([^\s,;]+)[\s,;]+([^\s,;].*)$/.exec(line.trim()));
   return new Map(pairs.every((pair) => pair !== null) ? pairs.map(([, label = '', name = '']) => [label, name]) : []);

@@ -1,12 +1,16 @@
+/**
+ * A tar reader for untrusted archives. `tar-stream` is not used, because it accepts names of 4 MiB and copies the global pax header
+ * for each pax header that follows, which takes quadratic time.
+ */
 import { DataError } from '../errors.ts';
 import { linkedPath } from './archive-links.ts';
-import { type ByteReader, bomb } from './byte-source.ts';
+import { type ByteReader, unpackedTooLarge } from './byte-source.ts';
 import type { DataLimits } from './limits.ts';
 import type { ArchivedFile } from './zip.ts';
 
 const BLOCK = 512;
 const MAX_NAME_BYTES = 64 * 1024;
-const PIECE = 64 * 1024;
+const CHUNK_BYTES = 64 * 1024;
 
 /** Whether a file starts like a tar. */
 export const isTar = (head: Buffer): boolean =>
@@ -28,7 +32,7 @@ export async function* tarEntries(reader: ByteReader, file: string, limits: Data
       throw new DataError('DataMalformed', `${file} is damaged: a tar header has a wrong checksum. Pack it again.`);
     }
     const size = sizeOf(header);
-    if (size === undefined || size > limits.unpackedBytes) throw bomb(file, limits.unpackedBytes);
+    if (size === undefined || size > limits.unpackedBytes) throw unpackedTooLarge(file, limits.unpackedBytes);
     const type = String.fromCharCode(header[156] ?? 0);
     const padding = (BLOCK - (size % BLOCK)) % BLOCK;
     if (type === 'x' || type === 'L' || type === 'K') {
@@ -37,9 +41,9 @@ export async function* tarEntries(reader: ByteReader, file: string, limits: Data
           'DataMalformed',
           `${file} has a file name of ${size} bytes, but the limit is ${MAX_NAME_BYTES}. Rename the file.`,
         );
-      const said = Buffer.from(await reader.take(size));
-      if (said.length < size || !(await reader.skip(padding))) throw truncated(file);
-      long = { ...long, ...(type === 'x' ? paxNames(said) : gnuName(said, type)) };
+      const stored = Buffer.from(await reader.take(size));
+      if (stored.length < size || !(await reader.skip(padding))) throw truncated(file);
+      long = { ...long, ...(type === 'x' ? paxNames(stored) : gnuName(stored, type)) };
       continue;
     }
     const name = long.path ?? nameOf(header);
@@ -56,7 +60,7 @@ export async function* tarEntries(reader: ByteReader, file: string, limits: Data
         linkTo: type === '2' ? linkedPath(name, target) : type === '1' ? linkedPath('', target) : undefined,
         async *bytes() {
           while (left > 0) {
-            const part = Buffer.from(await reader.take(Math.min(left, PIECE)));
+            const part = Buffer.from(await reader.take(Math.min(left, CHUNK_BYTES)));
             if (part.length === 0) throw truncated(file);
             left -= part.length;
             yield part;
@@ -68,12 +72,12 @@ export async function* tarEntries(reader: ByteReader, file: string, limits: Data
   }
 }
 
-/** Whether a block is a header: its checksum is the sum of all bytes, with blanks in the checksum field. */
+/** Whether a block is a header: its checksum is the sum of all bytes, with spaces in the checksum field. */
 function isHeader(header: Buffer): boolean {
-  const said = Number.parseInt(text(header, 148, 8).trim() || 'x', 8);
+  const stored = Number.parseInt(text(header, 148, 8).trim() || 'x', 8);
   let sum = 8 * 0x20;
   for (let i = 0; i < BLOCK; i++) if (i < 148 || i >= 156) sum += header[i] ?? 0;
-  return said === sum;
+  return stored === sum;
 }
 
 /** The size of a file: octal digits, or a binary number if the first bit is set; undefined for anything else. */
@@ -100,8 +104,8 @@ interface LongNames {
   readonly linkpath?: string;
 }
 
-function gnuName(said: Buffer, type: string): LongNames {
-  const name = text(said, 0, said.length);
+function gnuName(stored: Buffer, type: string): LongNames {
+  const name = text(stored, 0, stored.length);
   return type === 'L' ? { path: name } : { linkpath: name };
 }
 

@@ -1,4 +1,4 @@
-import type { TableRoom } from '../dataset.ts';
+import type { ReadContext } from '../dataset.ts';
 import { type ByteSource, diskSource, memorySource, watchedSource } from './byte-source.ts';
 import { ScratchFile } from './scratch-file.ts';
 
@@ -16,7 +16,7 @@ export interface UnpackedFile {
 export async function unpackedFile(
   name: string,
   parts: AsyncIterable<Buffer>,
-  { limits, scratch, onProgress }: TableRoom,
+  { limits, scratch, onProgress }: ReadContext,
 ): Promise<UnpackedFile> {
   let held: Buffer[] = [];
   let size = 0;

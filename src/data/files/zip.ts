@@ -3,7 +3,7 @@ import yauzl, { type Entry, type ZipFile } from 'yauzl';
 import { errorMessage } from '../../base/index.ts';
 import { DataError } from '../errors.ts';
 import { linkedPath } from './archive-links.ts';
-import { type ByteSource, bomb, gathered } from './byte-source.ts';
+import { type ByteSource, readAll, unpackedTooLarge } from './byte-source.ts';
 import { type DataLimits, unpackedLimit } from './limits.ts';
 
 const MAX_TARGET_BYTES = 4096;
@@ -21,7 +21,7 @@ export interface ArchivedFile {
 }
 
 /** Whether a file is content: not a hidden file, nor one that macOS adds to archives. */
-export const isMeant = (path: string): boolean =>
+export const isContent = (path: string): boolean =>
   !path.split('/').some((step) => (step.startsWith('.') && step !== '.') || step === '__MACOSX');
 
 export const isZip = (head: Buffer): boolean =>
@@ -44,7 +44,7 @@ export async function* zipEntries(source: ByteSource, limits: DataLimits): Async
       const entry = await nextEntry(zip);
       if (entry === undefined) return;
       total += entry.uncompressedSize;
-      if (total > limit) throw bomb(source.name, limit);
+      if (total > limit) throw unpackedTooLarge(source.name, limit);
       if (entry.isEncrypted()) {
         throw new DataError(
           'DataMalformed',
@@ -71,7 +71,7 @@ const isLink = ({ externalFileAttributes }: Entry): boolean => ((externalFileAtt
 /** The target of a link, which is stored as its content. */
 async function targetOf(entry: Entry, bytes: AsyncIterable<Buffer>): Promise<string> {
   if (entry.uncompressedSize > MAX_TARGET_BYTES) return '';
-  return linkedPath(entry.fileName, (await gathered(bytes)).toString());
+  return linkedPath(entry.fileName, (await readAll(bytes)).toString());
 }
 
 /** The zip must not be closed, because that would close the caller's descriptor. */

@@ -6,8 +6,8 @@ import type { TableSchema } from '../schema.ts';
 /** A folder that may hold images of a class. */
 export interface Folder {
   readonly name: string;
-  /** The folder that contains it. */
-  readonly around: string | undefined;
+  /** Its parent folder. */
+  readonly parent: string | undefined;
 }
 
 /** The classes of folders, after all were read. */
@@ -35,7 +35,7 @@ export class ClassFolders {
   /** In the order in which they were read. */
   readonly #folders = new Map<string, number>();
   /** Folders that contain other folders. */
-  readonly #around = new Set<string>();
+  readonly #parents = new Set<string>();
   /** Folders that hold images. */
   readonly #used = new Set<string>();
 
@@ -46,12 +46,12 @@ export class ClassFolders {
   }
 
   /** Adds a folder, which may have images or not. */
-  meet({ name, around }: Folder): void {
+  add({ name, parent }: Folder): void {
     if (!this.#folders.has(name)) this.#folders.set(name, this.#folders.size);
-    if (around !== undefined) this.#around.add(around);
+    if (parent !== undefined) this.#parents.add(parent);
   }
 
-  /** A preliminary number for a folder that has an image. @throws DataError if there are more such folders than classes */
+  /** A provisional ID for a folder that has an image. @throws DataError if there are more such folders than classes */
   use(name: string): number {
     this.#used.add(name);
     const { classes = MAX_CLASSES } = this.#known;
@@ -68,24 +68,24 @@ export class ClassFolders {
     if (schema?.classes !== undefined) return this.#byName(schema.classes);
     const used = [...this.#used];
     const areNumbers = used.every((name) => NUMBER.test(name));
-    const most = classes ?? (used.includes('0') ? Math.max(...used.map(Number)) + 1 : used.length);
-    const outside = used.find((name) => !(Number(name) < most));
+    const count = classes ?? (used.includes('0') ? Math.max(...used.map(Number)) + 1 : used.length);
+    const outside = used.find((name) => !(Number(name) < count));
     if (areNumbers && outside === undefined) {
-      return { classes: Math.max(2, most), relabelled: [...this.#folders.keys()].map(Number) };
+      return { classes: Math.max(2, count), relabelled: [...this.#folders.keys()].map(Number) };
     }
     // Folders that are numbered from 1 on are treated like names.
-    if (schema !== undefined || (areNumbers && (used.includes('0') || used.length !== most))) {
+    if (schema !== undefined || (areNumbers && (used.includes('0') || used.length !== count))) {
       throw this.#wrong(
-        `has images in folder ${outside}, but with data.classes ${most}, folders must be named 0 to ${most - 1}. ` +
+        `has images in folder ${outside}, but with data.classes ${count}, folders must be named 0 to ${count - 1}. ` +
           'Rename the folder or fix data.classes.',
       );
     }
-    return this.#inOrder(used, most, areNumbers);
+    return this.#inOrder(used, count, areNumbers);
   }
 
   #inOrder(used: readonly string[], classes: number, areNumbers: boolean): FolderClasses {
     // Empty folders count as classes if there are too few others.
-    const isClass = (name: string) => this.#used.has(name) || !this.#around.has(name);
+    const isClass = (name: string) => this.#used.has(name) || !this.#parents.has(name);
     const named = used.length === classes ? used : [...this.#folders.keys()].filter(isClass);
     if (named.length !== classes) {
       throw this.#wrong(

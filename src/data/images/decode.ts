@@ -1,7 +1,7 @@
 import { DataError } from '../errors.ts';
-import { decodedJpeg, isJpeg, jpegHeader } from './jpeg.ts';
+import { decodeJpeg, isJpeg, jpegHeader } from './jpeg.ts';
 import type { ImageHeader, Picture } from './picture.ts';
-import { decodedPng, isPng, pngHeader } from './png.ts';
+import { decodePng, isPng, pngHeader } from './png.ts';
 
 /** Reads the header of a PNG or JPEG. The format is detected from the bytes, not from the name. @throws DataError for anything else */
 export function headerOf(bytes: Buffer, name: string): ImageHeader {
@@ -14,6 +14,6 @@ export function headerOf(bytes: Buffer, name: string): ImageHeader {
 }
 
 /** Decodes an image. Check its size first. @throws DataError if it is damaged */
-export async function decoded(bytes: Buffer, name: string): Promise<Picture> {
-  return isPng(bytes) ? decodedPng(bytes, name) : decodedJpeg(bytes, name);
+export async function decodeImage(bytes: Buffer, name: string): Promise<Picture> {
+  return isPng(bytes) ? decodePng(bytes, name) : decodeJpeg(bytes, name);
 }

@@ -1,10 +1,10 @@
 import { closeSync, openSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import path from 'node:path';
-import type { TableRoom } from '../dataset.ts';
+import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
-import { archived } from '../files/archive.ts';
+import { archiveEntries } from '../files/archive.ts';
 import { ArchiveLinks, MAX_PATHS } from '../files/archive-links.ts';
-import { type ByteSource, diskSource, gathered } from '../files/byte-source.ts';
+import { type ByteSource, diskSource, readAll } from '../files/byte-source.ts';
 import { unpackedLimit } from '../files/limits.ts';
 import type { ArchivedFile } from '../files/zip.ts';
 
@@ -22,21 +22,21 @@ export type ImageSource = ByteSource | { readonly folder: string; readonly name:
 export async function* filesIn(
   source: ImageSource,
   isWanted: (path: string) => boolean,
-  room: TableRoom,
+  context: ReadContext,
 ): AsyncGenerator<ArchivedFile> {
   if ('folder' in source) {
     const root = realpathSync(source.folder);
     yield* filesBelow({ root, name: source.name, visits: new Map() }, root, '', []);
     return;
   }
-  const links = new ArchiveLinks(source.name, unpackedLimit(source.size, room.limits));
-  for await (const entry of archived(source, room)) {
+  const links = new ArchiveLinks(source.name, unpackedLimit(source.size, context.limits));
+  for await (const entry of archiveEntries(source, context)) {
     if (entry.linkTo) links.add(entry.path, entry.linkTo);
     else yield entry;
   }
   if (links.size === 0) return;
   // A second pass, since the target of a link may come before the link.
-  for await (const entry of archived(source, room)) {
+  for await (const entry of archiveEntries(source, context)) {
     if (entry.linkTo !== undefined || !(entry.isFolder || isWanted(entry.path))) continue;
     const paths = links.pathsTo(entry.path, entry.size).map((each) => (entry.isFolder ? `${each}/` : each));
     if (paths.length > 0) yield* underOtherNames(entry, paths);
@@ -47,7 +47,7 @@ export async function* filesIn(
 async function* underOtherNames(entry: ArchivedFile, paths: readonly string[]): AsyncGenerator<ArchivedFile> {
   let held: Promise<Buffer> | undefined;
   const bytes = async function* () {
-    held ??= gathered(entry.bytes());
+    held ??= readAll(entry.bytes());
     yield await held;
   };
   for (const each of paths) yield { ...entry, path: each, bytes };
@@ -57,15 +57,15 @@ async function* underOtherNames(entry: ArchivedFile, paths: readonly string[]): 
  * The files of a folder, sorted by name so that the order is the same on every validator.
  * @param folder real path of the folder
  * @param within path by which it was reached, relative to the root
- * @param around real paths of the folders that contain it. Links back to them are skipped, since they would never end.
+ * @param ancestors real paths of its ancestors. Links back to them are skipped, since they would never end.
  */
 function* filesBelow(
   place: { readonly root: string; readonly name: string; readonly visits: Map<string, number> },
   folder: string,
   within: string,
-  around: readonly string[],
+  ancestors: readonly string[],
 ): Generator<ArchivedFile> {
-  if (around.length > MAX_DEPTH) {
+  if (ancestors.length > MAX_DEPTH) {
     throw new DataError(
       'DataMalformed',
       `${place.name} has folders nested deeper than ${MAX_DEPTH} levels. Move the images up.`,
@@ -91,9 +91,9 @@ function* filesBelow(
     }
     const kind = found === undefined ? entry : statSync(real);
     if (kind.isDirectory()) {
-      if (real === folder || around.includes(real)) continue;
+      if (real === folder || ancestors.includes(real)) continue;
       yield { path: `${inner}/`, size: 0, isFolder: true, bytes: nothing };
-      yield* filesBelow(place, real, inner, [...around, folder]);
+      yield* filesBelow(place, real, inner, [...ancestors, folder]);
     } else if (kind.isFile()) {
       const { size } = statSync(real);
       yield { path: inner, size, isFolder: false, bytes: () => bytesOf(real, size) };

@@ -1,13 +1,13 @@
-import type { ArrayShape } from '../arrays/read-records.ts';
-import { type Dataset, TableBuilder, type TableRoom } from '../dataset.ts';
+import type { ArrayOptions } from '../arrays/read-records.ts';
+import { type Dataset, type ReadContext, TableBuilder } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { ClassFolders, type Folder } from './class-folders.ts';
 import { copyPixels } from './copy-pixels.ts';
-import { decoded, headerOf } from './decode.ts';
+import { decodeImage, headerOf } from './decode.ts';
 import type { ImageHeader, Picture } from './picture.ts';
 
-/** The form of pixels in a table, if the spec does not set it. It depends on the images read so far. */
-export interface PixelForm {
+/** The pixel format of a table, if the spec does not set it. It depends on the images read so far. */
+export interface PixelFormat {
   /** Undefined: the same number of channels as the first image. */
   readonly channels?: number | undefined;
   /** Whether pixels can have fractions, as in images with 16 bits. */
@@ -27,32 +27,32 @@ interface ImageSize {
 export class ImageTable {
   readonly folders: ClassFolders;
   readonly #archive: string;
-  readonly #wanted: ArrayShape;
-  readonly #room: TableRoom;
-  readonly #form: PixelForm;
+  readonly #wanted: ArrayOptions;
+  readonly #context: ReadContext;
+  readonly #form: PixelFormat;
   #size: ImageSize | undefined;
   /** The image that determined the size. */
   #first = '';
   #builder: TableBuilder | undefined;
 
-  constructor(archive: string, wanted: ArrayShape, form: PixelForm, room: TableRoom) {
+  constructor(archive: string, wanted: ArrayOptions, form: PixelFormat, context: ReadContext) {
     this.folders = new ClassFolders(archive, wanted);
     this.#archive = archive;
     this.#wanted = wanted;
-    this.#room = room;
+    this.#context = context;
     this.#form = form;
   }
 
   /**
    * Adds an image.
-   * @returns undefined if it was added, else the form that the table needs for it
+   * @returns undefined if it was added, else the pixel format that the table needs for it
    * @throws DataError if it is damaged, or of another size
    */
-  async add({ name: folder }: Folder, file: string, bytes: Buffer): Promise<PixelForm | undefined> {
+  async add({ name: folder }: Folder, file: string, bytes: Buffer): Promise<PixelFormat | undefined> {
     const name = `${file.slice(0, 200)} in ${this.#archive}`;
     const header = headerOf(bytes, name);
-    checkPixels(header, name, this.#room);
-    const picture = await decoded(bytes, name);
+    checkPixels(header, name, this.#context);
+    const picture = await decodeImage(bytes, name);
     this.#size ??= this.#sizeFrom(header, picture);
     this.#builder ??= this.#begin(this.#size);
     this.#first ||= file.slice(0, 200);
@@ -64,7 +64,7 @@ export class ImageTable {
     return undefined;
   }
 
-  /** @param left sentences about files that were left out */
+  /** @param left notes on files that were skipped */
   finish(left: readonly string[]): Dataset {
     if (this.#builder === undefined || this.#size === undefined) {
       throw new DataError(
@@ -99,17 +99,17 @@ export class ImageTable {
     const { hasFractions } = this.#form;
     const shape = [height, width, channels];
     const kind = hasFractions ? 'float32' : 'uint8';
-    return new TableBuilder({ file: this.#archive, shape, classes, kind, scale: WHITE }, this.#room);
+    return new TableBuilder({ file: this.#archive, shape, classes, kind, scale: WHITE }, this.#context);
   }
 
   #checkSize(picture: Picture, { height, width }: ImageSize, name: string): void {
     if (picture.height === height && picture.width === width) return;
     const { shape, schema } = this.#wanted;
-    const standard =
+    const reference =
       shape !== undefined ? 'data.shape' : schema?.image !== undefined ? 'the size for this model' : this.#first;
     throw new DataError(
       'DataShapeMismatch',
-      `${name} is ${picture.width} x ${picture.height}, but ${standard} is ${width} x ${height}. Make all images the same size.`,
+      `${name} is ${picture.width} x ${picture.height}, but ${reference} is ${width} x ${height}. Make all images the same size.`,
     );
   }
 
@@ -130,13 +130,13 @@ export class ImageTable {
 }
 
 /** Checks the size in the header before an image is decoded, since that could need any amount of memory. */
-function checkPixels({ width, height }: ImageHeader, name: string, { limits }: TableRoom): void {
-  const most = Math.floor(limits.columns / 4);
-  if (width > 0 && height > 0 && width * height <= most) return;
-  throw width * height > most
+function checkPixels({ width, height }: ImageHeader, name: string, { limits }: ReadContext): void {
+  const maxPixels = Math.floor(limits.columns / 4);
+  if (width > 0 && height > 0 && width * height <= maxPixels) return;
+  throw width * height > maxPixels
     ? new DataError(
         'DataTooLarge',
-        `${name} is ${width} x ${height}, but the limit is ${most} pixels. Make all images smaller, for example 64 x 64.`,
+        `${name} is ${width} x ${height}, but the limit is ${maxPixels} pixels. Make all images smaller, for example 64 x 64.`,
       )
     : new DataError(
         'DataShapeMismatch',

@@ -35,8 +35,8 @@ export function jpegHeader(bytes: Buffer, name: string): ImageHeader {
     else {
       if (at + 4 > bytes.length) throw truncated(name);
       if (FRAMES.has(marker)) header ??= frameOf(bytes, at + 4, name);
-      if (OTHER_FRAMES.has(marker)) throw unusual(name, 'of an unusual kind');
-      if (marker === MARKER.scan && ++scans > MAX_SCANS) throw unusual(name, `with more than ${MAX_SCANS} scans`);
+      if (OTHER_FRAMES.has(marker)) throw unsupported(name, 'of an unusual kind');
+      if (marker === MARKER.scan && ++scans > MAX_SCANS) throw unsupported(name, `with more than ${MAX_SCANS} scans`);
       at += 2 + bytes.readUInt16BE(at + 2);
     }
   }
@@ -47,60 +47,60 @@ export function jpegHeader(bytes: Buffer, name: string): ImageHeader {
 function frameOf(bytes: Buffer, at: number, name: string): ImageHeader {
   if (at + 6 > bytes.length) throw truncated(name);
   const [bits, colours] = [bytes[at], bytes[at + 5]];
-  if (bits !== 8) throw unusual(name, `with ${bits} bits a colour`);
+  if (bits !== 8) throw unsupported(name, `with ${bits} bits a colour`);
   if (colours !== 1 && colours !== 3)
-    throw unusual(name, colours === 4 ? 'with CMYK colours' : `with ${colours} colour channels`);
+    throw unsupported(name, colours === 4 ? 'with CMYK colours' : `with ${colours} colour channels`);
   return { height: bytes.readUInt16BE(at + 1), width: bytes.readUInt16BE(at + 3), isGrey: colours === 1 };
 }
 
 const truncated = (name: string): DataError => new DataError('DataTruncated', `${name} is incomplete. Copy it again.`);
-const unusual = (name: string, what: string): DataError =>
+const unsupported = (name: string, what: string): DataError =>
   new DataError(
     'DataFormatUnknown',
     `${name} is a JPEG ${what}, which cannot be read. Save it as a baseline JPEG, or as PNG.`,
   );
 
 /** Warnings of the decoder that are treated as errors: it would replace missing parts by grey. */
-const SERIOUS = /premature end|bad huffman/i;
+const FATAL_WARNINGS = /premature end|bad huffman/i;
 let codec: Promise<Codec> | undefined;
 
 /** The decoder and its warnings. It is loaded when the first JPEG is read. */
 interface Codec {
   readonly decoder: JpegDecoder;
-  readonly said: string[];
+  readonly warnings: string[];
 }
 
 async function load(): Promise<Codec> {
   const { default: start } = await import('@jsquash/jpeg/codec/dec/mozjpeg_dec.js');
   const file = fileURLToPath(import.meta.resolve('@jsquash/jpeg/codec/dec/mozjpeg_dec.wasm'));
-  const said: string[] = [];
+  const warnings: string[] = [];
   const decoder = await start({
     noInitialRun: true,
     wasmBinary: await readFile(file),
-    printErr: (line) => said.push(line),
+    printErr: (line) => warnings.push(line),
   });
-  return { decoder, said };
+  return { decoder, warnings };
 }
 
 /**
  * Decodes a JPEG and rotates it according to its EXIF data. Check its size first.
  * @throws DataError if it is damaged
  */
-export async function decodedJpeg(bytes: Buffer, name: string): Promise<Picture> {
+export async function decodeJpeg(bytes: Buffer, name: string): Promise<Picture> {
   codec ??= load();
-  const { decoder, said } = await codec;
-  said.length = 0;
+  const { decoder, warnings } = await codec;
+  warnings.length = 0;
   let picture: Pick<Picture, 'width' | 'height' | 'data'> | null;
   try {
     picture = decoder.decode(bytes, true);
   } catch (error) {
     // The decoder cannot be used after an error. The next image gets a new one.
     codec = undefined;
-    throw damaged(name, said[0] ?? String(error), error);
+    throw damaged(name, warnings[0] ?? String(error), error);
   }
-  const trouble = said.find((line) => SERIOUS.test(line));
-  if (picture === null || trouble !== undefined) throw damaged(name, trouble ?? 'no pixels');
-  return { width: picture.width, height: picture.height, data: picture.data, greatest: 255 };
+  const fatal = warnings.find((line) => FATAL_WARNINGS.test(line));
+  if (picture === null || fatal !== undefined) throw damaged(name, fatal ?? 'no pixels');
+  return { width: picture.width, height: picture.height, data: picture.data, maxValue: 255 };
 }
 
 const damaged = (name: string, why: string, cause?: unknown): DataError =>

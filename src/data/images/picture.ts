@@ -11,5 +11,5 @@ export interface Picture {
   readonly height: number;
   readonly data: Uint8Array | Uint8ClampedArray | Uint16Array;
   /** The value of white: 255, or 65535 for images with 16 bits. */
-  readonly greatest: number;
+  readonly maxValue: number;
 }

@@ -6,7 +6,7 @@ import { plainNumber } from './values.ts';
 export type Separator = ',' | ';' | '\t' | '|' | 'blanks';
 
 const QUOTE = '"';
-/** A record with a quoted cell may have so many characters. If it is longer, a closing quote is missing. */
+/** Maximum length of a record with a quoted line break. In a longer one, a closing quote is missing. */
 const MAX_QUOTED = 64 * 1024;
 
 /** The trimmed cells of a line; undefined if it ends inside quotes, so that the record continues on the next line. */
@@ -22,7 +22,7 @@ function quotedCells(line: string, separator: Separator): string[] | undefined {
   const isEnd = (at: number): boolean =>
     separator === 'blanks' ? line[at] === ' ' || line[at] === '\t' : line[at] === separator;
   for (let at = 0; ; at++) {
-    // Blanks before a cell do not belong to it.
+    // Leading whitespace is not part of the cell.
     while (at < line.length && !isEnd(at) && line[at]?.trim() === '') at++;
     if (separator === 'blanks') while (at < line.length && isEnd(at)) at++;
     let cell = '';
@@ -67,13 +67,13 @@ export class RecordReader {
   }
 
   /** Whether the current record is longer than is possible: a closing quote is missing. */
-  get isLost(): boolean {
+  get isOverlong(): boolean {
     return (this.#open?.length ?? 0) > MAX_QUOTED;
   }
 
   /** The record that ends on this line; undefined if none does, or if the line is blank. */
   add(line: string, row: number): TableRecord | undefined {
-    if (this.#open !== undefined) return this.#goOn(this.#open, line);
+    if (this.#open !== undefined) return this.#continue(this.#open, line);
     if (line.trim() === '') return undefined;
     const cells = cellsOf(line, this.#separator);
     if (cells !== undefined) return { cells, row };
@@ -81,7 +81,7 @@ export class RecordReader {
     return undefined;
   }
 
-  #goOn(open: { readonly lines: string[]; readonly row: number; length: number }, line: string) {
+  #continue(open: { readonly lines: string[]; readonly row: number; length: number }, line: string) {
     open.lines.push(line);
     open.length += line.length + 1;
     // The line starts inside quotes. It is tried alone, since splitting the whole record for each line would take quadratic time.

@@ -1,6 +1,6 @@
 /** Finds columns by the names and positions in a Model's spec. Pure. */
 import { DataError } from '../errors.ts';
-import { folded, listed, placeOf } from '../names.ts';
+import { folded, indexOfName, listed } from '../names.ts';
 
 const trimmed = (name: string): string => folded(name.trim());
 
@@ -16,7 +16,7 @@ export function caseNotes(what: string, names: readonly string[]): readonly stri
   return [];
 }
 
-/** Names with a number added to those that occur before, as pandas does it: a, a.1, a.2. Empty names stay empty. */
+/** Deduplicates names as pandas does: a, a.1, a.2. Empty names stay empty. */
 export function distinctNames(names: readonly string[]): readonly string[] {
   const taken = new Set(names);
   const seen = new Set<string>();
@@ -36,7 +36,7 @@ export function distinctNames(names: readonly string[]): readonly string[] {
 }
 
 /** Index of the column with a name, in any letter case if that is unambiguous; -1 if there is none. */
-export const named = (names: readonly string[], wanted: string): number => placeOf(names, wanted, trimmed);
+export const indexOfColumn = (names: readonly string[], wanted: string): number => indexOfName(names, wanted, trimmed);
 
 /** Finds columns by name as `named` does, but each only once, and without a search through all names for each. */
 export class UnusedColumns {
@@ -77,7 +77,7 @@ export interface Columns {
 export function columnFor(wanted: string, field: string, { file, names, width }: Columns): number {
   // `last` is the last column, even if another one has this name: stored Models rely on it.
   if (wanted === 'last') return width - 1;
-  const found = names === undefined ? -1 : named(names, wanted);
+  const found = names === undefined ? -1 : indexOfColumn(names, wanted);
   if (found >= 0) return found;
   if (wanted.toLowerCase() === 'first') return 0;
   if (wanted.toLowerCase() === 'last') return width - 1;

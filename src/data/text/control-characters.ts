@@ -3,8 +3,8 @@ import { DataError } from '../errors.ts';
 
 const NEWLINE = 0x0a;
 const BLANK = 0x20;
-/** A file with more bytes above 127, or more control characters, is not text. */
-const MOST = 0.4;
+/** A file with a larger share of bytes above 127 or control characters is not text. */
+const MAX_BINARY_SHARE = 0.4;
 
 /** Tabs, line ends and form feeds, and the character that ended a text in DOS. */
 const isAllowed = (byte: number): boolean => byte >= BLANK || (byte >= 0x09 && byte <= 0x0d) || byte === 0x1a;
@@ -25,7 +25,7 @@ export function strayCharacter(head: Buffer, file: string): DataError | undefine
     return new DataError('DataMalformed', `${file} has only zero bytes. Copy it again: a copy was interrupted.`);
   const filled = head.subarray(0, end);
   const others = filled.filter((byte) => byte > 0x7f || !isAllowed(byte)).length;
-  if (others > MOST * filled.length || !filled.includes(NEWLINE)) return undefined;
+  if (others > MAX_BINARY_SHARE * filled.length || !filled.includes(NEWLINE)) return undefined;
   const at = head.findIndex((byte) => !isAllowed(byte));
   const row = head.subarray(0, at).filter((byte) => byte === NEWLINE).length + 1;
   const fix =
@@ -40,15 +40,15 @@ export function strayCharacter(head: Buffer, file: string): DataError | undefine
 
 const codeOf = (code: number): string => `0x${code.toString(16).padStart(2, '0')}`;
 
-/** Whether a text was decoded with a wrong encoding: it has the mark for invalid bytes, or characters that no text has. */
+/** Whether a text was decoded with a wrong encoding: it has replacement characters or C1 control characters. */
 export const isGarbled = (text: string): boolean => /[\u0080-\u009f\ufffd]/.test(text);
 
 /** Whether a cell has a control character. Tabs and line ends are allowed in quoted cells. */
 export const hasControlCharacter = (text: string): boolean =>
   /\p{Cc}/u.test(text) && /\p{Cc}/u.test(text.replace(/[\t\n\r\v\f]/g, ''));
 
-/** A text for messages, in which control characters and invisible ones are written as their codes. */
-export const visible = (text: string): string =>
+/** Escapes control characters and invisible characters, for messages. */
+export const escapeInvisible = (text: string): string =>
   text.replace(
     /[\p{Cc}\p{Cf}]/gu,
     (character) => `\\u${(character.codePointAt(0) ?? 0).toString(16).padStart(4, '0')}`,

@@ -1,5 +1,5 @@
 import { ClassNames } from '../class-names.ts';
-import { columnsOf, type Dataset, TableBuilder, type TableRoom } from '../dataset.ts';
+import { columnsOf, type Dataset, type ReadContext, TableBuilder } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { featuresIn } from '../features.ts';
 import type { ByteSource } from '../files/byte-source.ts';
@@ -7,26 +7,26 @@ import type { SourceColumn, TableSchema } from '../schema.ts';
 import type { Separator } from './cells.ts';
 import { caseNotes, columnFor } from './column-names.ts';
 import { type Dialect, declaredSeparator, dialectOf, recordsIn } from './dialect.ts';
-import type { TextForm } from './encoding.ts';
-import type { LabelsBeside } from './labels-beside.ts';
+import type { TextFormat } from './encoding.ts';
 import { type Layout, layoutOf } from './layout.ts';
 import { type Head, headOf, recordsOf } from './records.ts';
 import { hasAllColumns, RowWriter } from './row-writer.ts';
+import type { SeparateLabels } from './separate-labels.ts';
 import { ColumnSurvey, checkCategories, checkSurveyWidth } from './survey.ts';
 import { unitNotes } from './units.ts';
 import { type DateOrder, type Decimal, kindOf } from './values.ts';
 
 /** What the spec says about a table. All fields are optional. */
-export interface CsvShape {
+export interface CsvOptions {
   /** Label column: its name, `first`, `last` or its number from 1 on. */
   readonly label?: string | undefined;
-  /** Number of classes; absent: as many as the labels have. */
+  /** Number of classes; by default, it is inferred from the labels. */
   readonly classes?: number | undefined;
   /** Shape of a record; absent: a flat row. */
   readonly shape?: readonly number[] | undefined;
   /** Columns to leave out. */
   readonly ignore?: readonly string[] | undefined;
-  /** Columns of numbers that are categories. */
+  /** Numeric columns that are categorical. */
   readonly categories?: readonly string[] | undefined;
   /** How rows with missing cells are handled; absent: `refuse`. */
   readonly missing?: 'refuse' | 'drop' | 'fill' | undefined;
@@ -34,7 +34,7 @@ export interface CsvShape {
   /** Columns and classes, if another table defines them. */
   readonly schema?: TableSchema | undefined;
   /** The labels, if they are in another file. */
-  readonly beside?: LabelsBeside | undefined;
+  readonly beside?: SeparateLabels | undefined;
   /** Names of the columns, if they are in another file. A header overrides them. */
   readonly columnNames?: readonly string[] | undefined;
 }
@@ -60,11 +60,11 @@ const NUMBER: SourceColumn = { kind: 'number' };
 /** A table whose first lines have been examined. */
 interface Opened {
   readonly source: ByteSource;
-  readonly form: TextForm;
+  readonly form: TextFormat;
   readonly dialect: Dialect;
   readonly layout: Layout;
-  readonly wanted: CsvShape;
-  readonly room: TableRoom;
+  readonly wanted: CsvOptions;
+  readonly context: ReadContext;
 }
 
 /**
@@ -72,18 +72,18 @@ interface Opened {
  * numbers are read once, others twice. In messages, "row" is the number of a line of the file.
  * @throws DataError that names the row and the fix
  */
-export async function readCsv(source: ByteSource, wanted: CsvShape, room: TableRoom): Promise<Dataset> {
-  const opened = openedTable(source, await headOf(source, room, wanted.dialect?.encoding), wanted, room);
+export async function readCsv(source: ByteSource, wanted: CsvOptions, context: ReadContext): Promise<Dataset> {
+  const opened = openedTable(source, await headOf(source, context, wanted.dialect?.encoding), wanted, context);
   if (opened.layout.sample.length === 0) throw await noRows(opened);
   // The schema of arrays and images does not describe columns: any table with the same number of numeric columns fits.
   const described = wanted.schema?.columns.length === 0 ? undefined : wanted.schema?.columns;
   const columns = described ?? (isOfNumbers(opened) ? numbersOf(opened.layout) : undefined);
-  if (columns !== undefined) return written(opened, columns);
-  const surveyed = await surveyOf(opened);
-  return written(surveyed.opened, surveyed.columns);
+  if (columns !== undefined) return readRows(opened, columns);
+  const surveyed = await inferColumns(opened);
+  return readRows(surveyed.opened, surveyed.columns);
 }
 
-function openedTable(source: ByteSource, { form, lines }: Head, wanted: CsvShape, room: TableRoom): Opened {
+function openedTable(source: ByteSource, { form, lines }: Head, wanted: CsvOptions, context: ReadContext): Opened {
   const { name: file } = source;
   if (lines.length === 0) {
     throw new DataError('DataMalformed', `${file} is empty. Use a CSV file with one record per row.`);
@@ -109,19 +109,19 @@ function openedTable(source: ByteSource, { form, lines }: Head, wanted: CsvShape
       `${file} has one column, but a label column and at least one feature column are needed. Separate columns by commas, semicolons, tabs or blanks.`,
     );
   }
-  return { source, form, dialect, layout, wanted, room };
+  return { source, form, dialect, layout, wanted, context };
 }
 
 /** The error for a table without records. The reason can be an unclosed quote, for which `recordsOf` throws. */
-async function noRows({ source, form, dialect, room }: Opened): Promise<DataError> {
-  for await (const records of recordsOf(source, form, dialect.separator, room)) for (const _ of records);
+async function noRows({ source, form, dialect, context }: Opened): Promise<DataError> {
+  for await (const records of recordsOf(source, form, dialect.separator, context)) for (const _ of records);
   return new DataError(
     'DataMalformed',
     `${source.name} has a header but no rows. Use a CSV file with one record per row.`,
   );
 }
 
-function notesOn({ encoding, isAssumed }: TextForm, { separator, decimal }: Dialect): readonly string[] {
+function notesOn({ encoding, isAssumed }: TextFormat, { separator, decimal }: Dialect): readonly string[] {
   const between = { ',': 'commas', ';': 'semicolons', '\t': 'tabs', '|': 'vertical bars', blanks: 'blanks' }[separator];
   return [
     ...(separator === ',' ? [] : [`Cells are separated by ${between}.`]),
@@ -132,7 +132,7 @@ function notesOn({ encoding, isAssumed }: TextForm, { separator, decimal }: Dial
   ];
 }
 
-/** Whether all features of the first records are numbers. Then the table need not be read an additional time to find its column kinds. */
+/** Whether all features of the first records are numbers. Then no extra pass is needed to infer the column types. */
 function isOfNumbers({ layout, wanted, dialect }: Opened): boolean {
   if (wanted.missing === 'fill' || wanted.categories !== undefined) return false;
   // Shorter records are reported later, with their row.
@@ -152,14 +152,14 @@ function isOfNumbers({ layout, wanted, dialect }: Opened): boolean {
 const numbersOf = ({ features, names }: Layout): readonly SourceColumn[] =>
   features.map((at) => (names?.[at] ? { name: names[at], kind: 'number' } : NUMBER));
 
-/** Reads all rows to find out the kinds of the columns. Empty columns are left out. */
-async function surveyOf(
+/** Reads all rows to infer the column types. Empty columns are dropped. */
+async function inferColumns(
   opened: Opened,
 ): Promise<{ readonly opened: Opened; readonly columns: readonly SourceColumn[] }> {
-  const { source, form, dialect, layout, wanted, room } = opened;
+  const { source, form, dialect, layout, wanted, context } = opened;
   const { features, names, width, above } = layout;
-  checkSurveyWidth(features.length, source.name, room.limits.columns);
-  const terms = {
+  checkSurveyWidth(features.length, source.name, context.limits.columns);
+  const options = {
     file: source.name,
     decimal: dialect.decimal,
     dates: wanted.dialect?.dates,
@@ -168,12 +168,12 @@ async function surveyOf(
   const forced = new Set(
     wanted.categories?.map((name) => columnFor(name, 'data.categories', { file: source.name, names, width })),
   );
-  const surveys = features.map((at) => new ColumnSurvey(at, names?.[at] || undefined, forced.has(at), terms));
-  for await (const records of recordsOf(source, form, dialect.separator, room)) {
+  const surveys = features.map((at) => new ColumnSurvey(at, names?.[at] || undefined, forced.has(at), options));
+  for await (const records of recordsOf(source, form, dialect.separator, context)) {
     for (const record of records) {
       if (record.row <= above || !hasAllColumns(record, layout, source.name)) continue;
       for (const survey of surveys) survey.add(record);
-      checkCategories(surveys, source.name, room.limits.columns);
+      checkCategories(surveys, source.name, context.limits.columns);
     }
   }
   const found = surveys.map((survey) => survey.finish());
@@ -192,7 +192,7 @@ async function surveyOf(
 }
 
 /** Reads the rows. If a column has numbers that float32 cannot distinguish, they are read again with an offset subtracted. */
-async function written(opened: Opened, columns: readonly SourceColumn[]): Promise<Dataset> {
+async function readRows(opened: Opened, columns: readonly SourceColumn[]): Promise<Dataset> {
   const writer = await rowsOf(opened, columns);
   const shifted = opened.wanted.schema === undefined ? writer.shifted() : undefined;
   if (shifted === undefined) return finished(opened, columns, writer);
@@ -201,11 +201,11 @@ async function written(opened: Opened, columns: readonly SourceColumn[]): Promis
 }
 
 async function rowsOf(opened: Opened, columns: readonly SourceColumn[]): Promise<RowWriter> {
-  const { source, form, dialect, layout, wanted, room } = opened;
+  const { source, form, dialect, layout, wanted, context } = opened;
   const { name: file } = source;
   const count = featuresIn(columns);
   const arranged = wanted.shape ?? [count];
-  if (columnsOf(arranged, file, room.limits) !== count) {
+  if (columnsOf(arranged, file, context.limits) !== count) {
     throw new DataError(
       'DataShapeMismatch',
       `${file} has ${count} feature columns, but data.shape [${arranged.join(', ')}] needs ` +
@@ -222,7 +222,7 @@ async function rowsOf(opened: Opened, columns: readonly SourceColumn[]): Promise
     areNumbers: schema !== undefined && schema.classes === undefined,
     isNamed: wanted.beside !== undefined || (wanted.label !== undefined && wanted.label !== 'last'),
   });
-  const builder = new TableBuilder({ file, shape: arranged, classes: classes ?? 0, kind: 'float32' }, room);
+  const builder = new TableBuilder({ file, shape: arranged, classes: classes ?? 0, kind: 'float32' }, context);
   const writer = new RowWriter({
     file,
     layout,
@@ -234,7 +234,7 @@ async function rowsOf(opened: Opened, columns: readonly SourceColumn[]): Promise
     beside: wanted.beside,
   });
   try {
-    for await (const records of recordsOf(source, form, dialect.separator, room)) {
+    for await (const records of recordsOf(source, form, dialect.separator, context)) {
       for (const record of records) if (record.row > layout.above) writer.add(record);
     }
     return writer;

@@ -22,15 +22,15 @@ export type Lines = readonly { readonly text: string; readonly row: number }[];
 export const SEPARATORS: readonly Separator[] = ['\t', ';', ',', '|', 'blanks'];
 const SEPARATOR_LINE = /^\uFEFF?"?sep=(.)"?$/i;
 /** Blanks must fit better than other separators by this much, since they also occur between words. */
-const WORDS = 0.2;
-/** Lines that are examined. */
-const LOOKED_AT = 200;
+const BLANKS_PENALTY = 0.2;
+/** Maximum number of lines that are sniffed. */
+const MAX_SNIFFED_LINES = 200;
 
 /** A comment as MATLAB, R or NumPy write it. %5 is a number in Turkish. */
 const COMMENT = /^(%(?!\d)|#([ #\r]|$))/;
 
 /**
- * The lines or records that tell the form of a table: not its comments, which may outnumber its rows. The last comment above the table
+ * The lines or records that show the format of a table: not its comments, which may outnumber its rows. The last comment above the table
  * stays, because it can be the header.
  */
 export function withoutComments<T>(lines: readonly T[], textOf: (line: T) => string): readonly T[] {
@@ -59,7 +59,7 @@ export function dialectOf(lines: Lines, file: string, hints: DialectHints = {}):
   const separator =
     hints.separator ??
     declaredSeparator(lines[0]?.text) ??
-    separatorOf(withoutComments(lines, ({ text }) => text).slice(0, LOOKED_AT));
+    separatorOf(withoutComments(lines, ({ text }) => text).slice(0, MAX_SNIFFED_LINES));
   const decimal = hints.decimal ?? decimalOf(recordsIn(lines, separator), separator, file);
   return { separator, decimal };
 }
@@ -70,7 +70,7 @@ function separatorOf(lines: Lines): Separator {
   let most = 0;
   for (const separator of SEPARATORS) {
     // Blanks also occur between words.
-    const fit = fitOf(recordsIn(lines, separator)) - (separator === 'blanks' ? WORDS : 0);
+    const fit = scoreOf(recordsIn(lines, separator)) - (separator === 'blanks' ? BLANKS_PENALTY : 0);
     if (fit > most) [best, most] = [separator, fit];
   }
   return best;
@@ -87,8 +87,11 @@ function isPlain(records: readonly TableRecord[]): boolean {
   );
 }
 
-/** How much records look like a table: most have the same number of cells, and many cells are numbers. 0 if they have one cell each. */
-function fitOf(records: readonly TableRecord[]): number {
+/**
+ * Scores how much records look like a table: most have the same number of cells, and many cells are numbers. 0 if they have one cell
+ * each.
+ */
+function scoreOf(records: readonly TableRecord[]): number {
   const width = usualWidth(records);
   if (width < 2) return 0;
   const whole = records.filter(({ cells }) => cells.length === width);

@@ -1,7 +1,7 @@
 /** Detects the encoding of a text, and converts it to UTF-8 with newlines. */
 
 /** Encoding and line ends of a text. */
-export interface TextForm {
+export interface TextFormat {
   /** As TextDecoder names it. */
   readonly encoding: string;
   /** Whether lines end with a carriage return alone. */
@@ -19,7 +19,7 @@ const WESTERN = 'windows-1252';
  * Detects the encoding and line ends of the text that starts with these bytes.
  * @param wanted the encoding that the spec sets; a byte order mark overrides it
  */
-export function formOf(head: Buffer, wanted?: string): TextForm {
+export function formOf(head: Buffer, wanted?: string): TextFormat {
   const marked = markedEncoding(head) ?? wanted ?? unmarkedUnicode(head);
   const encoding = marked ?? (isUtf8(head) ? 'utf-8' : WESTERN);
   const text = encoding.startsWith('utf-16') ? head.filter((byte) => byte !== 0) : head;
@@ -53,7 +53,7 @@ function isUtf8(head: Buffer): boolean {
 }
 
 /** Converts a text to UTF-8 without a byte order mark, and lone carriage returns to newlines. */
-export async function* asUtf8(parts: AsyncIterable<Buffer>, form: TextForm): AsyncGenerator<Buffer> {
+export async function* asUtf8(parts: AsyncIterable<Buffer>, form: TextFormat): AsyncGenerator<Buffer> {
   if (form.encoding === 'utf-8' && !form.hasReturnsOnly) return yield* withoutMark(parts);
   const decoder = new TextDecoder(form.encoding);
   const written = (text: string) => Buffer.from(form.hasReturnsOnly ? text.replaceAll('\r', '\n') : text);

@@ -5,9 +5,9 @@ import type { Dialect } from './dialect.ts';
 import { type CellKind, isMissing, kindOf, numberOf } from './values.ts';
 
 /** Number of records that are compared with the first one. */
-const COMPARED = 200;
-/** A first row 0, 1, 2 ... with more numbers than this is a header, since a record would hardly be so by chance. */
-const CHANCE = 8;
+const MAX_COMPARED_RECORDS = 200;
+/** A first row 0, 1, 2 ... with more cells than this is a header, since a record is unlikely to count up by chance. */
+const MAX_CHANCE_RUN = 8;
 
 export interface HeaderOptions {
   readonly dialect: Pick<Dialect, 'decimal'>;
@@ -19,7 +19,7 @@ export interface HeaderOptions {
 }
 
 /** The names of columns, and the records below them. */
-export interface Headed {
+export interface HeaderSplit {
   /** Absent if there is no header. */
   readonly names?: readonly string[];
   readonly below: readonly TableRecord[];
@@ -29,10 +29,10 @@ export interface Headed {
 }
 
 /** Separates titles, comments, the header and a row of units from the records below them. */
-export function headed(records: readonly TableRecord[], width: number, options: HeaderOptions): Headed {
+export function splitHeader(records: readonly TableRecord[], width: number, options: HeaderOptions): HeaderSplit {
   const notes: string[] = [];
   let at = 0;
-  while (at < records.length - 1 && isAboveHeader(records.slice(at, at + COMPARED), width, options)) at++;
+  while (at < records.length - 1 && isAboveHeader(records.slice(at, at + MAX_COMPARED_RECORDS), width, options)) at++;
   const last = records[at - 1];
   if (last !== undefined)
     notes.push(`${rowsUpTo(records[0], last)} above the table ${at === 1 ? 'is' : 'are'} left out.`);
@@ -43,7 +43,7 @@ export function headed(records: readonly TableRecord[], width: number, options: 
     first.cells[0] === '#'
       ? first.cells.slice(1)
       : first.cells.map((cell, i) => (i === 0 && !isMissing(cell) ? cell.replace(/^#\s*/, '') : cell));
-  const found = isHeader(cells, rest.slice(0, COMPARED), options);
+  const found = isHeader(cells, rest.slice(0, MAX_COMPARED_RECORDS), options);
   const shown = `Row ${first.row} (${listed(cells)})`;
   if (found === 'maybe')
     notes.push(`${shown} is read as a record. If it is a header, set data.dialect.header to present.`);
@@ -169,7 +169,7 @@ function isCounting(
   );
   if (hasFractions) return 'yes';
   if (first !== 0) return 'no';
-  if (cells.length > CHANCE || (classes !== undefined && kinds.at(-1) === 'number' && cells.length > classes))
+  if (cells.length > MAX_CHANCE_RUN || (classes !== undefined && kinds.at(-1) === 'number' && cells.length > classes))
     return 'yes';
   return below.length === 0 ? 'no' : 'maybe';
 }
@@ -189,7 +189,7 @@ function kindBelow(below: readonly TableRecord[], column: number, decimal: Diale
 function isUnits(row: TableRecord, below: readonly TableRecord[], { dialect }: HeaderOptions): boolean {
   const kinds = row.cells.map((cell) => kindOf(cell, dialect.decimal));
   if (kinds.some((kind) => kind !== 'text' && kind !== 'missing')) return false;
-  const compared = below.slice(0, COMPARED);
+  const compared = below.slice(0, MAX_COMPARED_RECORDS);
   const columns = kinds.map((_, i) => kindBelow(compared, i, dialect.decimal));
   const isAbove = row.cells.some((cell, i) => columns[i] === 'number' && (cell === '-' || !isMissing(cell)));
   // If a text of this row occurs again below, it is a class, so the row is a record with missing numbers.

@@ -1,11 +1,11 @@
-/** Finds out which columns of a table are features, which is the label, and which are left out. Pure. */
+/** Determines which columns of a table are features, which is the label, and which are ignored. Pure. */
 import { DataError } from '../errors.ts';
 import { listed } from '../names.ts';
 import type { TableSchema } from '../schema.ts';
 import type { TableRecord } from './cells.ts';
-import { type Columns, columnFor, distinctNames, named, UnusedColumns } from './column-names.ts';
+import { type Columns, columnFor, distinctNames, indexOfColumn, UnusedColumns } from './column-names.ts';
 import { type Dialect, usualWidth, withoutComments } from './dialect.ts';
-import { headed } from './header.ts';
+import { splitHeader } from './header.ts';
 import { defaultLabel } from './label-column.ts';
 import { plainNumber } from './values.ts';
 
@@ -43,12 +43,12 @@ export interface Layout {
   readonly sample: readonly TableRecord[];
 }
 
-/** A column of unique numbers that do not count the rows is taken for an index only in tables with so many rows. */
-const INDEX_ROWS = 20;
+/** Minimum number of rows for a column of unique, non-consecutive numbers to count as an index. */
+const MIN_INDEX_ROWS = 20;
 /** The name that pandas gives to an index column without a name. */
 const UNNAMED = /^(unnamed: ?\d+)?$/i;
 /** In shorter tables there is no warning about columns that count the rows. */
-const COUNTED_ROWS = 5;
+const MIN_COUNTED_ROWS = 5;
 
 /** @throws DataError if a column that the spec or the schema names is missing, or if there are too few columns */
 export function layoutOf(
@@ -61,7 +61,7 @@ export function layoutOf(
   const filled = records.filter(({ cells }) => cells.some((cell) => cell !== ''));
   const usual = usualWidth(withoutComments(filled, ({ cells }) => cells[0] ?? ''));
   const known = schema?.columns.flatMap(({ name }) => name ?? []);
-  const found = headed(filled, usual, {
+  const found = splitHeader(filled, usual, {
     dialect,
     header,
     classes,
@@ -84,7 +84,7 @@ export function layoutOf(
   const ignored = new Set(
     (options.ignore ?? []).flatMap((name) => {
       // A validator's own table need not have the columns that are left out.
-      if (schema !== undefined && names !== undefined && named(names, name) < 0) return [];
+      if (schema !== undefined && names !== undefined && indexOfColumn(names, name) < 0) return [];
       return [columnFor(name, 'data.ignore', columns)];
     }),
   );
@@ -122,11 +122,11 @@ function namesBeside(
 function usedWidth(names: readonly string[] | undefined, below: readonly TableRecord[]): number {
   const used = (cells: readonly string[]): number => cells.findLastIndex((cell) => cell !== '') + 1;
   const usual = usualWidth(below);
-  const most = below.reduce((width, { cells }) => (cells.length > usual ? width : Math.max(width, used(cells))), 0);
-  return Math.max(names === undefined ? 0 : used(names), most);
+  const widest = below.reduce((width, { cells }) => (cells.length > usual ? width : Math.max(width, used(cells))), 0);
+  return Math.max(names === undefined ? 0 : used(names), widest);
 }
 
-/** Whether rows start with an additional cell for their number or name, which the header does not have. R writes tables so. */
+/** Whether rows start with an additional cell for their number or name, which the header does not have. R writes tables this way. */
 function hasRowNames(names: readonly string[] | undefined, below: readonly TableRecord[]): boolean {
   if (names === undefined || below.length === 0) return false;
   if (!below.every(({ cells }) => cells.length === names.length + 1) || below.every(({ cells }) => cells.at(-1) === ''))
@@ -143,7 +143,7 @@ function isIndex(name: string, below: readonly TableRecord[]): boolean {
   const cells = below.map((record) => record.cells[0] ?? '');
   if (isCount(cells)) return true;
   return (
-    cells.length >= INDEX_ROWS && cells.every((cell) => /^\d+$/.test(cell)) && new Set(cells).size === cells.length
+    cells.length >= MIN_INDEX_ROWS && cells.every((cell) => /^\d+$/.test(cell)) && new Set(cells).size === cells.length
   );
 }
 
@@ -153,7 +153,8 @@ const isCount = (cells: readonly string[]): boolean =>
   cells.every((cell, i) => cell !== '' && Number(cell) === i + Number(cells[0]));
 
 function countingNote(at: number, names: readonly string[] | undefined, below: readonly TableRecord[]): string[] {
-  if (below.length < COUNTED_ROWS || (below[1]?.cells[at] ?? '') !== String(Number(below[0]?.cells[at]) + 1)) return [];
+  if (below.length < MIN_COUNTED_ROWS || (below[1]?.cells[at] ?? '') !== String(Number(below[0]?.cells[at]) + 1))
+    return [];
   if (!isCount(below.map(({ cells }) => cells[at] ?? ''))) return [];
   const name = names?.[at] || String(at + 1);
   return [`Column ${name} numbers the rows, but is used as a feature. To leave it out, add it to data.ignore.`];
@@ -189,7 +190,7 @@ function labelOf(
   }
   if (schema !== undefined) {
     if (schema.label === undefined || names === undefined) return candidates[schema.labelAt ?? -1] ?? last;
-    const at = named(names, schema.label);
+    const at = indexOfColumn(names, schema.label);
     if (at >= 0) return at;
     throw new DataError(
       'DataMalformed',

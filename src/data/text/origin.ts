@@ -1,22 +1,22 @@
-/** Whole numbers up to this one are exact in float32. */
+/** Integers up to this one are exact in float32. */
 const EXACT = 2 ** 24;
-/** How many times larger than their range numbers may be. Beyond that, float32 would make different numbers equal. */
-const MAX_TIMES = { beyondExact: 16, else: 65_536 } as const;
+/** Maximum ratio of a column's magnitude to its range. Beyond it, float32 would make different numbers equal. */
+const MAX_RATIO = { beyondExact: 16, else: 65_536 } as const;
 
 /**
  * Whether an offset must be subtracted from the numbers of a column before they are rounded to float32, because they are large compared
  * to their range, like timestamps.
- * @param least smallest number of the column
- * @param most largest number of the column
+ * @param min minimum of the column
+ * @param max maximum of the column
  */
-export function needsOrigin(least: number, most: number): boolean {
-  const largest = Math.max(Math.abs(least), Math.abs(most));
-  const range = most - least;
-  return range > 0 && largest > range * (largest > EXACT ? MAX_TIMES.beyondExact : MAX_TIMES.else);
+export function needsOrigin(min: number, max: number): boolean {
+  const largest = Math.max(Math.abs(min), Math.abs(max));
+  const range = max - min;
+  return range > 0 && largest > range * (largest > EXACT ? MAX_RATIO.beyondExact : MAX_RATIO.else);
 }
 
 /** The offset to subtract: the middle of the range. */
-export const originOf = (least: number, most: number): number => {
-  const middle = (least + most) / 2;
-  return most - least > 1 ? Math.round(middle) : middle;
+export const originOf = (min: number, max: number): number => {
+  const middle = (min + max) / 2;
+  return max - min > 1 ? Math.round(middle) : middle;
 };

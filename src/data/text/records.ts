@@ -1,31 +1,31 @@
-import type { TableRoom } from '../dataset.ts';
+import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { ByteReader, type ByteSource, storedSize, unpacked } from '../files/byte-source.ts';
 import { lineLimit } from '../files/limits.ts';
 import { RecordReader, type Separator, type TableRecord } from './cells.ts';
 import { type Lines, SEPARATORS } from './dialect.ts';
-import { asUtf8, formOf, type TextForm } from './encoding.ts';
+import { asUtf8, formOf, type TextFormat } from './encoding.ts';
 
 const NEWLINE = 0x0a;
 /** DOS programs ended a text with this character. */
 const DOS_END = '\x1a';
 /** Longer than any line of an allowed table. */
 const MAX_LINE_BYTES = 32 * 1024 * 1024;
-/** So much of a file is read to detect its format; more if lines are longer. */
+/** Bytes that are read to detect the format; more if the lines are longer. */
 const HEAD_BYTES = 256 * 1024;
 /** Lines that are always read for this: a header and a record. */
 const HEAD_LINES = 2;
 
 /** The first lines of a table, and its encoding. */
 export interface Head {
-  readonly form: TextForm;
+  readonly form: TextFormat;
   /** Complete lines that are not blank. */
   readonly lines: Lines;
 }
 
 /** Reads the first lines of a table. @throws DataError if the file cannot be unpacked, or its encoding is unknown */
-export async function headOf(source: ByteSource, room: TableRoom, encoding?: string): Promise<Head> {
-  const reader = new ByteReader(unpacked(source, room.limits));
+export async function headOf(source: ByteSource, context: ReadContext, encoding?: string): Promise<Head> {
+  const reader = new ByteReader(unpacked(source, context.limits));
   const form = await (async () => {
     try {
       return formOf(await reader.take(HEAD_BYTES), known(encoding, source.name));
@@ -35,12 +35,12 @@ export async function headOf(source: ByteSource, room: TableRoom, encoding?: str
   })();
   const lines: { text: string; row: number }[] = [];
   let bytes = 0;
-  reading: for await (const some of linesOf(source, form, room)) {
-    for (const line of some) {
+  reading: for await (const batch of linesOf(source, form, context)) {
+    for (const line of batch) {
       bytes += line.text.length + 1;
       if (bytes > HEAD_BYTES && lines.length >= HEAD_LINES) break reading;
       if (line.text.trim() === '') continue;
-      for (const separator of SEPARATORS) checkWidth(line, separator, source.name, room);
+      for (const separator of SEPARATORS) checkWidth(line, separator, source.name, context);
       lines.push(line);
     }
   }
@@ -66,20 +66,20 @@ interface Line {
 }
 
 /** The lines of a file with their numbers, in groups as they are read. The whole text is never in memory. */
-async function* linesOf(source: ByteSource, form: TextForm, room: TableRoom): AsyncGenerator<readonly Line[]> {
+async function* linesOf(source: ByteSource, form: TextFormat, context: ReadContext): AsyncGenerator<readonly Line[]> {
   let row = 0;
-  let begun: Buffer[] = [];
-  let begunBytes = 0;
-  const most = lineLimit(storedSize(source), room.limits);
+  let pending: Buffer[] = [];
+  let pendingBytes = 0;
+  const maxLines = lineLimit(storedSize(source), context.limits);
   const line = (part: Buffer, from: number, to: number): Line => {
     row++;
-    if (begun.length === 0) return { text: part.toString('utf8', from, to), row };
-    const bytes = Buffer.concat([...begun, part.subarray(from, to)]);
-    begun = [];
-    begunBytes = 0;
+    if (pending.length === 0) return { text: part.toString('utf8', from, to), row };
+    const bytes = Buffer.concat([...pending, part.subarray(from, to)]);
+    pending = [];
+    pendingBytes = 0;
     return { text: bytes.toString('utf8'), row };
   };
-  for await (const part of asUtf8(unpacked(source, room.limits), form)) {
+  for await (const part of asUtf8(unpacked(source, context.limits), form)) {
     let from = 0;
     const lines: Line[] = [];
     for (let at = part.indexOf(NEWLINE); at >= 0; at = part.indexOf(NEWLINE, from)) {
@@ -87,22 +87,22 @@ async function* linesOf(source: ByteSource, form: TextForm, room: TableRoom): As
       from = at + 1;
     }
     if (lines.length > 0) yield lines;
-    if (row > most) {
+    if (row > maxLines) {
       throw new DataError(
         'DataTooLarge',
-        `${source.name} unpacks to more than ${most} lines, the limit for a file of its size. Remove empty lines, or use fewer rows.`,
+        `${source.name} unpacks to more than ${maxLines} lines, the limit for a file of its size. Remove empty lines, or use fewer rows.`,
       );
     }
-    begun.push(part.subarray(from));
-    begunBytes += part.length - from;
-    if (begunBytes > MAX_LINE_BYTES) {
+    pending.push(part.subarray(from));
+    pendingBytes += part.length - from;
+    if (pendingBytes > MAX_LINE_BYTES) {
       throw new DataError(
         'DataMalformed',
         `Row ${row + 1} of ${source.name} is longer than 32 MiB. Use a CSV file with one record per line.`,
       );
     }
   }
-  if (begunBytes === 0) return;
+  if (pendingBytes === 0) return;
   const last = line(Buffer.alloc(0), 0, 0);
   yield [{ ...last, text: last.text.endsWith(DOS_END) ? last.text.slice(0, -1) : last.text }];
 }
@@ -113,9 +113,9 @@ async function* linesOf(source: ByteSource, form: TextForm, room: TableRoom): As
  */
 export async function* recordsOf(
   source: ByteSource,
-  form: TextForm,
+  form: TextFormat,
   separator: Separator,
-  room: TableRoom,
+  context: ReadContext,
 ): AsyncGenerator<Iterable<TableRecord>> {
   const reader = new RecordReader(separator);
   const unclosed = (row = reader.openSince) =>
@@ -125,19 +125,19 @@ export async function* recordsOf(
     );
   function* records(lines: readonly Line[]): Generator<TableRecord> {
     for (const line of lines) {
-      checkWidth(line, separator, source.name, room);
+      checkWidth(line, separator, source.name, context);
       const record = reader.add(line.text, line.row);
       if (record?.hasRecords === true) throw unclosed(record.row);
       if (record !== undefined) yield record;
-      else if (reader.isLost) throw unclosed();
+      else if (reader.isOverlong) throw unclosed();
     }
   }
-  for await (const lines of linesOf(source, form, room)) yield records(lines);
+  for await (const lines of linesOf(source, form, context)) yield records(lines);
   if (reader.openSince !== undefined) throw unclosed();
 }
 
 /** Checks the number of cells before a line is split, because a line of commas would take very much memory. */
-function checkWidth({ text, row }: Line, separator: Separator, file: string, { limits }: TableRoom): void {
+function checkWidth({ text, row }: Line, separator: Separator, file: string, { limits }: ReadContext): void {
   if (text.length <= limits.columns) return;
   let cells = 1;
   if (separator === 'blanks') for (const _ of text.matchAll(/\s+/g)) cells++;

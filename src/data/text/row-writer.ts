@@ -2,12 +2,12 @@ import type { ClassNames } from '../class-names.ts';
 import { ColumnRanges } from '../column-ranges.ts';
 import type { Dataset, TableBuilder } from '../dataset.ts';
 import { DataError } from '../errors.ts';
-import { cellValue, wantedBy, widthOf, writeCell, writeFill } from '../features.ts';
+import { cellValue, expectedValue, widthOf, writeCell, writeFill } from '../features.ts';
 import type { SourceColumn, TableSchema } from '../schema.ts';
 import type { TableRecord } from './cells.ts';
-import { visible } from './control-characters.ts';
-import type { LabelsBeside } from './labels-beside.ts';
+import { escapeInvisible } from './control-characters.ts';
 import type { Layout } from './layout.ts';
+import type { SeparateLabels } from './separate-labels.ts';
 import { type Decimal, isMissing, plainNumber } from './values.ts';
 
 export interface RowOptions {
@@ -21,7 +21,7 @@ export interface RowOptions {
   readonly builder: TableBuilder;
   readonly names: ClassNames;
   /** The labels, if they are in another file. */
-  readonly beside: LabelsBeside | undefined;
+  readonly beside: SeparateLabels | undefined;
 }
 
 /** Converts text records to rows of numbers, and keeps the range of each column. */
@@ -125,12 +125,12 @@ export class RowWriter {
       return true;
     }
     // An unknown category is treated like a missing cell, if the spec says how to handle these.
-    const isNone = problem === 'missing' || column.kind === 'category';
-    if (isNone && missing === 'fill' && writeFill(column, into, start)) return true;
-    if (isNone) return this.#missing(record, at, wantedBy(column));
+    const isAbsent = problem === 'missing' || column.kind === 'category';
+    if (isAbsent && missing === 'fill' && writeFill(column, into, start)) return true;
+    if (isAbsent) return this.#missing(record, at, expectedValue(column));
     throw new DataError(
       'DataMalformed',
-      `Row ${record.row} of ${file} has "${visible(cell.slice(0, 40))}" in column ${at + 1}, which must be ${wantedBy(column)}. ` +
+      `Row ${record.row} of ${file} has "${escapeInvisible(cell.slice(0, 40))}" in column ${at + 1}, which must be ${expectedValue(column)}. ` +
         `Fix or remove the row${otherSpelling(cell)}.`,
     );
   }
@@ -157,7 +157,7 @@ export class RowWriter {
       return false;
     }
     const cell = cells[at] ?? '';
-    const shown = cell === '' ? 'an empty cell' : `"${visible(cell.slice(0, 40))}"`;
+    const shown = cell === '' ? 'an empty cell' : `"${escapeInvisible(cell.slice(0, 40))}"`;
     const fix = missing === 'fill' ? 'to drop' : 'to drop or fill';
     throw new DataError(
       'DataMalformed',

@@ -1,21 +1,21 @@
-/** Finds out the kinds of a table's columns from all of its rows. */
+/** Infers the types of a table's columns from all of its rows. */
 import { DataError } from '../errors.ts';
 import { plainText } from '../names.ts';
 import type { SourceColumn } from '../schema.ts';
 import type { TableRecord } from './cells.ts';
-import { hasControlCharacter, isGarbled, visible } from './control-characters.ts';
+import { escapeInvisible, hasControlCharacter, isGarbled } from './control-characters.ts';
 import { needsOrigin, originOf } from './origin.ts';
 import { splitUnit, unitOf } from './units.ts';
-import { type DateOrder, type Decimal, dateOf, isMissing, needsOrder, numberOf, orderOf, truthOf } from './values.ts';
+import { booleanOf, type DateOrder, type Decimal, dateOf, isMissing, needsOrder, numberOf, orderOf } from './values.ts';
 
-/** Highest number of categories in a column. */
+/** Maximum number of categories in a column. */
 export const MAX_CATEGORIES = 256;
 
 export interface SurveyOptions {
   readonly file: string;
   readonly decimal: Decimal;
   readonly dates?: DateOrder | undefined;
-  /** Whether missing cells are filled, so that a replacement must be found. */
+  /** Whether missing cells are filled, so that a value must be imputed. */
   readonly isFilled: boolean;
 }
 
@@ -37,7 +37,7 @@ export function checkSurveyWidth(columns: number, file: string, maxFeatures: num
 /** Ends a survey before the categories of very many columns fill the memory. @throws DataError if they are more than `limit` */
 export function checkCategories(surveys: readonly ColumnSurvey[], file: string, limit: number): void {
   if (surveys.length * MAX_CATEGORIES <= limit) return;
-  if (surveys.reduce((sum, { leastFeatures }) => sum + leastFeatures, 0) <= limit) return;
+  if (surveys.reduce((sum, { minFeatures }) => sum + minFeatures, 0) <= limit) return;
   throw new DataError(
     'DataTooLarge',
     `The columns of ${file} have more than ${limit} categories in all, the limit. Use fewer columns with text.`,
@@ -52,7 +52,7 @@ export class ColumnSurvey {
   readonly #options: SurveyOptions;
   #filled = 0;
   #numbers = 0;
-  #truths = 0;
+  #booleans = 0;
   /** Cells that are 0 or 1. */
   #bits = 0;
   /** Numbers with a currency or percent sign. */
@@ -62,11 +62,11 @@ export class ColumnSurvey {
   #otherUnit: { readonly cell: string; readonly row: number } | undefined;
   #dates = 0;
   #sum = 0;
-  #least = Number.POSITIVE_INFINITY;
-  #most = Number.NEGATIVE_INFINITY;
+  #min = Number.POSITIVE_INFINITY;
+  #max = Number.NEGATIVE_INFINITY;
   #order: DateOrder | undefined;
   /** A date in which the month may come first or second. */
-  #either: { readonly cell: string; readonly row: number } | undefined;
+  #ambiguousDate: { readonly cell: string; readonly row: number } | undefined;
   /** The first cell that is not a number. */
   #text: { readonly cell: string; readonly row: number } | undefined;
   #texts = new Map<string, number>();
@@ -91,11 +91,11 @@ export class ColumnSurvey {
     if (!Number.isNaN(value)) {
       this.#numbers++;
       if (cell === '0' || cell === '1') this.#bits++;
-      this.#take(value);
+      this.#accumulate(value);
       return;
     }
     this.#text ??= { cell: cell.slice(0, 100), row };
-    if (!this.#isCategory) this.#look(cell, row);
+    if (!this.#isCategory) this.#classify(cell, row);
     if (this.#texts.size > MAX_CATEGORIES) return;
     const text = plainText(cell);
     const known = this.#texts.get(text);
@@ -110,14 +110,14 @@ export class ColumnSurvey {
     const named = this.#name === undefined ? {} : { name: this.#name };
     if (this.#text === undefined) return this.#measured({ ...named, kind: 'number' });
     const shown = this.#name || String(this.#at + 1);
-    if (this.#numbers > 0 && !this.#isTruth) {
+    if (this.#numbers > 0 && !this.#isBoolean) {
       throw new DataError(
         'DataMalformed',
-        `Row ${this.#text.row} of ${file} has "${visible(this.#text.cell.slice(0, 40))}" in column ${this.#at + 1}, which must be a number. ` +
+        `Row ${this.#text.row} of ${file} has "${escapeInvisible(this.#text.cell.slice(0, 40))}" in column ${this.#at + 1}, which must be a number. ` +
           `Fix or remove the row. If the column has categories, add "${shown}" to data.categories.`,
       );
     }
-    if (this.#isTruth) {
+    if (this.#isBoolean) {
       const fill = this.#sum * 2 >= this.#filled ? 1 : 0;
       return { ...named, kind: 'boolean', ...(isFilled ? { fill } : {}) };
     }
@@ -126,7 +126,7 @@ export class ColumnSurvey {
     if (this.#texts.size > MAX_CATEGORIES) {
       throw new DataError(
         'DataMalformed',
-        `Column ${shown} of ${file} has more than ${MAX_CATEGORIES} different texts, such as "${visible(this.#text.cell.slice(0, 40))}". ` +
+        `Column ${shown} of ${file} has more than ${MAX_CATEGORIES} different texts, such as "${escapeInvisible(this.#text.cell.slice(0, 40))}". ` +
           `These are too many for categories. ${unitOf(this.#text.cell) ? 'If they are numbers, remove the unit from the cells. Otherwise, add' : 'Add'} ` +
           'the column to data.ignore to leave it out.',
       );
@@ -143,22 +143,22 @@ export class ColumnSurvey {
     if (damaged !== undefined) {
       throw new DataError(
         'DataMalformed',
-        `Column ${shown} of ${file} has the text "${visible(damaged.slice(0, 40))}" with a control character. Remove this character.`,
+        `Column ${shown} of ${file} has the text "${escapeInvisible(damaged.slice(0, 40))}" with a control character. Remove this character.`,
       );
     }
     const [fill = ''] = categories.toSorted((a, b) => (this.#texts.get(b) ?? 0) - (this.#texts.get(a) ?? 0));
     return { ...named, kind: 'category', categories, ...(isFilled ? { fill } : {}) };
   }
 
-  /** The column will have at least so many features. */
-  get leastFeatures(): number {
-    const hasOnlyOthers = this.#numbers + this.#truths + this.#dates + this.#withUnit === this.#filled;
+  /** A lower bound on the number of features of the column. */
+  get minFeatures(): number {
+    const hasOnlyOthers = this.#numbers + this.#booleans + this.#dates + this.#withUnit === this.#filled;
     return hasOnlyOthers ? 0 : this.#texts.size;
   }
 
   /** Whether all cells are true or false, which may also be written 1 and 0. */
-  get #isTruth(): boolean {
-    return this.#truths > 0 && this.#truths + this.#bits === this.#filled;
+  get #isBoolean(): boolean {
+    return this.#booleans > 0 && this.#booleans + this.#bits === this.#filled;
   }
 
   #withOneUnit(named: { readonly name?: string }, unit: string): SourceColumn {
@@ -171,10 +171,10 @@ export class ColumnSurvey {
     );
   }
 
-  #look(cell: string, row: number): void {
-    const truth = truthOf(cell);
+  #classify(cell: string, row: number): void {
+    const truth = booleanOf(cell);
     if (!Number.isNaN(truth)) {
-      this.#truths++;
+      this.#booleans++;
       this.#sum += truth;
       return;
     }
@@ -182,30 +182,30 @@ export class ColumnSurvey {
     const order = orderOf(cell);
     const date = dateOf(cell, this.#options.dates ?? order ?? 'dayFirst');
     if (Number.isNaN(date)) {
-      this.#lookForUnit(cell, row);
+      this.#parseUnit(cell, row);
       return;
     }
     this.#dates++;
     if (order !== undefined && this.#order === undefined) this.#order = order;
-    if (order === undefined && needsOrder(cell)) this.#either ??= { cell, row };
-    this.#take(date);
+    if (order === undefined && needsOrder(cell)) this.#ambiguousDate ??= { cell, row };
+    this.#accumulate(date);
   }
 
-  #lookForUnit(cell: string, row: number): void {
+  #parseUnit(cell: string, row: number): void {
     const found = splitUnit(cell);
     const value = found === undefined ? Number.NaN : numberOf(found.number, this.#options.decimal);
     if (Number.isNaN(value)) return;
     this.#withUnit++;
     this.#unit ??= found?.unit;
     if (found?.unit !== this.#unit) this.#otherUnit ??= { cell, row };
-    this.#take(value);
+    this.#accumulate(value);
   }
 
   #dated(named: { readonly name?: string }, shown: string): SourceColumn {
-    if (this.#either !== undefined && this.#order === undefined) {
+    if (this.#ambiguousDate !== undefined && this.#order === undefined) {
       throw new DataError(
         'DataMalformed',
-        `Row ${this.#either.row} of ${this.#options.file} has ${this.#either.cell} in column ${shown}, which is ambiguous: the day or the ` +
+        `Row ${this.#ambiguousDate.row} of ${this.#options.file} has ${this.#ambiguousDate.cell} in column ${shown}, which is ambiguous: the day or the ` +
           'month can come first. Set data.dialect.dates to dayFirst or monthFirst.',
       );
     }
@@ -214,15 +214,15 @@ export class ColumnSurvey {
   }
 
   #measured(column: SourceColumn): SourceColumn {
-    const origin = originOf(this.#least, this.#most);
-    const isLarge = column.kind === 'date' || needsOrigin(this.#least, this.#most);
+    const origin = originOf(this.#min, this.#max);
+    const isLarge = column.kind === 'date' || needsOrigin(this.#min, this.#max);
     const fill = this.#options.isFilled ? { fill: this.#sum / this.#filled } : {};
     return { ...column, ...fill, ...(isLarge ? { origin } : {}) };
   }
 
-  #take(value: number): void {
+  #accumulate(value: number): void {
     this.#sum += value;
-    if (value < this.#least) this.#least = value;
-    if (value > this.#most) this.#most = value;
+    if (value < this.#min) this.#min = value;
+    if (value > this.#max) this.#max = value;
   }
 }

@@ -8,7 +8,7 @@ const WITH_UNIT = /^(\p{Sc}?) ?[-+]?\d[\d.,' ]*?( ?(?:%|\p{Sc}|[a-zµ°]{1,4}[²
 /** A number in quotes, as a formula, or with underscores: '12' or ="012" or 1_000. */
 const DISGUISED = /^(?:=?["'‘’“”„«»`]+[-+]?\d[\d.,]*["'‘’“”„«»`]*|\d{1,3}(?:_\d{3})+)$/;
 /** With fewer categories a warning would often be wrong, as for "1st" and "2nd". */
-const LEAST = 3;
+const MIN_CATEGORIES = 3;
 
 /** A cell with a currency or percent sign, split into the sign and the rest; undefined if it has none. */
 export function splitUnit(cell: string): { readonly unit: string; readonly number: string } | undefined {
@@ -31,12 +31,12 @@ export function splitUnit(cell: string): { readonly unit: string; readonly numbe
   return after === null ? undefined : { unit: after[2] ?? '', number: after[1] ?? '' };
 }
 
-/** What a person should know about the units in a column. */
+/** Notes for the user on the units in a column. */
 export function unitNotes({ name, unit, categories = [] }: SourceColumn): readonly string[] {
   const column = name === undefined ? 'A column' : `Column ${name}`;
   if (unit !== undefined) return [`${column} has numbers with ${unit}, which are used without it.`];
   const shown = `such as "${categories[0]?.slice(0, 40)}", which are used as categories`;
-  if (categories.length < LEAST) return [];
+  if (categories.length < MIN_CATEGORIES) return [];
   if (categories.every((text) => DISGUISED.test(text))) {
     return [`${column} has numbers with other characters, ${shown}. To use them as numbers, remove these characters.`];
   }

@@ -87,7 +87,7 @@ function digitOf(character: string): number {
 }
 
 /** 1 for true and yes, 0 for false and no, NaN for anything else. */
-export function truthOf(cell: string): number {
+export function booleanOf(cell: string): number {
   const word = cell.toLowerCase();
   if (YES.has(word)) return 1;
   return NO.has(word) ? 0 : Number.NaN;
@@ -169,6 +169,6 @@ export type CellKind = 'missing' | 'number' | 'truth' | 'date' | 'text';
 export function kindOf(cell: string, decimal: Decimal): CellKind {
   if (isMissing(cell)) return 'missing';
   if (!Number.isNaN(numberOf(cell, decimal))) return 'number';
-  if (!Number.isNaN(truthOf(cell))) return 'truth';
+  if (!Number.isNaN(booleanOf(cell))) return 'truth';
   return Number.isNaN(dateOf(cell, undefined)) && Number.isNaN(dateOf(cell, 'dayFirst')) ? 'text' : 'date';
 }

@@ -34,8 +34,8 @@ export function tablesOf(
       data: { ...spec.data, source: { claim: { claimName: 'c', path: 'train.bin' } }, classes: 3, ...data },
     },
   };
-  const room = { limits: { ...DEFAULT_DATA_LIMITS, ...limits }, scratch };
-  return prepareData({ model, data: file, ownData }, room);
+  const context = { limits: { ...DEFAULT_DATA_LIMITS, ...limits }, scratch };
+  return prepareData({ model, data: file, ownData }, context);
 }
 
 export const tableOf = async (file: DataFile, given: Given = {}): Promise<Dataset> =>

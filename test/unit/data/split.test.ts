@@ -7,11 +7,11 @@ import { DEFAULT_DATA_LIMITS } from '../../../src/data/files/limits.ts';
 import {
   applyScaling,
   judgedRows,
-  PROBE_ROWS,
   partitionRows,
   probeRows,
   scalingOf,
   splitRows,
+  VALIDATION_ROWS,
 } from '../../../src/data/split.ts';
 import { digits, featuresOf } from '../learning/fleet.ts';
 
@@ -67,24 +67,24 @@ describe('partitionRows', async () => {
   });
 });
 
-describe('probeRows', () => {
+describe('the validation set', () => {
   it('is the same for all validators, depends on the seed, and has no held-out rows', () => {
     const { train, test } = splitRows(1797, split);
-    const probe = probeRows(train, 7);
-    expect(probe.length).toBe(PROBE_ROWS);
-    expect(probeRows(train, 7)).toEqual(probe);
-    expect(probeRows(train, 8)).not.toEqual(probe);
-    expect([...probe].filter((row) => test.includes(row))).toEqual([]);
+    const validation = probeRows(train, 7);
+    expect(validation.length).toBe(VALIDATION_ROWS);
+    expect(probeRows(train, 7)).toEqual(validation);
+    expect(probeRows(train, 8)).not.toEqual(validation);
+    expect([...validation].filter((row) => test.includes(row))).toEqual([]);
   });
 });
 
 describe('judgedRows', () => {
-  const probe = Int32Array.from({ length: 200 }, (_, row) => row);
+  const validation = Int32Array.from({ length: 200 }, (_, row) => row);
 
-  it('are 64 if all validators have the same kind of data, 24 with convolutions, else the whole probe', () => {
-    expect(judgedRows(probe, 'iid')).toHaveLength(64);
-    expect(judgedRows(probe, 'iid', true)).toHaveLength(24);
-    expect(judgedRows(probe, 'byLabel', true)).toHaveLength(200);
+  it('are 64 if all validators have the same kind of data, 24 with convolutions, else the whole validation set', () => {
+    expect(judgedRows(validation, 'iid')).toHaveLength(64);
+    expect(judgedRows(validation, 'iid', true)).toHaveLength(24);
+    expect(judgedRows(validation, 'byLabel', true)).toHaveLength(200);
   });
 });
 

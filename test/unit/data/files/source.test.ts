@@ -14,7 +14,7 @@ import type { FetchLike } from '../../../../src/data/files/download.ts';
 import { loadData, type SourceContext } from '../../../../src/data/files/source.ts';
 import { DIGITS, digitsSpec } from '../../learning/fleet.ts';
 
-const dataDir = fileURLToPath(new URL('../../../../../data', import.meta.url));
+const dataDir = fileURLToPath(new URL('../../../../data', import.meta.url));
 const sha256 = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex');
 const noFetch: FetchLike = () => Promise.reject(new Error('no network here'));
 const data = (changes: object): ModelData => ({ ...digitsSpec().data, ...changes }) as ModelData;

@@ -43,8 +43,8 @@ describe('tables of numbers give exactly the same result as in release 0.1.0', (
     // In release 0.1.0 the API server set `label` to `last` by default.
     for (const label of [undefined, 'last']) {
       const { data } = ModelSpec.parse({ data: { source, classes, label } });
-      const room = { limits: DEFAULT_DATA_LIMITS, scratch: tmpdir() };
-      const { shared } = await prepareData({ model: { spec: { data } }, data: bytes }, room);
+      const context = { limits: DEFAULT_DATA_LIMITS, scratch: tmpdir() };
+      const { shared } = await prepareData({ model: { spec: { data } }, data: bytes }, context);
       expect(digestOf(shared)).toBe(digest);
     }
   });

@@ -5,10 +5,10 @@ import { describe, expect, it } from 'vitest';
 import { DataError } from '../../../../src/data/errors.ts';
 import { memorySource } from '../../../../src/data/files/byte-source.ts';
 import { DEFAULT_DATA_LIMITS } from '../../../../src/data/files/limits.ts';
-import { type CsvShape, readCsv } from '../../../../src/data/text/csv.ts';
+import { type CsvOptions, readCsv } from '../../../../src/data/text/csv.ts';
 import { featuresOf } from '../../learning/fleet.ts';
 
-const shape: CsvShape = { label: 'last', classes: 3 };
+const shape: CsvOptions = { label: 'last', classes: 3 };
 const parse = (content: Uint8Array, changes: object = {}, limits = DEFAULT_DATA_LIMITS) =>
   readCsv(memorySource('train.csv', content), { ...shape, ...changes }, { limits, scratch: tmpdir() });
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);

@@ -1,16 +1,16 @@
-import type { TableRoom } from '../dataset.ts';
+import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import type { ByteSource } from '../files/byte-source.ts';
 import { recordsIn } from './dialect.ts';
-import { headed } from './header.ts';
+import { splitHeader } from './header.ts';
 import { headOf, recordsOf } from './records.ts';
 import { kindOf } from './values.ts';
 
 /** Names of a column of labels. */
 const HEADER = /^(labels?|class(es)?|target|y|name|species|category|activity|kind|type|group|outcome|diagnosis)$/i;
 
-/** Labels from a separate file with one label a line, in the order of the records. */
-export interface LabelsBeside {
+/** Labels from a separate file with one label per line, in the order of the records. */
+export interface SeparateLabels {
   readonly file: string;
   readonly count: number;
   /** The label of a record, which is numbered from 0 on; empty if there is none. */
@@ -18,18 +18,18 @@ export interface LabelsBeside {
 }
 
 /** Reads a file of labels. @throws DataError if it has more than one column */
-export async function labelsBeside(source: ByteSource, room: TableRoom): Promise<LabelsBeside> {
-  const { form, lines } = await headOf(source, room);
+export async function readSeparateLabels(source: ByteSource, context: ReadContext): Promise<SeparateLabels> {
+  const { form, lines } = await headOf(source, context);
   const first = recordsIn(lines, ',');
-  const { above, names } = headed(first, 1, { dialect: { decimal: 'point' } });
-  // A text above other texts is rather the first label, of a rare class, than a header.
+  const { above, names } = splitHeader(first, 1, { dialect: { decimal: 'point' } });
+  // A text above other texts is more likely the first label, of a rare class, than a header.
   const isLabel = first.slice(1).some(({ cells: [cell = ''] }) => kindOf(cell, 'point') === 'text');
   const start = isLabel && !HEADER.test(names?.[0] ?? '') ? 0 : above;
   const texts: string[] = [];
   const known = new Map<string, number>();
   let ids = new Int32Array(1024);
   let count = 0;
-  for await (const records of recordsOf(source, form, ',', room)) {
+  for await (const records of recordsOf(source, form, ',', context)) {
     for (const { cells, row } of records) {
       if (row <= start) continue;
       const [text = '', ...more] = cells;
@@ -56,7 +56,7 @@ export async function labelsBeside(source: ByteSource, room: TableRoom): Promise
 }
 
 /** The same labels with their names, if all of them have one. */
-export function withClassNames(labels: LabelsBeside, names: ReadonlyMap<string, string>): LabelsBeside {
+export function withClassNames(labels: SeparateLabels, names: ReadonlyMap<string, string>): SeparateLabels {
   for (let record = 0; record < labels.count; record++) if (!names.has(labels.at(record))) return labels;
   return { ...labels, at: (record) => names.get(labels.at(record)) ?? '' };
 }
