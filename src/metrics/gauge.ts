@@ -22,16 +22,16 @@ export function gauge<L extends string = never>(
 /** The values of another gauge under its earlier name. */
 class FormerName<L extends string> extends Gauge<L> {
   readonly #present: Gauge<L>;
-  readonly #init: { readonly name: string; readonly help: string };
+  readonly #descriptor: { readonly name: string; readonly help: string };
 
   constructor(name: string, present: Gauge<L>, presentName: string) {
-    const init = { name, help: `Deprecated: use ${presentName}, which has the same values.` };
-    super({ ...init, registers: [] });
+    const descriptor = { name, help: `Deprecated: use ${presentName}, which has the same values.` };
+    super({ ...descriptor, registers: [] });
     this.#present = present;
-    this.#init = init;
+    this.#descriptor = descriptor;
   }
 
   override async get(): ReturnType<Gauge<L>['get']> {
-    return { ...(await this.#present.get()), ...this.#init };
+    return { ...(await this.#present.get()), ...this.#descriptor };
   }
 }

@@ -5,10 +5,10 @@ import type { CharteredPeers } from './network/chartered-peers.ts';
 import type { Overlays } from './network/overlays.ts';
 import type { StoppedSigners } from './network/stopped-signers.ts';
 import type { ValidatorReports } from './network/validator-reports.ts';
+import type { TerminatedPods } from './node/force-deleted-pod.ts';
 import type { PodFailures } from './node/pod-failures.ts';
 import type { PodSettings } from './node/pod-settings.ts';
-import type { EndedPods } from './node/stray-pod.ts';
-import type { KeyMaker } from './reconcile/perform.ts';
+import type { KeyGenerator } from './reconcile/perform.ts';
 import type { ReleasedKeys } from './reservation/released-keys.ts';
 
 /** What the controllers are given. There is one of each in an operator. */
@@ -19,8 +19,8 @@ export interface Dependencies {
   readonly chartered: CharteredPeers;
   readonly metrics: OperatorMetrics;
   readonly settings: PodSettings;
-  readonly keys: KeyMaker;
-  readonly endedPods: EndedPods;
+  readonly keys: KeyGenerator;
+  readonly terminatedPods: TerminatedPods;
   readonly stoppedSigners: StoppedSigners;
   readonly leaving: Leaving;
   readonly podFailures: PodFailures;

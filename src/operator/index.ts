@@ -1,6 +1,6 @@
 // The operator. Each kind has a folder: plan.ts decides what to change, children/ builds the objects, status.ts computes the
-// status, and controller.ts connects them to the API server. network/ has the charters and the reports of validators, authority/
-// the key that signs charters. The command line uses startOperator and the names of Secrets, and the tests of the chart use the RBAC rules.
+// status, and controller.ts connects them to the API server. network/ has the charters, the authority key
+// and the reports of validators. The command line uses startOperator and the names of Secrets, and the tests of the chart use the RBAC rules.
 
 export { keySecretName } from './node/children/key-secret.ts';
 export { type OperatorOptions, type RunningOperator, startOperator } from './operator.ts';

@@ -53,7 +53,7 @@ export function validatorLabels(node: ValidatorNode): Readonly<Record<string, st
 }
 
 /** Labels of the volume and the keys of one validator. These have no owner, so they must not seem to be part of an application. */
-export function lastingLabels(node: ValidatorNode): Readonly<Record<string, string>> {
+export function retainedLabels(node: ValidatorNode): Readonly<Record<string, string>> {
   const { [INSTANCE]: _, ...labels } = validatorLabels(node);
   return labels;
 }

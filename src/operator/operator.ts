@@ -29,10 +29,10 @@ import { type CreateOverlay, Overlays } from './network/overlays.ts';
 import { StoppedSigners } from './network/stopped-signers.ts';
 import { ValidatorReports } from './network/validator-reports.ts';
 import { nodeController } from './node/controller.ts';
+import { TerminatedPods } from './node/force-deleted-pod.ts';
 import { PodFailures } from './node/pod-failures.ts';
 import { PodSettings } from './node/pod-settings.ts';
-import { EndedPods } from './node/stray-pod.ts';
-import type { KeyMaker } from './reconcile/perform.ts';
+import type { KeyGenerator } from './reconcile/perform.ts';
 import { reservationController } from './reservation/controller.ts';
 import { ReleasedKeys } from './reservation/released-keys.ts';
 import { shardController } from './shard/controller.ts';
@@ -54,7 +54,7 @@ export interface OperatorOptions {
   readonly imagePullSecrets?: readonly string[];
   /** Leave user and group ids of validators to the cluster, as OpenShift requires. */
   readonly clusterUserIds?: boolean;
-  /** That this process runs, such as `0.1.0`, for its metrics. */
+  /** The release that this process runs, such as `0.1.0`, for its metrics. */
   readonly release?: string;
   /** `host:port` of /metrics; `0` to disable it. */
   readonly metricsAddress: string;
@@ -91,12 +91,12 @@ export interface RunningOperator {
   stop(): Promise<void>;
 }
 
-/** How often the authority key is read again, so that a restored Secret is noticed. ms */
+/** How often the authority key is read again, so that a restored Secret is noticed. */
 const AUTHORITY_EVERY_MS = 15_000;
-/** How often it is read until it is known, since the first validators wait for it. ms */
+/** How often it is read until it is known, since the first validators wait for it. */
 const AUTHORITY_SOON_MS = 300;
 
-const keys: KeyMaker = {
+const keys: KeyGenerator = {
   make: async (which) => (which === 'identity' ? (await generateIdentity()).key : generateStakeKey()),
 };
 
@@ -146,7 +146,7 @@ export async function startOperator(options: OperatorOptions): Promise<RunningOp
       clusterUserIds: options.clusterUserIds ?? false,
     }),
     keys,
-    endedPods: new EndedPods(() => clock.monotonic(), options.podStopsWithinMs),
+    terminatedPods: new TerminatedPods(() => clock.monotonic(), options.podStopsWithinMs),
     stoppedSigners: new StoppedSigners(),
     leaving: new Set(),
     podFailures: new PodFailures(() => clock.monotonic()),
@@ -164,9 +164,9 @@ export async function startOperator(options: OperatorOptions): Promise<RunningOp
     .addTask({ name: 'overlays', run: (term) => leaveAtEnd(deps, term) })
     .addTask({ name: 'metrics', run: (term) => forgetMetrics(manager.caches, metrics, term) });
   // Also while another replica leads, so that this one knows what happened before it took over.
-  manager.caches.of(Pod).subscribe(deps.endedPods.see);
-  manager.caches.of(Pod).subscribe(deps.stoppedSigners.see);
-  manager.caches.of(StakeKeyReservation).subscribe(deps.releasedKeys.see);
+  manager.caches.of(Pod).subscribe(deps.terminatedPods.onChange);
+  manager.caches.of(Pod).subscribe(deps.stoppedSigners.onChange);
+  manager.caches.of(StakeKeyReservation).subscribe(deps.releasedKeys.onChange);
   const readyz = (): Health => {
     const { problems } = manager.readyz();
     const all = authority.problem === undefined ? problems : [...problems, authority.problem];
@@ -206,7 +206,7 @@ export async function startOperator(options: OperatorOptions): Promise<RunningOp
     if (signal.aborted) throw signal.reason;
     log.info({ namespace, image: options.image, metrics: http.metrics, health: http.health }, 'the operator starts');
     // Read the key before the first reconcile. Only the leader may create it.
-    await authority.look(false).catch((error: unknown) => {
+    await authority.sync(false).catch((error: unknown) => {
       log.warn({ err: errorMessage(error) }, 'the authority key cannot be read yet');
     });
     await manager.start();
@@ -241,7 +241,7 @@ async function keepAuthority(
   signal: AbortSignal,
 ): Promise<void> {
   while (!signal.aborted) {
-    await authority.look(manager.leading).catch((error: unknown) => {
+    await authority.sync(manager.leading).catch((error: unknown) => {
       log.warn({ err: errorMessage(error) }, 'the authority key cannot be read, trying again');
     });
     const isKnown = authority.current !== undefined || authority.problem !== undefined;
@@ -261,8 +261,8 @@ function updateMetrics(manager: Manager, { reports, metrics, now }: Dependencies
   if (!manager.leading) return;
   for (const node of manager.caches.of(ValidatorNode).list()) {
     const { namespace = '', name } = node.metadata;
-    const heard = reports.heard(`${namespace}/${node.spec.network}`, name);
-    if (heard !== undefined) metrics.observeHeard(node, heard, now());
+    const received = reports.received(`${namespace}/${node.spec.network}`, name);
+    if (received !== undefined) metrics.observeReport(node, received, now());
   }
 }
 
@@ -288,6 +288,6 @@ async function recordAuthorityProblem(
     const pod = await manager.client.find(Pod, { namespace, name: podName });
     if (pod !== undefined) manager.events.record(pod, { type: 'Warning', reason, action: 'ReadKey', note });
   } catch (error) {
-    log.debug({ err: errorMessage(error) }, 'cannot record an event on the own pod');
+    log.debug({ err: errorMessage(error) }, 'cannot record an event on the operator pod');
   }
 }

@@ -35,11 +35,11 @@ import { fleetStatus } from './status.ts';
 import { isRecorded, isWanted } from './upgrade/rollout.ts';
 import type { FleetWorld } from './world.ts';
 
-/** A fleet is reconciled at most this often, so that changes of many validators are handled together. ms */
-const PACE_MS = 200;
+/** A fleet is reconciled at most this often, so that changes of many validators are handled together. */
+const THROTTLE_MS = 200;
 const RETRY_MS = 10_000;
-/** How often a fleet is looked at during an update. ms */
-const LOOK_MS = 5_000;
+/** Requeue interval during a rollout. */
+const ROLLOUT_POLL_MS = 5_000;
 
 /** Reconciles ValidatorFleets: their ValidatorNodes and PodDisruptionBudget. No other controller writes their status. */
 export function fleetController(deps: Dependencies): Controller<ValidatorFleet> {
@@ -61,7 +61,7 @@ export function fleetController(deps: Dependencies): Controller<ValidatorFleet> 
       .owns(ValidatorNode, { ...watched.nodes, on: relevant.node })
       .owns(PodDisruptionBudget, { ...watched.budgets, on: 'spec' })
       .watches(Pod, labelledFleet, watched.pods)
-      // How many validators of a fleet may go depends on how many of the other fleets are up.
+      // How many validators of a fleet may be disrupted depends on how many of the other fleets are up.
       .watches(Pod, otherFleets, { ...watched.pods, on: isPodReady })
       .watches(
         ModelShard,
@@ -72,8 +72,8 @@ export function fleetController(deps: Dependencies): Controller<ValidatorFleet> 
           }),
         { ...watched.shards, on: relevant.copies },
       )
-      .watches(Node, (machine, stores) => lookup.podsOn(stores, machine).flatMap(labelledFleet), {
-        ...watched.machines,
+      .watches(Node, (kubeNode, stores) => lookup.podsOn(stores, kubeNode).flatMap(labelledFleet), {
+        ...watched.kubeNodes,
         on: relevant.cordon,
       })
       .watches(
@@ -88,7 +88,7 @@ export function fleetController(deps: Dependencies): Controller<ValidatorFleet> 
         { ...watched.models, on: 'spec' },
       )
       .reads(Namespace)
-      .run(throttled(PACE_MS, deps.now, (context) => reconcileFleet(context, deps, writer)))
+      .run(throttled(THROTTLE_MS, deps.now, (context) => reconcileFleet(context, deps, writer)))
   );
 }
 
@@ -118,9 +118,9 @@ async function reconcileFleet(
   const world = isKnown ? found : observeFleet(context, deps);
   if (world === undefined) return {};
   const actions = planFleet(world);
-  // Nothing waits between the observation and this, so no other fleet counts on the same validators.
-  const going = leavingBy(actions, world);
-  for (const name of going) leaving.add(name);
+  // There is no await since the observation, so no other fleet can count these validators as available.
+  const replaced = leavingBy(actions, world);
+  for (const name of replaced) leaving.add(name);
   let refused: readonly Refusal[];
   try {
     if (actions.length > 0) await checkUnchanged(context, ValidatorFleet, world.fleet);
@@ -132,7 +132,7 @@ async function reconcileFleet(
     });
   } finally {
     // The cache shows the permissions from now on.
-    for (const name of going) leaving.delete(name);
+    for (const name of replaced) leaving.delete(name);
   }
   const after = actions.length === 0 ? world : observeFleet(context, deps);
   if (after === undefined) return {};
@@ -145,7 +145,7 @@ async function reconcileFleet(
     context.events.record(after.fleet, { type: 'Warning', reason, action: 'Apply', note: message });
     return { requeueAfterMs: RETRY_MS };
   }
-  return requeueAfter(afterMs, after.fleet.spec.replicas > 0 && isInProgress(status) ? LOOK_MS : undefined);
+  return requeueAfter(afterMs, after.fleet.spec.replicas > 0 && isInProgress(status) ? ROLLOUT_POLL_MS : undefined);
 }
 
 /** An update depends on time, on reports, and on validators of other fleets, which cause no reconcile. */
@@ -155,7 +155,7 @@ const isInProgress = ({ upgrade, replicas, updatedReplicas }: ValidatorFleetStat
 const podHashes = new WeakMap<object, WeakMap<PodSetting, Map<string, string>>>();
 
 /** Hash of the pod of a ValidatorNode that is made from the template. Computed once for each template and setting. */
-function rememberedPodHash(node: ValidatorNode, { spec }: ValidatorFleet, setting: PodSetting): string {
+function cachedPodHash(node: ValidatorNode, { spec }: ValidatorFleet, setting: PodSetting): string {
   const ofTemplate = podHashes.get(spec.template) ?? new WeakMap<PodSetting, Map<string, string>>();
   podHashes.set(spec.template, ofTemplate);
   const ofSetting = ofTemplate.get(setting) ?? new Map<string, string>();
@@ -188,13 +188,13 @@ function observeFleet({ stores, key }: ReconcileContext, deps: Dependencies): Fl
     restored,
     taken: new Set(others.filter((node) => !restored.includes(node)).map(({ metadata }) => metadata.name)),
     image: deps.settings.image,
-    podHash: (node, from) => (setting === undefined ? undefined : rememberedPodHash(node, from, setting)),
+    podHash: (node, from) => (setting === undefined ? undefined : cachedPodHash(node, from, setting)),
     budget: stores.of(PodDisruptionBudget).get(key),
     shards: [...new Set([...ours].flatMap((name) => lookup.heldBy(stores, namespace, name)))],
     isCordoned,
     spares: () => new Set(candidatesOf(stores, deps, namespace, network).filter((node) => !isCordoned(node))),
     models: lookup.modelsOf(stores, namespace, network),
-    heard: (node) => deps.reports.heard(`${namespace}/${network}`, node),
+    received: (node) => deps.reports.received(`${namespace}/${network}`, node),
     electorate: () => electorateOf(stores, namespace, network, deps.leaving, deps.now()),
   };
 }

@@ -7,7 +7,7 @@ import type { Action } from '../reconcile/action.ts';
 import { adoption } from '../reconcile/action.ts';
 import { isCertified, isWanted } from '../shard/holders.ts';
 import { isRestored } from './adoption.ts';
-import { buildBudget } from './children/disruption-budget.ts';
+import { buildDisruptionBudget } from './children/disruption-budget.ts';
 import { disruptionsAllowed } from './votes.ts';
 import type { FleetMember, FleetWorld } from './world.ts';
 
@@ -19,7 +19,7 @@ import type { FleetMember, FleetWorld } from './world.ts';
  */
 export function planBudget(world: FleetWorld): readonly Action[] {
   const { fleet, budget } = world;
-  const object = buildBudget(fleet, minAvailable(world));
+  const object = buildDisruptionBudget(fleet, minAvailable(world));
   if (budget === undefined) return [{ do: 'create', kind: PodDisruptionBudget, object }];
   if (budget.metadata.deletionTimestamp !== undefined) return [];
   if (isRestored(budget, fleet)) return [adoption(PodDisruptionBudget, budget, fleet)];
@@ -46,10 +46,10 @@ const holds = ({ status }: ModelShard, node: string): boolean =>
 /** How many validators may be disrupted at once. */
 function allowed({ fleet, members, shards, isCordoned, spares, electorate }: FleetWorld): number {
   const all = members.map(({ node }) => node.metadata.name);
-  const going = all.filter(isCordoned);
+  const cordoned = all.filter(isCordoned);
   // While nodes are cordoned, only the pods on them are evicted.
-  const endangered = going.length > 0 ? going : all;
-  const counted = shards.filter((shard) => isCertified(shard) && endangered.some((node) => holds(shard, node)));
+  const atRisk = cordoned.length > 0 ? cordoned : all;
+  const counted = shards.filter((shard) => isCertified(shard) && atRisk.some((node) => holds(shard, node)));
   return Math.min(
     maxUnavailableOf(fleet.spec),
     disruptionsAllowed(electorate(), fleet.metadata.name),
@@ -58,7 +58,7 @@ function allowed({ fleet, members, shards, isCordoned, spares, electorate }: Fle
 }
 
 /**
- * How many live copies of a shard may be lost at once. The last one may go only if there is no other place for it, since
+ * How many live copies of a shard may be lost at once. The last one may be evicted only if there is no other place for it, since
  * waiting would not help then.
  */
 function spareOf(shard: ModelShard, spares: FleetWorld['spares']): number {

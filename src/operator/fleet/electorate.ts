@@ -29,7 +29,7 @@ export function leavingBy(actions: readonly Action[], { members }: FleetWorld): 
   });
 }
 
-/** Everybody who votes in a network. */
+/** All voters of a network. */
 export function electorateOf(
   stores: Stores,
   namespace: string,
@@ -58,7 +58,7 @@ export function electorateOf(
   };
 }
 
-/** A validator that is silent for longer counts as long as its pod is ready: an update may be what repairs it. ms */
+/** A validator that is silent for longer counts as long as its pod is ready: an update may be what repairs it. */
 const SILENCE_MS = 5 * 60_000;
 
 /** Whether a validator that has trained before stopped reporting a short time ago. */
@@ -93,7 +93,7 @@ function voterOf(
     fleet: labels?.[LABELS.fleet],
     online: isPodReady(pod) && !isReplaced,
     silent: isSilent(node, now),
-    homeless: isUnschedulable(pod),
-    going: lookup.isOnCordonedNode(stores, namespace, name),
+    unschedulable: isUnschedulable(pod),
+    onCordonedNode: lookup.isOnCordonedNode(stores, namespace, name),
   };
 }

@@ -21,7 +21,7 @@ export interface MemberState {
   /** Its spec, labels and permission are up to date. */
   readonly current: boolean;
   /** Its pod is up to date. */
-  readonly settled: boolean;
+  readonly isPodUpdated: boolean;
   /** Its pod is ready. */
   readonly up: boolean;
   /** It is Ready with its current spec, and holds all its chunks. */
@@ -41,13 +41,13 @@ export interface Goal {
 
 interface Wanted {
   readonly object: ValidatorNode;
-  /** Hash of the pod that it would get now; undefined while nobody can say. */
+  /** Hash of the pod that it would get now; undefined while there is no authority key. */
   readonly hash: string | undefined;
 }
 
 /**
  * The ValidatorNode with this ordinal, with the permission to replace its pod.
- * @param permission the present one, which is not taken back while nobody can say what pod is wanted
+ * @param permission the present one, which is not revoked while the desired pod is unknown
  */
 export function wantedNode(
   { podHash }: Pick<FleetWorld, 'podHash'>,
@@ -73,7 +73,7 @@ export function stateOf(world: Pick<FleetWorld, 'podHash'>, { node, pod }: Fleet
     isAsTemplate(fleet, node, wanted) &&
     annotations?.[CORDONED_BY_FLEET] === undefined &&
     (hash === undefined || annotations?.[REPLACE_POD] === hash);
-  const settled = hash === undefined || (pod !== undefined && podHashOf(pod) === hash);
+  const isPodUpdated = hash === undefined || (pod !== undefined && podHashOf(pod) === hash);
   const up = isPodReady(pod);
   return {
     node,
@@ -82,9 +82,9 @@ export function stateOf(world: Pick<FleetWorld, 'podHash'>, { node, pod }: Fleet
     revision,
     wanted,
     current,
-    settled,
+    isPodUpdated,
     up,
-    available: up && isHealthy(node) && (!current || settled),
+    available: up && isHealthy(node) && (!current || isPodUpdated),
   };
 }
 

@@ -8,13 +8,13 @@ import { deletion } from '../reconcile/action.ts';
 import { planAdoption } from './adoption.ts';
 import { buildNode } from './children/node.ts';
 import { planBudget } from './disruption-budget.ts';
+import { disruptionGuard } from './disruption-guard.ts';
 import { annotated, type MemberState, wantedNode, withOwnSwitches } from './member-state.ts';
-import { stopsOf } from './stops.ts';
 import { isRecorded, isWanted, rolloutOf } from './upgrade/rollout.ts';
 import type { FleetMember, FleetWorld } from './world.ts';
 
 /**
- * The next actions for one fleet. Missing validators are created up to {@link MAX_NEW} at a time. Surplus ones are deleted
+ * The next actions for one fleet. Missing validators are created up to {@link MAX_PENDING_CREATES} at a time. Surplus ones are deleted
  * one by one, from the highest ordinal, after they were drained. Others are updated as maxUnavailable allows, broken ones
  * first. A fleet that is scaled to zero deletes none: it stops them, since no validator would be left to hold what they have learned.
  *
@@ -39,10 +39,10 @@ const wantedOrdinals = ({ spec }: ValidatorFleet): readonly number[] =>
   Array.from({ length: spec.replicas }, (_, index) => spec.ordinals.start + index);
 
 /**
- * Most new validators that may wait for their first reconcile at once, so that other changes do not have to wait behind
+ * Maximum number of new validators that may wait for their first reconcile at once, so that other changes do not have to wait behind
  * more of them.
  */
-export const MAX_NEW = 64;
+export const MAX_PENDING_CREATES = 64;
 
 function planGrowth(world: FleetWorld): readonly Action[] {
   const { fleet, members, restored, taken } = world;
@@ -51,7 +51,7 @@ function planGrowth(world: FleetWorld): readonly Action[] {
   return wantedOrdinals(fleet)
     .map((ordinal) => ({ ordinal, name: nodeName(fleet.metadata.name, ordinal) }))
     .filter(({ name }) => !names.has(name) && !taken.has(name))
-    .slice(0, Math.max(0, MAX_NEW - unseen))
+    .slice(0, Math.max(0, MAX_PENDING_CREATES - unseen))
     .map(({ ordinal }) => ({
       do: 'apply',
       kind: ValidatorNode,
@@ -75,15 +75,15 @@ export function planUpdates(world: FleetWorld): Updates {
   const limit = maxUnavailableOf(fleet.spec);
   const missing = fleet.spec.replicas - states.length;
   let unavailable = missing + states.filter(({ available }) => !available).length;
-  let down = missing + states.filter(({ up, current, settled }) => !up || (current && !settled)).length;
-  const mustStay = stopsOf(world);
+  let down = missing + states.filter(({ up, current, isPodUpdated }) => !up || (current && !isPodUpdated)).length;
+  const blockerOf = disruptionGuard(world);
   const actions: Action[] = [];
   let waits: string | undefined;
   for (const state of [...states].sort((a, b) => cost(a) - cost(b) || b.ordinal - a.ordinal)) {
     if (state.current) continue;
-    if (state.up && !state.settled) {
+    if (state.up && !state.isPodUpdated) {
       if (state.available ? unavailable >= limit : down >= limit) continue;
-      const why = mustStay(state.node.metadata.name);
+      const why = blockerOf(state.node.metadata.name);
       waits ??= why;
       if (why !== undefined) continue;
       if (state.available) unavailable += 1;

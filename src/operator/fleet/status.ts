@@ -12,7 +12,13 @@ import { parseQuantity } from '../../base/index.ts';
 import type { ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { DELETION_WARNING } from '../node/drain.ts';
 import { isStopped } from '../node/stopped.ts';
-import { type Judgement, judged, kstatusOf, no, yes } from '../reconcile/conditions.ts';
+import {
+  type DesiredCondition,
+  falseCondition,
+  kstatusOf,
+  trueCondition,
+  updateConditions,
+} from '../reconcile/conditions.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import { templateHash } from './children/node.ts';
 import type { MemberState } from './member-state.ts';
@@ -30,10 +36,10 @@ const STARTING: ReadonlySet<string> = new Set([REASONS.Pending, REASONS.InProgre
 export function fleetStatus(world: FleetWorld, refused: readonly Refusal[] = []): ValidatorFleetStatus {
   const { fleet, members, now } = world;
   const { states: all, revisions, upgrade } = rolloutOf(world);
-  const judgements = judgeFleet(world, all, refused);
-  const conditions = judged(fleet.status?.conditions, judgements, fleet.metadata.generation, now);
+  const desiredConditions = fleetConditions(world, all, refused);
+  const conditions = updateConditions(fleet.status?.conditions, desiredConditions, fleet.metadata.generation, now);
   const target = templateHash(fleet);
-  const converged = judgements.some(({ type, status }) => type === 'Converged' && status === 'True');
+  const converged = desiredConditions.some(({ type, status }) => type === 'Converged' && status === 'True');
   const present = members.filter(({ node }) => !isStopped(node));
   const current = converged && present.length === members.length ? target : fleet.status?.currentVersion;
   return {
@@ -64,54 +70,68 @@ function largestVolume(nodes: readonly ValidatorNode[]): Pick<ValidatorFleetStat
 function updatedOf(world: FleetWorld): number {
   const { states, target } = rolloutOf(world);
   return states.filter(
-    ({ node, revision, current, settled }) => revision === target && current && settled && isObserved(node),
+    ({ node, revision, current, isPodUpdated }) => revision === target && current && isPodUpdated && isObserved(node),
   ).length;
 }
 
 const isObserved = ({ metadata, status }: ValidatorNode): boolean => status?.observedGeneration === metadata.generation;
 
 /** Every condition of a ValidatorFleet, Ready first. */
-function judgeFleet(
+function fleetConditions(
   world: FleetWorld,
   all: readonly MemberState[],
   refused: readonly Refusal[] = [],
-): readonly Judgement[] {
+): readonly DesiredCondition[] {
   const { fleet } = world;
-  const converged = fleet.spec.replicas === 0 ? judgeZero('Converged', world) : judgeConverged(world, all);
-  const ready = judgeReady(world, all, refused);
-  const progressing = judgeProgressing(fleet, ready, converged);
+  const converged =
+    fleet.spec.replicas === 0 ? scaledToZeroCondition('Converged', world) : convergedCondition(world, all);
+  const ready = readyCondition(world, all, refused);
+  const progressing = progressingCondition(fleet, ready, converged);
   // Validators that are ready with the earlier spec must not tell Helm or Flux that the new one is rolled out.
   const isRolling = ready.status === 'True' && progressing.status === 'True';
   return [ready, progressing, converged, ...kstatusOf(isRolling ? converged : ready)];
 }
 
-function judgeProgressing(fleet: ValidatorFleet, ready: Judgement, converged: Judgement): Judgement {
+function progressingCondition(
+  fleet: ValidatorFleet,
+  ready: DesiredCondition,
+  converged: DesiredCondition,
+): DesiredCondition {
   const behind = [ready, converged].find(({ status }) => status !== 'True');
-  if (behind === undefined) return no('Progressing', REASONS.Reconciled, 'No update is in progress.');
+  if (behind === undefined) return falseCondition('Progressing', REASONS.Reconciled, 'No update is in progress.');
   const isStuck = kstatusOf(behind).some(({ type, status }) => type === 'Stalled' && status === 'True');
   if (fleet.metadata.deletionTimestamp !== undefined || isStuck)
-    return no('Progressing', behind.reason, behind.message);
-  return yes('Progressing', REASONS.InProgress, converged.status === 'True' ? ready.message : converged.message);
+    return falseCondition('Progressing', behind.reason, behind.message);
+  return trueCondition(
+    'Progressing',
+    REASONS.InProgress,
+    converged.status === 'True' ? ready.message : converged.message,
+  );
 }
 
-function judgeReady(world: FleetWorld, all: readonly MemberState[], [refusal]: readonly Refusal[]): Judgement {
+function readyCondition(
+  world: FleetWorld,
+  all: readonly MemberState[],
+  [refusal]: readonly Refusal[],
+): DesiredCondition {
   const { fleet, taken } = world;
   const { replicas, ordinals } = fleet.spec;
   if (fleet.metadata.deletionTimestamp !== undefined)
-    return no('Ready', REASONS.Deleting, 'The fleet is being deleted.');
+    return falseCondition('Ready', REASONS.Deleting, 'The fleet is being deleted.');
   const clash = Array.from({ length: replicas }, (_, index) =>
     nodeName(fleet.metadata.name, ordinals.start + index),
   ).find((name) => taken.has(name));
   if (clash !== undefined) {
-    return no(
+    return falseCondition(
       'Ready',
       REASONS.NameTaken,
       `ValidatorNode ${clash} exists, but does not belong to this fleet. Create a new fleet with another name or ordinals.start, or delete that ValidatorNode. ${DELETION_WARNING}`,
     );
   }
-  if (refusal !== undefined) return no('Ready', refusal.reason, refusal.message);
-  if (replicas === 0) return judgeZero('Ready', world);
-  if (all.length < replicas) return no('Ready', REASONS.InProgress, `${all.length} of ${replicas} validators exist.`);
+  if (refusal !== undefined) return falseCondition('Ready', refusal.reason, refusal.message);
+  if (replicas === 0) return scaledToZeroCondition('Ready', world);
+  if (all.length < replicas)
+    return falseCondition('Ready', REASONS.InProgress, `${all.length} of ${replicas} validators exist.`);
   const leaving = surplus(world);
   const down = all.filter(({ node }) => !isTrue(node, NODE_CONDITIONS.Ready));
   const [first] = down;
@@ -122,7 +142,7 @@ function judgeReady(world: FleetWorld, all: readonly MemberState[], [refusal]: r
       .map(({ node }) => findCondition(node, NODE_CONDITIONS.Ready))
       .map((condition) => Object.values(REASONS).find((one) => one === condition?.reason))
       .find((one) => one !== undefined && !STARTING.has(one));
-    return no(
+    return falseCondition(
       'Ready',
       reason ?? REASONS.ValidatorsNotReady,
       `${down.length} of ${replicas} validators are not ready. ${first.node.metadata.name}: ${why?.message ?? 'It was just created.'}`,
@@ -132,41 +152,46 @@ function judgeReady(world: FleetWorld, all: readonly MemberState[], [refusal]: r
     const drained = findCondition(node, NODE_CONDITIONS.Drained);
     const reason = CANNOT_DRAIN.find((one) => one === drained?.reason);
     if (reason !== undefined) {
-      return no('Ready', reason, `${node.metadata.name} cannot be removed. ${drained?.message ?? ''}`);
+      return falseCondition('Ready', reason, `${node.metadata.name} cannot be removed. ${drained?.message ?? ''}`);
     }
   }
-  const stopped = judgeStopped('Ready', world);
+  const stopped = stoppedUpgradeCondition('Ready', world);
   if (stopped !== undefined) return stopped;
-  return yes('Ready', REASONS.Reconciled, `${replicas} of ${replicas} validators are ready.`);
+  return trueCondition('Ready', REASONS.Reconciled, `${replicas} of ${replicas} validators are ready.`);
 }
 
 /** A fleet without replicas is as its spec says once all its pods have stopped. */
-function judgeZero(type: 'Ready' | 'Converged', { members }: FleetWorld): Judgement {
+function scaledToZeroCondition(type: 'Ready' | 'Converged', { members }: FleetWorld): DesiredCondition {
   const running = members.map(({ node }) => node).filter((node) => !isStopped(node));
   if (running.length === 0) {
-    if (members.length === 0) return yes(type, REASONS.Reconciled, 'The fleet has no validators.');
-    return yes(type, REASONS.ScaledToZero, 'All validators are stopped. Their volumes and keys are kept.');
+    if (members.length === 0) return trueCondition(type, REASONS.Reconciled, 'The fleet has no validators.');
+    return trueCondition(type, REASONS.ScaledToZero, 'All validators are stopped. Their volumes and keys are kept.');
   }
   const count = `${running.length} of ${members.length} validators have not stopped yet.`;
   const paused = running.find(({ spec }) => spec.paused);
   if (paused !== undefined)
-    return no(type, REASONS.Paused, `${count} ${paused.metadata.name} is paused: set its spec.paused to false.`);
+    return falseCondition(
+      type,
+      REASONS.Paused,
+      `${count} ${paused.metadata.name} is paused: set its spec.paused to false.`,
+    );
   for (const node of running) {
     const why = [NODE_CONDITIONS.PodReady, NODE_CONDITIONS.Drained]
       .map((one) => findCondition(node, one))
       .find((one) => one?.reason === REASONS.NodeLost || one?.reason === REASONS.Draining);
-    if (why !== undefined) return no(type, REASONS.InProgress, `${count} ${node.metadata.name}: ${why.message}`);
+    if (why !== undefined)
+      return falseCondition(type, REASONS.InProgress, `${count} ${node.metadata.name}: ${why.message}`);
   }
-  return no(type, REASONS.InProgress, count);
+  return falseCondition(type, REASONS.InProgress, count);
 }
 
-/** What has stopped the update, and how to go on; undefined if nothing has. */
-function judgeStopped(type: 'Ready' | 'Converged', world: FleetWorld): Judgement | undefined {
+/** What has stopped the update, and how to continue; undefined if nothing has. */
+function stoppedUpgradeCondition(type: 'Ready' | 'Converged', world: FleetWorld): DesiredCondition | undefined {
   const { upgrade } = rolloutOf(world);
   const { name } = world.fleet.metadata;
   const seen = upgrade?.regression?.message ?? '';
   if (upgrade?.phase === 'Paused') {
-    return no(
+    return falseCondition(
       type,
       REASONS.UpgradePaused,
       `The update to revision ${upgrade.to} made validators worse and was stopped. ${seen} Correct spec.template, or return to ` +
@@ -174,7 +199,7 @@ function judgeStopped(type: 'Ready' | 'Converged', world: FleetWorld): Judgement
     );
   }
   if (upgrade?.phase !== 'RolledBack') return undefined;
-  return no(
+  return falseCondition(
     type,
     REASONS.UpgradeRolledBack,
     `The update to revision ${upgrade.to} made validators worse, so all return to revision ${upgrade.from}. ${seen} The spec still ` +
@@ -183,15 +208,15 @@ function judgeStopped(type: 'Ready' | 'Converged', world: FleetWorld): Judgement
   );
 }
 
-function judgeConverged(world: FleetWorld, all: readonly MemberState[]): Judgement {
+function convergedCondition(world: FleetWorld, all: readonly MemberState[]): DesiredCondition {
   const { fleet } = world;
   const { replicas, updateStrategy } = fleet.spec;
   const updated = updatedOf(world);
   const leaving = surplus(world).length;
   if (updated === replicas && all.length === updated && leaving === 0) {
-    return yes('Converged', REASONS.Reconciled, 'Every validator runs the current template.');
+    return trueCondition('Converged', REASONS.Reconciled, 'Every validator runs the current template.');
   }
-  const stopped = judgeStopped('Converged', world);
+  const stopped = stoppedUpgradeCondition('Converged', world);
   if (stopped !== undefined) return stopped;
   const parts = [
     ...(updated < replicas ? [`${updated} of ${replicas} validators run the current template`] : []),
@@ -199,21 +224,21 @@ function judgeConverged(world: FleetWorld, all: readonly MemberState[]): Judgeme
   ];
   if (updateStrategy.paused && updated < replicas) {
     const how = `murmur upgrade resume ${fleet.metadata.name}`;
-    return no('Converged', REASONS.Paused, `${parts.join('; ')}. Updates are paused. To go on: ${how}.`);
+    return falseCondition('Converged', REASONS.Paused, `${parts.join('; ')}. Updates are paused. To go on: ${how}.`);
   }
-  const paused = all.find(({ node, current, settled }) => node.spec.paused && !(current && settled));
+  const paused = all.find(({ node, current, isPodUpdated }) => node.spec.paused && !(current && isPodUpdated));
   if (paused !== undefined) {
-    return no(
+    return falseCondition(
       'Converged',
       REASONS.Paused,
       `${parts.join('; ')}. ${paused.node.metadata.name} is paused: set its spec.paused to false, or that of the template.`,
     );
   }
-  return no('Converged', REASONS.InProgress, `${parts.join('; ')}.${whatFor(world)}`);
+  return falseCondition('Converged', REASONS.InProgress, `${parts.join('; ')}.${waitingFor(world)}`);
 }
 
 /** What the update waits for. */
-function whatFor(world: FleetWorld): string {
+function waitingFor(world: FleetWorld): string {
   const { canary } = world.fleet.spec.updateStrategy;
   if (rolloutOf(world).upgrade?.phase === 'Canary' && canary !== undefined)
     return ` The others follow when ${canary.count} have run for ${canary.minutes} minutes without a regression.`;

@@ -9,13 +9,13 @@ export interface Voter {
   readonly online: boolean;
   /** Its pod is ready, but it has stopped reporting a short time ago: it may be cut off from the others, or the operator is. */
   readonly silent?: boolean;
-  /** It is offline because no node has room for its pod. */
-  readonly homeless: boolean;
+  /** It is offline because its pod is unschedulable. */
+  readonly unschedulable: boolean;
   /** Its pod runs on a cordoned node. */
-  readonly going: boolean;
+  readonly onCordonedNode: boolean;
 }
 
-/** Everybody who votes in a network. */
+/** All voters of a network. */
 export interface Electorate {
   readonly voters: readonly Voter[];
   /** How many validators each fleet of the network lets be unavailable at once. */
@@ -26,9 +26,9 @@ const weightOf = (voters: readonly Voter[]): number => voters.reduce((sum, { wei
 
 /**
  * Whether the others still have two thirds of the voting weight when this validator stops. If they never could, as in a network
- * of two, it may stop while everybody else is online.
+ * of two, it may stop while all others are online.
  */
-export function maySpare(voters: readonly Voter[], name: string): boolean {
+export function keepsQuorumWithout(voters: readonly Voter[], name: string): boolean {
   const one = voters.find((voter) => voter.name === name);
   if (one === undefined) return true;
   const total = weightOf(voters);
@@ -38,19 +38,19 @@ export function maySpare(voters: readonly Voter[], name: string): boolean {
 
 /**
  * How many validators of a fleet may be down at once, so that evictions in all fleets of the network together leave two thirds
- * of the voting weight online. Each fleet has its own PodDisruptionBudget, so what may go is divided between them: first to
- * fleets on nodes that are being drained, then by name. If nobody is down, at least one validator of the network may go.
+ * of the voting weight online. Each fleet has its own PodDisruptionBudget, so the allowed disruptions are divided between them: first to
+ * fleets on nodes that are being drained, then by name. If none is down, at least one validator of the network may be evicted.
  */
 export function disruptionsAllowed({ voters, limits }: Electorate, fleet: string): number {
-  const counted = voters.filter(({ homeless }) => !homeless);
+  const counted = voters.filter(({ unschedulable }) => !unschedulable);
   if (!counted.some((voter) => voter.fleet === fleet)) return Number.POSITIVE_INFINITY;
   const down = counted.filter(({ online }) => !online);
   let left = Math.floor(weightOf(counted) / 3) - weightOf(down);
   let isFirst = down.length === 0;
-  const isGoing = (name: string): boolean => counted.some((voter) => voter.fleet === name && voter.going);
+  const isDraining = (name: string): boolean => counted.some((voter) => voter.fleet === name && voter.onCordonedNode);
   const order = [...limits.keys()]
-    .map((name) => ({ name, going: isGoing(name) }))
-    .sort((a, b) => Number(b.going) - Number(a.going) || (a.name < b.name ? -1 : 1));
+    .map((name) => ({ name, onCordonedNode: isDraining(name) }))
+    .sort((a, b) => Number(b.onCordonedNode) - Number(a.onCordonedNode) || (a.name < b.name ? -1 : 1));
   for (const { name } of order) {
     const own = counted.filter((voter) => voter.fleet === name);
     if (own.length === 0) continue;

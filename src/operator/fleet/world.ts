@@ -1,6 +1,6 @@
 import type { Existing, Pod, PodDisruptionBudget } from '../../kube/index.ts';
 import type { Model, ModelShard, ValidatorFleet, ValidatorNode } from '../kinds.ts';
-import type { Heard } from '../network/heard.ts';
+import type { ReceivedReport } from '../network/heard.ts';
 import type { Electorate } from './votes.ts';
 
 /** One validator of the fleet, and its pod. */
@@ -39,7 +39,7 @@ export interface FleetWorld {
   /** Models of the network. */
   readonly models: readonly Model[];
   /** The last report of a validator. */
-  readonly heard: (node: string) => Heard | undefined;
-  /** Everybody who votes in the network, in other fleets too. Expensive. */
+  readonly received: (node: string) => ReceivedReport | undefined;
+  /** All voters of the network, including those of other fleets. Expensive. */
   readonly electorate: () => Electorate;
 }

@@ -1,7 +1,7 @@
 import type { Gauge, Registry } from 'prom-client';
-import { Facts, type GaugeOptions, gauge } from '../../metrics/index.ts';
+import { type GaugeOptions, gauge, InfoMetric } from '../../metrics/index.ts';
 
-/** The gauges of the operator. They describe objects, so that only the process that leads may have values. */
+/** The gauges of the operator. They describe objects, so only the leader may export values. */
 export class Gauges {
   readonly #registry: Registry;
   readonly #all: Gauge[] = [];
@@ -16,13 +16,13 @@ export class Gauges {
     return made;
   }
 
-  /** Facts about objects that are texts, see {@link Facts}. */
+  /** Adds an info metric, see {@link InfoMetric}. */
   facts<Owner extends string, Fact extends string>(
     { name, help }: Pick<GaugeOptions<never>, 'name' | 'help'>,
     owner: readonly Owner[],
     fact: readonly Fact[],
-  ): Facts<Owner, Fact> {
-    return new Facts(this.add({ name, help, labels: [...owner, ...fact] }));
+  ): InfoMetric<Owner, Fact> {
+    return new InfoMetric(this.add({ name, help, labels: [...owner, ...fact] }));
   }
 
   /** Removes all series. */

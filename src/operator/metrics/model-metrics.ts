@@ -84,8 +84,8 @@ export function modelMetrics(gauges: Gauges) {
       const { model, learners, now } = world;
       const { namespace = '', name, uid = '' } = model.metadata;
       const labels = { namespace, network: model.spec.network, model: name };
-      const reports = learners.flatMap(({ node, heard }) => {
-        const report = isFresh(heard, now) ? modelReport(heard, uid) : undefined;
+      const reports = learners.flatMap(({ node, received }) => {
+        const report = isFresh(received, now) ? modelReport(received, uid) : undefined;
         return report === undefined || !isCurrent(model, report) ? [] : [{ node, report }];
       });
       const all = convergence(reports.map(({ report }) => report));

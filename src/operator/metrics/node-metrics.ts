@@ -1,6 +1,6 @@
 import { isTrue, type ValidatorNodeStatus } from '../../api/index.ts';
 import type { ValidatorNode } from '../kinds.ts';
-import { type Heard, isFresh } from '../network/heard.ts';
+import { isFresh, type ReceivedReport } from '../network/heard.ts';
 import { isStopped } from '../node/stopped.ts';
 import { type Gauges, set } from './gauges.ts';
 import { UNMET_HELP, unmetConditions } from './unmet-conditions.ts';
@@ -91,14 +91,14 @@ export function nodeMetrics(gauges: Gauges) {
       for (const state of CHUNKS) set(chunks, { ...labels, state }, status.chunks?.[state]);
     },
     /** Called for each validator that has reported, before the metrics are returned. @param now unix ms */
-    observeHeard({ metadata, spec, status }: ValidatorNode, heard: Heard, now: number): void {
+    observeReport({ metadata, spec, status }: ValidatorNode, received: ReceivedReport, now: number): void {
       if (metadata.deletionTimestamp !== undefined || isStopped({ metadata, status })) return;
       const labels = { namespace: metadata.namespace ?? '', network: spec.network, validator: metadata.name };
-      peers.set(labels, isFresh(heard, now) ? heard.report.peers : 0);
-      reportedAt.set(labels, heard.at / 1000);
-      disk.set({ ...labels, state: 'used' }, heard.report.disk.usedBytes);
-      disk.set({ ...labels, state: 'free' }, heard.report.disk.freeBytes);
-      for (const part of PARTS) set(reputation, { ...labels, part }, heard.reputation?.[part]);
+      peers.set(labels, isFresh(received, now) ? received.report.peers : 0);
+      reportedAt.set(labels, received.at / 1000);
+      disk.set({ ...labels, state: 'used' }, received.report.disk.usedBytes);
+      disk.set({ ...labels, state: 'free' }, received.report.disk.freeBytes);
+      for (const part of PARTS) set(reputation, { ...labels, part }, received.reputation?.[part]);
     },
     forgetNode,
   };

@@ -2,9 +2,15 @@ import { findCondition, meets, REASONS } from '../../api/index.ts';
 import type { ModelShard } from '../kinds.ts';
 import { STUCK_MS } from '../network/heard.ts';
 import { DELETION_WARNING } from '../node/drain.ts';
-import { type Judgement, kstatusOf, no, unknown, yes } from '../reconcile/conditions.ts';
+import {
+  type DesiredCondition,
+  falseCondition,
+  kstatusOf,
+  trueCondition,
+  unknownCondition,
+} from '../reconcile/conditions.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
-import { kept, knownReason } from '../reconcile/reported-conditions.ts';
+import { knownReason, unchangedCondition } from '../reconcile/reported-conditions.ts';
 import { differingData } from './data-status.ts';
 import { reportingVotes } from './reporting-votes.ts';
 import { isTrainingStopped, reachedOf, type TargetProgress } from './target-progress.ts';
@@ -22,35 +28,35 @@ export interface Findings extends ModelWorld {
 }
 
 /** Every condition of a Model, Ready first. */
-export function judgeModel(found: Findings, refused: readonly Refusal[]): readonly Judgement[] {
-  const ready = judgeReady(found, refused);
-  return [ready, judgeLearning(found), judgeConverged(found), judgeReplicated(found), ...kstatusOf(ready)];
+export function modelConditions(found: Findings, refused: readonly Refusal[]): readonly DesiredCondition[] {
+  const ready = readyCondition(found, refused);
+  return [ready, learningCondition(found), convergedCondition(found), replicatedCondition(found), ...kstatusOf(ready)];
 }
 
-const stopped = (type: string, { model }: ModelWorld): Judgement =>
-  no(
+const stopped = (type: string, { model }: ModelWorld): DesiredCondition =>
+  falseCondition(
     type,
     REASONS.ScaledToZero,
     `The validators of network ${model.spec.network} are scaled to zero. The model is kept on their volumes, and continues when they are scaled up.`,
   );
 
-function judgeReady(found: Findings, [refusal]: readonly Refusal[]): Judgement {
+function readyCondition(found: Findings, [refusal]: readonly Refusal[]): DesiredCondition {
   const { model, isWaiting } = found;
   if (model.metadata.deletionTimestamp !== undefined)
-    return no('Ready', REASONS.Deleting, 'The Model is being deleted.');
-  if (refusal !== undefined) return no('Ready', refusal.reason, refusal.message);
+    return falseCondition('Ready', REASONS.Deleting, 'The Model is being deleted.');
+  if (refusal !== undefined) return falseCondition('Ready', refusal.reason, refusal.message);
   if (isScaledToZero(found)) return stopped('Ready', found);
   const reports = currentReports(found);
   const problem = reports.find(({ report }) => report.problem !== undefined);
   if (problem?.report.problem !== undefined) {
     const { reason, message } = problem.report.problem;
-    return no('Ready', knownReason(reason, REASONS.SpecInvalid), `${problem.node}: ${message}`);
+    return falseCondition('Ready', knownReason(reason, REASONS.SpecInvalid), `${problem.node}: ${message}`);
   }
   const differing = differingData(model, reports);
-  if (differing !== undefined) return no('Ready', REASONS.DataChanged, differing);
+  if (differing !== undefined) return falseCondition('Ready', REASONS.DataChanged, differing);
   const { voters, neededVoters, total, reporting, isEnough } = reportingVotes(found, recentReports(found));
   if (voters < neededVoters) {
-    return no(
+    return falseCondition(
       'Ready',
       REASONS.TooFewValidators,
       `Network ${model.spec.network} has ${voters} validators, but ${neededVoters} are needed to certify a version. ` +
@@ -58,19 +64,27 @@ function judgeReady(found: Findings, [refusal]: readonly Refusal[]): Judgement {
     );
   }
   if (reports.length > 0 && reportingVotes(found, reports).isEnough)
-    return yes('Ready', REASONS.Reconciled, `${reports.length} of ${voters} validators are reporting on this model.`);
-  if (isWaiting) return kept(model, 'Ready');
+    return trueCondition(
+      'Ready',
+      REASONS.Reconciled,
+      `${reports.length} of ${voters} validators are reporting on this model.`,
+    );
+  if (isWaiting) return unchangedCondition(model, 'Ready');
   const isHeard = recentReports(found).length > 0;
   if (!found.listening || (isHeard && isEnough))
-    return no('Ready', REASONS.InProgress, `${reports.length} of ${voters} validators have loaded the current spec.`);
+    return falseCondition(
+      'Ready',
+      REASONS.InProgress,
+      `${reports.length} of ${voters} validators have loaded the current spec.`,
+    );
   if (!isHeard) {
-    return no(
+    return falseCondition(
       'Ready',
       REASONS.NoReports,
       `None of the ${voters} validators in network ${model.spec.network} is reporting on this model. See kubectl get vn.`,
     );
   }
-  return no(
+  return falseCondition(
     'Ready',
     REASONS.QuorumLost,
     `No version can be certified: the validators that are reporting have ${reporting} of ${total} votes, and ` +
@@ -79,59 +93,71 @@ function judgeReady(found: Findings, [refusal]: readonly Refusal[]): Judgement {
   );
 }
 
-function judgeLearning(found: Findings): Judgement {
+function learningCondition(found: Findings): DesiredCondition {
   const { model, now, reports, goal, isWaiting } = found;
   if (isScaledToZero(found)) return stopped('Learning', found);
   if (reports.length === 0) {
-    if (isWaiting) return kept(model, 'Learning');
+    if (isWaiting) return unchangedCondition(model, 'Learning');
     return recentReports(found).length > 0
-      ? unknown('Learning', REASONS.Pending, 'No validator has loaded the current spec yet.')
-      : unknown('Learning', REASONS.NoReports, 'No validator is reporting on this model.');
+      ? unknownCondition('Learning', REASONS.Pending, 'No validator has loaded the current spec yet.')
+      : unknownCondition('Learning', REASONS.NoReports, 'No validator is reporting on this model.');
   }
-  const growing = reports.filter(({ grewAt }) => grewAt !== undefined && now - grewAt < STUCK_MS).length;
+  const growing = reports.filter(({ trainedAt }) => trainedAt !== undefined && now - trainedAt < STUCK_MS).length;
   if (growing > 0)
-    return yes('Learning', REASONS.Reconciled, `${growing} of ${reports.length} validators are training this model.`);
+    return trueCondition(
+      'Learning',
+      REASONS.Reconciled,
+      `${growing} of ${reports.length} validators are training this model.`,
+    );
   if (isTrainingStopped(model, goal))
-    return no(
+    return falseCondition(
       'Learning',
       REASONS.TargetReached,
       'Training has stopped because the target is reached and learning.stopAtTarget is true.',
     );
-  const began = reports.some(({ grewAt }) => grewAt !== undefined);
+  const began = reports.some(({ trainedAt }) => trainedAt !== undefined);
   return began
-    ? no(
+    ? falseCondition(
         'Learning',
         REASONS.Stuck,
         'No validator has trained this model for a minute. See kubectl get vn and the logs of the pods.',
       )
-    : no('Learning', REASONS.Pending, 'No validator has trained this model yet.');
+    : falseCondition('Learning', REASONS.Pending, 'No validator has trained this model yet.');
 }
 
-function judgeConverged(found: Findings): Judgement {
+function convergedCondition(found: Findings): DesiredCondition {
   const { model, learners, reports, goal, isWaiting } = found;
   const { target } = model.spec.learning;
-  if (target === undefined) return unknown('Converged', REASONS.Pending, 'learning.target is not set.');
+  if (target === undefined) return unknownCondition('Converged', REASONS.Pending, 'learning.target is not set.');
   const wanted = `${target.metric} ${target.value}`;
   const isReached = reachedOf(goal.target);
   if (isScaledToZero(found)) {
     return isReached
-      ? yes('Converged', REASONS.TargetReached, `All validators had reached ${wanted} before they were scaled to zero.`)
+      ? trueCondition(
+          'Converged',
+          REASONS.TargetReached,
+          `All validators had reached ${wanted} before they were scaled to zero.`,
+        )
       : stopped('Converged', found);
   }
   const staying = learners.filter(counts).length;
   if (staying === 0)
-    return no(
+    return falseCondition(
       'Converged',
       REASONS.TooFewValidators,
       `Network ${model.spec.network} has no validators to reach ${wanted}.`,
     );
-  if (isWaiting && reports.length < staying) return kept(model, 'Converged');
+  if (isWaiting && reports.length < staying) return unchangedCondition(model, 'Converged');
   const values = reports.flatMap(({ report }) => report[target.metric] ?? []);
   const count = values.filter((value) => meets(target, value)).length;
   if (!isReached)
-    return no('Converged', REASONS.BelowTarget, `${count} of ${staying} validators have reached ${wanted}.`);
+    return falseCondition(
+      'Converged',
+      REASONS.BelowTarget,
+      `${count} of ${staying} validators have reached ${wanted}.`,
+    );
   if (count === staying)
-    return yes('Converged', REASONS.TargetReached, `All ${staying} validators have reached ${wanted}.`);
+    return trueCondition('Converged', REASONS.TargetReached, `All ${staying} validators have reached ${wanted}.`);
   const others =
     values.length < staying
       ? `${staying - values.length} have reported no current ${target.metric}`
@@ -139,7 +165,7 @@ function judgeConverged(found: Findings): Judgement {
         ? 'the others are close to it'
         : 'the others have fallen below it';
   const message = `All validators had reached ${wanted}. Now ${count} of ${staying} are there, and ${others}.`;
-  return yes('Converged', REASONS.TargetReached, message);
+  return trueCondition('Converged', REASONS.TargetReached, message);
 }
 
 /** Whether a shard is fully replicated as the current spec of its model asks. */
@@ -150,13 +176,13 @@ export function isReplicated({ model }: Pick<ModelWorld, 'model'>, shard: ModelS
 const isUpToDate = ({ spec: { shards } }: ModelWorld['model'], { metadata, spec, status }: ModelShard): boolean =>
   spec.of === shards.count && spec.replicas === shards.replicas && status?.observedGeneration === metadata.generation;
 
-function judgeReplicated(found: Findings): Judgement {
+function replicatedCondition(found: Findings): DesiredCondition {
   const { model, shards, versions } = found;
   const { version, lostVersion } = versions;
   if (version === undefined) {
     if (lostVersion === undefined)
-      return unknown('Replicated', REASONS.NoVersion, 'No version has been certified yet.');
-    return no(
+      return unknownCondition('Replicated', REASONS.NoVersion, 'No version has been certified yet.');
+    return falseCondition(
       'Replicated',
       REASONS.VersionLost,
       `Version ${lostVersion.short} with ${lostVersion.age} updates is lost: no validator of network ${model.spec.network} has its chunks. ` +
@@ -169,14 +195,14 @@ function judgeReplicated(found: Findings): Judgement {
   const short = shards.filter((shard) => !isReplicated(found, shard));
   const ready = shards.length - short.length;
   if (short.length === 0 && ready >= count)
-    return yes('Replicated', REASONS.Reconciled, `All ${ready} shards are fully replicated.`);
+    return trueCondition('Replicated', REASONS.Reconciled, `All ${ready} shards are fully replicated.`);
   const [first] = short;
   const why = first !== undefined && isUpToDate(model, first) ? findCondition(first, 'FullyReplicated') : undefined;
   // Volumes that are too small need a user's help, so this reason goes first.
   const full = short.some(
     (shard) => isUpToDate(model, shard) && findCondition(shard, 'FullyReplicated')?.reason === REASONS.CapacityExceeded,
   );
-  return no(
+  return falseCondition(
     'Replicated',
     full ? REASONS.CapacityExceeded : REASONS.UnderReplicated,
     `${ready} of ${count} shards are fully replicated.` +

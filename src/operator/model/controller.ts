@@ -21,10 +21,10 @@ import { Curves } from './learning-curve.ts';
 import { planModel, takenNames, tooLarge } from './plan.ts';
 import { type ModelWorld, modelStatus, worstValue } from './status.ts';
 
-/** A Model is reconciled at most this often. ms */
-const PACE_MS = 500;
+/** A Model is reconciled at most this often. */
+const THROTTLE_MS = 500;
 
-/** For this long after the loss of a version, each reconcile of the Model also wakes its network. ms */
+/** For this long after the loss of a version, each reconcile of the Model also enqueues its network. */
 const NEW_LOSS_MS = 60_000;
 
 /** Reconciles Models: their ModelShards. No other controller writes their status. */
@@ -56,7 +56,7 @@ export function modelController(deps: Dependencies): Controller<Model> {
     )
     .reads(Namespace)
     .on(deps.reports.models)
-    .run(throttled(PACE_MS, deps.now, (context) => reconcileModel(context, deps, writer, curves)));
+    .run(throttled(THROTTLE_MS, deps.now, (context) => reconcileModel(context, deps, writer, curves)));
 }
 
 function certified(before: ModelStatus | undefined, next: ModelStatus): readonly EventNote[] {
@@ -87,7 +87,7 @@ async function reconcileModel(
     ...tooLarge(model, lookup.modelsOf(stores, namespace, model.spec.network)),
   ];
   const overlay = `${namespace}/${model.spec.network}`;
-  const heard = {
+  const received = {
     model,
     now: deps.now(),
     learners: lookup.nodesOf(stores, namespace, model.spec.network).map((node) => ({
@@ -95,15 +95,15 @@ async function reconcileModel(
       weight: node.spec.stake.amount,
       leaving: node.metadata.deletionTimestamp !== undefined,
       stopped: isStopped(node),
-      heard: deps.reports.heard(overlay, node.metadata.name),
+      received: deps.reports.received(overlay, node.metadata.name),
     })),
   };
   const { target } = model.spec.learning;
   // Training starts again with other data, and after the weights were lost.
   const run = `${model.metadata.uid} ${model.status?.startedAt}`;
   const world: ModelWorld = {
-    ...heard,
-    curve: target === undefined ? [] : curves.note(run, target, worstValue(heard)),
+    ...received,
+    curve: target === undefined ? [] : curves.record(run, target, worstValue(received)),
     shards: shards().filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => uid === model.metadata.uid)),
     version: deps.reports.version(overlay, model.metadata.uid),
     voters: deps.reports.voters(overlay, model.metadata.uid),

@@ -12,7 +12,7 @@ interface DataReport {
 
 /** More validators than this are counted, not named. */
 const MAX_NAMES = 5;
-/** Control characters and those that change the direction of writing: a terminal would obey them. */
+/** Control characters and those that change the direction of writing: a terminal would interpret them. */
 const UNPRINTABLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu;
 
 /**
@@ -20,21 +20,21 @@ const UNPRINTABLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu;
  * validator says anything, such as during a restart, the notes stay as they are.
  */
 export function dataStatus(reports: readonly DataReport[], before: ModelStatus | undefined): Pick<ModelStatus, 'data'> {
-  const said = new Map<string, { readonly notes: readonly string[]; readonly votes: number }>();
+  const byNotes = new Map<string, { readonly notes: readonly string[]; readonly votes: number }>();
   for (const { weight, report } of reports) {
     if (report.notes === undefined) continue;
     const notes = report.notes.map((note) => note.replace(UNPRINTABLE, ' '));
     const key = JSON.stringify(notes);
-    said.set(key, { notes, votes: (said.get(key)?.votes ?? 0) + weight });
+    byNotes.set(key, { notes, votes: (byNotes.get(key)?.votes ?? 0) + weight });
   }
-  const [first] = [...said.values()].toSorted((a, b) => b.votes - a.votes);
+  const [first] = [...byNotes.values()].toSorted((a, b) => b.votes - a.votes);
   if (first === undefined) return before?.data === undefined ? {} : { data: before.data };
   return first.notes.length === 0 ? {} : { data: { notes: [...first.notes] } };
 }
 
 /**
- * Says that validators have read different data, and what to do; undefined where all have read the same. Who has not read them by the
- * present spec yet does not count.
+ * Says that validators have read different data, and what to do; undefined where all have read the same. Validators that have not loaded
+ * the current spec yet do not count.
  */
 export function differingData({ metadata, spec }: Model, reports: readonly DataReport[]): string | undefined {
   const by = new Map<string, readonly string[]>();

@@ -8,12 +8,12 @@ export interface Point {
   readonly value: number;
 }
 
-/** Most points of a curve. The estimate compares every pair of them. */
-const POINTS = 64;
-/** Least time between two points. It doubles each time the curve is full. ms */
+/** Maximum number of points in a curve. The estimate compares every pair of them. */
+const MAX_POINTS = 64;
+/** Minimum time between two points. It doubles each time the curve is full. */
 const FIRST_STEP_MS = 2_000;
-/** Most curves that are kept. */
-const CURVES = 1_000;
+/** Maximum number of curves that are kept. */
+const MAX_CURVES = 1_000;
 
 /** A curve in bounded memory. When it is full, every other point is dropped, and new points are taken half as often. */
 class Curve {
@@ -26,7 +26,7 @@ class Curve {
     if (last !== undefined && point.at < last.at) this.#points = [];
     else if (last !== undefined && point.at - last.at < this.#step) return;
     this.#points.push(point);
-    if (this.#points.length <= POINTS) return;
+    if (this.#points.length <= MAX_POINTS) return;
     this.#points = this.#points.filter((_, index) => index % 2 === 0);
     this.#step *= 2;
   }
@@ -41,20 +41,20 @@ export class Curves {
   readonly #curves = new Map<string, Curve>();
 
   /** Adds a point, if there is one. @param run names the Model and the start of its training @returns all points */
-  note(run: string, { metric, value }: Target, point: Point | undefined): readonly Point[] {
+  record(run: string, { metric, value }: Target, point: Point | undefined): readonly Point[] {
     const key = `${run} ${metric} ${value}`;
     const curve = this.#curves.get(key) ?? new Curve();
     this.#curves.delete(key);
     this.#curves.set(key, curve);
     if (point !== undefined) curve.add(point);
-    dropOldest(this.#curves, CURVES);
+    dropOldest(this.#curves, MAX_CURVES);
     return curve.points;
   }
 }
 
-/** Least number of points, and least time between the first and the last, for an estimate. */
-const LEAST_POINTS = 8;
-const LEAST_MS = 15_000;
+/** Minimum number of points, and minimum time between the first and the last, for an estimate. */
+const MIN_POINTS = 8;
+const MIN_SPAN_MS = 15_000;
 /** Share of the training time that is used, counted back from now. The beginning says little about the end. */
 const RECENT_SHARE = 0.75;
 /** Share of all pairs of points that must show progress. */
@@ -78,7 +78,7 @@ export function timeLeft(curve: readonly Point[], target: Target, started: numbe
     .filter(({ y }) => Number.isFinite(y));
   const [first, last] = [points[0], points.at(-1)];
   if (first === undefined || last === undefined || !Number.isFinite(wanted)) return undefined;
-  if (points.length < LEAST_POINTS || last.at - first.at < LEAST_MS) return undefined;
+  if (points.length < MIN_POINTS || last.at - first.at < MIN_SPAN_MS) return undefined;
   const slopes = points.flatMap((one, index) =>
     points.slice(index + 1).flatMap((other) => (other.x > one.x ? [(other.y - one.y) / (other.x - one.x)] : [])),
   );

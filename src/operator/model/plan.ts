@@ -3,7 +3,7 @@ import { deepEqual } from '../../base/index.ts';
 import { controllerOf, type Existing, ownerReference } from '../../kube/index.ts';
 import { type Model, ModelShard } from '../kinds.ts';
 import { isManaged, managed } from '../labels.ts';
-import { fittingModels, MODELS_BYTES } from '../network/plan.ts';
+import { fittingModels, MAX_MODELS_BYTES } from '../network/plan.ts';
 import type { Action } from '../reconcile/action.ts';
 import { adoption, deletion } from '../reconcile/action.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
@@ -76,7 +76,7 @@ export function tooLarge(model: Model, ofNetwork: readonly Model[]): readonly Re
     {
       reason: 'SpecInvalid',
       message:
-        `The spec has ${bytes} bytes, and all models of network ${model.spec.network} together can have ${MODELS_BYTES}. ` +
+        `The spec has ${bytes} bytes, and all models of network ${model.spec.network} together can have ${MAX_MODELS_BYTES}. ` +
         `Shorten architecture.layers, or create the Model in another network.`,
     },
   ];

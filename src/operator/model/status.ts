@@ -1,10 +1,10 @@
 import { type ModelStatus, readyText } from '../../api/index.ts';
 import type { ModelReport } from '../../overlay/index.ts';
 import { faultTolerance } from '../../trust/index.ts';
-import { judged } from '../reconcile/conditions.ts';
-import { mean, measured } from '../reconcile/numbers.ts';
+import { updateConditions } from '../reconcile/conditions.ts';
+import { formatMeasurement, mean } from '../reconcile/numbers.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
-import { isReplicated, judgeModel } from './conditions.ts';
+import { isReplicated, modelConditions } from './conditions.ts';
 import { dataStatus } from './data-status.ts';
 import type { Point } from './learning-curve.ts';
 import { dataInUse } from './observed-data.ts';
@@ -26,8 +26,8 @@ export function modelStatus(world: ModelWorld, refused: readonly Refusal[] = [])
   const isSameSpec = (model.status?.observedGeneration ?? generation) === generation;
   const isWaiting = !listening && isSameSpec && !isOutdated;
   const goal = progressOf({ ...world, curve: isOutdated ? [] : world.curve }, reports, before, isWaiting);
-  const judgements = judgeModel({ ...world, reports, goal, versions, isWaiting }, refused);
-  const conditions = judged(model.status?.conditions, judgements, generation, now);
+  const desiredConditions = modelConditions({ ...world, reports, goal, versions, isWaiting }, refused);
+  const conditions = updateConditions(model.status?.conditions, desiredConditions, generation, now);
   const total = model.spec.shards.count;
   const ready = versions.version === undefined ? 0 : shards.filter((shard) => isReplicated(world, shard)).length;
   return {
@@ -105,9 +105,9 @@ function numbers(reports: readonly RecentReport[], before: ModelStatus | undefin
   const now = convergence(reports.map(({ report }) => report));
   const kept = {
     updates: now.updates ?? before?.updates,
-    accuracy: measured(now.accuracy) ?? before?.accuracy,
-    loss: measured(now.loss) ?? before?.loss,
-    divergence: measured(now.divergence) ?? before?.divergence,
+    accuracy: formatMeasurement(now.accuracy) ?? before?.accuracy,
+    loss: formatMeasurement(now.loss) ?? before?.loss,
+    divergence: formatMeasurement(now.divergence) ?? before?.divergence,
   };
   return Object.fromEntries(Object.entries(kept).filter(([, value]) => value !== undefined));
 }

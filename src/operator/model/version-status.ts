@@ -38,15 +38,19 @@ const lossOf = ({ cid, short, age, certifiedAt }: Version, now: number): NonNull
  */
 const lacks =
   ({ model, now }: ModelWorld, { cid, age }: Version) =>
-  ({ heard }: Learner): boolean => {
-    if (!isFresh(heard, now)) return false;
-    const report = modelReport(heard, model.metadata.uid ?? '');
+  ({ received }: Learner): boolean => {
+    if (!isFresh(received, now)) return false;
+    const report = modelReport(received, model.metadata.uid ?? '');
     if (report === undefined || report.loss === null) return false;
-    return report.age < age && (report.certified?.age ?? 0) < age && !heard.report.held.some((one) => one.cid === cid);
+    return (
+      report.age < age && (report.certified?.age ?? 0) < age && !received.report.held.some((one) => one.cid === cid)
+    );
   };
 
 const isReportedNow = ({ model, learners, version }: ModelWorld): boolean =>
-  learners.some(({ heard }) => heard && modelReport(heard, model.metadata.uid ?? '')?.certified?.cid === version?.cid);
+  learners.some(
+    ({ received }) => received && modelReport(received, model.metadata.uid ?? '')?.certified?.cid === version?.cid,
+  );
 
 function newest(
   world: ModelWorld,
@@ -63,7 +67,7 @@ function newest(
     short: shortCid(version.cid),
     age: version.age,
     certifiedAt: same?.certifiedAt ?? timeText(version.at),
-    certifiedBy: same?.certifiedBy ?? `${voters} of ${Math.max(version.electorate ?? members, voters)}`,
+    certifiedBy: same?.certifiedBy ?? `${voters} of ${Math.max(version.eligibleVoters ?? members, voters)}`,
     bytes: version.bytes,
     chunks: version.chunks,
   };

@@ -2,7 +2,7 @@ import type { ModelReport } from '../../overlay/index.ts';
 import type { VotingMember } from '../../trust/index.ts';
 import type { Model, ModelShard } from '../kinds.ts';
 import type { CertifiedVersion } from '../network/certified-versions.ts';
-import { type Heard, isDistrusted, isFresh, modelReport } from '../network/heard.ts';
+import { isDistrusted, isFresh, modelReport, type ReceivedReport } from '../network/heard.ts';
 import type { Point } from './learning-curve.ts';
 
 /** One validator of the model's network. */
@@ -14,7 +14,7 @@ export interface Learner {
   readonly leaving: boolean;
   /** Its fleet is scaled to zero. It has no pod, but keeps its volume. */
   readonly stopped?: boolean;
-  readonly heard: Heard | undefined;
+  readonly received: ReceivedReport | undefined;
 }
 
 /** Everything known about one model at one moment. Its status depends on nothing else. */
@@ -40,13 +40,13 @@ export type Reported = Pick<ModelWorld, 'model' | 'learners' | 'now'>;
 export interface RecentReport {
   readonly node: string;
   readonly weight: number;
-  readonly grewAt: number | undefined;
+  readonly trainedAt: number | undefined;
   readonly report: ModelReport;
 }
 
 /** Whether its measurements count. They do not if it is being deleted, is stopped, or is distrusted by others. */
-export const counts = ({ leaving, stopped, heard }: Learner): boolean =>
-  !leaving && stopped !== true && !isDistrusted(heard);
+export const counts = ({ leaving, stopped, received }: Learner): boolean =>
+  !leaving && stopped !== true && !isDistrusted(received);
 
 /** Whether the network has validators, and all of them are stopped. */
 export function isScaledToZero({ learners }: Pick<ModelWorld, 'learners'>): boolean {
@@ -60,10 +60,10 @@ export const isCurrent = ({ metadata }: Model, { generation }: ModelReport): boo
 
 /** The recent reports of the validators that count, whichever spec they are about. */
 export function recentReports({ model, learners, now }: Reported): readonly RecentReport[] {
-  return learners.filter(counts).flatMap(({ node, weight, heard }) => {
-    if (!isFresh(heard, now)) return [];
-    const report = modelReport(heard, model.metadata.uid ?? '');
-    return report === undefined ? [] : [{ node, weight, grewAt: heard.grewAt.get(report.uid), report }];
+  return learners.filter(counts).flatMap(({ node, weight, received }) => {
+    if (!isFresh(received, now)) return [];
+    const report = modelReport(received, model.metadata.uid ?? '');
+    return report === undefined ? [] : [{ node, weight, trainedAt: received.trainedAt.get(report.uid), report }];
   });
 }
 

@@ -23,7 +23,7 @@ export interface Authority {
   readonly overlayKey: Uint8Array;
 }
 
-/** Time limit for reading the keys. It is short, since no charter can be signed without them. ms */
+/** Time limit for reading the keys. It is short, since no charter can be signed without them. */
 const READ_MS = 5_000;
 
 export interface AuthorityKeeperOptions {
@@ -60,9 +60,9 @@ export class AuthorityKeeper {
 
   /**
    * Reads the Secret and the record, and creates them if there never were any and `mayMake` is true.
-   * @throws KubeError when the API server cannot be asked
+   * @throws KubeError when a request to the API server fails
    */
-  async look(mayMake: boolean): Promise<Authority | undefined> {
+  async sync(mayMake: boolean): Promise<Authority | undefined> {
     const { client, namespace } = this.#options;
     for (let round = 0; round < 4; round++) {
       const [secret, record] = await Promise.all([
@@ -77,7 +77,7 @@ export class AuthorityKeeper {
           return this.#current;
         case 'stop':
           this.#set(undefined);
-          this.#complain(plan.reason, plan.message);
+          this.#reportProblem(plan.reason, plan.message);
           return undefined;
         case 'make':
           if (!mayMake) return undefined;
@@ -104,7 +104,7 @@ export class AuthorityKeeper {
     this.#options.onChange(authority);
   }
 
-  #complain(reason: string, message: string): void {
+  #reportProblem(reason: string, message: string): void {
     if (this.#problem === message) return;
     this.#problem = message;
     this.#options.log.error({ reason }, message);

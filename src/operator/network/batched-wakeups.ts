@@ -1,6 +1,6 @@
 import type { ObjectKey, Wakeups } from '../../kube/index.ts';
 
-/** Collects the objects that need a reconcile, so that each is woken once, however often it is asked for. */
+/** Collects the objects that need a reconcile, so that each is enqueued once per batch. */
 export class BatchedWakeups {
   readonly #waiting = new Map<Wakeups, Map<string, ObjectKey>>();
 
@@ -9,7 +9,7 @@ export class BatchedWakeups {
     this.#waiting.set(source, keys.set(`${key.namespace}/${key.name}`, key));
   }
 
-  /** Wakes all that were added since the last call. */
+  /** Enqueues all keys that were added since the last call. */
   flush(): void {
     const all = [...this.#waiting];
     this.#waiting.clear();

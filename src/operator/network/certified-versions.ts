@@ -20,7 +20,7 @@ export interface CertifiedVersion {
   readonly at: number;
   readonly voters: number;
   /** How many could vote for it; undefined if its voting set is not known. */
-  readonly electorate?: number | undefined;
+  readonly eligibleVoters?: number | undefined;
 }
 
 /** A report, and when it was received. Unix ms on the operator's clock. */
@@ -80,20 +80,20 @@ export class CertifiedVersions {
   /**
    * The newest certified version of a model.
    * @param sets the voting sets that the charter names, by digest
-   * @param heard last report of a peer
+   * @param received last report of a peer
    */
   newest(
     uid: string,
     charter: Charter,
     sets: ReadonlyMap<string, VotingSet>,
-    heard: (peerId: string) => Received | undefined,
+    received: (peerId: string) => Received | undefined,
   ): CertifiedVersion | undefined {
     const model = charter.models.find((one) => one.uid === uid);
     if (model === undefined) return undefined;
     const candidates = new Map<string, Candidate>();
     const members = cappedWeights(charter.members);
     for (const { peerId, stakeKey, weight } of members) {
-      const last = heard(peerId);
+      const last = received(peerId);
       const version = last?.report.models.find((one) => one.uid === uid)?.certified;
       if (last === undefined || version === undefined) continue;
       const id = `${version.cid} ${version.age} ${version.chunks} ${version.bytes}`;
@@ -119,11 +119,11 @@ export class CertifiedVersions {
     return {
       ...version,
       at: !isAgreed && isProven(version) ? (certificate?.at ?? agreed) : agreed,
-      electorate: voting.kind === 'set' ? sets.get(voting.digest)?.voters.length : undefined,
+      eligibleVoters: voting.kind === 'set' ? sets.get(voting.digest)?.voters.length : undefined,
     };
   }
 }
 
-/** When a validator learned that a version is certified. Only the time between two moments on its clock counts, since that clock may be wrong. */
+/** When a validator learned that a version is certified. Only differences of times on its clock count, since that clock may be wrong. */
 const certifiedAt = ({ at }: CertifiedReport, { report, at: receivedAt }: Received): number =>
   at === 0 ? receivedAt : receivedAt - Math.max(0, report.at - at);

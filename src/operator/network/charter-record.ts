@@ -66,7 +66,7 @@ export interface CharterRecord {
 const unreadable = { signed: undefined, charter: undefined, content: undefined, sets: new Map() } as const;
 
 /** Cache by the ConfigMap, which is a new object after each change. */
-const remembered = new WeakMap<ConfigMap, { readonly authority: string; readonly record: Promise<CharterRecord> }>();
+const cache = new WeakMap<ConfigMap, { readonly authority: string; readonly record: Promise<CharterRecord> }>();
 
 /** Reads the charter from its ConfigMap. The signature is checked once for each version of the ConfigMap. */
 export function readRecord(
@@ -74,10 +74,10 @@ export function readRecord(
   expected: { readonly authority: string; readonly network: string },
 ): Promise<CharterRecord> {
   if (record === undefined) return read(record, expected);
-  const known = remembered.get(record);
+  const known = cache.get(record);
   if (known?.authority === expected.authority) return known.record;
   const fresh = read(record, expected);
-  remembered.set(record, { authority: expected.authority, record: fresh });
+  cache.set(record, { authority: expected.authority, record: fresh });
   return fresh;
 }
 

@@ -7,7 +7,7 @@ import type { Charter } from '../../membership/index.ts';
 export class CharteredPeers {
   /** By `namespace/network`. */
   readonly #peerIds = new Map<string, ReadonlySet<string>>();
-  /** Networks whose charter cannot be recorded, since its ConfigMap has the name of another one. */
+  /** Networks whose charter cannot be recorded, since a foreign ConfigMap has its name. */
   readonly #nameTaken = new Set<string>();
 
   /** Remembers a recorded charter. @returns peer ids that were not in the last one, or all if its name was taken before */
@@ -22,13 +22,13 @@ export class CharteredPeers {
     return this.#peerIds.get(network)?.has(peerId) ?? false;
   }
 
-  /** Whether somebody else has a ConfigMap with the name of the charter's. */
+  /** Whether a foreign ConfigMap has the charter's name. */
   isNameTaken(network: string): boolean {
     return this.#nameTaken.has(network);
   }
 
   /** @returns whether this was not known yet */
-  findNameTaken(network: string): boolean {
+  markNameTaken(network: string): boolean {
     const isNew = !this.#nameTaken.has(network);
     this.#nameTaken.add(network);
     return isNew;

@@ -24,13 +24,13 @@ import { labelledNetwork, networkKey, networkOfKey } from './network-key.ts';
 import { DIAL_MS, type PublishedCharter } from './overlays.ts';
 import { dialable, type NetworkWorld, planCharter } from './plan.ts';
 import { HOUR_MS, untilNextEnd } from './users.ts';
-import { votersHeard } from './voters-heard.ts';
+import { voterStates } from './voter-states.ts';
 
-/** Time until a charter is written again whose ConfigMap has the name of another one. The operator does not watch that one. ms */
+/** Retry delay while a foreign ConfigMap has the charter's name. The operator does not watch foreign ConfigMaps. */
 const NAME_TAKEN_MS = 10_000;
 
-/** A network is reconciled at most this often, so that changes which come together become one charter. ms */
-const PACE_MS = 250;
+/** A network is reconciled at most this often, so that changes which come together become one charter. */
+const THROTTLE_MS = 250;
 
 /** Reconciles networks: writes and publishes their charters, and connects the operator to their validators. */
 export function networkController(deps: Dependencies): Controller<ConfigMap> {
@@ -50,7 +50,7 @@ export function networkController(deps: Dependencies): Controller<ConfigMap> {
     .reads(Namespace)
     .reads(StakeKeyReservation, watched.reservations)
     .on(deps.reports.networks)
-    .run(throttled(PACE_MS, deps.now, (context) => reconcileNetwork(context, deps)));
+    .run(throttled(THROTTLE_MS, deps.now, (context) => reconcileNetwork(context, deps)));
 }
 
 const networkOfSpec = ({ metadata, spec }: ValidatorNode | Model): readonly ObjectKey[] => [
@@ -91,15 +91,15 @@ async function reconcileNetwork(context: ReconcileContext, deps: Dependencies): 
     nowSeconds: Math.floor(deps.now() / 1000),
     operator: authority.overlayPeerId,
     recordedContent: record.content,
-    recorded: lastCharter(record, deps.overlays.heard(network)),
-    voters: votersHeard(network, nodes, stores, deps.reports, deps.stoppedSigners),
+    recorded: lastCharter(record, deps.overlays.peerCharter(network)),
+    voters: voterStates(network, nodes, stores, deps.reports, deps.stoppedSigners),
     recordedSeq: record.seq,
-    heardSeq: deps.overlays.heardSeq(network),
+    peerSeq: deps.overlays.peerSeq(network),
   };
   const current = await recordCharter(context, deps, authority, world, record);
-  if (current === undefined) return { requeueAfterMs: PACE_MS };
+  if (current === undefined) return { requeueAfterMs: THROTTLE_MS };
   if (current === 'name taken') {
-    if (deps.chartered.findNameTaken(network)) {
+    if (deps.chartered.markNameTaken(network)) {
       context.log.warn({ network, configMap: key.name }, 'the ConfigMap for the charter belongs to something else');
       for (const { metadata } of nodes) deps.reports.nodes.wake({ namespace, name: metadata.name });
     }
@@ -126,8 +126,8 @@ interface CurrentCharter extends PublishedCharter {
  * What the last charter says of its models, also of those that only a newer release can read. After a restore from a backup, peers have a newer
  * charter than the recorded one, and its voting sets must stay.
  */
-function lastCharter({ charter, sets }: CharterRecord, heard: Charter | undefined): NetworkWorld['recorded'] {
-  const last = heard !== undefined && heard.seq > (charter?.seq ?? 0) ? heard : charter;
+function lastCharter({ charter, sets }: CharterRecord, peerCharter: Charter | undefined): NetworkWorld['recorded'] {
+  const last = peerCharter !== undefined && peerCharter.seq > (charter?.seq ?? 0) ? peerCharter : charter;
   if (last === undefined) return undefined;
   const { seq, issuedAt, models, unreadable = [] } = last;
   return { seq, issuedAt, models: [...models, ...unreadable], sets };
@@ -143,8 +143,8 @@ function wakeNewMembers(deps: Dependencies, namespace: string, network: string, 
 
 /**
  * Writes a new charter if it has to change.
- * @returns the current charter; undefined if the cache was out of date, to try again; or that somebody else has a ConfigMap of
- *   this name
+ * @returns the current charter; undefined if the cache was out of date, to retry; or 'name taken' if a foreign ConfigMap has
+ *   its name
  */
 async function recordCharter(
   context: ReconcileContext,
@@ -177,10 +177,10 @@ async function recordCharter(
         : await client.apply(ConfigMap, object, { fieldManager: FIELD_MANAGER });
     if (plan.overtaken) {
       const note =
-        `Validators have charter ${world.heardSeq}, signed by this operator's key, but only ${world.recordedSeq} is recorded. Either ` +
+        `Validators have charter ${world.peerSeq}, signed by this operator's key, but only ${world.recordedSeq} is recorded. Either ` +
         `the cluster was restored from a backup, or a second operator has the same key. Continued with charter ${plan.seq}.`;
       events.record(written, { type: 'Warning', reason: 'CharterOvertaken', action: 'Charter', note });
-      log.warn({ network: world.network, heard: world.heardSeq, recorded: world.recordedSeq, seq: plan.seq }, note);
+      log.warn({ network: world.network, heard: world.peerSeq, recorded: world.recordedSeq, seq: plan.seq }, note);
     }
   } catch (error) {
     if (error instanceof AlreadyExists) {

@@ -1,6 +1,6 @@
 import type { FullReport, ModelReport } from '../../overlay/index.ts';
 
-/** A validator whose last report is older than this counts as silent. ms */
+/** A validator whose last report is older than this counts as silent. */
 export const STALE_MS = 15_000;
 /** A model without an update for this long is not being trained. */
 export const STUCK_MS = 60_000;
@@ -14,32 +14,32 @@ export interface Reputation {
 }
 
 /** The last report of a validator. */
-export interface Heard {
+export interface ReceivedReport {
   readonly report: FullReport;
   /** When it was received. Unix ms on the operator's clock. */
   readonly at: number;
   /** Since when its reports say that it is connected to no other validator. Unix ms on the operator's clock. */
   readonly aloneSince?: number | undefined;
-  /** From the reports of others; undefined if nobody has rated it. */
+  /** From the reports of others; undefined if none has rated it. */
   readonly reputation: Reputation | undefined;
   /** When each model last got an update, by the model's uid. Unix ms on the operator's clock. */
-  readonly grewAt: ReadonlyMap<string, number>;
+  readonly trainedAt: ReadonlyMap<string, number>;
 }
 
-/** How far the clock of the validator is ahead of the operator's, ms. Some seconds too little, since a report takes its time. */
-export const clockAhead = ({ report, at }: Heard): number => report.at - at;
+/** How far the clock of the validator is ahead of the operator's, ms. It is some seconds too low, since reports are delayed. */
+export const clockAhead = ({ report, at }: ReceivedReport): number => report.at - at;
 
 /** Whether the report is recent. @param now unix ms */
-export const isFresh = (heard: Heard | undefined, now: number): heard is Heard =>
-  heard !== undefined && now - heard.at <= STALE_MS;
+export const isFresh = (received: ReceivedReport | undefined, now: number): received is ReceivedReport =>
+  received !== undefined && now - received.at <= STALE_MS;
 
 /** With a score below this, what a validator reports about itself is ignored. */
 const DISTRUSTED = 0.2;
 
 /** Whether others rate a validator so low that its reports must not count. */
-export const isDistrusted = (heard: Heard | undefined): boolean =>
-  heard?.reputation !== undefined && heard.reputation.score < DISTRUSTED;
+export const isDistrusted = (received: ReceivedReport | undefined): boolean =>
+  received?.reputation !== undefined && received.reputation.score < DISTRUSTED;
 
 /** The part of a report that is about one model. */
-export const modelReport = (heard: Heard, uid: string): ModelReport | undefined =>
-  heard.report.models.find((model) => model.uid === uid);
+export const modelReport = (received: ReceivedReport, uid: string): ModelReport | undefined =>
+  received.report.models.find((model) => model.uid === uid);

@@ -2,27 +2,27 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Charter, Member } from '../../membership/index.ts';
 import { type FullReport, ModelsInTurn, type Report } from '../../overlay/index.ts';
 import { convicted, NEUTRAL, type VotingSet } from '../../trust/index.ts';
-import { numbersEveryMs } from '../reconcile/numbers.ts';
+import { statusIntervalMs } from '../reconcile/numbers.ts';
 import { type CertifiedVersion, CertifiedVersions } from './certified-versions.ts';
-import { type Heard, type Reputation, STALE_MS } from './heard.ts';
+import { type ReceivedReport, type Reputation, STALE_MS } from './heard.ts';
 import { type DoubleVote, ProvenEvidence } from './proven-evidence.ts';
 import { ReportGenerations, type SpecSince, specsOf } from './report-generations.ts';
 import { Reputations } from './reputations.ts';
 
-/** How long a model counts that a validator does not name again. With 256 models, each has its turn about every minute. ms */
+/** How long a model is kept after a validator last reported it. With 256 models, each is reported about once a minute. */
 const KEPT_MS = 120_000;
 
 /** Times are on the monotonic clock, so that a step of the wall clock does not make a validator look silent. */
-interface LastReport {
+interface StoredReport {
   readonly report: FullReport;
   readonly models: ModelsInTurn;
   readonly generations: ReportGenerations;
   readonly receivedAt: number;
-  /** When the first of these reports came that say that it has no peers; undefined if it has some. */
+  /** Since when it reports no peers; undefined if it has some. */
   readonly aloneSince: number | undefined;
   /** When the age of each model last grew, by the model's uid. */
-  readonly grewAt: ReadonlyMap<string, number>;
-  /** When its ValidatorNode was last woken. */
+  readonly trainedAt: ReadonlyMap<string, number>;
+  /** When its ValidatorNode was last enqueued. */
   readonly wokenAt: number;
   isKnownSilent: boolean;
 }
@@ -33,12 +33,12 @@ export interface Moment {
   readonly monotonic: number;
 }
 
-/** What is to be done about a report. */
-export interface Received {
+/** What a report means for the controllers. */
+export interface ReportOutcome {
   readonly from: Member;
   /** Something changed besides measured numbers. */
-  readonly isNews: boolean;
-  /** The ValidatorNode should be reconciled: for news, and now and then for the numbers. */
+  readonly hasChanged: boolean;
+  /** The ValidatorNode should be reconciled: after a change, and periodically for measurements. */
   readonly isDue: boolean;
   /** Validators against which it has evidence that is new. */
   readonly convicted: readonly Member[];
@@ -71,7 +71,7 @@ export class NetworkReports {
   readonly #reputations: Reputations;
   readonly #evidence = new ProvenEvidence();
   /** By peer id. */
-  readonly #last = new Map<string, LastReport>();
+  readonly #last = new Map<string, StoredReport>();
   #members: Members;
   #specs: ReadonlyMap<string, SpecSince>;
 
@@ -106,34 +106,34 @@ export class NetworkReports {
 
   /**
    * Takes a report, unless it is not from a validator of the charter.
-   * @param everyMs how often numbers are worth a wake-up, at most
+   * @param everyMs minimum interval between reconciles that only measurements cause
    */
-  add(peerId: string, sent: Report, now: Moment, everyMs: number): Received | undefined {
+  add(peerId: string, sent: Report, now: Moment, everyMs: number): ReportOutcome | undefined {
     const from = this.#members.validators.get(peerId);
     if (from === undefined) return undefined;
     const before = this.#last.get(peerId);
     const models = before?.models ?? new ModelsInTurn(KEPT_MS);
     const generations = before?.generations ?? new ReportGenerations();
     const report = generations.complete(models.complete(sent, now.monotonic), this.#specs, now.monotonic);
-    this.#reputations.hear(peerId, report.reputation);
-    const guilty = new Set(this.#evidence.hear(report.evidence ?? [], this.charter));
-    const isNews =
+    this.#reputations.add(peerId, report.reputation);
+    const guilty = new Set(this.#evidence.add(report.evidence ?? [], this.charter));
+    const hasChanged =
       before === undefined ||
       before.isKnownSilent ||
       !isDeepStrictEqual(withoutNumbers(before.report), withoutNumbers(report));
-    const isDue = isNews || now.monotonic - before.wokenAt >= numbersEveryMs(this.#last.size, everyMs);
+    const isDue = hasChanged || now.monotonic - before.wokenAt >= statusIntervalMs(this.#last.size, everyMs);
     this.#last.set(peerId, {
       report,
       models,
       generations,
       receivedAt: now.monotonic,
       aloneSince: report.peers > 0 ? undefined : (before?.aloneSince ?? now.monotonic),
-      grewAt: growth(report, before, now.monotonic),
+      trainedAt: growth(report, before, now.monotonic),
       wokenAt: isDue ? now.monotonic : before.wokenAt,
       isKnownSilent: false,
     });
     const convicted = guilty.size === 0 ? [] : [...this.validators].filter(({ stakeKey }) => guilty.has(stakeKey));
-    return { from, isNews, isDue, convicted };
+    return { from, hasChanged, isDue, convicted };
   }
 
   reportOf(peerId: string): FullReport | undefined {
@@ -157,7 +157,7 @@ export class NetworkReports {
   }
 
   /** The last report of a validator, with its reputation. @param name of the ValidatorNode */
-  heard(name: string, now: Moment): Heard | undefined {
+  received(name: string, now: Moment): ReceivedReport | undefined {
     const peerId = this.#members.peerIds.get(name);
     const last = peerId === undefined ? undefined : this.#last.get(peerId);
     if (peerId === undefined || last === undefined) return undefined;
@@ -166,7 +166,7 @@ export class NetworkReports {
       report: last.report,
       at: wall + last.receivedAt,
       aloneSince: last.aloneSince === undefined ? undefined : wall + last.aloneSince,
-      grewAt: new Map([...last.grewAt].map(([uid, at]) => [uid, wall + at])),
+      trainedAt: new Map([...last.trainedAt].map(([uid, at]) => [uid, wall + at])),
       reputation: this.#reputationOf(peerId),
     };
   }
@@ -205,11 +205,11 @@ const withoutNumbers = ({ backend, peers, models, held, problems }: Report): unk
 ];
 
 /** When the age of each model last grew. In a first report, an age above zero counts as growth. */
-function growth(report: Report, before: LastReport | undefined, now: number): ReadonlyMap<string, number> {
+function growth(report: Report, before: StoredReport | undefined, now: number): ReadonlyMap<string, number> {
   return new Map(
     report.models.flatMap(({ uid, age }) => {
       const ageBefore = before?.report.models.find((model) => model.uid === uid)?.age ?? 0;
-      const at = age > ageBefore ? now : before?.grewAt.get(uid);
+      const at = age > ageBefore ? now : before?.trainedAt.get(uid);
       return at === undefined ? [] : [[uid, at] as const];
     }),
   );

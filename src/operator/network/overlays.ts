@@ -7,13 +7,13 @@ import type { Authority } from './authority-keeper.ts';
 import { networkKey } from './network-key.ts';
 import type { ValidatorReports } from './validator-reports.ts';
 
-/** Time between two attempts to connect to validators. ms */
+/** Time between two attempts to connect to validators. */
 export const DIAL_MS = 3_000;
 /** The operator connects to this many validators directly. Reports of the others reach it by gossip. */
 const ENOUGH_PEERS = 8;
 
 /** Creates an overlay. Passed in, so that tests need no sockets. */
-export type CreateOverlay = (init: OverlayOptions) => Overlay;
+export type CreateOverlay = (options: OverlayOptions) => Overlay;
 
 export interface OverlaysOptions {
   readonly reports: ValidatorReports;
@@ -34,14 +34,14 @@ interface Joined {
   readonly dialing: Set<string>;
   /** The last charter that was sent, to avoid checking it again. */
   published: SignedCharter | undefined;
-  /** Its voting sets, by digest. Validators ask for them. */
+  /** Its voting sets, by digest. Validators request them. */
   sets: PublishedCharter['sets'];
   /** Number of dials so far. */
   dialed: number;
   /** Time of the last dials. Monotonic ms. */
   dialedAt: number;
-  heardSeq: number;
-  heard: Charter | undefined;
+  peerSeq: number;
+  peerCharter: Charter | undefined;
 }
 
 /**
@@ -58,13 +58,13 @@ export class Overlays {
   }
 
   /** Highest number of a charter that peers have and that was signed by the operator's key; 0 if there is none. */
-  heardSeq(network: string): number {
-    return this.#joined.get(network)?.heardSeq ?? 0;
+  peerSeq(network: string): number {
+    return this.#joined.get(network)?.peerSeq ?? 0;
   }
 
   /** The charter with the highest number that peers have; undefined if there is none. */
-  heard(network: string): Charter | undefined {
-    return this.#joined.get(network)?.heard;
+  peerCharter(network: string): Charter | undefined {
+    return this.#joined.get(network)?.peerCharter;
   }
 
   /**
@@ -76,7 +76,7 @@ export class Overlays {
     const joined = this.#joined.get(network) ?? this.#join(network, signed, authority);
     if (joined.published === signed) return;
     joined.sets = sets;
-    reports.attend(network, charter, sets);
+    reports.join(network, charter, sets);
     try {
       await joined.started;
     } catch (error) {
@@ -86,7 +86,7 @@ export class Overlays {
     }
     await joined.overlay.adopt(signed);
     joined.published = signed;
-    joined.heardSeq = Math.max(joined.heardSeq, charter.seq);
+    joined.peerSeq = Math.max(joined.peerSeq, charter.seq);
   }
 
   /**
@@ -157,10 +157,10 @@ export class Overlays {
     overlay.handle(VOTING_SET_PROTOCOL, VOTING_SET_LIMITS, async (request) =>
       answerVotingSet((digest) => this.#joined.get(network)?.sets.get(digest), request),
     );
-    overlay.subscribe('reports', (report, from) => reports.hearReport(network, report, from));
+    overlay.subscribe('reports', (report, from) => reports.onReport(network, report, from));
     overlay.subscribe('votes', (bytes, from) => {
       try {
-        reports.hearVotes(network, bytes);
+        reports.onVotes(network, bytes);
       } catch (error) {
         log.debug({ network, peer: from, err: errorMessage(error) }, 'a message of topic votes is not well formed');
       }
@@ -173,13 +173,13 @@ export class Overlays {
       sets: new Map(),
       dialed: 0,
       dialedAt: Number.NEGATIVE_INFINITY,
-      heardSeq: 0,
-      heard: undefined,
+      peerSeq: 0,
+      peerCharter: undefined,
     };
     overlay.onCharter((charter) => {
-      if (charter.seq <= joined.heardSeq) return;
-      joined.heardSeq = charter.seq;
-      joined.heard = charter;
+      if (charter.seq <= joined.peerSeq) return;
+      joined.peerSeq = charter.seq;
+      joined.peerCharter = charter;
       const [namespace = '', name = ''] = network.split('/');
       reports.networks.wake(networkKey(namespace, name));
     });

@@ -17,7 +17,7 @@ import { withdrawn } from '../node/stopped.ts';
 import { digestOf } from '../reconcile/digest.ts';
 import { certifiedOf, startingAgain } from './lost-versions.ts';
 import { MAX_USERS, usersOf } from './users.ts';
-import { planVoting, type RecordedVoting, type VotersHeard, type VotingPlan } from './voting-sets.ts';
+import { planVoting, type RecordedVoting, type VoterStates, type VotingPlan } from './voting-sets.ts';
 
 /** The content of a charter, without its number and date. */
 export type CharterContent = Pick<Charter, 'members' | 'models' | 'placements'>;
@@ -52,11 +52,11 @@ export interface NetworkWorld {
   /** The recorded charter; undefined if it cannot be read. */
   readonly recorded: (RecordedCharter & RecordedVoting) | undefined;
   /** What is known of the stake keys that vote. */
-  readonly voters: VotersHeard;
+  readonly voters: VoterStates;
   /** Number of the recorded charter, even if the charter itself cannot be read; 0 if there is none. */
   readonly recordedSeq: number;
   /** Highest number of a charter that peers have and that was signed by the operator's key. */
-  readonly heardSeq: number;
+  readonly peerSeq: number;
 }
 
 /** Whether a new charter is needed, and its content. */
@@ -85,11 +85,11 @@ export function planCharter(world: NetworkWorld): CharterPlan {
     models: recorded.models.map((model) => (again.has(model.uid) ? { uid: model.uid } : model)),
   };
   const { content, sets, isVotingChanging } = withVoting(next, { ...world, recorded: last });
-  const overtaken = world.heardSeq > world.recordedSeq;
+  const overtaken = world.peerSeq > world.recordedSeq;
   const isSame = again.size === 0 && world.recordedContent === contentDigest(content);
   const isCurrent = recorded === undefined || !isOutdated(recorded, content.models, nowSeconds);
   if (isSame && isCurrent && !overtaken) return { say: 'nothing', isVotingChanging };
-  const seq = Math.max(world.recordedSeq, world.heardSeq) + 1;
+  const seq = Math.max(world.recordedSeq, world.peerSeq) + 1;
   return { say: 'charter', seq, content, sets, overtaken, isVotingChanging };
 }
 
@@ -128,11 +128,11 @@ export function charterContent(world: NetworkWorld): CharterContent {
 const madeAt = ({ metadata }: Model): string => `${metadata.creationTimestamp ?? ''} ${metadata.name}`;
 
 /** Space for the specs and labels of all models in a charter. The whole charter has to fit into a ConfigMap. */
-export const MODELS_BYTES = 512 * 1024;
+export const MAX_MODELS_BYTES = 512 * 1024;
 
 /** The models that fit into a charter, oldest first. A model that is too large is left out, so that the others still work. */
 export function fittingModels(models: readonly Model[]): readonly Model[] {
-  let left = MODELS_BYTES;
+  let left = MAX_MODELS_BYTES;
   return models
     .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
     .toSorted((a, b) => (madeAt(a) < madeAt(b) ? -1 : 1))
@@ -147,7 +147,7 @@ export function fittingModels(models: readonly Model[]): readonly Model[] {
 const byName = (a: { metadata: { name: string } }, b: { metadata: { name: string } }): number =>
   a.metadata.name < b.metadata.name ? -1 : 1;
 
-/** The most that the schema of charters allows, see membership/charter-shapes.ts. */
+/** Maximum number of members that the charter schema allows, see src/membership. */
 const MAX_MEMBERS = 2000;
 
 function membersOf({ nodes, users, nowSeconds, operator }: NetworkWorld): readonly Member[] {

@@ -16,12 +16,12 @@ export interface DoubleVote {
 
 /** Evidence against the stake keys of a network's members. It is verified, so it does not matter who reports it. */
 export class ProvenEvidence {
-  /** By stake key: the first that was heard. */
+  /** By stake key: the first that was received. */
   readonly #against = new Map<string, DoubleVote>();
   readonly #inbox = new EvidenceInbox();
 
   /** Takes evidence from a report. @returns the stake keys that there was no evidence against before */
-  hear(reported: readonly Uint8Array[], charter: Charter): readonly string[] {
+  add(reported: readonly Uint8Array[], charter: Charter): readonly string[] {
     return reported.flatMap((bytes) => {
       const evidence = this.#inbox.take(bytes);
       const found = typeof evidence === 'string' ? undefined : doubleVoteOf(evidence, charter);
@@ -35,7 +35,7 @@ export class ProvenEvidence {
   adopt({ members }: Charter): void {
     const keys = new Set(members.map(({ stakeKey }) => stakeKey));
     for (const key of this.#against.keys()) if (!keys.has(key)) this.#against.delete(key);
-    this.#inbox.reset(); // what was about a stranger may be about a member now
+    this.#inbox.reset(); // evidence against a non-member may be against a member now
   }
 
   /** The double vote of a stake key; undefined if none is known. */

@@ -1,9 +1,9 @@
 import type { Charter } from '../../membership/index.ts';
 import type { FullReport } from '../../overlay/index.ts';
 
-/** Time that a validator is given to stop training by the earlier spec, after it has got a new one. ms */
+/** Time that a validator is given to stop training by the earlier spec, after it has got a new one. */
 const RESTART_MS = 10_000;
-/** Time that a validator is given to evaluate its model, after it has read changed data. ms */
+/** Time that a validator is given to evaluate its model, after it has read changed data. */
 const EVALUATE_MS = 60_000;
 
 type Named = FullReport['models'][number];
@@ -30,9 +30,9 @@ export function specsOf(
 /** What is remembered of one model on one validator. Times are monotonic ms. */
 interface Seen {
   readonly sent: Named;
-  /** From when on it is taken to run a generation that it does not name. */
+  /** Since when it is assumed to run a generation that it does not report. */
   readonly runs: { readonly generation: number; readonly from: number } | undefined;
-  /** The last loss on the earlier data, and until when it is not believed. */
+  /** The last loss on the earlier data, and until when it is ignored. */
   readonly stale: { readonly loss: number | null; readonly until: number } | undefined;
 }
 

@@ -6,7 +6,7 @@ import type { Reputation } from './heard.ts';
 
 /**
  * Reputation of each validator of a network, aggregated over what its raters report. A rating is kept until its author changes it or leaves, since
- * not every report has room for all.
+ * a report may not have space for all.
  */
 export class Reputations {
   #validators: ReadonlyMap<string, Pick<Member, 'weight'>>;
@@ -20,7 +20,7 @@ export class Reputations {
     this.#validators = validators;
   }
 
-  /** Applies a new list of validators, and forgets what others have said and what was said about them. */
+  /** Applies a new list of validators, and forgets ratings by and of those that left. */
   adopt(validators: ReadonlyMap<string, Pick<Member, 'weight'>>): void {
     this.#validators = validators;
     this.#aggregates.clear();
@@ -31,7 +31,7 @@ export class Reputations {
   }
 
   /** Takes what a validator reports about others. */
-  hear(reporter: string, ratings: readonly ReputationReport[]): void {
+  add(reporter: string, ratings: readonly ReputationReport[]): void {
     for (const rating of ratings) {
       const { peerId } = rating;
       if (peerId === reporter || !this.#validators.has(peerId)) continue;

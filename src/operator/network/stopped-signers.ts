@@ -2,20 +2,20 @@ import { dropOldest } from '../../base/index.ts';
 import type { Change, Pod } from '../../kube/index.ts';
 import { readLastVotes } from '../../trust/index.ts';
 import { stakeKeyOf } from '../node/children/pod.ts';
-import { hasEnded } from '../node/pod-state.ts';
+import { isPodTerminal } from '../node/pod-state.ts';
 
-/** Most signers that are remembered: those of a large network that is replaced. */
-const MAX_KNOWN = 5_000;
+/** Maximum number of signers that are remembered: those of a large network that is replaced. */
+const MAX_ENTRIES = 5_000;
 
-/** What signers have left behind when their pods ended. It is in memory only: after a restart, those of before are unknown. */
+/** The last votes in the termination messages of signers. It is in memory only: after a restart, earlier signers are unknown. */
 export class StoppedSigners {
   readonly #votes = new Map<string, ReadonlyMap<string, number>>();
 
   /** To be called with each change of a pod. */
-  readonly see = ({ type, object }: Change<Pod>): void => {
+  readonly onChange = ({ type, object }: Change<Pod>): void => {
     const stakeKey = stakeKeyOf(object);
     if (stakeKey === undefined) return;
-    if (!hasEnded(object)) {
+    if (!isPodTerminal(object)) {
       // Another pod votes with the key now.
       if (type !== 'deleted') this.#votes.delete(stakeKey);
       return;
@@ -25,7 +25,7 @@ export class StoppedSigners {
     const votes = message === undefined ? undefined : readLastVotes(message);
     if (votes === undefined) return;
     this.#votes.set(stakeKey, votes);
-    dropOldest(this.#votes, MAX_KNOWN);
+    dropOldest(this.#votes, MAX_ENTRIES);
   };
 
   /** The last height of a model that a signer voted on before it stopped; undefined if that is not known. */

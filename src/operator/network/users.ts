@@ -4,10 +4,10 @@ import type { ConfigMap } from '../../kube/index.ts';
 import type { Member } from '../../membership/index.ts';
 import { peerIdText } from '../../membership/index.ts';
 
-/** Most users of a network, since the size of a charter is limited. */
+/** Maximum number of users in a network, since the size of a charter is limited. */
 export const MAX_USERS = 256;
 
-const entry = z.object({
+const entrySchema = z.object({
   [USER_ENTRY_FIELDS.peerId]: peerIdText,
   [USER_ENTRY_FIELDS.name]: z.string().regex(USER_NAME),
   [USER_ENTRY_FIELDS.notAfter]: z.iso.datetime({ offset: true }),
@@ -17,7 +17,7 @@ const entry = z.object({
 function membershipOf({
   data,
 }: ConfigMap): { readonly peerId: string; readonly name: string; readonly notAfter: number } | undefined {
-  const parsed = entry.safeParse(data ?? {});
+  const parsed = entrySchema.safeParse(data ?? {});
   if (!parsed.success) return undefined;
   const { peerId, name, notAfter } = parsed.data;
   return { peerId, name, notAfter: Math.floor(Date.parse(notAfter) / 1000) };
@@ -32,11 +32,11 @@ export function usersOf(
   entries: readonly ConfigMap[],
   taken: ReadonlySet<string>,
   nowSeconds: number,
-  most = MAX_USERS,
+  maxUsers = MAX_USERS,
 ): readonly Member[] {
   const users = new Map<string, Member>();
   for (const made of entries.toSorted((a, b) => (orderOf(a) < orderOf(b) ? -1 : 1))) {
-    if (users.size >= most) break;
+    if (users.size >= maxUsers) break;
     const membership = made.metadata.deletionTimestamp === undefined ? membershipOf(made) : undefined;
     if (membership === undefined || membership.notAfter <= nowSeconds) continue;
     if (taken.has(membership.peerId) || users.has(membership.peerId)) continue;

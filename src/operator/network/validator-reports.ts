@@ -7,14 +7,14 @@ import type { Report } from '../../overlay/index.ts';
 import { decodeVotesMessage, type VotingMember, type VotingSet } from '../../trust/index.ts';
 import { BatchedWakeups } from './batched-wakeups.ts';
 import type { CertifiedVersion } from './certified-versions.ts';
-import type { Heard } from './heard.ts';
+import type { ReceivedReport } from './heard.ts';
 import { networkKey } from './network-key.ts';
 import { type Moment, NetworkReports } from './network-reports.ts';
 import type { DoubleVote } from './proven-evidence.ts';
 
-/** A validator that has not reported counts as silent only after the operator has listened for this long. ms */
+/** A validator that has not reported counts as silent only after the operator has listened for this long. */
 export const LISTEN_MS = 30_000;
-/** An object is woken at most this often. ms */
+/** An object is enqueued at most this often. */
 const WAKE_EVERY_MS = 2_000;
 
 interface Network {
@@ -26,15 +26,15 @@ interface Network {
   sets: ReadonlyMap<string, VotingSet>;
   /** When the operator began to listen. Monotonic ms. */
   readonly since: number;
-  /** Everything was woken when the first {@link LISTEN_MS} had passed. */
+  /** All objects were enqueued when the first {@link LISTEN_MS} had passed. */
   isSettled: boolean;
-  /** When the shards were last woken. Monotonic ms. */
+  /** When the shards were last enqueued. Monotonic ms. */
   shardsWokenAt: number;
 }
 
 /**
- * What validators report to the operator over the overlays. New reports wake the controllers they concern, each object at
- * most every two seconds. Nothing here waits for a peer.
+ * What validators report to the operator over the overlays. New reports enqueue the objects that they concern, each at most
+ * every two seconds. Nothing here waits for a peer.
  */
 export class ValidatorReports {
   readonly nodes = new Wakeups();
@@ -57,7 +57,7 @@ export class ValidatorReports {
    * @param network `namespace/network`
    * @param sets the voting sets that the charter names, by digest
    */
-  attend(network: string, charter: Charter, sets: ReadonlyMap<string, VotingSet> = new Map()): void {
+  join(network: string, charter: Charter, sets: ReadonlyMap<string, VotingSet> = new Map()): void {
     const present = this.#networks.get(network);
     if (present !== undefined) {
       present.sets = sets;
@@ -95,50 +95,50 @@ export class ValidatorReports {
   }
 
   /** Takes a message of topic `reports`. @param from peer id of the member that signed it */
-  hearReport(network: string, report: Report, from: string): void {
-    const here = this.#networks.get(network);
-    const before = here?.reports.reportOf(from);
-    const received = here?.reports.add(from, report, this.#now(), WAKE_EVERY_MS);
-    if (here === undefined || received === undefined) return;
+  onReport(network: string, report: Report, from: string): void {
+    const state = this.#networks.get(network);
+    const before = state?.reports.reportOf(from);
+    const received = state?.reports.add(from, report, this.#now(), WAKE_EVERY_MS);
+    if (state === undefined || received === undefined) return;
     // The voting sets in the charter depend on these.
     const isAboutVotes = before?.votes !== report.votes || !isDeepStrictEqual(before?.closed, report.closed);
-    if (isAboutVotes) this.#wakeups.add(this.networks, here.key);
-    const { namespace } = here;
+    if (isAboutVotes) this.#wakeups.add(this.networks, state.key);
+    const { namespace } = state;
     if (received.isDue) this.#wakeups.add(this.nodes, { namespace, name: received.from.name });
     for (const { name } of received.convicted) this.#wakeups.add(this.nodes, { namespace, name });
     const uids = new Set(report.models.map(({ uid }) => uid));
-    const models = here.reports.charter.models.filter(({ uid }) => uids.has(uid));
+    const models = state.reports.charter.models.filter(({ uid }) => uids.has(uid));
     for (const { name } of models) this.#wakeups.add(this.models, { namespace, name });
-    if (models.length > 0 || report.held.length > 0) this.#wakeShards(here, received.isNews);
+    if (models.length > 0 || report.held.length > 0) this.#wakeShards(state, received.hasChanged);
   }
 
   /** Takes a message of topic `votes`. Only certificates matter here; their signatures are checked. */
-  hearVotes(network: string, bytes: Uint8Array): void {
-    const here = this.#networks.get(network);
-    if (here === undefined) return;
+  onVotes(network: string, bytes: Uint8Array): void {
+    const state = this.#networks.get(network);
+    if (state === undefined) return;
     const message = decodeVotesMessage(bytes);
     if (message.kind !== 'certificate') return;
-    const { versions, charter } = here.reports;
-    const model = versions.add(message.certificate, charter, here.sets, this.#clock.now());
-    if (model !== undefined) this.#wakeups.add(this.models, { namespace: here.namespace, name: model.name });
+    const { versions, charter } = state.reports;
+    const model = versions.add(message.certificate, charter, state.sets, this.#clock.now());
+    if (model !== undefined) this.#wakeups.add(this.models, { namespace: state.namespace, name: model.name });
   }
 
   /** Unix ms since when the operator listens to a network; undefined if it does not. */
   listeningSince(network: string): number | undefined {
-    const here = this.#networks.get(network);
+    const state = this.#networks.get(network);
     const { wall, monotonic } = this.#now();
-    return here === undefined ? undefined : wall - monotonic + here.since;
+    return state === undefined ? undefined : wall - monotonic + state.since;
   }
 
   /** Whether the operator has listened for long enough to call a validator silent. */
   isListening(network: string): boolean {
-    const here = this.#networks.get(network);
-    return here !== undefined && this.#clock.monotonic() - here.since >= LISTEN_MS;
+    const state = this.#networks.get(network);
+    return state !== undefined && this.#clock.monotonic() - state.since >= LISTEN_MS;
   }
 
   /** The last report of a validator. @param node name of the ValidatorNode */
-  heard(network: string, node: string): Heard | undefined {
-    return this.#networks.get(network)?.reports.heard(node, this.#now());
+  received(network: string, node: string): ReceivedReport | undefined {
+    return this.#networks.get(network)?.reports.received(node, this.#now());
   }
 
   /** The double vote of a stake key; undefined if there is no evidence of one. */
@@ -148,8 +148,8 @@ export class ValidatorReports {
 
   /** The newest certified version of a model, if one was reported. @param uid of the Model */
   version(network: string, uid: string): CertifiedVersion | undefined {
-    const here = this.#networks.get(network);
-    return here?.reports.version(uid, here.sets, this.#now());
+    const state = this.#networks.get(network);
+    return state?.reports.version(uid, state.sets, this.#now());
   }
 
   /**
@@ -157,41 +157,41 @@ export class ValidatorReports {
    * @param uid of the Model
    */
   voters(network: string, uid: string): readonly VotingMember[] | undefined {
-    const here = this.#networks.get(network);
-    const model = here?.reports.charter.models.find((one) => one.uid === uid);
-    if (here === undefined || model === undefined) return undefined;
+    const state = this.#networks.get(network);
+    const model = state?.reports.charter.models.find((one) => one.uid === uid);
+    if (state === undefined || model === undefined) return undefined;
     // While the next set is not decided, the last one counts.
     const digest = model.voting?.findLast(({ set }) => set !== '')?.set;
-    return digest === undefined ? [...here.reports.validators] : here.sets.get(digest)?.voters;
+    return digest === undefined ? [...state.reports.validators] : state.sets.get(digest)?.voters;
   }
 
   #now(): Moment {
     return { wall: this.#clock.now(), monotonic: this.#clock.monotonic() };
   }
 
-  /** Without news too, but less often: free disk space and reputations change with no message that says so. */
-  #wakeShards(here: Network, isNews: boolean): void {
+  /** Also without a change, but less often: free disk space and reputations drift without being flagged. */
+  #wakeShards(state: Network, hasChanged: boolean): void {
     const now = this.#clock.monotonic();
-    const isDue = now - here.shardsWokenAt >= Math.max(WAKE_EVERY_MS, here.reports.count * 10);
-    if (!isNews && !isDue) return;
-    here.shardsWokenAt = now;
-    this.#wakeups.add(this.shards, here.key);
+    const isDue = now - state.shardsWokenAt >= Math.max(WAKE_EVERY_MS, state.reports.count * 10);
+    if (!hasChanged && !isDue) return;
+    state.shardsWokenAt = now;
+    this.#wakeups.add(this.shards, state.key);
   }
 
   #startTimer(): void {
     if (this.#cancelTimer !== undefined) return;
     this.#cancelTimer = this.#clock.after(WAKE_EVERY_MS, () => {
       this.#cancelTimer = undefined;
-      for (const [network, here] of this.#networks) this.#wakeForSilence(here, this.isListening(network));
+      for (const [network, state] of this.#networks) this.#wakeForSilence(state, this.isListening(network));
       this.#wakeups.flush();
       if (this.#networks.size > 0) this.#startTimer();
     });
   }
 
-  /** Silence sends no message, so a timer looks for it. Everything is woken once, when silence begins to count. */
-  #wakeForSilence(here: Network, isListening: boolean): void {
-    const { namespace, key, reports } = here;
-    const isFirst = isListening && !here.isSettled;
+  /** Silence sends no message, so a timer checks for it. All objects are enqueued once, when silence begins to count. */
+  #wakeForSilence(state: Network, isListening: boolean): void {
+    const { namespace, key, reports } = state;
+    const isFirst = isListening && !state.isSettled;
     const silent = reports.newlySilent(this.#now());
     for (const { name } of isFirst ? reports.validators : silent) this.#wakeups.add(this.nodes, { namespace, name });
     // The copies of a silent validator do not count.
@@ -199,7 +199,7 @@ export class ValidatorReports {
     this.#wakeups.add(this.shards, key);
     for (const { name } of reports.charter.models) this.#wakeups.add(this.models, { namespace, name });
     if (!isFirst) return;
-    here.isSettled = true;
+    state.isSettled = true;
     this.#wakeups.add(this.networks, key);
   }
 }

@@ -10,12 +10,12 @@ const VOTES_WITH_SETS = 2;
 const KEPT_ENTRIES = 4;
 
 /** What is known of the stake keys that vote. */
-export interface VotersHeard {
+export interface VoterStates {
   /** The last report of the validator with this stake key. */
   readonly reportOf: (stakeKey: string) => FullReport | undefined;
   /** Whether no signer can use this stake key any more. */
   readonly isStopped: (stakeKey: string) => boolean;
-  /** The last height of a model for which a signer that has stopped voted; undefined if it did not leave that behind. */
+  /** The last height of a model for which a signer that has stopped voted; undefined if its termination message does not say. */
   readonly lastVoteOf: (stakeKey: string, model: string) => number | undefined;
   /** Whether there is proof that this stake key has voted twice. */
   readonly isConvicted: (stakeKey: string) => boolean;
@@ -24,7 +24,7 @@ export interface VotersHeard {
 }
 
 /** What the voting sets of the next charter depend on. */
-export interface VotingWorld extends VotersHeard {
+export interface VotingWorld extends VoterStates {
   /** Models of the next charter. */
   readonly models: readonly CharterModel[];
   /** Validators of the next charter. */
@@ -99,13 +99,13 @@ function wantedSet({ validators, models, recorded, reportOf, isConvicted }: Voti
 
 /** The last sets that were made, by their members. Hashing a thousand stake keys takes a tenth of a second. */
 const made = new Map<string, VotingSet | undefined>();
-const MAX_MADE = 16;
+const MAX_CACHED_SETS = 16;
 
 function setOf(members: readonly VotingMember[]): VotingSet | undefined {
   const id = members.map(({ stakeKey, weight }) => `${stakeKey} ${weight}`).join();
   if (!made.has(id)) made.set(id, votingSetOf(members));
   const set = made.get(id);
-  dropOldest(made, MAX_MADE);
+  dropOldest(made, MAX_CACHED_SETS);
   return set;
 }
 
@@ -136,9 +136,9 @@ function nextEntries(
 /** Whether all validators understand votes with voting sets. Silent ones do not matter if they have at most a third of the weight. */
 function canBegin({ validators, reportOf, isListening }: VotingWorld): boolean {
   const all = weighted(validators);
-  const heard = all.voters.filter(({ stakeKey }) => reportOf(stakeKey) !== undefined);
-  if (all.total === 0n || !heard.every(({ stakeKey }) => understands(reportOf(stakeKey)))) return false;
-  return heard.length === all.voters.length || (isListening && isQuorum(weightOf(heard), all));
+  const reporting = all.voters.filter(({ stakeKey }) => reportOf(stakeKey) !== undefined);
+  if (all.total === 0n || !reporting.every(({ stakeKey }) => understands(reportOf(stakeKey)))) return false;
+  return reporting.length === all.voters.length || (isListening && isQuorum(weightOf(reporting), all));
 }
 
 /**
@@ -153,7 +153,7 @@ function withRoom(entries: readonly VotingEntry[], { certified }: CharterModel):
 }
 
 /** The age of a model in the fleet; undefined if too few have reported it. */
-function ageOf(uid: string, wanted: VotingSet, reportOf: VotersHeard['reportOf']): number | undefined {
+function ageOf(uid: string, wanted: VotingSet, reportOf: VoterStates['reportOf']): number | undefined {
   const ages = wanted.voters.flatMap(({ stakeKey, weight }) => {
     const value = reportOf(stakeKey)?.models.find((model) => model.uid === uid)?.age;
     return value === undefined ? [] : [{ value, weight }];
@@ -178,7 +178,7 @@ function opened(
   world: VotingWorld,
 ): readonly VotingEntry[] {
   const last = before.at(-1);
-  // The validators are those of the old set again: it can go on.
+  // The validators are those of the old set again: it stays in use.
   if (last?.set === wanted.digest) return before;
   const { validators, recorded, isStopped, lastVoteOf } = world;
   const old = last === undefined ? weighted(validators) : (recorded?.sets.get(last.set) ?? wanted);
@@ -207,7 +207,7 @@ function opened(
 
 /** Reports that were sent under the recorded charter. Earlier ones can be about an earlier change. */
 const currentReports =
-  ({ recorded, reportOf }: VotingWorld): VotersHeard['reportOf'] =>
+  ({ recorded, reportOf }: VotingWorld): VoterStates['reportOf'] =>
   (stakeKey) => {
     const report = reportOf(stakeKey);
     const seq = recorded?.seq ?? 0;

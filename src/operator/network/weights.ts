@@ -32,7 +32,7 @@ export function isProof(evidence: ValidatorNodeStatus['evidence'], publicKey: st
  * The validators whose votes count. Those with proof against their stake key are left out: their reputation is 0, so stake times reputation is 0 too.
  * All others vote with their whole stake, whatever is said about them: a rating is not proof, and liars could take weight from honest validators.
  *
- * Everybody votes if a third of the weight or more is proven guilty, since a few must not decide alone, or if fewer than `minimumVoters` are left.
+ * All vote if a third of the weight or more is proven guilty, since a few must not decide alone, or if fewer than `minimumVoters` are left.
  */
 export function trustedVoters<V extends Pick<VotingMember, 'weight'>>(
   validators: readonly V[],
@@ -44,7 +44,7 @@ export function trustedVoters<V extends Pick<VotingMember, 'weight'>>(
   return isMost && trusted.length >= minimumVoters ? trusted : validators;
 }
 
-/** Most voters that any of these models needs. */
+/** The largest `minimumVoters` of these models. */
 export const minimumVotersOf = (
   models: readonly { readonly spec: { readonly versions: { readonly minimumVoters: number } } }[],
 ): number => Math.max(1, ...models.map(({ spec }) => spec.versions.minimumVoters));

@@ -1,6 +1,6 @@
 import { findCondition, NODE_CONDITIONS, REASONS } from '../../api/index.ts';
-import { type Judgement, no, unknown, yes } from '../reconcile/conditions.ts';
-import { gpuAskedBy } from './gpu.ts';
+import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
+import { gpuRequestedBy } from './gpu.ts';
 import { validatorImage } from './pod-state.ts';
 import type { NodeWorld } from './world.ts';
 
@@ -10,11 +10,15 @@ const TYPE = NODE_CONDITIONS.BackendReady;
  * Condition BackendReady: False if a GPU was asked for and is not used. A validator without a working GPU trains on the CPU, so Ready
  * does not depend on this condition.
  */
-export function judgeBackend({ node, pod, heard }: Pick<NodeWorld, 'node' | 'pod' | 'heard'>): Judgement {
-  const askedBy = gpuAskedBy(node.spec);
-  if (askedBy === undefined) return yes(TYPE, REASONS.Reconciled, 'No GPU was asked for.');
+export function backendCondition({
+  node,
+  pod,
+  received,
+}: Pick<NodeWorld, 'node' | 'pod' | 'received'>): DesiredCondition {
+  const askedBy = gpuRequestedBy(node.spec);
+  if (askedBy === undefined) return trueCondition(TYPE, REASONS.Reconciled, 'No GPU was asked for.');
   if (node.spec.backend === 'cpu') {
-    return no(
+    return falseCondition(
       TYPE,
       REASONS.GpuNotUsed,
       `The pod gets a GPU (${askedBy}) that it does not use, because spec.backend is cpu. Remove one of the two.`,
@@ -24,13 +28,13 @@ export function judgeBackend({ node, pod, heard }: Pick<NodeWorld, 'node' | 'pod
   const isRecorded =
     pod?.metadata.uid === node.status?.podUid &&
     findCondition(node, NODE_CONDITIONS.Connected)?.reason !== REASONS.NoReports;
-  const backend = heard?.report.backend ?? (isRecorded ? node.status?.backend : undefined) ?? 'none';
-  if (backend === 'none') return unknown(TYPE, REASONS.Pending, 'The validator has not started to train yet.');
-  if (backend === 'tensorflow-gpu') return yes(TYPE, REASONS.Reconciled, 'The validator trains on a GPU.');
+  const backend = received?.report.backend ?? (isRecorded ? node.status?.backend : undefined) ?? 'none';
+  if (backend === 'none') return unknownCondition(TYPE, REASONS.Pending, 'The validator has not started to train yet.');
+  if (backend === 'tensorflow-gpu') return trueCondition(TYPE, REASONS.Reconciled, 'The validator trains on a GPU.');
   const problem = `A GPU was asked for (${askedBy}), but the validator trains on the CPU (backend ${backend})`;
   if (backend !== 'tensorflow') {
     const image = validatorImage(pod) ?? 'the image';
-    return no(
+    return falseCondition(
       TYPE,
       REASONS.GpuNotUsed,
       `${problem}: TensorFlow for GPUs is not in ${image}, or cannot train. Set spec.image to murmuration-gpu of the same release. ` +
@@ -41,5 +45,5 @@ export function judgeBackend({ node, pod, heard }: Pick<NodeWorld, 'node' | 'pod
     askedBy.startsWith('spec.resources') || askedBy.startsWith('the limit')
       ? `Use the image murmuration-gpu, and see what TensorFlow says about the driver: kubectl logs ${node.metadata.name} -c validator`
       : 'Request a GPU in spec.resources.gpu, and use the image murmuration-gpu.';
-  return no(TYPE, REASONS.GpuNotUsed, `${problem}: TensorFlow has found no GPU in the container. ${fix}`);
+  return falseCondition(TYPE, REASONS.GpuNotUsed, `${problem}: TensorFlow has found no GPU in the container. ${fix}`);
 }

@@ -28,24 +28,24 @@ import { requeueAfter } from '../reconcile/requeue.ts';
 import { StatusWriter } from '../reconcile/status-writer.ts';
 import { keysOf, labelledNode, lookup, watched } from '../watch/watched.ts';
 import { changedField } from './changed-field.ts';
-import { isBroughtKey } from './children/key-secret.ts';
+import { isUserProvidedKey } from './children/key-secret.ts';
 import { buildPod, peerIdOf, stakeKeyOf } from './children/pod.ts';
 import { isReservedFor } from './children/reservation.ts';
+import { FORCE_DELETED_POLL_MS } from './force-deleted-pod.ts';
 import { observeNode } from './observe.ts';
-import { isOurs } from './ownership.ts';
+import { isControlledBy } from './ownership.ts';
 import { planNode, whyUpdateWaits } from './plan.ts';
 import { nodeStatus } from './status.ts';
 import { mustStop } from './stopped.ts';
-import { STRAY_EVERY_MS } from './stray-pod.ts';
 import type { NodeWorld } from './world.ts';
 
 /** More rounds than any validator needs to get its pod. */
 const MAX_ROUNDS = 8;
-/** Time until something is tried again that the API server refused, or that depends on a Secret of the user. ms */
+/** Retry delay for requests that the API server refused, and for steps that depend on a user's Secret. */
 const RETRY_MS = 10_000;
 
-/** How often a Secret that a user provides is read again: the operator watches only its own. ms */
-const BROUGHT_MS = 60_000;
+/** How often a Secret that a user provides is read again: the operator watches only its own. */
+const USER_SECRET_RESYNC_MS = 60_000;
 
 /** Conditions whose changes are recorded as events. */
 const WITH_EVENTS = ['Ready', 'KeysReady', 'Checkpointed', 'BackendReady', 'Drained', 'Trusted'] as const;
@@ -84,7 +84,7 @@ export function nodeController(deps: Dependencies): Controller<ValidatorNode> {
         ? []
         : keysOf(stores.of(ValidatorNode).list(namespace.metadata.name)),
     )
-    .watches(Node, (machine, stores) => keysOf(lookup.podsOn(stores, machine)), watched.machines)
+    .watches(Node, (kubeNode, stores) => keysOf(lookup.podsOn(stores, kubeNode)), watched.kubeNodes)
     .on(deps.reports.nodes)
     .run((context) => reconcileNode(context, deps, writer));
 }
@@ -128,12 +128,12 @@ async function reconcileNode(
     if (world === undefined) return {};
     const actions = planNode(world);
     const plan = canonical(actions.map((action) => ({ ...action, kind: undefined })));
-    // The same plan again: its effect is not in the cache yet, or it was refused. The change will wake this key.
+    // The same plan again: its effect is not in the cache yet, or it was refused. The change will enqueue this key.
     if (actions.length === 0 || plan === last) return finish(context, world, deps, writer, actions.length > 0);
     last = plan;
-    // Nothing waits between the observation and this, so no other validator counts on this one.
-    const going = actions.flatMap((action) => (action.do === 'delete' && action.kind === Pod ? [action.uid] : []));
-    for (const uid of going) deps.leaving.add(uid);
+    // There is no await since the observation, so no other reconcile can count this pod as available.
+    const deleted = actions.flatMap((action) => (action.do === 'delete' && action.kind === Pod ? [action.uid] : []));
+    for (const uid of deleted) deps.leaving.add(uid);
     try {
       await checkBeforeDeletion(context, world, actions);
       const whyReplaced = await reasonToReplace(context, world, actions);
@@ -145,7 +145,7 @@ async function reconcileNode(
         },
       });
     } finally {
-      for (const uid of going) deps.leaving.delete(uid);
+      for (const uid of deleted) deps.leaving.delete(uid);
     }
     const [refusal] = refused;
     if (refusal !== undefined) {
@@ -173,20 +173,20 @@ async function checkBeforeDeletion(
   { node }: NodeWorld,
   actions: readonly Action[],
 ): Promise<void> {
-  const going = actions.filter((action) => action.do === 'delete');
+  const deleted = actions.filter((action) => action.do === 'delete');
   const again =
     node.status?.peerId !== undefined &&
     actions.some((action) => action.do === 'create' && action.kind === PersistentVolumeClaim);
-  if (going.length === 0 && !again) return;
+  if (deleted.length === 0 && !again) return;
   await checkUnchanged(context, ValidatorNode, node);
-  if (!going.some(({ kind }) => isForGood(kind))) return;
+  if (!deleted.some(({ kind }) => isIrreversible(kind))) return;
   const pod = await context.client.find(Pod, context.key);
-  if (pod === undefined || !isOurs(pod, node)) return;
+  if (pod === undefined || !isControlledBy(pod, node)) return;
   const attempt = `delete the keys and the volume of ${context.key.name}`;
   throw new Conflict({ attempt, code: 0 }, 'its pod still exists');
 }
 
-const isForGood = (kind: AnyKind): boolean => kind === Secret || kind === PersistentVolumeClaim;
+const isIrreversible = (kind: AnyKind): boolean => kind === Secret || kind === PersistentVolumeClaim;
 
 /** Why a running pod is replaced, for the event. The cache does not keep the specs of pods, so the pod is read again. */
 async function reasonToReplace(
@@ -240,20 +240,22 @@ async function finish(
   deps.metrics.observeNode(world.node, status);
   return requeueAfter(
     afterMs,
-    again || waitsForPerson(status.conditions) ? RETRY_MS : undefined,
-    isBroughtKey(world.node, 'stake') || isBroughtKey(world.node, 'identity') ? BROUGHT_MS : undefined,
-    soonAgain(world),
+    again || waitsForUserSecret(status.conditions) ? RETRY_MS : undefined,
+    isUserProvidedKey(world.node, 'stake') || isUserProvidedKey(world.node, 'identity')
+      ? USER_SECRET_RESYNC_MS
+      : undefined,
+    pollDelayMs(world),
   );
 }
 
-/** The operator does not watch Secrets that users provide, so it has to look again. */
-const waitsForPerson = (conditions: readonly Condition[] | undefined): boolean =>
+/** The operator does not watch Secrets that users provide, so it has to poll them. */
+const waitsForUserSecret = (conditions: readonly Condition[] | undefined): boolean =>
   conditions?.some(({ type, status }) => type === NODE_CONDITIONS.KeysReady && status !== 'True') ?? false;
 
-/** A wait for a drain, after failed pods, or for a pod that may still run, can end without a change that would wake the key. */
-const soonAgain = (world: NodeWorld): number | undefined => {
-  const { node, stray, failed, now } = world;
-  if (stray !== undefined) return STRAY_EVERY_MS;
+/** A drain, a backoff or a wait for a force-deleted pod can end without a watch event. */
+const pollDelayMs = (world: NodeWorld): number | undefined => {
+  const { node, forceDeleted, failed, now } = world;
+  if (forceDeleted !== undefined) return FORCE_DELETED_POLL_MS;
   if (failed !== undefined && failed.replaceAt > now) return failed.replaceAt - now;
   return node.metadata.deletionTimestamp !== undefined || whyUpdateWaits(world) !== undefined ? 5_000 : undefined;
 };

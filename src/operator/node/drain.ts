@@ -1,19 +1,19 @@
 import { ANNOTATIONS, findCondition, REASONS } from '../../api/index.ts';
 import type { ModelShard } from '../kinds.ts';
-import { type Judgement, no, yes } from '../reconcile/conditions.ts';
+import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
 import { isCertified, isWanted } from '../shard/holders.ts';
 import { mustStop } from './stopped.ts';
 import type { NodeWorld } from './world.ts';
 
-/** Follows every advice to delete a ValidatorNode. */
+/** Appended to every message that suggests deleting a ValidatorNode. */
 export const DELETION_WARNING =
   'Deleting a ValidatorNode deletes its keys and its volume, with all that only it holds, unless its storage.retain is Retain.';
 
 /** Whether other validators hold everything that a validator holds. */
 export interface Drain {
   /** Its pod may be deleted. Meaningful only while the ValidatorNode is being deleted, or its fleet is scaled to zero. */
-  readonly mayGo: boolean;
-  readonly condition: Judgement;
+  readonly canTerminate: boolean;
+  readonly condition: DesiredCondition;
 }
 
 /**
@@ -27,42 +27,48 @@ export function drainOf(world: NodeWorld): Drain {
   const { name, uid, annotations, deletionTimestamp } = node.metadata;
   const isDeleted = deletionTimestamp !== undefined;
   if (!node.spec.cordon && !isDeleted) {
-    return { mayGo: false, condition: no('Drained', REASONS.Reconciled, 'The validator is in service.') };
+    return {
+      canTerminate: false,
+      condition: falseCondition('Drained', REASONS.Reconciled, 'The validator is in service.'),
+    };
   }
   if (namespaceTerminating)
-    return { mayGo: true, condition: yes('Drained', REASONS.Deleting, 'The namespace is being deleted.') };
+    return {
+      canTerminate: true,
+      condition: trueCondition('Drained', REASONS.Deleting, 'The namespace is being deleted.'),
+    };
   const all = holding.filter(isCertified).map((shard) => handoverOf(shard, name));
   if (all.length === 0) {
     return {
-      mayGo: true,
-      condition: yes('Drained', REASONS.Drained, 'Other validators hold copies of all its chunks.'),
+      canTerminate: true,
+      condition: trueCondition('Drained', REASONS.Drained, 'Other validators hold copies of all its chunks.'),
     };
   }
   const open = all.filter(({ isDone }) => !isDone);
-  const mayGo = open.length === 0 || annotations?.[ANNOTATIONS.skipDrain] === uid;
+  const canTerminate = open.length === 0 || annotations?.[ANNOTATIONS.skipDrain] === uid;
   const unplaceable = all.filter(({ isShort }) => isShort).map(({ shard }) => shard);
   const isStopping = mustStop(node) && !isDeleted;
-  if (isStopping && (mayGo || world.pod === undefined)) {
+  if (isStopping && (canTerminate || world.pod === undefined)) {
     const message =
       'The fleet is scaled to zero. The chunks stay on the volume, and others cannot fetch them until it is scaled up.';
-    return { mayGo, condition: no('Drained', REASONS.Reconciled, message) };
+    return { canTerminate, condition: falseCondition('Drained', REASONS.Reconciled, message) };
   }
   if (unplaceable.length > 0 && (open.length === 0 || !(isDeleted || isStopping))) {
-    return { mayGo, condition: no('Drained', ...whyUnplaceable(unplaceable)) };
+    return { canTerminate, condition: falseCondition('Drained', ...whyUnplaceable(unplaceable)) };
   }
   const waiting = open.length === 0 ? all.map(({ shard }) => shard.metadata.name) : open.map(progressText);
   const how = isDeleted
     ? ` To delete it without waiting, and lose what only it holds: kubectl annotate vn ${name} ${ANNOTATIONS.skipDrain}=${uid}`
     : '';
   const message = `Waiting for ${waiting.join(', ')} to be copied to other validators.${how}`;
-  return { mayGo, condition: no('Drained', REASONS.Draining, message) };
+  return { canTerminate, condition: falseCondition('Drained', REASONS.Draining, message) };
 }
 
 /** How many validators other than the leaving one hold a shard. */
 interface Handover {
   readonly shard: ModelShard;
   /** Others that have every chunk and are reporting. */
-  readonly whole: number;
+  readonly verified: number;
   /** Others that should hold it. */
   readonly others: number;
   /** All others that should hold it do. */
@@ -75,20 +81,20 @@ function handoverOf(shard: ModelShard, name: string): Handover {
   const { spec, status } = shard;
   const holders = status?.holders ?? [];
   const others = holders.filter((holder) => holder.node !== name && isWanted(holder));
-  const whole = others.filter(({ state }) => state === 'Verified').length;
-  // Until the shard no longer counts on this validator, the shard controller has not looked for another place yet.
+  const verified = others.filter(({ state }) => state === 'Verified').length;
+  // Until the shard no longer lists this validator as a wanted holder, the shard controller has not looked for another place yet.
   const isPlanned = holders.every((holder) => holder.node !== name || !isWanted(holder));
   return {
     shard,
-    whole,
+    verified,
     others: others.length,
-    isDone: isPlanned && whole >= Math.min(spec.replicas, others.length),
+    isDone: isPlanned && verified >= Math.min(spec.replicas, others.length),
     isShort: isPlanned && others.length < spec.replicas,
   };
 }
 
-const progressText = ({ shard, whole, others }: Handover): string =>
-  `${shard.metadata.name} (${whole} of ${Math.max(others, shard.spec.replicas)} hold it)`;
+const progressText = ({ shard, verified, others }: Handover): string =>
+  `${shard.metadata.name} (${verified} of ${Math.max(others, shard.spec.replicas)} hold it)`;
 
 const BY_DELETION = `To continue with fewer replicas, delete this ValidatorNode. ${DELETION_WARNING}`;
 

@@ -1,6 +1,6 @@
 import { NODE_CONDITIONS, REASONS, shortCid, type ValidatorNodeStatus } from '../../api/index.ts';
 import { isProof } from '../network/weights.ts';
-import { type Judgement, no, yes } from '../reconcile/conditions.ts';
+import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
 import type { NodeWorld } from './world.ts';
 
 /** Proof of a double vote, as the status records it. */
@@ -21,23 +21,23 @@ export function evidenceOf({ node, evidence }: NodeWorld, publicKey: string | un
 
 /**
  * @param validator name of the ValidatorNode
- * @param isBroughtKey whether the spec names the Secret of the stake key
+ * @param isUserProvidedKey whether the spec names the Secret of the stake key
  */
-export function judgeTrusted(
+export function trustedCondition(
   evidence: RecordedEvidence | undefined,
   validator: string,
-  isBroughtKey: boolean,
-): Judgement {
+  isUserProvidedKey: boolean,
+): DesiredCondition {
   if (evidence === undefined)
-    return yes(NODE_CONDITIONS.Trusted, REASONS.Reconciled, 'There is no evidence against its stake key.');
+    return trueCondition(NODE_CONDITIONS.Trusted, REASONS.Reconciled, 'There is no evidence against its stake key.');
   const { id, model, height, versions } = evidence;
-  return no(
+  return falseCondition(
     NODE_CONDITIONS.Trusted,
     REASONS.DoubleVote,
     `Its stake key has signed two versions of model ${model} for height ${height}: ${versions.map(shortCid).join(' and ')}. ` +
       'Other validators have stopped trusting it, and waiting does not change that. Find out why first: the key may also be in use elsewhere, ' +
       'or an old copy of its volume was restored. ' +
-      (isBroughtKey
+      (isUserProvidedKey
         ? 'Then name a Secret with a new key in spec.stake.keySecretRef. '
         : `Then give it a new key: murmur key revoke ${validator}. `) +
       `To see the proof: murmur evidence get ${id}`,

@@ -7,7 +7,7 @@ import type { ValidatorNode } from '../kinds.ts';
  */
 const isGpuResource = (name: string): boolean => name.includes('/') && /gpu|\/mig-/i.test(name);
 
-/** What the scheduler says of claims to devices; "no new claims to deallocate" is part of every message and means nothing. */
+/** Scheduler messages about ResourceClaims; "no new claims to deallocate" is part of every message and means nothing. */
 const NO_DEVICE =
   /resource ?claim|cannot allocate all claims|trying to allocate devices|device class \S+ does not exist/i;
 
@@ -20,7 +20,7 @@ export const lacksGpu = (message: string): boolean =>
   [...message.matchAll(/insufficient ([^\s,]+)/gi)].some(([, resource = '']) => isGpuResource(resource));
 
 /** The parts of a pod template that can ask for a GPU. */
-const templateSpec = z.looseObject({
+const templateSpecSchema = z.looseObject({
   containers: z.array(
     z.looseObject({
       name: z.string(),
@@ -30,10 +30,10 @@ const templateSpec = z.looseObject({
   ),
 });
 
-/** What asks for a GPU, as text for messages; undefined if nothing does. Read from the spec, since the cache has no more of a pod than its image. */
-export function gpuAskedBy({ backend, resources, podTemplate }: ValidatorNode['spec']): string | undefined {
+/** The setting that requests a GPU, for messages; undefined if none does. Read from the spec, since cached pods are trimmed. */
+export function gpuRequestedBy({ backend, resources, podTemplate }: ValidatorNode['spec']): string | undefined {
   if (resources.gpu !== undefined) return 'spec.resources.gpu';
-  const patch = podTemplate?.spec === undefined ? undefined : templateSpec.safeParse(podTemplate.spec).data;
+  const patch = podTemplate?.spec === undefined ? undefined : templateSpecSchema.safeParse(podTemplate.spec).data;
   const container = patch?.containers.find(({ name }) => name === 'validator');
   const limit = Object.keys({ ...resources.limits, ...container?.resources?.limits }).find(isGpuResource);
   if (limit !== undefined) return `the limit ${limit}`;

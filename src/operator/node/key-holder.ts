@@ -3,7 +3,7 @@ import { controllerOf, type Existing, Pod, type Stores } from '../../kube/index.
 import { ValidatorNode } from '../kinds.ts';
 import { STAKE_KEY } from '../labels.ts';
 import type { ReleasedKeys } from '../reservation/released-keys.ts';
-import { isBroughtKey } from './children/key-secret.ts';
+import { isUserProvidedKey } from './children/key-secret.ts';
 
 /** Why a stake key without a reservation is not free. */
 export type KeyHolder =
@@ -14,7 +14,7 @@ export type KeyHolder =
 
 /**
  * Who may sign with a stake key that has no reservation. A user can delete the reservation while its holder runs. The holder then
- * reserves the key again, and nobody else may do so before.
+ * reserves the key again, and no other validator may do so first.
  * @param node the ValidatorNode that wants the key
  */
 export function keyHolder(
@@ -34,7 +34,7 @@ export function keyHolder(
     .byIndex('publicKey', publicKey)
     .find((one) => one.metadata.uid !== uid && maySign(one, stores, publicKey));
   if (other !== undefined) return { is: 'inUse', by: nameOf(other) };
-  const isNew = isBroughtKey(node, 'stake') && node.status?.stake?.reserved !== true;
+  const isNew = isUserProvidedKey(node, 'stake') && node.status?.stake?.reserved !== true;
   return isNew && released.isRecent(reservationName(publicKey)) ? { is: 'justReleased' } : undefined;
 }
 

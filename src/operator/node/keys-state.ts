@@ -1,40 +1,40 @@
 import { findCondition, REASONS } from '../../api/index.ts';
 import { isFresh } from '../network/heard.ts';
-import { type Judgement, no, yes } from '../reconcile/conditions.ts';
+import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
 import { isReservedFor, revokedAt } from './children/reservation.ts';
 import { DELETION_WARNING } from './drain.ts';
-import { judgeKey } from './keys.ts';
+import { checkKey } from './keys.ts';
 import type { NodeWorld } from './world.ts';
 
 /** Condition KeysReady: whether both keys exist, and no other validator uses them. */
-export function judgeKeys(world: NodeWorld): Judgement {
-  const { node, identity, stake, twin, reservation, keyHeld, heard, now, refused } = world;
+export function keysCondition(world: NodeWorld): DesiredCondition {
+  const { node, identity, stake, duplicateIdentity, reservation, keyHeld, received, now, refused } = world;
   const verdicts = [
-    judgeKey(node, 'identity', identity, node.status?.peerId),
-    judgeKey(node, 'stake', stake, node.status?.stake?.publicKey),
+    checkKey(node, 'identity', identity, node.status?.peerId),
+    checkKey(node, 'stake', stake, node.status?.stake?.publicKey),
   ];
   for (const verdict of verdicts) {
-    if (verdict.is === 'wrong') return no('KeysReady', verdict.reason, verdict.message);
+    if (verdict.is === 'wrong') return falseCondition('KeysReady', verdict.reason, verdict.message);
   }
-  if (twin !== undefined) {
-    return no(
+  if (duplicateIdentity !== undefined) {
+    return falseCondition(
       'KeysReady',
       REASONS.KeyInUse,
-      `ValidatorNode ${twin} already uses this identity key. Delete one of the two, or create a new ValidatorNode with ` +
+      `ValidatorNode ${duplicateIdentity} already uses this identity key. Delete one of the two, or create a new ValidatorNode with ` +
         `another Secret in spec.identity.secretRef. ${DELETION_WARNING}`,
     );
   }
   const taken = refused.find(({ reason, kind }) => reason === 'NameTaken' && kind === 'Secret');
-  if (taken !== undefined) return no('KeysReady', taken.reason, taken.message);
+  if (taken !== undefined) return falseCondition('KeysReady', taken.reason, taken.message);
   if (verdicts.some(({ is }) => is === 'toMake'))
-    return no('KeysReady', REASONS.Pending, 'The keys are being created.');
+    return falseCondition('KeysReady', REASONS.Pending, 'The keys are being created.');
   if (reservation === undefined) {
     if (keyHeld?.is === 'inUse') return keyInUse(keyHeld.by);
-    return no('KeysReady', REASONS.Pending, 'The stake key is being reserved.');
+    return falseCondition('KeysReady', REASONS.Pending, 'The stake key is being reserved.');
   }
   const revoked = revokedAt(reservation);
   if (revoked !== undefined) {
-    return no(
+    return falseCondition(
       'KeysReady',
       REASONS.KeyRevoked,
       `The stake key was revoked at ${revoked}. Create another one: murmur key rotate ${node.metadata.name}`,
@@ -44,19 +44,23 @@ export function judgeKeys(world: NodeWorld): Judgement {
     const { namespace, name } = reservation.spec.nodeRef;
     // Its holder no longer exists, but may still sign.
     const ready = findCondition(reservation, 'Ready');
-    if (ready?.reason === REASONS.NodeLost) return no('KeysReady', REASONS.KeyInUse, ready.message);
+    if (ready?.reason === REASONS.NodeLost) return falseCondition('KeysReady', REASONS.KeyInUse, ready.message);
     return keyInUse(`${namespace}/${name}`);
   }
-  const elsewhere = isFresh(heard, now)
-    ? heard.report.problems.find(({ reason }) => reason === REASONS.KeyUsedElsewhere)
+  const elsewhere = isFresh(received, now)
+    ? received.report.problems.find(({ reason }) => reason === REASONS.KeyUsedElsewhere)
     : undefined;
-  if (elsewhere !== undefined) return no('KeysReady', REASONS.KeyUsedElsewhere, elsewhere.message);
-  return yes('KeysReady', REASONS.Reconciled, 'Both keys exist, and the stake key is reserved for this validator.');
+  if (elsewhere !== undefined) return falseCondition('KeysReady', REASONS.KeyUsedElsewhere, elsewhere.message);
+  return trueCondition(
+    'KeysReady',
+    REASONS.Reconciled,
+    'Both keys exist, and the stake key is reserved for this validator.',
+  );
 }
 
-/** Deleting the other ValidatorNode is no advice: a key that moves without the record of its votes can sign twice. */
-const keyInUse = (holder: string): Judgement =>
-  no(
+/** The message does not suggest deleting the other ValidatorNode: a key that moves without the record of its votes can sign twice. */
+const keyInUse = (holder: string): DesiredCondition =>
+  falseCondition(
     'KeysReady',
     REASONS.KeyInUse,
     `ValidatorNode ${holder} already uses this stake key, and two validators must never sign with the same key. ` +

@@ -1,7 +1,7 @@
 import { KEY_FILE } from '../../api/index.ts';
 import type { ValidatorNode } from '../kinds.ts';
 import type { KeyKind } from '../reconcile/action.ts';
-import { isBroughtKey, keySecretName } from './children/key-secret.ts';
+import { isUserProvidedKey, keySecretName } from './children/key-secret.ts';
 import { DELETION_WARNING } from './drain.ts';
 
 /** What is known about the Secret of a key. It never contains the key itself. */
@@ -20,7 +20,7 @@ export type KeySecret =
   | { readonly is: 'malformed'; readonly why: string; readonly uid: string; readonly node: string | undefined };
 
 /** Whether a validator can use one of its keys. */
-export type KeyVerdict =
+export type KeyCheck =
   | { readonly is: 'ready'; readonly name: string }
   /** The operator has to create it: none was ever recorded. */
   | { readonly is: 'toMake' }
@@ -34,35 +34,35 @@ const WORDS: Readonly<Record<KeyKind, string>> = { identity: 'identity key', sta
 
 /**
  * A key is created only if none was recorded before. If one was, only that key is accepted: if its Secret is missing or
- * contains another key, the validator does not run until somebody restores the Secret.
+ * contains another key, the validator does not run until a user restores the Secret.
  * @param recorded peer id or public key from the status
  */
-export function judgeKey(
+export function checkKey(
   node: ValidatorNode,
   which: KeyKind,
   secret: KeySecret,
   recorded: string | undefined,
-): KeyVerdict {
+): KeyCheck {
   const what = WORDS[which];
   const name = keySecretName(node, which);
-  const brought = isBroughtKey(node, which);
+  const isUserProvided = isUserProvidedKey(node, which);
   if (secret.is === 'absent') {
     // If the spec names the Secret of a stake key, the name may be wrong: the message below says so.
-    if (recorded !== undefined && !(brought && which === 'stake')) {
+    if (recorded !== undefined && !(isUserProvided && which === 'stake')) {
       return wrong(
         'KeyMissing',
         `Secret ${name} with the ${what} of ${recorded} is missing. The operator never replaces a key that was in use. ` +
           `Restore the Secret from a backup, or delete this ValidatorNode and create it again to start with new keys. ${DELETION_WARNING}`,
       );
     }
-    if (!brought) return { is: 'toMake' };
+    if (!isUserProvided) return { is: 'toMake' };
     const field = which === 'identity' ? 'identity.secretRef' : 'stake.keySecretRef';
     return wrong(
       'KeyMissing',
       `Secret ${name}, named by spec.${field}, does not exist. Create it with the ${what} under ${KEY_FILE[which]}, or correct the name.`,
     );
   }
-  if (!brought && secret.node !== node.metadata.name) {
+  if (!isUserProvided && secret.node !== node.metadata.name) {
     return wrong(
       'NameTaken',
       `Secret ${name} exists but does not belong to this validator. Rename or delete the Secret, or give this ValidatorNode another name.`,
@@ -75,7 +75,7 @@ export function judgeKey(
     );
   }
   // Users can replace a stake key that they provided, and each key that has named its successor.
-  const isReplaceable = (brought && which === 'stake') || secret.replaces === recorded;
+  const isReplaceable = (isUserProvided && which === 'stake') || secret.replaces === recorded;
   if (recorded !== undefined && recorded !== secret.name && !isReplaceable) {
     return wrong(
       'KeyMalformed',
@@ -86,7 +86,7 @@ export function judgeKey(
   return { is: 'ready', name: secret.name };
 }
 
-const wrong = (reason: 'KeyMissing' | 'KeyMalformed' | 'NameTaken', message: string): KeyVerdict => ({
+const wrong = (reason: 'KeyMissing' | 'KeyMalformed' | 'NameTaken', message: string): KeyCheck => ({
   is: 'wrong',
   reason,
   message,

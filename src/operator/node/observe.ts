@@ -12,19 +12,19 @@ import {
 import { identityAnnouncedBy, parseIdentity } from '../../membership/index.ts';
 import { announcedBy, stakePublicKey } from '../../trust/index.ts';
 import type { Dependencies } from '../dependencies.ts';
+import { disruptionGuard } from '../fleet/disruption-guard.ts';
 import { electorateOf } from '../fleet/electorate.ts';
-import { stopsOf } from '../fleet/stops.ts';
 import { StakeKeyReservation, ValidatorNode } from '../kinds.ts';
 import { names } from '../labels.ts';
 import type { KeyKind } from '../reconcile/action.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import { candidatesOf } from '../shard/candidates.ts';
 import { lookup } from '../watch/watched.ts';
-import { isBroughtKey, keySecretName } from './children/key-secret.ts';
+import { isUserProvidedKey, keySecretName } from './children/key-secret.ts';
+import { confirmedBy, forceDeletedPod } from './force-deleted-pod.ts';
 import { keyHolder } from './key-holder.ts';
 import type { KeySecret } from './keys.ts';
 import { mustStop } from './stopped.ts';
-import { confirmedBy, strayPod } from './stray-pod.ts';
 import type { NodeWorld } from './world.ts';
 
 /** Reads everything that the plan and the status of a validator depend on; undefined if it does not exist. */
@@ -41,9 +41,9 @@ export async function observeNode(
   const [identity, stake] = await Promise.all([readKey(context, node, 'identity'), readKey(context, node, 'stake')]);
   const publicKey = stake.is === 'key' ? stake.name : node.status?.stake?.publicKey;
   const pod = stores.of(Pod).get(key);
-  const machine = pod?.spec?.nodeName;
+  const kubeNodeName = pod?.spec?.nodeName;
   const now = deps.now();
-  const findMachine = (name: string): Existing<Node> | undefined => lookup.kubeNode(stores, name);
+  const findKubeNode = (name: string): Existing<Node> | undefined => lookup.kubeNode(stores, name);
   const reservation =
     publicKey === undefined
       ? undefined
@@ -54,7 +54,7 @@ export async function observeNode(
     namespaceTerminating: lookup.isTerminating(stores, namespace),
     identity,
     stake,
-    twin: identity.is === 'key' ? twinOf(context, node, identity.name) : undefined,
+    duplicateIdentity: identity.is === 'key' ? duplicateIdentityOf(context, node, identity.name) : undefined,
     reservation,
     keyHeld:
       stake.is === 'key' && reservation === undefined
@@ -63,22 +63,22 @@ export async function observeNode(
     volume: stores.of(PersistentVolumeClaim).get({ namespace, name: names.volume(name) }),
     service: stores.of(Service).get(key),
     pod,
-    stray:
+    forceDeleted:
       pod === undefined
-        ? strayPod(node.status ?? {}, confirmedBy(node), { ended: deps.endedPods, machine: findMachine })
+        ? forceDeletedPod(node.status ?? {}, confirmedBy(node), { ended: deps.terminatedPods, kubeNode: findKubeNode })
         : undefined,
     failed: deps.podFailures.of(node.metadata.uid, pod, now),
-    machine: machine === undefined ? undefined : findMachine(machine),
+    kubeNode: kubeNodeName === undefined ? undefined : findKubeNode(kubeNodeName),
     authorityProblem: deps.authority.problem,
     setting: deps.settings.of(stores, namespace, node.spec.network),
-    chartered: node.status?.peerId !== undefined && deps.chartered.has(network, node.status.peerId),
+    isInCharter: node.status?.peerId !== undefined && deps.chartered.has(network, node.status.peerId),
     charterTaken: deps.chartered.isNameTaken(network) ? names.charter(node.spec.network) : undefined,
     holding: lookup.heldBy(stores, namespace, name),
     others: lookup.runningCount(stores, namespace, node.spec.network) - (mustStop(node) ? 0 : 1),
-    heard: deps.reports.heard(network, name),
+    received: deps.reports.received(network, name),
     evidence: publicKey === undefined ? undefined : deps.reports.evidenceAgainst(network, publicKey),
-    whyMustStay: () =>
-      stopsOf({
+    disruptionBlocker: () =>
+      disruptionGuard({
         electorate: () => electorateOf(stores, namespace, node.spec.network, deps.leaving, now),
         shards: lookup.heldBy(stores, namespace, name),
         spares: () => new Set(candidatesOf(stores, deps, namespace, node.spec.network)),
@@ -89,7 +89,11 @@ export async function observeNode(
 }
 
 /** Another ValidatorNode that used this identity first. Two peers with the same id would disconnect each other. */
-function twinOf({ stores, key }: ReconcileContext, node: ValidatorNode, peerId: string): string | undefined {
+function duplicateIdentityOf(
+  { stores, key }: ReconcileContext,
+  node: ValidatorNode,
+  peerId: string,
+): string | undefined {
   const others = stores
     .of(ValidatorNode)
     .byIndex('peerId', `${key.namespace}/${peerId}`)
@@ -100,19 +104,19 @@ function twinOf({ stores, key }: ReconcileContext, node: ValidatorNode, peerId: 
 }
 
 /** Public keys and peer ids are computed once for each version of a Secret. */
-const remembered = new WeakMap<Secret, KeySecret>();
+const cache = new WeakMap<Secret, KeySecret>();
 
 async function readKey(context: ReconcileContext, node: ValidatorNode, which: KeyKind): Promise<KeySecret> {
   const key = { namespace: context.key.namespace, name: keySecretName(node, which) };
   // A Secret that a user provides lacks the operator's label, so it is not in the cache.
-  const secret = isBroughtKey(node, which)
+  const secret = isUserProvidedKey(node, which)
     ? await context.client.find(Secret, key)
     : context.stores.of(Secret).get(key);
   if (secret === undefined) return { is: 'absent' };
-  const known = remembered.get(secret);
+  const known = cache.get(secret);
   if (known !== undefined) return known;
   const read = await keyIn(secret, which);
-  remembered.set(secret, read);
+  cache.set(secret, read);
   return read;
 }
 

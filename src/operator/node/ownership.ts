@@ -2,8 +2,8 @@ import { LABELS } from '../../api/index.ts';
 import { controllerOf, type KubeObject, type Pod, type Service } from '../../kube/index.ts';
 import type { ValidatorNode } from '../kinds.ts';
 
-/** Whether the object is controlled by this very ValidatorNode. */
-export const isOurs = (object: Pod | Service, node: ValidatorNode): boolean =>
+/** Whether the object is controlled by this ValidatorNode (by uid). */
+export const isControlledBy = (object: Pod | Service, node: ValidatorNode): boolean =>
   controllerOf(object)?.uid === node.metadata.uid;
 
 /** Whether the object belonged to an earlier ValidatorNode of the same name, which no longer exists. */

@@ -14,16 +14,16 @@ import { StakeKeyReservation, ValidatorNode } from '../kinds.ts';
 import { INSTANCE, REPLACE_POD } from '../labels.ts';
 import type { Action, KeyKind } from '../reconcile/action.ts';
 import { deletion } from '../reconcile/action.ts';
-import { buildKeySecret, isBroughtKey, keySecretName } from './children/key-secret.ts';
+import { buildKeySecret, isUserProvidedKey, keySecretName } from './children/key-secret.ts';
 import { buildPod, peerIdOf, plannedPodHash, podHashOf, stakeKeyOf } from './children/pod.ts';
 import { lacksPullSecret } from './children/pull-secrets.ts';
 import { buildReservation, isReservedFor, revokedAt } from './children/reservation.ts';
 import { buildService } from './children/service.ts';
 import { buildVolume } from './children/volume.ts';
 import { drainOf } from './drain.ts';
-import { judgeKey, type KeySecret } from './keys.ts';
-import { isFromPredecessor, isLabelled, isOurs } from './ownership.ts';
-import { hasEnded, isPodReady, validatorImage } from './pod-state.ts';
+import { checkKey, type KeySecret } from './keys.ts';
+import { isControlledBy, isFromPredecessor, isLabelled } from './ownership.ts';
+import { isPodReady, isPodTerminal, validatorImage } from './pod-state.ts';
 import { mustStop } from './stopped.ts';
 import { isVolumeTaken } from './taken-names.ts';
 import { sizeOf } from './volume-state.ts';
@@ -51,12 +51,13 @@ const hasFinalizer = (node: ValidatorNode): boolean => node.metadata.finalizers?
 
 function planKeys(world: NodeWorld): readonly Action[] {
   const { node } = world;
-  const identity = judgeKey(node, 'identity', world.identity, node.status?.peerId);
-  const stake = judgeKey(node, 'stake', world.stake, node.status?.stake?.publicKey);
+  const identity = checkKey(node, 'identity', world.identity, node.status?.peerId);
+  const stake = checkKey(node, 'stake', world.stake, node.status?.stake?.publicKey);
   const made: Action[] = [];
   if (identity.is === 'toMake') made.push(makeKey(node, 'identity'));
   if (stake.is === 'toMake') made.push(makeKey(node, 'stake'));
-  if (made.length > 0 || identity.is !== 'ready' || stake.is !== 'ready' || world.twin !== undefined) return made;
+  if (made.length > 0 || identity.is !== 'ready' || stake.is !== 'ready' || world.duplicateIdentity !== undefined)
+    return made;
   if (world.reservation === undefined) {
     if (world.keyHeld !== undefined) return [];
     return [{ do: 'create', kind: StakeKeyReservation, object: buildReservation(node, stake.name) }];
@@ -74,10 +75,10 @@ const makeKey = (node: ValidatorNode, which: KeyKind): Action => ({
   secret: buildKeySecret(node, which),
 });
 
-function planVolume({ node, volume, stray }: NodeWorld): readonly Action[] {
+function planVolume({ node, volume, forceDeleted }: NodeWorld): readonly Action[] {
   const object = buildVolume(node);
-  // A new volume has no record of earlier votes, so it must wait until the signer of before has stopped.
-  if (volume === undefined && stray !== undefined) return [];
+  // A new volume has no record of earlier votes, so it must wait until the previous signer has stopped.
+  if (volume === undefined && forceDeleted !== undefined) return [];
   if (volume === undefined) return [{ do: 'create', kind: PersistentVolumeClaim, object }];
   if (volume.metadata.deletionTimestamp !== undefined || !isLabelled(volume, node)) return [];
   // Volumes of release 0.1.0 have this label.
@@ -97,7 +98,7 @@ function planService({ node, service }: NodeWorld): readonly Action[] {
   const object = buildService(node);
   if (service === undefined) return [{ do: 'create', kind: Service, object }];
   if (service.metadata.deletionTimestamp !== undefined) return [];
-  if (isOurs(service, node)) {
+  if (isControlledBy(service, node)) {
     // Changes by others are reverted, since peers need the Service to find the validator.
     return difference(object, service) === undefined ? [] : [{ do: 'apply', kind: Service, object }];
   }
@@ -107,10 +108,10 @@ function planService({ node, service }: NodeWorld): readonly Action[] {
 /** Whether the keys are recorded and the stake key is reserved. Until then there must be no pod that could sign. */
 function mayRun(world: NodeWorld): boolean {
   const { node, reservation } = world;
-  const identity = judgeKey(node, 'identity', world.identity, node.status?.peerId);
-  const stake = judgeKey(node, 'stake', world.stake, node.status?.stake?.publicKey);
+  const identity = checkKey(node, 'identity', world.identity, node.status?.peerId);
+  const stake = checkKey(node, 'stake', world.stake, node.status?.stake?.publicKey);
   return (
-    world.twin === undefined &&
+    world.duplicateIdentity === undefined &&
     identity.is === 'ready' &&
     stake.is === 'ready' &&
     node.status?.peerId === identity.name &&
@@ -123,16 +124,16 @@ function mayRun(world: NodeWorld): boolean {
 function planPod(world: NodeWorld): readonly Action[] {
   const { node, pod, setting } = world;
   if (pod === undefined) {
-    if (mustStop(node) || setting === undefined || !mayRun(world) || !world.chartered) return [];
+    if (mustStop(node) || setting === undefined || !mayRun(world) || !world.isInCharter) return [];
     if (world.volume?.metadata.deletionTimestamp !== undefined || isVolumeTaken(world)) return [];
-    if (world.stray !== undefined && !isProtected(world)) return [];
+    if (world.forceDeleted !== undefined && !isProtected(world)) return [];
     return [{ do: 'create', kind: Pod, object: buildPod(node, setting) }];
   }
   // This holds on a lost node too: the pod is not replaced until it is gone, or a user confirms that it has stopped.
   if (pod.metadata.deletionTimestamp !== undefined) return confirmedGone(node, pod);
-  if (!isOurs(pod, node)) return isFromPredecessor(pod, node) ? [deletion(Pod, pod)] : [];
-  if (mustStop(node) && drainOf(world).mayGo) return [deletion(Pod, pod)];
-  if (hasEnded(pod)) return isPausing(world, pod) ? [] : [deletion(Pod, pod)];
+  if (!isControlledBy(pod, node)) return isFromPredecessor(pod, node) ? [deletion(Pod, pod)] : [];
+  if (mustStop(node) && drainOf(world).canTerminate) return [deletion(Pod, pod)];
+  if (isPodTerminal(pod)) return isBackingOff(world, pod) ? [] : [deletion(Pod, pod)];
   if (lostItsKey(world, pod)) return [deletion(Pod, pod)];
   if (setting === undefined || !mayRun(world)) return [];
   const wanted = plannedPodHash(node, setting);
@@ -142,18 +143,19 @@ function planPod(world: NodeWorld): readonly Action[] {
 }
 
 /** Whether a failed pod waits before it is replaced, since the next one would fail too. A changed pod may work, so it does not wait. */
-function isPausing({ node, setting, failed, now }: NodeWorld, pod: Pod): boolean {
+function isBackingOff({ node, setting, failed, now }: NodeWorld, pod: Pod): boolean {
   if (failed === undefined || now >= failed.replaceAt) return false;
   return setting === undefined || plannedPodHash(node, setting) === podHashOf(pod);
 }
 
 /**
- * Whether a new pod is safe although the last one was deleted by force a moment ago: the machine responds and stops it, and both
+ * Whether a new pod is safe although the last one was force-deleted a moment ago: the node responds and stops it, and both
  * use the protection store on the same volume, where only the newest signer can sign.
  */
-const isProtected = ({ stray, volume }: NodeWorld): boolean => stray?.isStopping === true && volume !== undefined;
+const isProtected = ({ forceDeleted, volume }: NodeWorld): boolean =>
+  forceDeleted?.isStopping === true && volume !== undefined;
 
-/** Whether the pod may no longer sign: its key was revoked, or reserved by another validator after somebody deleted the reservation. */
+/** Whether the pod may no longer sign: its key was revoked, or reserved by another validator after a user deleted the reservation. */
 function lostItsKey({ node, reservation }: NodeWorld, pod: Pod): boolean {
   if (reservation === undefined || isReservedFor(reservation, node)) return false;
   const recorded = revokedAt(reservation) === undefined ? undefined : node.status?.stake?.publicKey;
@@ -179,14 +181,14 @@ function mayReplace(world: NodeWorld, wanted: string): boolean {
 
 /**
  * Why the pod of a validator without a fleet does not get the operator's new default image yet: all validators would stop at once. A change of its
- * own spec does not wait, since whoever made it wants to see it.
+ * own spec does not wait, since the user expects it to be applied.
  */
-export function whyUpdateWaits({ node, pod, setting, whyMustStay }: NodeWorld): string | undefined {
+export function whyUpdateWaits({ node, pod, setting, disruptionBlocker }: NodeWorld): string | undefined {
   if (controllerOf(node)?.kind === 'ValidatorFleet' || node.spec.image !== undefined) return undefined;
   const image = validatorImage(pod);
   if (setting === undefined || image === undefined || image === setting.image || !isPodReady(pod)) return undefined;
   const isOnlyImage = pod !== undefined && plannedPodHash(node, { ...setting, image }) === podHashOf(pod);
-  return isOnlyImage ? whyMustStay() : undefined;
+  return isOnlyImage ? disruptionBlocker() : undefined;
 }
 
 /** Removes a pod on a lost node once a user has confirmed that it has stopped. */
@@ -198,14 +200,14 @@ function confirmedGone(node: ValidatorNode, pod: Existing<Pod>): readonly Action
 function planRemoval(world: NodeWorld): readonly Action[] {
   const { node, pod } = world;
   if (!hasFinalizer(node)) return [];
-  if (pod !== undefined && isOurs(pod, node)) {
+  if (pod !== undefined && isControlledBy(pod, node)) {
     if (pod.metadata.deletionTimestamp !== undefined) return confirmedGone(node, pod);
-    return drainOf(world).mayGo ? [deletion(Pod, pod)] : [];
+    return drainOf(world).canTerminate ? [deletion(Pod, pod)] : [];
   }
   // Until it is certain that the signer has stopped, its key is not free.
-  if (world.stray !== undefined) return [];
+  if (world.forceDeleted !== undefined) return [];
   // The pod may be gone for another reason, while the volume still has the last copy of a chunk.
-  if (!drainOf(world).mayGo) return [];
+  if (!drainOf(world).canTerminate) return [];
   const left = world.namespaceTerminating ? planRelease(world) : [...planCleanup(world), ...planRelease(world)];
   return left.length > 0 ? left : [{ do: 'finalizer', kind: ValidatorNode, object: node, present: false }];
 }
@@ -219,7 +221,7 @@ function planCleanup(world: NodeWorld): readonly Action[] {
   const { node, service, volume } = world;
   const namespace = node.metadata.namespace ?? '';
   const actions: Action[] = [];
-  if (service !== undefined && service.metadata.deletionTimestamp === undefined && isOurs(service, node)) {
+  if (service !== undefined && service.metadata.deletionTimestamp === undefined && isControlledBy(service, node)) {
     actions.push(deletion(Service, service));
   }
   if (node.spec.storage.retain === 'Retain') return actions;
@@ -228,7 +230,7 @@ function planCleanup(world: NodeWorld): readonly Action[] {
   }
   for (const which of ['identity', 'stake'] as const) {
     const secret = world[which];
-    if (secret.is === 'absent' || isBroughtKey(node, which) || secret.node !== node.metadata.name) continue;
+    if (secret.is === 'absent' || isUserProvidedKey(node, which) || secret.node !== node.metadata.name) continue;
     actions.push({
       do: 'delete',
       kind: Secret,

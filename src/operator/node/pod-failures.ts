@@ -1,18 +1,18 @@
 import { REASONS } from '../../api/index.ts';
 import { backoffMs, dropOldest } from '../../base/index.ts';
 import type { Existing, Pod } from '../../kube/index.ts';
-import { type Judgement, no } from '../reconcile/conditions.ts';
+import { type DesiredCondition, falseCondition } from '../reconcile/conditions.ts';
 
-/** The second pod in a row that fails is replaced after this time. It doubles with each further one. ms */
-const FIRST_PAUSE_MS = 10_000;
-const MAX_PAUSE_MS = 300_000;
-/** A pod that was created this long ago has worked, so its failure does not count with earlier ones. ms */
-const WORKED_MS = 600_000;
-/** Difference between the clocks from which one was set. ms */
-const CLOCK_SET_MS = 1_000;
+/** Backoff after the second consecutive pod failure. It doubles with each further failure. */
+const BASE_BACKOFF_MS = 10_000;
+const MAX_BACKOFF_MS = 300_000;
+/** A pod that was created this long ago has worked, so its failure does not count with earlier ones. */
+const BACKOFF_RESET_MS = 600_000;
+/** A larger drift between the wall clock and the monotonic clock means that the wall clock was set. */
+const CLOCK_JUMP_MS = 1_000;
 
-/** Most validators whose failures are remembered. */
-const MAX_KNOWN = 20_000;
+/** Maximum number of validators whose failures are remembered. */
+const MAX_ENTRIES = 20_000;
 
 /** A failed pod that is not replaced yet. */
 export interface FailedPod {
@@ -23,14 +23,14 @@ export interface FailedPod {
 }
 
 /**
- * Counts pods that fail one after the other, such as those that a kubelet rejects because a device is broken. Without a pause,
+ * Counts pods that fail one after the other, such as those that a kubelet rejects because a device is broken. Without a backoff,
  * hundreds of them would be created each minute. It is in memory only: after a restart of the operator, counting starts again.
  */
 export class PodFailures {
   readonly #monotonic: () => number;
   readonly #last = new Map<string, FailedPod & { readonly pod: string; readonly dueAt: number }>();
 
-  /** @param monotonic ms, never going back: pauses keep their length if the clock is set */
+  /** @param monotonic monotonic clock in ms, so that backoffs keep their length if the clock is set */
   constructor(monotonic: () => number) {
     this.#monotonic = monotonic;
   }
@@ -47,26 +47,29 @@ export class PodFailures {
     if (last?.pod === uid) {
       const replaceAt = now + last.dueAt - this.#monotonic();
       // The same value as before, unless the clock was set, so that the status stays the same.
-      if (Math.abs(replaceAt - last.replaceAt) < CLOCK_SET_MS) return last;
+      if (Math.abs(replaceAt - last.replaceAt) < CLOCK_JUMP_MS) return last;
       const corrected = { ...last, replaceAt };
       this.#last.set(validator, corrected);
       return corrected;
     }
-    const hasWorked = now - Date.parse(creationTimestamp) >= WORKED_MS;
+    const hasWorked = now - Date.parse(creationTimestamp) >= BACKOFF_RESET_MS;
     const failures = hasWorked ? 1 : (last?.failures ?? 0) + 1;
-    const pause = failures === 1 ? 0 : backoffMs(failures - 2, FIRST_PAUSE_MS, MAX_PAUSE_MS);
-    const failed = { pod: uid, failures, replaceAt: now + pause, dueAt: this.#monotonic() + pause };
+    const backoff = failures === 1 ? 0 : backoffMs(failures - 2, BASE_BACKOFF_MS, MAX_BACKOFF_MS);
+    const failed = { pod: uid, failures, replaceAt: now + backoff, dueAt: this.#monotonic() + backoff };
     this.#last.delete(validator);
     this.#last.set(validator, failed);
-    dropOldest(this.#last, MAX_KNOWN);
+    dropOldest(this.#last, MAX_ENTRIES);
     return failed;
   }
 }
 
 /** Condition PodReady while a failed pod waits for its successor. */
-export function judgeFailed({ metadata, spec, status }: Pod, { failures, replaceAt }: FailedPod): Judgement {
+export function failedPodCondition(
+  { metadata, spec, status }: Pod,
+  { failures, replaceAt }: FailedPod,
+): DesiredCondition {
   const why = status?.message?.trim().slice(0, 300).replace(/\.$/, '') ?? 'no message';
-  return no(
+  return falseCondition(
     'PodReady',
     REASONS.PodFailed,
     `${failures} pods in a row have failed, the last one on node ${spec?.nodeName ?? '(none)'}: ${why}. The next one is created ` +

@@ -4,25 +4,25 @@ import { canonical } from '../reconcile/digest.ts';
 import { lookup } from '../watch/watched.ts';
 import type { PodSetting } from './children/pod.ts';
 
-/** More settings than a cluster has at a time; then the memory is cleared. */
-const MAX_KNOWN = 1_000;
+/** Maximum number of cached settings, more than a cluster has at a time. A full cache is cleared. */
+const MAX_ENTRIES = 1_000;
 
 /** The optional settings of the operator for pods. */
-export type SettingOfAll = Pick<PodSetting, 'pullSecrets' | 'clusterUserIds'>;
+export type GlobalPodSetting = Pick<PodSetting, 'pullSecrets' | 'clusterUserIds'>;
 
 /** The {@link PodSetting} of each network. Equal settings are the same object, so that hashes of pods can be cached by it. */
 export class PodSettings {
   /** Default image of validators. */
   readonly image: string;
   readonly #authority: () => string | undefined;
-  readonly #everywhere: SettingOfAll;
+  readonly #everywhere: GlobalPodSetting;
   readonly #known = new Map<string, PodSetting>();
 
   /**
    * @param authority peer id of the authority key, if there is one
    * @param everywhere what is the same for all validators
    */
-  constructor(image: string, authority: () => string | undefined, everywhere: SettingOfAll = {}) {
+  constructor(image: string, authority: () => string | undefined, everywhere: GlobalPodSetting = {}) {
     this.image = image;
     this.#authority = authority;
     this.#everywhere = everywhere;
@@ -50,7 +50,7 @@ export class PodSettings {
       claims: new Set(claims),
       ...this.#everywhere,
     };
-    if (this.#known.size > MAX_KNOWN) this.#known.clear();
+    if (this.#known.size > MAX_ENTRIES) this.#known.clear();
     this.#known.set(id, setting);
     return setting;
   }

@@ -1,6 +1,6 @@
 import { REASONS } from '../../api/index.ts';
 import type { Node, Pod } from '../../kube/index.ts';
-import { type Judgement, no, unknown, yes } from '../reconcile/conditions.ts';
+import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import { lacksGpu } from './gpu.ts';
 
 type ContainerStatus = NonNullable<NonNullable<Pod['status']>['containerStatuses']>[number];
@@ -23,13 +23,13 @@ const CONFIG_REASONS: ReadonlySet<string> = new Set([
 /**
  * Condition PodReady. The reasons why containers wait are those of the kubelet: pkg/kubelet/images/types.go and
  * container/sync_result.go.
- * @param machine the Node that the pod runs on
+ * @param kubeNode the Node that the pod runs on
  */
-export function judgePod(pod: Pod | undefined, machine: Node | undefined): Judgement {
-  if (pod === undefined) return no('PodReady', REASONS.Pending, 'The pod has not been created yet.');
+export function podCondition(pod: Pod | undefined, kubeNode: Node | undefined): DesiredCondition {
+  if (pod === undefined) return falseCondition('PodReady', REASONS.Pending, 'The pod has not been created yet.');
   const node = pod.spec?.nodeName ?? '(not scheduled yet)';
-  if (isLost(machine)) {
-    return no(
+  if (isNodeUnreachable(kubeNode)) {
+    return falseCondition(
       'PodReady',
       REASONS.NodeLost,
       `Node ${node} does not respond. The pod may still be running, and two pods must never sign with the same key, so it is ` +
@@ -37,11 +37,12 @@ export function judgePod(pod: Pod | undefined, machine: Node | undefined): Judge
         `kubectl annotate vn ${pod.metadata.name} murmuration.dev/pod-is-gone=${pod.metadata.uid ?? ''}`,
     );
   }
-  if (pod.metadata.deletionTimestamp !== undefined) return no('PodReady', REASONS.InProgress, 'The pod is stopping.');
-  const failed = judgeContainers(pod);
+  if (pod.metadata.deletionTimestamp !== undefined)
+    return falseCondition('PodReady', REASONS.InProgress, 'The pod is stopping.');
+  const failed = containerCondition(pod);
   if (failed !== undefined) return failed;
-  if (isPodReady(pod)) return yes('PodReady', REASONS.Reconciled, `The pod is running on node ${node}.`);
-  return judgeWaiting(pod, node);
+  if (isPodReady(pod)) return trueCondition('PodReady', REASONS.Reconciled, `The pod is running on node ${node}.`);
+  return waitingCondition(pod, node);
 }
 
 /** Whether all containers of the pod are ready. */
@@ -57,12 +58,12 @@ export const isUnschedulable = (pod: Pod | undefined): boolean =>
 export const validatorImage = (pod: Pod | undefined): string | undefined =>
   pod?.spec?.containers.find(({ name }) => name === 'validator')?.image;
 
-/** Whether all containers of a pod have stopped for good. A kubelet lets the object go only after it has reported this. */
-export const hasEnded = ({ status }: Pod): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed';
+/** Whether all containers of a pod have terminated. The kubelet removes the object only after it has reported this. */
+export const isPodTerminal = ({ status }: Pod): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed';
 
 /** Whether the kubelet of a node has stopped reporting. */
-export const isLost = (machine: Node | undefined): boolean =>
-  machine?.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'Unknown') ?? false;
+export const isNodeUnreachable = (kubeNode: Node | undefined): boolean =>
+  kubeNode?.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'Unknown') ?? false;
 
 const containersOf = ({ status }: Pod): readonly ContainerStatus[] => [
   ...(status?.initContainerStatuses ?? []),
@@ -80,12 +81,12 @@ function pullSecretsOf({ metadata, spec }: Pod): string {
   return ` If the registry needs credentials, check that namespace ${metadata.namespace} has the pull secret ${names.join(' or ')}.`;
 }
 
-function judgeContainers(pod: Pod): Judgement | undefined {
+function containerCondition(pod: Pod): DesiredCondition | undefined {
   for (const status of containersOf(pod)) {
     const { waiting } = status.state ?? {};
     const reason = waiting?.reason ?? '';
     if (IMAGE_REASONS.has(reason)) {
-      return no(
+      return falseCondition(
         'PodReady',
         REASONS.ImagePullFailed,
         `Image ${status.image} cannot be pulled (${reason}${detail(waiting?.message)}). ` +
@@ -93,7 +94,7 @@ function judgeContainers(pod: Pod): Judgement | undefined {
       );
     }
     if (CONFIG_REASONS.has(reason)) {
-      return no(
+      return falseCondition(
         'PodReady',
         REASONS.Pending,
         `Container ${status.name} cannot be created${detail(waiting?.message)}. Create the missing object, or correct spec.podTemplate.`,
@@ -104,17 +105,17 @@ function judgeContainers(pod: Pod): Judgement | undefined {
   return undefined;
 }
 
-function crashed(status: ContainerStatus, pod: string): Judgement {
+function crashed(status: ContainerStatus, pod: string): DesiredCondition {
   const last = status.lastState?.terminated;
   if (last?.reason === 'OOMKilled') {
-    return no(
+    return falseCondition(
       'PodReady',
       REASONS.OutOfMemory,
       `Container ${status.name} used more memory than its limit. Raise resources.limits.memory.`,
     );
   }
   const times = status.restartCount === 1 ? 'once' : `${status.restartCount} times`;
-  return no(
+  return falseCondition(
     'PodReady',
     REASONS.CrashLooping,
     `Container ${status.name} has crashed ${times}, last with exit code ${last?.exitCode ?? '?'}` +
@@ -122,44 +123,44 @@ function crashed(status: ContainerStatus, pod: string): Judgement {
   );
 }
 
-function judgeWaiting(pod: Pod, node: string): Judgement {
+function waitingCondition(pod: Pod, node: string): DesiredCondition {
   const scheduled = pod.status?.conditions?.find(({ type }) => type === 'PodScheduled');
   if (scheduled?.status === 'False') {
     const message = scheduled.message ?? 'no message';
     if (lacksGpu(message)) {
-      return no(
+      return falseCondition(
         'PodReady',
         REASONS.NoGpuFree,
         `No node has a free GPU: ${message} Add one, or remove spec.resources.gpu to train on the CPU.`,
       );
     }
     if (/unbound immediate PersistentVolumeClaims|persistentvolumeclaim/i.test(message)) {
-      return no(
+      return falseCondition(
         'PodReady',
         REASONS.VolumePending,
         `The volume is not available yet: ${message} Create the claim or storage class that is missing: see kubectl describe pvc`,
       );
     }
-    return no(
+    return falseCondition(
       'PodReady',
       REASONS.Unschedulable,
       `The pod cannot be scheduled: ${message} Add a node, or correct spec.resources or spec.podTemplate.`,
     );
   }
   if (pod.status?.phase === 'Running') {
-    return no('PodReady', REASONS.PodNotReady, `The pod is running on node ${node}, but is not ready yet.`);
+    return falseCondition('PodReady', REASONS.PodNotReady, `The pod is running on node ${node}, but is not ready yet.`);
   }
   const claims = pod.spec?.resourceClaims ?? [];
   if (scheduled === undefined && claims.length > 0) {
     // The scheduler does not look at the pod before they exist, and says nothing about it.
-    return unknown(
+    return unknownCondition(
       'PodReady',
       REASONS.Pending,
       `The pod is waiting for its ResourceClaims (${claims.map(({ name }) => name).join(', ')}). If this lasts, create the ` +
         'ResourceClaim or ResourceClaimTemplate that spec.resources.gpu.resourceClaims names.',
     );
   }
-  return unknown('PodReady', REASONS.Pending, `The pod is starting on node ${node}.`);
+  return unknownCondition('PodReady', REASONS.Pending, `The pod is starting on node ${node}.`);
 }
 
 const detail = (message: string | undefined): string =>

@@ -8,28 +8,35 @@ import {
 } from '../../api/index.ts';
 import { shardRange } from '../../chunks/index.ts';
 import type { ModelShard } from '../kinds.ts';
-import { type Heard, isFresh, STUCK_MS } from '../network/heard.ts';
-import { type Judgement, judged, kstatusOf, no, unknown, yes } from '../reconcile/conditions.ts';
-import { measured } from '../reconcile/numbers.ts';
-import { kept, knownReason } from '../reconcile/reported-conditions.ts';
+import { isFresh, type ReceivedReport, STUCK_MS } from '../network/heard.ts';
+import {
+  type DesiredCondition,
+  falseCondition,
+  kstatusOf,
+  trueCondition,
+  unknownCondition,
+  updateConditions,
+} from '../reconcile/conditions.ts';
+import { formatMeasurement } from '../reconcile/numbers.ts';
+import { knownReason, unchangedCondition } from '../reconcile/reported-conditions.ts';
 import { heldOf } from '../shard/held-chunks.ts';
-import { judgeBackend } from './backend-state.ts';
+import { backendCondition } from './backend-state.ts';
 import { isReservedFor } from './children/reservation.ts';
-import { isReporterGone, judgeConnected } from './connection-state.ts';
+import { connectedCondition, isReporterGone } from './connection-state.ts';
 import { drainOf } from './drain.ts';
-import { evidenceOf, judgeTrusted } from './evidence.ts';
-import { judgeKey } from './keys.ts';
-import { judgeKeys } from './keys-state.ts';
+import { evidenceOf, trustedCondition } from './evidence.ts';
+import { forceDeletedCondition } from './force-deleted-pod.ts';
+import { checkKey } from './keys.ts';
+import { keysCondition } from './keys-state.ts';
 import { whyUpdateWaits } from './plan.ts';
-import { judgeFailed } from './pod-failures.ts';
-import { judgePod, validatorImage } from './pod-state.ts';
+import { failedPodCondition } from './pod-failures.ts';
+import { podCondition, validatorImage } from './pod-state.ts';
 import { mustStop } from './stopped.ts';
-import { judgeStray } from './stray-pod.ts';
 import { takenName } from './taken-names.ts';
-import { isAboutSize, judgeVolume, sizeOf } from './volume-state.ts';
+import { isAboutSize, sizeOf, volumeCondition } from './volume-state.ts';
 import type { NodeWorld } from './world.ts';
 
-/** ShardsHeld stays True for this long after a new version was certified, so that it does not flap. ms */
+/** ShardsHeld stays True for this long after a new version was certified, so that it does not flap. */
 const FETCH_GRACE_MS = 20_000;
 
 /** Names of models by uid: reports contain uids. */
@@ -37,27 +44,27 @@ export type ModelNames = ReadonlyMap<string, string>;
 
 /**
  * The status of a ValidatorNode. A recorded peer id and public key are never removed.
- * @param resting uids of models whose training has stopped at the target
+ * @param stoppedAtTarget uids of models whose training has stopped at the target
  */
 export function nodeStatus(
   world: NodeWorld,
   models: ModelNames,
-  resting: ReadonlySet<string> = new Set(),
+  stoppedAtTarget: ReadonlySet<string> = new Set(),
 ): ValidatorNodeStatus {
-  const { node, pod, heard, now } = world;
+  const { node, pod, received, now } = world;
   const before = node.status;
-  const identity = judgeKey(node, 'identity', world.identity, before?.peerId);
-  const stake = judgeKey(node, 'stake', world.stake, before?.stake?.publicKey);
+  const identity = checkKey(node, 'identity', world.identity, before?.peerId);
+  const stake = checkKey(node, 'stake', world.stake, before?.stake?.publicKey);
   const peerId = identity.is === 'ready' ? identity.name : before?.peerId;
   const publicKey = stake.is === 'ready' ? stake.name : before?.stake?.publicKey;
   const evidence = evidenceOf(world, publicKey);
-  const judgements = [
-    ...judgeNode(world, resting),
-    judgeTrusted(evidence, node.metadata.name, node.spec.stake.keySecretRef !== undefined),
+  const desiredConditions = [
+    ...nodeConditions(world, stoppedAtTarget),
+    trustedCondition(evidence, node.metadata.name, node.spec.stake.keySecretRef !== undefined),
   ];
-  const conditions = judged(before?.conditions, judgements, node.metadata.generation, now);
+  const conditions = updateConditions(before?.conditions, desiredConditions, node.metadata.generation, now);
   const chunks = chunksOf(world);
-  const report = heard?.report;
+  const report = received?.report;
   const release = releaseOf(validatorImage(pod));
   return {
     observedGeneration: node.metadata.generation,
@@ -71,19 +78,21 @@ export function nodeStatus(
     ...(release === undefined ? {} : { version: release }),
     ...(world.volume === undefined ? {} : { volumeSize: sizeOf(world.volume) }),
     // Numbers of the last report stay until there is a new one, also when the operator restarts.
-    ...(report === undefined ? heardBefore(before) : heardNow(world, heard as Heard, models)),
+    ...(report === undefined
+      ? previousMeasurements(before)
+      : reportedMeasurements(world, received as ReceivedReport, models)),
     ...(pod === undefined && mustStop(node) ? { peers: 0 } : {}),
     ...(chunks === undefined ? {} : { chunks }),
     ...(evidence === undefined ? {} : { evidence }),
   };
 }
 
-/** The pod that can sign with the stake key. One that was deleted by force is recorded until it is certain that it has stopped. */
-function podOf({ node, pod, stray }: NodeWorld): Pick<ValidatorNodeStatus, 'podName' | 'podUid' | 'nodeName'> {
-  const uid = pod?.metadata.uid ?? stray?.uid;
+/** The pod that can sign with the stake key. One that was force-deleted is recorded until it is certain that it has stopped. */
+function podOf({ node, pod, forceDeleted }: NodeWorld): Pick<ValidatorNodeStatus, 'podName' | 'podUid' | 'nodeName'> {
+  const uid = pod?.metadata.uid ?? forceDeleted?.uid;
   if (uid === undefined) return {};
-  const machine = pod === undefined ? stray?.machine : pod.spec?.nodeName;
-  return { podName: node.metadata.name, podUid: uid, ...(machine === undefined ? {} : { nodeName: machine }) };
+  const nodeName = pod === undefined ? forceDeleted?.kubeNodeName : pod.spec?.nodeName;
+  return { podName: node.metadata.name, podUid: uid, ...(nodeName === undefined ? {} : { nodeName }) };
 }
 
 /** The tag of an image (`0.1.0`), or the beginning of its digest. */
@@ -93,20 +102,24 @@ function releaseOf(image: string | undefined): string | undefined {
   return tag ?? digest?.slice(0, 19);
 }
 
-function heardBefore(before: ValidatorNodeStatus | undefined): Partial<ValidatorNodeStatus> {
+function previousMeasurements(before: ValidatorNodeStatus | undefined): Partial<ValidatorNodeStatus> {
   if (before === undefined) return {};
   const { backend, peers, updates, models, reputation } = before;
   const kept = { backend, peers, updates, models, reputation };
   return Object.fromEntries(Object.entries(kept).filter(([, value]) => value !== undefined));
 }
 
-function heardNow({ now }: NodeWorld, heard: Heard, names: ModelNames): Partial<ValidatorNodeStatus> {
-  const { report, reputation } = heard;
+function reportedMeasurements(
+  { now }: NodeWorld,
+  received: ReceivedReport,
+  names: ModelNames,
+): Partial<ValidatorNodeStatus> {
+  const { report, reputation } = received;
   const models = report.models
     .flatMap((model) => {
       const name = names.get(model.uid);
       if (name === undefined) return [];
-      const [loss, accuracy] = [measured(model.loss), measured(model.accuracy)];
+      const [loss, accuracy] = [formatMeasurement(model.loss), formatMeasurement(model.accuracy)];
       return [
         {
           name,
@@ -119,35 +132,35 @@ function heardNow({ now }: NodeWorld, heard: Heard, names: ModelNames): Partial<
     .sort((a, b) => (a.name < b.name ? -1 : 1));
   return {
     backend: report.backend,
-    peers: isFresh(heard, now) ? report.peers : 0,
+    peers: isFresh(received, now) ? report.peers : 0,
     ...(models.length === 0 ? {} : { models, updates: Math.max(...models.map(({ age }) => age)) }),
     ...(reputation === undefined
       ? {}
       : {
           reputation: {
-            score: measured(reputation.score) ?? '0',
-            storage: measured(reputation.storage) ?? '0',
-            learning: measured(reputation.learning) ?? '0',
-            interactions: measured(reputation.interactions) ?? '0',
+            score: formatMeasurement(reputation.score) ?? '0',
+            storage: formatMeasurement(reputation.storage) ?? '0',
+            learning: formatMeasurement(reputation.learning) ?? '0',
+            interactions: formatMeasurement(reputation.interactions) ?? '0',
           },
         }),
   };
 }
 
 /** How many chunks of the shard's current version the validator reports. */
-function heldChunks(shard: ModelShard, heard: Heard | undefined): number {
+function heldChunks(shard: ModelShard, received: ReceivedReport | undefined): number {
   const { versionCid, chunks = 0 } = shard.status ?? {};
   if (versionCid === undefined || chunks === 0) return 0;
-  const map = heard === undefined ? undefined : heldOf(heard.report, versionCid);
+  const map = received === undefined ? undefined : heldOf(received.report, versionCid);
   if (map === undefined) return 0;
   const [from, to] = shardRange(map.chunks, shard.spec.index, shard.spec.of);
   return map.count(from, to);
 }
 
-function chunksOf({ node, holding, heard }: NodeWorld): ValidatorNodeStatus['chunks'] {
-  if (heard === undefined) return node.status?.chunks;
+function chunksOf({ node, holding, received }: NodeWorld): ValidatorNodeStatus['chunks'] {
+  if (received === undefined) return node.status?.chunks;
   const assigned = holding.reduce((sum, shard) => sum + (shard.status?.chunks ?? 0), 0);
-  const parts = holding.map((shard) => ({ shard, held: heldChunks(shard, heard) }));
+  const parts = holding.map((shard) => ({ shard, held: heldChunks(shard, received) }));
   const held = parts.reduce((sum, part) => sum + part.held, 0);
   const bytes = parts.reduce((sum, { shard, held: count }) => {
     const { chunks = 0, bytes: whole = 0 } = shard.status ?? {};
@@ -157,151 +170,169 @@ function chunksOf({ node, holding, heard }: NodeWorld): ValidatorNodeStatus['chu
 }
 
 /** Every condition of a ValidatorNode, Ready first. */
-export function judgeNode(observed: NodeWorld, resting: ReadonlySet<string>): readonly Judgement[] {
-  const world = isReporterGone(observed) ? { ...observed, heard: undefined, listening: true } : observed;
-  const keys = judgeKeys(world);
+export function nodeConditions(observed: NodeWorld, stoppedAtTarget: ReadonlySet<string>): readonly DesiredCondition[] {
+  const world = isReporterGone(observed) ? { ...observed, received: undefined, listening: true } : observed;
+  const keys = keysCondition(world);
   const pod =
-    world.stray === undefined
-      ? judgeOwnPod(world)
-      : judgeStray(world.node.metadata.name, world.stray, `vn ${world.node.metadata.name}`);
-  const connected = judgeConnected(observed);
-  const ready = judgeReady(world, [keys, pod, connected]);
+    world.forceDeleted === undefined
+      ? ownPodCondition(world)
+      : forceDeletedCondition(world.node.metadata.name, world.forceDeleted, `vn ${world.node.metadata.name}`);
+  const connected = connectedCondition(observed);
+  const ready = readyCondition(world, [keys, pod, connected]);
   return [
     ready,
     keys,
     pod,
     connected,
-    judgeShardsHeld(world),
-    judgeLearning(world, resting),
-    judgeCheckpointed(world),
-    judgeVolume(world),
-    judgeBackend(world),
+    shardsHeldCondition(world),
+    learningCondition(world, stoppedAtTarget),
+    checkpointedCondition(world),
+    volumeCondition(world),
+    backendCondition(world),
     drainOf(world).condition,
     // Nothing is left to do for a stopped validator.
     ...kstatusOf(ready.reason === REASONS.ScaledToZero ? { ...ready, status: 'True' } : ready),
   ];
 }
 
-function judgeOwnPod({ node, pod, machine, failed, now }: NodeWorld): Judgement {
+function ownPodCondition({ node, pod, kubeNode, failed, now }: NodeWorld): DesiredCondition {
   if (pod === undefined && mustStop(node))
-    return no('PodReady', REASONS.ScaledToZero, 'The fleet is scaled to zero. The volume and the keys are kept.');
-  const isPausing = pod?.metadata.deletionTimestamp === undefined && failed !== undefined && failed.replaceAt > now;
-  return pod !== undefined && isPausing ? judgeFailed(pod, failed) : judgePod(pod, machine);
+    return falseCondition(
+      'PodReady',
+      REASONS.ScaledToZero,
+      'The fleet is scaled to zero. The volume and the keys are kept.',
+    );
+  const isBackingOff = pod?.metadata.deletionTimestamp === undefined && failed !== undefined && failed.replaceAt > now;
+  return pod !== undefined && isBackingOff ? failedPodCondition(pod, failed) : podCondition(pod, kubeNode);
 }
 
 /** Reasons that the operator would resolve if the ValidatorNode were not paused. */
 const WAITING: ReadonlySet<Reason> = new Set([REASONS.Pending, REASONS.InProgress]);
 
-function judgeReady(world: NodeWorld, parts: readonly Judgement[]): Judgement {
-  const { node, heard, now, refused } = world;
+function readyCondition(world: NodeWorld, parts: readonly DesiredCondition[]): DesiredCondition {
+  const { node, received, now, refused } = world;
   const refusal = refused.find((one) => !isAboutSize(world, one));
   const [keys, pod] = parts;
   if (node.metadata.deletionTimestamp !== undefined) {
-    const { condition, mayGo } = drainOf(world);
+    const { condition, canTerminate } = drainOf(world);
     // Then the deletion waits for a user, who has to know what to do.
-    if (mayGo && pod?.reason === REASONS.NodeLost) return no('Ready', REASONS.Deleting, pod.message);
-    return no('Ready', REASONS.Deleting, condition.message);
+    if (canTerminate && pod?.reason === REASONS.NodeLost) return falseCondition('Ready', REASONS.Deleting, pod.message);
+    return falseCondition('Ready', REASONS.Deleting, condition.message);
   }
   const taken = takenName(world);
-  if (taken !== undefined) return no('Ready', taken.reason, taken.message);
+  if (taken !== undefined) return falseCondition('Ready', taken.reason, taken.message);
   // Also while the pod runs, since something in the spec is not applied.
-  if (keys?.status === 'True' && refusal !== undefined) return no('Ready', refusal.reason, refusal.message);
+  if (keys?.status === 'True' && refusal !== undefined) return falseCondition('Ready', refusal.reason, refusal.message);
   if (keys?.status === 'True' && world.setting === undefined && world.pod === undefined) {
     if (world.authorityProblem === undefined)
-      return no('Ready', REASONS.Pending, 'Waiting for the operator to read its authority key.');
-    return no('Ready', REASONS.KeyMissing, 'The authority key of the operator is missing. See the events of its pod.');
+      return falseCondition('Ready', REASONS.Pending, 'Waiting for the operator to read its authority key.');
+    return falseCondition(
+      'Ready',
+      REASONS.KeyMissing,
+      'The authority key of the operator is missing. See the events of its pod.',
+    );
   }
-  const full = isFresh(heard, now)
-    ? heard.report.problems.find(({ reason }) => reason === REASONS.VolumeFull)
+  const full = isFresh(received, now)
+    ? received.report.problems.find(({ reason }) => reason === REASONS.VolumeFull)
     : undefined;
-  if (full !== undefined) return no('Ready', REASONS.VolumeFull, full.message);
+  if (full !== undefined) return falseCondition('Ready', REASONS.VolumeFull, full.message);
   const bad = parts.find(({ status }) => status === 'False') ?? parts.find(({ status }) => status !== 'True');
   if (bad !== undefined && node.spec.paused && WAITING.has(bad.reason)) {
-    return no('Ready', REASONS.Paused, `${bad.message} The operator changes nothing while spec.paused is true.`);
+    return falseCondition(
+      'Ready',
+      REASONS.Paused,
+      `${bad.message} The operator changes nothing while spec.paused is true.`,
+    );
   }
   if (bad !== undefined) return { ...bad, type: 'Ready' };
   const waiting = waitingForData(world);
   if (waiting !== undefined) return waiting;
   if (node.spec.paused)
-    return yes(
+    return trueCondition(
       'Ready',
       REASONS.Paused,
       'The validator is running. The operator changes nothing while spec.paused is true.',
     );
   const waits = whyUpdateWaits(world);
   const later = waits === undefined ? '' : ` It gets the new default image later: ${waits}.`;
-  return yes('Ready', REASONS.Reconciled, `The validator is running and connected.${later}`);
+  return trueCondition('Ready', REASONS.Reconciled, `The validator is running and connected.${later}`);
 }
 
 /** A validator that has read other data than the rest does not train until a user decides which data are right. */
-function waitingForData({ heard, now }: NodeWorld): Judgement | undefined {
-  const problems = isFresh(heard, now) ? heard.report.models.map(({ problem }) => problem) : [];
+function waitingForData({ received, now }: NodeWorld): DesiredCondition | undefined {
+  const problems = isFresh(received, now) ? received.report.models.map(({ problem }) => problem) : [];
   const changed = problems.find((problem) => problem?.reason === REASONS.DataChanged);
-  return changed && no('Ready', REASONS.DataChanged, changed.message);
+  return changed && falseCondition('Ready', REASONS.DataChanged, changed.message);
 }
 
-function judgeShardsHeld(world: NodeWorld): Judgement {
-  const { heard, now, holding } = world;
-  if (!isFresh(heard, now)) return unheard(world, 'ShardsHeld', 'The validator is not reporting.');
-  const missing = holding.filter((shard) => heldChunks(shard, heard) < (shard.status?.chunks ?? 0));
+function shardsHeldCondition(world: NodeWorld): DesiredCondition {
+  const { received, now, holding } = world;
+  if (!isFresh(received, now)) return withoutReports(world, 'ShardsHeld', 'The validator is not reporting.');
+  const missing = holding.filter((shard) => heldChunks(shard, received) < (shard.status?.chunks ?? 0));
   if (missing.length === 0)
-    return yes('ShardsHeld', REASONS.Reconciled, 'The validator holds every chunk assigned to it.');
+    return trueCondition('ShardsHeld', REASONS.Reconciled, 'The validator holds every chunk assigned to it.');
   const before = findCondition(world.node, NODE_CONDITIONS.ShardsHeld);
   // Both times are on the clock of the validator, which may be wrong.
-  const justCertified = heard.report.models.some(
-    ({ certified }) => certified !== undefined && heard.report.at - certified.at < FETCH_GRACE_MS,
+  const justCertified = received.report.models.some(
+    ({ certified }) => certified !== undefined && received.report.at - certified.at < FETCH_GRACE_MS,
   );
-  if (before?.status === 'True' && justCertified) return kept(world.node, 'ShardsHeld');
-  return no(
+  if (before?.status === 'True' && justCertified) return unchangedCondition(world.node, 'ShardsHeld');
+  return falseCondition(
     'ShardsHeld',
     REASONS.InProgress,
     `Fetching chunks of ${missing.map((shard) => shard.metadata.name).join(', ')}.`,
   );
 }
 
-function judgeLearning(world: NodeWorld, resting: ReadonlySet<string>): Judgement {
-  const { heard, now } = world;
-  if (!isFresh(heard, now)) return unheard(world, 'Learning', 'The validator is not reporting.');
-  const problem = heard.report.models.map((model) => model.problem).find((one) => one !== undefined);
-  if (problem !== undefined) return no('Learning', knownReason(problem.reason, REASONS.Stuck), problem.message);
-  if (heard.report.models.length === 0)
-    return no('Learning', REASONS.Pending, 'There is no Model in this network yet.');
-  const grewAt = heard.grewAt.size === 0 ? undefined : Math.max(...heard.grewAt.values());
-  if (grewAt === undefined) {
-    const loading = heard.report.models.map((model) => model.loading).find((one) => one !== undefined);
+function learningCondition(world: NodeWorld, stoppedAtTarget: ReadonlySet<string>): DesiredCondition {
+  const { received, now } = world;
+  if (!isFresh(received, now)) return withoutReports(world, 'Learning', 'The validator is not reporting.');
+  const problem = received.report.models.map((model) => model.problem).find((one) => one !== undefined);
+  if (problem !== undefined)
+    return falseCondition('Learning', knownReason(problem.reason, REASONS.Stuck), problem.message);
+  if (received.report.models.length === 0)
+    return falseCondition('Learning', REASONS.Pending, 'There is no Model in this network yet.');
+  const trainedAt = received.trainedAt.size === 0 ? undefined : Math.max(...received.trainedAt.values());
+  if (trainedAt === undefined) {
+    const loading = received.report.models.map((model) => model.loading).find((one) => one !== undefined);
     const why = loading === undefined ? '' : `: the validator is ${loading}`;
-    return no('Learning', REASONS.Pending, `Training has not started yet${why}.`);
+    return falseCondition('Learning', REASONS.Pending, `Training has not started yet${why}.`);
   }
-  const alone = heard.report.problems.find(({ reason }) => reason === REASONS.LearnsAlone);
-  if (alone !== undefined) return no('Learning', REASONS.LearnsAlone, alone.message);
-  if (now - grewAt < STUCK_MS) {
-    return yes('Learning', REASONS.Reconciled, 'The validator is training.');
+  const alone = received.report.problems.find(({ reason }) => reason === REASONS.LearnsAlone);
+  if (alone !== undefined) return falseCondition('Learning', REASONS.LearnsAlone, alone.message);
+  if (now - trainedAt < STUCK_MS) {
+    return trueCondition('Learning', REASONS.Reconciled, 'The validator is training.');
   }
-  if (heard.report.models.every(({ uid }) => resting.has(uid)))
-    return no(
+  if (received.report.models.every(({ uid }) => stoppedAtTarget.has(uid)))
+    return falseCondition(
       'Learning',
       REASONS.TargetReached,
       'Training has stopped because the target is reached and learning.stopAtTarget is true.',
     );
-  return no('Learning', REASONS.Stuck, 'The validator has not trained for a minute. See the logs of its pod.');
+  return falseCondition(
+    'Learning',
+    REASONS.Stuck,
+    'The validator has not trained for a minute. See the logs of its pod.',
+  );
 }
 
 /** Checkpoint errors do not stop the training, so Ready does not depend on this condition. */
-function judgeCheckpointed(world: NodeWorld): Judgement {
-  const { heard, now } = world;
-  if (!isFresh(heard, now)) return unheard(world, 'Checkpointed', 'The validator is not reporting.');
-  const problem = heard.report.problems.find(
+function checkpointedCondition(world: NodeWorld): DesiredCondition {
+  const { received, now } = world;
+  if (!isFresh(received, now)) return withoutReports(world, 'Checkpointed', 'The validator is not reporting.');
+  const problem = received.report.problems.find(
     ({ reason }) => reason === REASONS.CheckpointFailed || reason === REASONS.CheckpointUnusable,
   );
-  if (problem !== undefined) return no('Checkpointed', knownReason(problem.reason, REASONS.Stuck), problem.message);
-  return yes('Checkpointed', REASONS.Reconciled, 'No checkpoint errors.');
+  if (problem !== undefined)
+    return falseCondition('Checkpointed', knownReason(problem.reason, REASONS.Stuck), problem.message);
+  return trueCondition('Checkpointed', REASONS.Reconciled, 'No checkpoint errors.');
 }
 
 /**
  * A condition that depends on reports, while there are none. It keeps its status until the operator has listened for long
  * enough.
  */
-function unheard(world: NodeWorld, type: string, message: string): Judgement {
-  if (!world.listening) return kept(world.node, type);
-  return unknown(type, REASONS.NoReports, message);
+function withoutReports(world: NodeWorld, type: string, message: string): DesiredCondition {
+  if (!world.listening) return unchangedCondition(world.node, type);
+  return unknownCondition(type, REASONS.NoReports, message);
 }

@@ -1,6 +1,6 @@
 import { PersistentVolumeClaim, Pod, Service } from '../../kube/index.ts';
 import { nameTaken, type Refusal } from '../reconcile/refusal.ts';
-import { isFromPredecessor, isLabelled, isOurs } from './ownership.ts';
+import { isControlledBy, isFromPredecessor, isLabelled } from './ownership.ts';
 import type { NodeWorld } from './world.ts';
 
 /**
@@ -9,12 +9,12 @@ import type { NodeWorld } from './world.ts';
  */
 export function isVolumeTaken({ node, volume, pod }: NodeWorld): boolean {
   if (volume === undefined || isLabelled(volume, node)) return false;
-  const hasRun = node.status?.backend !== undefined || (pod !== undefined && isOurs(pod, node));
+  const hasRun = node.status?.backend !== undefined || (pod !== undefined && isControlledBy(pod, node));
   return !hasRun;
 }
 
 /**
- * An object of somebody else that has a name which this validator needs. Objects without the operator's labels are not in its
+ * A foreign object with a name that this validator needs. Objects without the operator's labels are not in its
  * cache: `perform` finds them when it creates its own.
  */
 export function takenName(world: NodeWorld): Refusal | undefined {
@@ -37,7 +37,12 @@ export function takenName(world: NodeWorld): Refusal | undefined {
     [Service, service],
     [Pod, pod],
   ] as const) {
-    if (object === undefined || isOurs(object, node) || isFromPredecessor(object, node) || isLabelled(object, node))
+    if (
+      object === undefined ||
+      isControlledBy(object, node) ||
+      isFromPredecessor(object, node) ||
+      isLabelled(object, node)
+    )
       continue;
     return nameTaken(kind.kind, name);
   }

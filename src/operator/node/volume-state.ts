@@ -1,32 +1,36 @@
 import { findCondition, NODE_CONDITIONS, REASONS } from '../../api/index.ts';
 import { parseQuantity } from '../../base/index.ts';
 import type { PersistentVolumeClaim } from '../../kube/index.ts';
-import { type Judgement, no, unknown, yes } from '../reconcile/conditions.ts';
+import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import type { NodeWorld } from './world.ts';
 
 const TYPE = NODE_CONDITIONS.VolumeSized;
 
-/** The size that the volume was asked for. */
+/** The requested size of the volume. */
 export const sizeOf = (volume: PersistentVolumeClaim): string => volume.spec?.resources?.requests?.storage ?? '0';
 
-/** Whether a refusal is about the size of a volume that exists. The validator goes on with the size that it has. */
+/** Whether a refusal is about the size of a volume that exists. The validator keeps running with the current size. */
 export const isAboutSize = ({ volume }: Pick<NodeWorld, 'volume'>, { kind }: Refusal): boolean =>
   volume !== undefined && kind === 'PersistentVolumeClaim';
 
 /** Condition VolumeSized: False if the volume has another size than the spec, and cannot get it. Ready does not depend on it. */
-export function judgeVolume(world: Pick<NodeWorld, 'node' | 'volume' | 'refused'>): Judgement {
+export function volumeCondition(world: Pick<NodeWorld, 'node' | 'volume' | 'refused'>): DesiredCondition {
   const { node, volume, refused } = world;
-  if (volume === undefined) return unknown(TYPE, REASONS.Pending, 'The volume has not been created yet.');
+  if (volume === undefined) return unknownCondition(TYPE, REASONS.Pending, 'The volume has not been created yet.');
   const [has, wants] = [sizeOf(volume), node.spec.storage.size];
   const [hasBytes, wantsBytes] = [parseQuantity(has), parseQuantity(wants)];
-  if (hasBytes === wantsBytes) return yes(TYPE, REASONS.Reconciled, 'The volume has the size of the spec.');
+  if (hasBytes === wantsBytes) return trueCondition(TYPE, REASONS.Reconciled, 'The volume has the size of the spec.');
   const goesOn = `The validator goes on with a volume of ${has}, not of ${wants}`;
   if (hasBytes > wantsBytes)
-    return no(TYPE, REASONS.VolumeNotResized, `${goesOn}: a volume cannot shrink. Set spec.storage.size to ${has}.`);
+    return falseCondition(
+      TYPE,
+      REASONS.VolumeNotResized,
+      `${goesOn}: a volume cannot shrink. Set spec.storage.size to ${has}.`,
+    );
   const refusal = refused.find((one) => isAboutSize(world, one));
   if (refusal !== undefined) {
-    return no(
+    return falseCondition(
       TYPE,
       REASONS.VolumeNotResized,
       `${goesOn}: ${refusal.message} A storage class needs allowVolumeExpansion: true. For a larger volume on this one, ` +
@@ -35,6 +39,6 @@ export function judgeVolume(world: Pick<NodeWorld, 'node' | 'volume' | 'refused'
   }
   const before = findCondition(node, TYPE);
   return before?.status === 'False' && before.observedGeneration === node.metadata.generation
-    ? no(TYPE, REASONS.VolumeNotResized, before.message)
-    : unknown(TYPE, REASONS.InProgress, `The volume grows from ${has} to ${wants}.`);
+    ? falseCondition(TYPE, REASONS.VolumeNotResized, before.message)
+    : unknownCondition(TYPE, REASONS.InProgress, `The volume grows from ${has} to ${wants}.`);
 }

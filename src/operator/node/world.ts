@@ -1,13 +1,13 @@
 import type { Existing, Node, PersistentVolumeClaim, Pod, Service } from '../../kube/index.ts';
 import type { ModelShard, StakeKeyReservation, ValidatorNode } from '../kinds.ts';
-import type { Heard } from '../network/heard.ts';
+import type { ReceivedReport } from '../network/heard.ts';
 import type { DoubleVote } from '../network/proven-evidence.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import type { PodSetting } from './children/pod.ts';
+import type { ForceDeletedPod } from './force-deleted-pod.ts';
 import type { KeyHolder } from './key-holder.ts';
 import type { KeySecret } from './keys.ts';
 import type { FailedPod } from './pod-failures.ts';
-import type { StrayPod } from './stray-pod.ts';
 
 /** Everything known about one validator at one moment. Its plan and its status depend on nothing else. */
 export interface NodeWorld {
@@ -19,7 +19,7 @@ export interface NodeWorld {
   readonly identity: KeySecret;
   readonly stake: KeySecret;
   /** Name of another ValidatorNode in the namespace that used this identity key first. */
-  readonly twin: string | undefined;
+  readonly duplicateIdentity: string | undefined;
   /** The reservation of the stake key in the Secret, or of the recorded one if the Secret is missing. */
   readonly reservation: Existing<StakeKeyReservation> | undefined;
   /** If the stake key has no reservation, but another signer may use it: who does. */
@@ -28,29 +28,29 @@ export interface NodeWorld {
   readonly service: Existing<Service> | undefined;
   readonly pod: Existing<Pod> | undefined;
   /** Its last pod, if that has disappeared and may still run. */
-  readonly stray: StrayPod | undefined;
+  readonly forceDeleted: ForceDeletedPod | undefined;
   /** Set if the pod has failed. */
   readonly failed?: FailedPod | undefined;
   /** The Node that the pod runs on. */
-  readonly machine: Existing<Node> | undefined;
+  readonly kubeNode: Existing<Node> | undefined;
   /** Undefined while there is no authority key: no pod is created without it. */
   readonly setting: PodSetting | undefined;
   /** Why there is no authority key. Also undefined while the operator has not read or created it yet. */
   readonly authorityProblem: string | undefined;
   /** The recorded charter contains its peer id. No pod is created before that. */
-  readonly chartered: boolean;
-  /** Name of a ConfigMap of somebody else that has the name of the charter's, so that no charter can be recorded. */
+  readonly isInCharter: boolean;
+  /** Set if a foreign ConfigMap has the charter's name, so that no charter can be recorded. */
   readonly charterTaken?: string | undefined;
   /** Shards whose status lists this validator as a holder. */
   readonly holding: readonly ModelShard[];
   /** Number of other validators in the network, without those of fleets that are scaled to zero. */
   readonly others: number;
   /** Its last report, and how others rate it; undefined if it has not reported. */
-  readonly heard: Heard | undefined;
-  /** Proof that its stake key has voted twice for one height, if the operator has heard of one. */
+  readonly received: ReceivedReport | undefined;
+  /** Proof that its stake key has voted twice for one height, if the operator has received one. */
   readonly evidence?: DoubleVote | undefined;
-  /** Why the network cannot do without it now; undefined if it can. */
-  readonly whyMustStay: () => string | undefined;
+  /** Why its pod must not be disrupted now; undefined if it may be. */
+  readonly disruptionBlocker: () => string | undefined;
   /** The operator has listened to the network for long enough to call a validator silent. */
   readonly listening: boolean;
   /** What the API server refused in this reconcile. */

@@ -3,7 +3,7 @@ import { Conflict, type Existing, type Kind, type KubeObject, keyOf, type Reconc
 /**
  * Throws unless the API server still has the object in the cached version. Caches of different kinds can be out of step: a new
  * pod may be in the cache before the spec that it was created from. So this is checked before anything is deleted.
- * @throws Conflict if the object has changed or is gone. The change will wake the key
+ * @throws Conflict if the object has changed or is gone. The change will enqueue the key
  */
 export async function checkUnchanged<T extends KubeObject>(
   { client }: Pick<ReconcileContext, 'client'>,

@@ -1,7 +1,7 @@
 import type { Condition, Reason } from '../../api/index.ts';
 import type { EventNote } from '../../kube/index.ts';
 
-/** Reasons that need no event, since they go away without anybody's help. */
+/** Reasons that need no event, since they resolve themselves. */
 const NO_EVENT: ReadonlySet<string> = new Set<Reason>([
   'Pending',
   'InProgress',
@@ -13,7 +13,7 @@ const NO_EVENT: ReadonlySet<string> = new Set<Reason>([
 /** Reasons with which every new object begins: an event only if the condition was True or False before. */
 const FIRST: ReadonlySet<string> = new Set<Reason>(['Reconciled', 'BelowTarget', 'UnderReplicated']);
 
-/** Reasons that are not a problem: somebody asked for it. Their events are Normal. */
+/** Reasons that are not a problem: a user requested the state. Their events are Normal. */
 const ASKED_FOR: ReadonlySet<string> = new Set<Reason>([
   'Reconciled',
   'Deleting',

@@ -2,21 +2,21 @@ import { type Condition, REASONS, type Reason, UNTRAINABLE, type Verdict, withCo
 import { timeText } from './time-text.ts';
 
 /** A condition without times and generation. */
-export type Judgement = Omit<Verdict, 'observedGeneration' | 'reason'> & { readonly reason: Reason };
+export type DesiredCondition = Omit<Verdict, 'observedGeneration' | 'reason'> & { readonly reason: Reason };
 
-export const yes = (type: string, reason: Reason, message: string): Judgement => ({
+export const trueCondition = (type: string, reason: Reason, message: string): DesiredCondition => ({
   type,
   status: 'True',
   reason,
   message,
 });
-export const no = (type: string, reason: Reason, message: string): Judgement => ({
+export const falseCondition = (type: string, reason: Reason, message: string): DesiredCondition => ({
   type,
   status: 'False',
   reason,
   message,
 });
-export const unknown = (type: string, reason: Reason, message: string): Judgement => ({
+export const unknownCondition = (type: string, reason: Reason, message: string): DesiredCondition => ({
   type,
   status: 'Unknown',
   reason,
@@ -24,18 +24,18 @@ export const unknown = (type: string, reason: Reason, message: string): Judgemen
 });
 
 /** The list of conditions, updated for this generation of the object. @param now unix ms */
-export function judged(
+export function updateConditions(
   before: readonly Condition[] | undefined,
-  judgements: readonly Judgement[],
+  desiredConditions: readonly DesiredCondition[],
   generation: number | undefined,
   now: number,
 ): Condition[] {
   const at = timeText(now);
-  const list = judgements.reduce<readonly Condition[]>(
-    (conditions, judgement) =>
+  const list = desiredConditions.reduce<readonly Condition[]>(
+    (conditions, desired) =>
       withCondition(
         conditions,
-        { ...judgement, ...(generation === undefined ? {} : { observedGeneration: generation }) },
+        { ...desired, ...(generation === undefined ? {} : { observedGeneration: generation }) },
         at,
       ),
     before ?? [],
@@ -63,16 +63,16 @@ const STALLED: ReadonlySet<string> = new Set<Reason>([
 ]);
 
 /**
- * Conditions Reconciling and Stalled (kstatus), which follow from Ready. They tell `kubectl wait`, Helm and Argo CD whether to go
- * on waiting.
+ * Conditions Reconciling and Stalled (kstatus), which follow from Ready. They tell `kubectl wait`, Helm and Argo CD whether to keep
+ * waiting.
  */
-export function kstatusOf(ready: Judgement): readonly Judgement[] {
+export function kstatusOf(ready: DesiredCondition): readonly DesiredCondition[] {
   const stalled = ready.status !== 'True' && STALLED.has(ready.reason);
   const reconciling = ready.status !== 'True' && !stalled && ready.reason !== REASONS.ScaledToZero;
   return [
     reconciling
-      ? yes('Reconciling', ready.reason, ready.message)
-      : no('Reconciling', stalled ? ready.reason : REASONS.Reconciled, ''),
-    stalled ? yes('Stalled', ready.reason, ready.message) : no('Stalled', REASONS.Reconciled, ''),
+      ? trueCondition('Reconciling', ready.reason, ready.message)
+      : falseCondition('Reconciling', stalled ? ready.reason : REASONS.Reconciled, ''),
+    stalled ? trueCondition('Stalled', ready.reason, ready.message) : falseCondition('Stalled', REASONS.Reconciled, ''),
   ];
 }

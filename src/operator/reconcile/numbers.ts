@@ -1,17 +1,17 @@
-/** Changes of measured numbers are written at most this often. ms */
-const NUMBERS_EVERY_MS = 5_000;
-/** In a large fleet they are written less often, by this much for each object: about 17 writes per second in total. ms */
-const NUMBERS_SHARE_MS = 60;
+/** Changes of measured numbers are written at most this often. */
+const STATUS_INTERVAL_MS = 5_000;
+/** In a large fleet they are written less often, by this much for each object: about 17 writes per second in total. */
+const INTERVAL_PER_OBJECT_MS = 60;
 
-/** Least time between two writes of measured numbers to one of this many objects. ms */
-export const numbersEveryMs = (count: number, leastMs: number = NUMBERS_EVERY_MS): number =>
-  Math.max(leastMs, count * NUMBERS_SHARE_MS);
+/** Minimum time between two status writes of measurements, if there are `count` objects. */
+export const statusIntervalMs = (count: number, minMs: number = STATUS_INTERVAL_MS): number =>
+  Math.max(minMs, count * INTERVAL_PER_OBJECT_MS);
 
 /**
  * A measured number as text for a status, with three significant digits and no exponent: "0.957", "1.24", "12000". Below 0.00005
  * it is "0". Undefined if there is no value.
  */
-export function measured(value: number | null | undefined): string | undefined {
+export function formatMeasurement(value: number | null | undefined): string | undefined {
   if (value === null || value === undefined || !Number.isFinite(value)) return undefined;
   if (Math.abs(value) < 0.00005) return '0';
   const rounded = Number(value.toPrecision(3));

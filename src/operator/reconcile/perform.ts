@@ -13,13 +13,13 @@ import type { Action, KeyKind } from './action.ts';
 import { nameTaken, type Refusal, refusalOf } from './refusal.ts';
 
 /** Generates keys. Passed in, so that tests can count them. */
-export interface KeyMaker {
+export interface KeyGenerator {
   /** A new key, as it is stored in the Secret. */
   make(which: KeyKind): Promise<Uint8Array>;
 }
 
 export interface PerformOptions {
-  readonly keys?: KeyMaker;
+  readonly keys?: KeyGenerator;
   /** What `record` does. */
   readonly record?: () => Promise<void>;
   /** Called for each object that was really created, applied or deleted, not for those that needed no change. */
@@ -66,7 +66,7 @@ async function act(context: ReconcileContext, action: Action, options: PerformOp
       return create(context, action.kind, action.object, () => options.onDone?.(action));
     case 'makeKey': {
       if (options.keys === undefined)
-        throw new TypeError('the plan creates a key, but perform() was called without a KeyMaker');
+        throw new TypeError('the plan creates a key, but perform() was called without a KeyGenerator');
       const bytes = await options.keys.make(action.which);
       const data = { [KEY_FILE[action.which]]: Buffer.from(bytes).toString('base64') };
       const secret = { ...(action.secret as Secret), data };

@@ -10,7 +10,7 @@ export interface Refusal {
   readonly kind?: string;
 }
 
-/** The refusal if something else has the name of an object that a validator needs. @param more another way out, as a sentence */
+/** The refusal if a foreign object has a name that a validator needs. @param more another fix, as a sentence */
 export const nameTaken = (kind: string, name: string, more?: string): Refusal => ({
   reason: REASONS.NameTaken,
   kind,
@@ -24,7 +24,7 @@ export const nameTaken = (kind: string, name: string, more?: string): Refusal =>
 /** The refusal for an error; undefined if retrying may help. */
 export function refusalOf(error: unknown): Refusal | undefined {
   if (error instanceof Forbidden) {
-    return { reason: REASONS.Forbidden, message: `${sentence(error)} ${wayOut(error)}` };
+    return { reason: REASONS.Forbidden, message: `${sentence(error)} ${fixFor(error)}` };
   }
   // The operator's own objects are valid, so the error must come from the spec, such as spec.podTemplate.
   if (error instanceof Invalid || error instanceof BadRequest) {
@@ -34,7 +34,7 @@ export function refusalOf(error: unknown): Refusal | undefined {
 }
 
 /** What to do about something forbidden. The texts are those of the admission plugin ResourceQuota. */
-function wayOut({ message }: Error): string {
+function fixFor({ message }: Error): string {
   // "must specify limits.cpu for: signer,validator; limits.memory for: signer", or "must specify limits.cpu,limits.memory"
   const listed = /must specify (.+)/.exec(message)?.[1];
   const missing = listed?.split('; ').flatMap((part) => part.split(' ', 1).join('').split(','));

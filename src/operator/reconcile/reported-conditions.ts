@@ -1,17 +1,17 @@
 import { type Conditioned, findCondition, REASONS, type Reason } from '../../api/index.ts';
-import { type Judgement, unknown } from './conditions.ts';
+import { type DesiredCondition, unknownCondition } from './conditions.ts';
 
 /**
- * A condition as it is, for a time in which the reports that it depends on say nothing.
+ * The existing condition, for use while the reports that it depends on are missing.
  * @param otherwise message for a new object. Default: that of an operator that has just started
  */
-export function kept(
+export function unchangedCondition(
   object: Conditioned,
   type: string,
   otherwise = 'The operator has just started and is waiting for reports.',
-): Judgement {
+): DesiredCondition {
   const before = findCondition(object, type);
-  if (before === undefined) return unknown(type, REASONS.Pending, otherwise);
+  if (before === undefined) return unknownCondition(type, REASONS.Pending, otherwise);
   return { type, status: before.status, reason: before.reason as Reason, message: before.message };
 }
 

@@ -1,7 +1,7 @@
 import type { Condition } from '../../api/index.ts';
 import { deepEqual, dropOldest } from '../../base/index.ts';
 import type { EventNote, Existing, KubeObject, ReconcileContext } from '../../kube/index.ts';
-import { numbersEveryMs } from './numbers.ts';
+import { statusIntervalMs } from './numbers.ts';
 
 /** The fields that the status of every kind has. */
 export interface Status {
@@ -9,7 +9,7 @@ export interface Status {
   readonly conditions?: readonly Condition[] | undefined;
 }
 
-/** Whether to write a status now, or else after how many ms to try again. */
+/** Whether to write a status now, or else after how many ms to retry. */
 export type Decision = { readonly write: false; readonly afterMs?: number } | { readonly write: true };
 
 /**
@@ -17,14 +17,14 @@ export type Decision = { readonly write: false; readonly afterMs?: number } | { 
  * Measured numbers change all the time, so they are written less often.
  * @param importantFields selects the fields whose changes are written at once
  * @param since ms since the last write, if there was one
- * @param everyMs least time between writes of numbers
+ * @param everyMs minimum time between writes of numbers
  */
 export function decide<S extends Status>(
   before: S | undefined,
   next: S,
   importantFields: (status: S) => unknown,
   since: number | undefined,
-  everyMs: number = numbersEveryMs(1),
+  everyMs: number = statusIntervalMs(1),
 ): Decision {
   if (before !== undefined && deepEqual(plain(before), plain(next))) return { write: false };
   if (before === undefined || !deepEqual(plain(urgent(before, importantFields)), plain(urgent(next, importantFields))))
@@ -76,7 +76,7 @@ export class StatusWriter<T extends KubeObject & { readonly status?: S | undefin
     const { uid } = object.metadata;
     const last = this.#written.get(uid);
     const since = last === undefined ? undefined : now - last;
-    const decision = decide(object.status, next, this.#importantFields, since, numbersEveryMs(this.#written.size));
+    const decision = decide(object.status, next, this.#importantFields, since, statusIntervalMs(this.#written.size));
     if (!decision.write) return decision.afterMs;
     await context.setStatus(object, next);
     this.#remember(uid, now);

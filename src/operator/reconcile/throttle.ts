@@ -2,7 +2,7 @@ import { dropOldest } from '../../base/index.ts';
 import { keyText, type Reconcile } from '../../kube/index.ts';
 
 /** More keys than are reconciled within one interval; the oldest are forgotten. */
-const MAX_KNOWN = 10_000;
+const MAX_ENTRIES = 10_000;
 
 /**
  * Reconciles each key at most once per interval, so that changes that come together are handled together. The first is not
@@ -16,7 +16,7 @@ export function throttled(intervalMs: number, now: () => number, reconcile: Reco
     if (elapsed >= 0 && elapsed < intervalMs) return { requeueAfterMs: intervalMs - elapsed };
     last.delete(key);
     last.set(key, now());
-    dropOldest(last, MAX_KNOWN);
+    dropOldest(last, MAX_ENTRIES);
     return reconcile(context);
   };
 }

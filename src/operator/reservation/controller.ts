@@ -13,13 +13,19 @@ import { StakeKeyReservation, ValidatorNode } from '../kinds.ts';
 import { keySecretName } from '../node/children/key-secret.ts';
 import { stakeKeyOf } from '../node/children/pod.ts';
 import { revokedAt } from '../node/children/reservation.ts';
-import { confirmedBy, judgeStray, STRAY_EVERY_MS, type StrayPod, strayPod } from '../node/stray-pod.ts';
-import { judged, kstatusOf, no, yes } from '../reconcile/conditions.ts';
+import {
+  confirmedBy,
+  FORCE_DELETED_POLL_MS,
+  type ForceDeletedPod,
+  forceDeletedCondition,
+  forceDeletedPod,
+} from '../node/force-deleted-pod.ts';
+import { falseCondition, kstatusOf, trueCondition, updateConditions } from '../reconcile/conditions.ts';
 import { perform } from '../reconcile/perform.ts';
 import { keysOf, lookup, relevant, watched } from '../watch/watched.ts';
-import { type HolderNow, planReservation } from './plan.ts';
+import { type LiveHolder, planReservation } from './plan.ts';
 
-/** Least age of a reservation before it is released, so that the caches have caught up with its creation. ms */
+/** Minimum age of a reservation before it is released, so that the caches have caught up with its creation. */
 const SETTLE_MS = 10_000;
 
 /**
@@ -66,22 +72,22 @@ async function reconcileReservation(
     await writeStatus(context, deps, reservation, seen);
     return {};
   }
-  const now = await look(context, deps, reservation);
+  const now = await readLiveHolder(context, deps, reservation);
   const age = deps.now() - Date.parse(reservation.metadata.creationTimestamp);
   if (age < SETTLE_MS) return { requeueAfterMs: SETTLE_MS - age };
   const actions = planReservation(reservation, now, keyOf(reservation));
   await perform(context, actions);
   if (actions.length > 0) return {};
-  await writeStatus(context, deps, reservation, now.nodeUid === uid ? seen : undefined, now.stray);
-  return { requeueAfterMs: now.stray?.isStopping === true ? STRAY_EVERY_MS : SETTLE_MS };
+  await writeStatus(context, deps, reservation, now.nodeUid === uid ? seen : undefined, now.forceDeleted);
+  return { requeueAfterMs: now.forceDeleted?.isStopping === true ? FORCE_DELETED_POLL_MS : SETTLE_MS };
 }
 
 /** Asks the API server who holds the lock: before it is released, the cache may be out of date. */
-async function look(
+async function readLiveHolder(
   { client, stores }: ReconcileContext,
   deps: Dependencies,
   { metadata, spec, status }: Existing<StakeKeyReservation>,
-): Promise<HolderNow> {
+): Promise<LiveHolder> {
   const { namespace, name, uid } = spec.nodeRef;
   const [node, pod] = await Promise.all([
     client.find(ValidatorNode, { namespace, name }),
@@ -91,22 +97,22 @@ async function look(
   // The reservation remembers the pod of a ValidatorNode that was removed without its finalizer.
   const last = (isHolder ? node.status : undefined) ?? status ?? {};
   const confirmed = [metadata.annotations?.[ANNOTATIONS.podIsGone], isHolder ? confirmedBy(node) : undefined];
-  const stray =
+  const forceDeleted =
     last.podUid === undefined || last.podUid === pod?.metadata.uid || confirmed.includes(last.podUid)
       ? undefined
-      : strayPod(last, undefined, {
-          ended: deps.endedPods,
-          machine: (machine) => lookup.kubeNode(stores, machine),
+      : forceDeletedPod(last, undefined, {
+          ended: deps.terminatedPods,
+          kubeNode: (kubeNodeName) => lookup.kubeNode(stores, kubeNodeName),
         });
   return {
     nodeUid: node?.metadata.uid,
     podOwner: pod === undefined ? undefined : controllerOf(pod)?.uid,
-    stray,
+    forceDeleted,
     ...(node === undefined ? {} : { signsWith: signsWith(node, pod) }),
   };
 }
 
-function signsWith(node: ValidatorNode, pod: Pod | undefined): NonNullable<HolderNow['signsWith']> {
+function signsWith(node: ValidatorNode, pod: Pod | undefined): NonNullable<LiveHolder['signsWith']> {
   const mounted = (pod?.spec?.volumes ?? []).flatMap(({ secret }) => secret?.secretName ?? []);
   return {
     publicKey: node.status?.stake?.publicKey,
@@ -121,23 +127,26 @@ async function writeStatus(
   deps: Dependencies,
   reservation: Existing<StakeKeyReservation>,
   node: ValidatorNode | undefined,
-  stray?: StrayPod,
+  forceDeleted?: ForceDeletedPod,
 ): Promise<void> {
   const { namespace, name } = reservation.spec.nodeRef;
   const { generation } = reservation.metadata;
-  const lost = stray === undefined ? undefined : judgeStray(name, stray, `skr ${reservation.metadata.name}`);
+  const lost =
+    forceDeleted === undefined
+      ? undefined
+      : forceDeletedCondition(name, forceDeleted, `skr ${reservation.metadata.name}`);
   const revoked = revokedAt(reservation);
   const ready =
     revoked !== undefined
-      ? no('Ready', REASONS.KeyRevoked, `The key was revoked at ${revoked}, and no validator can use it.`)
+      ? falseCondition('Ready', REASONS.KeyRevoked, `The key was revoked at ${revoked}, and no validator can use it.`)
       : lost === undefined || node !== undefined
-        ? yes('Ready', REASONS.Reconciled, `Reserved for ValidatorNode ${namespace}/${name}.`)
+        ? trueCondition('Ready', REASONS.Reconciled, `Reserved for ValidatorNode ${namespace}/${name}.`)
         : { ...lost, type: 'Ready' };
   const { podUid, nodeName } = node?.status ?? reservation.status ?? {};
   await context.setStatus(reservation, {
     ...(generation === undefined ? {} : { observedGeneration: generation }),
     ...(podUid === undefined ? {} : { podUid }),
     ...(nodeName === undefined ? {} : { nodeName }),
-    conditions: judged(reservation.status?.conditions, [ready, ...kstatusOf(ready)], generation, deps.now()),
+    conditions: updateConditions(reservation.status?.conditions, [ready, ...kstatusOf(ready)], generation, deps.now()),
   });
 }

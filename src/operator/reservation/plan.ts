@@ -2,17 +2,17 @@ import type { Existing, ObjectKey } from '../../kube/index.ts';
 import { StakeKeyReservation } from '../kinds.ts';
 import { STAKE_SECRET } from '../labels.ts';
 import { revokedAt } from '../node/children/reservation.ts';
-import type { StrayPod } from '../node/stray-pod.ts';
+import type { ForceDeletedPod } from '../node/force-deleted-pod.ts';
 import type { Action } from '../reconcile/action.ts';
 
 /** What the API server has under the name of the holder. */
-export interface HolderNow {
+export interface LiveHolder {
   /** uid of the ValidatorNode of that name; undefined if there is none. */
   readonly nodeUid: string | undefined;
   /** uid of the controller of the pod of that name; undefined if there is none. */
   readonly podOwner: string | undefined;
   /** The holder's last pod, if it has disappeared and may still run. */
-  readonly stray?: StrayPod | undefined;
+  readonly forceDeleted?: ForceDeletedPod | undefined;
   /** The stake keys of that ValidatorNode, if it exists. */
   readonly signsWith?: {
     /** The recorded public key. */
@@ -31,17 +31,17 @@ export interface HolderNow {
  */
 export function planReservation(
   reservation: Existing<StakeKeyReservation>,
-  holder: HolderNow,
+  holder: LiveHolder,
   key: ObjectKey,
 ): readonly Action[] {
   if (revokedAt(reservation) !== undefined) return [];
   const { uid } = reservation.spec.nodeRef;
   const lives = holder.nodeUid === uid || holder.podOwner === uid;
-  if (holder.stray !== undefined || (lives && !usesAnotherKey(reservation, holder))) return [];
+  if (holder.forceDeleted !== undefined || (lives && !usesAnotherKey(reservation, holder))) return [];
   return [{ do: 'delete', kind: StakeKeyReservation, key, uid: reservation.metadata.uid }];
 }
 
-function usesAnotherKey({ metadata, spec }: StakeKeyReservation, { nodeUid, signsWith }: HolderNow): boolean {
+function usesAnotherKey({ metadata, spec }: StakeKeyReservation, { nodeUid, signsWith }: LiveHolder): boolean {
   const secret = metadata.annotations?.[STAKE_SECRET];
   if (nodeUid !== spec.nodeRef.uid || secret === undefined || signsWith?.publicKey === undefined) return false;
   if (signsWith.publicKey === spec.publicKey) return false;

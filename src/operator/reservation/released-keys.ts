@@ -1,7 +1,7 @@
 import type { Change } from '../../kube/index.ts';
 import type { StakeKeyReservation } from '../kinds.ts';
 
-/** Time in which the operator of the holder restores a reservation that was deleted by hand. ms */
+/** Time in which the operator of the holder restores a reservation that was deleted by hand. */
 const RESTORED_WITHIN_MS = 10_000;
 
 /**
@@ -12,13 +12,13 @@ export class ReleasedKeys {
   readonly #monotonic: () => number;
   readonly #at = new Map<string, number>();
 
-  /** @param monotonic ms, never going back */
+  /** @param monotonic monotonic clock in ms */
   constructor(monotonic: () => number) {
     this.#monotonic = monotonic;
   }
 
   /** To be called with each change of a reservation. */
-  readonly see = ({ type, object }: Change<StakeKeyReservation>): void => {
+  readonly onChange = ({ type, object }: Change<StakeKeyReservation>): void => {
     if (type !== 'deleted') return;
     const now = this.#monotonic();
     // Maps keep the order of insertion, so the oldest come first.

@@ -3,24 +3,24 @@ import type { Stores } from '../../kube/index.ts';
 import { NEUTRAL } from '../../trust/index.ts';
 import type { Dependencies } from '../dependencies.ts';
 import type { ValidatorNode } from '../kinds.ts';
-import { type Heard, isFresh } from '../network/heard.ts';
+import { isFresh, type ReceivedReport } from '../network/heard.ts';
 import { lookup } from '../watch/watched.ts';
 
-/** The copies of a validator that has been silent for this long count as lost, and are repaired. ms */
+/** The copies of a validator that has been silent for this long count as lost, and are repaired. */
 export const LOST_MS = 120_000;
-/** Time that a new validator has until its first report. ms */
+/** Time that a new validator has until its first report. */
 const NEW_MS = 300_000;
 /** With a storage reputation below this, a validator has failed storage challenges, and its copies do not count. */
-const POOR = 0.25;
+const MIN_TRUSTED_STORAGE = 0.25;
 /** Storage reputation from which a validator can be given shards. A new one has 0.5. */
-const FAIR = 0.4;
+const MIN_ELIGIBLE_STORAGE = 0.4;
 
 /** Whether the operator receives reports from a network. */
 export interface Reception {
   /** Unix ms since when it listens; undefined if that is too short to call a validator silent. */
   readonly since: number | undefined;
-  /** No validator is heard at all, which is probably a problem of the operator and not of the validators. */
-  readonly hearsNobody: boolean;
+  /** No validator reports at all, which is probably a problem of the operator and not of the validators. */
+  readonly isAllSilent: boolean;
 }
 
 /** Whether a validator can hold shards, and if not, why. */
@@ -29,7 +29,7 @@ export interface Eligibility {
   /** Its last report is recent. */
   readonly fresh: boolean;
   /** Its reports about chunks are trusted. */
-  readonly sound: boolean;
+  readonly trusted: boolean;
   /** It can be given shards that it does not hold yet. */
   readonly isOpen: boolean;
   /** 0..1: how others rate it, or last did. */
@@ -41,20 +41,20 @@ export interface Eligibility {
 /** Whether a validator can hold shards now. @param now unix ms */
 export function eligibilityOf(
   node: ValidatorNode,
-  heard: Heard | undefined,
+  received: ReceivedReport | undefined,
   reception: Reception,
   now: number,
 ): Eligibility {
   const recorded = node.status?.reputation;
   // Shortly after the operator has started, a single dishonest validator could determine the median. So the recorded reputation
   // counts then. New ratings can make a copy doubtful, but do not remove it.
-  const known = reception.since === undefined ? undefined : heard?.reputation;
+  const known = reception.since === undefined ? undefined : received?.reputation;
   const storage = known?.storage ?? Number(recorded?.storage ?? NEUTRAL);
-  const lostAt = lossOf(node, heard, reception);
+  const lostAt = lossOf(node, received, reception);
   const eligibility = {
-    fresh: isFresh(heard, now),
-    sound: Math.min(storage, heard?.reputation?.storage ?? storage) >= POOR,
-    isOpen: storage >= FAIR,
+    fresh: isFresh(received, now),
+    trusted: Math.min(storage, received?.reputation?.storage ?? storage) >= MIN_TRUSTED_STORAGE,
+    isOpen: storage >= MIN_ELIGIBLE_STORAGE,
     reputation: known?.score ?? Number(recorded?.score ?? NEUTRAL),
     lostAt,
   };
@@ -63,17 +63,17 @@ export function eligibilityOf(
     return { ...eligibility, is: 'unready' };
   }
   if (lostAt !== undefined && now >= lostAt) return { ...eligibility, is: 'lost' };
-  return { ...eligibility, is: storage < POOR ? 'corrupt' : 'fit' };
+  return { ...eligibility, is: storage < MIN_TRUSTED_STORAGE ? 'corrupt' : 'fit' };
 }
 
 /** A validator that has not reported yet counts as silent since the operator began to listen. A new one gets time to start. */
 function lossOf(
   { metadata }: ValidatorNode,
-  heard: Heard | undefined,
-  { since, hearsNobody }: Reception,
+  received: ReceivedReport | undefined,
+  { since, isAllSilent }: Reception,
 ): number | undefined {
-  if (since === undefined || hearsNobody) return undefined;
-  if (heard !== undefined) return heard.at + LOST_MS;
+  if (since === undefined || isAllSilent) return undefined;
+  if (received !== undefined) return received.at + LOST_MS;
   const created = Date.parse(metadata.creationTimestamp ?? '');
   return Math.max(since + LOST_MS, Number.isNaN(created) ? 0 : created + NEW_MS);
 }
@@ -82,8 +82,8 @@ function lossOf(
 export function receptionOf(deps: Dependencies, overlay: string, nodes: readonly ValidatorNode[]): Reception {
   const since = deps.reports.isListening(overlay) ? deps.reports.listeningSince(overlay) : undefined;
   const now = deps.now();
-  const hearsNobody = !nodes.some(({ metadata }) => isFresh(deps.reports.heard(overlay, metadata.name), now));
-  return { since, hearsNobody };
+  const isAllSilent = !nodes.some(({ metadata }) => isFresh(deps.reports.received(overlay, metadata.name), now));
+  return { since, isAllSilent };
 }
 
 /** Names of the validators of a network that can hold shards. */
@@ -98,6 +98,8 @@ export function candidatesOf(
   const reception = receptionOf(deps, overlay, nodes);
   const now = deps.now();
   return nodes
-    .filter((node) => eligibilityOf(node, deps.reports.heard(overlay, node.metadata.name), reception, now).is === 'fit')
+    .filter(
+      (node) => eligibilityOf(node, deps.reports.received(overlay, node.metadata.name), reception, now).is === 'fit',
+    )
     .map(({ metadata }) => metadata.name);
 }

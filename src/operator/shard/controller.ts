@@ -13,20 +13,20 @@ import {
 import type { Dependencies } from '../dependencies.ts';
 import { Model, ModelShard, ValidatorNode } from '../kinds.ts';
 import { labelledNetwork, networkKey, networkOfKey } from '../network/network-key.ts';
-import { isLost } from '../node/pod-state.ts';
+import { isNodeUnreachable } from '../node/pod-state.ts';
 import { StatusWriter } from '../reconcile/status-writer.ts';
 import { throttled } from '../reconcile/throttle.ts';
 import { lookup, relevant, watched } from '../watch/watched.ts';
 import { receptionOf } from './candidates.ts';
 import { shardEvents } from './events.ts';
 import { isWanted } from './holders.ts';
-import { judgeShards, type Machine, type Outcome } from './observe.ts';
+import { type KubeNodeInfo, type Outcome, shardStatuses } from './observe.ts';
 import { planShards } from './plan.ts';
 
-/** The shards of a network are reconciled at most this often. ms */
-const PACE_MS = 250;
+/** The shards of a network are reconciled at most this often. */
+const THROTTLE_MS = 250;
 /** Number of statuses that are written at the same time. */
-const WRITERS = 16;
+const MAX_CONCURRENT_WRITES = 16;
 
 /**
  * Reconciles ModelShards: which validators hold them. No other controller writes their status. All shards of a network are
@@ -59,14 +59,14 @@ export function shardController(deps: Dependencies): Controller<ConfigMap> {
       ...watched.nodes,
       on: relevant.node,
     })
-    .watches(Pod, labelledNetwork, { ...watched.pods, on: relevant.machine })
-    .watches(Node, (machine, stores) => lookup.podsOn(stores, machine).flatMap(labelledNetwork), {
-      ...watched.machines,
-      on: relevant.standing,
+    .watches(Pod, labelledNetwork, { ...watched.pods, on: relevant.nodeName })
+    .watches(Node, (kubeNode, stores) => lookup.podsOn(stores, kubeNode).flatMap(labelledNetwork), {
+      ...watched.kubeNodes,
+      on: relevant.kubeNodeState,
     })
     .on(deps.reports.shards)
     .run(
-      throttled(PACE_MS, deps.now, (context) => {
+      throttled(THROTTLE_MS, deps.now, (context) => {
         const { namespace, name } = context.key;
         const id = `${namespace}/${name}`;
         const plan = planned.get(id) ?? cachedPlan();
@@ -105,12 +105,12 @@ async function reconcileShards(
 ): Promise<ReconcileResult> {
   const { stores, key } = context;
   const now = deps.now();
-  const { shards, lookAt } = observe(stores, deps, key, plan);
-  const waits = lookAt === undefined ? [] : [lookAt - now];
+  const { shards, requeueAt } = observe(stores, deps, key, plan);
+  const waits = requeueAt === undefined ? [] : [requeueAt - now];
   let failure: { readonly error: unknown } | undefined;
-  for (let at = 0; at < shards.length; at += WRITERS) {
+  for (let at = 0; at < shards.length; at += MAX_CONCURRENT_WRITES) {
     const written = await Promise.allSettled(
-      shards.slice(at, at + WRITERS).map(async ({ shard, status }) => {
+      shards.slice(at, at + MAX_CONCURRENT_WRITES).map(async ({ shard, status }) => {
         const afterMs = await writer.write(context, shard, status, deps.now());
         if (afterMs !== undefined) waits.push(afterMs);
         deps.metrics.observeShard(shard, status);
@@ -139,17 +139,17 @@ function observe(
   const shards = isOrphans
     ? orphans(stores, namespace)
     : models.flatMap(({ metadata }) => lookup.shardsOf(stores, namespace, metadata.name));
-  const said = new Map(nodes.map(({ metadata }) => [metadata.name, deps.reports.heard(overlay, metadata.name)]));
-  return judgeShards(
+  const reports = new Map(nodes.map(({ metadata }) => [metadata.name, deps.reports.received(overlay, metadata.name)]));
+  return shardStatuses(
     {
       now: deps.now(),
       reception: receptionOf(deps, overlay, nodes),
       models,
       shards,
       nodes,
-      heard: (node) => said.get(node),
-      machineOf: (node) => lookup.machineOf(stores, namespace, node),
-      machine: (name) => machineOf(stores, name),
+      received: (node) => reports.get(node),
+      kubeNodeNameOf: (node) => lookup.kubeNodeNameOf(stores, namespace, node),
+      kubeNode: (name) => kubeNodeInfo(stores, name),
     },
     plan,
   );
@@ -161,9 +161,9 @@ const orphans = (stores: Stores, namespace: string): readonly Existing<ModelShar
     .list(namespace)
     .filter(({ spec }) => stores.of(Model).get({ namespace, name: spec.modelRef.name }) === undefined);
 
-function machineOf(stores: Stores, name: string): Machine | undefined {
+function kubeNodeInfo(stores: Stores, name: string): KubeNodeInfo | undefined {
   const found = lookup.kubeNode(stores, name);
   if (found === undefined) return undefined;
   const { labels } = found.metadata;
-  return { name, labels, isCordoned: found.spec?.unschedulable === true, isLost: isLost(found) };
+  return { name, labels, isCordoned: found.spec?.unschedulable === true, isLost: isNodeUnreachable(found) };
 }

@@ -10,7 +10,7 @@ export interface Copy {
   /** Its last report is recent, so others can fetch the copy now. */
   readonly live: boolean;
   /** It does not fail storage challenges, so its reports about chunks are trusted. */
-  readonly sound: boolean;
+  readonly trusted: boolean;
 }
 
 /** The node that a validator's pod runs on, and its zone. */
@@ -62,7 +62,7 @@ export function nextHolders(input: HoldersInput): readonly Holder[] {
   return sorted([...wanted, ...waiting]);
 }
 
-/** The most that the schema of the status allows. */
+/** Maximum number of holders that the schema of the status allows. */
 const MAX_HOLDERS = 128;
 
 /** Number of complete copies that others can fetch now. */
@@ -91,7 +91,7 @@ export const isWanted = ({ state }: Pick<Holder, 'state'>): boolean => !WAITING.
 
 function isWhole({ node, chunks }: Holder, input: HoldersInput): boolean {
   const copy = input.copies.get(node);
-  return input.chunks !== undefined && chunks >= input.chunks && copy?.live === true && copy.sound;
+  return input.chunks !== undefined && chunks >= input.chunks && copy?.live === true && copy.trusted;
 }
 
 function wantedHolder(node: string, input: HoldersInput): Holder {

@@ -1,16 +1,16 @@
 import { findCondition, type ModelShardStatus, REASONS } from '../../api/index.ts';
 import { parseQuantity } from '../../base/index.ts';
 import type { Model, ModelShard, ValidatorNode } from '../kinds.ts';
-import { type Heard, isFresh } from '../network/heard.ts';
+import { isFresh, type ReceivedReport } from '../network/heard.ts';
 import { areAllStopped } from '../node/stopped.ts';
 import { type Eligibility, eligibilityOf, type Reception } from './candidates.ts';
 import { heldOf } from './held-chunks.ts';
 import { type Copy, isWanted, type Location } from './holders.ts';
-import type { Demand, Place, Placing, planShards } from './plan.ts';
+import type { Demand, Place, planShards, ShardAssignment } from './plan.ts';
 import { bytesOf, chunksOfShard, placementKey, type ShardVersion, type ShardWorld, shardStatus } from './status.ts';
 
 const GIB = 2 ** 30;
-/** Label of a machine with its zone. */
+/** Zone label of a Kubernetes node. */
 const ZONE = 'topology.kubernetes.io/zone';
 /** Share of a volume that is left free for checkpoints, charters and the file system. */
 const MARGIN = 0.1;
@@ -20,11 +20,11 @@ const MARGIN = 0.1;
  */
 const CAPACITY_STEPS = 64;
 const REPUTATION_STEPS = 20;
-/** Least weight, so that a validator with no reputation still gets shards that nobody else can take. */
-const LEAST_WEIGHT = 0.01;
+/** Minimum weight, so that a validator with no reputation still gets shards that no other can take. */
+const MIN_WEIGHT = 0.01;
 
 /** What the placement depends on about a Node. */
-export interface Machine {
+export interface KubeNodeInfo {
   readonly name: string;
   readonly labels: Readonly<Record<string, string>> | undefined;
   /** It is cordoned, so its pods will probably be evicted. */
@@ -43,11 +43,11 @@ export interface NetworkShards<S extends ModelShard = ModelShard> {
   /** Every validator of the network. */
   readonly nodes: readonly ValidatorNode[];
   /** The last report of a validator. */
-  readonly heard: (node: string) => Heard | undefined;
+  readonly received: (node: string) => ReceivedReport | undefined;
   /** Name of the Node that a validator's pod runs on. */
-  readonly machineOf: (node: string) => string | undefined;
+  readonly kubeNodeNameOf: (node: string) => string | undefined;
   /** What is known about a Node. */
-  readonly machine: (name: string) => Machine | undefined;
+  readonly kubeNode: (name: string) => KubeNodeInfo | undefined;
 }
 
 /** The new statuses of a network's shards. */
@@ -55,28 +55,31 @@ export interface Outcome<S extends ModelShard = ModelShard> {
   /** Shards with the fewest live replicas come first. */
   readonly shards: readonly { readonly shard: S; readonly status: ModelShardStatus }[];
   /** Unix ms at which the next silent holder will count as lost. */
-  readonly lookAt: number | undefined;
+  readonly requeueAt: number | undefined;
 }
 
 /**
  * Decides which validators hold each shard of a network, and computes the statuses.
  * @param plan {@link planShards}, or a version with a cache
  */
-export function judgeShards<S extends ModelShard>(network: NetworkShards<S>, plan: typeof planShards): Outcome<S> {
+export function shardStatuses<S extends ModelShard>(network: NetworkShards<S>, plan: typeof planShards): Outcome<S> {
   const { now, reception, nodes, shards, models } = network;
   const eligibilities = new Map(
-    nodes.map((node) => [node.metadata.name, eligibilityOf(node, network.heard(node.metadata.name), reception, now)]),
+    nodes.map((node) => [
+      node.metadata.name,
+      eligibilityOf(node, network.received(node.metadata.name), reception, now),
+    ]),
   );
   const locations = locate(network);
   const ofModel = new Map(models.map((model) => [model.metadata.name, model]));
-  const scenes = shards
+  const contexts = shards
     .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
-    .map((shard) => sceneOf(network, shard, ofModel.get(shard.spec.modelRef.name), eligibilities))
+    .map((shard) => contextOf(network, shard, ofModel.get(shard.spec.modelRef.name), eligibilities))
     .sort(byAge);
   const reserve = Math.max(0, ...models.map(({ status }) => status?.version?.bytes ?? 0));
   const places = nodes.flatMap((node) => placeOf(network, node, eligibilities, locations, reserve));
-  const placings = plan(
-    scenes.flatMap(({ demand }) => demand ?? []),
+  const assignments = plan(
+    contexts.flatMap(({ demand }) => demand ?? []),
     places,
   );
   const existing = new Set(nodes.map(({ metadata }) => metadata.name));
@@ -86,27 +89,27 @@ export function judgeShards<S extends ModelShard>(network: NetworkShards<S>, pla
     if (is === 'corrupt') failed.set(node, 'Corrupt');
   }
   const isScaledToZero = areAllStopped(nodes);
-  const judged = scenes.map(({ shard, model, version, live }) => {
-    const placing = placings.get(shard.metadata.name) ?? NOWHERE;
+  const judged = contexts.map(({ shard, model, version, live }) => {
+    const assignment = assignments.get(shard.metadata.name) ?? UNASSIGNED;
     const copies = new Map<string, Copy>();
-    for (const node of new Set([...placing.wanted, ...(shard.status?.holders ?? []).map((holder) => holder.node)])) {
+    for (const node of new Set([...assignment.wanted, ...(shard.status?.holders ?? []).map((holder) => holder.node)])) {
       const copy = copyOf(network, node, shard, version, eligibilities);
       if (copy !== undefined) copies.set(node, copy);
     }
     const listening = reception.since !== undefined;
     const world: ShardWorld = {
-      ...{ shard, now, model, version, placing, failed, copies, locations, listening, isScaledToZero },
+      ...{ shard, now, model, version, assignment, failed, copies, locations, listening, isScaledToZero },
       isLost: version === undefined && isLost(network, shard, model),
       existing: model === undefined ? new Set() : existing,
     };
     return { shard, live, status: shardStatus(world) };
   });
-  return { shards: judged.sort((a, b) => a.live - b.live), lookAt: nextLoss(eligibilities, shards, now) };
+  return { shards: judged.sort((a, b) => a.live - b.live), requeueAt: nextLoss(eligibilities, shards, now) };
 }
 
-const NOWHERE: Placing = { wanted: [], shortage: undefined, isPlaced: true };
+const UNASSIGNED: ShardAssignment = { wanted: [], shortage: undefined, isPlaced: true };
 
-interface Scene<S extends ModelShard = ModelShard> {
+interface ShardContext<S extends ModelShard = ModelShard> {
   readonly shard: S;
   readonly model: Model | undefined;
   readonly version: ShardVersion | undefined;
@@ -115,8 +118,8 @@ interface Scene<S extends ModelShard = ModelShard> {
 }
 
 /** Order in which shards get their places: older models first, then by index, then shards that users created. */
-function byAge(a: Scene, b: Scene): number {
-  const key = ({ model, shard }: Scene): readonly (string | number)[] => [
+function byAge(a: ShardContext, b: ShardContext): number {
+  const key = ({ model, shard }: ShardContext): readonly (string | number)[] => [
     model?.metadata.creationTimestamp ?? '~',
     shard.spec.modelRef.name,
     shard.spec.versionCid === undefined ? 0 : 1,
@@ -128,18 +131,18 @@ function byAge(a: Scene, b: Scene): number {
   return at < 0 ? 0 : (left[at] ?? '') < (right[at] ?? '') ? -1 : 1;
 }
 
-function sceneOf<S extends ModelShard>(
+function contextOf<S extends ModelShard>(
   network: NetworkShards,
   shard: S,
   model: Model | undefined,
   eligibilities: ReadonlyMap<string, Eligibility>,
-): Scene<S> {
+): ShardContext<S> {
   if (model === undefined) return { shard, model, version: undefined, live: 0, demand: undefined };
   const version = versionOf(network, shard, model);
   const holders = shard.status?.holders ?? [];
   const live = holders.filter(({ node }) => {
     const copy = copyOf(network, node, shard, version, eligibilities);
-    return copy?.live && copy.sound && version !== undefined && copy.chunks >= sizeOf(shard, version);
+    return copy?.live && copy.trusted && version !== undefined && copy.chunks >= sizeOf(shard, version);
   }).length;
   const keep = shard.spec.versionCid === undefined ? model.spec.versions.keep : 1;
   const bytes = version === undefined ? (shard.status?.bytes ?? 0) : bytesOf(version, sizeOf(shard, version));
@@ -167,7 +170,7 @@ function sizeOf(shard: ModelShard, version: ShardVersion): number {
 }
 
 /** The version of a shard: the pinned one, with the size that most of its holders report, or else the newest of the model. */
-function versionOf({ nodes, heard }: NetworkShards, shard: ModelShard, model: Model): ShardVersion | undefined {
+function versionOf({ nodes, received }: NetworkShards, shard: ModelShard, model: Model): ShardVersion | undefined {
   const newest = model.status?.version;
   const pinned = shard.spec.versionCid;
   if (pinned === undefined || pinned === newest?.cid) {
@@ -177,47 +180,49 @@ function versionOf({ nodes, heard }: NetworkShards, shard: ModelShard, model: Mo
   }
   const sizes = new Map<number, number>();
   for (const { metadata } of nodes) {
-    const report = heard(metadata.name)?.report;
+    const report = received(metadata.name)?.report;
     const chunks = report === undefined ? undefined : heldOf(report, pinned)?.chunks;
     if (chunks !== undefined) sizes.set(chunks, (sizes.get(chunks) ?? 0) + 1);
   }
-  const said = [...sizes.values()].reduce((sum, count) => sum + count, 0);
-  const chunks = [...sizes].find(([, count]) => count * 2 > said)?.[0];
+  const reportCount = [...sizes.values()].reduce((sum, count) => sum + count, 0);
+  const chunks = [...sizes].find(([, count]) => count * 2 > reportCount)?.[0];
   if (chunks === undefined) return undefined;
   const bytes = newest?.chunks === chunks ? newest.bytes : chunks * model.spec.shards.chunkBytes;
   return { cid: pinned, chunks, bytes, certifiedAt: 0 };
 }
 
 /** Whether the version of a shard, which is not known now, is gone for good. A pinned one is not while a validator is silent. */
-function isLost({ nodes, heard, now }: NetworkShards, shard: ModelShard, model: Model | undefined): boolean {
+function isLost({ nodes, received, now }: NetworkShards, shard: ModelShard, model: Model | undefined): boolean {
   const hasLoss = model?.status?.lostVersion !== undefined;
   const pinned = shard.spec.versionCid;
   if (pinned === undefined) return hasLoss;
   const before = findCondition(shard, 'Available');
   if (before?.reason === REASONS.VersionLost) return before.observedGeneration === shard.metadata.generation;
   return (
-    hasLoss && shard.status?.versionCid === pinned && nodes.every(({ metadata }) => isFresh(heard(metadata.name), now))
+    hasLoss &&
+    shard.status?.versionCid === pinned &&
+    nodes.every(({ metadata }) => isFresh(received(metadata.name), now))
   );
 }
 
 function copyOf(
-  { heard, now }: NetworkShards,
+  { received, now }: NetworkShards,
   node: string,
   shard: ModelShard,
   version: ShardVersion | undefined,
   eligibilities: ReadonlyMap<string, Eligibility>,
 ): Copy | undefined {
-  const what = heard(node);
+  const what = received(node);
   if (what === undefined || version === undefined) return undefined;
   const held = heldOf(what.report, version.cid);
   const [from, to] = chunksOfShard(shard, version);
   // A report with another number of chunks is about a different division of the bytes, and cannot be used.
   const chunks = held?.chunks === version.chunks ? held.count(from, to) : 0;
-  return { chunks, live: isFresh(what, now), sound: eligibilities.get(node)?.sound ?? false };
+  return { chunks, live: isFresh(what, now), trusted: eligibilities.get(node)?.trusted ?? false };
 }
 
 /** The node of each validator's pod. While a pod is restarted, its last node. */
-function locate({ nodes, shards, machineOf, machine }: NetworkShards): ReadonlyMap<string, Location> {
+function locate({ nodes, shards, kubeNodeNameOf, kubeNode }: NetworkShards): ReadonlyMap<string, Location> {
   const recorded = new Map<string, string>();
   for (const { status } of shards) {
     for (const holder of status?.holders ?? []) {
@@ -226,14 +231,14 @@ function locate({ nodes, shards, machineOf, machine }: NetworkShards): ReadonlyM
   }
   return new Map(
     nodes.flatMap(({ metadata: { name } }) => {
-      const on = machineOf(name) ?? recorded.get(name);
-      return on === undefined ? [] : [[name, { machine: on, zone: machine(on)?.labels?.[ZONE] }] as const];
+      const on = kubeNodeNameOf(name) ?? recorded.get(name);
+      return on === undefined ? [] : [[name, { machine: on, zone: kubeNode(on)?.labels?.[ZONE] }] as const];
     }),
   );
 }
 
 function placeOf(
-  { heard, machine, reception }: NetworkShards,
+  { received, kubeNode, reception }: NetworkShards,
   node: ValidatorNode,
   eligibilities: ReadonlyMap<string, Eligibility>,
   locations: ReadonlyMap<string, Location>,
@@ -243,9 +248,9 @@ function placeOf(
   const eligibility = eligibilities.get(name);
   if (eligibility?.is !== 'fit') return [];
   const at = locations.get(name);
-  const on = at === undefined ? undefined : machine(at.machine);
+  const on = at === undefined ? undefined : kubeNode(at.machine);
   const size = parseQuantity(node.spec.storage.size);
-  const disk = heard(name)?.report.disk;
+  const disk = received(name)?.report.disk;
   const step = size / CAPACITY_STEPS;
   const capacity =
     disk === undefined ? size : Math.min(size, Math.floor((disk.usedBytes + disk.freeBytes) / step) * step);
@@ -254,7 +259,7 @@ function placeOf(
   return [
     {
       node: name,
-      weight: Math.max(LEAST_WEIGHT, inSteps(capacity / GIB) * reputation),
+      weight: Math.max(MIN_WEIGHT, inSteps(capacity / GIB) * reputation),
       machine: at?.machine,
       zone: at?.zone,
       labels: on?.labels,

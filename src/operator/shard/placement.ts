@@ -18,10 +18,10 @@ export interface Candidate {
 }
 
 /**
- * Factor on the score of a validator that holds the shard already. Another one replaces it only if its score is higher than that,
+ * Factor on the score of a validator that holds the shard already. Another one needs a higher score than that to replace it,
  * so that small changes of reputation do not move data.
  */
-const STAY = 1.25;
+const STICKINESS = 1.25;
 
 /**
  * The validators that should hold a shard, best first, by weighted rendezvous hashing. Copies are spread over zones, then over
@@ -84,10 +84,10 @@ function isBefore(a: Scored, b: Scored, used: Readonly<Record<Level, ReadonlyMap
 }
 
 const scoreOf = (shard: string, { node, weight, holds }: Candidate): number =>
-  (-weight * (holds ? STAY : 1)) / Math.log(unit(shard, node));
+  (-weight * (holds ? STICKINESS : 1)) / Math.log(unit(shard, node));
 
 /** Size of the cache: enough for a thousand validators and some hundred shards. When it is full, it is cleared. */
-const MAX_KNOWN = 400_000;
+const MAX_ENTRIES = 400_000;
 const known = new Map<string, Map<string, number>>();
 let count = 0;
 
@@ -97,7 +97,7 @@ function unit(shard: string, node: string): number {
   const present = ofShard?.get(node);
   if (present !== undefined) return present;
   const number = (hash('sha256', `${shard}\n${node}`, 'buffer').readUIntBE(0, 6) + 0.5) / 2 ** 48;
-  if (count >= MAX_KNOWN) {
+  if (count >= MAX_ENTRIES) {
     known.clear();
     count = 0;
     ofShard = undefined;

@@ -50,14 +50,14 @@ export type Shortage =
   | {
       readonly of: 'room';
       readonly candidates: number;
-      /** How many of them have room for it. */
+      /** How many of them have space for it. */
       readonly fitting: number;
       /** Size of one replica for all versions that are kept. */
       readonly bytes: number;
     };
 
 /** Which validators should hold a shard. */
-export interface Placing {
+export interface ShardAssignment {
   /** Validators that should hold it, best first. */
   readonly wanted: readonly string[];
   readonly shortage: Shortage | undefined;
@@ -75,12 +75,12 @@ export interface Placing {
  * - After a plan was carried out, the next plan is the same.
  * @param demands in the order in which groups get places, the oldest first
  */
-export function planShards(demands: readonly Demand[], places: readonly Place[]): ReadonlyMap<string, Placing> {
-  const placings = new Map<string, Placing>();
+export function planShards(demands: readonly Demand[], places: readonly Place[]): ReadonlyMap<string, ShardAssignment> {
+  const assignments = new Map<string, ShardAssignment>();
   const isPlaced = new Set(demands.filter((demand) => demand.isPlaced).map(({ group }) => group));
   const ledger = new Ledger(demands, places);
   const urgent = demands.filter(({ group }) => isPlaced.has(group)).toSorted((a, b) => urgency(a) - urgency(b));
-  for (const demand of urgent) placings.set(demand.name, ledger.settle(demand, true));
+  for (const demand of urgent) assignments.set(demand.name, ledger.settle(demand, true));
   const groups = Map.groupBy(
     demands.filter(({ group }) => !isPlaced.has(group)),
     ({ group }) => group,
@@ -90,16 +90,16 @@ export function planShards(demands: readonly Demand[], places: readonly Place[])
     const settled = parts.map((demand) => [demand, ledger.settle(demand, false)] as const);
     const full = settled.find(([, { shortage }]) => shortage?.of === 'room')?.[1].shortage;
     if (full === undefined) {
-      for (const [{ name }, placing] of settled) placings.set(name, placing);
+      for (const [{ name }, assignment] of settled) assignments.set(name, assignment);
       continue;
     }
     ledger.back(before);
     for (const [demand] of settled) {
       ledger.forget(demand);
-      placings.set(demand.name, { wanted: [], shortage: full, isPlaced: false });
+      assignments.set(demand.name, { wanted: [], shortage: full, isPlaced: false });
     }
   }
-  return placings;
+  return assignments;
 }
 
 /** Order of shards: those with the fewest live replicas first, complete ones last. */
@@ -143,7 +143,7 @@ class Ledger {
   }
 
   /** Chooses the validators for one shard, and reserves their space. @param isThere its holders have copies already */
-  settle(demand: Demand, isThere: boolean): Placing {
+  settle(demand: Demand, isThere: boolean): ShardAssignment {
     const { key, replicas, bytes, spread, nodeSelector, isSteady, holders } = demand;
     const { staying, leaving } = this.#reserved;
     const held = new Set(holders.filter(({ stays }) => stays).map(({ node }) => node));
@@ -155,18 +155,18 @@ class Ledger {
     const fits = ({ node, capacity, reserve }: Place): boolean => {
       if (bytes === 0) return true;
       const free = capacity - (staying.get(node) ?? 0);
-      // What it holds it need not find room for, only keep; what waits on it is there, and is this shard's own if it comes back.
+      // An existing copy needs no extra reserve. Copies that await deletion still use space, but this shard can reuse its own.
       if (isThere && held.has(node)) return free >= bytes;
       const elsewhere = (leaving.get(node) ?? 0) - (waiting.has(node) ? bytes : 0);
       return free - elsewhere - reserve >= bytes;
     };
-    const roomy = new Set(allowed.filter(fits).map(({ node }) => node));
+    const withSpace = new Set(allowed.filter(fits).map(({ node }) => node));
     const candidates = allowed
-      .filter(({ node }) => roomy.has(node) || held.has(node))
+      .filter(({ node }) => withSpace.has(node) || held.has(node))
       .map(({ node, weight, machine, zone, labels, grade }): Candidate => {
         const holds = held.has(node);
         // A validator whose volume is too small keeps its copy only if nobody else can take it.
-        const asItIs = grade + (roomy.has(node) ? 0 : LAST);
+        const asItIs = grade + (withSpace.has(node) ? 0 : LAST);
         return {
           ...{ node, weight, machine, zone, holds },
           domain: labels?.[spread],
@@ -178,19 +178,19 @@ class Ledger {
     for (const node of chosen) addBytes(staying, node, bytes);
     for (const node of chosen) if (waiting.has(node)) addBytes(leaving, node, -bytes);
     for (const node of held) if (!chosen.has(node)) addBytes(leaving, node, bytes);
-    return { wanted, shortage: this.#shortage(demand, allowed.length, roomy, wanted), isPlaced: true };
+    return { wanted, shortage: this.#shortage(demand, allowed.length, withSpace, wanted), isPlaced: true };
   }
 
   #shortage(
     { replicas, bytes }: Demand,
     candidates: number,
-    roomy: ReadonlySet<string>,
+    withSpace: ReadonlySet<string>,
     wanted: readonly string[],
   ): Shortage | undefined {
-    if (wanted.length === replicas && wanted.every((node) => roomy.has(node))) return undefined;
-    if (wanted.length === candidates && wanted.every((node) => roomy.has(node)))
+    if (wanted.length === replicas && wanted.every((node) => withSpace.has(node))) return undefined;
+    if (wanted.length === candidates && wanted.every((node) => withSpace.has(node)))
       return { of: 'validators', candidates };
-    return { of: 'room', candidates, fitting: roomy.size, bytes };
+    return { of: 'room', candidates, fitting: withSpace.size, bytes };
   }
 }
 

@@ -9,7 +9,7 @@ export interface RepairInput {
   /** Holders of the last status. */
   readonly before: readonly Holder[];
   /** The repair in the last status. */
-  readonly underWay: Repair | undefined;
+  readonly inProgress: Repair | undefined;
   readonly replicas: number;
   /** Number of complete replicas now. */
   readonly available: number;
@@ -24,12 +24,12 @@ export interface RepairInput {
  * deleted without a drain. It ends when the shard is fully replicated again.
  */
 export function nextRepair(input: RepairInput): Repair | undefined {
-  const { now, before, underWay, replicas, available, isPlaced, existing, failed } = input;
+  const { now, before, inProgress, replicas, available, isPlaced, existing, failed } = input;
   if (!isPlaced || available >= replicas) return undefined;
   const lost = before
     .filter((holder) => isWanted(holder) && (!existing.has(holder.node) || failed.has(holder.node)))
     .map(({ node }) => node);
-  if (lost.length === 0) return underWay;
-  const all = [...new Set([...(underWay?.lost ?? []), ...lost])].sort();
-  return { since: underWay?.since ?? new Date(now).toISOString(), lost: all };
+  if (lost.length === 0) return inProgress;
+  const all = [...new Set([...(inProgress?.lost ?? []), ...lost])].sort();
+  return { since: inProgress?.since ?? new Date(now).toISOString(), lost: all };
 }

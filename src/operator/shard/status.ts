@@ -1,12 +1,19 @@
 import { findCondition, type ModelShardStatus, REASONS, readyText } from '../../api/index.ts';
 import { shardRange } from '../../chunks/index.ts';
 import type { Model, ModelShard } from '../kinds.ts';
-import { type Judgement, judged, kstatusOf, no, unknown, yes } from '../reconcile/conditions.ts';
+import {
+  type DesiredCondition,
+  falseCondition,
+  kstatusOf,
+  trueCondition,
+  unknownCondition,
+  updateConditions,
+} from '../reconcile/conditions.ts';
 import { availableReplicas, type Copy, type HoldersInput, type Location, nextHolders, progressOf } from './holders.ts';
-import type { Placing, Shortage } from './plan.ts';
+import type { ShardAssignment, Shortage } from './plan.ts';
 import { nextRepair, type Repair } from './repair.ts';
 
-/** FullyReplicated stays True for this long after a new version was certified, so that it does not flap. ms */
+/** FullyReplicated stays True for this long after a new version was certified, so that it does not flap. */
 const FETCH_GRACE_MS = 30_000;
 
 /** A version that a shard is a part of. */
@@ -27,7 +34,7 @@ export interface ShardWorld {
   /** The version that the shard is a part of: pinned, or the model's newest certified one. */
   readonly version: ShardVersion | undefined;
   /** Which validators should hold the shard. */
-  readonly placing: Placing;
+  readonly assignment: ShardAssignment;
   /** All validators of the network, whether they can hold shards or not. */
   readonly existing: ReadonlySet<string>;
   /** Validators whose copies no longer count, and why. */
@@ -61,7 +68,7 @@ function isVersionForgotten({ shard, model, version, isLost }: ShardWorld): bool
 
 /** The status of a ModelShard: which validators hold it, how many copies are complete, and what is being repaired. */
 export function shardStatus(world: ShardWorld): ModelShardStatus {
-  const { shard, version, now, placing } = world;
+  const { shard, version, now, assignment } = world;
   if (shard.status !== undefined && isVersionForgotten(world)) return shard.status;
   const { replicas } = shard.spec;
   const before = shard.status;
@@ -73,19 +80,25 @@ export function shardStatus(world: ShardWorld): ModelShardStatus {
   const isRepinned = shard.spec.versionCid !== undefined && shard.spec.versionCid !== before?.versionCid;
   const isKnown = world.listening || world.isLost === true || world.isScaledToZero === true || isRepinned;
   const available = isKnown ? live : Math.max(live, before?.availableReplicas ?? 0);
-  const isWhole = chunks !== undefined && placing.isPlaced && live >= replicas;
+  const isWhole = chunks !== undefined && assignment.isPlaced && live >= replicas;
   const replicatedCid = isWhole ? version?.cid : world.isLost === true ? undefined : before?.replicatedCid;
   const repair = nextRepair({
     ...{ now, replicas, available },
     before: input.before,
-    underWay: before?.repair,
+    inProgress: before?.repair,
     isPlaced: chunks !== undefined && replicatedCid !== undefined,
     existing: world.existing,
     failed: world.failed,
   });
   const { held, wanted } = progressOf(holders, input);
-  const judgements = judgeShard({ ...world, chunks, available, repair, copied: `${held} of ${wanted} chunks` });
-  const conditions = judged(before?.conditions, judgements, shard.metadata.generation, now);
+  const desiredConditions = shardConditions({
+    ...world,
+    chunks,
+    available,
+    repair,
+    copied: `${held} of ${wanted} chunks`,
+  });
+  const conditions = updateConditions(before?.conditions, desiredConditions, shard.metadata.generation, now);
   return {
     ...(shard.metadata.generation === undefined ? {} : { observedGeneration: shard.metadata.generation }),
     ready: readyText(conditions.find(({ type }) => type === 'Ready')),
@@ -101,12 +114,12 @@ export function shardStatus(world: ShardWorld): ModelShardStatus {
 }
 
 function holdersInput(world: ShardWorld): HoldersInput {
-  const { shard, version, placing, copies, existing, failed, listening, locations } = world;
+  const { shard, version, assignment, copies, existing, failed, listening, locations } = world;
   const [from, to] = version === undefined ? [0, 0] : chunksOfShard(shard, version);
   return {
     before: shard.status?.holders ?? [],
-    wanted: placing.wanted,
-    isPlaced: placing.isPlaced,
+    wanted: assignment.wanted,
+    isPlaced: assignment.isPlaced,
     replicas: shard.spec.replicas,
     chunks: version === undefined ? undefined : to - from,
     ...{ copies, existing, failed, listening, locations },
@@ -124,7 +137,7 @@ export const bytesOf = (version: ShardVersion, chunks: number): number =>
 export const placementKey = (shard: ModelShard): string =>
   `${shard.metadata.namespace ?? ''}/${shard.spec.modelRef.name}/${shard.spec.index}/${shard.spec.of}`;
 
-interface Judged extends ShardWorld {
+interface ShardProgress extends ShardWorld {
   readonly chunks: number | undefined;
   readonly available: number;
   readonly repair: Repair | undefined;
@@ -132,15 +145,15 @@ interface Judged extends ShardWorld {
   readonly copied: string;
 }
 
-function judgeShard(world: Judged): readonly Judgement[] {
-  const { shard, model, placing, available, chunks } = world;
+function shardConditions(world: ShardProgress): readonly DesiredCondition[] {
+  const { shard, model, assignment, available, chunks } = world;
   if (model === undefined) {
-    const gone = no(
+    const gone = falseCondition(
       'Ready',
       REASONS.SpecInvalid,
       `Model ${shard.spec.modelRef.name} does not exist in this namespace. Create it, or delete this ModelShard.`,
     );
-    return [gone, ...both(unknown, REASONS.SpecInvalid, gone.message), ...kstatusOf(gone)];
+    return [gone, ...both(unknownCondition, REASONS.SpecInvalid, gone.message), ...kstatusOf(gone)];
   }
   const pinned = shard.spec.versionCid;
   if (world.isLost === true) {
@@ -155,35 +168,35 @@ function judgeShard(world: Judged): readonly Judgement[] {
       REASONS.ScaledToZero,
       'The validators are scaled to zero. Their copies are kept on their volumes.',
     );
-  if (placing.shortage !== undefined) {
-    const { reason, message } = judgeShortage(world, placing.shortage);
-    const ready = no('Ready', reason, message);
+  if (assignment.shortage !== undefined) {
+    const { reason, message } = describeShortage(world, assignment.shortage);
+    const ready = falseCondition('Ready', reason, message);
     // Complete copies count, even if their volumes are too small for the next version.
     const isWhole = available >= shard.spec.replicas;
-    const replicated = isWhole ? judgeReplicated(world) : no('FullyReplicated', reason, message);
-    return [ready, judgeAvailable(available, chunks), replicated, ...kstatusOf(ready)];
+    const replicated = isWhole ? replicatedCondition(world) : falseCondition('FullyReplicated', reason, message);
+    return [ready, availableCondition(available, chunks), replicated, ...kstatusOf(ready)];
   }
   if (chunks === undefined) {
     if (pinned !== undefined)
       return unavailable(REASONS.NoVersion, `No validator reports version ${pinned}. Check spec.versionCid.`);
     const message = 'No version of the model has been certified yet.';
-    const ready = yes('Ready', REASONS.NoVersion, message);
-    return [ready, ...both(unknown, REASONS.NoVersion, message), ...kstatusOf(ready)];
+    const ready = trueCondition('Ready', REASONS.NoVersion, message);
+    return [ready, ...both(unknownCondition, REASONS.NoVersion, message), ...kstatusOf(ready)];
   }
-  const replicated = judgeReplicated(world);
+  const replicated = replicatedCondition(world);
   const ready = { ...replicated, type: 'Ready' };
   // Copying needs no help from users.
   const working = replicated.status === 'True' ? ready : { ...ready, reason: REASONS.InProgress };
-  return [working, judgeAvailable(available, chunks), replicated, ...kstatusOf(working)];
+  return [working, availableCondition(available, chunks), replicated, ...kstatusOf(working)];
 }
 
-function unavailable(reason: Judgement['reason'], message: string): readonly Judgement[] {
-  const ready = no('Ready', reason, message);
-  return [ready, ...both(no, reason, message), ...kstatusOf(ready)];
+function unavailable(reason: DesiredCondition['reason'], message: string): readonly DesiredCondition[] {
+  const ready = falseCondition('Ready', reason, message);
+  return [ready, ...both(falseCondition, reason, message), ...kstatusOf(ready)];
 }
 
-function judgeShortage(
-  { shard, placing }: Judged,
+function describeShortage(
+  { shard, assignment }: ShardProgress,
   shortage: Shortage,
 ): { readonly reason: 'CapacityExceeded' | 'UnderReplicated'; readonly message: string } {
   const { replicas } = shard.spec;
@@ -200,7 +213,7 @@ function judgeShortage(
   const toDo = 'Enlarge storage.size, add validators, or lower shards.replicas or versions.keep of the Model.';
   return {
     reason: REASONS.CapacityExceeded,
-    message: placing.isPlaced
+    message: assignment.isPlaced
       ? `${replica} Only ${fitting} of ${candidates} validators have room for that, but ${replicas} are needed. ${toDo}`
       : `${replica} The ${candidates} validators have no room for ${replicas} replicas of each of the ${shard.spec.of} shards. ` +
         `${toDo} Until then no validator is assigned these shards, and existing chunks stay where they are.`,
@@ -214,40 +227,49 @@ function sizeText(bytes: number): string {
   return `${power === 0 || value >= 100 ? Math.round(value) : value.toFixed(1)} ${units[power]}`;
 }
 
-function judgeReplicated({ shard, version, now, available, repair, copied, placing }: Judged): Judgement {
+function replicatedCondition({
+  shard,
+  version,
+  now,
+  available,
+  repair,
+  copied,
+  assignment,
+}: ShardProgress): DesiredCondition {
   const { replicas } = shard.spec;
   if (available >= replicas) {
-    return yes('FullyReplicated', REASONS.Reconciled, `${available} validators hold every chunk.`);
+    return trueCondition('FullyReplicated', REASONS.Reconciled, `${available} validators hold every chunk.`);
   }
   const isNew = version !== undefined && now - version.certifiedAt < FETCH_GRACE_MS;
   const before = findCondition(shard, 'FullyReplicated');
   // Copies that were enough for an earlier spec may be too few for this one.
   const wasReplicated = before?.status === 'True' && before.observedGeneration === shard.metadata.generation;
   if (isNew && repair === undefined && wasReplicated) {
-    return yes('FullyReplicated', REASONS.Reconciled, 'The newest version is being copied to validators.');
+    return trueCondition('FullyReplicated', REASONS.Reconciled, 'The newest version is being copied to validators.');
   }
   const counted = `${available} of ${replicas} validators hold every chunk`;
   if (repair === undefined) {
-    return no('FullyReplicated', REASONS.UnderReplicated, `${counted}. Copied so far: ${copied}.`);
+    return falseCondition('FullyReplicated', REASONS.UnderReplicated, `${counted}. Copied so far: ${copied}.`);
   }
   const lost = repair.lost.join(', ');
-  const to = placing.wanted.join(', ');
-  return no(
+  const to = assignment.wanted.join(', ');
+  return falseCondition(
     'FullyReplicated',
     REASONS.Repairing,
     `${counted}, after the loss of ${lost}. Copying to ${to}: ${copied} so far.`,
   );
 }
 
-function judgeAvailable(available: number, chunks: number | undefined): Judgement {
-  if (chunks === undefined) return unknown('Available', REASONS.NoVersion, 'No version has been certified yet.');
+function availableCondition(available: number, chunks: number | undefined): DesiredCondition {
+  if (chunks === undefined)
+    return unknownCondition('Available', REASONS.NoVersion, 'No version has been certified yet.');
   return available > 0
-    ? yes('Available', REASONS.Reconciled, `${available} validators hold every chunk.`)
-    : no('Available', REASONS.UnderReplicated, 'No running validator holds every chunk of this shard.');
+    ? trueCondition('Available', REASONS.Reconciled, `${available} validators hold every chunk.`)
+    : falseCondition('Available', REASONS.UnderReplicated, 'No running validator holds every chunk of this shard.');
 }
 
 const both = (
-  make: (type: string, reason: Judgement['reason'], message: string) => Judgement,
-  reason: Judgement['reason'],
+  make: (type: string, reason: DesiredCondition['reason'], message: string) => DesiredCondition,
+  reason: DesiredCondition['reason'],
   message: string,
-): readonly Judgement[] => [make('Available', reason, message), make('FullyReplicated', reason, message)];
+): readonly DesiredCondition[] => [make('Available', reason, message), make('FullyReplicated', reason, message)];

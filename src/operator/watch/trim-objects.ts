@@ -52,7 +52,7 @@ type Metadata = Existing<KubeObject>['metadata'];
 type Texts = Readonly<Record<string, string>> | undefined;
 
 /** Labels by which objects find their validator. */
-const FINDING: readonly string[] = [LABELS.node, LABELS.network, LABELS.fleet];
+const OWNER_LABELS: readonly string[] = [LABELS.node, LABELS.network, LABELS.fleet];
 
 const only = (all: Texts, wanted: (name: string) => boolean): Texts => {
   const kept = Object.entries(all ?? {}).filter(([name]) => wanted(name));
@@ -92,7 +92,7 @@ function metadataOf({ metadata }: Existing<KubeObject>, labels?: Texts, annotati
 
 const isOfOperator = (annotation: string): boolean => annotation.startsWith('murmuration');
 
-const finding = (object: KubeObject): Texts => only(object.metadata.labels, (name) => FINDING.includes(name));
+const ownerLabels = (object: KubeObject): Texts => only(object.metadata.labels, (name) => OWNER_LABELS.includes(name));
 
 /** `kubectl apply` keeps a whole copy of the object in this one. */
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
@@ -156,7 +156,7 @@ export function trimReservation(reservation: Existing<StakeKeyReservation>): Exi
 export function trimPod(pod: Existing<Pod>): Existing<Pod> {
   const { apiVersion, kind, spec, status } = pod;
   const containers = (spec?.containers ?? []).filter(({ name }) => name === 'validator');
-  // Only waiting containers matter for the status, and what a signer has left behind, see StoppedSigners.
+  // Only waiting containers matter for the status, and the termination message of a signer, see StoppedSigners.
   const needed = (of: NonNullable<Pod['status']>['containerStatuses']) =>
     of?.filter(
       ({ name, state }) =>
@@ -169,7 +169,7 @@ export function trimPod(pod: Existing<Pod>): Existing<Pod> {
   return {
     apiVersion,
     kind,
-    metadata: metadataOf(pod, finding(pod), only(pod.metadata.annotations, isOfOperator)),
+    metadata: metadataOf(pod, ownerLabels(pod), only(pod.metadata.annotations, isOfOperator)),
     spec: {
       ...(spec?.nodeName === undefined ? {} : { nodeName: text(spec.nodeName) }),
       ...(spec?.imagePullSecrets === undefined ? {} : { imagePullSecrets: shared(spec.imagePullSecrets) }),
@@ -216,7 +216,7 @@ export function trimSecret(secret: Existing<Secret>): Existing<Secret> {
   return {
     apiVersion,
     kind,
-    metadata: metadataOf(secret, finding(secret), only(secret.metadata.annotations, isOfOperator)),
+    metadata: metadataOf(secret, ownerLabels(secret), only(secret.metadata.annotations, isOfOperator)),
     ...(data === undefined ? {} : { data }),
   } as Existing<Secret>;
 }
@@ -231,14 +231,14 @@ export function trimUser(entry: Existing<ConfigMap>): Existing<ConfigMap> {
   return {
     apiVersion,
     kind,
-    metadata: metadataOf(entry, finding(entry)),
+    metadata: metadataOf(entry, ownerLabels(entry)),
     data: Object.fromEntries(fields),
   } as Existing<ConfigMap>;
 }
 
 export function trimVolume(volume: Existing<PersistentVolumeClaim>): Existing<PersistentVolumeClaim> {
   const { apiVersion, kind, spec, status } = volume;
-  const labels = only(volume.metadata.labels, (name) => name === INSTANCE || FINDING.includes(name));
+  const labels = only(volume.metadata.labels, (name) => name === INSTANCE || OWNER_LABELS.includes(name));
   const requests = spec?.resources?.requests;
   return {
     apiVersion,
@@ -250,15 +250,15 @@ export function trimVolume(volume: Existing<PersistentVolumeClaim>): Existing<Pe
 }
 
 /** Keeps the labels of a Node, whether it is cordoned, and whether its kubelet reports. */
-export function trimMachine(machine: Existing<Node>): Existing<Node> {
-  const { apiVersion, kind, spec, status } = machine;
+export function trimKubeNode(kubeNode: Existing<Node>): Existing<Node> {
+  const { apiVersion, kind, spec, status } = kubeNode;
   const conditions = status?.conditions
     ?.filter(({ type }) => type === 'Ready')
     .map(({ type, status: is }) => ({ type, status: is }));
   return {
     apiVersion,
     kind,
-    metadata: metadataOf(machine, shared(machine.metadata.labels)),
+    metadata: metadataOf(kubeNode, shared(kubeNode.metadata.labels)),
     spec: spec?.unschedulable === true ? { unschedulable: true } : {},
     status: { conditions: shared(conditions ?? []) },
   } as unknown as Existing<Node>;

@@ -23,7 +23,7 @@ import { isWanted } from '../shard/holders.ts';
 import {
   trimBudget,
   trimFleet,
-  trimMachine,
+  trimKubeNode,
   trimNode,
   trimPod,
   trimReservation,
@@ -86,13 +86,13 @@ export const watched = {
     indexes: { network: ({ metadata }) => [networkIndex(metadata.namespace, metadata.labels?.[LABELS.network] ?? '')] },
   } satisfies WatchDeclaration<ConfigMap>,
   charters: { selector: { labels: charterLabels } } satisfies WatchDeclaration<ConfigMap>,
-  machines: { trim: trimMachine } satisfies WatchDeclaration<Node>,
+  kubeNodes: { trim: trimKubeNode } satisfies WatchDeclaration<Node>,
 };
 
 /** Fields of a ValidatorNode's status that change all the time, and on which no other kind depends. */
 const NUMBERS: ReadonlySet<string> = new Set(['peers', 'updates', 'models', 'reputation', 'chunks']);
 
-/** The parts of objects that the controllers of other kinds depend on. Other changes do not wake them. */
+/** The parts of objects that the controllers of other kinds depend on. Other changes do not trigger their reconciles. */
 export const relevant = {
   node: ({ metadata: { resourceVersion: _, ...metadata }, spec, status }: ValidatorNode) => {
     return [metadata, spec, Object.entries(status ?? {}).filter(([field]) => !NUMBERS.has(field))];
@@ -110,10 +110,14 @@ export const relevant = {
       stop,
     ];
   },
-  machine: (pod: Pod) => pod.spec?.nodeName,
+  nodeName: (pod: Pod) => pod.spec?.nodeName,
   /** Labels of a Node, and whether it is cordoned or not responding. */
-  standing: (machine: Node) => [machine.metadata.labels, machine.spec?.unschedulable, machine.status?.conditions],
-  cordon: (machine: Node) => machine.spec?.unschedulable,
+  kubeNodeState: (kubeNode: Node) => [
+    kubeNode.metadata.labels,
+    kubeNode.spec?.unschedulable,
+    kubeNode.status?.conditions,
+  ],
+  cordon: (kubeNode: Node) => kubeNode.spec?.unschedulable,
   /** How well a shard is replicated, and by which validators. */
   copies: ({ spec, status }: ModelShard) => [
     spec.replicas,
@@ -149,12 +153,12 @@ export const lookup = {
   heldBy: (stores: Stores, namespace: string, node: string) =>
     stores.of(ModelShard).byIndex('holder', objectIndex(namespace, node)),
   /** Name of the Node that a validator's pod runs on. */
-  machineOf: (stores: Stores, namespace: string, node: string): string | undefined =>
+  kubeNodeNameOf: (stores: Stores, namespace: string, node: string): string | undefined =>
     stores.of(Pod).get({ namespace, name: node })?.spec?.nodeName,
   kubeNode: (stores: Stores, name: string) => stores.of(Node).get({ namespace: '', name }),
   /** Whether a validator's pod runs on a cordoned Node. */
   isOnCordonedNode: (stores: Stores, namespace: string, node: string): boolean => {
-    const nodeName = lookup.machineOf(stores, namespace, node);
+    const nodeName = lookup.kubeNodeNameOf(stores, namespace, node);
     return nodeName !== undefined && lookup.kubeNode(stores, nodeName)?.spec?.unschedulable === true;
   },
   podsOn: (stores: Stores, { metadata }: Node) => stores.of(Pod).byIndex('machine', metadata.name),

@@ -27,11 +27,11 @@ import type { Electorate } from '../../../src/operator/fleet/votes.ts';
 import type { FleetWorld } from '../../../src/operator/fleet/world.ts';
 import type { StakeKeyReservation } from '../../../src/operator/kinds.ts';
 import { type PodSetting, plannedPodHash, podHashOf } from '../../../src/operator/node/children/pod.ts';
+import { confirmedBy, forceDeletedPod, TerminatedPods } from '../../../src/operator/node/force-deleted-pod.ts';
 import { keyHolder } from '../../../src/operator/node/key-holder.ts';
 import type { KeySecret } from '../../../src/operator/node/keys.ts';
 import { isPodReady } from '../../../src/operator/node/pod-state.ts';
 import { nodeStatus } from '../../../src/operator/node/status.ts';
-import { confirmedBy, EndedPods, strayPod } from '../../../src/operator/node/stray-pod.ts';
 import type { NodeWorld } from '../../../src/operator/node/world.ts';
 import type { Action } from '../../../src/operator/reconcile/action.ts';
 import { ReleasedKeys } from '../../../src/operator/reservation/released-keys.ts';
@@ -64,7 +64,7 @@ export class Cluster {
   now = NOW;
   /** By how much `now` was set forward without time passing. ms */
   jumped = 0;
-  endedPods = new EndedPods(() => this.now - this.jumped);
+  endedPods = new TerminatedPods(() => this.now - this.jumped);
   #version = 0;
 
   get<T extends KubeObject>(kind: string, name: string): Existing<T> | undefined {
@@ -114,7 +114,7 @@ export class Cluster {
 
   protected remove(id: string): void {
     const pod = id.startsWith('Pod ') ? this.objects.get(id) : undefined;
-    if (pod !== undefined) this.endedPods.see({ type: 'deleted', object: pod as Existing<Pod> });
+    if (pod !== undefined) this.endedPods.onChange({ type: 'deleted', object: pod as Existing<Pod> });
     if (this.objects.delete(id)) this.#version += 1;
   }
 
@@ -209,7 +209,7 @@ export class Cluster {
     if (pod === undefined) return;
     if (pod.metadata.deletionTimestamp !== undefined) {
       const ended = { ...pod, status: { ...pod.status, phase: 'Succeeded' } } as Existing<Pod>;
-      this.endedPods.see({ type: 'deleted', object: ended });
+      this.endedPods.onChange({ type: 'deleted', object: ended });
       this.remove(id);
       return;
     }
@@ -260,22 +260,22 @@ export class Cluster {
       volume: this.get<PersistentVolumeClaim>('PersistentVolumeClaim', `${name}-data`),
       service: this.get<Service>('Service', name),
       pod,
-      stray:
+      forceDeleted:
         pod === undefined
-          ? strayPod(node.status ?? {}, confirmedBy(node), {
+          ? forceDeletedPod(node.status ?? {}, confirmedBy(node), {
               ended: this.endedPods,
-              machine: findMachine,
+              kubeNode: findMachine,
             })
           : undefined,
-      machine: undefined,
+      kubeNode: undefined,
       setting: this.setting,
       authorityProblem: this.setting === undefined ? 'the key is gone' : undefined,
-      chartered: node.status?.peerId !== undefined,
-      twin: undefined,
+      isInCharter: node.status?.peerId !== undefined,
+      duplicateIdentity: undefined,
       holding: [],
       others: this.list('ValidatorNode').length - 1,
-      heard: up ? heard(name, this.now) : undefined,
-      whyMustStay: () => undefined,
+      received: up ? receivedReport(name, this.now) : undefined,
+      disruptionBlocker: () => undefined,
       listening: true,
       refused: [],
       ...change,
@@ -316,15 +316,15 @@ export class Cluster {
       isCordoned: () => false,
       spares: () => new Set(nodes.map(({ metadata }) => metadata.name)),
       models: this.list<Model>('Model').filter((model) => model.spec.network === fleet.spec.template.spec.network),
-      heard: (node) => this.heard(node),
+      received: (node) => this.received(node),
       electorate: () => this.electorate(fleet.spec.template.spec.network),
     };
   }
 
   /** The last report of a validator. Tests can replace it. */
-  heard: (node: string) => NonNullable<NodeWorld['heard']> | undefined = (node) => {
+  received: (node: string) => NonNullable<NodeWorld['received']> | undefined = (node) => {
     const up = isPodReady(this.get<Pod>('Pod', node));
-    return up ? heard(node, this.now) : undefined;
+    return up ? receivedReport(node, this.now) : undefined;
   };
 
   electorate(network: string): Electorate {
@@ -341,8 +341,8 @@ export class Cluster {
           fleet: metadata.labels?.['murmuration.dev/fleet'],
           weight: spec.stake.amount,
           online: isPodReady(pod) && (permission === undefined || (pod && podHashOf(pod)) === permission),
-          homeless: false,
-          going: false,
+          unschedulable: false,
+          onCordonedNode: false,
         };
       }),
       limits: new Map(
@@ -399,11 +399,11 @@ export const reportOf = (node: string, at: number): Report => ({
 });
 
 /** A fresh report of a validator that is connected. */
-export const heard = (node: string, at: number): NonNullable<NodeWorld['heard']> => ({
+export const receivedReport = (node: string, at: number): NonNullable<NodeWorld['received']> => ({
   report: reportOf(node, at),
   at,
   reputation: undefined,
-  grewAt: new Map(),
+  trainedAt: new Map(),
 });
 
 function completed(object: KubeObject): KubeObject {

@@ -4,7 +4,7 @@ import { BadRequest, Forbidden, InternalError, Invalid, type Pod } from '../../.
 import { planFleet } from '../../../src/operator/fleet/plan.ts';
 import { fleetStatus } from '../../../src/operator/fleet/status.ts';
 import { takenNames } from '../../../src/operator/model/plan.ts';
-import { judgeKey } from '../../../src/operator/node/keys.ts';
+import { checkKey } from '../../../src/operator/node/keys.ts';
 import { planNode } from '../../../src/operator/node/plan.ts';
 import { type Refusal, refusalOf } from '../../../src/operator/reconcile/refusal.ts';
 import { Cluster, fleetOf, nodeOf } from './cluster.ts';
@@ -90,7 +90,7 @@ describe('a ValidatorNode', () => {
 
   it("names the field of the spec if a user's Secret is missing, also after a key was recorded", () => {
     const node = nodeOf('solo', { identity: {}, stake: { keySecretRef: { name: 'typo' } } }) as ValidatorNode;
-    expect(judgeKey(node, 'stake', { is: 'absent' }, '02ab')).toMatchObject({
+    expect(checkKey(node, 'stake', { is: 'absent' }, '02ab')).toMatchObject({
       reason: 'KeyMissing',
       message: expect.stringContaining('named by spec.stake.keySecretRef, does not exist'),
     });

@@ -3,16 +3,16 @@ import { describe, expect, it } from 'vitest';
 import { findCondition, Model } from '../../../src/api/index.ts';
 import { operatorMetrics } from '../../../src/operator/metrics.ts';
 import { type Learner, type ModelWorld, modelStatus } from '../../../src/operator/model/status.ts';
-import type { Heard } from '../../../src/operator/network/heard.ts';
+import type { ReceivedReport } from '../../../src/operator/network/heard.ts';
 import { isConvicted } from '../../../src/operator/network/weights.ts';
 import { nodeStatus } from '../../../src/operator/node/status.ts';
 import type { NodeWorld } from '../../../src/operator/node/world.ts';
 import type { Copy } from '../../../src/operator/shard/holders.ts';
-import type { Placing } from '../../../src/operator/shard/plan.ts';
+import type { ShardAssignment } from '../../../src/operator/shard/plan.ts';
 import { type ShardWorld, shardStatus } from '../../../src/operator/shard/status.ts';
 import type { ModelReport } from '../../../src/overlay/index.ts';
 import { versionCid } from '../trust/fixtures.ts';
-import { Cluster, heard, NOW, nodeOf } from './cluster.ts';
+import { Cluster, NOW, nodeOf, receivedReport } from './cluster.ts';
 
 const SECOND = 1000;
 const UID = 'uid-model';
@@ -31,16 +31,16 @@ const model = (status?: object): ModelWorld['model'] => {
   return { ...parsed, ...(status === undefined ? {} : { status }) } as never;
 };
 
-const said = (accuracy: number | null, more: Partial<ModelReport> = {}, age = 0): Heard => {
+const said = (accuracy: number | null, more: Partial<ModelReport> = {}, age = 0): ReceivedReport => {
   const report = { uid: UID, age: 100, loss: 0.2, accuracy, divergence: 0.1, ...more };
-  const base = heard('x', NOW - age);
-  return { ...base, report: { ...base.report, models: [report] }, grewAt: new Map([[UID, NOW - age]]) };
+  const base = receivedReport('x', NOW - age);
+  return { ...base, report: { ...base.report, models: [report] }, trainedAt: new Map([[UID, NOW - age]]) };
 };
-const learner = (node: string, what: Heard | undefined, more: Partial<Learner> = {}): Learner => ({
+const learner = (node: string, what: ReceivedReport | undefined, more: Partial<Learner> = {}): Learner => ({
   node,
   weight: 1,
   leaving: false,
-  heard: what,
+  received: what,
   ...more,
 });
 
@@ -135,7 +135,7 @@ describe('the status of a Model', () => {
 
   it('says that validators have read different data and how all read the same, once all have the present spec', () => {
     const read = (digest: string, generation = 1) => said(0.9, { data: { generation, digest: digest.repeat(64) } });
-    const by = (...reports: readonly Heard[]) =>
+    const by = (...reports: readonly ReceivedReport[]) =>
       judgeModel(reports.map((one, index) => learner(`flock-${index}`, one)));
     expect(by(read('a'), read('b', 0), said(0.9))).toMatchObject({ Ready: 'True Reconciled' });
     const { status, ...conditions } = by(read('a'), read('b'), read('a'));
@@ -203,7 +203,7 @@ describe('the status of a Model', () => {
       certifiedBy: '3 of 3',
       certifiedAt: '2026-11-21T11:59:55Z',
     });
-    const ofFive = judgeModel(three([0.9, 0.9, 0.9]), { version: { ...version, electorate: 5 } }).status.version;
+    const ofFive = judgeModel(three([0.9, 0.9, 0.9]), { version: { ...version, eligibleVoters: 5 } }).status.version;
     expect(ofFive?.certifiedBy).toBe('3 of 5');
     const again = { ...version, at: NOW, voters: 2 };
     const older = { ...version, cid: 'bafyreiold', age: 500 };
@@ -221,7 +221,10 @@ describe('the status of a Model', () => {
     let status = before;
     return steps.map(([second, accuracies]) => {
       const now = NOW + second * SECOND;
-      const learners = three(accuracies).map((one) => ({ ...one, heard: one.heard && { ...one.heard, at: now } }));
+      const learners = three(accuracies).map((one) => ({
+        ...one,
+        received: one.received && { ...one.received, at: now },
+      }));
       const judged = judgeModel(learners, { model: model(status), now });
       status = judged.status;
       return judged.status;
@@ -288,7 +291,10 @@ describe('the status of a Model', () => {
     }));
     const status = { startedAt: new Date(NOW).toISOString(), updates: 5 };
     const now = NOW + 60 * SECOND;
-    const learners = three([0.93, 0.93]).map((one) => ({ ...one, heard: one.heard && { ...one.heard, at: now } }));
+    const learners = three([0.93, 0.93]).map((one) => ({
+      ...one,
+      received: one.received && { ...one.received, at: now },
+    }));
     // 0.05 = 0.5 / sqrt(100 s)
     expect(judgeModel(learners, { model: model(status), now, curve }).status.target).toMatchObject({
       secondsLeft: 40,
@@ -302,8 +308,8 @@ describe('the status of a Model', () => {
       spec: { ...model().spec, learning: { ...model().spec.learning, stopAtTarget: true } },
     };
     const still = (accuracy: number) => {
-      const { heard } = learner('', said(accuracy));
-      return heard && { ...heard, grewAt: new Map([[UID, NOW - 90 * SECOND]]) };
+      const { received } = learner('', said(accuracy));
+      return received && { ...received, trainedAt: new Map([[UID, NOW - 90 * SECOND]]) };
     };
     const two = (accuracy: number) => ['a', 'b'].map((node) => learner(node, still(accuracy)));
     expect(judgeModel(two(0.96), { model: resting })).toMatchObject({ Learning: 'False TargetReached' });
@@ -323,20 +329,22 @@ describe('the status of a ValidatorNode', () => {
       ...Object.fromEntries(status.conditions?.map((one) => [one.type, `${one.status} ${one.reason}`]) ?? []),
     };
   }
-  const fresh = heard('solo', NOW - SECOND);
+  const fresh = receivedReport('solo', NOW - SECOND);
 
   it('is Connected by a fresh report with peers, alone in a network, or not at all', () => {
-    expect(judgeNode({ heard: fresh })).toMatchObject({ Connected: 'True Reconciled' });
+    expect(judgeNode({ received: fresh })).toMatchObject({ Connected: 'True Reconciled' });
     const lonely = { ...fresh, report: { ...fresh.report, peers: 0 } };
-    expect(judgeNode({ heard: lonely })).toMatchObject({ Connected: 'False NoPeers' });
-    expect(judgeNode({ heard: lonely, others: 0 })).toMatchObject({ Connected: 'True Reconciled' });
-    expect(judgeNode({ heard: heard('solo', NOW - 16 * SECOND) })).toMatchObject({ Connected: 'False NoReports' });
+    expect(judgeNode({ received: lonely })).toMatchObject({ Connected: 'False NoPeers' });
+    expect(judgeNode({ received: lonely, others: 0 })).toMatchObject({ Connected: 'True Reconciled' });
+    expect(judgeNode({ received: receivedReport('solo', NOW - 16 * SECOND) })).toMatchObject({
+      Connected: 'False NoReports',
+    });
   });
 
   it('stays Connected while it connects again after a restart', () => {
-    const before = judgeNode({ heard: fresh }).status;
+    const before = judgeNode({ received: fresh }).status;
     const alone = (since: number) => ({
-      heard: { ...fresh, report: { ...fresh.report, peers: 0 }, aloneSince: NOW - since },
+      received: { ...fresh, report: { ...fresh.report, peers: 0 }, aloneSince: NOW - since },
     });
     expect(judgeNode(alone(9 * SECOND), before)).toMatchObject({ Connected: 'True Reconciled' });
     expect(judgeNode(alone(10 * SECOND), before)).toMatchObject({ Connected: 'False NoPeers' });
@@ -344,7 +352,7 @@ describe('the status of a ValidatorNode', () => {
 
   it('says that its clock is wrong', () => {
     const messageWith = (ahead: number) => {
-      const { status } = judgeNode({ heard: { ...fresh, report: { ...fresh.report, at: fresh.at + ahead } } });
+      const { status } = judgeNode({ received: { ...fresh, report: { ...fresh.report, at: fresh.at + ahead } } });
       return findCondition({ status }, 'Connected')?.message;
     };
     expect(messageWith(-601 * SECOND)).toContain('Its clock is 10 min behind that of the operator.');
@@ -352,23 +360,26 @@ describe('the status of a ValidatorNode', () => {
   });
 
   it('keeps its conditions shortly after the operator has started', () => {
-    const before = judgeNode({ heard: fresh }).status;
-    const restarted = judgeNode({ heard: undefined, listening: false }, before);
+    const before = judgeNode({ received: fresh }).status;
+    const restarted = judgeNode({ received: undefined, listening: false }, before);
     expect(restarted).toMatchObject({ Connected: 'True Reconciled', ShardsHeld: 'True Reconciled' });
     expect(restarted.status).toMatchObject({ peers: 3, backend: 'wasm' });
   });
 
   it('is Learning while its model gets updates, and Stuck after a minute without any', () => {
-    const learning = (since: number): NodeWorld['heard'] => ({ ...said(0.9), grewAt: new Map([[UID, NOW - since]]) });
-    expect(judgeNode({ heard: learning(59 * SECOND) })).toMatchObject({ Learning: 'True Reconciled' });
-    expect(judgeNode({ heard: learning(61 * SECOND) })).toMatchObject({ Learning: 'False Stuck' });
+    const learning = (since: number): NodeWorld['received'] => ({
+      ...said(0.9),
+      trainedAt: new Map([[UID, NOW - since]]),
+    });
+    expect(judgeNode({ received: learning(59 * SECOND) })).toMatchObject({ Learning: 'True Reconciled' });
+    expect(judgeNode({ received: learning(61 * SECOND) })).toMatchObject({ Learning: 'False Stuck' });
     const alone = learning(1 * SECOND);
     const problems = [{ reason: 'LearnsAlone', message: 'No validator has taken model digits.' }];
-    expect(judgeNode({ heard: alone && { ...alone, report: { ...alone.report, problems } } })).toMatchObject({
+    expect(judgeNode({ received: alone && { ...alone, report: { ...alone.report, problems } } })).toMatchObject({
       Learning: 'False LearnsAlone',
     });
-    expect(judgeNode({ heard: fresh })).toMatchObject({ Learning: 'False Pending' });
-    expect(judgeNode({ heard: learning(0) }).status.models).toEqual([
+    expect(judgeNode({ received: fresh })).toMatchObject({ Learning: 'False Pending' });
+    expect(judgeNode({ received: learning(0) }).status.models).toEqual([
       { name: 'digits', age: 100, loss: '0.2', accuracy: '0.9' },
     ]);
   });
@@ -382,7 +393,7 @@ describe('the status of a ValidatorNode', () => {
       identity: key('peer'),
       stake: key('02ab'),
       reservation: { metadata: {}, spec: { nodeRef: { uid: node.metadata.uid } } } as never,
-      heard: { ...fresh, report: { ...fresh.report, problems } },
+      received: { ...fresh, report: { ...fresh.report, problems } },
     })!;
     expect(nodeStatus(world, new Map()).conditions).toContainEqual(
       expect.objectContaining({
@@ -405,16 +416,16 @@ describe('the status of a ValidatorNode', () => {
       height: 500,
       versions: ['bafyone', 'bafyother'],
     } as const;
-    expect(judgeNode({ stake, heard: fresh })).toMatchObject({ Trusted: 'True Reconciled' });
-    const guilty = judgeNode({ stake, heard: fresh, evidence });
+    expect(judgeNode({ stake, received: fresh })).toMatchObject({ Trusted: 'True Reconciled' });
+    const guilty = judgeNode({ stake, received: fresh, evidence });
     expect(guilty).toMatchObject({ Trusted: 'False DoubleVote', Connected: 'True Reconciled' });
     expect(guilty.status.evidence).toEqual(evidence);
     const condition = guilty.status.conditions?.find(({ type }) => type === 'Trusted');
     expect(condition?.message).toContain(`murmur evidence get ${evidence.id}`);
     // The operator has restarted, and nobody reports it any more.
-    expect(judgeNode({ stake, heard: fresh }, guilty.status)).toMatchObject({ Trusted: 'False DoubleVote' });
+    expect(judgeNode({ stake, received: fresh }, guilty.status)).toMatchObject({ Trusted: 'False DoubleVote' });
     const renewed = judgeNode(
-      { stake, heard: fresh },
+      { stake, received: fresh },
       { ...guilty.status, evidence: { ...evidence, publicKey: 'old' } },
     );
     expect(renewed).toMatchObject({ Trusted: 'True Reconciled' });
@@ -428,7 +439,7 @@ describe('the status of a ValidatorNode', () => {
     const evidence = { reason: 'DoubleVote', id: 'a1'.repeat(16), publicKey, model: 'digits', height: 500, versions };
     const framed = { stake: { publicKey } as never, evidence };
     expect(isConvicted({ status: framed })).toBe(false);
-    const judged = judgeNode({ stake, heard: fresh }, framed);
+    const judged = judgeNode({ stake, received: fresh }, framed);
     expect(judged).toMatchObject({ Trusted: 'True Reconciled' });
     expect(judged.status).not.toHaveProperty('evidence');
   });
@@ -436,16 +447,16 @@ describe('the status of a ValidatorNode', () => {
   it('shows how far the data are read before training starts', () => {
     const loaded = said(0.9);
     const models = loaded?.report.models.map((one) => ({ ...one, loading: 'reading train.csv, 40 %' })) ?? [];
-    const loading = loaded && { ...loaded, grewAt: new Map(), report: { ...loaded.report, models } };
-    const condition = judgeNode({ heard: loading }).status.conditions?.find(({ type }) => type === 'Learning');
+    const loading = loaded && { ...loaded, trainedAt: new Map(), report: { ...loaded.report, models } };
+    const condition = judgeNode({ received: loading }).status.conditions?.find(({ type }) => type === 'Learning');
     expect(condition?.message).toBe('Training has not started yet: the validator is reading train.csv, 40 %.');
   });
 });
 
 describe('the status of a ModelShard', () => {
   const names = ['a', 'b', 'c'];
-  const whole: Copy = { chunks: 3, live: true, sound: true };
-  const placing: Placing = { wanted: names, shortage: undefined, isPlaced: true };
+  const whole: Copy = { chunks: 3, live: true, trusted: true };
+  const assignment: ShardAssignment = { wanted: names, shortage: undefined, isPlaced: true };
   const world = (change: Partial<ShardWorld>): ShardWorld => ({
     shard: {
       metadata: { name: 'digits-0', namespace: 'garden', generation: 1 },
@@ -454,7 +465,7 @@ describe('the status of a ModelShard', () => {
     now: NOW,
     model: model(),
     version: { cid: 'bafyreinew', chunks: 6, bytes: 600, certifiedAt: NOW - 60 * SECOND },
-    placing,
+    assignment,
     existing: new Set([...names, 'd']),
     failed: new Map(),
     copies: new Map(names.map((node) => [node, whole])),
@@ -488,7 +499,7 @@ describe('the status of a ModelShard', () => {
   });
 
   it('does not count the copy of a validator that fails storage challenges', () => {
-    const copies = new Map([...world({}).copies, ['b', { ...whole, sound: false }]]);
+    const copies = new Map([...world({}).copies, ['b', { ...whole, trusted: false }]]);
     expect(shardStatus(world({ copies })).availableReplicas).toBe(2);
   });
 
@@ -504,8 +515,8 @@ describe('the status of a ModelShard', () => {
 
   it('keeps version and copies if the cached Model is older than the shard', () => {
     const shard = following(world({}));
-    const elsewhere = { ...placing, wanted: ['d'] };
-    const forgotten = { shard, placing: elsewhere, version: undefined, copies: new Map() };
+    const elsewhere = { ...assignment, wanted: ['d'] };
+    const forgotten = { shard, assignment: elsewhere, version: undefined, copies: new Map() };
     expect(shardStatus(world(forgotten))).toEqual(shard.status);
     const { spec } = shard;
     const pinned = { ...shard, spec: { ...spec, versionCid: 'bafyreinew' } } as never;
@@ -513,10 +524,10 @@ describe('the status of a ModelShard', () => {
   });
 
   it('distinguishes too few validators from too little space, and says what to do', () => {
-    const few = world({ placing: { ...placing, wanted: ['a'], shortage: { of: 'validators', candidates: 1 } } });
+    const few = world({ assignment: { ...assignment, wanted: ['a'], shortage: { of: 'validators', candidates: 1 } } });
     expect(judged(few, 'Ready')).toBe('False UnderReplicated');
     const shortage = { of: 'room', candidates: 3, fitting: 2, bytes: 3 * 2 ** 30 } as const;
-    const full = world({ placing: { wanted: [], shortage, isPlaced: false } });
+    const full = world({ assignment: { wanted: [], shortage, isPlaced: false } });
     expect(judged(full, 'FullyReplicated')).toBe('False CapacityExceeded');
     expect(findCondition({ status: shardStatus(full) }, 'Stalled')).toMatchObject({
       ...{ status: 'True', reason: 'CapacityExceeded' },
@@ -525,7 +536,7 @@ describe('the status of a ModelShard', () => {
         'the 2 shards. Enlarge storage.size, add validators, or lower shards.replicas or versions.keep of the Model. ' +
         'Until then no validator is assigned these shards, and existing chunks stay where they are.',
     });
-    const held = world({ placing: { ...placing, wanted: ['a', 'b'], shortage } });
+    const held = world({ assignment: { ...assignment, wanted: ['a', 'b'], shortage } });
     expect(findCondition({ status: shardStatus(held) }, 'Ready')?.message).toContain(
       'Only 2 of 3 validators have room for that, but 3 are needed.',
     );
@@ -534,14 +545,14 @@ describe('the status of a ModelShard', () => {
 
   describe('after the loss of a holder', () => {
     const shard = following(world({}));
-    const placed = { ...placing, wanted: ['a', 'b', 'd'] };
+    const placed = { ...assignment, wanted: ['a', 'b', 'd'] };
     const failed = new Map([['c', 'Lost' as const]]);
     const without = new Map([
       ['a', whole],
       ['b', whole],
       ['c', { ...whole, live: false }],
     ]);
-    const losing = world({ shard, placing: placed, failed, copies: without });
+    const losing = world({ shard, assignment: placed, failed, copies: without });
 
     it('shows the repair until every replica is complete again', () => {
       const lost = following(losing);
@@ -554,7 +565,7 @@ describe('the status of a ModelShard', () => {
         ...{ status: 'False', reason: 'Repairing' },
         message: '2 of 3 validators hold every chunk, after the loss of c. Copying to a, b, d: 6 of 9 chunks so far.',
       });
-      const later = { placing: placed, failed, now: NOW + 5 * SECOND };
+      const later = { assignment: placed, failed, now: NOW + 5 * SECOND };
       const copying = following(
         world({ ...later, shard: lost, copies: new Map([...without, ['d', { ...whole, chunks: 1 }]]) }),
       );

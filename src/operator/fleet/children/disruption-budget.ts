@@ -7,7 +7,7 @@ import { managed } from '../../labels.ts';
  * How many validators of the fleet must stay up while nodes are drained. It is a number and not a percentage, since Kubernetes
  * cannot find out how many pods the owners of these pods want.
  */
-export function buildBudget(fleet: ValidatorFleet, minAvailable: number): PodDisruptionBudget {
+export function buildDisruptionBudget(fleet: ValidatorFleet, minAvailable: number): PodDisruptionBudget {
   const { name, namespace } = fleet.metadata;
   return {
     apiVersion: 'policy/v1',

@@ -4,12 +4,12 @@ import type { ValidatorFleet, ValidatorNode } from '../../kinds.ts';
 import { managed } from '../../labels.ts';
 import { digestOf } from '../../reconcile/digest.ts';
 
-const remembered = new WeakMap<object, string>();
+const cache = new WeakMap<object, string>();
 
 /** Hash of the fleet's current template. */
 export function templateHash({ spec }: ValidatorFleet): string {
-  const hash = remembered.get(spec.template) ?? digestOf(spec.template);
-  remembered.set(spec.template, hash);
+  const hash = cache.get(spec.template) ?? digestOf(spec.template);
+  cache.set(spec.template, hash);
   return hash;
 }
 

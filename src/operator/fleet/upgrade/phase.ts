@@ -3,17 +3,17 @@ import { timeText } from '../../reconcile/time-text.ts';
 import type { MemberState } from '../member-state.ts';
 import type { FleetWorld } from '../world.ts';
 import type { Recorded, Upgrade } from './record.ts';
-import { findRegression, measurementsOf, PATIENCE_MS, type Regression } from './regression.ts';
+import { findRegression, measurementsOf, REGRESSION_GRACE_MS, type Regression } from './regression.ts';
 
-/** Updated validators are compared with before for this long, if the fleet does not say how long. */
+/** Updated validators are monitored for regressions for this long, if the fleet does not say how long. */
 const WATCH_MINUTES = 10;
 
-/** Regressions that are over as soon as the pods work, without anybody's decision. */
+/** Regressions that are over as soon as the pods work, without a user's decision. */
 const ABOUT_PODS: ReadonlySet<Regression['reason']> = new Set(['PodsCrash', 'PodsNotReady']);
 
 /** The validator is ready and runs what it should. */
-const isReady = ({ node, up, current, settled }: MemberState): boolean =>
-  up && current && settled && isTrue(node, NODE_CONDITIONS.Ready);
+const isReady = ({ node, up, current, isPodUpdated }: MemberState): boolean =>
+  up && current && isPodUpdated && isTrue(node, NODE_CONDITIONS.Ready);
 
 /**
  * The upgrade one step further, or as it is.
@@ -63,13 +63,13 @@ export function nextPhase(
   }
   const found = findRegression(
     world,
-    updated.filter(({ settled }) => settled),
+    updated.filter(({ isPodUpdated }) => isPodUpdated),
     before,
   );
   const { regression: earlier, healthySince, ...rest } = upgrade;
   const since = found?.reason === earlier?.reason ? earlier?.since : undefined;
   const regression = found === undefined ? undefined : { ...found, since: since ?? timeText(now) };
-  if (regression !== undefined && now - Date.parse(regression.since) >= PATIENCE_MS[regression.reason]) {
+  if (regression !== undefined && now - Date.parse(regression.since) >= REGRESSION_GRACE_MS[regression.reason]) {
     const canReturn = onRegression === 'Rollback' && revisions.some(({ number }) => number === from);
     return begin(canReturn ? 'RolledBack' : 'Paused', { regression });
   }

@@ -6,7 +6,7 @@ import { timeText } from '../../reconcile/time-text.ts';
 import { templateHash } from '../children/node.ts';
 import type { FleetMember, FleetWorld } from '../world.ts';
 import { measurementsOf } from './regression.ts';
-import { contentOf, kept, type Revision } from './revision.ts';
+import { contentOf, type Revision, truncateHistory } from './revision.ts';
 
 export type Upgrade = NonNullable<ValidatorFleetStatus['upgrade']>;
 
@@ -32,7 +32,7 @@ export function recordOf(world: FleetWorld, staying: readonly FleetMember[]): Re
   const earlier = recorded.filter(({ hash }) => hash !== wanted.hash);
   // A fleet at zero has validators that ran the earlier revision. Their upgrade begins when they are started again.
   if (last === undefined || world.members.length === 0)
-    return { revisions: [...kept(earlier), target], upgrade: undefined };
+    return { revisions: [...truncateHistory(earlier), target], upgrade: undefined };
   const number = lastGood(fleet.status, last, staying);
   const { upgrade } = fleet.status ?? {};
   const isUndone =
@@ -42,7 +42,7 @@ export function recordOf(world: FleetWorld, staying: readonly FleetMember[]): Re
   // What ran just before is known to work, so it needs no canaries.
   const from = isUndone ? undefined : earlier.find((revision) => revision.number === number);
   return {
-    revisions: [...kept(earlier, from?.number), target],
+    revisions: [...truncateHistory(earlier, from?.number), target],
     upgrade: {
       phase: from !== undefined && fleet.spec.updateStrategy.canary !== undefined ? 'Canary' : 'Rolling',
       since: timeText(now),

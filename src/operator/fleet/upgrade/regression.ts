@@ -1,7 +1,7 @@
 import { findCondition, NODE_CONDITIONS, REASONS, type ValidatorFleetStatus } from '../../../api/index.ts';
 import type { Model } from '../../kinds.ts';
 import { isFresh, modelReport } from '../../network/heard.ts';
-import { mean, measured } from '../../reconcile/numbers.ts';
+import { formatMeasurement, mean } from '../../reconcile/numbers.ts';
 import type { FleetMember, FleetWorld } from '../world.ts';
 
 type Upgrade = NonNullable<ValidatorFleetStatus['upgrade']>;
@@ -12,8 +12,8 @@ export type ModelMeasurements = Upgrade['before'];
 /** Something that is worse than before the update. */
 export type Finding = Pick<Regression, 'reason' | 'message'>;
 
-/** How long something must last before it stops an update. ms */
-export const PATIENCE_MS: Readonly<Record<Regression['reason'], number>> = {
+/** How long something must last before it stops an update. */
+export const REGRESSION_GRACE_MS: Readonly<Record<Regression['reason'], number>> = {
   PodsCrash: 20_000,
   // It has waited for UNREADY_MS already.
   PodsNotReady: 0,
@@ -22,9 +22,9 @@ export const PATIENCE_MS: Readonly<Record<Regression['reason'], number>> = {
   NotCertified: 120_000,
 };
 
-/** A validator may take this long to become ready: to wait for a node or a volume, and to read its data. ms */
+/** A validator may take this long to become ready: to wait for a node or a volume, and to read its data. */
 export const UNREADY_MS = 300_000;
-/** What a validator measures does not count until its pod is this old. ms */
+/** What a validator measures does not count until its pod is this old. */
 const SETTLING_MS = 60_000;
 /** Accuracy may fall by this much: a restart loses a little training, and measurements vary. */
 const ACCURACY_MARGIN = 0.05;
@@ -70,7 +70,7 @@ function uncertifiedOf({ status }: Pick<Model, 'status'>): number | undefined {
 
 /** What is worse now than before, the most certain first. @param updated validators whose pods are new */
 export function findRegression(
-  world: Pick<FleetWorld, 'models' | 'heard' | 'now'>,
+  world: Pick<FleetWorld, 'models' | 'received' | 'now'>,
   updated: readonly FleetMember[],
   before: ModelMeasurements,
 ): Finding | undefined {
@@ -89,7 +89,7 @@ export function findRegression(
   return (
     first(updated, crashOf) ??
     first(models, ({ model, earlier }) => accuracyFall(world, model, earlier, updated)) ??
-    first(updated, lonely) ??
+    first(updated, learnsAlone) ??
     first(models, ({ model, earlier }) => divergenceOf(world, model, earlier, updated)) ??
     first(models, ({ model, earlier }) => lateVersion(model, earlier)) ??
     first(updated, (member) => unready(member, world.now))
@@ -121,25 +121,29 @@ function unready(member: FleetMember, now: number): Finding | undefined {
   return { reason: 'PodsNotReady', message: clipped(message) };
 }
 
-function lonely({ node }: FleetMember): Finding | undefined {
+function learnsAlone({ node }: FleetMember): Finding | undefined {
   const learning = findCondition(node, NODE_CONDITIONS.Learning);
   if (learning?.reason !== REASONS.LearnsAlone) return undefined;
   return { reason: 'ModelsDiverge', message: clipped(`${node.metadata.name} learns alone. ${learning.message}`) };
 }
 
 /** What the updated validators report of a model now. */
-function reportsOf({ heard, now }: Pick<FleetWorld, 'heard' | 'now'>, model: Model, updated: readonly FleetMember[]) {
+function reportsOf(
+  { received, now }: Pick<FleetWorld, 'received' | 'now'>,
+  model: Model,
+  updated: readonly FleetMember[],
+) {
   return updated.flatMap((member) => {
     const { name } = member.node.metadata;
     if (ageOf(member, now) < SETTLING_MS) return [];
-    const last = heard(name);
+    const last = received(name);
     const report = isFresh(last, now) ? modelReport(last, model.metadata.uid ?? '') : undefined;
     return report === undefined ? [] : [{ name, report }];
   });
 }
 
 function accuracyFall(
-  world: Pick<FleetWorld, 'heard' | 'now'>,
+  world: Pick<FleetWorld, 'received' | 'now'>,
   model: Model,
   { accuracy }: Earlier,
   updated: readonly FleetMember[],
@@ -149,7 +153,7 @@ function accuracyFall(
     .flatMap(({ name, report }) => (report.accuracy === null ? [] : [{ name, accuracy: report.accuracy }]))
     .toSorted((a, b) => a.accuracy - b.accuracy);
   if (worst === undefined || worst.accuracy >= Number(accuracy) - ACCURACY_MARGIN) return undefined;
-  const now = measured(worst.accuracy) ?? '0';
+  const now = formatMeasurement(worst.accuracy) ?? '0';
   return {
     reason: 'AccuracyFell',
     message: `The accuracy of model ${model.metadata.name} is ${now} on ${worst.name}. Before the update it was at least ${accuracy}.`,
@@ -157,18 +161,18 @@ function accuracyFall(
 }
 
 function divergenceOf(
-  world: Pick<FleetWorld, 'heard' | 'now'>,
+  world: Pick<FleetWorld, 'received' | 'now'>,
   model: Model,
   { divergence }: Earlier,
   updated: readonly FleetMember[],
 ): Finding | undefined {
   if (divergence === undefined) return undefined;
   const now = mean(reportsOf(world, model, updated).flatMap(({ report }) => report.divergence ?? []));
-  const most = Math.max(Number(divergence) * DIVERGENCE_FACTOR, Number(divergence) + DIVERGENCE_MARGIN);
-  if (now === undefined || now <= most) return undefined;
+  const limit = Math.max(Number(divergence) * DIVERGENCE_FACTOR, Number(divergence) + DIVERGENCE_MARGIN);
+  if (now === undefined || now <= limit) return undefined;
   return {
     reason: 'ModelsDiverge',
-    message: `The divergence of model ${model.metadata.name} is ${measured(now)} on updated validators. Before the update it was ${divergence}.`,
+    message: `The divergence of model ${model.metadata.name} is ${formatMeasurement(now)} on updated validators. Before the update it was ${divergence}.`,
   };
 }
 

@@ -7,7 +7,7 @@ export type Revision = NonNullable<ValidatorFleetStatus['revisions']>[number];
 /** A revision without its number and time. */
 export type RevisionContent = Pick<Revision, 'hash' | 'image' | 'pod'>;
 
-/** Most earlier revisions that are kept, and most bytes of them, since they are part of the fleet's status. */
+/** Maximum number and total size of earlier revisions, since they are part of the fleet's status. */
 const MAX_KEPT = 8;
 const MAX_BYTES = 128 * 1024;
 
@@ -50,7 +50,7 @@ function templateWith(
 }
 
 /** The newest of these revisions, oldest first, and in any case the one with the needed number. */
-export function kept(revisions: readonly Revision[], needed?: number): readonly Revision[] {
+export function truncateHistory(revisions: readonly Revision[], needed?: number): readonly Revision[] {
   let bytes = 0;
   let count = 0;
   return revisions

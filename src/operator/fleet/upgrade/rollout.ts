@@ -103,7 +103,7 @@ function goalsOf(
   }
   if (from === undefined || !isHeld(fleet, upgrade)) return () => target;
   if (upgrade?.phase === 'RolledBack') return () => from;
-  // Those that run neither revision have the one that was just replaced: waiting would not make them better.
+  // Validators that run neither revision have a superseded one, so they do not wait.
   const [waiting, ahead] = [
     staying.filter((member) => hashOf(member) === from.hash),
     staying.filter((member) => hashOf(member) !== from.hash),

@@ -1,6 +1,6 @@
 import type { Secret } from '../../../kube/index.ts';
 import type { ValidatorNode } from '../../kinds.ts';
-import { lastingLabels, MADE_FOR, names } from '../../labels.ts';
+import { MADE_FOR, names, retainedLabels } from '../../labels.ts';
 import type { KeyKind } from '../../reconcile/action.ts';
 
 /** The part of a ValidatorNode from which the names of its Secrets follow. */
@@ -9,14 +9,14 @@ interface KeyOwner {
   readonly spec: Pick<ValidatorNode['spec'], 'identity' | 'stake'>;
 }
 
-/** Name of the Secret with a validator's key: the one in the spec, or else the one that the operator makes. */
+/** Name of the Secret with a validator's key: the one in the spec, or else the one that the operator creates. */
 export function keySecretName(node: KeyOwner, which: KeyKind): string {
   const ref = which === 'identity' ? node.spec.identity.secretRef : node.spec.stake.keySecretRef;
   return ref?.name ?? names[which](node.metadata.name);
 }
 
 /** Whether the user provides the key. Then the operator neither creates nor deletes the Secret. */
-export function isBroughtKey(node: ValidatorNode, which: KeyKind): boolean {
+export function isUserProvidedKey(node: ValidatorNode, which: KeyKind): boolean {
   return (which === 'identity' ? node.spec.identity.secretRef : node.spec.stake.keySecretRef) !== undefined;
 }
 
@@ -32,7 +32,7 @@ export function buildKeySecret(node: ValidatorNode, which: KeyKind): Secret {
     metadata: {
       name: names[which](name),
       ...(namespace === undefined ? {} : { namespace }),
-      labels: lastingLabels(node),
+      labels: retainedLabels(node),
       ...(uid === undefined ? {} : { annotations: { [MADE_FOR]: uid } }),
     },
     type: 'Opaque',
@@ -40,10 +40,10 @@ export function buildKeySecret(node: ValidatorNode, which: KeyKind): Secret {
 }
 
 /**
- * Whether the operator made this key for this very ValidatorNode, so that no other has ever used it. It did not if the key was provided by a
+ * Whether the operator created this key for this ValidatorNode (by uid), so that no other has used it. It did not if the key was provided by a
  * user, kept from an earlier ValidatorNode of that name, or restored from a backup.
  */
 export function isOwnKey(node: ValidatorNode, which: KeyKind, secret: Secret | undefined): boolean {
   const { uid } = node.metadata;
-  return uid !== undefined && !isBroughtKey(node, which) && secret?.metadata.annotations?.[MADE_FOR] === uid;
+  return uid !== undefined && !isUserProvidedKey(node, which) && secret?.metadata.annotations?.[MADE_FOR] === uid;
 }

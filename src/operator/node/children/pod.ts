@@ -74,15 +74,15 @@ function podPlan(source: PodSource, setting: PodSetting, base = podSpec(source, 
   };
 }
 
-const remembered = new WeakMap<PodSetting, WeakMap<ValidatorNode, string>>();
+const cache = new WeakMap<PodSetting, WeakMap<ValidatorNode, string>>();
 
 /**
  * Hash of the pod that the ValidatorNode would get now. Pods with another hash are replaced, so the same input must give the
  * same hash in every release. Computed once for each ValidatorNode and setting.
  */
 export function plannedPodHash(node: ValidatorNode, setting: PodSetting): string {
-  const known = remembered.get(setting) ?? new WeakMap<ValidatorNode, string>();
-  remembered.set(setting, known);
+  const known = cache.get(setting) ?? new WeakMap<ValidatorNode, string>();
+  cache.set(setting, known);
   const hash = known.get(node) ?? digestOf(podPlan(podSource(node), setting));
   known.set(node, hash);
   return hash;
@@ -119,7 +119,7 @@ export function buildPod(node: ValidatorNode, setting: PodSetting): Pod {
   };
 }
 
-/** A quota on limits.cpu wants a limit for each container. So if the validator has one, its signer gets one too. */
+/** A quota on limits.cpu requires a limit for each container. So if the validator has one, its signer gets one too. */
 function withSignerLimit(spec: PodSpec): PodSpec {
   // A pod template can make `containers` anything. The API server then says what is wrong.
   const containers: readonly (Container | null)[] = Array.isArray(spec.containers) ? spec.containers : [];

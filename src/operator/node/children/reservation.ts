@@ -23,6 +23,6 @@ export function isReservedFor(reservation: StakeKeyReservation, node: ValidatorN
   return reservation.spec.nodeRef.uid === node.metadata.uid && revokedAt(reservation) === undefined;
 }
 
-/** When the key was revoked. Its reservation then stays for ever, so that nobody can reserve the key. */
+/** When the key was revoked. Its reservation then stays for ever, so that the key cannot be reserved again. */
 export const revokedAt = ({ metadata }: StakeKeyReservation): string | undefined =>
   metadata.annotations?.[ANNOTATIONS.revoked];

@@ -1,6 +1,6 @@
 import type { PersistentVolumeClaim } from '../../../kube/index.ts';
 import type { ValidatorNode } from '../../kinds.ts';
-import { lastingLabels, names } from '../../labels.ts';
+import { names, retainedLabels } from '../../labels.ts';
 
 /**
  * The validator's volume. It has no owner reference, so the garbage collector never deletes it: only the finalizer does, if
@@ -15,7 +15,7 @@ export function buildVolume(node: ValidatorNode): PersistentVolumeClaim {
     metadata: {
       name: names.volume(name),
       ...(namespace === undefined ? {} : { namespace }),
-      labels: lastingLabels(node),
+      labels: retainedLabels(node),
     },
     spec: {
       accessModes: ['ReadWriteOnce'],

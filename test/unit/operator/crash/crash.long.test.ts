@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { Replay } from './replay.ts';
 
 it('after an operator was killed at any write, the next one reaches the same state', async () => {
-  /** The story as it stood after each write. */
+  /** The scenario as it stood after each write. */
   const forks: Replay[] = [];
   const undisturbed: Replay = new Replay(undefined, () => forks.push(undisturbed.fork()));
   await undisturbed.play();

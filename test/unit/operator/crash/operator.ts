@@ -7,18 +7,18 @@ import type { Model, ModelShard, StakeKeyReservation, ValidatorNode } from '../.
 import { planModel } from '../../../../src/operator/model/plan.ts';
 import { modelStatus } from '../../../../src/operator/model/status.ts';
 import { CHARTER_CONTENT, CHARTER_SEQ, charterLabels } from '../../../../src/operator/network/charter-record.ts';
-import type { Heard } from '../../../../src/operator/network/heard.ts';
+import type { ReceivedReport } from '../../../../src/operator/network/heard.ts';
 import { contentDigest, planCharter } from '../../../../src/operator/network/plan.ts';
 import { planNode } from '../../../../src/operator/node/plan.ts';
 import { nodeStatus } from '../../../../src/operator/node/status.ts';
 import type { Action } from '../../../../src/operator/reconcile/action.ts';
 import { canonical } from '../../../../src/operator/reconcile/digest.ts';
 import { planReservation } from '../../../../src/operator/reservation/plan.ts';
-import { judgeShards } from '../../../../src/operator/shard/observe.ts';
+import { shardStatuses } from '../../../../src/operator/shard/observe.ts';
 import { planShards } from '../../../../src/operator/shard/plan.ts';
 import { saidBy, VERSION } from '../../../fault/crash/validators.ts';
 import { Volumes } from '../../../fault/crash/volumes.ts';
-import { type Cluster, heard, NAMESPACE, NOW } from '../cluster.ts';
+import { type Cluster, NAMESPACE, NOW, receivedReport } from '../cluster.ts';
 import type { RecordedCluster } from './cluster.ts';
 
 /** The process has ended; it does nothing more. */
@@ -48,14 +48,18 @@ export class Flock {
     this.volumes.follow(this.#cluster.list('ModelShard'), nodes);
   }
 
-  heard(node: string): Heard | undefined {
+  received(node: string): ReceivedReport | undefined {
     const up = this.#cluster.get<Pod>('Pod', node)?.status?.conditions?.some(({ status }) => status === 'True');
     if (!up) return undefined;
     const { now } = this.#cluster;
-    const one = heard(node, now);
+    const one = receivedReport(node, now);
     const models = this.#cluster.list<Model>('Model');
-    const grewAt = new Map(models.map(({ metadata }) => [metadata.uid ?? '', now]));
-    return { ...one, report: { ...one.report, ...saidBy(node, models, this.volumes, VERSION.age + 1, NOW) }, grewAt };
+    const trainedAt = new Map(models.map(({ metadata }) => [metadata.uid ?? '', now]));
+    return {
+      ...one,
+      report: { ...one.report, ...saidBy(node, models, this.volumes, VERSION.age + 1, NOW) },
+      trainedAt,
+    };
   }
 }
 
@@ -130,10 +134,10 @@ export class CrashOperator {
     if (object !== undefined) this.#write(() => this.#cluster.setStatus(object, status));
   }
 
-  #heardAll(seen: Cluster): ReadonlyMap<string, Heard> {
+  #heardAll(seen: Cluster): ReadonlyMap<string, ReceivedReport> {
     return new Map(
       seen.list<ValidatorNode>('ValidatorNode').flatMap(({ metadata, status }) => {
-        const said = this.#chartered.has(status?.peerId ?? '') ? this.#flock.heard(metadata.name) : undefined;
+        const said = this.#chartered.has(status?.peerId ?? '') ? this.#flock.received(metadata.name) : undefined;
         return said === undefined ? [] : [[metadata.name, said] as const];
       }),
     );
@@ -155,12 +159,12 @@ export class CrashOperator {
     const all = this.#heardAll(seen);
     const world = seen.nodeWorld(name, {
       holding: shards.filter(({ status }) => status?.holders?.some(({ node }) => node === name)),
-      heard: all.get(name),
+      received: all.get(name),
     });
     if (world === undefined) return;
     const others = nodes.filter(({ metadata }) => metadata.name !== name).length;
     const chartered = this.#chartered.has(world.node.status?.peerId ?? '');
-    const whole = { ...world, others, chartered };
+    const whole = { ...world, others, isInCharter: chartered };
     const wave = planNode(whole);
     const plan = canonical(wave.map((action) => ({ ...action, kind: undefined })));
     const status = () => nodeStatus(whole, new Map());
@@ -185,7 +189,7 @@ export class CrashOperator {
       node: metadata.name,
       weight: spec.stake.amount,
       leaving: metadata.deletionTimestamp !== undefined,
-      heard: all.get(metadata.name),
+      received: all.get(metadata.name),
     }));
     const version = all.size === 0 ? undefined : { ...VERSION, voters: 4, at: NOW };
     this.#setStatus(
@@ -199,16 +203,16 @@ export class CrashOperator {
     const models = seen.list<Model>('Model');
     const names = new Set(models.map(({ metadata }) => metadata.name));
     const all = this.#heardAll(seen);
-    const { shards } = judgeShards(
+    const { shards } = shardStatuses(
       {
         now: seen.now,
-        reception: { since: NOW - 60_000, hearsNobody: all.size === 0 },
+        reception: { since: NOW - 60_000, isAllSilent: all.size === 0 },
         models,
         shards: seen.list<ModelShard>('ModelShard').filter(({ spec }) => names.has(spec.modelRef.name)),
         nodes: seen.list<ValidatorNode>('ValidatorNode'),
-        heard: (node) => all.get(node),
-        machineOf: (node) => seen.get<Pod>('Pod', node)?.spec?.nodeName,
-        machine: (machine) => ({ name: machine, labels: {}, isCordoned: false, isLost: false }),
+        received: (node) => all.get(node),
+        kubeNodeNameOf: (node) => seen.get<Pod>('Pod', node)?.spec?.nodeName,
+        kubeNode: (machine) => ({ name: machine, labels: {}, isCordoned: false, isLost: false }),
       },
       planShards,
     );
@@ -266,7 +270,7 @@ export class CrashOperator {
         isListening: true,
       },
       recordedSeq,
-      heardSeq: 0,
+      peerSeq: 0,
       users: [],
       nowSeconds: 0,
     });

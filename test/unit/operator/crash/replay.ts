@@ -33,7 +33,7 @@ function wakes({ object }: Change, key: string): boolean {
   );
 }
 
-/** The story in memory: a cluster, its validators, and an operator that another one follows when it is killed. */
+/** The scenario in memory: a cluster, its validators, and an operator that another one follows when it is killed. */
 export class Replay {
   readonly cluster: RecordedCluster;
   readonly flock: Flock;
@@ -54,7 +54,7 @@ export class Replay {
     this.#since = cluster.revision;
   }
 
-  /** The same story, which goes on with another operator, as if this one had been killed at this moment. */
+  /** The same scenario, which goes on with another operator, as if this one had been killed at this moment. */
   fork(): Replay {
     const fork = new Replay(this.cluster.fork());
     fork.flock.volumes = this.flock.volumes.fork();
@@ -62,7 +62,7 @@ export class Replay {
     return fork;
   }
 
-  /** Plays the story to its end, beginning (or going on) with the step that is next. */
+  /** Plays the scenario to its end, beginning (or going on) with the step that is next. */
   async play(isUnderWay = false): Promise<this> {
     for (const [index, step] of STORY.entries()) {
       if (index < this.after.length) continue;

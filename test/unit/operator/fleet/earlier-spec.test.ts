@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { findCondition, type ValidatorFleet, type ValidatorNode } from '../../../../src/api/index.ts';
-import { Cluster, fleetOf, heard, nodeOf } from '../cluster.ts';
+import { Cluster, fleetOf, nodeOf, receivedReport } from '../cluster.ts';
 import { fleetPass, nodePass, settle } from './passes.ts';
 
 function running(spec: object): Cluster {
@@ -28,8 +28,8 @@ describe('after a change of the spec', () => {
     const cluster = running({});
     const gpu = { resources: { gpu: { count: 1 } } };
     const reportAt = (at: number) => {
-      const said = heard('solo', at);
-      return { heard: { ...said, report: { ...said.report, backend: 'tensorflow-gpu' } } };
+      const said = receivedReport('solo', at);
+      return { received: { ...said, report: { ...said.report, backend: 'tensorflow-gpu' } } };
     };
     const state = () =>
       statuses(cluster.get<ValidatorNode>('ValidatorNode', 'solo'), 'Ready', 'Connected', 'ShardsHeld', 'BackendReady');

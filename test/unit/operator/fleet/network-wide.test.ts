@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { ValidatorNode } from '../../../../src/api/index.ts';
 import type { KubeObject, Pod } from '../../../../src/kube/index.ts';
-import { disruptionsAllowed, maySpare, type Voter } from '../../../../src/operator/fleet/votes.ts';
+import { disruptionsAllowed, keepsQuorumWithout, type Voter } from '../../../../src/operator/fleet/votes.ts';
 import { isPodReady } from '../../../../src/operator/node/pod-state.ts';
 import { Cluster, fleetOf, NAMESPACE } from '../cluster.ts';
 import { fleetPass, nodePass, nodes } from './passes.ts';
@@ -86,12 +86,12 @@ it('divides the disruptions of a network between the budgets of its fleets', () 
     fleet: fc.constantFrom('a', 'b', 'c'),
     weight: fc.integer({ min: 1, max: 5 }),
     online: fc.boolean(),
-    going: fc.boolean(),
+    onCordonedNode: fc.boolean(),
   });
   const limit = fc.integer({ min: 1, max: 4 });
   fc.assert(
     fc.property(fc.array(voter, { minLength: 1, maxLength: 12 }), fc.tuple(limit, limit, limit), (drawn, [a, b, c]) => {
-      const voters: readonly Voter[] = drawn.map((one, at) => ({ ...one, name: `v${at}`, homeless: false }));
+      const voters: readonly Voter[] = drawn.map((one, at) => ({ ...one, name: `v${at}`, unschedulable: false }));
       const limits = new Map([
         ['a', a],
         ['b', b],
@@ -118,9 +118,9 @@ it('divides the disruptions of a network between the budgets of its fleets', () 
 
 it('stops no validator while others have fallen silent whose votes are needed, but may stop a silent one', () => {
   const may = (...silent: readonly string[]): boolean => {
-    const voter = { fleet: 'a', weight: 1, online: true, homeless: false, going: false };
+    const voter = { fleet: 'a', weight: 1, online: true, unschedulable: false, onCordonedNode: false };
     const voters = ['v0', 'v1', 'v2', 'v3'].map((name) => ({ ...voter, name, silent: silent.includes(name) }));
-    return maySpare(voters, 'v0');
+    return keepsQuorumWithout(voters, 'v0');
   };
   expect([may(), may('v0'), may('v1'), may('v0', 'v1', 'v2', 'v3')]).toEqual([true, true, false, false]);
 });

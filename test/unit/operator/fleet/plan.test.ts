@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { ValidatorFleet, ValidatorNode } from '../../../../src/api/index.ts';
 import type { Pod } from '../../../../src/kube/index.ts';
 import { eventOf } from '../../../../src/operator/fleet/events.ts';
-import { MAX_NEW, planFleet } from '../../../../src/operator/fleet/plan.ts';
+import { MAX_PENDING_CREATES, planFleet } from '../../../../src/operator/fleet/plan.ts';
 import { Cluster, fleetOf, SETTING } from '../cluster.ts';
 import { fleetPass, nodePass, nodes, settle, up } from './passes.ts';
 
@@ -69,12 +69,12 @@ describe('the plan of a ValidatorFleet', () => {
     const cluster = new Cluster();
     cluster.put(fleetOf('flock', { replicas: 150 }));
     fleetPass(cluster);
-    expect(nodes(cluster)).toHaveLength(MAX_NEW);
+    expect(nodes(cluster)).toHaveLength(MAX_PENDING_CREATES);
     fleetPass(cluster);
-    expect(nodes(cluster)).toHaveLength(MAX_NEW);
+    expect(nodes(cluster)).toHaveLength(MAX_PENDING_CREATES);
     for (const name of nodes(cluster).slice(0, 10)) cluster.writeNodeStatus(name);
     fleetPass(cluster);
-    expect(nodes(cluster)).toHaveLength(MAX_NEW + 10);
+    expect(nodes(cluster)).toHaveLength(MAX_PENDING_CREATES + 10);
     settle(cluster);
     expect(nodes(cluster)).toHaveLength(150);
   });
@@ -162,7 +162,7 @@ describe('the plan of a ValidatorFleet', () => {
     expect(cluster.get<ValidatorFleet>('ValidatorFleet', 'flock')?.status?.ready).toBe('yes');
   });
 
-  it('does not take over a ValidatorNode of somebody else, and says so', () => {
+  it('does not take over a foreign ValidatorNode, and says so', () => {
     const cluster = new Cluster();
     cluster.put({ ...fleetOf('x', {}), kind: 'ValidatorNode', metadata: { name: 'flock-0', namespace: 'garden' } });
     cluster.put(fleetOf('flock', { replicas: 2 }));

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { findRegression, measurementsOf, UNREADY_MS } from '../../../../src/operator/fleet/upgrade/regression.ts';
 import type { FleetMember } from '../../../../src/operator/fleet/world.ts';
 import type { Model } from '../../../../src/operator/kinds.ts';
-import { heard, NOW } from '../cluster.ts';
+import { NOW, receivedReport } from '../cluster.ts';
 
 const LONG_AGO = new Date(NOW - UNREADY_MS).toISOString();
 
@@ -20,11 +20,11 @@ const BEFORE = { accuracy: '0.9', divergence: '0.03', updates: 1_000, version: {
 
 /** What is found after an update, if the Model and the reports of the validators have changed like this. */
 function found(now: { status?: object; generation?: number; report?: object; validator?: FleetMember }) {
-  const { report } = heard('flock-3', NOW);
+  const { report } = receivedReport('flock-3', NOW);
   const models = [{ uid: 'm', age: 1_000, loss: 0.1, accuracy: 0.9, divergence: 0.03, ...now.report }];
   const world = {
     models: [model({ ...BEFORE, ...now.status }, now.generation)],
-    heard: () => ({ ...heard('flock-3', NOW), report: { ...report, models } }),
+    received: () => ({ ...receivedReport('flock-3', NOW), report: { ...report, models } }),
     now: NOW,
   };
   return findRegression(world, [now.validator ?? member()], measurementsOf([model(BEFORE)]))?.reason;

@@ -1,7 +1,12 @@
 import { expect, it } from 'vitest';
 import { POD_FIELDS, type ValidatorFleet, type ValidatorNode } from '../../../../src/api/index.ts';
 import { buildNode } from '../../../../src/operator/fleet/children/node.ts';
-import { contentOf, fleetWith, kept, type Revision } from '../../../../src/operator/fleet/upgrade/revision.ts';
+import {
+  contentOf,
+  fleetWith,
+  type Revision,
+  truncateHistory,
+} from '../../../../src/operator/fleet/upgrade/revision.ts';
 import { plannedPodHash } from '../../../../src/operator/node/children/pod.ts';
 import { Cluster, fleetOf, SETTING } from '../cluster.ts';
 
@@ -58,7 +63,7 @@ it('names the default image of then if there is another one now', () => {
 
 it('is kept as long as there is room, or while validators run it', () => {
   const all = Array.from({ length: 14 }, (_, at) => ({ ...revisionOf(made({})), number: at + 1 }));
-  expect(kept(all, 2).map(({ number }) => number)).toEqual([2, 7, 8, 9, 10, 11, 12, 13, 14]);
+  expect(truncateHistory(all, 2).map(({ number }) => number)).toEqual([2, 7, 8, 9, 10, 11, 12, 13, 14]);
   const large = all.map((revision) => ({ ...revision, pod: 'x'.repeat(50_000) }));
-  expect(kept(large, 2).map(({ number }) => number)).toEqual([2, 13, 14]);
+  expect(truncateHistory(large, 2).map(({ number }) => number)).toEqual([2, 13, 14]);
 });

@@ -4,7 +4,7 @@ import { findCondition, type ValidatorFleet, type ValidatorNode } from '../../..
 import type { KubeObject, Pod, PodDisruptionBudget } from '../../../../src/kube/index.ts';
 import { operatorMetrics } from '../../../../src/operator/metrics.ts';
 import { planNode } from '../../../../src/operator/node/plan.ts';
-import { Cluster, fleetOf, heard } from '../cluster.ts';
+import { Cluster, fleetOf, receivedReport } from '../cluster.ts';
 import { fleetPass, nodePass, nodes, settle, up } from './passes.ts';
 
 const MINUTE = 60_000;
@@ -81,7 +81,7 @@ describe('a fleet that is scaled to zero', () => {
     for (const cluster of [scaled(1), scaled(1, 0)]) {
       const one = node(cluster, 'flock-0');
       metrics.observeNode(one, one.status!);
-      metrics.observeHeard(one, heard('flock-0', cluster.now), cluster.now);
+      metrics.observeReport(one, receivedReport('flock-0', cluster.now), cluster.now);
       counts.push((await metrics.registry.metrics()).split('validator="flock-0"').length - 1);
     }
     expect(counts.map((count) => count > 0)).toEqual([true, false]);

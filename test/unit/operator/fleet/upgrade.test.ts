@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { ValidatorFleet, ValidatorNode } from '../../../../src/api/index.ts';
 import type { KubeObject, Pod } from '../../../../src/kube/index.ts';
-import { Cluster, fleetOf, heard, NAMESPACE, SETTING } from '../cluster.ts';
+import { Cluster, fleetOf, NAMESPACE, receivedReport, SETTING } from '../cluster.ts';
 import { fleetPass, nodePass, nodes, settle, up } from './passes.ts';
 
 const MINUTE = 60_000;
@@ -54,8 +54,8 @@ const phase = (cluster: Cluster): string | undefined => fleet(cluster).status?.u
 /** All validators report this accuracy of the model. */
 function measure(cluster: Cluster, accuracy: (node: string) => number): void {
   const uid = cluster.list('Model')[0]!.metadata.uid;
-  cluster.heard = (node) => {
-    const { report, ...rest } = heard(node, cluster.now);
+  cluster.received = (node) => {
+    const { report, ...rest } = receivedReport(node, cluster.now);
     const models = [{ uid, age: 100, loss: 0.1, accuracy: accuracy(node), divergence: 0.03 }];
     return { ...rest, report: { ...report, models } };
   };

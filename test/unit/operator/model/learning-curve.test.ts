@@ -85,7 +85,7 @@ describe('stored learning curves', () => {
   it('have a limited number of points from the beginning until now', () => {
     const curves = new Curves();
     let points: readonly Point[] = [];
-    for (const point of curve(10_000, (t) => t)) points = curves.note('uid', target, point);
+    for (const point of curve(10_000, (t) => t)) points = curves.record('uid', target, point);
     expect(points.length).toBeLessThanOrEqual(64);
     expect(points.length).toBeGreaterThan(30);
     expect(points[0]?.at).toBe(START + 2 * SECOND);
@@ -94,8 +94,8 @@ describe('stored learning curves', () => {
 
   it('start again for another target and when the clock is set back', () => {
     const curves = new Curves();
-    curves.note('uid', target, { at: START, value: 0.5 });
-    expect(curves.note('uid', { metric: 'accuracy', value: '0.9' }, undefined)).toEqual([]);
-    expect(curves.note('uid', target, { at: START - 1, value: 0.6 })).toEqual([{ at: START - 1, value: 0.6 }]);
+    curves.record('uid', target, { at: START, value: 0.5 });
+    expect(curves.record('uid', { metric: 'accuracy', value: '0.9' }, undefined)).toEqual([]);
+    expect(curves.record('uid', target, { at: START - 1, value: 0.6 })).toEqual([{ at: START - 1, value: 0.6 }]);
   });
 });

@@ -4,7 +4,7 @@ import { problemsOf } from '../../../../src/cli/fleet/problems.ts';
 import { type Learner, type ModelWorld, modelStatus } from '../../../../src/operator/model/status.ts';
 import type { ModelReport } from '../../../../src/overlay/index.ts';
 import { generateStakeKey, publicKeyOf, votingSetOf } from '../../../../src/trust/index.ts';
-import { heard, NOW } from '../cluster.ts';
+import { NOW, receivedReport } from '../cluster.ts';
 
 const UID = 'uid-model';
 const OLD = { cid: 'bafyreiold', age: 5000, chunks: 6, bytes: 60, at: NOW - 60_000, voters: 2 };
@@ -23,14 +23,14 @@ function model(status?: ModelStatus, change?: object): ModelWorld['model'] {
 
 function learner(node: string, more: Partial<ModelReport> = {}): Learner {
   const report = { uid: UID, generation: 1, age: 5100, loss: 0.2, accuracy: 0.97, divergence: 0.1, ...more };
-  const base = heard(node, NOW);
-  const said = { ...base, report: { ...base.report, models: [report] }, grewAt: new Map([[UID, NOW]]) };
-  return { node, weight: 1, leaving: false, heard: said };
+  const base = receivedReport(node, NOW);
+  const said = { ...base, report: { ...base.report, models: [report] }, trainedAt: new Map([[UID, NOW]]) };
+  return { node, weight: 1, leaving: false, received: said };
 }
 const both = (more: Partial<ModelReport> = {}): readonly Learner[] => [learner('a', more), learner('b', more)];
 const silent = (node: string, more: Partial<Learner> = {}): Learner => ({
   ...learner(node),
-  heard: undefined,
+  received: undefined,
   ...more,
 });
 

@@ -25,7 +25,7 @@ it('joins a network with a new peer if the first one could not start', async () 
   const published = { signed: {}, charter, sets: new Map() } as unknown as PublishedCharter;
   const publish = () => overlays.publish('garden/default', published, {} as Authority);
   await expect(publish()).rejects.toThrow('too many open files');
-  expect(overlays.heardSeq('garden/default')).toBe(0);
+  expect(overlays.peerSeq('garden/default')).toBe(0);
   await publish();
-  expect(overlays.heardSeq('garden/default')).toBe(3);
+  expect(overlays.peerSeq('garden/default')).toBe(3);
 });

@@ -7,7 +7,7 @@ import {
   charterContent,
   contentDigest,
   dialable,
-  MODELS_BYTES,
+  MAX_MODELS_BYTES,
   type NetworkWorld,
   planCharter,
   probeSeed,
@@ -49,7 +49,7 @@ const world = (change: Partial<NetworkWorld> = {}): NetworkWorld => ({
     isListening: true,
   },
   recordedSeq: 0,
-  heardSeq: 0,
+  peerSeq: 0,
   users: [],
   nowSeconds: NOW / 1000,
   ...change,
@@ -136,7 +136,7 @@ describe('the plan of a charter', () => {
   it('increases the number by one, and continues above a higher one that peers have', () => {
     expect(planCharter(world({ recordedSeq: 4 }))).toMatchObject({ seq: 5, overtaken: false });
     const recordedContent = contentDigest(charterContent(world()));
-    expect(planCharter(world({ recordedContent, recordedSeq: 4, heardSeq: 9 }))).toMatchObject({
+    expect(planCharter(world({ recordedContent, recordedSeq: 4, peerSeq: 9 }))).toMatchObject({
       seq: 10,
       overtaken: true,
     });
@@ -179,7 +179,7 @@ describe('the plan of a charter', () => {
   });
 
   it('leaves out a model that is too large, with its shards, and contains the others', () => {
-    const layers = [{ class_name: 'Dense', config: { note: 'x'.repeat(MODELS_BYTES) } }];
+    const layers = [{ class_name: 'Dense', config: { note: 'x'.repeat(MAX_MODELS_BYTES) } }];
     const { metadata, spec } = model;
     const huge = {
       ...model,

@@ -28,20 +28,20 @@ describe('the last votes of a signer that has stopped', () => {
 
   it('are known once its pod has ended', () => {
     const signers = new StoppedSigners();
-    signers.see(change('Running'));
+    signers.onChange(change('Running'));
     expect(signers.lastVoteOf('02ab', 'uid-1')).toBeUndefined();
-    signers.see(change('Succeeded', left));
-    signers.see(change('Succeeded', left, 'deleted'));
+    signers.onChange(change('Succeeded', left));
+    signers.onChange(change('Succeeded', left, 'deleted'));
     expect([signers.lastVoteOf('02ab', 'uid-1'), signers.lastVoteOf('02ab', 'uid-2')]).toEqual([500, undefined]);
   });
 
   it('are unknown again when another pod votes with its key, or only the container was started again', () => {
     const signers = new StoppedSigners();
-    signers.see(change('Running', left));
+    signers.onChange(change('Running', left));
     expect(signers.lastVoteOf('02ab', 'uid-1')).toBeUndefined();
-    signers.see(change('Failed', left));
-    signers.see(change('Pending'));
-    signers.see(change('Running', undefined, 'deleted'));
+    signers.onChange(change('Failed', left));
+    signers.onChange(change('Pending'));
+    signers.onChange(change('Running', undefined, 'deleted'));
     expect(signers.lastVoteOf('02ab', 'uid-1')).toBeUndefined();
   });
 
@@ -54,7 +54,7 @@ describe('the last votes of a signer that has stopped', () => {
     'x'.repeat(5000),
   ])('are unknown if it has left %j', (text) => {
     const signers = new StoppedSigners();
-    signers.see(change('Failed', text));
+    signers.onChange(change('Failed', text));
     expect(signers.lastVoteOf('02ab', 'uid-1')).toBeUndefined();
   });
 });

@@ -58,13 +58,13 @@ const charter: Charter = {
 function scene(obeyed: Charter = charter) {
   const clock = new StillClock(NOW);
   const reports = new ValidatorReports(clock);
-  reports.attend(NETWORK, obeyed);
+  reports.join(NETWORK, obeyed);
   const woken: string[] = [];
   for (const kind of ['nodes', 'models', 'shards'] as const) {
     reports[kind].subscribe(({ namespace, name }) => woken.push(`${kind} ${namespace}/${name}`));
   }
   const report = (index: number, change: Partial<Report> = {}) =>
-    reports.hearReport(
+    reports.onReport(
       NETWORK,
       { ...reportOf(`flock-${index}`, clock.now()), ...change },
       obeyed.members[index + 1]?.peerId ?? '',
@@ -132,7 +132,7 @@ describe('the reports of validators', () => {
     many[7]?.({ models: [learned(3)] });
     clock.passAtOnce(2_000);
     expect(woken).toContain('nodes garden/flock-7');
-    expect(reports.heard(NETWORK, 'flock-7')?.report.models[0]?.age).toBe(3);
+    expect(reports.received(NETWORK, 'flock-7')?.report.models[0]?.age).toBe(3);
   });
 
   it.each([-600_000, 600_000])('are accepted from a validator whose clock jumps by %i ms', (ms) => {
@@ -140,21 +140,21 @@ describe('the reports of validators', () => {
     report(0);
     clock.passAtOnce(5_000);
     report(0, { peers: 9, at: clock.now() + ms });
-    expect(reports.heard(NETWORK, 'flock-0')?.report.peers).toBe(9);
+    expect(reports.received(NETWORK, 'flock-0')?.report.peers).toBe(9);
   });
 
   it('count only for the validator whose key signed them, and only if the charter has it', () => {
     const { reports, report } = scene();
     report(0, { node: 'flock-2' });
-    expect(reports.heard(NETWORK, 'flock-0')?.report.node).toBe('flock-2');
-    expect(reports.heard(NETWORK, 'flock-2')).toBeUndefined();
-    reports.hearReport(NETWORK, reports.heard(NETWORK, 'flock-0')!.report, 'stranger');
-    expect(reports.heard(NETWORK, 'flock-1')).toBeUndefined();
+    expect(reports.received(NETWORK, 'flock-0')?.report.node).toBe('flock-2');
+    expect(reports.received(NETWORK, 'flock-2')).toBeUndefined();
+    reports.onReport(NETWORK, reports.received(NETWORK, 'flock-0')!.report, 'stranger');
+    expect(reports.received(NETWORK, 'flock-1')).toBeUndefined();
   });
 
   it('tell since when a validator has no peers', () => {
     const { clock, reports, report } = scene();
-    const aloneSince = () => reports.heard(NETWORK, 'flock-0')?.aloneSince;
+    const aloneSince = () => reports.received(NETWORK, 'flock-0')?.aloneSince;
     report(0);
     expect(aloneSince()).toBeUndefined();
     const restarted = clock.now();
@@ -183,10 +183,10 @@ describe('the reports of validators', () => {
     report(0);
     clock.passAtOnce(STALE_MS - 1_000);
     clock.jump(ms);
-    expect(isFresh(reports.heard(NETWORK, 'flock-0'), clock.now())).toBe(true);
+    expect(isFresh(reports.received(NETWORK, 'flock-0'), clock.now())).toBe(true);
     expect(reports.isListening(NETWORK)).toBe(false);
     clock.passAtOnce(2_000);
-    expect(isFresh(reports.heard(NETWORK, 'flock-0'), clock.now())).toBe(false);
+    expect(isFresh(reports.received(NETWORK, 'flock-0'), clock.now())).toBe(false);
     clock.passAtOnce(LISTEN_MS);
     expect(reports.isListening(NETWORK)).toBe(true);
   });
@@ -211,11 +211,11 @@ describe('the reports of validators', () => {
     report(0, { reputation: says(1) });
     report(1, { reputation: says(0.2) });
     report(2, { reputation: says(0.4) });
-    expect(reports.heard(NETWORK, 'flock-0')?.reputation?.storage).toBeCloseTo(0.3);
+    expect(reports.received(NETWORK, 'flock-0')?.reputation?.storage).toBeCloseTo(0.3);
     // Who is no validator has no say: an observer or a user could be anybody.
-    const outsider = { ...reports.heard(NETWORK, 'flock-1')!.report, reputation: says(0) };
-    reports.hearReport(NETWORK, outsider, 'op');
-    expect(reports.heard(NETWORK, 'flock-0')?.reputation?.storage).toBeCloseTo(0.3);
+    const outsider = { ...reports.received(NETWORK, 'flock-1')!.report, reputation: says(0) };
+    reports.onReport(NETWORK, outsider, 'op');
+    expect(reports.received(NETWORK, 'flock-0')?.reputation?.storage).toBeCloseTo(0.3);
   });
 
   it('prove a double vote of another validator, which is woken and loses its reputation for good', () => {
@@ -240,11 +240,11 @@ describe('the reports of validators', () => {
       height: 500,
       versions: [CID, OTHER_CID].sort(),
     });
-    expect(reports.heard(NETWORK, 'flock-0')?.reputation).toMatchObject({ score: 0, interactions: 0, learning: 1 });
-    expect(reports.heard(NETWORK, 'flock-1')?.reputation).toBeUndefined();
+    expect(reports.received(NETWORK, 'flock-0')?.reputation).toMatchObject({ score: 0, interactions: 0, learning: 1 });
+    expect(reports.received(NETWORK, 'flock-1')?.reputation).toBeUndefined();
     // Without it in the newest report too.
     report(1, { reputation: says });
-    expect(reports.heard(NETWORK, 'flock-0')?.reputation?.score).toBe(0);
+    expect(reports.received(NETWORK, 'flock-0')?.reputation?.score).toBe(0);
   });
 
   it('ignore evidence that proves nothing, and that against strangers', () => {
@@ -272,7 +272,7 @@ describe('the reports of validators', () => {
       const crowded = many.map((_, other) => `peer-${other}`).slice(100, 164);
       report({ reputation: liars.has(at) ? crowded.map(lie) : neighbours.map(good) });
     }
-    const scores = many.map((_, at) => reports.heard(NETWORK, `flock-${at}`)?.reputation?.learning ?? Number.NaN);
+    const scores = many.map((_, at) => reports.received(NETWORK, `flock-${at}`)?.reputation?.learning ?? Number.NaN);
     expect(scores.filter(Number.isNaN)).toEqual([]);
     expect(scores[150]).toBe(0.02);
     expect(scores.filter((learning) => learning < 0.5).length).toBeLessThan(10);
@@ -317,9 +317,9 @@ describe('the reports of validators', () => {
     const { reports, report } = scene();
     report(0, { models: [learned(510, { certified })] });
     const forged = { ...certificate, age: 501 };
-    reports.hearVotes(NETWORK, encodeVotesMessage({ v: 1, kind: 'certificate', certificate: forged }));
+    reports.onVotes(NETWORK, encodeVotesMessage({ v: 1, kind: 'certificate', certificate: forged }));
     expect(reports.version(NETWORK, 'uid-1')).toBeUndefined();
-    reports.hearVotes(NETWORK, encodeVotesMessage({ v: 1, kind: 'certificate', certificate }));
+    reports.onVotes(NETWORK, encodeVotesMessage({ v: 1, kind: 'certificate', certificate }));
     report(0, { models: [learned(510, { certified: { ...certified, at: 1 } })] });
     // One validator does not decide on the time.
     expect(reports.version(NETWORK, 'uid-1')).toMatchObject({ cid: CID, at: NOW });
@@ -348,23 +348,23 @@ describe('the reports of validators', () => {
     const { reports, report } = scene();
     const models = charter.models.map((model) => ({ ...model, voting: [{ from: 0, set: named.digest }] }));
     const sets = new Map([named, other].map((set) => [set.digest, set]));
-    reports.attend(NETWORK, { ...charter, seq: 2, models }, sets);
+    reports.join(NETWORK, { ...charter, seq: 2, models }, sets);
     report(0, { models: [learned(510, { certified })] });
-    reports.hearVotes(NETWORK, certificateIn(other));
+    reports.onVotes(NETWORK, certificateIn(other));
     expect(reports.version(NETWORK, 'uid-1')).toBeUndefined();
-    reports.hearVotes(NETWORK, certificateIn(named));
-    expect(reports.version(NETWORK, 'uid-1')).toMatchObject({ cid: CID, electorate: 3 });
+    reports.onVotes(NETWORK, certificateIn(named));
+    expect(reports.version(NETWORK, 'uid-1')).toMatchObject({ cid: CID, eligibleVoters: 3 });
   });
 
   it('show when a model last got an update', () => {
     const { clock, reports, report } = scene();
     report(0, { models: [learned(5)] });
-    const grewAt = reports.heard(NETWORK, 'flock-0')?.grewAt.get('uid-1');
-    expect(grewAt).toBe(NOW);
+    const trainedAt = reports.received(NETWORK, 'flock-0')?.trainedAt.get('uid-1');
+    expect(trainedAt).toBe(NOW);
     clock.passAtOnce(5_000);
     report(0, { models: [learned(5)] });
-    expect(reports.heard(NETWORK, 'flock-0')?.grewAt.get('uid-1')).toBe(grewAt);
+    expect(reports.received(NETWORK, 'flock-0')?.trainedAt.get('uid-1')).toBe(trainedAt);
     report(0, { models: [learned(6)] });
-    expect(reports.heard(NETWORK, 'flock-0')?.grewAt.get('uid-1')).toBe(NOW + 5_000);
+    expect(reports.received(NETWORK, 'flock-0')?.trainedAt.get('uid-1')).toBe(NOW + 5_000);
   });
 });

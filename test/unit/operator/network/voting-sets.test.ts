@@ -54,7 +54,7 @@ describe('voting sets', () => {
     expect(fleet.lastSet).toBe(fleet.wanted);
   });
 
-  it('follow a fleet that has lost a machine', () => {
+  it('follow a fleet that has lost a node', () => {
     const fleet = fleetOf(4);
     fleet.join(4);
     fleet.settle(20, [3]);

@@ -1,18 +1,18 @@
 import { describe, expect, it } from 'vitest';
-import { judgeBackend } from '../../../../src/operator/node/backend-state.ts';
+import { backendCondition } from '../../../../src/operator/node/backend-state.ts';
 import { buildPod } from '../../../../src/operator/node/children/pod.ts';
 import type { NodeWorld } from '../../../../src/operator/node/world.ts';
 import { trimPod } from '../../../../src/operator/watch/trim-objects.ts';
-import { Cluster, heard, NOW, nodeOf, SETTING } from '../cluster.ts';
+import { Cluster, NOW, nodeOf, receivedReport, SETTING } from '../cluster.ts';
 
 function judge(spec: object, backend: string | undefined) {
   const node = new Cluster().put(nodeOf('solo', spec)) as unknown as NodeWorld['node'];
   const pod = trimPod(buildPod(node, SETTING) as NonNullable<NodeWorld['pod']>);
-  const said = heard('solo', NOW);
-  return judgeBackend({
+  const said = receivedReport('solo', NOW);
+  return backendCondition({
     node,
     pod,
-    heard: backend === undefined ? undefined : { ...said, report: { ...said.report, backend } },
+    received: backend === undefined ? undefined : { ...said, report: { ...said.report, backend } },
   });
 }
 const gpu = { resources: { gpu: { count: 1 } } };

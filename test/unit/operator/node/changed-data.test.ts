@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { findCondition } from '../../../../src/api/index.ts';
 import { planNode } from '../../../../src/operator/node/plan.ts';
 import { nodeStatus } from '../../../../src/operator/node/status.ts';
-import { Cluster, heard, NOW, nodeOf } from '../cluster.ts';
+import { Cluster, NOW, nodeOf, receivedReport } from '../cluster.ts';
 
 /** The condition Ready of a running validator that reports this problem of its model. */
 function readyWith(reason: string) {
@@ -15,10 +15,10 @@ function readyWith(reason: string) {
     cluster.kubelet('solo');
     cluster.writeNodeStatus('solo');
   }
-  const said = heard('solo', NOW);
+  const said = receivedReport('solo', NOW);
   const problem = { reason, message: 'The data are not those that 3 other validators have read.' };
   const models = [{ uid: 'uid-model', age: 100, loss: null, accuracy: null, divergence: null, problem }];
-  const world = cluster.nodeWorld('solo', { heard: { ...said, report: { ...said.report, models } } })!;
+  const world = cluster.nodeWorld('solo', { received: { ...said, report: { ...said.report, models } } })!;
   return findCondition({ status: nodeStatus(world, new Map()) }, 'Ready');
 }
 

@@ -44,9 +44,9 @@ describe('the drain of a ValidatorNode', () => {
       reason: 'Draining',
       message: 'Waiting for digits-0 (2 of 3 hold it) to be copied to other validators.',
     });
-    expect(deleted(shardOn('a Verified, b Verified, c Fetching, me Draining')).mayGo).toBe(false);
-    expect(deleted(shardOn('a Verified, b Verified, c Stale, me Draining')).mayGo).toBe(false);
-    expect(deleted(shardOn('a Verified, b Verified, c Verified, me Draining')).mayGo).toBe(true);
+    expect(deleted(shardOn('a Verified, b Verified, c Fetching, me Draining')).canTerminate).toBe(false);
+    expect(deleted(shardOn('a Verified, b Verified, c Stale, me Draining')).canTerminate).toBe(false);
+    expect(deleted(shardOn('a Verified, b Verified, c Verified, me Draining')).canTerminate).toBe(true);
   });
 
   it('says what is lost by the deletion that it advises', () => {
@@ -54,8 +54,8 @@ describe('the drain of a ValidatorNode', () => {
   });
 
   it('waits until the shard controller has chosen other validators', () => {
-    expect(deleted(shardOn('a Verified, b Verified, me Verified')).mayGo).toBe(false);
-    expect(deleted(shardOn('me Verified')).mayGo).toBe(false);
+    expect(deleted(shardOn('a Verified, b Verified, me Verified')).canTerminate).toBe(false);
+    expect(deleted(shardOn('me Verified')).canTerminate).toBe(false);
   });
 
   it('is complete when no certified shard needs the validator', () => {
@@ -67,23 +67,23 @@ describe('the drain of a ValidatorNode', () => {
   it('reports that there is no other place; a cordoned validator stays, a deleted one goes once all others have copies', () => {
     const few = shardOn('a Verified, b Verified, me Draining');
     expect(cordoned(few)).toMatchObject({ status: 'False', reason: 'UnderReplicated' });
-    expect(deleted(few).mayGo).toBe(true);
-    expect(deleted(shardOn('a Verified, b Fetching, me Draining')).mayGo).toBe(false);
+    expect(deleted(few).canTerminate).toBe(true);
+    expect(deleted(shardOn('a Verified, b Fetching, me Draining')).canTerminate).toBe(false);
     const full = shardOn('a Verified, b Verified, me Draining', 'CapacityExceeded');
     expect(cordoned(full)).toMatchObject({ status: 'False', reason: 'CapacityExceeded' });
-    expect(deleted(shardOn('me Draining')).mayGo).toBe(true);
+    expect(deleted(shardOn('me Draining')).canTerminate).toBe(true);
   });
 
   it('is skipped if the annotation has the uid of this validator', () => {
     const waiting = shardOn('a Verified, b Fetching, me Draining');
     expect(deleted(waiting).condition.message).toContain('kubectl annotate vn me murmuration.dev/skip-drain=uid-me');
-    expect(deleted(waiting, { 'murmuration.dev/skip-drain': 'uid-me' }).mayGo).toBe(true);
-    expect(deleted(waiting, { 'murmuration.dev/skip-drain': 'uid-of-a-namesake' }).mayGo).toBe(false);
+    expect(deleted(waiting, { 'murmuration.dev/skip-drain': 'uid-me' }).canTerminate).toBe(true);
+    expect(deleted(waiting, { 'murmuration.dev/skip-drain': 'uid-of-a-namesake' }).canTerminate).toBe(false);
   });
 
   it('is skipped when the namespace is deleted', () => {
     const holding = [shardOn('me Verified')];
-    expect(drainOf(world({ holding, namespaceTerminating: true }, {}, true)).mayGo).toBe(true);
+    expect(drainOf(world({ holding, namespaceTerminating: true }, {}, true)).canTerminate).toBe(true);
   });
 
   it('keeps pod and volume of a validator while others have too few copies (invariant 4)', () => {

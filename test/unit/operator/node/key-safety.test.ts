@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { reservationName, type ValidatorNode } from '../../../../src/api/index.ts';
 import type { KubeObject, Pod } from '../../../../src/kube/index.ts';
+import { TerminatedPods } from '../../../../src/operator/node/force-deleted-pod.ts';
 import { planNode } from '../../../../src/operator/node/plan.ts';
-import { EndedPods } from '../../../../src/operator/node/stray-pod.ts';
 import { Cluster, nodeOf } from '../cluster.ts';
 
 const KEY = `03${'1'.repeat(64)}`;
@@ -20,7 +20,7 @@ function clusterWith(...names: readonly string[]): Cluster {
   return cluster;
 }
 
-/** Whether the kubelet of the only machine responds. */
+/** Whether the kubelet of the only node responds. */
 const machine = (cluster: Cluster, ready: 'True' | 'False' | 'Unknown'): void => {
   const status = { conditions: [{ type: 'Ready', status: ready }] };
   cluster.put({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'machine-0' }, status } as KubeObject);
@@ -96,7 +96,7 @@ describe('a reservation that was deleted by hand', () => {
 });
 
 describe('a pod that was deleted by force', () => {
-  it('is not replaced while its machine does not respond, and a user reads what to do', () => {
+  it('is not replaced while its node does not respond, and a user reads what to do', () => {
     const cluster = clusterWith('one');
     const { uid } = cluster.get<Pod>('Pod', 'one')!.metadata;
     machine(cluster, 'Unknown');
@@ -117,12 +117,12 @@ describe('a pod that was deleted by force', () => {
     machine(cluster, 'Unknown');
     force(cluster, 'one');
     cluster.delete('ValidatorNode', 'one');
-    cluster.endedPods = new EndedPods(() => cluster.now);
+    cluster.endedPods = new TerminatedPods(() => cluster.now);
     settle(cluster, 'one', 'two');
     expect(running(cluster)).toEqual([]);
     expect(cluster.get('ValidatorNode', 'one')).toBeDefined();
     expect(messageOf(cluster, 'one')).toContain('murmuration.dev/pod-is-gone=');
-    // The machine is back, and its kubelet stops what has no object.
+    // The node is back, and its kubelet stops what has no object.
     machine(cluster, 'True');
     settle(cluster, 'one', 'two');
     expect(running(cluster)).toEqual([]);
@@ -141,7 +141,7 @@ describe('a pod that was deleted by force', () => {
     expect(running(cluster)).toEqual(['one']);
   });
 
-  it('is replaced at once on a machine that responds, with the same volume but not with a new one', () => {
+  it('is replaced at once on a node that responds, with the same volume but not with a new one', () => {
     const cluster = clusterWith('one');
     force(cluster, 'one');
     pass(cluster, 'one');

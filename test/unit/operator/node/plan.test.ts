@@ -155,10 +155,10 @@ describe('the plan of a ValidatorNode', () => {
     cluster.put(nodeOf('solo'));
     settle(cluster, 'solo');
     cluster.objects.delete('Pod solo');
-    expect(planNode(cluster.nodeWorld('solo', { chartered: false })!)).toEqual([]);
-    expect(planNode(cluster.nodeWorld('solo', { twin: 'other' })!)).toEqual([]);
+    expect(planNode(cluster.nodeWorld('solo', { isInCharter: false })!)).toEqual([]);
+    expect(planNode(cluster.nodeWorld('solo', { duplicateIdentity: 'other' })!)).toEqual([]);
     expect(planNode(cluster.nodeWorld('solo')!)).toMatchObject([{ do: 'create', kind: { kind: 'Pod' } }]);
-    cluster.writeNodeStatus('solo', { twin: 'other' });
+    cluster.writeNodeStatus('solo', { duplicateIdentity: 'other' });
     expect(cluster.get<ValidatorNode>('ValidatorNode', 'solo')?.status?.ready).toBe('no: KeyInUse');
   });
 

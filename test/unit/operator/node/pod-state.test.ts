@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Node, Pod } from '../../../../src/kube/index.ts';
-import { judgePod } from '../../../../src/operator/node/pod-state.ts';
+import { podCondition } from '../../../../src/operator/node/pod-state.ts';
 
 const pod = (status: object): Pod =>
   ({
@@ -48,38 +48,40 @@ it.each([
   ['PodNotReady', pod({ phase: 'Running' })],
   ['Pending', pod({ phase: 'Pending' })],
 ])('a pod that is not ready says %s', (reason, from) => {
-  const judged = judgePod(from, undefined);
+  const judged = podCondition(from, undefined);
   expect(judged.reason).toBe(reason);
   expect(judged.status).not.toBe('True');
   expect(judged.message).not.toBe('');
 });
 
 it('names the image that cannot be pulled, and the fix', () => {
-  expect(judgePod(waiting('ErrImagePull'), undefined).message).toMatch(/x:typo.*Correct spec\.image/);
+  expect(podCondition(waiting('ErrImagePull'), undefined).message).toMatch(/x:typo.*Correct spec\.image/);
 });
 
 it('says how often a container has crashed', () => {
-  expect(judgePod(waiting('CrashLoopBackOff'), undefined).message).toContain('has crashed 4 times,');
-  expect(judgePod(waiting('CrashLoopBackOff', { restartCount: 1 }), undefined).message).toContain('has crashed once,');
+  expect(podCondition(waiting('CrashLoopBackOff'), undefined).message).toContain('has crashed 4 times,');
+  expect(podCondition(waiting('CrashLoopBackOff', { restartCount: 1 }), undefined).message).toContain(
+    'has crashed once,',
+  );
 });
 
 it('names the pull secrets that the namespace must have', () => {
   const stuck = waiting('ErrImagePull');
   const spec = { ...stuck.spec, imagePullSecrets: [{ name: 'registry' }] } as Pod['spec'];
-  const { message } = judgePod({ ...stuck, metadata: { name: 'solo', namespace: 'garden' }, spec }, undefined);
+  const { message } = podCondition({ ...stuck, metadata: { name: 'solo', namespace: 'garden' }, spec }, undefined);
   expect(message).toContain('check that namespace garden has the pull secret registry.');
 });
 
 it('names the resource claims that a pod waits for, since the scheduler says nothing about them', () => {
   const waits = pod({ phase: 'Pending' });
   const claimed = { ...waits, spec: { containers: [], resourceClaims: [{ name: 'gpu' }] } } as Pod;
-  expect(judgePod(claimed, undefined)).toMatchObject({ status: 'Unknown', reason: 'Pending' });
-  expect(judgePod(claimed, undefined).message).toMatch(/ResourceClaims \(gpu\).*create/);
+  expect(podCondition(claimed, undefined)).toMatchObject({ status: 'Unknown', reason: 'Pending' });
+  expect(podCondition(claimed, undefined).message).toMatch(/ResourceClaims \(gpu\).*create/);
 });
 
 it('a pod on a node that does not respond is lost, whatever its last status', () => {
   const machine = { status: { conditions: [{ type: 'Ready', status: 'Unknown' }] } } as unknown as Node;
-  const judged = judgePod(pod({ phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] }), machine);
+  const judged = podCondition(pod({ phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] }), machine);
   expect(judged).toMatchObject({ status: 'False', reason: 'NodeLost' });
   expect(judged.message).toContain('murmuration.dev/pod-is-gone=u1');
 });

@@ -48,7 +48,7 @@ describe('a name that something else has', () => {
   });
 
   it('is reported for the ConfigMap of the charter', () => {
-    const { ready } = seen([], { charterTaken: 'default-charter', chartered: false });
+    const { ready } = seen([], { charterTaken: 'default-charter', isInCharter: false });
     expect(ready).toMatchObject({ status: 'False', reason: 'NameTaken' });
     expect(ready?.message).toContain('ConfigMap default-charter exists');
   });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { measured } from '../../../../src/operator/reconcile/numbers.ts';
+import { formatMeasurement } from '../../../../src/operator/reconcile/numbers.ts';
 
 describe('a measured number', () => {
   it.each([
@@ -15,6 +15,6 @@ describe('a measured number', () => {
     [null, undefined],
     [Number.NaN, undefined],
   ])('%s is written as %s', (value, text) => {
-    expect(measured(value)).toBe(text);
+    expect(formatMeasurement(value)).toBe(text);
   });
 });

@@ -1,20 +1,20 @@
 import { describe, expect, it } from 'vitest';
 import type { ValidatorNode } from '../../../../src/api/index.ts';
 import { buildReservation } from '../../../../src/operator/node/children/reservation.ts';
-import { type HolderNow, planReservation } from '../../../../src/operator/reservation/plan.ts';
+import { type LiveHolder, planReservation } from '../../../../src/operator/reservation/plan.ts';
 import { nodeOf } from '../cluster.ts';
 
 const OLD = `02${'a'.repeat(64)}`;
 const NEW = `02${'b'.repeat(64)}`;
 
-/** A reservation that was taken with a key that a person brought in Secret old. */
+/** A reservation that was taken with a key that a user provided in Secret old. */
 const reservation = {
   ...buildReservation(nodeOf('solo', { stake: { keySecretRef: { name: 'old' } } }, { uid: 'u' }) as ValidatorNode, OLD),
 } as Parameters<typeof planReservation>[0];
 
-const plan = (holder: HolderNow): readonly unknown[] =>
+const plan = (holder: LiveHolder): readonly unknown[] =>
   planReservation(reservation, holder, { namespace: '', name: 'x' }).map(({ do: what }) => what);
-const signs = (publicKey: string, ...secrets: readonly string[]): HolderNow => ({
+const signs = (publicKey: string, ...secrets: readonly string[]): LiveHolder => ({
   nodeUid: 'u',
   podOwner: 'u',
   signsWith: { publicKey, secrets: new Set(secrets) },

@@ -1,8 +1,8 @@
 import { Model, ModelShard, ValidatorNode } from '../../../../src/api/index.ts';
-import type { Heard } from '../../../../src/operator/network/heard.ts';
+import type { ReceivedReport } from '../../../../src/operator/network/heard.ts';
 import type { Reception } from '../../../../src/operator/shard/candidates.ts';
 import { isWanted } from '../../../../src/operator/shard/holders.ts';
-import { judgeShards, type NetworkShards, type Outcome } from '../../../../src/operator/shard/observe.ts';
+import { type NetworkShards, type Outcome, shardStatuses } from '../../../../src/operator/shard/observe.ts';
 import { planShards } from '../../../../src/operator/shard/plan.ts';
 import { reportOf } from '../cluster.ts';
 
@@ -46,7 +46,7 @@ export class ShardFlock {
 
   constructor(now: number) {
     this.now = now;
-    this.reception = { since: now - 600_000, hearsNobody: false };
+    this.reception = { since: now - 600_000, isAllSilent: false };
   }
 
   add(name: string, change: Partial<Bird> = {}): Bird {
@@ -111,7 +111,7 @@ export class ShardFlock {
   /** The operator looks at the shards once, and writes what follows. Copies that count may only become more by that. */
   look(): Outcome {
     const before = new Map(this.shards.map((shard) => [shard.metadata.name, this.copies(shard)]));
-    const outcome = judgeShards(this.#around(), planShards);
+    const outcome = shardStatuses(this.#around(), planShards);
     this.shards = this.shards.map((shard) => {
       const found = outcome.shards.find((one) => one.shard === shard);
       return found === undefined
@@ -232,9 +232,9 @@ export class ShardFlock {
       models: this.models,
       shards: this.shards,
       nodes,
-      heard: (node) => this.#heard(node),
-      machineOf: (node) => this.birds.get(node)?.machine,
-      machine: (name) => {
+      received: (node) => this.#heard(node),
+      kubeNodeNameOf: (node) => this.birds.get(node)?.machine,
+      kubeNode: (name) => {
         const zone = [...this.birds.values()].find(({ machine }) => machine === name)?.zone;
         const labels = zone === undefined ? {} : { 'topology.kubernetes.io/zone': zone };
         return { name, labels, isCordoned: this.cordoned.has(name), isLost: false };
@@ -242,7 +242,7 @@ export class ShardFlock {
     };
   }
 
-  #heard(node: string): Heard | undefined {
+  #heard(node: string): ReceivedReport | undefined {
     const bird = this.birds.get(node);
     if (bird?.heardAt === undefined) return undefined;
     const held = [...bird.held].map(([cid, chunks]) => ({
@@ -257,7 +257,7 @@ export class ShardFlock {
       at: bird.heardAt,
       reputation:
         storage === undefined ? undefined : { score: storage, storage, learning: storage, interactions: storage },
-      grewAt: new Map(),
+      trainedAt: new Map(),
     };
   }
 }

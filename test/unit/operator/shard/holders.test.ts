@@ -26,7 +26,7 @@ const input = (change: Partial<HoldersInput>): HoldersInput => ({
   ...change,
 });
 
-const full: Copy = { chunks: CHUNKS, live: true, sound: true };
+const full: Copy = { chunks: CHUNKS, live: true, trusted: true };
 const names = (holders: readonly Holder[]): readonly string[] => holders.map(({ node }) => node);
 
 describe('the holders of a shard', () => {
@@ -64,7 +64,7 @@ describe('the holders of a shard', () => {
       ['a', full],
       ['b', full],
       ['d', { ...full, live: false }],
-      ['e', { ...full, sound: false }],
+      ['e', { ...full, trusted: false }],
     ]);
     const now = input({ before, failed, copies });
     const holders = nextHolders(now);
@@ -133,7 +133,7 @@ describe('the holders of a shard', () => {
           node: fc.constantFrom(...NODES),
           chunks: fc.constantFrom(0, CHUNKS - 1, CHUNKS),
           live: fc.boolean(),
-          sound: fc.boolean(),
+          trusted: fc.boolean(),
         }),
       ),
       replicas: fc.integer({ min: 1, max: 4 }),
@@ -147,7 +147,7 @@ describe('the holders of a shard', () => {
             wanted: wanted.slice(0, replicas),
             replicas,
             copies: new Map(copies.map(({ node, ...copy }) => [node, copy])),
-            failed: new Map(copies.filter(({ sound }) => !sound).map(({ node }) => [node, 'Corrupt' as const])),
+            failed: new Map(copies.filter(({ trusted }) => !trusted).map(({ node }) => [node, 'Corrupt' as const])),
           });
           const stayed = availableReplicas(
             holders.map((holder) => ({ ...holder, chunks: next.copies.get(holder.node)?.chunks ?? holder.chunks })),

@@ -37,7 +37,7 @@ describe('a holder that falls silent', () => {
     flock.pass(60_000);
     bird.up = false;
     flock.pass(16_000);
-    const { lookAt } = flock.look();
+    const { requeueAt: lookAt } = flock.look();
     expect(flock.stateOf('digits-0', first)).toBe('Stale');
     expect(flock.shard('digits-0').status).toMatchObject({ availableReplicas: 2, ready: 'no: InProgress' });
     expect(lookAt).toBe(bird.heardAt! + LOST_MS);
@@ -81,12 +81,12 @@ describe('a holder that falls silent', () => {
     replicated(5);
     const before = flock.shards.map(({ metadata }) => flock.wanted(metadata.name));
     for (const bird of flock.birds.values()) bird.up = false;
-    flock.reception = { ...flock.reception, hearsNobody: true };
+    flock.reception = { ...flock.reception, isAllSilent: true };
     flock.pass(10 * LOST_MS);
     flock.look();
     expect(flock.shards.map(({ metadata }) => flock.wanted(metadata.name))).toEqual(before);
     for (const bird of flock.birds.values()) bird.heardAt = undefined;
-    flock.reception = { since: undefined, hearsNobody: true };
+    flock.reception = { since: undefined, isAllSilent: true };
     flock.look();
     expect(flock.shards.map(({ metadata }) => flock.wanted(metadata.name))).toEqual(before);
     expect(flock.shard('digits-0').status?.holders?.every(({ state }) => state === 'Stale')).toBe(true);
@@ -132,7 +132,7 @@ describe('a holder whose storage challenges fail', () => {
     replicated(5);
     const [first = ''] = flock.wanted('digits-0');
     Object.assign(flock.birds.get(first)!, { storage: 0.1, recorded: 0.9 });
-    flock.reception = { since: undefined, hearsNobody: false };
+    flock.reception = { since: undefined, isAllSilent: false };
     flock.look();
     expect(flock.wanted('digits-0')).toContain(first);
   });
@@ -150,10 +150,10 @@ describe('an operator that has just begun', () => {
     flock.settle();
     const before = flock.shards.map(({ metadata }) => flock.wanted(metadata.name));
     for (const bird of flock.birds.values()) bird.heardAt = undefined;
-    flock.reception = { since: undefined, hearsNobody: true };
+    flock.reception = { since: undefined, isAllSilent: true };
     flock.look();
     expect(flock.shards.map(({ metadata }) => flock.wanted(metadata.name))).toEqual(before);
-    flock.reception = { since: flock.now, hearsNobody: false };
+    flock.reception = { since: flock.now, isAllSilent: false };
     flock.pass(31_000);
     flock.look();
     expect(flock.shards.map(({ metadata }) => flock.wanted(metadata.name))).toEqual(before);
@@ -173,7 +173,7 @@ describe('chunks that a holder finds corrupt', () => {
   });
 });
 
-describe('machines', () => {
+describe('Kubernetes nodes', () => {
   it('in different zones are used first', () => {
     for (let at = 0; at < 9; at++) flock.add(`flock-${at}`, { machine: `m-${at % 4}`, zone: `z-${(at % 4) % 3}` });
     flock.addModel('digits', 8, 3);
@@ -229,7 +229,7 @@ describe('machines', () => {
   });
 });
 
-describe('room', () => {
+describe('capacity', () => {
   it('is reserved for all versions that are kept before a shard is assigned', () => {
     for (let at = 0; at < 3; at++) flock.add(`flock-${at}`, { size: '128Mi' });
     flock.addModel('digits', 2, 3, { versions: { keep: 3 } });
@@ -320,7 +320,7 @@ describe('whatever happens', () => {
         flock.pass(one.ms);
         flock.reception = {
           since: flock.reception.since ?? flock.now,
-          hearsNobody: ![...flock.birds.values()].some(({ up }) => up),
+          isAllSilent: ![...flock.birds.values()].some(({ up }) => up),
         };
         break;
       case 'silence':
@@ -344,7 +344,7 @@ describe('whatever happens', () => {
         flock.add(`new-${flock.birds.size}`, { machine: `m-${one.machine}` });
         break;
       case 'restart':
-        flock.reception = { since: undefined, hearsNobody: false };
+        flock.reception = { since: undefined, isAllSilent: false };
         for (const bird of flock.birds.values()) if (!bird.up) bird.heardAt = undefined;
         break;
     }
@@ -363,7 +363,7 @@ describe('whatever happens', () => {
         // All come back: what was on their disks is there, so nothing may have been lost by a drop.
         flock.cordoned.clear();
         for (const bird of flock.birds.values()) Object.assign(bird, { up: true, cordon: false, storage: 0.9 });
-        flock.reception = { since: NOW, hearsNobody: false };
+        flock.reception = { since: NOW, isAllSilent: false };
         flock.pass(1_000);
         flock.settle();
         expect(flock.breaches).toEqual([]);

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { type Demand, type Place, type Placing, planShards } from '../../../../src/operator/shard/plan.ts';
+import { type Demand, type Place, planShards, type ShardAssignment } from '../../../../src/operator/shard/plan.ts';
 
 const place = (node: string, change: Partial<Place> = {}): Place => ({
   node,
@@ -31,7 +31,7 @@ const demand = (name: string, change: Partial<Demand> = {}): Demand => ({
 const stay = (...nodes: readonly string[]): Demand['holders'] => nodes.map((node) => ({ node, stays: true }));
 
 /** The demands as they are once the plan was carried out: copies are made, and those that are not wanted any more are gone. */
-const done = (demands: readonly Demand[], plan: ReadonlyMap<string, Placing>): readonly Demand[] =>
+const done = (demands: readonly Demand[], plan: ReadonlyMap<string, ShardAssignment>): readonly Demand[] =>
   demands.map((one) => {
     const { wanted, isPlaced } = plan.get(one.name)!;
     const whole = isPlaced && wanted.length >= one.replicas;

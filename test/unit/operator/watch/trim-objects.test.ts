@@ -11,17 +11,17 @@ import {
   type Secret,
   type Service,
 } from '../../../../src/kube/index.ts';
-import { buildBudget } from '../../../../src/operator/fleet/children/disruption-budget.ts';
+import { buildDisruptionBudget } from '../../../../src/operator/fleet/children/disruption-budget.ts';
 import type { ValidatorNode } from '../../../../src/operator/kinds.ts';
 import { dialable } from '../../../../src/operator/network/plan.ts';
 import { buildKeySecret, isOwnKey } from '../../../../src/operator/node/children/key-secret.ts';
 import { podHashOf } from '../../../../src/operator/node/children/pod.ts';
 import { buildService } from '../../../../src/operator/node/children/service.ts';
-import { isLabelled, isOurs } from '../../../../src/operator/node/ownership.ts';
-import { isLost, isPodReady, judgePod } from '../../../../src/operator/node/pod-state.ts';
+import { isControlledBy, isLabelled } from '../../../../src/operator/node/ownership.ts';
+import { isNodeUnreachable, isPodReady, podCondition } from '../../../../src/operator/node/pod-state.ts';
 import {
   trimBudget,
-  trimMachine,
+  trimKubeNode,
   trimNode,
   trimPod,
   trimSecret,
@@ -106,10 +106,10 @@ describe('the cached part', () => {
       status,
     });
     const slim = trimPod(pod);
-    expect(judgePod(slim, undefined)).toEqual(judgePod(pod, undefined));
+    expect(podCondition(slim, undefined)).toEqual(podCondition(pod, undefined));
     expect(isPodReady(slim)).toBe(isPodReady(pod));
     expect(podHashOf(slim)).toBe(podHashOf(pod));
-    expect(isOurs(slim, node)).toBe(isOurs(pod, node));
+    expect(isControlledBy(slim, node)).toBe(isControlledBy(pod, node));
     expect(slim.spec?.containers[0]?.image).toBe('murmuration:0.1.0');
     expect([slim.status?.phase, slim.status?.message]).toEqual([pod.status?.phase, pod.status?.message]);
     const known = { ...node, status: { peerId: 'p', conditions: [] } } as unknown as ValidatorNode;
@@ -163,20 +163,20 @@ describe('the cached part', () => {
 
   it.each(['True', 'Unknown'])('of a Node has its labels and whether it responds (Ready %s)', (status) => {
     const machine = existing<Node>('Node', { status: { conditions: [{ type: 'Ready', status }], images: [{}] } });
-    const slim = trimMachine(machine);
-    expect(isLost(slim)).toBe(isLost(machine));
+    const slim = trimKubeNode(machine);
+    expect(isNodeUnreachable(slim)).toBe(isNodeUnreachable(machine));
     expect(slim.metadata.labels).toEqual(machine.metadata.labels);
     expect(slim.spec?.unschedulable).toBeUndefined();
-    expect(trimMachine(slim)).toEqual(slim);
+    expect(trimKubeNode(slim)).toEqual(slim);
   });
 
   it('of a Node says whether it is cordoned', () => {
     const machine = existing<Node>('Node', { spec: { unschedulable: true, podCIDR: '10.0.0.0/24' } });
-    expect(trimMachine(machine).spec).toEqual({ unschedulable: true });
+    expect(trimKubeNode(machine).spec).toEqual({ unschedulable: true });
   });
 
   it('of a PodDisruptionBudget has every field that the operator sets', () => {
-    const built = buildBudget({ metadata: { name: 'flock', namespace: NAMESPACE, uid: 'u' } } as never, 3);
+    const built = buildDisruptionBudget({ metadata: { name: 'flock', namespace: NAMESPACE, uid: 'u' } } as never, 3);
     const { metadata, ...rest } = built;
     const live = existing<PodDisruptionBudget>('PodDisruptionBudget', {
       ...rest,

@@ -1,10 +1,10 @@
 import type { Gauge } from 'prom-client';
 
 /**
- * Facts about objects that are texts, such as releases and reasons. Each is a series with the value 1 and the text as a label. If a fact
+ * A Prometheus info metric: each fact about an object, such as a release or a reason, is a series with the value 1 and the text as a label. If a fact
  * changes, its old series is removed.
  */
-export class Facts<Owner extends string, Fact extends string> {
+export class InfoMetric<Owner extends string, Fact extends string> {
   readonly #gauge: Gauge<Owner | Fact>;
   readonly #shown = new Map<string, readonly Record<Owner | Fact, string>[]>();
 

@@ -1,21 +1,20 @@
 import { isTrue, SHARD_CONDITIONS } from '../../api/index.ts';
 import type { ModelShard } from '../kinds.ts';
 import { isCertified, isWanted } from '../shard/holders.ts';
-import { maySpare, type Voter } from './votes.ts';
+import { keepsQuorumWithout, type Voter } from './votes.ts';
 import type { FleetWorld } from './world.ts';
 
 /**
- * Decides which validators may be stopped for an update. It remembers those that it has let go, so that several in one plan are
- * judged together.
+ * Decides which validators may be stopped for an update. It remembers those that it has allowed, so that all disruptions of one plan are counted together.
  * @returns why a validator must not stop now; undefined if it may
  */
-export function stopsOf(
+export function disruptionGuard(
   world: Pick<FleetWorld, 'electorate' | 'shards' | 'spares'>,
 ): (name: string) => string | undefined {
   let voters: readonly Voter[] | undefined;
   return (name) => {
     voters ??= world.electorate().voters;
-    if (!maySpare(voters, name)) {
+    if (!keepsQuorumWithout(voters, name)) {
       return `without ${name}, less than two thirds of the voting weight of the network would be online`;
     }
     const online = new Set(voters.filter((voter) => voter.online && voter.name !== name).map((voter) => voter.name));
