@@ -64,7 +64,7 @@ export class Cluster {
   now = NOW;
   /** By how much `now` was set forward without time passing. ms */
   jumped = 0;
-  endedPods = new TerminatedPods(() => this.now - this.jumped);
+  terminatedPods = new TerminatedPods(() => this.now - this.jumped);
   #version = 0;
 
   get<T extends KubeObject>(kind: string, name: string): Existing<T> | undefined {
@@ -82,7 +82,7 @@ export class Cluster {
     this.namespaceTerminating = from.namespaceTerminating;
     this.setting = from.setting;
     this.now = from.now;
-    this.endedPods = from.endedPods;
+    this.terminatedPods = from.terminatedPods;
     this.#version = from.#version;
   }
 
@@ -114,7 +114,7 @@ export class Cluster {
 
   protected remove(id: string): void {
     const pod = id.startsWith('Pod ') ? this.objects.get(id) : undefined;
-    if (pod !== undefined) this.endedPods.onChange({ type: 'deleted', object: pod as Existing<Pod> });
+    if (pod !== undefined) this.terminatedPods.onChange({ type: 'deleted', object: pod as Existing<Pod> });
     if (this.objects.delete(id)) this.#version += 1;
   }
 
@@ -209,7 +209,7 @@ export class Cluster {
     if (pod === undefined) return;
     if (pod.metadata.deletionTimestamp !== undefined) {
       const ended = { ...pod, status: { ...pod.status, phase: 'Succeeded' } } as Existing<Pod>;
-      this.endedPods.onChange({ type: 'deleted', object: ended });
+      this.terminatedPods.onChange({ type: 'deleted', object: ended });
       this.remove(id);
       return;
     }
@@ -245,7 +245,7 @@ export class Cluster {
       publicKey === undefined
         ? undefined
         : this.get<StakeKeyReservation>('StakeKeyReservation', reservationName(publicKey));
-    const findMachine = (machine: string) => this.get<Node>('Node', machine);
+    const findKubeNode = (machine: string) => this.get<Node>('Node', machine);
     return {
       node,
       now: this.now,
@@ -263,8 +263,8 @@ export class Cluster {
       forceDeleted:
         pod === undefined
           ? forceDeletedPod(node.status ?? {}, confirmedBy(node), {
-              ended: this.endedPods,
-              kubeNode: findMachine,
+              ended: this.terminatedPods,
+              kubeNode: findKubeNode,
             })
           : undefined,
       kubeNode: undefined,

@@ -120,12 +120,12 @@ describe('the PodDisruptionBudget of a fleet', () => {
           .filter(({ nodes }) => nodes.length > 0)
           .map(({ nodes, live, replicas }) => ({ nodes, of: shard(nodes, Math.min(live, nodes.length), replicas) }));
         const here = world(size, { shards: made.map(({ of }) => of) }, { updateStrategy: { maxUnavailable: limit } });
-        const mayGo = size - minAvailable(here);
-        expect(mayGo).toBeLessThanOrEqual(limit);
+        const allowed = size - minAvailable(here);
+        expect(allowed).toBeLessThanOrEqual(limit);
         for (const { nodes, of } of made) {
           const { availableReplicas = 0 } = of.status ?? {};
           if (nodes.length === size || availableReplicas === 0) continue;
-          expect(mayGo).toBeLessThanOrEqual(availableReplicas - 1);
+          expect(allowed).toBeLessThanOrEqual(availableReplicas - 1);
         }
       }),
       { numRuns: 300 },

@@ -117,7 +117,7 @@ describe('a pod that was deleted by force', () => {
     machine(cluster, 'Unknown');
     force(cluster, 'one');
     cluster.delete('ValidatorNode', 'one');
-    cluster.endedPods = new TerminatedPods(() => cluster.now);
+    cluster.terminatedPods = new TerminatedPods(() => cluster.now);
     settle(cluster, 'one', 'two');
     expect(running(cluster)).toEqual([]);
     expect(cluster.get('ValidatorNode', 'one')).toBeDefined();

@@ -37,11 +37,11 @@ describe('a holder that falls silent', () => {
     flock.pass(60_000);
     bird.up = false;
     flock.pass(16_000);
-    const { requeueAt: lookAt } = flock.look();
+    const { requeueAt } = flock.look();
     expect(flock.stateOf('digits-0', first)).toBe('Stale');
     expect(flock.shard('digits-0').status).toMatchObject({ availableReplicas: 2, ready: 'no: InProgress' });
-    expect(lookAt).toBe(bird.heardAt! + LOST_MS);
-    flock.pass(lookAt! - flock.now - 1);
+    expect(requeueAt).toBe(bird.heardAt! + LOST_MS);
+    flock.pass(requeueAt! - flock.now - 1);
     flock.look();
     expect(flock.wanted('digits-0')).toContain(first);
     flock.pass(1);
