@@ -25,7 +25,7 @@ export async function supportBundle(flags: SupportBundleFlags, io: Io): Promise<
   const file = resolve(io.folder, flags.out ?? `${name}.tgz`);
   const { pieces, missing } = await withConnection(flags, io, (connection) => collect(connection, flags.tail, io));
   const files = pieces.map((piece) => ({ name: `${name}/${piece.name}`, content: Buffer.from(piece.text) }));
-  const archive = gzipSync(tarOf(files, io.now() / 1000));
+  const archive = gzipSync(await tarOf(files, io.now() / 1000));
   await writeNew(file, archive);
   io.out.write(`${table(columns, pieces).join('\n')}\n`);
   for (const one of missing) io.err.write(`Not included: ${one}\n`);
