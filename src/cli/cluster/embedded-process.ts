@@ -1,12 +1,12 @@
 /** Starts, finds and stops the background process of an embedded cluster. */
 import { spawn } from 'node:child_process';
 import { mkdir, open, readFile, rename, rm, statfs } from 'node:fs/promises';
+import { systemClock } from '../../base/index.ts';
 import { failed } from '../errors.ts';
 import type { Io } from '../io.ts';
 import { ownProgram } from '../project.ts';
 import { duration } from '../render/duration.ts';
 import { compiledFolder } from './cache-folder.ts';
-import { clock } from './clock.ts';
 import type { ClusterPaths } from './embedded-paths.ts';
 import { isCluster, type ProcessRecord, runningProcess } from './process-record.ts';
 
@@ -133,6 +133,6 @@ async function logTail({ log, folder }: ClusterPaths): Promise<string> {
 /** Deletes all files of the cluster. Its process must have ended. */
 export async function removeFiles({ folder, kubeconfig }: ClusterPaths): Promise<void> {
   const { removeCluster } = await import('../../embedded/index.ts');
-  await removeCluster(folder, clock);
+  await removeCluster(folder, systemClock);
   await rm(kubeconfig, { force: true });
 }

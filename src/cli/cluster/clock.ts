@@ -1,1 +1,0 @@
-export { systemClock as clock } from '../../base/index.ts';
