@@ -10,7 +10,7 @@ export { dataMark } from './files/file-mark.ts';
 export { type DataLimits, DEFAULT_DATA_LIMITS } from './files/limits.ts';
 export type { DataProgress, OnDataProgress } from './files/progress.ts';
 export { shownAddress } from './files/shown-address.ts';
-export { inside, loadData, loadWhole, type Place, type SourceContext } from './files/source.ts';
+export { inside, loadData, loadLocalData, loadWhole, type Place, type SourceContext } from './files/source.ts';
 export { StallTimer } from './files/stall-timer.ts';
 export { type Cell, featuresOf, type Instance, isToken, overflowMessage } from './instances.ts';
 export { joined, memoryTable } from './joined-tables.ts';

@@ -43,6 +43,8 @@ export async function prepareData(
   init: {
     readonly model: { readonly spec: { readonly data: ModelData } };
     readonly data: DataFile;
+    /** Name of `data`, for messages. Default: the file of the spec's source. */
+    readonly dataName?: string | undefined;
     readonly ownData?: DataFile | undefined;
     /** Columns and classes of the model's table, if the data are a different table. */
     readonly schema?: TableSchema | undefined;
@@ -52,7 +54,7 @@ export async function prepareData(
   const { data } = init.model.spec;
   const facts = data.source.builtin === undefined ? undefined : BUILTIN_DATASETS[data.source.builtin];
   const spec = { ...data, missing: data.missing ?? facts?.missing, schema: init.schema };
-  const shared = await readTable(init.data, fileNameOf(spec.source), spec, context);
+  const shared = await readTable(init.data, init.dataName ?? fileNameOf(spec.source), spec, context);
   try {
     const defaultScale = shared.scale ?? (shared.kind === 'uint8' ? BYTE_SCALE : Number.NaN);
     const scale = Number(spec.scale ?? facts?.scale ?? defaultScale);

@@ -105,7 +105,7 @@ export class OwnModel {
           data: {
             ...spec,
             ...(offer.shape === undefined ? {} : { shape: offer.shape }),
-            source: { claim: { claimName: 'of-the-user', path: file } },
+            source: {},
             partition: 'iid',
             split: { ...spec.split, testRows },
           },
@@ -113,6 +113,7 @@ export class OwnModel {
       },
       partition: { index: 0, of: 1 },
       data,
+      dataName: file,
       scaling: offer.scaling,
       schema,
       backend,

@@ -26,12 +26,10 @@ export async function askEvidence(
   const refusals: string[] = [];
   for (let first = 0; first < pods.length; first += CONCURRENCY) {
     const answers = await Promise.all(
-      pods
-        .slice(first, first + CONCURRENCY)
-        .map(async (pod) => ({
-          pod,
-          response: await askFor({ ...where, pod }, '/v1/evidence', responseSchema, signal),
-        })),
+      pods.slice(first, first + CONCURRENCY).map(async (pod) => ({
+        pod,
+        response: await askFor({ ...where, pod }, '/v1/evidence', responseSchema, signal),
+      })),
     );
     for (const { pod, response } of answers) {
       if ('refusal' in response) {

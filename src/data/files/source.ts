@@ -59,6 +59,35 @@ const COPY_BYTES = mebibyte;
  * @throws DataError: DataUnreachable, DataTooLarge or DataDigestMismatch; the message says how to fix it
  */
 export async function loadData(spec: ModelData, context: SourceContext): Promise<LoadedFile> {
+  return loadPlaces(placesOf(spec, context), spec, context);
+}
+
+/**
+ * Like `loadData`, for a local file that no spec names.
+ * @param labelsFile name of a file with labels in the same folder
+ * @param fix what to do if a file cannot be read
+ */
+export async function loadLocalData(
+  location: string,
+  labelsFile: string | undefined,
+  fix: string,
+  context: SourceContext,
+): Promise<LoadedFile> {
+  const within = path.dirname(location);
+  const files = [path.basename(location), ...(labelsFile === undefined ? [] : [labelsFile])];
+  return loadPlaces(
+    files.map((file) => ({ file, at: { path: inside(within, file), within }, fix })),
+    {},
+    context,
+  );
+}
+
+/** @param places the records, and then the labels if they are in a separate file */
+async function loadPlaces(
+  places: readonly Place[],
+  spec: Partial<ModelData>,
+  context: SourceContext,
+): Promise<LoadedFile> {
   const watchdog = new LoadingWatchdog(context);
   const opened: FileHandle[] = [];
   const release = async () => {
@@ -73,14 +102,11 @@ export async function loadData(spec: ModelData, context: SourceContext): Promise
     opened,
     digests: [],
   };
-  const file = fileNameOf(spec.source);
+  const [recordsPlace, labelsPlace] = places as readonly [Place, Place?];
   try {
-    const records = await load(placeOf(spec.source, file, context), spec.sha256, 'data.sha256', loading);
-    const { labels } = spec;
-    if (labels === undefined) return { file: records, digest: digestOf(spec, loading), release };
-    const beside = siblingOf(spec.source, labels.file);
-    const place = placeOf(beside, fileNameOf(beside), context);
-    const both = { records, labels: await load(place, labels.sha256, 'data.labels.sha256', loading) };
+    const records = await load(recordsPlace, spec.sha256, 'data.sha256', loading);
+    if (labelsPlace === undefined) return { file: records, digest: digestOf(spec, loading), release };
+    const both = { records, labels: await load(labelsPlace, spec.labels?.sha256, 'data.labels.sha256', loading) };
     return { file: both, digest: digestOf(spec, loading), release };
   } catch (error) {
     await release();
@@ -119,8 +145,8 @@ interface Loading extends StoreOptions {
 }
 
 /** One digest for all mounted files of a model. For a single file it is the file's own digest. */
-function digestOf({ source }: ModelData, { digests }: Loading): string | undefined {
-  if (source.builtin !== undefined) return undefined;
+function digestOf({ source }: Partial<ModelData>, { digests }: Loading): string | undefined {
+  if (source?.builtin !== undefined) return undefined;
   if (digests.length < 2) return digests[0];
   return createHash('sha256').update(digests.join(' ')).digest('hex');
 }

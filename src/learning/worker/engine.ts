@@ -54,6 +54,7 @@ export interface EngineOptions {
   readonly model: ModelInit;
   readonly partition: PartitionSlot;
   readonly data: DataFile;
+  readonly dataName?: string | undefined;
   readonly ownData?: DataFile | undefined;
   readonly start?: StartModel | undefined;
   readonly scaling?: ModelInput['scaling'] | undefined;
@@ -295,9 +296,13 @@ export class Engine {
 }
 
 /** Wraps a table to report progress while it is read. Scanning a large one takes minutes. */
-function withProgress(table: Dataset, { model, onProgress }: EngineOptions): Dataset {
+function withProgress(table: Dataset, { model, dataName, onProgress }: EngineOptions): Dataset {
   if (onProgress === undefined) return table;
-  const progress = { file: fileNameOf(model.spec.data.source), step: 'preparing', rows: table.rows } as const;
+  const progress = {
+    file: dataName ?? fileNameOf(model.spec.data.source),
+    step: 'preparing',
+    rows: table.rows,
+  } as const;
   return {
     ...table,
     read(rows) {

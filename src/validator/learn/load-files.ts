@@ -1,7 +1,14 @@
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { errorMessage } from '../../base/index.ts';
-import { DataError, dataMark, loadData, type OnDataProgress, type SourceContext } from '../../data/index.ts';
+import {
+  DataError,
+  dataMark,
+  loadData,
+  loadLocalData,
+  type OnDataProgress,
+  type SourceContext,
+} from '../../data/index.ts';
 import { loadStart } from '../../learning/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import type { ValidatorOptions } from '../start/options.ts';
@@ -83,12 +90,8 @@ async function load(
   const { file: data, digest, release } = await loadData(spec.data, { ...common, mounts: mountsOf(model, options) });
   if (spec.data.partition !== 'own' || ownFile === undefined) return { data, digest, release, start };
   try {
-    const source = { claim: { claimName: 'in spec.data of the ValidatorNode', path: path.basename(ownFile) } };
-    const { labels } = spec.data;
-    const own = await loadData(
-      { ...spec.data, source, sha256: undefined, labels: labels && { file: labels.file } },
-      { ...common, mounts: { claim: path.dirname(ownFile) } },
-    );
+    const fix = 'Put the file into the volume in spec.data of the ValidatorNode.';
+    const own = await loadLocalData(ownFile, spec.data.labels?.file, fix, common);
     const releaseBoth = async () => {
       await release();
       await own.release();
