@@ -4,12 +4,12 @@ import { ModelError } from '../../src/data/errors.ts';
 import type { DataFile } from '../../src/data/files/data-file.ts';
 import { DEFAULT_DATA_LIMITS } from '../../src/data/files/limits.ts';
 import { Batches, Sample } from '../../src/data/sample.ts';
-import { judgedRows, partitionRows, probeRows, type Scaling, scalingOf, splitRows } from '../../src/data/split.ts';
+import { judgedRows, partitionRows, type Scaling, scalingOf, splitRows, validationRows } from '../../src/data/split.ts';
 import { prepareData, type Tables } from '../../src/data/tables.ts';
 import type { Trainee } from '../../src/learning/exchange/trainee.ts';
-import { buildModel } from '../../src/learning/model/architecture.ts';
-import { Network } from '../../src/learning/model/network.ts';
+import { Network } from '../../src/learning/runtime/network.ts';
 import { type Backend, loadBackend } from '../../src/learning/runtime/tensorflow/backend.ts';
+import { buildModel } from '../../src/learning/runtime/tensorflow/build-model.ts';
 import type { LearnableModelSpec } from '../../src/learning/spec.ts';
 import { Evaluator } from '../../src/learning/worker/evaluator.ts';
 import { uidOf } from './processes/runs.ts';
@@ -80,8 +80,8 @@ export class NetworkTask {
     const start = new Float32Array(network.layout.size);
     network.read(start);
     const evaluator = new Evaluator(network);
-    const validationRows = judgedRows(probeRows(train, VALIDATION_SEED), partition, network.isConvolutional);
-    const [validation, held] = [validationRows, test].map((rows) => new Sample(shared, rows, this.#scaling)) as [
+    const judged = judgedRows(validationRows(train, VALIDATION_SEED), partition, network.isConvolutional);
+    const [validation, held] = [judged, test].map((rows) => new Sample(shared, rows, this.#scaling)) as [
       Sample,
       Sample,
     ];

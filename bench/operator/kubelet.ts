@@ -10,14 +10,14 @@ import { KubeConfig } from '@kubernetes/client-node';
 import { errorMessage, silent, systemClock } from '../../src/base/index.ts';
 import {
   Client,
+  type Delta,
   type Existing,
-  type Feed,
   type KubeObject,
   Node,
   NotFound,
   PersistentVolumeClaim,
   Pod,
-  Watcher,
+  Reflector,
 } from '../../src/kube/index.ts';
 
 /** Number of running pods by namespace. */
@@ -88,14 +88,14 @@ async function run(kubeconfig: string): Promise<void> {
     later(async () => void (await client.patch(PersistentVolumeClaim, key, { metadata: { finalizers: null } })));
   };
   const follow = <T extends KubeObject>(kind: typeof Pod, look: (object: Existing<T>) => void): Promise<void> =>
-    new Watcher<T>({
+    new Reflector<T>({
       client,
       kind: kind as never,
       namespace: '',
       clock: systemClock,
       random: Math.random,
       log: silent,
-      onNews: (news: Feed<T>) => {
+      onDelta: (news: Delta<T>) => {
         if (news.type === 'replaced') news.objects.forEach(look);
         else if (news.type === 'applied') look(news.object);
       },

@@ -1,6 +1,6 @@
 import { findCondition, NODE_CONDITIONS } from '../../src/api/index.ts';
 import { silent, systemClock } from '../../src/base/index.ts';
-import { type Client, type Existing, type Feed, Watcher } from '../../src/kube/index.ts';
+import { type Client, type Delta, type Existing, Reflector } from '../../src/kube/index.ts';
 import { ValidatorNode } from '../../src/operator/kinds.ts';
 
 /** Watches the ValidatorNodes of a namespace. */
@@ -16,14 +16,14 @@ export class NodeWatch {
       else this.#ready.delete(node.metadata.name);
       for (const listener of this.#listeners) listener(node);
     };
-    this.#ended = new Watcher<ValidatorNode>({
+    this.#ended = new Reflector<ValidatorNode>({
       client,
       kind: ValidatorNode,
       namespace,
       clock: systemClock,
       random: Math.random,
       log: silent,
-      onNews: (news: Feed<ValidatorNode>) => {
+      onDelta: (news: Delta<ValidatorNode>) => {
         if (news.type === 'replaced') news.objects.forEach(see);
         else if (news.type === 'applied') see(news.object);
       },

@@ -1,7 +1,7 @@
 import { ModelSpec } from '../../src/api/index.ts';
-import { buildModel } from '../../src/learning/model/architecture.ts';
-import { Network } from '../../src/learning/model/network.ts';
+import { Network } from '../../src/learning/runtime/network.ts';
 import { loadBackend } from '../../src/learning/runtime/tensorflow/backend.ts';
+import { buildModel } from '../../src/learning/runtime/tensorflow/build-model.ts';
 import type { Task } from './python-peer.ts';
 
 export const ROWS = 32;

@@ -141,7 +141,7 @@ export async function startOurs(config: PeerConfig): Promise<Ours> {
     stallMs: 10_000,
     onMisbehaviour: (peer, why, detail) => log.warn({ peer, why, detail }, 'a peer sent wrong bytes and is avoided'),
   });
-  holdings.listen(reportChunks(swarm, () => reporter.hurry()));
+  holdings.listen(reportChunks(swarm, () => reporter.reportNow()));
   overlay.handle(BLOCK_PROTOCOL, { maxRequestBytes: MAX_BLOCK_REQUEST_BYTES, timeoutMs: 10_000 }, (request) =>
     answerBlock(served, request),
   );
@@ -151,7 +151,7 @@ export async function startOurs(config: PeerConfig): Promise<Ours> {
     swarm,
     network: overlay,
     stallMs: 10_000,
-    onFetched: () => reporter.hurry(),
+    onFetched: () => reporter.reportNow(),
   });
 
   const built = config.role === 'receiver' ? undefined : build(config.file);

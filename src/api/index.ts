@@ -11,7 +11,7 @@ export { BUILTIN_DATA, type DataSource, type ModelData } from './model/data.ts';
 export type { Learning, Target } from './model/learning.ts';
 export * from './model/model.ts';
 export { stepSizeOf } from './model/optimizer.ts';
-export { isClearlyShort, judgeTarget, meets, SHORT_FOR_MS, type Standing } from './model/target.ts';
+export { isClearlyShort, judgeTarget, meets, SHORT_FOR_MS, type TargetState } from './model/target.ts';
 export type { ModelUsers } from './model/users.ts';
 export * from './model-shard.ts';
 export * from './names.ts';

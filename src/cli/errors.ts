@@ -50,7 +50,7 @@ export function fileReason(error: unknown): string {
 }
 
 /** `flock-0: the volume is full`, without a full stop, to be used inside a sentence. */
-export const saidBy = (who: string, why: string): string => `${who}: ${why.replace(/\.$/, '')}`;
+export const withSource = (who: string, why: string): string => `${who}: ${why.replace(/\.$/, '')}`;
 
 /** What a failed command prints on stderr: the reason, the fix on its own line, and the stack with --debug. */
 export function explain(error: unknown, debug: boolean): string {

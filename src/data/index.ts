@@ -6,14 +6,14 @@ export { BadInputError, DataError, type DataReason, ModelError } from './errors.
 export { originsOf } from './features.ts';
 export type { DataBytes, DataFile } from './files/data-file.ts';
 export type { FetchLike } from './files/download.ts';
-export { dataMark } from './files/file-mark.ts';
+export { dataFingerprint } from './files/file-mark.ts';
 export { type DataLimits, DEFAULT_DATA_LIMITS } from './files/limits.ts';
 export type { DataProgress, OnDataProgress } from './files/progress.ts';
-export { shownAddress } from './files/shown-address.ts';
+export { redactedUrl } from './files/shown-address.ts';
 export { inside, loadData, loadLocalData, loadWhole, type Place, type SourceContext } from './files/source.ts';
 export { StallTimer } from './files/stall-timer.ts';
 export { type Cell, featuresOf, type Instance, isToken, overflowMessage } from './instances.ts';
-export { joined, memoryTable } from './joined-tables.ts';
+export { concatTables, memoryTable } from './joined-tables.ts';
 export { Batches, type Examples, Sample } from './sample.ts';
 export type { SourceColumn, TableSchema } from './schema.ts';
 export { tableSchema } from './schema-shape.ts';
@@ -24,10 +24,10 @@ export {
   judgedRows,
   type PartitionSlot,
   partitionRows,
-  probeRows,
   type Rows,
   type Scaling,
   scalingOf,
   splitRows,
+  validationRows,
 } from './split.ts';
 export { fileNameOf, prepareData, readTable, type TableSpec, type Tables } from './tables.ts';

@@ -23,7 +23,7 @@ export function memoryTable(
 }
 
 /** Concatenates two tables whose records have the same shape. Closing the result closes both. */
-export function joined(first: Dataset, second: Dataset): Dataset {
+export function concatTables(first: Dataset, second: Dataset): Dataset {
   const { rows: end, columns, shape, classes } = first;
   const labels = new Int32Array(end + second.rows);
   labels.set(first.labels);

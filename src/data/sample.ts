@@ -31,7 +31,7 @@ export class Sample {
   }
 
   /** Like `slice`, but cached: for rows that are needed repeatedly. Do not change the result. */
-  again(start: number, end: number): Examples {
+  cachedSlice(start: number, end: number): Examples {
     const key = `${start}-${end}`;
     const examples = this.#cache.get(key) ?? this.slice(start, end);
     if (this.size * this.#table.columns <= MAX_CACHED_VALUES) this.#cache.set(key, examples);
@@ -47,7 +47,7 @@ export class Sample {
   at(positions: Int32Array): Examples {
     const { columns } = this.#table;
     if (this.size * columns > MAX_CACHED_VALUES) return this.#read(positions.map((at) => this.#rows[at] as number));
-    const all = this.again(0, this.size);
+    const all = this.cachedSlice(0, this.size);
     const length = positions.length * columns;
     if (this.#features.length !== length) this.#features = new Float32Array(length);
     positions.forEach((at, i) => {

@@ -79,7 +79,7 @@ export function partitionRows(
  * validator also trains on each of these rows, which lowers its loss a little. That does not matter, since the validation set only
  * has to tell good models from bad ones.
  */
-export function probeRows(train: Rows, seed: number): Rows {
+export function validationRows(train: Rows, seed: number): Rows {
   return shuffle(train.slice(), seeded(seed)).slice(0, VALIDATION_ROWS);
 }
 

@@ -10,7 +10,7 @@ import { type ByteSource, diskSource, memorySource, watchedSource } from './file
 import type { DataBytes, DataFile } from './files/data-file.ts';
 import { formatOf } from './files/file-format.ts';
 import { DEFAULT_DATA_LIMITS } from './files/limits.ts';
-import { shownAddress } from './files/shown-address.ts';
+import { redactedUrl } from './files/shown-address.ts';
 import { readImages } from './images/images.ts';
 import type { TableSchema } from './schema.ts';
 import { type CsvOptions, readCsv } from './text/csv.ts';
@@ -30,7 +30,7 @@ const BYTE_SCALE = 255;
 /** Name of the file that `spec.data.source` points to, for messages. */
 export function fileNameOf(source: ModelData['source']): string {
   if (source.builtin !== undefined) return BUILTIN_DATASETS[source.builtin].file;
-  if (source.url !== undefined) return new URL(source.url).pathname.split('/').at(-1) || shownAddress(source.url);
+  if (source.url !== undefined) return new URL(source.url).pathname.split('/').at(-1) || redactedUrl(source.url);
   if (source.configMap !== undefined) return source.configMap.key;
   return source.claim?.path ?? 'the data file';
 }

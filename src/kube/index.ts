@@ -32,8 +32,8 @@
 
 export { Caches, type Stores, type WatchDeclaration } from './cache/cache.ts';
 export type { IndexFunction } from './cache/indexes.ts';
-export { type ReflectorState, Watcher } from './cache/reflector.ts';
-export { type Change, type Feed, type ReadStore, Store, type StoreOptions } from './cache/store.ts';
+export { Reflector, type ReflectorState } from './cache/reflector.ts';
+export { type Change, type Delta, type ReadStore, Store, type StoreOptions } from './cache/store.ts';
 export type {
   ApplyOptions,
   CallOptions,
@@ -50,7 +50,7 @@ export { type ClusterConfig, InCluster, SERVICE_ACCOUNT } from './client/cluster
 export { connectorTo, proxyText } from './client/connector.ts';
 export type { RequestMeter } from './client/exchange.ts';
 export { type Fence, LeaseFence, open } from './client/fence.ts';
-export { HttpTransport, type Transport, type TransportAnswer, type TransportRequest } from './client/transport.ts';
+export { HttpTransport, type Transport, type TransportRequest, type TransportResponse } from './client/transport.ts';
 export * from './errors.ts';
 export { Applier, type ApplyChildOptions, ApplyMemory, KindTable, shapeOf } from './manager/apply.ts';
 export {

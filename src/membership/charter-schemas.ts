@@ -2,7 +2,7 @@ import { CID } from 'multiformats/cid';
 import { z } from 'zod';
 import { ModelSpec } from '../api/index.ts';
 import { type CharterModel, MAX_MODEL_LABELS, type UnreadableModel } from './charter.ts';
-import { addressText, cidText, count, nameText, networkText, peerIdText, uidText } from './shapes.ts';
+import { addressText, cidText, count, nameText, networkText, peerIdText, uidText } from './schemas.ts';
 import { MAX_VOTING_ENTRIES } from './voting.ts';
 
 /** Schemas of the blocks of a charter. Besides these limits, a whole charter has at most 1 MiB. */

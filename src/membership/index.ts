@@ -7,6 +7,6 @@ export * from './charter-store.ts';
 export * from './identity.ts';
 export * from './identity-rotation.ts';
 export * from './renewal.ts';
-export * from './shapes.ts';
+export * from './schemas.ts';
 export * from './signed-charter.ts';
 export * from './voting.ts';

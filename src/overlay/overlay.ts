@@ -142,7 +142,7 @@ class Peer implements Overlay {
 
   async start(): Promise<void> {
     if (this.#node !== undefined) return;
-    const { network, listen, linesPort, metrics, log } = this.#options;
+    const { network, listen, directPort: linesPort, metrics, log } = this.#options;
     const node = await createNode({
       privateKey: this.#identity.privateKey,
       listen,

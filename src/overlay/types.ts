@@ -26,7 +26,7 @@ export interface OverlayOptions {
   /** Multiaddrs to listen on. Empty: this peer only dials, as the operator does. */
   readonly listen: readonly string[];
   /** Port for direct channels. Default: the port of the first address in `listen`, plus one. */
-  readonly linesPort?: number | undefined;
+  readonly directPort?: number | undefined;
   readonly charters: CharterStore;
   readonly log: Logger;
   /** Unix milliseconds. Default: Date.now. */

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { TableSchema } from '../data/index.ts';
 import type { CharterModel } from '../membership/index.ts';
 import { RequestError } from '../overlay/index.ts';
-import { askValidator, type Way, whyNot } from './ask-validator.ts';
+import { askValidator, type Dialer, failureText } from './ask-validator.ts';
 import { UserError } from './errors.ts';
 import type { FoundValidator } from './find-validators.ts';
 import { type UserOffer, userAnswer } from './protocol.ts';
@@ -19,7 +19,7 @@ const NO_SCHEMA_CODES: readonly string[] = ['malformed', 'too-large'];
  * @throws UserError `no-validator` where none answers
  */
 export async function agreedSchema(
-  overlay: Way['overlay'],
+  overlay: Dialer['overlay'],
   { uid, name }: CharterModel,
   ranked: readonly FoundValidator[],
   signal: AbortSignal,
@@ -37,7 +37,7 @@ export async function agreedSchema(
         signal.throwIfAborted();
         if (error instanceof RequestError && error.kind === 'refused' && NO_SCHEMA_CODES.includes(error.code))
           canSayNone = true;
-        refusals.push(`${member.name}: ${whyNot(error)}`);
+        refusals.push(`${member.name}: ${failureText(error)}`);
         return [];
       }
     }),

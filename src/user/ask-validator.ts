@@ -6,7 +6,7 @@ import { MAX_USER_REPLY_BYTES, USER_PROTOCOL, type UserQuestion, userQuestion } 
 const REQUEST_TIMEOUT_MS = 20_000;
 
 /** How to connect to validators. */
-export interface Way {
+export interface Dialer {
   readonly overlay: Pick<Overlay, 'peers' | 'dial' | 'request'>;
   /** An address at which a validator can be dialed from here; its charter addresses if it gives none. */
   readonly reach?: ((validator: Member, signal: AbortSignal) => Promise<string | undefined>) | undefined;
@@ -19,7 +19,7 @@ export const validatorsOf = (charter: Charter | undefined, nowMilliseconds: numb
     : [...currentMembers(charter, nowMilliseconds / 1000).values()].filter(({ role }) => role === 'validator');
 
 /** Connects to a validator that `reach` has an address for; others are dialed at their charter addresses by `askValidator`. */
-export async function connectTo({ overlay, reach }: Way, member: Member, signal: AbortSignal): Promise<void> {
+export async function connectTo({ overlay, reach }: Dialer, member: Member, signal: AbortSignal): Promise<void> {
   if (overlay.peers().includes(member.peerId)) return;
   const address = await reach?.(member, signal);
   if (address !== undefined) await overlay.dial(`${address}/p2p/${member.peerId}`);
@@ -27,7 +27,7 @@ export async function connectTo({ overlay, reach }: Way, member: Member, signal:
 
 /** Sends one request and returns the bytes of the response. @throws RequestError */
 export function askValidator(
-  overlay: Way['overlay'],
+  overlay: Dialer['overlay'],
   peer: string,
   question: UserQuestion,
   signal: AbortSignal,
@@ -37,7 +37,7 @@ export function askValidator(
 }
 
 /** Why a request failed, as text for a terminal: without control characters, at most 300 characters. */
-export function whyNot(error: unknown): string {
+export function failureText(error: unknown): string {
   const message = errorMessage(error);
   const isRefusal = error instanceof RequestError && error.kind === 'refused';
   return (isRefusal ? message.replace(/^\S+ to \S+ ?: refused: /, '') : message).replace(/\p{Cc}/gu, ' ').slice(0, 300);

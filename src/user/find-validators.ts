@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { LearnerLog } from '../learning/index.ts';
 import type { CharterModel, Member } from '../membership/index.ts';
 import { type Overlay, providerKey, type Report } from '../overlay/index.ts';
-import { askValidator, connectTo, validatorsOf, type Way, whyNot } from './ask-validator.ts';
+import { askValidator, connectTo, type Dialer, failureText, validatorsOf } from './ask-validator.ts';
 import { type Candidate, neutralReputation, reputationsOf } from './choose.ts';
 import { UserError } from './errors.ts';
 import { type UserOffer, userAnswer } from './protocol.ts';
@@ -16,8 +16,8 @@ const MIN_PEERS = 3;
 /** Maximum number of validators to ask for an offer. */
 const MAX_ASKED = 16;
 
-export interface FinderOptions extends Way {
-  readonly overlay: Way['overlay'] & Pick<Overlay, 'charter' | 'findProviders' | 'subscribe'>;
+export interface FinderOptions extends Dialer {
+  readonly overlay: Dialer['overlay'] & Pick<Overlay, 'charter' | 'findProviders' | 'subscribe'>;
   readonly log?: LearnerLog | undefined;
   /** Milliseconds to wait for the first validator that takes users of the model. Default: 60 000. */
   readonly patienceMilliseconds?: number | undefined;
@@ -66,7 +66,7 @@ export class ValidatorFinder {
           return { peerId, member, offer, rowsFree, rowsHeld, reputation };
         } catch (error) {
           signal.throwIfAborted();
-          refusals.push(`${member.name}: ${whyNot(error)}`);
+          refusals.push(`${member.name}: ${failureText(error)}`);
           return undefined;
         }
       }),
@@ -105,7 +105,7 @@ export class ValidatorFinder {
         await connectTo(this.#options, member, signal);
       } catch (error) {
         signal.throwIfAborted();
-        log?.('debug', 'a validator cannot be reached', { peer: member.peerId, reason: whyNot(error) });
+        log?.('debug', 'a validator cannot be reached', { peer: member.peerId, reason: failureText(error) });
       }
     }
   }

@@ -17,7 +17,7 @@ export interface LocalFile {
 type DataSpec = CharterModel['spec']['data'];
 
 /** The user's rows as the model takes them. */
-export interface OwnRows {
+export interface LocalRows {
   readonly table: Dataset;
   /** How the file was read. */
   readonly spec: DataSpec;
@@ -26,7 +26,7 @@ export interface OwnRows {
 
 /** The file as read without the model's schema: its rows, or why they cannot be encoded without one. */
 export type ByPosition =
-  | { readonly rows: OwnRows; readonly problem?: undefined }
+  | { readonly rows: LocalRows; readonly problem?: undefined }
   | { readonly problem: DataError | UserError; readonly rows?: undefined };
 
 /**
@@ -60,7 +60,7 @@ export async function readBySchema(
   model: CharterModel,
   byPosition: ByPosition,
   schema: TableSchema | undefined,
-): Promise<OwnRows> {
+): Promise<LocalRows> {
   const { rows, problem } = byPosition;
   if (schema === undefined) {
     if (rows === undefined) throw problem;
@@ -85,7 +85,7 @@ async function readRows(
   { data, file, share }: LocalFile,
   spec: DataSpec,
   schema: TableSchema | undefined,
-): Promise<OwnRows> {
+): Promise<LocalRows> {
   const table = await readTable(data, file, { ...spec, schema });
   if (share === 'data' || table.rows >= 2) return { table, spec, schema };
   table.close();

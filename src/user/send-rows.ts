@@ -1,6 +1,6 @@
 import type { Dataset } from '../data/index.ts';
 import type { Overlay } from '../overlay/index.ts';
-import { askValidator, type Way } from './ask-validator.ts';
+import { askValidator, type Dialer } from './ask-validator.ts';
 import { type DataTaken, type UserOffer, userAnswer } from './protocol.ts';
 import { encodeRows, rowsPerBox } from './rows.ts';
 import { seal } from './seal.ts';
@@ -10,12 +10,12 @@ export type RowsKept = Omit<DataTaken, 'v'>;
 
 /** Sends rows of a table to validators, sealed to each, and remembers who has them. */
 export class RowSender {
-  readonly #overlay: Way['overlay'] & Pick<Overlay, 'peerId'>;
+  readonly #overlay: Dialer['overlay'] & Pick<Overlay, 'peerId'>;
   /** `namespace/network`. */
   readonly #network: string;
   readonly #kept = new Map<string, RowsKept>();
 
-  constructor(overlay: Way['overlay'] & Pick<Overlay, 'peerId'>, network: string) {
+  constructor(overlay: Dialer['overlay'] & Pick<Overlay, 'peerId'>, network: string) {
     this.#overlay = overlay;
     this.#network = network;
   }

@@ -8,16 +8,16 @@ import {
   TrainingDivergedError,
 } from '../learning/index.ts';
 import type { CharterModel } from '../membership/index.ts';
-import { askValidator, type Way, whyNot } from './ask-validator.ts';
+import { askValidator, type Dialer, failureText } from './ask-validator.ts';
 import { UserError } from './errors.ts';
-import type { OwnRows } from './own-table.ts';
+import type { LocalRows } from './own-table.ts';
 import { MAX_USER_PAYLOAD_BYTES, type UserOffer, userAnswer } from './protocol.ts';
 
 /** Share of a user's rows that are held out, to measure the model on them. */
 const HELD_OUT = 0.2;
 
 export interface OwnModelOptions {
-  readonly overlay: Way['overlay'];
+  readonly overlay: Dialer['overlay'];
   readonly data: DataFile;
   /** Name of the table, for messages. */
   readonly file: string;
@@ -49,7 +49,7 @@ export class OwnModel {
    */
   async train(
     model: CharterModel,
-    rows: OwnRows,
+    rows: LocalRows,
     validators: readonly { readonly peerId: string; readonly offer: UserOffer }[],
     signal: AbortSignal,
   ): Promise<TrainedModel | undefined> {
@@ -65,7 +65,7 @@ export class OwnModel {
         break;
       } catch (error) {
         signal.throwIfAborted();
-        log?.('debug', 'a validator did not send its weights', { peer: peerId, reason: whyNot(error) });
+        log?.('debug', 'a validator did not send its weights', { peer: peerId, reason: failureText(error) });
       }
     }
     const { age, loss } = await learner.update().catch((error: unknown) => {
@@ -89,7 +89,7 @@ export class OwnModel {
     await this.#learner?.close();
   }
 
-  async #startLearner(model: CharterModel, { table, spec, schema }: OwnRows, offer: UserOffer): Promise<Learner> {
+  async #startLearner(model: CharterModel, { table, spec, schema }: LocalRows, offer: UserOffer): Promise<Learner> {
     const { data, file, backend, log = () => undefined, createLearner = createRealLearner } = this.#options;
     const testRows = Math.max(1, Math.floor(table.rows * HELD_OUT));
     const learner = createLearner({

@@ -3,11 +3,11 @@ import type { BackendName, Learner, LearnerInit, LearnerLog } from '../learning/
 import type { CharterModel, Member } from '../membership/index.ts';
 import type { Overlay } from '../overlay/index.ts';
 import { agreedSchema } from './agree-schema.ts';
-import { askValidator, connectTo, validatorsOf, whyNot } from './ask-validator.ts';
+import { askValidator, connectTo, failureText, validatorsOf } from './ask-validator.ts';
 import { rankValidators } from './choose.ts';
 import { UserError } from './errors.ts';
 import { type FoundValidator, ValidatorFinder } from './find-validators.ts';
-import { type ByPosition, type OwnRows, readByPosition, readBySchema } from './own-table.ts';
+import { type ByPosition, type LocalRows, readByPosition, readBySchema } from './own-table.ts';
 import { type DataTaken, type ModelTaken, userAnswer } from './protocol.ts';
 import { RowSender } from './send-rows.ts';
 import { OwnModel } from './train-model.ts';
@@ -83,7 +83,7 @@ export class User {
   readonly #finder: ValidatorFinder;
   readonly #rows: RowSender;
   readonly #ownModel: OwnModel;
-  #own: OwnRows | undefined;
+  #own: LocalRows | undefined;
 
   private constructor(init: UserInit, byPosition: ByPosition) {
     this.#init = init;
@@ -157,7 +157,7 @@ export class User {
   }
 
   /** The table, encoded by the model's schema. The first call fetches the schema. */
-  async #read(model: CharterModel, found: readonly FoundValidator[], signal: AbortSignal): Promise<OwnRows> {
+  async #read(model: CharterModel, found: readonly FoundValidator[], signal: AbortSignal): Promise<LocalRows> {
     if (this.#own !== undefined) return this.#own;
     const schema = await agreedSchema(this.#init.overlay, model, rankValidators(found, false), signal);
     this.#own = await readBySchema(this.#init, model, this.#byPosition, schema);
@@ -180,7 +180,7 @@ export class User {
   /** The validators that take rows of this length. @throws UserError if most expect another length, since the table is then wrong */
   #fitting(
     { name }: CharterModel,
-    { table: { columns } }: OwnRows,
+    { table: { columns } }: LocalRows,
     found: readonly FoundValidator[],
   ): readonly FoundValidator[] {
     const others = found.filter(({ offer }) => offer.columns !== columns);
@@ -197,7 +197,7 @@ export class User {
 
   async #send(
     model: CharterModel,
-    { table }: OwnRows,
+    { table }: LocalRows,
     to: FoundValidator,
     frame: Uint8Array | undefined,
     signal: AbortSignal,
@@ -212,7 +212,7 @@ export class User {
       return { ...who, ...data, model: outcome };
     } catch (error) {
       signal.throwIfAborted();
-      return { ...who, refused: whyNot(error) };
+      return { ...who, refused: failureText(error) };
     }
   }
 }

@@ -18,7 +18,7 @@ export class Neighbours {
     this.#clock = clock;
   }
 
-  hear(from: string, report: Report): void {
+  onReport(from: string, report: Report): void {
     const at = this.#clock();
     const models = this.#reports.get(from)?.models ?? new ModelsInTurn(STALE_MS);
     this.#reports.set(from, { report: models.complete(report, at), models, at });

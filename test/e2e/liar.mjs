@@ -3,7 +3,7 @@
 import { hostname } from 'node:os';
 import { Guard } from '/app/dist/learning/exchange/guard.js';
 import { Participant } from '/app/dist/learning/exchange/participant.js';
-import { Network } from '/app/dist/learning/model/network.js';
+import { Network } from '/app/dist/learning/runtime/network.js';
 
 /** Number of classes. */
 const CLASSES = 10;

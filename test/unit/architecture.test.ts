@@ -111,6 +111,17 @@ describe('the architecture', () => {
     expect(more.map(text)).toEqual([]);
   });
 
+  it('has no import cycle, not even of types', () => {
+    // Removes imports at the ends of chains, until only cycles are left.
+    let left = imports;
+    for (let count = Number.POSITIVE_INFINITY; left.length < count; ) {
+      count = left.length;
+      const [importers, imported] = [new Set(left.map(({ from }) => from)), new Set(left.map(({ to }) => to))];
+      left = left.filter(({ from, to }) => importers.has(to) && imported.has(from));
+    }
+    expect(left.map(text)).toEqual([]);
+  });
+
   it('reads and writes CBOR in one module', () => {
     const others = sources.filter(
       (file) => moduleOf(file) !== 'codec' && /['"](@ipld\/dag-cbor|cborg)\b/.test(read(file)),

@@ -11,7 +11,7 @@ export const SHORT_FOR_MS = 30_000;
 type Measured = number | null | undefined;
 
 /** State of a target, carried from one evaluation to the next. */
-export interface Standing {
+export interface TargetState {
   /** The target counts as reached. */
   readonly reached: boolean;
   /** The target was reached, but a validator has been clearly short of it since this time. Any clock in ms */
@@ -38,10 +38,10 @@ export function isClearlyShort({ metric, value }: Target, measured: Measured): b
  */
 export function judgeTarget(
   target: Target,
-  before: Standing | undefined,
+  before: TargetState | undefined,
   values: readonly Measured[],
   now: number,
-): Standing {
+): TargetState {
   if (before?.reached !== true) return { reached: values.length > 0 && values.every((value) => meets(target, value)) };
   if (!values.some((value) => isClearlyShort(target, value))) return { reached: true };
   // If the clock was set back, the time starts again.

@@ -56,7 +56,7 @@ export async function withConnection<T>(
   try {
     return await act(connection);
   } catch (error) {
-    throw inWords(error, connection);
+    throw toCommandError(error, connection);
   } finally {
     await connection.close();
   }
@@ -85,7 +85,7 @@ export function connect(config: ResolvedConfig, namespace: string, signal: Abort
 }
 
 /** Turns errors of the API server into messages with a fix. Returns other errors unchanged. */
-export function inWords(
+export function toCommandError(
   error: unknown,
   { server, proxy, embedded }: Pick<Connection, 'server' | 'proxy' | 'embedded'>,
 ): unknown {

@@ -17,7 +17,7 @@ export interface ClusterPaths {
   readonly kubeconfig: string;
 }
 
-export function placeOf(name: string, env: Io['env']): ClusterPaths {
+export function clusterPaths(name: string, env: Io['env']): ClusterPaths {
   const folder = join(cacheFolder(env), `embedded-${name}`);
   return {
     name,

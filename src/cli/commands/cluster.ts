@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { mkdir, rm } from 'node:fs/promises';
 import { systemClock } from '../../base/index.ts';
-import { placeOf } from '../cluster/embedded-paths.ts';
+import { clusterPaths } from '../cluster/embedded-paths.ts';
 import { fileLog } from '../cluster/file-log.ts';
 import { ownImage, ownImageEnv, ownRepository } from '../cluster/own-image.ts';
 import { claim, rewrite } from '../cluster/process-record.ts';
@@ -20,7 +20,7 @@ export interface ClusterCommandFlags {
 /** Runs an embedded cluster until it is stopped. `murmur up` starts this command in the background. */
 export async function cluster({ name, debug }: ClusterCommandFlags, io: Io): Promise<void> {
   const log = podLogger('cluster', debug, io, fileLog(process.stdout.fd));
-  const place = placeOf(name, io.env);
+  const place = clusterPaths(name, io.env);
   await mkdir(place.folder, { recursive: true, mode: 0o700 });
   const image = ownImage();
   const record = { pid: process.pid, image };

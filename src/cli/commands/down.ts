@@ -1,5 +1,5 @@
-import { type Connection, connect, inWords } from '../cluster/connection.ts';
-import { clusterExists, placeOf } from '../cluster/embedded-paths.ts';
+import { type Connection, connect, toCommandError } from '../cluster/connection.ts';
+import { clusterExists, clusterPaths } from '../cluster/embedded-paths.ts';
 import { removeFiles, stopProcess } from '../cluster/embedded-process.ts';
 import { loadKubeConfig, namespaceOf } from '../cluster/find-kubeconfig.ts';
 import type { Io } from '../io.ts';
@@ -39,7 +39,7 @@ async function deleteClusterSteps(
   io: Io,
   signal: AbortSignal,
 ): Promise<readonly Step[]> {
-  const embedded = cluster !== 'kind' && clusterExists(placeOf(name, io.env));
+  const embedded = cluster !== 'kind' && clusterExists(clusterPaths(name, io.env));
   const kind = cluster !== 'embedded' && isCheckout() && (cluster === 'kind' || (await hasTracesOfKind(name, io.env)));
   return [...(embedded ? [embeddedStep(name, io, signal)] : []), ...(kind ? [kindStep(name, io, signal)] : [])];
 }
@@ -48,7 +48,7 @@ function embeddedStep(name: string, io: Io, signal: AbortSignal): Step {
   return {
     name: 'cluster',
     run: async (report) => {
-      const paths = placeOf(name, io.env);
+      const paths = clusterPaths(name, io.env);
       report.say('stopping its processes');
       await stopProcess(paths, { ...io, signal });
       await removeFiles(paths);
@@ -110,7 +110,7 @@ function uninstallSteps(
           );
           return `${removed} of ${objects.length} objects of the manifest removed, ${had}; kept: CRDs, namespace ${systemNamespace} with the authority key`;
         } catch (error) {
-          throw inWords(error, connection);
+          throw toCommandError(error, connection);
         } finally {
           await connection.close();
         }

@@ -1,12 +1,12 @@
 import { z } from 'zod';
 import { withConnection } from '../cluster/connection.ts';
-import { failed, reasonOf, saidBy } from '../errors.ts';
+import { failed, reasonOf, withSource } from '../errors.ts';
 import type { ClusterFlags, OutputFlags } from '../flags.ts';
 import { chooseNode } from '../fleet/choose-nodes.ts';
 import { listedKinds } from '../fleet/read.ts';
 import type { Io } from '../io.ts';
 import { exchangesOf, knownPeers } from '../peers/known-peers.ts';
-import { askFor, exchange, MAX_JSON_BYTES, type Pod, refusalOf } from '../pod/exchange.ts';
+import { exchange, fetchJson, MAX_JSON_BYTES, type Pod, refusalOf } from '../pod/exchange.ts';
 import { printJson } from '../render/json.ts';
 import { peersText } from '../render/peers.ts';
 
@@ -26,9 +26,9 @@ export async function peers(flags: PeersFlags, io: Io): Promise<void> {
     const node = chooseNode(items, flags.validator, connection);
     const { name } = node.metadata;
     const pod = { transport, namespace, pod: node.status?.podName ?? name };
-    const status = await askFor(pod, '/status', statusSchema, io.signal);
+    const status = await fetchJson(pod, '/status', statusSchema, io.signal);
     if ('refusal' in status) {
-      throw failed(`${saidBy(name, status.refusal)}.`, `Check the validator: murmur status ${where}`);
+      throw failed(`${withSource(name, status.refusal)}.`, `Check the validator: murmur status ${where}`);
     }
     const metrics = await metricsOf(pod, io.signal);
     const known = knownPeers(node, items, status.value.peers, metrics);
@@ -59,6 +59,6 @@ async function metricsOf(pod: Pod, signal: AbortSignal): Promise<string> {
     signal.throwIfAborted();
     throw failed(`The metrics of ${pod.pod} cannot be read: ${reasonOf(error)}.`, 'Run the command again.');
   });
-  if (answer.status !== 200) throw failed(`${saidBy(pod.pod, refusalOf(answer.status, answer.bytes))}.`);
+  if (answer.status !== 200) throw failed(`${withSource(pod.pod, refusalOf(answer.status, answer.bytes))}.`);
   return answer.bytes.toString('utf8');
 }

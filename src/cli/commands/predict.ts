@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { withConnection } from '../cluster/connection.ts';
-import { failed, fileReason, saidBy, usageError } from '../errors.ts';
+import { failed, fileReason, usageError, withSource } from '../errors.ts';
 import type { ClusterFlags, OutputFlags } from '../flags.ts';
 import { listFleets } from '../fleet/read.ts';
 import type { Io } from '../io.ts';
@@ -42,7 +42,7 @@ export async function predict(flags: PredictFlags, io: Io): Promise<void> {
           correctionOf(result.refusal, flags.file),
         );
       }
-      refusals.push(saidBy(pod, result.refusal));
+      refusals.push(withSource(pod, result.refusal));
     }
     throw failed(
       `No validator answered for model ${flags.model}. ${refusals.join('; ')}.`,

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { parseBlockCid } from '../../chunks/index.ts';
-import { inWords, withConnection } from '../cluster/connection.ts';
+import { toCommandError, withConnection } from '../cluster/connection.ts';
 import { failed, usageError } from '../errors.ts';
 import type { ClusterFlags, OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
@@ -48,7 +48,7 @@ export async function pull(flags: PullFlags, io: Io): Promise<void> {
       await runSteps(run.steps, io, (reason) => abort.abort(reason));
       return await run.outcome();
     } catch (error) {
-      if (!io.signal.aborted) throw inWords(error, connection);
+      if (!io.signal.aborted) throw toCommandError(error, connection);
       const cid = run.version();
       const resumeFlags = [...given('--version', cid), ...given('--authority', authority), connection.where].join(' ');
       const command = `murmur pull ${model} --out ${quoted(shown)} ${resumeFlags}`;

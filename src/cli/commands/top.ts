@@ -1,4 +1,4 @@
-import { inWords, withConnection } from '../cluster/connection.ts';
+import { toCommandError, withConnection } from '../cluster/connection.ts';
 import { CommandError, reasonOf, usageError } from '../errors.ts';
 import type { ClusterFlags } from '../flags.ts';
 import { readFleets } from '../fleet/read.ts';
@@ -28,7 +28,7 @@ export async function top(flags: TopFlags, io: Io): Promise<void> {
         seen = true;
       } catch (error) {
         if (io.signal.aborted) break;
-        const converted = inWords(error, connection);
+        const converted = toCommandError(error, connection);
         if (!seen || !(converted instanceof CommandError)) throw converted;
         block.draw([reasonOf(converted), 'Trying again. Press Ctrl-C to stop.']);
       }

@@ -2,8 +2,8 @@
 import { z } from 'zod';
 import { MalformedError } from '../../codec/index.ts';
 import { type Evidence, evidenceId, readEvidence } from '../../trust/index.ts';
-import { saidBy } from '../errors.ts';
-import { askFor, type Pod } from '../pod/exchange.ts';
+import { withSource } from '../errors.ts';
+import { fetchJson, type Pod } from '../pod/exchange.ts';
 
 const CONCURRENCY = 8;
 const responseSchema = z.object({ evidence: z.array(z.unknown()).max(2000) });
@@ -28,12 +28,12 @@ export async function askEvidence(
     const answers = await Promise.all(
       pods.slice(first, first + CONCURRENCY).map(async (pod) => ({
         pod,
-        response: await askFor({ ...where, pod }, '/v1/evidence', responseSchema, signal),
+        response: await fetchJson({ ...where, pod }, '/v1/evidence', responseSchema, signal),
       })),
     );
     for (const { pod, response } of answers) {
       if ('refusal' in response) {
-        refusals.push(saidBy(pod, response.refusal));
+        refusals.push(withSource(pod, response.refusal));
         continue;
       }
       asked.push(pod);

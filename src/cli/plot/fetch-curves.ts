@@ -1,7 +1,7 @@
 /** Fetches learning curves from the validators of a model. */
 import { z } from 'zod';
-import { saidBy } from '../errors.ts';
-import { askFor, type Pod } from '../pod/exchange.ts';
+import { withSource } from '../errors.ts';
+import { fetchJson, type Pod } from '../pod/exchange.ts';
 import { count } from '../pod/shapes.ts';
 import type { Running } from '../predict/choose.ts';
 
@@ -66,12 +66,12 @@ export async function askCurves(
       asked.map(async ({ node, pod }) => ({
         node,
         pod,
-        said: await askFor({ ...where, pod }, path, historySchema, signal),
+        said: await fetchJson({ ...where, pod }, path, historySchema, signal),
       })),
     );
     for (const { node, pod, said } of answers) {
       if ('refusal' in said) {
-        refusals.push(saidBy(pod, said.refusal));
+        refusals.push(withSource(pod, said.refusal));
         continue;
       }
       const points = said.value.points

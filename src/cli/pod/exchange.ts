@@ -75,7 +75,7 @@ export async function readBytes(body: AsyncIterable<Uint8Array>, maxBytes: numbe
 export type Result<T> = { readonly value: T } | { readonly refusal: string };
 
 /** Requests JSON and checks it against a schema. Throws only when `signal` is aborted. */
-export async function askFor<S extends z.ZodType>(
+export async function fetchJson<S extends z.ZodType>(
   pod: Pod,
   path: string,
   schema: S,

@@ -8,7 +8,7 @@ import { Readable } from 'node:stream';
 import { Agent } from 'undici';
 import { PORTS } from '../../api/index.ts';
 import type { Clock } from '../../base/index.ts';
-import type { Transport, TransportAnswer, TransportRequest } from '../../kube/index.ts';
+import type { Transport, TransportRequest, TransportResponse } from '../../kube/index.ts';
 import { reasonOf } from '../errors.ts';
 import { MAX_JSON_BYTES, parseJson, readBytes, refusalOf, unproxied } from './exchange.ts';
 import type { Tunnels } from './tunnels.ts';
@@ -44,7 +44,7 @@ export class ForwardFallback implements Transport {
     this.host = options.transport.host;
   }
 
-  request(request: TransportRequest): Promise<TransportAnswer> {
+  request(request: TransportRequest): Promise<TransportResponse> {
     const target = unproxied(request.path);
     if (target?.namespace !== this.#options.namespace) return this.#options.transport.request(request);
     return this.#race(request.signal, {
@@ -64,8 +64,8 @@ export class ForwardFallback implements Transport {
   /** Each route returns the validator's answer, or throws. @throws Error with the reasons of both routes */
   async #race(
     signal: AbortSignal,
-    routes: Readonly<Record<Route, (signal: AbortSignal) => Promise<TransportAnswer>>>,
-  ): Promise<TransportAnswer> {
+    routes: Readonly<Record<Route, (signal: AbortSignal) => Promise<TransportResponse>>>,
+  ): Promise<TransportResponse> {
     signal.throwIfAborted();
     const first = this.#preferred;
     const second = otherThan(first);
@@ -96,7 +96,7 @@ export class ForwardFallback implements Transport {
     }
   }
 
-  async #proxy(request: TransportRequest): Promise<TransportAnswer> {
+  async #proxy(request: TransportRequest): Promise<TransportResponse> {
     const answer = await this.#options.transport.request(request);
     if (answer.status < 500) return answer;
     const bytes = await readBytes(answer.body, MAX_JSON_BYTES);
@@ -106,7 +106,7 @@ export class ForwardFallback implements Transport {
     return { ...answer, body: Readable.from([bytes]) };
   }
 
-  async #forward(pod: string, { method, path, headers, body, signal }: TransportRequest): Promise<TransportAnswer> {
+  async #forward(pod: string, { method, path, headers, body, signal }: TransportRequest): Promise<TransportResponse> {
     const { tunnels } = this.#options;
     const origin = `http://127.0.0.1:${await tunnels.to(pod, PORTS.http)}`;
     try {

@@ -1,7 +1,7 @@
 /** Downloads blocks from several validators at once. Checks each against its CID, and tries other validators if one fails. */
 import type { CID } from 'multiformats/cid';
 import { matches } from '../../chunks/index.ts';
-import { reasonOf, saidBy } from '../errors.ts';
+import { reasonOf, withSource } from '../errors.ts';
 
 /** Parallel requests: per validator, and in total. */
 const MAX_REQUESTS_PER_SOURCE = 4;
@@ -91,7 +91,7 @@ async function fetchOne(block: WantedBlock, states: readonly SourceState[], opti
       reasons.set(source.name, taken);
     }
   }
-  const details = [...reasons].slice(0, 4).map(([source, reason]) => saidBy(source, reason));
+  const details = [...reasons].slice(0, 4).map(([source, reason]) => withSource(source, reason));
   throw new BlockMissing(
     `Block ${block.cid} could not be downloaded. ${details.length === 0 ? 'No validator is running' : details.join('; ')}.`,
   );

@@ -1,8 +1,8 @@
 /** Finds the newest certified version of a model by asking validators. */
 import type { Charter, CharterModel } from '../../membership/index.ts';
 import type { Certificate, VotingSet } from '../../trust/index.ts';
-import { failed, saidBy } from '../errors.ts';
-import { askFor, type Pod } from '../pod/exchange.ts';
+import { failed, withSource } from '../errors.ts';
+import { fetchJson, type Pod } from '../pod/exchange.ts';
 import { type Input, inputOf } from './agree-input.ts';
 import { check, responseSchema, type Signer } from './check-certificate.ts';
 import type { Source } from './fetch-blocks.ts';
@@ -43,7 +43,7 @@ export async function findCertified(from: FindCertifiedOptions): Promise<Certifi
   const answers = await Promise.all(
     [...pods.values()].slice(0, MAX_ASKED).map(async (pod) => ({
       pod,
-      response: await askFor({ transport, namespace, pod }, path, responseSchema, signal),
+      response: await fetchJson({ transport, namespace, pod }, path, responseSchema, signal),
     })),
   );
   const refusals: string[] = [];
@@ -53,7 +53,7 @@ export async function findCertified(from: FindCertifiedOptions): Promise<Certifi
         ? response
         : check(response.value.certificate, from, 'votingSet' in response.value ? response.value.votingSet : undefined);
     if ('refusal' in checked) {
-      refusals.push(saidBy(pod, checked.refusal));
+      refusals.push(withSource(pod, checked.refusal));
       return [];
     }
     return [checked];

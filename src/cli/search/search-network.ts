@@ -1,8 +1,8 @@
 /** Searches the models of one network by asking one of its validators. */
 import { z } from 'zod';
 import { shortCid } from '../../api/index.ts';
-import { saidBy } from '../errors.ts';
-import { askFor, type Pod } from '../pod/exchange.ts';
+import { withSource } from '../errors.ts';
+import { fetchJson, type Pod } from '../pod/exchange.ts';
 import { count, printableText } from '../pod/shapes.ts';
 
 /** Answer of `GET /v1/models` of a validator. */
@@ -78,9 +78,9 @@ export async function searchNetwork(
   const refusals: string[] = [];
   for (const pod of pods) {
     const path = `/v1/models?q=${encodeURIComponent(words.join(' '))}`;
-    const response = await askFor({ transport, namespace, pod }, path, indexSchema, signal);
+    const response = await fetchJson({ transport, namespace, pod }, path, indexSchema, signal);
     if ('refusal' in response) {
-      refusals.push(saidBy(pod, response.refusal));
+      refusals.push(withSource(pod, response.refusal));
       continue;
     }
     const models = response.value.models.map(

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { parse } from 'yaml';
 import { z } from 'zod';
 import { cacheFolder } from '../cluster/cache-folder.ts';
-import { clusterExists, embeddedName, placeOf } from '../cluster/embedded-paths.ts';
+import { clusterExists, clusterPaths, embeddedName } from '../cluster/embedded-paths.ts';
 import { kubeconfigOf, loadKubeConfig } from '../cluster/find-kubeconfig.ts';
 import { usageError } from '../errors.ts';
 import type { ClusterFlags } from '../flags.ts';
@@ -53,7 +53,7 @@ export async function choose(
 
 /** The kind of an existing cluster of this name that an earlier `up` created. */
 export async function existingCluster(name: string, env: Io['env']): Promise<'embedded' | 'kind' | undefined> {
-  if (clusterExists(placeOf(name, env))) return 'embedded';
+  if (clusterExists(clusterPaths(name, env))) return 'embedded';
   return (await hasKind(name, env)) ? 'kind' : undefined;
 }
 
@@ -88,4 +88,4 @@ async function hasKind(name: string, env: Io['env']): Promise<boolean> {
 export const hasTracesOfKind = async (name: string, env: Io['env']): Promise<boolean> =>
   (await hasKind(name, env)) ||
   existsSync(join(cacheFolder(env), `kind-${name}.yaml`)) ||
-  (!clusterExists(placeOf(name, env)) && existsSync(join(cacheFolder(env), 'dockerd.pid')));
+  (!clusterExists(clusterPaths(name, env)) && existsSync(join(cacheFolder(env), 'dockerd.pid')));

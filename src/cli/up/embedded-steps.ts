@@ -1,7 +1,7 @@
 /** The steps of `up` in an embedded cluster: no Docker, no image, no Helm. */
 
-import { connect, inWords } from '../cluster/connection.ts';
-import { placeOf } from '../cluster/embedded-paths.ts';
+import { connect, toCommandError } from '../cluster/connection.ts';
+import { clusterPaths } from '../cluster/embedded-paths.ts';
 import { ensureProcess, type Started } from '../cluster/embedded-process.ts';
 import { loadKubeConfig } from '../cluster/find-kubeconfig.ts';
 import { ownImage } from '../cluster/own-image.ts';
@@ -23,7 +23,7 @@ export function embeddedSteps(
   io: Io,
   signal: AbortSignal,
 ): { readonly steps: readonly Step[]; readonly outcome: Promise<Outcome> } {
-  const paths = placeOf(settings.name, io.env);
+  const paths = clusterPaths(settings.name, io.env);
   const flags: ClusterFlags = { kubeconfig: paths.kubeconfig, namespace: 'default' };
   const processIo = { env: io.env, now: io.now, wait: io.wait, signal };
   const cluster = Promise.withResolvers<Started>();
@@ -61,7 +61,7 @@ export function embeddedSteps(
         operator.resolve(done);
         return done === 'upgraded' ? 'running, updated' : 'running';
       } catch (error) {
-        throw inWords(error, connection);
+        throw toCommandError(error, connection);
       } finally {
         await connection.close();
       }

@@ -8,7 +8,7 @@ import {
   TooManyRequests,
 } from '../../kube/index.ts';
 import type { Connection } from '../cluster/connection.ts';
-import { inWords } from '../cluster/connection.ts';
+import { toCommandError } from '../cluster/connection.ts';
 import { type CommandError, reasonOf, timedOut } from '../errors.ts';
 import type { Problem } from '../fleet/problems.ts';
 import { readFleets } from '../fleet/read.ts';
@@ -56,7 +56,7 @@ async function readState(
     return { state: await readFleets(connection.client, connection.namespace, io.now, io.signal) };
   } catch (error) {
     io.signal.throwIfAborted();
-    if (transientErrors.some((kind) => error instanceof kind)) return { error: inWords(error, connection) };
+    if (transientErrors.some((kind) => error instanceof kind)) return { error: toCommandError(error, connection) };
     throw error;
   }
 }

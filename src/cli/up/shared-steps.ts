@@ -1,6 +1,6 @@
 /** The parts of `up` that are the same for all kinds of clusters. */
 
-import { connect, inWords } from '../cluster/connection.ts';
+import { connect, toCommandError } from '../cluster/connection.ts';
 import { loadKubeConfig, namespaceOf } from '../cluster/find-kubeconfig.ts';
 import type { ClusterFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
@@ -69,7 +69,7 @@ export function manifestStep(
       changes.resolve(applied);
       return appliedText(applied);
     } catch (error) {
-      throw inWords(error, connection);
+      throw toCommandError(error, connection);
     } finally {
       await connection.close();
     }

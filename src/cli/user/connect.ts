@@ -100,7 +100,7 @@ async function fromCluster(way: WithKubeconfig, signal: AbortSignal): Promise<Co
   } catch (error) {
     await connection?.close();
     signal.throwIfAborted();
-    const converted = connection === undefined ? error : cluster.inWords(error, connection);
+    const converted = connection === undefined ? error : cluster.toCommandError(error, connection);
     const fix = converted instanceof errors.CommandError && converted.fix !== undefined ? ` ${converted.fix}` : '';
     throw new UserError('cluster', `${errors.reasonOf(converted)}${fix}`, { cause: error });
   }

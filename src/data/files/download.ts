@@ -2,7 +2,7 @@ import { DataError } from '../errors.ts';
 import { diskSource, memorySource, unpacked } from './byte-source.ts';
 import type { DataBytes } from './data-file.ts';
 import { DEFAULT_DATA_LIMITS } from './limits.ts';
-import { shownAddress } from './shown-address.ts';
+import { redactedUrl } from './shown-address.ts';
 import { type StoredBytes, type StoreOptions, storeBytes } from './store-bytes.ts';
 
 /** The part of `fetch` that a download needs. */
@@ -39,7 +39,7 @@ export async function download(
   mismatch: (found: string) => DataError,
   options: DownloadOptions,
 ): Promise<DataBytes> {
-  const name = shownAddress(url);
+  const name = redactedUrl(url);
   const { ok, status, body, encoding, size } = await options.fetch(url, { signal: options.signal });
   if (!ok) throw new DataError('DataUnreachable', `${name} answered with status ${status}. Fix data.source.url.`);
   const sent = await storeBytes(body ?? [], name, options, (bytes) => options.onPart(bytes, size));

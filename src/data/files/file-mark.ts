@@ -8,7 +8,7 @@ import { placesOf, type SourceContext } from './source.ts';
  * A fingerprint of a model's mounted files that does not need their content: real paths, sizes and modification times. Undefined if
  * the files cannot change, or cannot be read now.
  */
-export async function dataMark(
+export async function dataFingerprint(
   spec: ModelData,
   context: Pick<SourceContext, 'dataDir' | 'mounts'>,
 ): Promise<string | undefined> {

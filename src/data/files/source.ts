@@ -10,7 +10,7 @@ import type { DataBytes, DataFile } from './data-file.ts';
 import { download, type FetchLike } from './download.ts';
 import { DEFAULT_DATA_LIMITS } from './limits.ts';
 import type { OnDataProgress } from './progress.ts';
-import { shownAddress } from './shown-address.ts';
+import { redactedUrl } from './shown-address.ts';
 import { StallTimer } from './stall-timer.ts';
 import { type StoreOptions, storeBytes, tooLarge } from './store-bytes.ts';
 
@@ -215,7 +215,7 @@ async function load(place: Place, expected: string | undefined, field: string, l
   } catch (error) {
     if (error instanceof DataError) throw error;
     const isRemote = 'url' in at;
-    const what = isRemote ? shownAddress(at.url) : file;
+    const what = isRemote ? redactedUrl(at.url) : file;
     const why = isRemote ? causeMessage(error).replaceAll(at.url, what) : causeMessage(error);
     // The error of a download is not passed on as the cause, since it may contain the whole address with secrets.
     throw new DataError('DataUnreachable', `${what} cannot be read (${why}). ${fix}`, isRemote ? {} : { cause: error });

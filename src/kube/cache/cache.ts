@@ -4,7 +4,7 @@ import type { Client } from '../client/client.ts';
 import { type AnyKind, apiVersionOf, type Kind, kindText } from '../objects/kinds.ts';
 import { type Existing, type KubeObject, type Selector, selects } from '../objects/objects.ts';
 import type { IndexFunction } from './indexes.ts';
-import { Watcher } from './reflector.ts';
+import { Reflector } from './reflector.ts';
 import { type ReadStore, Store } from './store.ts';
 
 /** Which objects of a kind are watched, and how they are cached. */
@@ -37,7 +37,7 @@ interface Cache {
   readonly kind: AnyKind;
   readonly selector: Selector | undefined;
   readonly store: Store<KubeObject>;
-  readonly watchers: readonly Watcher<KubeObject>[];
+  readonly watchers: readonly Reflector<KubeObject>[];
 }
 
 /** The caches of all kinds. There is one watch and one store for each kind and selector, shared by all controllers. */
@@ -68,7 +68,7 @@ export class Caches implements Stores {
     const store = new Store<T>({ ...declaration, namespaces });
     const watchers = namespaces.map(
       (namespace) =>
-        new Watcher<T>({
+        new Reflector<T>({
           client,
           kind,
           namespace,
@@ -80,7 +80,7 @@ export class Caches implements Stores {
           idleMs,
           behindMs,
           trim: (object) => store.trimmed(object),
-          onNews: (delta) => store.feed(delta, namespace),
+          onDelta: (delta) => store.feed(delta, namespace),
           onRestart: (why) => onRestart?.(kind, why),
         }),
     );
@@ -192,7 +192,7 @@ export class Caches implements Stores {
   }
 
   /** Updates the caches with the result of a write by this process. */
-  learn(written: Written): void {
+  recordWrite(written: Written): void {
     for (const cache of this.#caches.values()) {
       if (!same(cache.kind, written.kind)) continue;
       if (written.type === 'stored') cache.store.recordWrite(written.object);

@@ -5,7 +5,7 @@ import type { Client } from '../client/client.ts';
 import { BadRequest, errorFor, Gone, Invalid, KubeError, ServerTimeout, type StatusBody } from '../errors.ts';
 import { apiVersionOf, type Kind, kindText } from '../objects/kinds.ts';
 import { compareVersions, type Existing, type KubeObject, type Selector } from '../objects/objects.ts';
-import type { Feed } from './store.ts';
+import type { Delta } from './store.ts';
 
 /** State of a reflector. Each step of `run` leads from one state to the next. */
 export type ReflectorState<T extends KubeObject> =
@@ -51,7 +51,7 @@ export interface ReflectorOptions<T extends KubeObject> {
    */
   readonly trim?: ((object: Existing<T>) => Existing<T>) | undefined;
   /** Receives lists and events, in order. */
-  readonly onNews: (delta: Feed<T>) => void;
+  readonly onDelta: (delta: Delta<T>) => void;
   readonly onRestart?: ((why: 'list' | 'resume') => void) | undefined;
   /**
    * Time after which the server ends a watch, in s. Default 40, plus up to a tenth. A dead connection is noticed when this
@@ -80,7 +80,7 @@ export interface ReflectorOptions<T extends KubeObject> {
  * state and has passed the last seen version before the reflector checks, this cannot be noticed: after a restore, restart this
  * process, or restore etcd with a raised revision.
  */
-export class Watcher<T extends KubeObject> {
+export class Reflector<T extends KubeObject> {
   readonly #options: ReflectorOptions<T>;
   readonly #backoff: Backoff;
   #state: ReflectorState<T> = { state: 'empty' };
@@ -347,12 +347,12 @@ export class Watcher<T extends KubeObject> {
     this.#newest = resourceVersion;
     this.#behindSince = undefined;
     this.#mustCheckVersion = false;
-    this.#options.onNews({ type: 'replaced', objects, resourceVersion });
+    this.#options.onDelta({ type: 'replaced', objects, resourceVersion });
   }
 
   /** Delivers a batch, and continues from its last event. Events before a malformed one count. */
   #deliver(batch: readonly RawWatchEvent[], from: ReflectorState<T> & { state: 'watching' }): ReflectorState<T> {
-    const { onNews } = this.#options;
+    const { onDelta: onNews } = this.#options;
     let state = from;
     try {
       for (const event of batch) {

@@ -17,7 +17,7 @@ export type Change<T extends KubeObject> =
   | { readonly type: 'deleted'; readonly object: Existing<T> };
 
 /** An update from a reflector: a whole list, a watch event or a bookmark. */
-export type Feed<T extends KubeObject> =
+export type Delta<T extends KubeObject> =
   | { readonly type: 'replaced'; readonly objects: readonly Existing<T>[]; readonly resourceVersion: string }
   | { readonly type: 'applied'; readonly object: Existing<T> }
   | { readonly type: 'deleted'; readonly object: Existing<T> }
@@ -176,7 +176,7 @@ export class Store<T extends KubeObject> implements ReadStore<T> {
   }
 
   /** Applies a delta from a watch over `scope` (a namespace, or empty for all). */
-  feed(delta: Feed<T>, scope = ''): void {
+  feed(delta: Delta<T>, scope = ''): void {
     switch (delta.type) {
       case 'replaced':
         this.#replace(delta.objects, delta.resourceVersion, scope);

@@ -22,7 +22,7 @@ import {
 import type { CallOptions, RawWatchEvent } from './calls.ts';
 import { type Fence, open } from './fence.ts';
 import { jsonLines, readAll } from './lines.ts';
-import type { Transport, TransportAnswer, TransportRequest } from './transport.ts';
+import type { Transport, TransportRequest, TransportResponse } from './transport.ts';
 
 /** Counts the requests of the client. */
 export interface RequestMeter {
@@ -112,7 +112,7 @@ export class Exchange {
       cancelIdle();
       guard.done();
     };
-    let response: TransportAnswer;
+    let response: TransportResponse;
     try {
       response = await this.#send(call, guard.signal, { streaming: true });
       if (response.status >= 400) throw await this.#statusError(attempt, response);
@@ -235,7 +235,7 @@ export class Exchange {
     call: Call,
     signal: AbortSignal,
     how: Pick<TransportRequest, 'streaming' | 'gate'>,
-  ): Promise<TransportAnswer> {
+  ): Promise<TransportResponse> {
     const { transport, meter, userAgent } = this.#options;
     const started = this.#clock.monotonic();
     let code = '<error>';
@@ -266,7 +266,7 @@ export class Exchange {
     }
   }
 
-  async #text(attempt: string, response: TransportAnswer): Promise<string> {
+  async #text(attempt: string, response: TransportResponse): Promise<string> {
     try {
       return await readAll(response.body, this.#options.maxResponseBytes ?? 256 * 2 ** 20);
     } catch (cause) {
@@ -275,7 +275,7 @@ export class Exchange {
     }
   }
 
-  async #statusError(attempt: string, response: TransportAnswer): Promise<KubeError> {
+  async #statusError(attempt: string, response: TransportResponse): Promise<KubeError> {
     const text = await this.#text(attempt, response);
     let status: StatusBody;
     try {

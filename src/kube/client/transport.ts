@@ -24,7 +24,7 @@ export interface TransportRequest {
   readonly gate?: (() => void) | undefined;
 }
 
-export interface TransportAnswer {
+export interface TransportResponse {
   readonly status: number;
   readonly retryAfter: string | undefined;
   /** Time at which the server answered, as in the header `date`. */
@@ -36,7 +36,7 @@ export interface TransportAnswer {
 export interface Transport {
   /** Host and port, for metrics. */
   readonly host: string;
-  request(request: TransportRequest): Promise<TransportAnswer>;
+  request(request: TransportRequest): Promise<TransportResponse>;
   /** Called after a 401: credentials are read again for the next request. */
   refreshCredentials(): void;
   close(): Promise<void>;
@@ -89,7 +89,7 @@ export class HttpTransport implements Transport {
     this.host = url.host;
   }
 
-  async request(request: TransportRequest): Promise<TransportAnswer> {
+  async request(request: TransportRequest): Promise<TransportResponse> {
     const { options, headers, dispatchers } = await this.#credentialsFor(request);
     request.signal.throwIfAborted();
     const pending = (request.streaming ? dispatchers.streams : dispatchers.short).request({

@@ -124,7 +124,7 @@ export class Manager {
     this.#metrics?.storeSizes(() => this.caches.sizes());
     this.#fence = options.election === undefined ? undefined : new LeaseFence(clock);
     const fence: Fence = this.#fence ?? open;
-    this.client = plain.with({ fence, onWritten: (written) => this.caches.learn(written) });
+    this.client = plain.with({ fence, onWritten: (written) => this.caches.recordWrite(written) });
     this.#recorder = new EventSeriesRecorder({
       client: plain.with({ fence }),
       clock,

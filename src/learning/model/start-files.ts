@@ -9,8 +9,8 @@ import {
   loadWhole,
   ModelError,
   type Place,
+  redactedUrl,
   type SourceContext,
-  shownAddress,
 } from '../../data/index.ts';
 import type { StartModel } from '../types.ts';
 import { MAX_WEIGHTS } from './layer-sizes.ts';
@@ -88,7 +88,7 @@ function placeOf({ url, claim }: ArchitectureSource, file: string | undefined, c
   if (url !== undefined) {
     const at = file === undefined ? url : new URL(file, url).href;
     return {
-      file: shownAddress(at),
+      file: redactedUrl(at),
       at: { url: at },
       fix: 'Fix the network connection to it, or create a new Model with another architecture.from.url.',
     };

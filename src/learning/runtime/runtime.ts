@@ -1,10 +1,10 @@
 import type { LayersModel } from '@tensorflow/tfjs-layers';
 import type { Architecture } from '../../api/index.ts';
-import type { MomentumOptions } from '../model/momentum.ts';
-import type { Trainer } from '../model/trainer.ts';
 import type { Layout } from '../model/weight-layout.ts';
 import type { Task } from '../task/task.ts';
+import type { MomentumOptions } from './momentum.ts';
 import type { Backend } from './tensorflow/backend.ts';
+import type { Trainer } from './trainer.ts';
 
 /** A model and its hyperparameters. */
 export interface TrainerOptions extends MomentumOptions {

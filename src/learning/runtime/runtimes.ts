@@ -1,8 +1,8 @@
 import { ModelError } from '../../data/index.ts';
-import type { Trainer } from '../model/trainer.ts';
 import type { Runtime, TrainerOptions } from './runtime.ts';
 import { simdRuntime } from './simd-runtime.ts';
 import { tensorFlowRuntime } from './tensorflow/tensorflow-trainer.ts';
+import type { Trainer } from './trainer.ts';
 
 /** All runtimes, in order of preference. */
 const RUNTIMES: readonly Runtime[] = [simdRuntime, tensorFlowRuntime];

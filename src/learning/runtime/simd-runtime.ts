@@ -1,6 +1,6 @@
-import { layersOf } from '../model/simd/layers.ts';
-import { SimdTrainer } from '../model/simd/simd-trainer.ts';
 import type { Runtime } from './runtime.ts';
+import { layersOf } from './simd/layers.ts';
+import { SimdTrainer } from './simd/simd-trainer.ts';
 import { TensorFlowTrainer } from './tensorflow/tensorflow-trainer.ts';
 
 /**

@@ -15,12 +15,12 @@ import {
   originsOf,
   overflowMessage,
   prepareData,
-  probeRows,
   Sample,
   type Scaling,
   scalingOf,
   splitRows,
   type Tables,
+  validationRows,
 } from '../../data/index.ts';
 import { TrainingDivergedError } from '../errors.ts';
 import { Guard } from '../exchange/guard.ts';
@@ -28,13 +28,13 @@ import { Participant } from '../exchange/participant.ts';
 import { createStrategy, guardOptionsOf, isDrifting, outliersOf, packingOf } from '../exchange/strategies.ts';
 import type { Way } from '../exchange/strategy.ts';
 import type { Trainee } from '../exchange/trainee.ts';
-import { buildModel } from '../model/architecture.ts';
 import { checkTokens } from '../model/check-tokens.ts';
-import { Network } from '../model/network.ts';
 import { type Start, startOf } from '../model/start-model.ts';
 import { vocabularyOf } from '../model/topology.ts';
 import { allFinite, fromTensors, toTensors } from '../model/weight-layout.ts';
+import { Network } from '../runtime/network.ts';
 import type { Backend } from '../runtime/tensorflow/backend.ts';
+import { buildModel } from '../runtime/tensorflow/build-model.ts';
 import type {
   BlendTerms,
   Evaluation,
@@ -99,7 +99,7 @@ export class Engine {
         ? scalingOf(withProgress(shared, options), split.train, this.#vocabulary === undefined ? scale : 1)
         : givenScaling(options.scaling, shared.columns, options.model.name, originsOf(shared.schema));
     this.#test = new Sample(shared, split.test, this.#scaling);
-    const validation = probeRows(split.train, probeSeed);
+    const validation = validationRows(split.train, probeSeed);
     this.#validation = new Sample(shared, validation, this.#scaling);
     const judged = new Sample(
       shared,

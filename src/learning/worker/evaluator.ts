@@ -1,6 +1,6 @@
 import type { Sample } from '../../data/index.ts';
-import type { Network } from '../model/network.ts';
 import { allFinite } from '../model/weight-layout.ts';
+import type { Network } from '../runtime/network.ts';
 import type { Evaluation } from '../types.ts';
 
 /** Rows that are evaluated at once. */
@@ -31,7 +31,7 @@ export class Evaluator {
     let loss = 0;
     let accuracy = 0;
     for (let start = 0; start < sample.size; start += BATCH) {
-      const { features, labels } = sample.again(start, start + BATCH);
+      const { features, labels } = sample.cachedSlice(start, start + BATCH);
       const logits = this.#network.logits(features);
       labels.forEach((label, i) => {
         const row = this.#row(logits, i);

@@ -1,6 +1,6 @@
 import type { Random } from '../../base/index.ts';
 import type { Dataset, PartitionSlot } from '../../data/index.ts';
-import { Batches, type Examples, joined, partitionRows, type Rows, type Scaling } from '../../data/index.ts';
+import { Batches, concatTables, type Examples, partitionRows, type Rows, type Scaling } from '../../data/index.ts';
 import type { LentRows, ModelInit } from '../types.ts';
 import { UserRowsChecker } from './user-rows.ts';
 
@@ -59,7 +59,7 @@ export class TrainingRows {
     const [source, all] =
       this.#userRows === undefined
         ? [table, part]
-        : [joined(table, this.#userRows), withLast(part, table.rows, this.#userRows.rows)];
+        : [concatTables(table, this.#userRows), withLast(part, table.rows, this.#userRows.rows)];
     return new Batches(source, all, scaling, learning.batchSize, random);
   }
 }

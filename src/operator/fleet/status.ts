@@ -10,7 +10,7 @@ import {
 } from '../../api/index.ts';
 import { parseQuantity } from '../../base/index.ts';
 import type { ValidatorFleet, ValidatorNode } from '../kinds.ts';
-import { DELETION_WARNING } from '../node/drain.ts';
+import { DELETION_WARNING } from '../node/deletion-warning.ts';
 import { isStopped } from '../node/stopped.ts';
 import {
   type DesiredCondition,

@@ -1,6 +1,6 @@
 import type { Existing, Pod, PodDisruptionBudget } from '../../kube/index.ts';
 import type { Model, ModelShard, ValidatorFleet, ValidatorNode } from '../kinds.ts';
-import type { ReceivedReport } from '../network/heard.ts';
+import type { ReceivedReport } from '../network/received-report.ts';
 import type { Electorate } from './votes.ts';
 
 /** One validator of the fleet, and its pod. */

@@ -3,7 +3,7 @@ import type { Model } from '../kinds.ts';
 import { reportingVotes } from '../model/reporting-votes.ts';
 import { convergence } from '../model/status.ts';
 import { isCurrent, type ModelWorld, recentReports } from '../model/world.ts';
-import { isFresh, modelReport } from '../network/heard.ts';
+import { isFresh, modelReport } from '../network/received-report.ts';
 import { type Gauges, set } from './gauges.ts';
 import { UNMET_HELP, unmetConditions } from './unmet-conditions.ts';
 

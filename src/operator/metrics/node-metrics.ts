@@ -1,6 +1,6 @@
 import { isTrue, type ValidatorNodeStatus } from '../../api/index.ts';
 import type { ValidatorNode } from '../kinds.ts';
-import { isFresh, type ReceivedReport } from '../network/heard.ts';
+import { isFresh, type ReceivedReport } from '../network/received-report.ts';
 import { isStopped } from '../node/stopped.ts';
 import { type Gauges, set } from './gauges.ts';
 import { UNMET_HELP, unmetConditions } from './unmet-conditions.ts';

@@ -1,7 +1,7 @@
 import { findCondition, meets, REASONS } from '../../api/index.ts';
 import type { ModelShard } from '../kinds.ts';
-import { STUCK_MS } from '../network/heard.ts';
-import { DELETION_WARNING } from '../node/drain.ts';
+import { STUCK_MS } from '../network/received-report.ts';
+import { DELETION_WARNING } from '../node/deletion-warning.ts';
 import {
   type DesiredCondition,
   falseCondition,

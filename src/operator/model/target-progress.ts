@@ -1,4 +1,4 @@
-import { judgeTarget, type ModelStatus, type Standing, type Target } from '../../api/index.ts';
+import { judgeTarget, type ModelStatus, type Target, type TargetState } from '../../api/index.ts';
 import { durationText } from '../../base/index.ts';
 import type { Model } from '../kinds.ts';
 import { timeText } from '../reconcile/time-text.ts';
@@ -59,7 +59,7 @@ export const reachedOf = (target: ModelStatus['target']): boolean => target?.rea
 export const isTrainingStopped = ({ spec }: Pick<Model, 'spec'>, { target }: TargetProgress): boolean =>
   spec.learning.stopAtTarget === true && reachedOf(target);
 
-function standingOf(status: TargetStatus | undefined): Standing | undefined {
+function standingOf(status: TargetStatus | undefined): TargetState | undefined {
   if (status === undefined) return undefined;
   const shortSince = Date.parse(status.shortSince ?? '');
   return { reached: status.reached, ...(Number.isFinite(shortSince) ? { shortSince } : {}) };

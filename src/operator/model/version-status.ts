@@ -1,7 +1,7 @@
 import { type ModelStatus, shortCid } from '../../api/index.ts';
 import type { ModelReport } from '../../overlay/index.ts';
 import type { CertifiedVersion } from '../network/certified-versions.ts';
-import { isFresh, modelReport } from '../network/heard.ts';
+import { isFresh, modelReport } from '../network/received-report.ts';
 import { timeText } from '../reconcile/time-text.ts';
 import { type Learner, type ModelWorld, recentReports } from './world.ts';
 

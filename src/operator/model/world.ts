@@ -2,7 +2,7 @@ import type { ModelReport } from '../../overlay/index.ts';
 import type { VotingMember } from '../../trust/index.ts';
 import type { Model, ModelShard } from '../kinds.ts';
 import type { CertifiedVersion } from '../network/certified-versions.ts';
-import { isDistrusted, isFresh, modelReport, type ReceivedReport } from '../network/heard.ts';
+import { isDistrusted, isFresh, modelReport, type ReceivedReport } from '../network/received-report.ts';
 import type { Point } from './learning-curve.ts';
 
 /** One validator of the model's network. */

@@ -4,7 +4,7 @@ import {
   type Certificate,
   cappedWeights,
   median,
-  reaches,
+  reachesQuorum,
   type VotingSet,
   verifyCertificate,
   weightOf,
@@ -106,7 +106,7 @@ export class CertifiedVersions {
     const isProven = ({ cid, age }: CertifiedReport): boolean => certificate?.cid === cid && certificate.age === age;
     const isCertified = ({ version, reporters }: Candidate): boolean =>
       isProven(version) ||
-      reaches(new Set(reporters.map(({ stakeKey }) => stakeKey)), members, { quorum, minimumVoters: 1 });
+      reachesQuorum(new Set(reporters.map(({ stakeKey }) => stakeKey)), members, { quorum, minimumVoters: 1 });
     const [newest] = [...candidates.values()]
       .filter(isCertified)
       .sort((a, b) => b.version.age - a.version.age || Number(weightOf(b.reporters) - weightOf(a.reporters)));

@@ -4,8 +4,8 @@ import { type FullReport, ModelsInTurn, type Report } from '../../overlay/index.
 import { convicted, NEUTRAL, type VotingSet } from '../../trust/index.ts';
 import { statusIntervalMs } from '../reconcile/numbers.ts';
 import { type CertifiedVersion, CertifiedVersions } from './certified-versions.ts';
-import { type ReceivedReport, type Reputation, STALE_MS } from './heard.ts';
 import { type DoubleVote, ProvenEvidence } from './proven-evidence.ts';
+import { type ReceivedReport, type Reputation, STALE_MS } from './received-report.ts';
 import { ReportGenerations, type SpecSince, specsOf } from './report-generations.ts';
 import { Reputations } from './reputations.ts';
 

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Member } from '../../membership/index.ts';
 import { isRater, type ReputationReport } from '../../overlay/index.ts';
 import { aggregate } from '../../trust/index.ts';
-import type { Reputation } from './heard.ts';
+import type { Reputation } from './received-report.ts';
 
 /**
  * Reputation of each validator of a network, aggregated over what its raters report. A rating is kept until its author changes it or leaves, since

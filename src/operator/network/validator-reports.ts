@@ -7,10 +7,10 @@ import type { Report } from '../../overlay/index.ts';
 import { decodeVotesMessage, type VotingMember, type VotingSet } from '../../trust/index.ts';
 import { BatchedWakeups } from './batched-wakeups.ts';
 import type { CertifiedVersion } from './certified-versions.ts';
-import type { ReceivedReport } from './heard.ts';
 import { networkKey } from './network-key.ts';
 import { type Moment, NetworkReports } from './network-reports.ts';
 import type { DoubleVote } from './proven-evidence.ts';
+import type { ReceivedReport } from './received-report.ts';
 
 /** A validator that has not reported counts as silent only after the operator has listened for this long. */
 export const LISTEN_MS = 30_000;

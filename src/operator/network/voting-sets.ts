@@ -1,7 +1,7 @@
 import { dropOldest } from '../../base/index.ts';
 import { type CharterModel, MAX_VOTING_ENTRIES, type VotingEntry } from '../../membership/index.ts';
 import type { FullReport, Report } from '../../overlay/index.ts';
-import { believable, type VotingMember, type VotingSet, votingSetOf, weightOf } from '../../trust/index.ts';
+import { highestCorroborated, type VotingMember, type VotingSet, votingSetOf, weightOf } from '../../trust/index.ts';
 import { isQuorum, minimumVotersOf, trustedVoters, type Weighted, weighted } from './weights.ts';
 
 /** The version of votes that names a voting set. */
@@ -158,7 +158,7 @@ function ageOf(uid: string, wanted: VotingSet, reportOf: VoterStates['reportOf']
     const value = reportOf(stakeKey)?.models.find((model) => model.uid === uid)?.age;
     return value === undefined ? [] : [{ value, weight }];
   });
-  return believable(ages, wanted.total);
+  return highestCorroborated(ages, wanted.total);
 }
 
 /** No validator of a fleet with this age has voted on the height after the next. */

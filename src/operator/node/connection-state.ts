@@ -1,5 +1,5 @@
 import { findCondition, NODE_CONDITIONS, REASONS } from '../../api/index.ts';
-import { clockAhead, isFresh, type ReceivedReport } from '../network/heard.ts';
+import { clockAhead, isFresh, type ReceivedReport } from '../network/received-report.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
 import { mustStop } from './stopped.ts';

@@ -2,12 +2,9 @@ import { ANNOTATIONS, findCondition, REASONS } from '../../api/index.ts';
 import type { ModelShard } from '../kinds.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
 import { isCertified, isWanted } from '../shard/holders.ts';
+import { DELETION_WARNING } from './deletion-warning.ts';
 import { mustStop } from './stopped.ts';
 import type { NodeWorld } from './world.ts';
-
-/** Appended to every message that suggests deleting a ValidatorNode. */
-export const DELETION_WARNING =
-  'Deleting a ValidatorNode deletes its keys and its volume, with all that only it holds, unless its storage.retain is Retain.';
 
 /** Whether other validators hold everything that a validator holds. */
 export interface Drain {

@@ -1,8 +1,8 @@
 import { findCondition, REASONS } from '../../api/index.ts';
-import { isFresh } from '../network/heard.ts';
+import { isFresh } from '../network/received-report.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
 import { isReservedFor, revokedAt } from './children/reservation.ts';
-import { DELETION_WARNING } from './drain.ts';
+import { DELETION_WARNING } from './deletion-warning.ts';
 import { checkKey } from './keys.ts';
 import type { NodeWorld } from './world.ts';
 

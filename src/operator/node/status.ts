@@ -8,7 +8,7 @@ import {
 } from '../../api/index.ts';
 import { shardRange } from '../../chunks/index.ts';
 import type { ModelShard } from '../kinds.ts';
-import { isFresh, type ReceivedReport, STUCK_MS } from '../network/heard.ts';
+import { isFresh, type ReceivedReport, STUCK_MS } from '../network/received-report.ts';
 import {
   type DesiredCondition,
   falseCondition,

@@ -1,7 +1,7 @@
 import type { Existing, Node, PersistentVolumeClaim, Pod, Service } from '../../kube/index.ts';
 import type { ModelShard, StakeKeyReservation, ValidatorNode } from '../kinds.ts';
-import type { ReceivedReport } from '../network/heard.ts';
 import type { DoubleVote } from '../network/proven-evidence.ts';
+import type { ReceivedReport } from '../network/received-report.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import type { PodSetting } from './children/pod.ts';
 import type { ForceDeletedPod } from './force-deleted-pod.ts';

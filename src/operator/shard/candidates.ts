@@ -3,7 +3,7 @@ import type { Stores } from '../../kube/index.ts';
 import { NEUTRAL } from '../../trust/index.ts';
 import type { Dependencies } from '../dependencies.ts';
 import type { ValidatorNode } from '../kinds.ts';
-import { isFresh, type ReceivedReport } from '../network/heard.ts';
+import { isFresh, type ReceivedReport } from '../network/received-report.ts';
 import { lookup } from '../watch/watched.ts';
 
 /** The copies of a validator that has been silent for this long count as lost, and are repaired. */

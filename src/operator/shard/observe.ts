@@ -1,7 +1,7 @@
 import { findCondition, type ModelShardStatus, REASONS } from '../../api/index.ts';
 import { parseQuantity } from '../../base/index.ts';
 import type { Model, ModelShard, ValidatorNode } from '../kinds.ts';
-import { isFresh, type ReceivedReport } from '../network/heard.ts';
+import { isFresh, type ReceivedReport } from '../network/received-report.ts';
 import { areAllStopped } from '../node/stopped.ts';
 import { type Eligibility, eligibilityOf, type Reception } from './candidates.ts';
 import { heldOf } from './held-chunks.ts';

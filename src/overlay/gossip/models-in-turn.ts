@@ -16,7 +16,7 @@ interface Named {
 }
 
 /** Selects the items that fit into a report, round-robin. @param max number of items that fit */
-export function inTurn<T>(max: number): (all: readonly T[]) => readonly T[] {
+export function roundRobin<T>(max: number): (all: readonly T[]) => readonly T[] {
   let next = 0;
   return (all) => {
     if (all.length <= max) return all;

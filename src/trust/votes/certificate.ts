@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { decodeChecked, encode } from '../../codec/index.ts';
 import { publicKeySchema, signatureSchema, versionFields } from '../schemas.ts';
-import { type QuorumRules, reaches, type VotingMember } from './quorum.ts';
+import { type QuorumRules, reachesQuorum, type VotingMember } from './quorum.ts';
 import {
   type SetCertificate,
   type SetCertificateCheck,
@@ -65,7 +65,7 @@ export function certify(
     const { vote } = signed;
     if (vote.v === 1 && weights.has(vote.voter) && sameVersion(vote, first)) counted.set(vote.voter, signed);
   }
-  if (!reaches(new Set(counted.keys()), members, rules)) return undefined;
+  if (!reachesQuorum(new Set(counted.keys()), members, rules)) return undefined;
   for (const [voter, signed] of counted) if (!verifyVote(signed)) counted.delete(voter);
   const heaviest = [...counted.values()]
     .sort(
@@ -73,7 +73,7 @@ export function certify(
         (weights.get(b.vote.voter) ?? 0) - (weights.get(a.vote.voter) ?? 0) || (a.vote.voter < b.vote.voter ? -1 : 1),
     )
     .slice(0, MAX_SIGNATURES);
-  if (!reaches(new Set(heaviest.map(({ vote }) => vote.voter)), members, rules)) return undefined;
+  if (!reachesQuorum(new Set(heaviest.map(({ vote }) => vote.voter)), members, rules)) return undefined;
   const { network, model, age, version } = first;
   return {
     v: 1,
@@ -110,7 +110,7 @@ function verifyAmongMembers(
   const voters = new Set(certificate.signatures.map(({ voter }) => voter));
   if (voters.size !== certificate.signatures.length) return { ok: false, why: 'repeated-voter' };
   if ([...voters].some((voter) => !keys.has(voter))) return { ok: false, why: 'not-a-member' };
-  if (!reaches(voters, members, rules)) return { ok: false, why: 'below-quorum' };
+  if (!reachesQuorum(voters, members, rules)) return { ok: false, why: 'below-quorum' };
   if (!votesOf(certificate).every(verify)) return { ok: false, why: 'bad-signature' };
   return { ok: true };
 }

@@ -309,7 +309,7 @@ function weightOf(
   rule: VotingRule,
   members: readonly CertifyingMember[],
 ): number | undefined | 'non-member' {
-  if (rule.kind === 'set' && rule.set?.places.has(vote.voter) === true)
+  if (rule.kind === 'set' && rule.set?.indexes.has(vote.voter) === true)
     return vote.v === 2 && vote.set === rule.digest ? weightIn(rule.set, vote.voter) : undefined;
   const member = members.find(({ stakeKey }) => stakeKey === vote.voter);
   if (member === undefined) return 'non-member';

@@ -1,4 +1,4 @@
-import { isEnough, type QuorumRules, quorumWeight, type VotingMember, weightOf } from './quorum.ts';
+import { isQuorum, type QuorumRules, quorumWeight, type VotingMember, weightOf } from './quorum.ts';
 
 type Weighted = Pick<VotingMember, 'weight'>;
 
@@ -35,7 +35,7 @@ export interface FaultTolerance {
 export function faultTolerance(members: readonly Weighted[], rules: QuorumRules): FaultTolerance {
   const voters = heaviestFirst(members);
   const total = weightOf(voters);
-  if (!isEnough({ weight: total, voters: voters.length }, total, rules)) return { byzantine: 0, offline: 0 };
+  if (!isQuorum({ weight: total, voters: voters.length }, total, rules)) return { byzantine: 0, offline: 0 };
   // Any two quorums have at least this much in common. There is one certificate only while an honest validator is among that.
   const sharedWeight = 2n * quorumWeight(total, rules.quorum) - total;
   const sharedVoters = 2 * rules.minimumVoters - voters.length;
@@ -44,7 +44,7 @@ export function faultTolerance(members: readonly Weighted[], rules: QuorumRules)
     const faulty = index + 1;
     faultyWeight += BigInt(weight);
     if (faultyWeight < sharedWeight || faulty < sharedVoters) byzantine = faulty;
-    if (isEnough({ weight: total - faultyWeight, voters: voters.length - faulty }, total, rules)) offline = faulty;
+    if (isQuorum({ weight: total - faultyWeight, voters: voters.length - faulty }, total, rules)) offline = faulty;
   }
   return { byzantine, offline };
 }

@@ -139,7 +139,7 @@ export class OpenHeights {
 
   #votesOn(model: string, height: number): boolean {
     const rule = this.#links.rule(model, height);
-    return rule.kind === 'set' ? rule.set?.places.has(this.#options.self.stakeKey) === true : rule.kind === 'members';
+    return rule.kind === 'set' ? rule.set?.indexes.has(this.#options.self.stakeKey) === true : rule.kind === 'members';
   }
 
   #isOpen(state: ModelState, height: Height): boolean {

@@ -37,7 +37,11 @@ export function parseQuorum(text: string): Quorum {
 }
 
 /** Whether the voters are enough. Uses integers, so 2/3 of 3 is exactly 2. */
-export function reaches(voters: ReadonlySet<string>, members: readonly VotingMember[], rules: QuorumRules): boolean {
+export function reachesQuorum(
+  voters: ReadonlySet<string>,
+  members: readonly VotingMember[],
+  rules: QuorumRules,
+): boolean {
   let total = 0n;
   let weight = 0n;
   let count = 0;
@@ -47,7 +51,7 @@ export function reaches(voters: ReadonlySet<string>, members: readonly VotingMem
     weight += BigInt(member.weight);
     count++;
   }
-  return isEnough({ weight, voters: count }, total, rules);
+  return isQuorum({ weight, voters: count }, total, rules);
 }
 
 /** Votes for one version: how many, and the sum of their weights. */
@@ -57,7 +61,7 @@ export interface VoteSum {
 }
 
 /** Whether votes reach the quorum. @param total weight of all that can vote */
-export function isEnough({ weight, voters }: VoteSum, total: bigint, { quorum, minimumVoters }: QuorumRules): boolean {
+export function isQuorum({ weight, voters }: VoteSum, total: bigint, { quorum, minimumVoters }: QuorumRules): boolean {
   return weight >= quorumWeight(total, quorum) && total > 0n && voters >= Math.max(1, minimumVoters);
 }
 
@@ -75,7 +79,7 @@ export const weightOf = (voters: readonly Pick<VotingMember, 'weight'>[]): bigin
  * The highest value that more than a third of the weight reaches, so that at least one honest validator does. Undefined if too few have reported one.
  * @param total weight of all that can vote
  */
-export function believable(
+export function highestCorroborated(
   reported: readonly { readonly value: number; readonly weight: number }[],
   total: bigint,
 ): number | undefined {

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { bitmapBytes, bitmapOf, hasBit } from '../../codec/index.ts';
 import { signatureSchema, storedVersionSchema, versionFields, votingSetDigestSchema } from '../schemas.ts';
-import { isEnough, type QuorumRules } from './quorum.ts';
+import { isQuorum, type QuorumRules } from './quorum.ts';
 import { type SetVote, type SignedVote, verifyVote } from './vote.ts';
 import { MAX_VOTERS, type VotingSet } from './voting-set.ts';
 
@@ -26,7 +26,7 @@ export type SetCertificate = z.infer<typeof setCertificateSchema>;
 export function certificateOf(votes: readonly SignedVote[], set: VotingSet): SetCertificate | undefined {
   const signatures = new Map<number, Uint8Array>();
   for (const { vote, signature } of votes) {
-    const index = vote.v === 2 && vote.set === set.digest ? set.places.get(vote.voter) : undefined;
+    const index = vote.v === 2 && vote.set === set.digest ? set.indexes.get(vote.voter) : undefined;
     if (index !== undefined) signatures.set(index, signature);
   }
   const [first] = votes;
@@ -76,12 +76,12 @@ export function verifyInSet(
   const votes = votesInSet(certificate, set);
   if (votes === undefined) return { ok: false, why: 'wrong-bitmap' };
   const weight = votes.reduce((sum, { vote }) => sum + BigInt(weightIn(set, vote.voter) ?? 0), 0n);
-  if (!isEnough({ weight, voters: votes.length }, set.total, rules)) return { ok: false, why: 'below-quorum' };
+  if (!isQuorum({ weight, voters: votes.length }, set.total, rules)) return { ok: false, why: 'below-quorum' };
   return votes.every(verify) ? { ok: true } : { ok: false, why: 'bad-signature' };
 }
 
 /** The weight of a stake key in a set; undefined when it has none. */
 export function weightIn(set: VotingSet, stakeKey: string): number | undefined {
-  const index = set.places.get(stakeKey);
+  const index = set.indexes.get(stakeKey);
   return index === undefined ? undefined : set.voters[index]?.weight;
 }

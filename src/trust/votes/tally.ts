@@ -1,6 +1,6 @@
 import { type Evidence, evidenceOf } from '../reputation/evidence.ts';
 import { certify, type MemberCertificate } from './certificate.ts';
-import { isEnough, type QuorumRules, type VoteSum, type VotingMember } from './quorum.ts';
+import { isQuorum, type QuorumRules, type VoteSum, type VotingMember } from './quorum.ts';
 import { certificateOf, type SetCertificate } from './set-certificate.ts';
 import { type SignedVote, verifyVote } from './vote.ts';
 import type { VotingSet } from './voting-set.ts';
@@ -94,7 +94,7 @@ export class Tally {
   /** Makes a certificate of version 2 for a version at an age, if there are enough votes of the voting set. */
   certifyInSet(age: number, version: string, set: VotingSet, rules: QuorumRules): SetCertificate | undefined {
     const sum = this.#heights.get(age)?.sums.get(version);
-    if (sum === undefined || !isEnough(sum, set.total, rules)) return undefined;
+    if (sum === undefined || !isQuorum(sum, set.total, rules)) return undefined;
     return certificateOf(this.votes(age, version), set);
   }
 

@@ -17,7 +17,7 @@ export interface VotingSet {
   /** Sorted by stake key. Weights are integers above 0. */
   readonly voters: readonly VotingMember[];
   /** The index of each stake key in `voters`. */
-  readonly places: ReadonlyMap<string, number>;
+  readonly indexes: ReadonlyMap<string, number>;
   /** Sum of the weights. */
   readonly total: bigint;
 }
@@ -88,7 +88,7 @@ function withDigest(voters: readonly VotingMember[]): VotingSet {
   return {
     digest: Buffer.from(keccak(VOTING_SET_TYPE, keccak(...hashes))).toString('hex'),
     voters,
-    places: new Map(voters.map(({ stakeKey }, index) => [stakeKey, index])),
+    indexes: new Map(voters.map(({ stakeKey }, index) => [stakeKey, index])),
     total: weightOf(voters),
   };
 }

@@ -22,7 +22,7 @@ export interface Learning {
 
 export interface LearningLinks {
   readonly versions: () => Pick<Versions, 'catchUp' | 'advance' | 'latest'>;
-  readonly userRows: Pick<UserRows, 'of' | 'spoiled'>;
+  readonly userRows: Pick<UserRows, 'of' | 'dropInvalid'>;
 }
 
 export function buildLearning(context: ValidatorContext, links: LearningLinks): Learning {
@@ -85,7 +85,7 @@ function modelTaskOptions(
     judged: (peer, gain) => reputation.mergeEffect(peer, gain),
     aged: ({ model: { uid }, progress }) => versions().advance(uid, progress.age),
     isPaused,
-    users: { rows: (uid) => userRows.of(uid), discard: (uid) => userRows.spoiled(uid) },
+    users: { rows: (uid) => userRows.of(uid), discard: (uid) => userRows.dropInvalid(uid) },
     random: world.random,
     sleep: world.sleep,
     monotonic: world.monotonic,

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { errorMessage } from '../../base/index.ts';
 import {
   DataError,
-  dataMark,
+  dataFingerprint,
   loadData,
   loadLocalData,
   type OnDataProgress,
@@ -44,7 +44,7 @@ export function watchFiles(model: CharterModel, options: LoadFilesOptions, monot
   const context = { dataDir: dataDirOf(options), mounts: mountsOf(model, options) };
   return new DataWatch({
     monotonic,
-    mark: () => dataMark(data, context),
+    mark: () => dataFingerprint(data, context),
     digest: async (signal) => {
       const loaded = await loadData(data, { ...context, scratch: options.scratch, signal, fetch: notFetched });
       await loaded.release();

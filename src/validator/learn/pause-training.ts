@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import { judgeTarget, type Standing } from '../../api/index.ts';
+import { judgeTarget, type TargetState } from '../../api/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import type { ModelReport, Report } from '../../overlay/index.ts';
 import type { ModelTask } from './model-task.ts';
@@ -26,7 +26,7 @@ interface Judged {
   /** The data that were measured on. */
   readonly data: string;
   readonly target: string;
-  readonly standing: Standing;
+  readonly standing: TargetState;
   /** Age of the model when the target was reached. */
   readonly reachedAge: number | undefined;
   readonly isPaused: boolean;

@@ -9,7 +9,7 @@ export { CHALLENGE_PROTOCOL };
  * Asks a random neighbour to prove that it holds a chunk that it reports to hold and that is here too. The answer changes the
  * storage part of its reputation; no answer changes nothing.
  */
-export async function challengeSomebody(
+export async function challengeRandomPeer(
   options: {
     readonly overlay: Pick<Overlay, 'request'>;
     readonly store: ChunkStore;

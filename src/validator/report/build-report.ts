@@ -1,4 +1,4 @@
-import { inTurn, reportLimits } from '../../overlay/index.ts';
+import { reportLimits, roundRobin } from '../../overlay/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import type { ModelTasks } from '../learn/model-tasks.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
@@ -58,7 +58,7 @@ export function buildReporting(
       }),
     clock: world.now,
   };
-  const fitting = inTurn<ModelTask>(reportLimits.models);
+  const fitting = roundRobin<ModelTask>(reportLimits.models);
   const run = Math.floor(world.random() * 2 ** 48);
   let number = 0;
   const reporter = new Reporter({

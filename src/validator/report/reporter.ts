@@ -29,7 +29,7 @@ export class Reporter {
   }
 
   /** Reports at once: something has changed that others wait for. */
-  hurry(): void {
+  reportNow(): void {
     this.#wake.abort();
   }
 

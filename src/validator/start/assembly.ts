@@ -41,7 +41,7 @@ export async function assemble(
   const users = await openUserRows(context);
 
   // These depend on each other: what is built later is passed as a function.
-  const onNews = (): void => reporting.reporter.hurry();
+  const onNews = (): void => reporting.reporter.reportNow();
   const chunks = buildChunks(context, { versions: () => versions, onHeld: onNews }, opened);
   const learning = buildLearning(context, { versions: () => versions, userRows: users.rows });
   const { tasks, curves } = learning;
@@ -119,7 +119,7 @@ function follow(
     void tasks.follow(self !== undefined ? charter.models : [], slotOf(all, overlay.peerId));
   });
   overlay.subscribe('reports', (report, from) => {
-    neighbours.hear(from, report);
+    neighbours.onReport(from, report);
     evidence.onReport(from, report.evidence ?? []);
   });
 }

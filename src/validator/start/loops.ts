@@ -2,7 +2,7 @@ import { decodeSignedCharter } from '../../membership/index.ts';
 import type { Learning } from '../learn/build-learning.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
 import type { DhtAnnouncer } from '../replicas/dht-announcer.ts';
-import { challengeSomebody } from '../replicas/storage-challenges.ts';
+import { challengeRandomPeer } from '../replicas/storage-challenges.ts';
 import type { Reporter } from '../report/reporter.ts';
 import type { UserRequests } from '../users/index.ts';
 import type { Versions } from '../versions/versions.ts';
@@ -58,7 +58,7 @@ export async function runLoops(context: ValidatorContext, parts: LoopsOptions, u
     again(REPLICAS_MS, 'fetch or delete chunks as the charter places them', () => replicas.sync(until)),
     again(ANNOUNCE_MS, 'announce in the DHT what is here', () => announcer.sync()),
     again(USERS_MS, 'delete expired rows of users', () => userRequests.sweep()),
-    again(CHALLENGE_MS, 'challenge the storage of a neighbour', () => challengeSomebody(challenged, until)),
+    again(CHALLENGE_MS, 'challenge the storage of a neighbour', () => challengeRandomPeer(challenged, until)),
     again(CURVES_MS, 'update learning curves', () => curves.look()),
     again(CURVES_MS, 'decide whether to pause training', () => pause.look()),
     again(SAVE_CURVES_MS, 'save learning curves', save.curves),

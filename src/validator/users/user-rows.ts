@@ -134,7 +134,7 @@ export class UserRows {
   }
 
   /** Deletes all rows for a model because it cannot be trained on them. @returns how many */
-  spoiled(model: string): Promise<number> {
+  dropInvalid(model: string): Promise<number> {
     return this.#drop((box) => box.model === model);
   }
 

@@ -1,6 +1,6 @@
 import type { Member } from '../../membership/index.ts';
 import type { Report } from '../../overlay/index.ts';
-import { believable, cappedWeights, weightOf } from '../../trust/index.ts';
+import { cappedWeights, highestCorroborated, weightOf } from '../../trust/index.ts';
 
 export interface VoteFloorOptions {
   /** Local peer id. */
@@ -76,7 +76,7 @@ export function corroboratedValue(
     const value = peerId === self ? undefined : reported?.get(peerId);
     return value === undefined ? [] : [{ value, weight }];
   });
-  const value = believable(others, total);
+  const value = highestCorroborated(others, total);
   if (value !== undefined) return value;
   // The others have at most a third of the weight, but enough to certify versions with this validator.
   const known = weightOf([...others, ...all.filter(({ peerId }) => peerId === self)]);

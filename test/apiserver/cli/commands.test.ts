@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { inWords } from '../../../src/cli/cluster/connection.ts';
+import { toCommandError } from '../../../src/cli/cluster/connection.ts';
 import { loadKubeConfig } from '../../../src/cli/cluster/find-kubeconfig.ts';
 import { explain } from '../../../src/cli/errors.ts';
 import { run } from '../../../src/cli/run.ts';
@@ -72,7 +72,7 @@ describe('the manifest of `up`', () => {
   it('is rejected with the message of the validation rule', async () => {
     const wrong = parseManifest((await readFile('manifests/validator.yaml', 'utf8')).replace('"0.95"', '"95"'), 'm');
     const refusal = await applyManifest(client, wrong, namespace).catch((error: unknown) =>
-      inWords(error, { server: 'there' }),
+      toCommandError(error, { server: 'there' }),
     );
     expect(explain(refusal, false)).toMatch(
       /^murmur: The API server refused to apply Model .*:\n {2}spec\.learning\.target\.value: .*write "0\.95" for 95 %\.\nFix: Correct these fields/,

@@ -49,7 +49,7 @@ describe('apply, with an API server', () => {
     client = plain.with({
       onWritten: (one) => {
         written.push(one.type === 'stored' ? one.object.metadata.name : one.key.name);
-        caches.learn(one);
+        caches.recordWrite(one);
       },
     });
     running = caches.run(stop.signal);
@@ -287,7 +287,7 @@ describe('apply, with an API server', () => {
     const writer = plain.with({
       onWritten: (one) => {
         writes.push(one.type);
-        partial.learn(one);
+        partial.recordWrite(one);
       },
     });
     const memory = new ApplyMemory();

@@ -3,7 +3,7 @@ import { findCondition, MODEL_CONDITIONS } from '../../../src/api/index.ts';
 import { type Clock, systemClock } from '../../../src/base/index.ts';
 import { Event, Node, Pod, PodDisruptionBudget } from '../../../src/kube/index.ts';
 import { Model, ModelShard, ValidatorNode } from '../../../src/operator/kinds.ts';
-import { STALE_MS } from '../../../src/operator/network/heard.ts';
+import { STALE_MS } from '../../../src/operator/network/received-report.ts';
 import { LISTEN_MS } from '../../../src/operator/network/validator-reports.ts';
 import { isPodReady } from '../../../src/operator/node/pod-state.ts';
 import { LOST_MS } from '../../../src/operator/shard/candidates.ts';

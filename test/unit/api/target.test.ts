@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { isClearlyShort, judgeTarget, meets, SHORT_FOR_MS, type Standing } from '../../../src/api/index.ts';
+import { isClearlyShort, judgeTarget, meets, SHORT_FOR_MS, type TargetState } from '../../../src/api/index.ts';
 
 const target = { metric: 'accuracy', value: '0.95' } as const;
 const loss = { metric: 'loss', value: '0.2' } as const;
@@ -28,7 +28,7 @@ describe('a target', () => {
   });
 
   it('counts as lost only after 30 s without interruption', () => {
-    const reached: Standing = { reached: true };
+    const reached: TargetState = { reached: true };
     const short = judgeTarget(target, reached, [0.9], 1_000);
     expect(short).toEqual({ reached: true, shortSince: 1_000 });
     expect(judgeTarget(target, short, [0.9], 30_999)).toEqual(short);
@@ -55,7 +55,7 @@ describe('whether a target is reached, whatever is measured', () => {
   /** The standings after each look. */
   function follow(all: readonly (readonly [number, readonly (number | null | undefined)[]])[]) {
     let now = 0;
-    let standing: Standing | undefined;
+    let standing: TargetState | undefined;
     return all.map(([wait, values]) => {
       now += wait;
       const before = standing?.reached === true;

@@ -4,7 +4,7 @@ import { askValidator, type PredictRequest } from '../../../src/cli/predict/ask.
 import { chooseValidators } from '../../../src/cli/predict/choose.ts';
 import { correctionOf, readInstances } from '../../../src/cli/predict/instances.ts';
 import { answerText } from '../../../src/cli/render/answer.ts';
-import type { TransportAnswer, TransportRequest } from '../../../src/kube/index.ts';
+import type { TransportRequest, TransportResponse } from '../../../src/kube/index.ts';
 import { condition, model, node, readyNode } from './fleet/objects.ts';
 
 describe('rows to ask about', () => {
@@ -81,7 +81,7 @@ describe('one validator, asked through the API server', () => {
     answer: (request: TransportRequest) => [status: number, body: string] | Error,
     stop = new AbortController(),
   ) => {
-    const request = async (given: TransportRequest): Promise<TransportAnswer> => {
+    const request = async (given: TransportRequest): Promise<TransportResponse> => {
       given.signal.throwIfAborted();
       const said = answer(given);
       if (said instanceof Error) throw said;

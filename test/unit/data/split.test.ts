@@ -8,10 +8,10 @@ import {
   applyScaling,
   judgedRows,
   partitionRows,
-  probeRows,
   scalingOf,
   splitRows,
   VALIDATION_ROWS,
+  validationRows,
 } from '../../../src/data/split.ts';
 import { digits, featuresOf } from '../learning/fleet.ts';
 
@@ -70,10 +70,10 @@ describe('partitionRows', async () => {
 describe('the validation set', () => {
   it('is the same for all validators, depends on the seed, and has no held-out rows', () => {
     const { train, test } = splitRows(1797, split);
-    const validation = probeRows(train, 7);
+    const validation = validationRows(train, 7);
     expect(validation.length).toBe(VALIDATION_ROWS);
-    expect(probeRows(train, 7)).toEqual(validation);
-    expect(probeRows(train, 8)).not.toEqual(validation);
+    expect(validationRows(train, 7)).toEqual(validation);
+    expect(validationRows(train, 8)).not.toEqual(validation);
     expect([...validation].filter((row) => test.includes(row))).toEqual([]);
   });
 });

@@ -6,8 +6,8 @@ import { besideStragglers } from '../../../bench/learning/stragglers.ts';
 import { bundled, type Partition, softmaxes } from '../../../bench/learning/tables.ts';
 import { ModelSpec } from '../../../src/api/index.ts';
 import { seeded } from '../../../src/base/random.ts';
-import { buildModel } from '../../../src/learning/model/architecture.ts';
-import { Network } from '../../../src/learning/model/network.ts';
+import { Network } from '../../../src/learning/runtime/network.ts';
+import { buildModel } from '../../../src/learning/runtime/tensorflow/build-model.ts';
 import { wasm } from './fleet.ts';
 
 const spambase = await bundled('spambase');

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { findCondition, Model } from '../../../src/api/index.ts';
 import { operatorMetrics } from '../../../src/operator/metrics.ts';
 import { type Learner, type ModelWorld, modelStatus } from '../../../src/operator/model/status.ts';
-import type { ReceivedReport } from '../../../src/operator/network/heard.ts';
+import type { ReceivedReport } from '../../../src/operator/network/received-report.ts';
 import { isConvicted } from '../../../src/operator/network/weights.ts';
 import { nodeStatus } from '../../../src/operator/node/status.ts';
 import type { NodeWorld } from '../../../src/operator/node/world.ts';

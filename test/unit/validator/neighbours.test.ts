@@ -13,7 +13,7 @@ function heard() {
 
 it('ignores a report after twenty seconds', () => {
   const { neighbours, pass } = heard();
-  neighbours.hear('anna', report({ node: 'anna' }));
+  neighbours.onReport('anna', report({ node: 'anna' }));
   pass(20_000);
   expect(neighbours.report('anna')?.node).toBe('anna');
   pass(1);
@@ -22,8 +22,8 @@ it('ignores a report after twenty seconds', () => {
 
 it('drops the reports of peers that are no longer members', () => {
   const { neighbours } = heard();
-  neighbours.hear('anna', report());
-  neighbours.hear('bert', report());
+  neighbours.onReport('anna', report());
+  neighbours.onReport('bert', report());
   neighbours.keepOnly(new Set(['bert']));
   expect(neighbours.report('anna')).toBeUndefined();
   expect(neighbours.report('bert')).toBeDefined();
@@ -32,10 +32,10 @@ it('drops the reports of peers that are no longer members', () => {
 it('gives the recently reported ages of a model', () => {
   const { neighbours, pass } = heard();
   const of = (uid: string, age: number) => ({ uid, age, loss: null, accuracy: null, divergence: null });
-  neighbours.hear('anna', report({ models: [of('digits', 300), of('spam', 7)] }));
+  neighbours.onReport('anna', report({ models: [of('digits', 300), of('spam', 7)] }));
   pass(15_000);
-  neighbours.hear('bert', report({ models: [of('digits', 500)] }));
-  neighbours.hear('carl', report());
+  neighbours.onReport('bert', report({ models: [of('digits', 500)] }));
+  neighbours.onReport('carl', report());
   expect(neighbours.agesOf('digits')).toEqual([300, 500]);
   pass(15_000);
   expect(neighbours.agesOf('digits')).toEqual([500]);
@@ -44,7 +44,7 @@ it('gives the recently reported ages of a model', () => {
 it('gives what a neighbour holds of a version as a map', () => {
   const { neighbours } = heard();
   const built = version(5);
-  neighbours.hear('anna', report({ held: [heldOf(built, [0, 4])] }));
+  neighbours.onReport('anna', report({ held: [heldOf(built, [0, 4])] }));
   expect([...(neighbours.map('anna', built.cid.toString(), 5)?.indexes() ?? [])]).toEqual([0, 4]);
   expect(neighbours.map('anna', version(5, 101).cid.toString(), 5)).toBeUndefined();
 });
@@ -52,7 +52,7 @@ it('gives what a neighbour holds of a version as a map', () => {
 it('ignores a buffer map of a wrong length, or with bits beyond its end', () => {
   const { neighbours } = heard();
   const built = version(5);
-  neighbours.hear('anna', report({ held: [{ ...heldOf(built, [0]), bitmap: Uint8Array.of(0xff) }] }));
+  neighbours.onReport('anna', report({ held: [{ ...heldOf(built, [0]), bitmap: Uint8Array.of(0xff) }] }));
   expect(neighbours.map('anna', built.cid.toString(), 5)).toBeUndefined();
   expect(neighbours.map('anna', built.cid.toString(), 6)).toBeUndefined();
 });

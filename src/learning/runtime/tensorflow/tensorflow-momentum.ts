@@ -1,5 +1,5 @@
 import type { NamedTensorMap, Variable } from '@tensorflow/tfjs-core';
-import type { MomentumOptions } from '../../model/momentum.ts';
+import type { MomentumOptions } from '../momentum.ts';
 import type { Backend } from './backend.ts';
 
 /** Gradient descent with momentum; see MomentumOptions. The optimizer of TensorFlow.js can neither limit its velocity nor add to it. */

@@ -1,9 +1,9 @@
 import type { Optimizer, Tensor, Variable } from '@tensorflow/tfjs-core';
 import type { LayersModel } from '@tensorflow/tfjs-layers';
-import type { Trainer } from '../../model/trainer.ts';
 import { allFinite, type Layout, mergeInto, type Slot } from '../../model/weight-layout.ts';
 import type { Task } from '../../task/task.ts';
 import type { Runtime, TrainerOptions } from '../runtime.ts';
+import type { Trainer } from '../trainer.ts';
 import type { Backend } from './backend.ts';
 import { TensorFlowMomentum } from './tensorflow-momentum.ts';
 

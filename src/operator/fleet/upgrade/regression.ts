@@ -1,6 +1,6 @@
 import { findCondition, NODE_CONDITIONS, REASONS, type ValidatorFleetStatus } from '../../../api/index.ts';
 import type { Model } from '../../kinds.ts';
-import { isFresh, modelReport } from '../../network/heard.ts';
+import { isFresh, modelReport } from '../../network/received-report.ts';
 import { formatMeasurement, mean } from '../../reconcile/numbers.ts';
 import type { FleetMember, FleetWorld } from '../world.ts';
 

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { connect, inWords } from '../../../../src/cli/cluster/connection.ts';
+import { connect, toCommandError } from '../../../../src/cli/cluster/connection.ts';
 import type { PluginIo } from '../../../../src/cli/cluster/exec-plugin.ts';
 import { loadKubeConfig } from '../../../../src/cli/cluster/find-kubeconfig.ts';
 import { explain } from '../../../../src/cli/errors.ts';
@@ -108,7 +108,9 @@ describe('a credential plugin', () => {
     stage.use(stage.config(stage.plugin(status, fields, before)));
     const connection = connect(await load(), 'default', signal);
     client = connection.client;
-    const said = await client.list(Namespace).then(String, (error) => explain(inWords(error, connection), false));
+    const said = await client
+      .list(Namespace)
+      .then(String, (error) => explain(toCommandError(error, connection), false));
     expect(said).toMatch(/^murmur: The credential plugin \S+ of the user "u" in /);
     expect(said).toContain(what);
     expect(said).not.toContain('secret');

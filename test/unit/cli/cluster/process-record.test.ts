@@ -4,12 +4,12 @@ import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { type ClusterPaths, placeOf } from '../../../../src/cli/cluster/embedded-paths.ts';
+import { type ClusterPaths, clusterPaths } from '../../../../src/cli/cluster/embedded-paths.ts';
 import { claim, rewrite, runningProcess } from '../../../../src/cli/cluster/process-record.ts';
 
 let place: ClusterPaths;
 beforeEach(async () => {
-  place = placeOf('birds', { MURMURATION_CACHE: await mkdtemp(join(tmpdir(), 'murmur-record-')) });
+  place = clusterPaths('birds', { MURMURATION_CACHE: await mkdtemp(join(tmpdir(), 'murmur-record-')) });
   await mkdir(place.folder);
 });
 afterEach(() => rm(join(place.folder, '..'), { recursive: true, force: true }));

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { askCurves } from '../../../../src/cli/plot/fetch-curves.ts';
-import type { TransportAnswer, TransportRequest } from '../../../../src/kube/index.ts';
+import type { TransportRequest, TransportResponse } from '../../../../src/kube/index.ts';
 
 const point = (at: number, more: object = {}) => ({
   at,
@@ -14,7 +14,7 @@ const point = (at: number, more: object = {}) => ({
 /** What is learned from pods that answer so. */
 function ask(answers: Readonly<Record<string, readonly [status: number, body: unknown]>>) {
   const paths: string[] = [];
-  const request = async ({ path }: TransportRequest): Promise<TransportAnswer> => {
+  const request = async ({ path }: TransportRequest): Promise<TransportResponse> => {
     paths.push(path);
     const [status, body] = answers[/pods\/([^:]+):/.exec(path)?.[1] ?? ''] ?? [404, {}];
     return {

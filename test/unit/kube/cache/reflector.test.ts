@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type Clock, silent, systemClock } from '../../../../src/base/index.ts';
-import { type Client, Store, Watcher } from '../../../../src/kube/index.ts';
+import { type Client, Reflector, Store } from '../../../../src/kube/index.ts';
 import { limit } from '../../../pace.ts';
 import { type Act, hang, json, reset, ScriptedServer, status, stream } from '../client/scripted-server.ts';
 import { Widget, type Widget as WidgetObject, widget } from '../objects/objects.ts';
@@ -49,7 +49,7 @@ describe('the reflector', () => {
   let client: Client;
   let store: Store<WidgetObject>;
   let clock: HastyClock;
-  let watcher: Watcher<WidgetObject>;
+  let watcher: Reflector<WidgetObject>;
   let running: Promise<void>;
   let stop: AbortController;
   let told: string[];
@@ -70,7 +70,7 @@ describe('the reflector', () => {
 
   /** The watcher under test: `idleMs` after which a silent connection is dead, `behindMs` after which an old state is new. */
   function watch(idleMs: number, behindMs?: number): void {
-    watcher = new Watcher({
+    watcher = new Reflector({
       client,
       kind: Widget,
       namespace: '',
@@ -79,7 +79,7 @@ describe('the reflector', () => {
       log: silent,
       idleMs,
       behindMs,
-      onNews: (news) => store.feed(news),
+      onDelta: (news) => store.feed(news),
     });
   }
 

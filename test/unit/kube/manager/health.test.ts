@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Client, Controller, Manager, type Transport, type TransportAnswer } from '../../../../src/kube/index.ts';
+import { Client, Controller, Manager, type Transport, type TransportResponse } from '../../../../src/kube/index.ts';
 import { StillClock } from '../clock.ts';
 import { Widget } from '../objects/objects.ts';
 
@@ -19,7 +19,7 @@ class QuietNetwork implements Transport {
     this.#clock = clock;
   }
 
-  async request({ path, signal }: Parameters<Transport['request']>[0]): Promise<TransportAnswer> {
+  async request({ path, signal }: Parameters<Transport['request']>[0]): Promise<TransportResponse> {
     if (this.is === 'hangs') await over(signal);
     const asked = new URL(path, 'http://quiet').searchParams;
     const line = asked.has('sendInitialEvents')

@@ -1,4 +1,4 @@
-import type { Transport, TransportAnswer, TransportRequest } from '../../../../src/kube/index.ts';
+import type { Transport, TransportRequest, TransportResponse } from '../../../../src/kube/index.ts';
 
 /** Just enough of an API server for one Lease: get, create, replace with a version check. In memory, without time. */
 export class LeaseServer {
@@ -16,7 +16,7 @@ export class LeaseServer {
       holdAnswers: false,
       refreshCredentials() {},
       close: async () => undefined,
-      request: async (request: TransportRequest): Promise<TransportAnswer> => {
+      request: async (request: TransportRequest): Promise<TransportResponse> => {
         if (way.cut) return hangUntilAborted(request.signal);
         const answer = this.#answer(request);
         if (way.holdAnswers && request.method !== 'GET') return hangUntilAborted(request.signal);
@@ -27,7 +27,7 @@ export class LeaseServer {
     return way;
   }
 
-  #answer(request: TransportRequest): TransportAnswer {
+  #answer(request: TransportRequest): TransportResponse {
     if (request.method === 'GET') return this.lease === undefined ? failure(404, 'NotFound') : success(this.lease);
     const body = JSON.parse(request.body ?? '');
     if (request.method === 'POST' && this.lease !== undefined) return failure(409, 'AlreadyExists');
@@ -43,7 +43,7 @@ export class LeaseServer {
 const success = (body: unknown) => answer(200, body);
 const failure = (code: number, reason: string) => answer(code, { kind: 'Status', code, reason, message: reason });
 
-function answer(status: number, body: unknown): TransportAnswer {
+function answer(status: number, body: unknown): TransportResponse {
   const bytes = Buffer.from(JSON.stringify(body));
   return {
     status,

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Architecture } from '../../../../src/api/index.ts';
-import { buildModel } from '../../../../src/learning/model/architecture.ts';
-import { Network } from '../../../../src/learning/model/network.ts';
+import { Network } from '../../../../src/learning/runtime/network.ts';
+import { buildModel } from '../../../../src/learning/runtime/tensorflow/build-model.ts';
 import type { BackendName } from '../../../../src/learning/types.ts';
 import { digitsSpec, wasm } from '../fleet.ts';
 

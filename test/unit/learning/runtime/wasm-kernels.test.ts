@@ -2,7 +2,7 @@ import type * as Core from '@tensorflow/tfjs-core';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { type Architecture, LAYERS } from '../../../../src/api/index.ts';
 import { seeded } from '../../../../src/base/random.ts';
-import { buildModel } from '../../../../src/learning/model/architecture.ts';
+import { buildModel } from '../../../../src/learning/runtime/tensorflow/build-model.ts';
 import { patchWasmKernels } from '../../../../src/learning/runtime/tensorflow/wasm-kernels.ts';
 import { wasm } from '../fleet.ts';
 

@@ -2,8 +2,8 @@ import { gunzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { DataError, ModelError } from '../../../../src/data/errors.ts';
 import { splitRows } from '../../../../src/data/split.ts';
-import { buildModel } from '../../../../src/learning/model/architecture.ts';
-import { Network } from '../../../../src/learning/model/network.ts';
+import { Network } from '../../../../src/learning/runtime/network.ts';
+import { buildModel } from '../../../../src/learning/runtime/tensorflow/build-model.ts';
 import { DIGITS, digits, digitsSpec, engine, fleet, gossip, leastAccuracy, messageOf, wasm } from '../fleet.ts';
 
 describe('an engine', () => {

@@ -7,8 +7,8 @@ import type { Model, ModelShard, StakeKeyReservation, ValidatorNode } from '../.
 import { planModel } from '../../../../src/operator/model/plan.ts';
 import { modelStatus } from '../../../../src/operator/model/status.ts';
 import { CHARTER_CONTENT, CHARTER_SEQ, charterLabels } from '../../../../src/operator/network/charter-record.ts';
-import type { ReceivedReport } from '../../../../src/operator/network/heard.ts';
 import { contentDigest, planCharter } from '../../../../src/operator/network/plan.ts';
+import type { ReceivedReport } from '../../../../src/operator/network/received-report.ts';
 import { planNode } from '../../../../src/operator/node/plan.ts';
 import { nodeStatus } from '../../../../src/operator/node/status.ts';
 import type { Action } from '../../../../src/operator/reconcile/action.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { Model } from '../../../../src/api/index.ts';
 import { type Charter, generateIdentity } from '../../../../src/membership/index.ts';
-import { isFresh, STALE_MS } from '../../../../src/operator/network/heard.ts';
+import { isFresh, STALE_MS } from '../../../../src/operator/network/received-report.ts';
 import { LISTEN_MS, ValidatorReports } from '../../../../src/operator/network/validator-reports.ts';
 import { isRater, type ModelReport, type Report } from '../../../../src/overlay/index.ts';
 import {

@@ -3,7 +3,7 @@ import { seeded } from '../../../../src/base/random.ts';
 import { type CharterModel, votingRuleAt } from '../../../../src/membership/index.ts';
 import { planVoting, type RecordedVoting } from '../../../../src/operator/network/voting-sets.ts';
 import type { Report } from '../../../../src/overlay/index.ts';
-import { isEnough, publicKeyOf, type VotingMember, votingSetOf, weightIn } from '../../../../src/trust/index.ts';
+import { isQuorum, publicKeyOf, type VotingMember, votingSetOf, weightIn } from '../../../../src/trust/index.ts';
 import { reportOf } from '../cluster.ts';
 
 /** Heights are the multiples of this age. */
@@ -119,7 +119,7 @@ class Schedule {
   #divide(): void {
     const kind = this.#random();
     const last = this.#charter.models[0]?.voting?.findLast(({ set }) => set !== '');
-    const voters = this.#sets.get(last?.set ?? '')?.places;
+    const voters = this.#sets.get(last?.set ?? '')?.indexes;
     for (const one of this.#validators.values()) {
       const isVoter = voters?.has(keys[one.index] ?? '') === true;
       one.part = kind < 0.4 ? 0 : Number(kind < 0.7 ? this.#chance(0.5) : isVoter !== this.#chance(0.1));
@@ -165,7 +165,7 @@ class Schedule {
     if (this.#liars.includes(one.index) || height <= this.#votedBy(one) || this.#chance(0.2)) return;
     const rule = votingRuleAt(one.charter.models[0]?.voting, height);
     const set = rule.kind === 'set' ? rule.digest : undefined;
-    if (set === undefined || this.#sets.get(set)?.places.has(keys[one.index] ?? '') !== true) return;
+    if (set === undefined || this.#sets.get(set)?.indexes.has(keys[one.index] ?? '') !== true) return;
     const version = `${this.#chance(0.05) ? 1 - one.part : one.part}`;
     const sets = getOr(this.#votes, height, () => new Map<string, Map<string, Set<string>>>());
     const votes = getOr(sets, set, () => new Map<string, Set<string>>());
@@ -229,7 +229,7 @@ class Schedule {
     const voters = [...honest, ...this.#liars.map((index) => keys[index] ?? '')];
     if (set === undefined) return false;
     const weight = voters.reduce((sum, key) => sum + BigInt(weightIn(set, key) ?? 0), 0n);
-    return isEnough({ weight, voters: voters.length }, set.total, RULES);
+    return isQuorum({ weight, voters: voters.length }, set.total, RULES);
   }
 }
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { inTurn, ModelsInTurn, type Report, reportLimits } from '../../../../src/overlay/index.ts';
+import { ModelsInTurn, type Report, reportLimits, roundRobin } from '../../../../src/overlay/index.ts';
 
 const uids = (count: number) => Array.from({ length: count }, (_, n) => `uid-${n}`);
 const report = (names: readonly string[], age = 1, charterSeq = 1): Report => ({
@@ -10,7 +10,7 @@ const report = (names: readonly string[], age = 1, charterSeq = 1): Report => ({
 const named = ({ models }: Report) => models.map(({ uid }) => uid);
 
 it('names all models of a validator in few reports, in equal shares', () => {
-  const choose = inTurn<string>(reportLimits.models);
+  const choose = roundRobin<string>(reportLimits.models);
   const heard = new ModelsInTurn(1_000);
   const all = uids(40);
   const sent = [1, 2, 3, 4, 5].map(() => choose(all));

@@ -9,7 +9,7 @@ import {
   MAX_SIGNATURES,
   MAX_VOTES_MESSAGE_BYTES,
   parseQuorum,
-  reaches,
+  reachesQuorum,
   type SetCertificate,
   type SignedVote,
   Tally,
@@ -37,14 +37,14 @@ describe('a quorum', () => {
     ] as const) {
       const all = Array.from({ length: count }, (_, index) => ({ stakeKey: `k${index}`, weight: 1 }));
       const some = (size: number): Set<string> => new Set(all.slice(0, size).map(({ stakeKey }) => stakeKey));
-      expect(reaches(some(needed), all, rules)).toBe(true);
-      expect(reaches(some(needed - 1), all, rules)).toBe(false);
+      expect(reachesQuorum(some(needed), all, rules)).toBe(true);
+      expect(reachesQuorum(some(needed - 1), all, rules)).toBe(false);
     }
   });
 
   it('cannot be reached without members or without weight', () => {
-    expect(reaches(new Set(), [], rules)).toBe(false);
-    expect(reaches(new Set(['a']), [{ stakeKey: 'a', weight: 0 }], rules)).toBe(false);
+    expect(reachesQuorum(new Set(), [], rules)).toBe(false);
+    expect(reachesQuorum(new Set(['a']), [{ stakeKey: 'a', weight: 0 }], rules)).toBe(false);
   });
 });
 

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { cappedWeights, faultTolerance, type QuorumRules, reaches } from '../../../../src/trust/index.ts';
+import { cappedWeights, faultTolerance, type QuorumRules, reachesQuorum } from '../../../../src/trust/index.ts';
 
 const membersOf = (weights: readonly number[]) => weights.map((weight, at) => ({ stakeKey: `${at}`, weight }));
 const twoThirds: QuorumRules = { quorum: '2/3', minimumVoters: 1 };
@@ -52,7 +52,7 @@ describe('the fault tolerance', () => {
           { length: 2 ** members.length },
           (_, bits) => new Set(members.filter((_, at) => (bits >> at) & 1).map(({ stakeKey }) => stakeKey)),
         );
-        const quorums = subsets.filter((voters) => reaches(voters, members, rules));
+        const quorums = subsets.filter((voters) => reachesQuorum(voters, members, rules));
         const leastShared = Math.min(
           ...quorums.flatMap((a) => quorums.map((b) => [...a].filter((key) => b.has(key)).length)),
         );

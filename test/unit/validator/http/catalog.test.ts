@@ -45,7 +45,7 @@ function catalog(
   } = {},
 ) {
   const neighbours = new Neighbours(() => 0);
-  for (const [from, said] of Object.entries(change.reports ?? {})) neighbours.hear(from, report(said));
+  for (const [from, said] of Object.entries(change.reports ?? {})) neighbours.onReport(from, report(said));
   const charter: Charter = { ...charterOf([], members), models: change.models ?? [digits(), spam] };
   const input = { columns: 64, scaling: { factor: 0.0625 } };
   return new Catalog({

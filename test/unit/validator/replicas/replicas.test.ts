@@ -54,7 +54,7 @@ async function replicas(options: {
     log,
   });
   const says = (who: string, built: BuiltVersion, indexes: readonly number[]) =>
-    neighbours.hear(who, report({ held: [heldOf(built, indexes)] }));
+    neighbours.onReport(who, report({ held: [heldOf(built, indexes)] }));
   const held = (built: BuiltVersion) => built.chunks.flatMap(({ cid }, i) => (store.has(cid) ? [i] : []));
   return { replicas: made, store, problems, lines, world, says, held };
 }

@@ -38,8 +38,8 @@ it.each([
 it('reports soon after a change, once for changes that come together', async () => {
   let reports = 0;
   const { reporter: eager, sleeps, end } = reporter(async () => void reports++);
-  eager.hurry();
-  eager.hurry();
+  eager.reportNow();
+  eager.reportNow();
   await sleeps.until(100);
   expect(reports).toBe(0);
   await sleeps.next(100);

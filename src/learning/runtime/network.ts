@@ -1,14 +1,14 @@
 import type { LayersModel } from '@tensorflow/tfjs-layers';
 import { stepSizeOf } from '../../api/index.ts';
-import { createTrainer } from '../runtime/runtimes.ts';
-import type { Backend } from '../runtime/tensorflow/backend.ts';
+import { type Layout, layoutOf } from '../model/weight-layout.ts';
 import type { LearnableModelSpec } from '../spec.ts';
 import type { Task } from '../task/task.ts';
 import { taskOf } from '../task/tasks.ts';
 import { rateAt } from './learning-rate.ts';
 import { followedShare } from './momentum.ts';
+import { createTrainer } from './runtimes.ts';
+import type { Backend } from './tensorflow/backend.ts';
 import type { Trainer } from './trainer.ts';
-import { type Layout, layoutOf } from './weight-layout.ts';
 
 /** A neural network with its task and optimizer, computed by the first runtime that supports it. */
 export class Network implements Omit<Trainer, 'follow'> {

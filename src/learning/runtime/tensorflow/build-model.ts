@@ -1,13 +1,13 @@
 import type { LayersModel } from '@tensorflow/tfjs-layers';
-import type { Architecture } from '../../api/index.ts';
-import { errorMessage } from '../../base/index.ts';
-import { ModelError } from '../../data/index.ts';
-import { type Backend, outsideWasm } from '../runtime/tensorflow/backend.ts';
-import { taskOf } from '../task/tasks.ts';
-import type { Json, JsonObject, Topology } from './layer-json.ts';
-import { checkSizes } from './layer-sizes.ts';
-import { mayBeDense } from './simd/layers.ts';
-import { type RecordShape, topologyOf } from './topology.ts';
+import type { Architecture } from '../../../api/index.ts';
+import { errorMessage } from '../../../base/index.ts';
+import { ModelError } from '../../../data/index.ts';
+import type { Json, JsonObject, Topology } from '../../model/layer-json.ts';
+import { checkSizes } from '../../model/layer-sizes.ts';
+import { type RecordShape, topologyOf } from '../../model/topology.ts';
+import { taskOf } from '../../task/tasks.ts';
+import { mayBeDense } from '../simd/layers.ts';
+import { type Backend, outsideWasm } from './backend.ts';
 
 /** Initializers that use random numbers and need a seed. */
 const RANDOM_INITIALIZERS = new Set([

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import type { Architecture } from '../../../../src/api/index.ts';
 import { seeded } from '../../../../src/base/random.ts';
-import { buildModel } from '../../../../src/learning/model/architecture.ts';
-import { Network } from '../../../../src/learning/model/network.ts';
 import { mergeInto } from '../../../../src/learning/model/weight-layout.ts';
+import { Network } from '../../../../src/learning/runtime/network.ts';
+import { buildModel } from '../../../../src/learning/runtime/tensorflow/build-model.ts';
 import { digitsSpec, wasm } from '../fleet.ts';
 
 const COLUMNS = 36;

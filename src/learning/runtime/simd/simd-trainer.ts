@@ -1,6 +1,6 @@
+import { allFinite, mergeInto } from '../../model/weight-layout.ts';
 import type { MomentumOptions } from '../momentum.ts';
 import type { Trainer } from '../trainer.ts';
-import { allFinite, mergeInto } from '../weight-layout.ts';
 import { Adam } from './adam.ts';
 import { softmaxCrossEntropy } from './cross-entropy.ts';
 import type { Layer } from './layers.ts';
