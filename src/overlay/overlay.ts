@@ -142,7 +142,7 @@ class Peer implements Overlay {
 
   async start(): Promise<void> {
     if (this.#node !== undefined) return;
-    const { network, listen, directPort: linesPort, metrics, log } = this.#options;
+    const { network, listen, directPort, metrics, log } = this.#options;
     const node = await createNode({
       privateKey: this.#identity.privateKey,
       listen,
@@ -159,7 +159,7 @@ class Peer implements Overlay {
       await this.#messaging.attach(node);
       await node.start();
       const [own] = listen;
-      if (own !== undefined) await this.#messaging.listen(multiaddr(own), linesPort);
+      if (own !== undefined) await this.#messaging.listen(multiaddr(own), directPort);
     } catch (error) {
       await this.stop();
       throw new Error(`overlay cannot start on ${listen.join(', ') || 'no address'}: ${shortErrorMessage(error)}`, {

@@ -352,7 +352,7 @@ export class Reflector<T extends KubeObject> {
 
   /** Delivers a batch, and continues from its last event. Events before a malformed one count. */
   #deliver(batch: readonly RawWatchEvent[], from: ReflectorState<T> & { state: 'watching' }): ReflectorState<T> {
-    const { onDelta: onNews } = this.#options;
+    const { onDelta } = this.#options;
     let state = from;
     try {
       for (const event of batch) {
@@ -361,8 +361,8 @@ export class Reflector<T extends KubeObject> {
         const { resourceVersion } = object.metadata;
         // Versions only grow, so this event was delivered before. The object may have been deleted since then.
         if (compareVersions(resourceVersion, state.resourceVersion) <= 0) continue;
-        if (event.type === 'BOOKMARK') onNews({ type: 'progressed', resourceVersion });
-        else onNews({ type: event.type === 'DELETED' ? 'deleted' : 'applied', object });
+        if (event.type === 'BOOKMARK') onDelta({ type: 'progressed', resourceVersion });
+        else onDelta({ type: event.type === 'DELETED' ? 'deleted' : 'applied', object });
         state = { ...state, resourceVersion };
       }
       return state;
