@@ -1,5 +1,5 @@
 /** Numbers, sizes and times as people read them. Pure; the server uses it too. */
-import { durationText } from '../../base/index.ts';
+import { durationText } from './duration.ts';
 
 const group = (digits: string): string => digits.replace(/\B(?=(\d{3})+(?!\d))/g, '\u202f');
 

@@ -33,7 +33,7 @@ describe('the reference of the kinds', () => {
     const code = files
       .filter((file) => file.endsWith('.ts'))
       .map((file) => readFileSync(`src/operator/${folder}/${file}`, 'utf8'));
-    const given = [...code.join('\n').matchAll(/\b(?:no|unknown)\(\s*'(\w+)',\s*REASONS\.(\w+)/g)];
+    const given = [...code.join('\n').matchAll(/\b(?:false|unknown)Condition\(\s*'(\w+)',\s*REASONS\.(\w+)/g)];
     const conditions = CONDITION_REASONS[kind as keyof typeof JUDGES];
     const missing = given.filter(([, type = '', reason]) => {
       const { reasons = [], or } = conditions[type] ?? {};
