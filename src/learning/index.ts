@@ -16,8 +16,7 @@ export { createRouting } from './exchange/strategies.ts';
 export type { Way } from './exchange/strategy.ts';
 export { type LayersModelParts, layersModelOf } from './model/layers-model.ts';
 export { loadStart, type StartContext } from './model/start-files.ts';
-export type { LearnableModelSpec } from './spec.ts';
-export { taskOf } from './task/tasks.ts';
+export { type LearnableModelSpec, lossMarginOf } from './spec.ts';
 export type {
   BackendName,
   BlendTerms,

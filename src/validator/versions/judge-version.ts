@@ -2,7 +2,7 @@ import type { Logger } from 'pino';
 import { FetchStalledError, type Manifest, WrongBytesError } from '../../chunks/index.ts';
 import { MalformedError } from '../../codec/index.ts';
 import { ModelError } from '../../data/index.ts';
-import { type Learner, type Snapshot, taskOf } from '../../learning/index.ts';
+import { type Learner, lossMarginOf, type Snapshot } from '../../learning/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import type { Proposal, Verdict } from '../../trust/index.ts';
 
@@ -42,7 +42,7 @@ export async function judge(proposal: Proposal, options: JudgeOptions): Promise<
     if (!describes(opened.manifest, proposal)) return 'reject';
     const theirs = await learner.score(await opened.snapshot());
     const ours = await learner.score();
-    const { lossMargin } = taskOf({ architecture: model.spec.architecture, classes: model.spec.data.classes });
+    const lossMargin = lossMarginOf(model.spec);
     // NaN is above every limit.
     if (theirs.loss <= ours.loss * LOSS_FACTOR + lossMargin) return 'accept';
     log.warn(

@@ -17,7 +17,7 @@ describe('docs/models.md', () => {
 
   it('describes every preset, layer and format', () => {
     for (const preset of PRESETS) expect(page).toContain(`\`preset: ${preset}\``);
-    const known = /Known layers: ([\s\S]*?)\./.exec(page)?.[1]?.split(/,\s+/);
+    const known = /Supported layers: ([\s\S]*?)\./.exec(page)?.[1]?.split(/,\s+/);
     expect(known).toEqual([...LAYERS]);
     for (const format of DATA_FORMATS) expect(page).toMatch(new RegExp(`\`(data\\.format: )?${format}\``));
   });

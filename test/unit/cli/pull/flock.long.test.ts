@@ -180,7 +180,9 @@ describe('murmur search', () => {
     cluster.meddle = () => ({ status: 503, body: Buffer.from('{"message": "no route"}') });
     const end = await cluster.murmur('search');
     expect(end).toMatchObject({ code: 1, out: '' });
-    expect(end.err).toContain('No validator in namespace test answered. flock-0: 503 no route; flock-1');
+    expect(end.err).toMatch(
+      /No validator in namespace test answered\. flock-0: the pod proxy failed \(503 no route\), and the port forward failed .*; flock-1/,
+    );
   });
 
   it('shows nothing that would move the cursor', async () => {
