@@ -30,8 +30,9 @@ const NEW_LOSS_MS = 60_000;
 /** Reconciles Models: their ModelShards. No other controller writes their status. */
 export function modelController(deps: Dependencies): Controller<Model> {
   const writer = new StatusWriter<Model, ModelStatus>(
-    ({ version, shards, startedAt, target, observedData }) => [
+    ({ version, faultTolerance, shards, startedAt, target, observedData }) => [
       version?.cid,
+      faultTolerance,
       shards,
       startedAt,
       target?.reachedAt,

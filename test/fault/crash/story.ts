@@ -56,8 +56,13 @@ async function fleetMissing(place: Place, replicas: number): Promise<string | un
   return conditionMissing(place, ValidatorFleet, FLEET, ['Ready', 'Converged']);
 }
 
-const modelMissing = (place: Place): Promise<string | undefined> =>
-  conditionMissing(place, Model, MODEL, ['Ready', 'Learning', 'Replicated']);
+/** @param replicas of the fleet. One more validator votes, which is not part of it. */
+async function modelMissing(place: Place, replicas: number): Promise<string | undefined> {
+  const found = await place.client.find(Model, key(place, MODEL));
+  const [offline, expected] = [found?.status?.faultTolerance?.offline, Math.floor((replicas + 1) / 3)];
+  if (offline !== expected) return `the Model tolerates ${offline} validators offline instead of ${expected}`;
+  return conditionMissing(place, Model, MODEL, ['Ready', 'Learning', 'Replicated']);
+}
 
 const first = async (...all: readonly Promise<string | undefined>[]): Promise<string | undefined> =>
   (await Promise.all(all)).find((one) => one !== undefined);
@@ -95,7 +100,7 @@ export const STORY: readonly Step[] = [
         metadata: { name: MODEL },
         spec: { data: { source: { builtin: 'digits' }, classes: 10 }, shards: { count: 2, replicas: 2 } },
       }),
-    missing: (place) => first(fleetMissing(place, 3), modelMissing(place)),
+    missing: (place) => first(fleetMissing(place, 3), modelMissing(place, 3)),
   },
   {
     name: 'upgrade its image',
@@ -104,7 +109,7 @@ export const STORY: readonly Step[] = [
       await place.client.patch(ValidatorFleet, key(place, FLEET), patch);
     },
     missing: async (place) => {
-      const missing = await first(fleetMissing(place, 3), modelMissing(place));
+      const missing = await first(fleetMissing(place, 3), modelMissing(place, 3));
       if (missing !== undefined) return missing;
       const { items } = await place.client.list(Pod, { namespace: place.namespace });
       const old = items.find(
@@ -116,12 +121,12 @@ export const STORY: readonly Step[] = [
   {
     name: 'scale it to 5',
     act: (place) => place.client.scale(ValidatorFleet, key(place, FLEET), 5),
-    missing: (place) => first(fleetMissing(place, 5), modelMissing(place)),
+    missing: (place) => first(fleetMissing(place, 5), modelMissing(place, 5)),
   },
   {
     name: 'scale it to 2',
     act: (place) => place.client.scale(ValidatorFleet, key(place, FLEET), 2),
-    missing: (place) => first(fleetMissing(place, 2), modelMissing(place)),
+    missing: (place) => first(fleetMissing(place, 2), modelMissing(place, 2)),
   },
   {
     name: 'cordon one',
@@ -131,7 +136,7 @@ export const STORY: readonly Step[] = [
     missing: (place) =>
       first(
         fleetMissing(place, 2),
-        modelMissing(place),
+        modelMissing(place, 2),
         conditionMissing(place, ValidatorNode, `${FLEET}-1`, ['Drained', 'Ready']),
       ),
   },
