@@ -184,9 +184,3 @@ const modelStatus = z.object({
 export const Model = object('Model', ModelSpec, modelStatus, [plainName('Model', NAME_MAX)]);
 export type Model = z.output<typeof Model>;
 export type ModelStatus = z.output<typeof modelStatus>;
-
-/** A quorum such as "2/3" as numerator and denominator, for exact arithmetic. */
-export const parseQuorum = (value: string): { readonly over: number; readonly under: number } => {
-  const [over, under] = fraction(value);
-  return { over, under };
-};

@@ -1,5 +1,4 @@
-import { parseQuorum } from '../../api/index.ts';
-import { cappedWeights } from '../../trust/index.ts';
+import { cappedWeights, quorumWeight, weightOf } from '../../trust/index.ts';
 import type { Model } from '../kinds.ts';
 
 /** The votes on versions of a model. */
@@ -37,17 +36,16 @@ export function reportingVotes(
 ): ReportingVotes {
   const staying = learners.filter(({ leaving, stopped }) => !leaving && stopped !== true);
   const { minimumVoters, quorum } = model.spec.versions;
-  const { over, under } = parseQuorum(quorum);
   const [total, reporting] = [sum(staying), sum(reports)];
   // Certificates count capped weights.
   const capped = cappedWeights(staying);
   const cap = capped.reduce((most, { weight }) => Math.max(most, weight), 0);
-  const reportingWeight = sum(reports.map(({ weight }) => ({ weight: Math.min(weight, cap) })));
+  const reportingWeight = weightOf(reports.map(({ weight }) => ({ weight: Math.min(weight, cap) })));
   return {
     voters: staying.length,
     neededVoters: Math.max(1, minimumVoters),
     total,
     reporting,
-    isEnough: reportingWeight * under >= sum(capped) * over,
+    isEnough: reportingWeight >= quorumWeight(weightOf(capped), quorum),
   };
 }

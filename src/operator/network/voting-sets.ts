@@ -2,7 +2,7 @@ import { dropOldest } from '../../base/index.ts';
 import { type CharterModel, MAX_VOTING_ENTRIES, type VotingEntry } from '../../membership/index.ts';
 import type { FullReport, Report } from '../../overlay/index.ts';
 import { highestCorroborated, type VotingMember, type VotingSet, votingSetOf, weightOf } from '../../trust/index.ts';
-import { isQuorum, minimumVotersOf, trustedVoters, type Weighted, weighted } from './weights.ts';
+import { isTwoThirds, minimumVotersOf, trustedVoters, type Weighted, weighted } from './weights.ts';
 
 /** The version of votes that names a voting set. */
 const VOTES_WITH_SETS = 2;
@@ -94,7 +94,7 @@ function wantedSet({ validators, models, recorded, reportOf, isConvicted }: Voti
   const trusted = trustedVoters(validators, ({ stakeKey }) => isConvicted(stakeKey), minimumVotersOf(models));
   const voters = new Set([...(recorded?.sets.values() ?? [])].flatMap((set) => set.voters.map((one) => one.stakeKey)));
   const ready = trusted.filter(({ stakeKey }) => voters.has(stakeKey) || understands(reportOf(stakeKey)));
-  return isQuorum(weightOf(ready), weighted(trusted)) ? setOf(ready) : undefined;
+  return isTwoThirds(weightOf(ready), weighted(trusted)) ? setOf(ready) : undefined;
 }
 
 /** The last sets that were made, by their members. Hashing a thousand stake keys takes a tenth of a second. */
@@ -138,7 +138,7 @@ function canBegin({ validators, reportOf, isListening }: VotingWorld): boolean {
   const all = weighted(validators);
   const reporting = all.voters.filter(({ stakeKey }) => reportOf(stakeKey) !== undefined);
   if (all.total === 0n || !reporting.every(({ stakeKey }) => understands(reportOf(stakeKey)))) return false;
-  return reporting.length === all.voters.length || (isListening && isQuorum(weightOf(reporting), all));
+  return reporting.length === all.voters.length || (isListening && isTwoThirds(weightOf(reporting), all));
 }
 
 /**
@@ -196,7 +196,7 @@ function opened(
   // the others: so those report their ages under a charter that was issued after the signers had stopped.
   const known = new Set(promises.map(({ stakeKey }) => stakeKey));
   const stopped = old.voters.filter(({ stakeKey }) => !known.has(stakeKey) && isStopped(stakeKey));
-  if (!isQuorum(weightOf([...promises, ...stopped]), old)) return [...before, closed];
+  if (!isTwoThirds(weightOf([...promises, ...stopped]), old)) return [...before, closed];
   if (closed.stopped !== stopped.length) return [...before, { ...closed, stopped: stopped.length }];
   const age = ageOf(model.uid, wanted, reportOf);
   if (age === undefined) return [...before, closed];
@@ -223,7 +223,7 @@ function closedFrom(
   let sum = 0n;
   for (const { value, weight } of promises.toSorted((a, b) => a.value - b.value)) {
     sum += BigInt(weight);
-    if (isQuorum(sum, old)) return value;
+    if (isTwoThirds(sum, old)) return value;
   }
   return undefined;
 }

@@ -15,7 +15,7 @@ export function weighted(members: readonly VotingMember[]): Weighted {
 }
 
 /** Whether a weight is at least two thirds of all. */
-export const isQuorum = (weight: bigint, { total }: Weighted): boolean => weight * 3n >= total * 2n;
+export const isTwoThirds = (weight: bigint, { total }: Weighted): boolean => weight * 3n >= total * 2n;
 
 /** Whether there is proof against the stake key that a validator has now. */
 export const isConvicted = ({ status }: Pick<ValidatorNode, 'status'>): boolean =>

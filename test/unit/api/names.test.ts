@@ -1,13 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import {
-  maxUnavailableOf,
-  nodeName,
-  ordinalOf,
-  parseQuorum,
-  reservationName,
-  shortCid,
-} from '../../../src/api/index.ts';
+import { maxUnavailableOf, nodeName, ordinalOf, reservationName, shortCid } from '../../../src/api/index.ts';
 
 describe('the name of a validator in a fleet', () => {
   test('contains its ordinal', () => {
@@ -38,10 +31,6 @@ test('a reservation is named by the sha2-256 of the bytes of the key', () => {
 test('a CID is shortened to its ends', () => {
   expect(shortCid('bafybeigdyrzt5sfp7udm7hu76uh7y26nf3efuylqabf3oclgtqy55fbzdi')).toBe('bafy…zdi');
   expect(shortCid('bafy')).toBe('bafy');
-});
-
-test('a quorum is read as two whole numbers', () => {
-  expect(parseQuorum('2/3')).toEqual({ over: 2, under: 3 });
 });
 
 test.each([
