@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
-import { patient } from './test/pace.ts';
+import { patient } from './test/time-limits.ts';
 
 /** Tests of test/apiserver that the embedded API server is let off, each with the reason: `{"kube/x.test.ts": "..."}`. */
 const EXCEPTIONS = 'test/apiserver/embedded-exceptions.json';
@@ -9,7 +9,7 @@ const exceptions = existsSync(EXCEPTIONS) ? Object.keys(JSON.parse(readFileSync(
 
 /**
  * A test that waits has a limit of its own and says what it waited for, so these only end what hangs. They are the same for
- * all, and longer on a slow machine; see test/pace.ts.
+ * all, and longer on a slow machine; see test/time-limits.ts.
  */
 const limits = {
   testTimeout: patient(300_000),
@@ -27,7 +27,7 @@ const embedded = {
   sequence: { groupOrder: 1 },
 };
 
-const LONG = /\/test\/(story\/|package\/|apiserver\/operator\/|fault\/\w+-faults\.test\.ts$)/;
+const LONG = /\/test\/(scenario\/|package\/|apiserver\/operator\/|fault\/\w+-faults\.test\.ts$)/;
 
 /** Starts the files that take minutes first, so that no worker runs one of them alone at the end. */
 class LongFilesFirst extends BaseSequencer {
@@ -39,7 +39,7 @@ class LongFilesFirst extends BaseSequencer {
 }
 
 /**
- * From cheap to dear. `make test` runs what is quick and needs nothing but Node: `unit`, and `story` on the embedded cluster.
+ * From cheap to dear. `make test` runs what is quick and needs nothing but Node: `unit`, and `scenario` on the embedded cluster.
  * `make test-cluster` runs the others: `contract`, which is the tests of `apiserver` on the embedded API server, `unit-long` and
  * `package` take minutes, `browser` needs Chromium, `apiserver` and `fault` (the short form of the fault bench) need a real
  * kube-apiserver and etcd (KUBEBUILDER_ASSETS), `e2e` a real cluster (KUBECONFIG) with the operator's image in it. Only people run
@@ -66,7 +66,7 @@ export default defineConfig({
       { test: { ...limits, name: 'unit-long', include: ['test/unit/**/*.long.test.ts'] } },
       { test: { ...embedded, name: 'contract', include: ['test/apiserver/{api,cli,embedded,kube}/**/*.test.ts'] } },
       { test: { ...embedded, name: 'operator', include: ['test/apiserver/operator/**/*.test.ts'] } },
-      { test: { ...limits, name: 'story', include: ['test/story/**/*.test.ts'] } },
+      { test: { ...limits, name: 'scenario', include: ['test/scenario/**/*.test.ts'] } },
       { test: { ...limits, name: 'package', include: ['test/package/**/*.test.ts'] } },
       {
         test: {

@@ -7,7 +7,7 @@ import { Batches, Sample } from '../../src/data/sample.ts';
 import { judgedRows, partitionRows, type Scaling, scalingOf, splitRows, validationRows } from '../../src/data/split.ts';
 import { prepareData, type Tables } from '../../src/data/tables.ts';
 import type { Trainee } from '../../src/learning/exchange/trainee.ts';
-import { Network } from '../../src/learning/runtime/network.ts';
+import { CompiledModel } from '../../src/learning/runtime/compiled-model.ts';
 import { type Backend, loadBackend } from '../../src/learning/runtime/tensorflow/backend.ts';
 import { buildModel } from '../../src/learning/runtime/tensorflow/build-model.ts';
 import type { LearnableModelSpec } from '../../src/learning/spec.ts';
@@ -71,9 +71,9 @@ export class NetworkTask {
     const { train, test } = this.#split;
     const optimizer = { name: 'sgd' as const, learningRate: String(learningRate), momentum: String(momentum) };
     const spec = { ...this.#spec, learning: { ...this.#spec.learning, optimizer, localSteps } };
-    const build = async (): Promise<Network> => {
+    const build = async (): Promise<CompiledModel> => {
       const model = await buildModel(this.#backend, spec.architecture, shared, classes, seedOf(uidOf(seed)));
-      return new Network(this.#backend, model, spec, columns, classes);
+      return new CompiledModel(this.#backend, model, spec, columns, classes);
     };
     const network = await build();
     const trained = await Promise.all(Array.from({ length: of }, build));
@@ -107,7 +107,7 @@ export class NetworkTask {
 }
 
 /** `Trainee.train` on these mini-batches. */
-function trainerOf(network: Network, batches: Batches, steps: number): Trainee['train'] {
+function trainerOf(network: CompiledModel, batches: Batches, steps: number): Trainee['train'] {
   return (weights, age) => {
     network.write(weights);
     let sum = 0;

@@ -1,5 +1,5 @@
 import { ModelSpec } from '../../src/api/index.ts';
-import { Network } from '../../src/learning/runtime/network.ts';
+import { CompiledModel } from '../../src/learning/runtime/compiled-model.ts';
 import { loadBackend } from '../../src/learning/runtime/tensorflow/backend.ts';
 import { buildModel } from '../../src/learning/runtime/tensorflow/build-model.ts';
 import type { Task } from './python-peer.ts';
@@ -18,7 +18,7 @@ export async function stepper({ columns, steps }: Task, layers: readonly object[
   });
   const backend = await loadBackend('wasm', () => undefined);
   const model = await buildModel(backend, spec.architecture, { columns }, CLASSES, 1);
-  const network = new Network(backend, model, spec, columns, CLASSES);
+  const network = new CompiledModel(backend, model, spec, columns, CLASSES);
   const features = Float32Array.from({ length: ROWS * columns }, Math.random);
   const labels = Int32Array.from({ length: ROWS }, (_, i) => i % CLASSES);
   return () => {

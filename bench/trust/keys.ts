@@ -1,8 +1,8 @@
 import { condition, eventually, type KubeObject } from '../../test/e2e/cluster.ts';
 import { onMachine } from '../replication/list-chunks.ts';
 import { FLEET, PATIENT, VALIDATOR } from './fleet.ts';
+import type { Scenario } from './scenario.ts';
 import { isReady, type Stage } from './stage.ts';
-import type { Story } from './story.ts';
 
 const nodeNamed = (name: string, spec: object = {}): string =>
   JSON.stringify({
@@ -17,7 +17,7 @@ async function removeNode(stage: Stage, name: string): Promise<void> {
 }
 
 /** Copies the volume of a validator, lets the fleet go on voting, and puts the old copy back. */
-export const oldVolume: Story = async (stage) => {
+export const oldVolume: Scenario = async (stage) => {
   const validator = `${FLEET}-1`;
   const { machine, folder } = await stage.volume(validator);
   const copy = `/var/${validator}.copy`;
@@ -35,7 +35,7 @@ export const oldVolume: Story = async (stage) => {
 };
 
 /** A second ValidatorNode names the stake key of a running validator, and somebody deletes the reservation of the key. */
-export const sharedKey: Story = async (stage) => {
+export const sharedKey: Scenario = async (stage) => {
   const [owner, twin] = [`${FLEET}-2`, 'twin'];
   await stage.cluster.apply(nodeNamed(twin, { stake: { keySecretRef: { name: `${owner}-stake` } } }));
   const waits = (): Promise<unknown> =>
@@ -59,7 +59,7 @@ export const sharedKey: Story = async (stage) => {
 };
 
 /** Both operators are killed when the stake key of a new validator has just been reserved. */
-export const killedOperator: Story = async (stage) => {
+export const killedOperator: Scenario = async (stage) => {
   const name = 'late';
   await stage.cluster.apply(nodeNamed(name));
   const reserved = async (): Promise<readonly KubeObject[]> =>
@@ -77,7 +77,7 @@ export const killedOperator: Story = async (stage) => {
 };
 
 /** The active operator freezes until another one is active, and then goes on while a pod has to be replaced. */
-export const twoOperators: Story = async (stage) => {
+export const twoOperators: Scenario = async (stage) => {
   const frozen = await stage.leader();
   const pod = (await stage.operators()).find(({ metadata }) => metadata.name === frozen);
   if (pod === undefined) throw new Error(`there is no active operator "${frozen}"`);
@@ -115,7 +115,7 @@ const wrongClock = (minutes: number): string => {
 };
 
 /** The clock of one validator and its signer jumps ten minutes ahead, and later to ten minutes behind. */
-export const wrongTime: Story = async (stage) => {
+export const wrongTime: Scenario = async (stage) => {
   const name = 'clock';
   const node = (minutes: number): string => {
     const env = [{ name: 'NODE_OPTIONS', value: minutes === 0 ? '' : wrongClock(minutes) }];

@@ -1,11 +1,11 @@
 import { condition, eventually } from '../../test/e2e/cluster.ts';
 import { onMachine } from '../replication/list-chunks.ts';
 import { FLEET, VALIDATORS } from './fleet.ts';
+import type { Scenario } from './scenario.ts';
 import { isReady } from './stage.ts';
-import type { Story } from './story.ts';
 
 /** The kubelet of a machine stops, but its containers go on running, and somebody deletes a pod there by force. */
-export const lostMachine: Story = async (stage) => {
+export const lostMachine: Scenario = async (stage) => {
   const { machine, validator } = await stage.lonely();
   await onMachine(machine, 'systemctl stop kubelet');
   try {
@@ -29,7 +29,7 @@ export const lostMachine: Story = async (stage) => {
 };
 
 /** An upgrade begins, and one machine loses its connection to the pods of all others. */
-export const partition: Story = async (stage) => {
+export const partition: Scenario = async (stage) => {
   const { machine, validator } = await stage.lonely();
   const subnet = (await stage.cluster.get('node', machine))?.spec.podCIDR as string;
   const cut = [`-s ${subnet} ! -d ${subnet}`, `-d ${subnet} ! -s ${subnet}`];

@@ -5,11 +5,11 @@ import { killedOperator, oldVolume, sharedKey, twoOperators, wrongTime } from '.
 import { lostMachine, partition } from './machines.ts';
 import { Records } from './records.ts';
 import { brokenImage, releases } from './releases.ts';
+import type { Scenario } from './scenario.ts';
 import { Stage } from './stage.ts';
-import type { Story } from './story.ts';
 
-/** What happens in each story, by name. */
-const STORIES = {
+/** What happens in each scenario, by name. */
+const SCENARIOS = {
   releases: 'the chart is upgraded from an earlier release, back, and forward again',
   machine: 'the kubelet of a machine stops, and a pod there is deleted by force',
   volume: 'the volume of a validator is restored from an old copy',
@@ -20,23 +20,23 @@ const STORIES = {
   image: 'the fleet is upgraded to an image that crashes',
   partition: 'the fleet is upgraded while one machine is cut off from the others',
 } as const;
-type Name = keyof typeof STORIES;
+type Name = keyof typeof SCENARIOS;
 
 const HELP = `Checks on a kind cluster that no failure makes a validator sign two versions of one height, or loses a chunk.
 
     npm run test:trust -- [--only NAME[,NAME]] [--before COMMIT]
 
-  --only NAMES     run only these comma-separated stories
-  --before COMMIT  the earlier release for the story "releases" (default 0c13d63, release 0.1.0)
+  --only NAMES     run only these comma-separated scenarios
+  --before COMMIT  the earlier release for the scenario "releases" (default 0c13d63, release 0.1.0)
   --help           show this help
 
 It creates the kind cluster "murmuration-trust" and deletes it at the end; KEEP=1 keeps it for the next run. It takes about half
 an hour. Four validators learn and vote all the time. Every five seconds the signing records, certificates and evidence on all
-volumes are read. They are merged at the end. The exit code is 1 if a story fails, or if a key has signed two versions of one
+volumes are read. They are merged at the end. The exit code is 1 if a scenario fails, or if a key has signed two versions of one
 height, a height has two certified versions, or a chunk was on no disk.
 
-Stories:
-${Object.entries(STORIES)
+Scenarios:
+${Object.entries(SCENARIOS)
   .map(([name, what]) => `  ${name.padEnd(10)} ${what}`)
   .join('\n')}`;
 
@@ -51,9 +51,9 @@ if (values.help) {
   console.log(HELP);
   process.exit(0);
 }
-const names = (values.only?.split(',') ?? Object.keys(STORIES)) as readonly Name[];
-const unknown = names.find((name) => !(name in STORIES));
-if (unknown !== undefined) refuse(`There is no story "${unknown}". See --help.`);
+const names = (values.only?.split(',') ?? Object.keys(SCENARIOS)) as readonly Name[];
+const unknown = names.find((name) => !(name in SCENARIOS));
+if (unknown !== undefined) refuse(`There is no scenario "${unknown}". See --help.`);
 
 const tell = (line: string): void => console.error(`${new Date().toISOString().slice(11, 19)} ${line}`);
 const stage = await Stage.make(tell);
@@ -63,7 +63,7 @@ try {
   tell('building the images');
   const now = await stage.build();
   const before = names.includes('releases') ? await stage.buildCommit(values.before) : now;
-  const stories: Readonly<Record<Name, Story>> = {
+  const scenarios: Readonly<Record<Name, Scenario>> = {
     releases: releases(before, now),
     machine: lostMachine,
     volume: oldVolume,
@@ -79,24 +79,24 @@ try {
   await stage.ready(300, before.image);
   records.start();
   await stage.versions(2, 180);
-  for (const name of names) await run(name, stories[name]);
+  for (const name of names) await run(name, scenarios[name]);
 } finally {
   await records.stop();
   if (process.env.KEEP !== '1') await stage.remove();
 }
 console.log(
-  grid(['story', 'what was done', 'what was seen', 'versions', 'longest pause', 'fewest copies of a chunk'], rows),
+  grid(['scenario', 'what was done', 'what was seen', 'versions', 'longest pause', 'fewest copies of a chunk'], rows),
 );
 const { faults, votes, heights } = records;
 console.log(`\n${votes} votes on ${heights} heights: ${faults.length === 0 ? 'no double vote' : faults.join('\n')}`);
 if (faults.length > 0) process.exitCode = 1;
 
-async function run(name: Name, story: Story): Promise<void> {
-  tell(`${name}: ${STORIES[name]}`);
+async function run(name: Name, scenario: Scenario): Promise<void> {
+  tell(`${name}: ${SCENARIOS[name]}`);
   records.begin();
   let seen: string;
   try {
-    seen = await story(stage);
+    seen = await scenario(stage);
     await stage.replicated(180);
   } catch (error) {
     process.exitCode = 1;
@@ -104,12 +104,12 @@ async function run(name: Name, story: Story): Promise<void> {
     seen = `FAILED: ${String(error).split('\n')[0]}`;
   }
   const { versions, longestPause, fewestCopies } = await records.end();
-  // Each story waits for new versions, so without any the records are incomplete.
+  // Each scenario waits for new versions, so without any the records are incomplete.
   if (versions === 0 || fewestCopies < 1) process.exitCode = 1;
   tell(`${name}: ${seen}; ${versions} versions, longest pause ${longestPause.toFixed(0)} s, ${fewestCopies} copies`);
   rows.push([
     `\`${name}\``,
-    STORIES[name],
+    SCENARIOS[name],
     seen,
     String(versions),
     `${longestPause.toFixed(0)} s`,

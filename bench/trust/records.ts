@@ -10,7 +10,7 @@ const EVERY_MS = 5_000;
 /** Files that have changed shortly before the last reading are read again, since clocks and file systems are not exact. ms */
 const OVERLAP_MS = 5_000;
 
-/** What was certified during a story. */
+/** What was certified during a scenario. */
 export interface Span {
   /** Number of versions that were certified. */
   readonly versions: number;
@@ -58,7 +58,7 @@ export class Records {
     await this.#read(Date.now() / 1000);
   }
 
-  /** Begins a story. */
+  /** Begins a scenario. */
   begin(): void {
     this.#versions = 0;
     this.#longestPause = 0;
@@ -66,7 +66,7 @@ export class Records {
     this.#certifiedAt = performance.now();
   }
 
-  /** Ends a story. */
+  /** Ends a scenario. */
   async end(): Promise<Span> {
     // The last versions may be newer than the last reading.
     await Promise.allSettled([this.#readNew()]);

@@ -1,11 +1,11 @@
 import { command, eventually, type ValidatorStatus } from '../../test/e2e/cluster.ts';
 import { FLEET, VALIDATORS } from './fleet.ts';
+import type { Scenario } from './scenario.ts';
 import { isReady, isRolledBack, type Release, type Stage } from './stage.ts';
-import type { Story } from './story.ts';
 
 /** Upgrades a running fleet from an earlier release to the present one, back, and forward again. */
 export const releases =
-  (before: Release, now: Release): Story =>
+  (before: Release, now: Release): Scenario =>
   async (stage) => {
     await change(stage, now);
     await change(stage, before);
@@ -38,7 +38,7 @@ const agesOf = async (stage: Stage): Promise<readonly number[]> => (await models
 
 /** The fleet is upgraded to an image whose program ends at once. */
 export const brokenImage =
-  ({ image }: Release): Story =>
+  ({ image }: Release): Scenario =>
   async (stage) => {
     const broken = 'murmuration-broken:1';
     await command(

@@ -86,7 +86,7 @@ export class BlockFiles {
   }
 
   /** Checks that this many bytes could be written now. @throws VolumeFullError, or the disk's error */
-  room(bytes: number): Promise<void> {
+  checkSpace(bytes: number): Promise<void> {
     return this.#headroom.check(bytes);
   }
 

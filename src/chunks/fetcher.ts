@@ -108,7 +108,7 @@ export class ChunkFetcher {
         for (const index of unit.indexes) onChunk?.(index, unit.cid);
       }
       // Otherwise a validator with a full volume would make others send the same chunks again and again.
-      await store.room(units.reduce((sum, { index }) => sum + chunkLength(manifest, index), 0));
+      await store.checkSpace(units.reduce((sum, { index }) => sum + chunkLength(manifest, index), 0));
       const { bytes, duplicateBytes } = await swarm.download(manifestCid, { units, sources, signal, onChunk });
       await store.flush();
       if (fetched > 0) onFetched();

@@ -259,10 +259,10 @@ export class ChunkStore {
    * Check that there is room for this many bytes before they are requested from peers. It reserves nothing.
    * @throws VolumeFullError, or the disk's error
    */
-  async room(bytes: number): Promise<void> {
+  async checkSpace(bytes: number): Promise<void> {
     if (bytes === 0) return; // even when other files use what should stay free
     this.#checkQuota(bytes);
-    await this.#files.room(bytes);
+    await this.#files.checkSpace(bytes);
   }
 
   /** Bytes of blocks that can still be stored, under `maxBytes` and the free space of the volume. */

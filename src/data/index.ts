@@ -30,4 +30,4 @@ export {
   splitRows,
   validationRows,
 } from './split.ts';
-export { fileNameOf, prepareData, readTable, type TableSpec, type Tables } from './tables.ts';
+export { type DataSpec, fileNameOf, prepareData, readTable, type TableSpec, type Tables } from './tables.ts';

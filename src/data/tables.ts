@@ -24,11 +24,14 @@ export interface Tables {
   readonly scale: number | undefined;
 }
 
+/** How the data of a model are read and split. `source` is absent for a file that is given directly, such as a user's. */
+export type DataSpec = Omit<ModelData, 'source'> & Partial<Pick<ModelData, 'source'>>;
+
 /** Maximum value of a byte, the default divisor for bytes. */
 const BYTE_SCALE = 255;
 
 /** Name of the file that `spec.data.source` points to, for messages. */
-export function fileNameOf(source: ModelData['source']): string {
+export function fileNameOf(source: DataSpec['source'] = {}): string {
   if (source.builtin !== undefined) return BUILTIN_DATASETS[source.builtin].file;
   if (source.url !== undefined) return new URL(source.url).pathname.split('/').at(-1) || redactedUrl(source.url);
   if (source.configMap !== undefined) return source.configMap.key;
@@ -41,7 +44,7 @@ export function fileNameOf(source: ModelData['source']): string {
  */
 export async function prepareData(
   init: {
-    readonly model: { readonly spec: { readonly data: ModelData } };
+    readonly model: { readonly spec: { readonly data: DataSpec } };
     readonly data: DataFile;
     /** Name of `data`, for messages. Default: the file of the spec's source. */
     readonly dataName?: string | undefined;
@@ -52,7 +55,7 @@ export async function prepareData(
   context: ReadContext,
 ): Promise<Tables> {
   const { data } = init.model.spec;
-  const facts = data.source.builtin === undefined ? undefined : BUILTIN_DATASETS[data.source.builtin];
+  const facts = data.source?.builtin === undefined ? undefined : BUILTIN_DATASETS[data.source.builtin];
   const spec = { ...data, missing: data.missing ?? facts?.missing, schema: init.schema };
   const shared = await readTable(init.data, init.dataName ?? fileNameOf(spec.source), spec, context);
   try {

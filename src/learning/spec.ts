@@ -1,8 +1,9 @@
 import type { ModelSpec } from '../api/index.ts';
+import type { DataSpec } from '../data/index.ts';
 import { taskOf } from './task/tasks.ts';
 
 /** What this module needs of a Model's spec. */
-export type LearnableModelSpec = Pick<ModelSpec, 'architecture' | 'data' | 'learning'>;
+export type LearnableModelSpec = Pick<ModelSpec, 'architecture' | 'learning'> & { readonly data: DataSpec };
 
 /** The loss margin of a model's task. The task itself is not exported: its type would make programs that use the library load TensorFlow.js's types. */
 export const lossMarginOf = ({ architecture, data }: LearnableModelSpec): number =>

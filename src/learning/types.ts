@@ -110,7 +110,7 @@ export interface LearnerInit {
   readonly partition: PartitionSlot;
   /** The raw data file, as `loadData` returns it. Bytes in memory are copied to the worker. */
   readonly data: DataFile;
-  /** Name of `data`, for messages. Default: the file of the spec's source. With a name, that source may be empty. */
+  /** Name of `data`, for messages. Default: the file of the spec's source. */
   readonly dataName?: string | undefined;
   /** For partition `own`: the validator's own data file to train on; `data` is then for testing only. */
   readonly ownData?: DataFile | undefined;

@@ -105,7 +105,6 @@ export class OwnModel {
           data: {
             ...spec,
             ...(offer.shape === undefined ? {} : { shape: offer.shape }),
-            source: {},
             partition: 'iid',
             split: { ...spec.split, testRows },
           },

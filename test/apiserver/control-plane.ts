@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Agent, request } from 'undici';
 import { freePort } from '../free-port.ts';
-import { limit, patient } from '../pace.ts';
+import { limit, patient } from '../time-limits.ts';
 
 /** Address and administrator credentials of an API server. */
 export interface Access {

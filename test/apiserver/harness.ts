@@ -3,7 +3,7 @@ import { Agent, request } from 'undici';
 import { inject } from 'vitest';
 import { customResourceDefinition } from '../../src/api/crd.ts';
 import { KINDS, type KindName } from '../../src/api/kinds.ts';
-import { limit } from '../pace.ts';
+import { limit } from '../time-limits.ts';
 import type { Access } from './control-plane.ts';
 
 const OURS = (Object.keys(KINDS) as readonly KindName[]).map(customResourceDefinition);

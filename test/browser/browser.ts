@@ -4,7 +4,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Readable, Writable } from 'node:stream';
-import { limit } from '../pace.ts';
+import { limit } from '../time-limits.ts';
 
 /** How the page is shown. */
 export interface Screen {

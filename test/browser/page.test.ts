@@ -6,7 +6,7 @@ import { loadKubeConfig } from '../../src/cli/cluster/find-kubeconfig.ts';
 import { problemsOf } from '../../src/cli/fleet/problems.ts';
 import { type CurvePoint, type RunningPage, startPage, startSharedPage } from '../../src/ui/index.ts';
 import { apiServer, type TestApi } from '../apiserver/harness.ts';
-import { patient } from '../pace.ts';
+import { patient } from '../time-limits.ts';
 import { Browser, type Screen } from './browser.ts';
 import { makeUp } from './made-up-fleet.ts';
 

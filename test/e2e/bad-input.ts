@@ -30,7 +30,7 @@ spec:
 ${spec}
 ---`;
 
-/** Wrong input that a real kubelet or API server judges. The other kinds are in test/story/bad-input.test.ts. */
+/** Wrong input that a real kubelet or API server judges. The other kinds are in test/scenario/bad-input.test.ts. */
 export const badInput = (): void => {
   describe('wrong input leads to a condition with a reason and a fix, and correcting the spec is enough', () => {
     const cluster = new Cluster(inject('kubeconfig'), 'bad-input');

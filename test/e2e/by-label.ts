@@ -1,5 +1,5 @@
 import { describe, expect, inject, test } from 'vitest';
-import { patient } from '../pace.ts';
+import { patient } from '../time-limits.ts';
 import { Cluster, condition, eventually } from './cluster.ts';
 
 export const byLabel = (): void => {

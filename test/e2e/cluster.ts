@@ -1,7 +1,7 @@
 import { execFile, execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { limit } from '../pace.ts';
+import { limit } from '../time-limits.ts';
 
 const run = promisify(execFile);
 const root = new URL('../..', import.meta.url).pathname;

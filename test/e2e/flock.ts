@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, inject, test } from 'vitest';
-import { patient } from '../pace.ts';
+import { patient } from '../time-limits.ts';
 import { Cluster, command, condition, eventually } from './cluster.ts';
 
 const NODES = ['flock-0', 'flock-1', 'flock-2', 'flock-3'];

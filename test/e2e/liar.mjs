@@ -3,7 +3,7 @@
 import { hostname } from 'node:os';
 import { Guard } from '/app/dist/learning/exchange/guard.js';
 import { Participant } from '/app/dist/learning/exchange/participant.js';
-import { Network } from '/app/dist/learning/runtime/network.js';
+import { CompiledModel } from '/app/dist/learning/runtime/compiled-model.js';
 
 /** Number of classes. */
 const CLASSES = 10;
@@ -61,8 +61,8 @@ const ATTACKS = {
     sending((own) => (heard.length === 0 ? own : mean(own).map((m) => -0.5 * m)))();
   },
   'label-roll': () => {
-    const { step } = Network.prototype;
-    Network.prototype.step = function lie(features, labels, age) {
+    const { step } = CompiledModel.prototype;
+    CompiledModel.prototype.step = function lie(features, labels, age) {
       return step.call(
         this,
         features,
@@ -92,7 +92,7 @@ const ATTACKS = {
   },
   // Claims to train but only merges: its age grows, and it serves the average of the received models.
   'free-rider': () => {
-    Network.prototype.step = () => 0;
+    CompiledModel.prototype.step = () => 0;
   },
 };
 

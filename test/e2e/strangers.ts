@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { afterAll, describe, expect, inject, test } from 'vitest';
 import { generateIdentity } from '../../src/membership/index.ts';
-import { patient } from '../pace.ts';
+import { patient } from '../time-limits.ts';
 import { Cluster, eventually } from './cluster.ts';
 
 interface Line {

@@ -5,8 +5,8 @@ import { type ControlPlane, startControlPlane } from '../apiserver/control-plane
 import { installKinds } from '../apiserver/harness.ts';
 import { fleet } from '../apiserver/operator/stage.ts';
 import { inventory, missed } from './compare-results.ts';
-import { disturbedStage, SHORT, untilNone } from './run-story.ts';
-import { settled } from './story.ts';
+import { disturbedStage, SHORT, untilNone } from './run-scenario.ts';
+import { settled } from './scenario.ts';
 
 const LIMIT_MS = 60_000;
 

@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, describe, expect, inject, it } from 'vitest';
 import { fleet, type Stage } from '../apiserver/operator/stage.ts';
-import { patient } from '../pace.ts';
+import { patient } from '../time-limits.ts';
 import { missed } from './compare-results.ts';
 import type { FaultProxy } from './proxy.ts';
-import { disturbedStage, untilNone } from './run-story.ts';
-import { settled } from './story.ts';
+import { disturbedStage, untilNone } from './run-scenario.ts';
+import { settled } from './scenario.ts';
 
 /** An eighth of the operator's usual times, which are tested in test/unit/kube/manager/health.test.ts. */
 const times = { watchTimeoutSeconds: 5, watchIdleMs: 6_300, stuckMs: 7_000, deadMs: 22_000, graceMs: 2_000 };

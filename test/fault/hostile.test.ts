@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { campaign } from '../fuzz/campaign.ts';
-import { patient } from '../pace.ts';
+import { patient } from '../time-limits.ts';
 
 /** Duration, longer on a busy machine. `npm run fuzz:wire` can run for minutes. */
 const DURATION_MS = 10_000;

@@ -4,7 +4,7 @@ import { seeded } from '../../src/base/random.ts';
 import { type ControlPlane, startControlPlane } from '../apiserver/control-plane.ts';
 import { installKinds } from '../apiserver/harness.ts';
 import { type Begin, faults } from './faults.ts';
-import { play, SHORT } from './run-story.ts';
+import { play, SHORT } from './run-scenario.ts';
 
 const HELP = `Mixes of faults between the operator and a real kube-apiserver and etcd.
 

@@ -10,7 +10,7 @@ import { connect, type TestApi } from '../apiserver/harness.ts';
 import { FaultyProxy } from '../apiserver/kube/proxy.ts';
 import { operatorAccount } from '../apiserver/operator/account.ts';
 import { FakeKubelet } from '../apiserver/operator/kubelet.ts';
-import { patient } from '../pace.ts';
+import { patient } from '../time-limits.ts';
 import { OperatorProcess } from './operator-process.ts';
 
 const wait = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));

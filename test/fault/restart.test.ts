@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type ControlPlane, startControlPlane } from '../apiserver/control-plane.ts';
 import { installKinds } from '../apiserver/harness.ts';
-import { play, SHORT } from './run-story.ts';
+import { play, SHORT } from './run-scenario.ts';
 
 const LIMIT_MS = 60_000;
 

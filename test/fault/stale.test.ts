@@ -4,8 +4,8 @@ import { StakeKeyReservation, ValidatorFleet, ValidatorNode } from '../../src/op
 import { fleet, has, node, type Stage } from '../apiserver/operator/stage.ts';
 import { inventory, keysMadeTwice, keysOf, missed } from './compare-results.ts';
 import type { FaultProxy } from './proxy.ts';
-import { disturbedStage, SHORT, untilNone } from './run-story.ts';
-import { settled } from './story.ts';
+import { disturbedStage, SHORT, untilNone } from './run-scenario.ts';
+import { settled } from './scenario.ts';
 
 /** How long the operator runs with outdated data. ms */
 const HARM_MS = 4_000;

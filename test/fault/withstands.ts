@@ -1,6 +1,6 @@
 import { expect, inject, it } from 'vitest';
 import type { Begin } from './faults.ts';
-import { type Played, play, SHORT } from './run-story.ts';
+import { type Played, play, SHORT } from './run-scenario.ts';
 
 /** Number of runs in parallel, since they mostly wait. */
 const AT_ONCE = 6;
@@ -33,7 +33,7 @@ export function withstands(faults: Readonly<Record<string, Begin>>): void {
     nothing: [],
     ...Object.fromEntries(Object.entries(faults).map(([name, begin]) => [name, [begin]])),
   });
-  for (const story of played.values()) story.catch(() => undefined);
+  for (const scenario of played.values()) scenario.catch(() => undefined);
 
   it('finishes its work without faults', async () => {
     const { problems, log } = await (played.get('nothing') as Promise<Played>);

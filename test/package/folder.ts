@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { patient } from '../pace.ts';
+import { patient } from '../time-limits.ts';
 
 /** Folder of the checkout. */
 export const root = fileURLToPath(new URL('../../', import.meta.url));

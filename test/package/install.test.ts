@@ -2,9 +2,9 @@ import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { patient } from '../pace.ts';
-import { Home } from '../story/cluster.ts';
-import { laterLife } from '../story/later-life.ts';
+import { Home } from '../scenario/cluster.ts';
+import { laterLife } from '../scenario/later-life.ts';
+import { patient } from '../time-limits.ts';
 import { Folder, root } from './folder.ts';
 
 const quietly = ['--no-audit', '--no-fund', '--prefer-offline'];

@@ -2,7 +2,7 @@ import { type Layout, mergeInto } from '../model/weight-layout.ts';
 
 /**
  * A model that can be trained, as strategies see it: flat weights, training on the local rows, and a loss on the validation set. The
- * training worker implements it with a Network, the fleet simulator with a few loops over rows.
+ * training worker implements it with a CompiledModel, the fleet simulator with a few loops over rows.
  */
 export interface Trainee {
   readonly layout: Layout;

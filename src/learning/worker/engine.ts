@@ -32,7 +32,7 @@ import { checkTokens } from '../model/check-tokens.ts';
 import { type Start, startOf } from '../model/start-model.ts';
 import { vocabularyOf } from '../model/topology.ts';
 import { allFinite, fromTensors, toTensors } from '../model/weight-layout.ts';
-import { Network } from '../runtime/network.ts';
+import { CompiledModel } from '../runtime/compiled-model.ts';
 import type { Backend } from '../runtime/tensorflow/backend.ts';
 import { buildModel } from '../runtime/tensorflow/build-model.ts';
 import type {
@@ -66,12 +66,12 @@ export interface EngineOptions {
 }
 
 /**
- * Trains one model on this thread: reads its data, and connects its Network with the strategy of the fleet.
+ * Trains one model on this thread: reads its data, and connects its CompiledModel with the strategy of the fleet.
  * Every method is synchronous. The training worker runs it; see Learner for what the methods do.
  */
 export class Engine {
   readonly #model: ModelInit;
-  readonly #network: Network;
+  readonly #compiled: CompiledModel;
   readonly #evaluator: Evaluator;
   readonly #vocabulary: number | undefined;
   readonly #scaling: Scaling;
@@ -83,14 +83,14 @@ export class Engine {
   /** Evaluation of the present weights; undefined once they have changed. */
   #evaluation: Evaluation | undefined;
 
-  private constructor(network: Network, options: EngineOptions, tables: Tables) {
+  private constructor(compiled: CompiledModel, options: EngineOptions, tables: Tables) {
     const { shared, own, scale } = tables;
     const { spec, uid, probeSeed } = options.model;
     this.#tables = tables;
     this.#model = options.model;
-    this.#network = network;
+    this.#compiled = compiled;
     this.#vocabulary = vocabularyOf(spec.architecture);
-    const evaluator = new Evaluator(network);
+    const evaluator = new Evaluator(compiled);
     this.#evaluator = evaluator;
 
     const split = splitRows(shared.rows, spec.data.split);
@@ -103,7 +103,7 @@ export class Engine {
     this.#validation = new Sample(shared, validation, this.#scaling);
     const judged = new Sample(
       shared,
-      judgedRows(validation, spec.data.partition, network.isConvolutional),
+      judgedRows(validation, spec.data.partition, compiled.isConvolutional),
       this.#scaling,
     );
     const trained = {
@@ -117,13 +117,13 @@ export class Engine {
     };
     this.#trainingRows = new TrainingRows(trained, options.partition);
 
-    const start = new Float32Array(network.layout.size);
-    network.read(start);
+    const start = new Float32Array(compiled.layout.size);
+    compiled.read(start);
     const trainee: Trainee = {
-      layout: network.layout,
-      baselineLoss: network.task.baselineLoss,
+      layout: compiled.layout,
+      baselineLoss: compiled.task.baselineLoss,
       train: (weights, age) => this.#train(weights, age),
-      followMerge: (...merge) => network.followMerge(...merge),
+      followMerge: (...merge) => compiled.followMerge(...merge),
       validationLoss: (weights) => evaluator.evaluate(weights, judged).loss,
       mergedValidationLoss: (weights, received, share) =>
         evaluator.evaluateMerged(weights, received, share, judged).loss,
@@ -132,7 +132,7 @@ export class Engine {
       uid,
       trainee,
       start,
-      strategy: createStrategy(spec.learning, network.layout.size),
+      strategy: createStrategy(spec.learning, compiled.layout.size),
       packing: packingOf(spec.learning.compression),
       guard: new Guard(trainee, guardOptionsOf(spec)),
       outliers: outliersOf(spec, trainee),
@@ -145,7 +145,7 @@ export class Engine {
   static async create(backend: Backend, given: EngineOptions): Promise<Engine> {
     const { limits = DEFAULT_DATA_LIMITS, scratch = tmpdir(), onProgress } = given;
     const tables = await prepareData(given, { limits, scratch, onProgress });
-    let network: Network | undefined;
+    let compiled: CompiledModel | undefined;
     try {
       const { shared } = tables;
       const { init, start } = withStart(given, shared.columns);
@@ -154,11 +154,11 @@ export class Engine {
       // An existing model defines the shape of its records itself.
       const record = start === undefined ? shared : { columns: shared.columns };
       const model = await buildModel(backend, spec.architecture, record, shared.classes, seedOf(uid));
-      network = new Network(backend, model, spec, shared.columns, shared.classes);
-      if (start !== undefined) network.write(start.flat(network.layout));
-      return new Engine(network, init, tables);
+      compiled = new CompiledModel(backend, model, spec, shared.columns, shared.classes);
+      if (start !== undefined) compiled.write(start.flat(compiled.layout));
+      return new Engine(compiled, init, tables);
     } catch (error) {
-      network?.dispose();
+      compiled?.dispose();
       tables.shared.close();
       tables.own?.close();
       throw error;
@@ -171,7 +171,7 @@ export class Engine {
 
   /** Name of the runtime that computes the model. */
   get runtime(): string {
-    return this.#network.runtime;
+    return this.#compiled.runtime;
   }
 
   get maxMessageBytes(): number {
@@ -232,11 +232,11 @@ export class Engine {
   }
 
   snapshot(): Snapshot {
-    return { age: this.age, tensors: toTensors(this.#participant.average, this.#network.layout) };
+    return { age: this.age, tensors: toTensors(this.#participant.average, this.#compiled.layout) };
   }
 
   load(snapshot: Snapshot): void {
-    const flat = fromTensors(snapshot.tensors, this.#network.layout);
+    const flat = fromTensors(snapshot.tensors, this.#compiled.layout);
     if (!Number.isSafeInteger(snapshot.age) || snapshot.age < 0) {
       throw new ModelError(`The weights have age ${snapshot.age}, which is not a number of updates.`);
     }
@@ -246,7 +246,7 @@ export class Engine {
 
   score(snapshot?: Snapshot): Evaluation {
     const { average } = this.#participant;
-    const weights = snapshot === undefined ? average : fromTensors(snapshot.tensors, this.#network.layout);
+    const weights = snapshot === undefined ? average : fromTensors(snapshot.tensors, this.#compiled.layout);
     return this.#evaluator.evaluate(weights, this.#validation);
   }
 
@@ -275,20 +275,20 @@ export class Engine {
   }
 
   dispose(): void {
-    this.#network.dispose();
+    this.#compiled.dispose();
     this.#tables.shared.close();
     this.#tables.own?.close();
   }
 
   #train(weights: Float32Array, age: number): { readonly steps: number; readonly loss: number } {
     const { localSteps } = this.#model.spec.learning;
-    this.#network.write(weights);
+    this.#compiled.write(weights);
     let sum = 0;
     for (let step = 0; step < localSteps; step++) {
       const { features, labels } = this.#trainingRows.next();
-      sum += this.#network.step(features, labels, age + step + 1);
+      sum += this.#compiled.step(features, labels, age + step + 1);
     }
-    if (!Number.isFinite(sum) || !this.#network.read(weights)) {
+    if (!Number.isFinite(sum) || !this.#compiled.read(weights)) {
       throw new TrainingDivergedError(divergedMessage(this.#model, age));
     }
     return { steps: localSteps, loss: sum / localSteps };

@@ -1,38 +1,38 @@
 import type { Sample } from '../../data/index.ts';
 import { allFinite } from '../model/weight-layout.ts';
-import type { Network } from '../runtime/network.ts';
+import type { CompiledModel } from '../runtime/compiled-model.ts';
 import type { Evaluation } from '../types.ts';
 
 /** Rows that are evaluated at once. */
 const BATCH = 512;
 
-/** Measures weights on labelled rows, and predicts with them. It writes them into the network. */
+/** Measures weights on labelled rows, and predicts with them. It writes them into the model. */
 export class Evaluator {
-  readonly #network: Network;
+  readonly #compiled: CompiledModel;
 
-  constructor(network: Network) {
-    this.#network = network;
+  constructor(compiled: CompiledModel) {
+    this.#compiled = compiled;
   }
 
   evaluate(weights: Float32Array, sample: Sample): Evaluation {
-    this.#network.write(weights);
+    this.#compiled.write(weights);
     return this.#measure(sample);
   }
 
   /** The same for what `mergeInto` would make of the weights; needs no memory for it. */
   evaluateMerged(weights: Float32Array, received: Float32Array, share: number, sample: Sample): Evaluation {
-    this.#network.write(weights);
-    this.#network.blend(received, share);
+    this.#compiled.write(weights);
+    this.#compiled.blend(received, share);
     return this.#measure(sample);
   }
 
   #measure(sample: Sample): Evaluation {
-    const { task } = this.#network;
+    const { task } = this.#compiled;
     let loss = 0;
     let accuracy = 0;
     for (let start = 0; start < sample.size; start += BATCH) {
       const { features, labels } = sample.cachedSlice(start, start + BATCH);
-      const logits = this.#network.logits(features);
+      const logits = this.#compiled.logits(features);
       labels.forEach((label, i) => {
         const row = this.#row(logits, i);
         loss += task.loss(row, label);
@@ -44,16 +44,16 @@ export class Evaluator {
 
   /** Predictions for `rows` rows of scaled features; undefined for a row whose logits are not finite. */
   predict(weights: Float32Array, features: Float32Array, rows: number): (number[] | undefined)[] {
-    this.#network.write(weights);
-    const logits = this.#network.logits(features);
+    this.#compiled.write(weights);
+    const logits = this.#compiled.logits(features);
     return Array.from({ length: rows }, (_, i) => {
       const row = this.#row(logits, i);
-      return allFinite(row) ? this.#network.task.predict(row) : undefined;
+      return allFinite(row) ? this.#compiled.task.predict(row) : undefined;
     });
   }
 
   #row(logits: Float32Array, row: number): Float32Array {
-    const { units } = this.#network.task.output;
+    const { units } = this.#compiled.task.output;
     return logits.subarray(row * units, (row + 1) * units);
   }
 }

@@ -140,7 +140,7 @@ export class ModelTask {
   }
 
   /** Has the learner train on the user rows as they are now. Never rejects. */
-  async lendAgain(): Promise<void> {
+  async reloadUserRows(): Promise<void> {
     if (this.#learner !== undefined) await this.#addUserRows(this.#learner);
   }
 

@@ -56,7 +56,7 @@ export async function openContext(
       identity: state.identity,
       authority: options.authority,
       listen: [options.listen],
-      directPort: options.linesPort,
+      directPort: options.directPort,
       charters: state.charters,
       log: log.child({ room: 'overlay' }),
       clock: world.now,

@@ -20,7 +20,7 @@ export interface ValidatorOptions {
   /** Multiaddr to listen on. */
   readonly listen: string;
   /** Port for direct channels between members. Default: the one after that of `listen`. */
-  readonly linesPort?: number;
+  readonly directPort?: number;
   /** `host:port` of health, metrics, status and serving. */
   readonly http: string;
   /** `host:port` of the server for blocks of models, reachable from within the pod only. */

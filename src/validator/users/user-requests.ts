@@ -31,7 +31,7 @@ export interface UserRequestsOptions {
   readonly overlay: Pick<Overlay, 'handle' | 'charter'>;
   readonly opener: Opener;
   readonly rows: UserRows;
-  readonly task: (uid: string) => Pick<ModelTask, 'learner' | 'progress' | 'lendAgain'> | undefined;
+  readonly task: (uid: string) => Pick<ModelTask, 'learner' | 'progress' | 'reloadUserRows'> | undefined;
   /** Called after each request with the name of the Model, the kind of the request, and `ok` or the code of the refusal. */
   readonly onAnswered: (model: string, question: UserQuestion['k'], outcome: string) => void;
   /** Unix milliseconds. */
@@ -47,7 +47,7 @@ interface RequestContext {
   readonly terms: ModelUsers;
   readonly learner: Learner;
   readonly input: ModelInput;
-  readonly task: Pick<ModelTask, 'progress' | 'learner' | 'lendAgain'>;
+  readonly task: Pick<ModelTask, 'progress' | 'learner' | 'reloadUserRows'>;
 }
 
 /** Answers the requests of users. Everything that a user sends is checked. */
@@ -77,7 +77,7 @@ export class UserRequests {
   /** Deletes expired rows, and trains without them from then on. */
   async sweep(): Promise<void> {
     const { rows, overlay, task } = this.#options;
-    for (const uid of await rows.sweep(overlay.charter)) await task(uid)?.lendAgain();
+    for (const uid of await rows.sweep(overlay.charter)) await task(uid)?.reloadUserRows();
   }
 
   async #answer(request: Uint8Array, from: string): Promise<Uint8Array> {
@@ -132,7 +132,7 @@ export class UserRequests {
           setUserRows: (all) => learner.lend(all),
         });
         // The learner may have been replaced meanwhile.
-        if (task.learner !== learner) await task.lendAgain();
+        if (task.learner !== learner) await task.reloadUserRows();
         this.#options.log.info({ user: member.peerId, model: model.name, ...taken }, 'received rows from a user');
         return userAnswer.data.encode(taken);
       }
@@ -209,7 +209,7 @@ export class UserRequests {
   async #forget(uid: string, member: Member): Promise<Uint8Array> {
     const { rows, task } = this.#options;
     const forgotten = await rows.forget(uid, member.peerId);
-    if (forgotten > 0) await task(uid)?.lendAgain();
+    if (forgotten > 0) await task(uid)?.reloadUserRows();
     return userAnswer.forget.encode({ v: 1, rows: forgotten });
   }
 }

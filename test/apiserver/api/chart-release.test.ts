@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { delimiter, dirname } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { patient } from '../../pace.ts';
+import { patient } from '../../time-limits.ts';
 import { type ControlPlane, startControlPlane } from '../control-plane.ts';
 import { connect, type TestApi } from '../harness.ts';
 import { findHelm } from './helm.ts';

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { patient } from '../../pace.ts';
+import { patient } from '../../time-limits.ts';
 import { cases } from '../../unit/cli/cluster/kubeconfig-cases.ts';
 import { Stage, serverPair } from '../../unit/cli/cluster/kubeconfig-stage.ts';
 

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { run } from '../../../src/cli/run.ts';
 import { freePort } from '../../free-port.ts';
-import { patient } from '../../pace.ts';
+import { patient } from '../../time-limits.ts';
 import { type FakeIo, fakeIo } from '../../unit/cli/fake-io.ts';
 import { apiServer, type TestApi } from '../harness.ts';
 

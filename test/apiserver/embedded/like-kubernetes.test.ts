@@ -41,16 +41,16 @@ interface Answer {
   readonly body: { readonly metadata?: { readonly resourceVersion?: string } };
 }
 
-async function byApiServer(story: Scenario, step: Step, name: string, version: string | undefined): Promise<Answer> {
-  const root = story.apiVersion.includes('/') ? `/apis/${story.apiVersion}` : `/api/${story.apiVersion}`;
+async function byApiServer(scenario: Scenario, step: Step, name: string, version: string | undefined): Promise<Answer> {
+  const root = scenario.apiVersion.includes('/') ? `/apis/${scenario.apiVersion}` : `/api/${scenario.apiVersion}`;
   const query = new URLSearchParams({
     fieldManager: step.by ?? 'test',
     ...(step.strict === true ? { fieldValidation: 'Strict' } : {}),
     ...(step.force === undefined ? {} : { force: `${step.force}` }),
   });
-  const collection = `${root}/namespaces/${namespace}/${story.plural}`;
+  const collection = `${root}/namespaces/${namespace}/${scenario.plural}`;
   const path = `${collection}/${name}${step.subresource === undefined ? '' : `/${step.subresource}`}`;
-  const body = bodyOf(story, step, { namespace, name }, version);
+  const body = bodyOf(scenario, step, { namespace, name }, version);
   if (step.how === 'create') return api.call('POST', `${collection}?${query}`, body);
   if (step.how === 'replace') return api.call('PUT', `${path}?${query}`, body);
   return api.call('PATCH', `${path}?${query}`, body, TYPES[step.how]);
@@ -59,19 +59,19 @@ async function byApiServer(story: Scenario, step: Step, name: string, version: s
 const patchOf = (how: Exclude<Step['how'], 'create' | 'replace'>, body: unknown, force: boolean): Patch =>
   how === 'json' ? { type: how, operations: body } : how === 'apply' ? { type: how, body, force } : { type: how, body };
 
-function byEmbedded(story: Scenario, step: Step, name: string, version: string | undefined): Answer {
-  const [group = '', apiVersion = ''] = story.apiVersion.includes('/')
-    ? story.apiVersion.split('/')
-    : ['', story.apiVersion];
-  const resource = objects.resources.find(group, apiVersion, story.plural);
-  if (resource === undefined) throw new Error(`no ${story.plural}`);
+function byEmbedded(scenario: Scenario, step: Step, name: string, version: string | undefined): Answer {
+  const [group = '', apiVersion = ''] = scenario.apiVersion.includes('/')
+    ? scenario.apiVersion.split('/')
+    : ['', scenario.apiVersion];
+  const resource = objects.resources.find(group, apiVersion, scenario.plural);
+  if (resource === undefined) throw new Error(`no ${scenario.plural}`);
   const options: WriteOptions = {
     fieldManager: step.by ?? 'test',
     ...(step.strict === true ? { fieldValidation: 'Strict' } : {}),
     ...(step.subresource === undefined ? {} : { subresource: step.subresource }),
   };
   const ref = { namespace, name };
-  const body = bodyOf(story, step, { namespace, name }, version);
+  const body = bodyOf(scenario, step, { namespace, name }, version);
   try {
     const { object, created } =
       step.how === 'create'
@@ -87,14 +87,14 @@ function byEmbedded(story: Scenario, step: Step, name: string, version: string |
 }
 
 describe('the embedded cluster answers as the API server does, for', () => {
-  it.each(SCENARIOS.map((story, index) => [`a ${story.kind} ${story.title}`, story, index] as const))(
+  it.each(SCENARIOS.map((scenario, index) => [`a ${scenario.kind} ${scenario.title}`, scenario, index] as const))(
     '%s',
-    async (_, story, index) => {
+    async (_, scenario, index) => {
       let [real, own]: (string | undefined)[] = [];
-      for (const [at, step] of story.steps.entries()) {
-        const name = `story-${index}`;
-        const expected = await byApiServer(story, step, name, real);
-        const answer = byEmbedded(story, step, name, own);
+      for (const [at, step] of scenario.steps.entries()) {
+        const name = `scenario-${index}`;
+        const expected = await byApiServer(scenario, step, name, real);
+        const answer = byEmbedded(scenario, step, name, own);
         expect(comparable(answer, namespace), `step ${at + 1}`).toEqual(comparable(expected, namespace));
         real = expected.body.metadata?.resourceVersion ?? real;
         own = answer.body.metadata?.resourceVersion ?? own;

@@ -18,7 +18,7 @@ import {
   Service,
   Store,
 } from '../../../src/kube/index.ts';
-import { patient } from '../../pace.ts';
+import { patient } from '../../time-limits.ts';
 import { apiServer } from '../harness.ts';
 import { eventually } from './eventually.ts';
 import { configFor } from './proxy.ts';

@@ -1,7 +1,7 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { silent, systemClock } from '../../../src/base/index.ts';
 import { Caches, Client, ConfigMap } from '../../../src/kube/index.ts';
-import { patient } from '../../pace.ts';
+import { patient } from '../../time-limits.ts';
 import { apiServer } from '../harness.ts';
 import { eventually } from './eventually.ts';
 import { configFor, FaultyProxy } from './proxy.ts';

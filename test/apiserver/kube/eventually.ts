@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import { patient } from '../../pace.ts';
+import { patient } from '../../time-limits.ts';
 
 /** Waits until `read` returns the expected value. Default limit: 20 s, longer on a slow machine. */
 export const eventually = <T>(

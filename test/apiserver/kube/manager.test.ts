@@ -12,7 +12,7 @@ import {
   type ManagerOptions,
   Wakeups,
 } from '../../../src/kube/index.ts';
-import { patient } from '../../pace.ts';
+import { patient } from '../../time-limits.ts';
 import { apiServer } from '../harness.ts';
 import { eventually } from './eventually.ts';
 import { Gadget, gadget, installGadgets } from './gadget.ts';

@@ -12,7 +12,7 @@ import {
 } from '../../../src/kube/index.ts';
 import { ValidatorFleet, ValidatorNode } from '../../../src/operator/kinds.ts';
 import { type OperatorOptions, type RunningOperator, startOperator } from '../../../src/operator/operator.ts';
-import { limit } from '../../pace.ts';
+import { limit } from '../../time-limits.ts';
 import { apiServer, type TestApi } from '../harness.ts';
 import { operatorAccount } from './account.ts';
 import { FakeKubelet, POD_STOPS_WITHIN_MS } from './kubelet.ts';

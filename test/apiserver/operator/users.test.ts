@@ -3,7 +3,7 @@ import { USER_ENTRY_LABELS, userEntryName } from '../../../src/api/index.ts';
 import { removeEntry, writeEntry } from '../../../src/cli/user/membership.ts';
 import { ConfigMap } from '../../../src/kube/index.ts';
 import { generateIdentity, type Member } from '../../../src/membership/index.ts';
-import { patient } from '../../pace.ts';
+import { patient } from '../../time-limits.ts';
 import { fleet, type Stage, setStage, untilSettled } from './stage.ts';
 
 let stage: Stage;

@@ -4,7 +4,7 @@ import { Client } from '../../../src/kube/index.ts';
 import { History } from './history.ts';
 import { Milestones } from './milestones.ts';
 import { type Replay, replay } from './replay.ts';
-import { STORY } from './story.ts';
+import { SCENARIO } from './scenario.ts';
 
 /** The writes after which the operator is killed here. `npm run test:crash` tests all of them. */
 const SAMPLE = [7, 31, 73, 127, 181] as const;
@@ -22,9 +22,9 @@ beforeAll(async () => {
   history = await History.begin(client);
   // Run in parallel, each in its own namespace, since they mostly wait.
   const milestones = new Milestones();
-  undisturbed = replay({ access, history, story: STORY, milestones });
+  undisturbed = replay({ access, history, scenario: SCENARIO, milestones });
   for (const killAfter of SAMPLE) {
-    replays.set(killAfter, replay({ access, history, story: STORY, killAfter, milestones }));
+    replays.set(killAfter, replay({ access, history, scenario: SCENARIO, killAfter, milestones }));
   }
 });
 

@@ -7,14 +7,14 @@ import { installKinds } from '../../apiserver/harness.ts';
 import { History } from './history.ts';
 import { Milestones } from './milestones.ts';
 import { type Replay, replay } from './replay.ts';
-import { STORY } from './story.ts';
+import { SCENARIO } from './scenario.ts';
 
 const HELP = `Kills the operator after each of its writes while users create, change and delete a fleet, and checks that the result is the same.
 
 Usage: npm run test:crash -- [--from N] [--to N] [--parallel P]
 
   --from N      first write to kill after (default 1)
-  --to N        last write to kill after (default: until the story has no further one)
+  --to N        last write to kill after (default: until the scenario has no further one)
   --parallel P  replays side by side, each in namespaces of its own (default: 3 a core)
   --help        this text
 
@@ -66,9 +66,9 @@ async function run(access: Access): Promise<number> {
   config.loadFromFile(access.kubeconfig);
   const client = Client.from(config);
   const history = await History.begin(client);
-  const story = STORY;
+  const scenario = SCENARIO;
   const milestones = new Milestones();
-  const whole = replay({ access, history, story, milestones });
+  const whole = replay({ access, history, scenario, milestones });
   whole.then((done) => say('undisturbed', done));
   let next = from;
   let isOver = false;
@@ -77,7 +77,7 @@ async function run(access: Access): Promise<number> {
   const work = async (): Promise<void> => {
     while (!isOver && next <= to) {
       const killAfter = next++;
-      const done = await replay({ access, history, story, killAfter, milestones });
+      const done = await replay({ access, history, scenario, killAfter, milestones });
       if (done.killedAfter === undefined && done.problems.length === 0) isOver = true;
       else prefixes += 1;
       if (done.problems.length > 0) bad += 1;

@@ -1,12 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Access } from '../../apiserver/control-plane.ts';
-import { limit } from '../../pace.ts';
+import { limit } from '../../time-limits.ts';
 import type { History } from './history.ts';
 import { breaches } from './invariants.ts';
 import type { Milestones } from './milestones.ts';
+import type { Step } from './scenario.ts';
 import { Scene } from './scene.ts';
 import { differences, type Snapshot, snapshotOf } from './snapshot.ts';
-import type { Step } from './story.ts';
 import { WriteProxy } from './write-proxy.ts';
 
 /** The result of one run of all steps. */
@@ -27,7 +27,7 @@ export interface Replay {
 export interface ReplayOptions {
   readonly access: Access;
   readonly history: History;
-  readonly story: readonly Step[];
+  readonly scenario: readonly Step[];
   /** Kill the operator after this write, counted from 1. Default: never. */
   readonly killAfter?: number;
   /** Expected states, recorded by the run without a kill and compared by the others. */
@@ -44,7 +44,7 @@ const LOOK_MS = 250;
 const STILL_MS = 3_000;
 
 /** Runs the steps with one operator, kills it, and continues with another one. */
-export async function replay({ access, history, story, killAfter, milestones }: ReplayOptions): Promise<Replay> {
+export async function replay({ access, history, scenario, killAfter, milestones }: ReplayOptions): Promise<Replay> {
   const began = performance.now();
   const scene = await Scene.set(access, history);
   const after: Snapshot[] = [];
@@ -55,7 +55,7 @@ export async function replay({ access, history, story, killAfter, milestones }: 
   const proxy = await WriteProxy.open(access, {
     last: killAfter,
     onLast: () => {
-      killedIn = story[step]?.name;
+      killedIn = scenario[step]?.name;
       const { operator } = scene;
       operator?.kill('SIGKILL');
       heir = operator?.exited.then(() => scene.begin());
@@ -63,8 +63,8 @@ export async function replay({ access, history, story, killAfter, milestones }: 
   });
   try {
     await scene.begin(proxy.url);
-    for (; step < story.length && problems.length === 0; step++) {
-      const now = story[step] as Step;
+    for (; step < scenario.length && problems.length === 0; step++) {
+      const now = scenario[step] as Step;
       await now.act(scene);
       const expected = killAfter === undefined ? undefined : await milestones.at(step);
       const { snapshot, problem } = await settled(scene, now, expected);

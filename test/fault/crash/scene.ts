@@ -11,7 +11,7 @@ import { FakeKubelet } from '../../apiserver/operator/kubelet.ts';
 import { OperatorProcess } from '../operator-process.ts';
 import { collectGarbage } from './garbage-collector.ts';
 import type { History } from './history.ts';
-import type { Place } from './story.ts';
+import type { Place } from './scenario.ts';
 import { Validators } from './validators.ts';
 
 /** Interval of the simulated cluster components. ms */

@@ -60,7 +60,7 @@ export async function run(api: TestApi, { seed, steps, keepGoing, say }: RunOpti
       totals.steps += 1;
       totals.mutations += outcome.mutations;
       totals.refused += outcome.refused;
-      say(`seed ${seed} step ${number}: ${outcome.story.join('; ')}`);
+      say(`seed ${seed} step ${number}: ${outcome.scenario.join('; ')}`);
       if (outcome.problems.length > 0) {
         totals.failed.push(number);
         say(`seed ${seed} step ${number} FAILED:\n${outcome.problems.map((problem) => `    ${problem}`).join('\n')}`);
@@ -93,7 +93,7 @@ function isDear({ field, value }: Mutation): boolean {
 }
 
 interface Outcome {
-  readonly story: readonly string[];
+  readonly scenario: readonly string[];
   readonly problems: readonly string[];
   /** Summary of the state before and after. */
   readonly world: readonly string[];
@@ -113,7 +113,7 @@ class StepRun {
   readonly #world: World;
   readonly #base: Snapshot;
   readonly #step: Step;
-  readonly #story: string[] = [];
+  readonly #scenario: string[] = [];
   readonly #problems: string[] = [];
   readonly #written: Written[] = [];
   #mutations = 0;
@@ -128,7 +128,7 @@ class StepRun {
   async take(): Promise<Outcome> {
     const { random, evicted, hasty } = this.#step;
     if (evicted !== undefined) {
-      this.#story.push(`pod ${evicted} goes`);
+      this.#scenario.push(`pod ${evicted} goes`);
       await this.#world.evict(evicted);
     }
     const times = random() < CHANCE.second ? 2 : 1;
@@ -136,7 +136,7 @@ class StepRun {
     // A rejected change has no effect to wait for.
     if (this.#written.length === 0 && evicted === undefined) return this.#outcome(this.#base, this.#base);
     let mutatedWorld = this.#base;
-    if (hasty) this.#story.push('at once');
+    if (hasty) this.#scenario.push('at once');
     else mutatedWorld = await this.#rest('');
     await this.#goBack();
     const after = await this.#rest('back: ');
@@ -146,7 +146,7 @@ class StepRun {
 
   #outcome(mutatedWorld: Snapshot, after: Snapshot): Outcome {
     return {
-      story: this.#story,
+      scenario: this.#scenario,
       problems: this.#problems,
       world: [`before: ${brief(this.#base)}`, `after:  ${brief(mutatedWorld)}`, `back:   ${brief(after)}`],
       base: after,
@@ -182,12 +182,12 @@ class StepRun {
     this.#mutations += 1;
     const what = `${before === undefined ? 'new ' : ''}${target.kind} ${target.name.slice(0, 20)} ${describeMutation(mutation)}`;
     if (answer.code < 300) {
-      this.#story.push(what);
+      this.#scenario.push(what);
       this.#written.push({ target, before });
       return;
     }
     this.#refused += 1;
-    this.#story.push(`${what}: refused`);
+    this.#scenario.push(`${what}: refused`);
     this.#problems.push(...refusalProblems(answer, mutation).map((problem) => `${what} ${problem}`));
   }
 
@@ -207,7 +207,7 @@ class StepRun {
       const { code, body } = await this.#world.write(target, before);
       if (code < 300) continue;
       const message = String(body?.message);
-      this.#story.push(`no way back: ${message.slice(0, 200)}`);
+      this.#scenario.push(`no way back: ${message.slice(0, 200)}`);
       if (!/can grow but not shrink/.test(message))
         this.#problems.push(`back: ${target.kind} ${target.name}: ${message}`);
     }
@@ -215,7 +215,7 @@ class StepRun {
 
   #restored(after: Snapshot): readonly string[] {
     // Values that can only grow, and their consequences, stay as they are.
-    if (this.#story.some((line) => line.startsWith('no way back'))) return [];
+    if (this.#scenario.some((line) => line.startsWith('no way back'))) return [];
     if (after.of('validatornodes').some(isKeptSize)) return [];
     return differences(this.#base, after).filter((line) => !this.#isRetained(line));
   }

@@ -2,7 +2,7 @@ import { API_VERSION, KINDS, type KindName } from '../../../src/api/index.ts';
 import { cidOf } from '../../../src/chunks/index.ts';
 import type { Answer, TestApi } from '../../apiserver/harness.ts';
 import { type Stage, setStage } from '../../apiserver/operator/stage.ts';
-import { limit } from '../../pace.ts';
+import { limit } from '../../time-limits.ts';
 import { childProblems, judgementProblems } from './check-results.ts';
 import { type Any, FakeCluster, reservationOf } from './cluster.ts';
 import { FLEET, HERE, homeSpec, MODEL, PINNED, SOLO } from './initial-specs.ts';

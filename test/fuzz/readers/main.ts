@@ -1,5 +1,5 @@
 import { parseArgs } from 'node:util';
-import { patient } from '../../pace.ts';
+import { patient } from '../../time-limits.ts';
 import { FORMATS, randomFile } from './random-files.ts';
 import { TimedReader } from './timed-reader.ts';
 

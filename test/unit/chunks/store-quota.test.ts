@@ -55,9 +55,9 @@ describe('space for other files', () => {
   it('can be checked before a fetch, without reserving it', async () => {
     const { store } = await volume(1_000_000_000, 2_000);
     await store.put(block(0).bytes);
-    await store.room(999_997_900);
-    await expect(store.room(999_997_901)).rejects.toThrow(VolumeFullError);
-    await store.room(999_997_900);
+    await store.checkSpace(999_997_900);
+    await expect(store.checkSpace(999_997_901)).rejects.toThrow(VolumeFullError);
+    await store.checkSpace(999_997_900);
     expect(await store.freeBytes()).toBe(999_997_900);
   });
 
@@ -65,8 +65,8 @@ describe('space for other files', () => {
     const { disk, store } = await volume(10_000, 2_000);
     await replaceFile(disk, '/state/other', new Uint8Array(9_000));
     expect(await store.freeBytes()).toBe(0);
-    await expect(store.room(1)).rejects.toThrow(VolumeFullError);
-    await store.room(0);
+    await expect(store.checkSpace(1)).rejects.toThrow(VolumeFullError);
+    await store.checkSpace(0);
   });
 
   it('is left free when others fill the volume meanwhile', async () => {

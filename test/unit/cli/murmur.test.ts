@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { run } from '../../../src/cli/run.ts';
-import { patient } from '../../pace.ts';
+import { patient } from '../../time-limits.ts';
 import { fakeIo } from './fake-io.ts';
 
 const main = fileURLToPath(new URL('../../../src/cli/main.ts', import.meta.url));

@@ -1,6 +1,6 @@
 import { afterAll, expect, it } from 'vitest';
 import { TimedReader } from '../../fuzz/readers/timed-reader.ts';
-import { patient } from '../../pace.ts';
+import { patient } from '../../time-limits.ts';
 import { LONG } from './costly-files.ts';
 
 const reader = new TimedReader();

@@ -1,7 +1,7 @@
 import { afterAll, expect, it } from 'vitest';
 import { FORMATS, randomFile } from '../../fuzz/readers/random-files.ts';
 import { TimedReader } from '../../fuzz/readers/timed-reader.ts';
-import { patient } from '../../pace.ts';
+import { patient } from '../../time-limits.ts';
 
 /** The short form of `npm run fuzz:readers`. */
 const SEEDS = 60;

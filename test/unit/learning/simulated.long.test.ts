@@ -6,7 +6,7 @@ import { besideStragglers } from '../../../bench/learning/stragglers.ts';
 import { bundled, type Partition, softmaxes } from '../../../bench/learning/tables.ts';
 import { ModelSpec } from '../../../src/api/index.ts';
 import { seeded } from '../../../src/base/random.ts';
-import { Network } from '../../../src/learning/runtime/network.ts';
+import { CompiledModel } from '../../../src/learning/runtime/compiled-model.ts';
 import { buildModel } from '../../../src/learning/runtime/tensorflow/build-model.ts';
 import { wasm } from './fleet.ts';
 
@@ -36,7 +36,7 @@ describe('the plain learner', () => {
       learning: { optimizer: { name: 'sgd', learningRate: '0.3', decaySteps } },
     });
     const model = await buildModel(backend, spec.architecture, { columns }, 2, 1);
-    const network = new Network(backend, model, spec, columns, 2);
+    const network = new CompiledModel(backend, model, spec, columns, 2);
     const weights = new Float32Array(network.layout.size);
     network.read(weights);
     const plain = new Softmax(spambase, spambase.train, { ...STEPS, decaySteps }, seeded(1));

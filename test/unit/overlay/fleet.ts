@@ -10,7 +10,7 @@ import {
   signCharter,
 } from '../../../src/membership/index.ts';
 import { createOverlay, type Overlay, type Report } from '../../../src/overlay/index.ts';
-import { patient } from '../../pace.ts';
+import { patient } from '../../time-limits.ts';
 
 /** Real peers over real TCP on loopback, in this process, and an authority that signs their charters. */
 

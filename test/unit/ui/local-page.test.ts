@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { systemClock } from '../../../src/base/index.ts';
 import { Broadcast } from '../../../src/ui/broadcast.ts';
 import { type RunningPage, serveLocalPage } from '../../../src/ui/local-page.ts';
-import { patient } from '../../pace.ts';
+import { patient } from '../../time-limits.ts';
 
 const states = new Broadcast();
 let page: RunningPage;

@@ -86,7 +86,11 @@ async function stage(file: string | Uint8Array, ways: readonly Way[] = ['today']
           return { v: 1, rows: labels.length, until: 1 };
         },
       },
-      task: () => ({ learner: { ...learner, maxMessageBytes: 100 }, progress: { age: 1 }, lendAgain: async () => {} }),
+      task: () => ({
+        learner: { ...learner, maxMessageBytes: 100 },
+        progress: { age: 1 },
+        reloadUserRows: async () => {},
+      }),
       onAnswered: () => undefined,
       now: Date.now,
       monotonic: () => performance.now(),

@@ -17,7 +17,7 @@ import {
 import { generateStakeKey, publicKeyOf, type Signer, startSigner } from '../../../src/trust/index.ts';
 import { type RunningValidator, startValidator } from '../../../src/validator/index.ts';
 import type { World } from '../../../src/validator/world.ts';
-import { limit } from '../../pace.ts';
+import { limit } from '../../time-limits.ts';
 
 const NETWORK = 'test/default';
 

@@ -8,7 +8,7 @@ import type { PluginIo } from '../../../../src/cli/cluster/exec-plugin.ts';
 import { loadKubeConfig } from '../../../../src/cli/cluster/find-kubeconfig.ts';
 import { explain } from '../../../../src/cli/errors.ts';
 import { Client, CredentialsUnavailable, Namespace } from '../../../../src/kube/index.ts';
-import { patient } from '../../../pace.ts';
+import { patient } from '../../../time-limits.ts';
 import { StillClock } from '../../kube/clock.ts';
 import { clientPair, Stage, serverPair } from './kubeconfig-stage.ts';
 

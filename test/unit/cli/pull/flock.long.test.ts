@@ -15,7 +15,7 @@ import {
 } from '../../../../src/chunks/index.ts';
 import { fileCharterStore, generateIdentity, type Member } from '../../../../src/membership/index.ts';
 import { createOverlay, type Overlay, providerKey } from '../../../../src/overlay/index.ts';
-import { patient } from '../../../pace.ts';
+import { patient } from '../../../time-limits.ts';
 import { digits, eventually, Flock } from '../../validator/flock.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { tensorFlow } from './tensorflow.ts';

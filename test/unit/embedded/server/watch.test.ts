@@ -1,7 +1,7 @@
 import { request } from 'undici';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { WatchEvent } from '../../../../src/embedded/objects.ts';
-import { patient } from '../../../pace.ts';
+import { patient } from '../../../time-limits.ts';
 import { KINDS, standInServer, TOKEN } from './fakes.ts';
 
 let served: Awaited<ReturnType<typeof standInServer>>;

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type Clock, silent, systemClock } from '../../../../src/base/index.ts';
 import { type Client, Reflector, Store } from '../../../../src/kube/index.ts';
-import { limit } from '../../../pace.ts';
+import { limit } from '../../../time-limits.ts';
 import { type Act, hang, json, reset, ScriptedServer, status, stream } from '../client/scripted-server.ts';
 import { Widget, type Widget as WidgetObject, widget } from '../objects/objects.ts';
 

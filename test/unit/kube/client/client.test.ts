@@ -17,7 +17,7 @@ import {
   TooManyRequests,
   type Written,
 } from '../../../../src/kube/index.ts';
-import { patient } from '../../../pace.ts';
+import { patient } from '../../../time-limits.ts';
 import { Widget, widget } from '../objects/objects.ts';
 import { hang, json, reset, ScriptedServer, status, stream } from './scripted-server.ts';
 

@@ -3,7 +3,7 @@ import { createServer, type Socket } from 'node:net';
 import { KubeConfig } from '@kubernetes/client-node';
 import { expect, it } from 'vitest';
 import { Client, ConfigMap, DeadlineExceeded } from '../../../../src/kube/index.ts';
-import { patient } from '../../../pace.ts';
+import { patient } from '../../../time-limits.ts';
 
 it('aborts a call at its deadline even if no connection is established', async () => {
   const sockets: Socket[] = [];

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Architecture } from '../../../../src/api/index.ts';
-import { Network } from '../../../../src/learning/runtime/network.ts';
+import { CompiledModel } from '../../../../src/learning/runtime/compiled-model.ts';
 import { buildModel } from '../../../../src/learning/runtime/tensorflow/build-model.ts';
 import type { BackendName } from '../../../../src/learning/types.ts';
 import { digitsSpec, wasm } from '../fleet.ts';
@@ -17,7 +17,7 @@ async function runtimeOf(given: object, learning: object = {}, name: BackendName
   const architecture = given as Architecture;
   const model = await buildModel(backend, architecture, { columns: COLUMNS }, CLASSES, 1);
   const spec = { ...digitsSpec({ learning }), architecture };
-  const network = new Network({ ...backend, name }, model, spec, COLUMNS, CLASSES);
+  const network = new CompiledModel({ ...backend, name }, model, spec, COLUMNS, CLASSES);
   network.dispose();
   return network.runtime;
 }

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { Architecture } from '../../../../src/api/index.ts';
 import { seeded } from '../../../../src/base/random.ts';
 import { mergeInto } from '../../../../src/learning/model/weight-layout.ts';
-import { Network } from '../../../../src/learning/runtime/network.ts';
+import { CompiledModel } from '../../../../src/learning/runtime/compiled-model.ts';
 import { buildModel } from '../../../../src/learning/runtime/tensorflow/build-model.ts';
 import { digitsSpec, wasm } from '../fleet.ts';
 
@@ -25,14 +25,14 @@ const LIMITED = { optimizer: { ...MOMENTUM.optimizer, maxVelocity: '0.3' } };
 /** Does nothing, but models with it are computed by TensorFlow.js. */
 const DROPOUT = layer('Dropout', { rate: 0 });
 
-async function networkOf(layers: readonly object[], learning: object): Promise<Network> {
+async function networkOf(layers: readonly object[], learning: object): Promise<CompiledModel> {
   const backend = await wasm();
   const architecture = { layers } as Architecture;
   const model = await buildModel(backend, architecture, { columns: COLUMNS }, CLASSES, 1);
-  return new Network(backend, model, { ...digitsSpec({ learning }), architecture }, COLUMNS, CLASSES);
+  return new CompiledModel(backend, model, { ...digitsSpec({ learning }), architecture }, COLUMNS, CLASSES);
 }
 
-function weightsOf(network: Network): Float32Array {
+function weightsOf(network: CompiledModel): Float32Array {
   const weights = new Float32Array(network.layout.size);
   network.read(weights);
   return weights;
@@ -150,7 +150,7 @@ describe.each([
 ])('momentum %s', (_, first) => {
   const layers = [...first, dense(10, { use_bias: false })];
   /** How far a step on one record moves each weight. A record of zeros has no gradient. */
-  const moveOf = (network: Network, feature: number): Float32Array => {
+  const moveOf = (network: CompiledModel, feature: number): Float32Array => {
     const before = weightsOf(network);
     network.step(new Float32Array(COLUMNS).fill(feature), Int32Array.of(3), 1);
     return weightsOf(network).map((weight, i) => weight - before[i]!);

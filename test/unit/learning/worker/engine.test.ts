@@ -2,7 +2,7 @@ import { gunzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { DataError, ModelError } from '../../../../src/data/errors.ts';
 import { splitRows } from '../../../../src/data/split.ts';
-import { Network } from '../../../../src/learning/runtime/network.ts';
+import { CompiledModel } from '../../../../src/learning/runtime/compiled-model.ts';
 import { buildModel } from '../../../../src/learning/runtime/tensorflow/build-model.ts';
 import { DIGITS, digits, digitsSpec, engine, fleet, gossip, leastAccuracy, messageOf, wasm } from '../fleet.ts';
 
@@ -65,7 +65,7 @@ describe('an engine', () => {
     const backend = await wasm();
     const moved = async (age: number): Promise<number> => {
       const model = await buildModel(backend, spec.architecture, { columns: 2 }, 10, 1);
-      const network = new Network(backend, model, spec, 2, 10);
+      const network = new CompiledModel(backend, model, spec, 2, 10);
       const [before, after] = [new Float32Array(network.layout.size), new Float32Array(network.layout.size)];
       network.read(before);
       network.step(Float32Array.of(1, 1), Int32Array.of(3), age);
@@ -83,7 +83,7 @@ describe('an engine', () => {
       learning: { optimizer: { name: 'sgd', learningRate: '0.5' } },
     });
     const backend = await wasm();
-    const network = new Network(
+    const network = new CompiledModel(
       backend,
       await buildModel(backend, spec.architecture, { columns: 2 }, 3, 1),
       spec,

@@ -3,7 +3,7 @@ import type { AnyKind, Existing, KubeObject, ObjectKey } from '../../../../src/k
 import { controllerOf } from '../../../../src/kube/index.ts';
 import type { Action } from '../../../../src/operator/reconcile/action.ts';
 import type { Change } from '../../../fault/crash/history.ts';
-import type { Place } from '../../../fault/crash/story.ts';
+import type { Place } from '../../../fault/crash/scenario.ts';
 import { Cluster, type Loose, NAMESPACE } from '../cluster.ts';
 
 /** The API server has refused a write that was planned on an old version of the object. */

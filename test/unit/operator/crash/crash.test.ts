@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { Action } from '../../../../src/operator/reconcile/action.ts';
-import { STORY } from '../../../fault/crash/story.ts';
+import { SCENARIO } from '../../../fault/crash/scenario.ts';
 import { Replay } from './replay.ts';
 
 let undisturbed: Replay;
@@ -38,17 +38,17 @@ describe('an operator whose reconciles are interrupted, repeated, delayed and ki
   );
   type Happening = typeof happening extends fc.Arbitrary<infer T> ? T : never;
 
-  const happen = (story: Replay, one: Happening): void => {
-    const { cluster } = story;
+  const happen = (scenario: Replay, one: Happening): void => {
+    const { cluster } = scenario;
     switch (one.what) {
       case 'pass': {
-        const keys = story.operator.keys(cluster);
+        const keys = scenario.operator.keys(cluster);
         const part = (wave: readonly Action[]): readonly Action[] => {
           if (one.order === 'reversed') return [...wave].reverse();
           if (one.order === 'twice') return [...wave, ...wave];
           return wave.filter((_, index) => one.keep[index] ?? true);
         };
-        story.pass(keys[one.which % keys.length] ?? '', one.lags, part);
+        scenario.pass(keys[one.which % keys.length] ?? '', one.lags, part);
         break;
       }
       case 'kubelet': {
@@ -58,21 +58,21 @@ describe('an operator whose reconciles are interrupted, repeated, delayed and ki
         break;
       }
       case 'validators':
-        story.flock.look();
+        scenario.flock.look();
         break;
       case 'garbage':
         cluster.collectGarbage();
         break;
       case 'kill':
-        story.restart(one.after === 0 ? undefined : one.after);
+        scenario.restart(one.after === 0 ? undefined : one.after);
         break;
     }
   };
 
   it('reaches the same state without breaking an invariant', async () => {
     const chaos = fc.array(fc.array(happening, { minLength: 10, maxLength: 50 }), {
-      minLength: STORY.length,
-      maxLength: STORY.length,
+      minLength: SCENARIO.length,
+      maxLength: SCENARIO.length,
     });
     const habit = fc.constantFrom<Replay['habit']>(
       (wave) => wave,
@@ -81,14 +81,14 @@ describe('an operator whose reconciles are interrupted, repeated, delayed and ki
     );
     await fc.assert(
       fc.asyncProperty(chaos, habit, async (happenings, does) => {
-        const story = new Replay();
-        story.habit = does;
-        for (const [index, step] of STORY.entries()) {
-          await step.act(story.cluster.place);
-          for (const one of happenings[index] ?? []) happen(story, one);
-          await story.settle(step);
+        const scenario = new Replay();
+        scenario.habit = does;
+        for (const [index, step] of SCENARIO.entries()) {
+          await step.act(scenario.cluster.place);
+          for (const one of happenings[index] ?? []) happen(scenario, one);
+          await scenario.settle(step);
         }
-        expect(story.problems(undisturbed)).toEqual([]);
+        expect(scenario.problems(undisturbed)).toEqual([]);
       }),
       { numRuns: 15 },
     );

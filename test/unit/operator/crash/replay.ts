@@ -2,8 +2,8 @@ import { LABELS } from '../../../../src/api/index.ts';
 import type { Action } from '../../../../src/operator/reconcile/action.ts';
 import type { Change } from '../../../fault/crash/history.ts';
 import { breaches } from '../../../fault/crash/invariants.ts';
+import { SCENARIO, type Step } from '../../../fault/crash/scenario.ts';
 import { differences, type Snapshot, snapshotFrom } from '../../../fault/crash/snapshot.ts';
-import { STORY, type Step } from '../../../fault/crash/story.ts';
 import { type Cluster, type Loose, NAMESPACE } from '../cluster.ts';
 import { RecordedCluster, Stale } from './cluster.ts';
 import { CrashOperator, Flock, Killed } from './operator.ts';
@@ -64,7 +64,7 @@ export class Replay {
 
   /** Plays the scenario to its end, beginning (or going on) with the step that is next. */
   async play(isUnderWay = false): Promise<this> {
-    for (const [index, step] of STORY.entries()) {
+    for (const [index, step] of SCENARIO.entries()) {
       if (index < this.after.length) continue;
       if (index > this.after.length || !isUnderWay) await step.act(this.cluster.place);
       await this.settle(step);
@@ -137,7 +137,7 @@ export class Replay {
 
   /** In what the whole replay differs from the other, and what it broke on the way. */
   problems(undisturbed: Replay): readonly string[] {
-    const different = STORY.flatMap(({ name }, step) =>
+    const different = SCENARIO.flatMap(({ name }, step) =>
       differences(undisturbed.after[step]!, this.after[step]!).map((one) => `after "${name}": ${one}`),
     );
     return [...different, ...breaches(this.cluster.changes), ...this.flock.volumes.breaches];

@@ -2,7 +2,7 @@ import type { KadDHT } from '@libp2p/kad-dht';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { Providers } from '../../../../src/overlay/dht/providers.ts';
 import { providerKey } from '../../../../src/overlay/index.ts';
-import { patient } from '../../../pace.ts';
+import { patient } from '../../../time-limits.ts';
 import { Fleet, log, network } from '../fleet.ts';
 
 const minute = 60_000;

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type Interaction, Refusal, type RequestError } from '../../../../src/overlay/index.ts';
-import { patient } from '../../../pace.ts';
+import { patient } from '../../../time-limits.ts';
 import { eventually, Fleet, type TestPeer } from '../fleet.ts';
 
 const protocol = '/murmuration/echo/1.0.0';

@@ -20,7 +20,7 @@ import {
   type Vote,
   verifyVote,
 } from '../../../../src/trust/index.ts';
-import { patient } from '../../../pace.ts';
+import { patient } from '../../../time-limits.ts';
 import { folder, versionCid } from '../fixtures.ts';
 
 interface Setup {

@@ -9,7 +9,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { SignerClient, startSigner, type Vote, verifyVote } from '../../../../src/trust/index.ts';
 import { PinGuard } from '../../../../src/trust/signer/pin-guard.ts';
 import { type Cryptoki, pkcs11Signer } from '../../../../src/trust/signer/pkcs11.ts';
-import { patient } from '../../../pace.ts';
+import { patient } from '../../../time-limits.ts';
 import { versionCid } from '../fixtures.ts';
 
 const module = '/usr/lib/softhsm/libsofthsm2.so';

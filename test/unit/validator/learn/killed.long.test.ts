@@ -8,7 +8,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { seeded } from '../../../../src/base/random.ts';
-import { patient } from '../../../pace.ts';
+import { patient } from '../../../time-limits.ts';
 import { folder } from '../fixtures.ts';
 
 /** How often the process is killed: KILLS=100 for more than the short form. */

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type RunningCluster, startCluster } from '../../src/embedded/start-cluster.ts';
-import { limit, patient } from '../pace.ts';
+import { limit, patient } from '../time-limits.ts';
 
 interface End {
   readonly code: number;

@@ -22,7 +22,7 @@ interface World {
 }
 
 /** Measures how slow this machine is at the moment. */
-export class Pace {
+export class TimeLimits {
   readonly #world: World;
   #measuredAt = Number.NEGATIVE_INFINITY;
   #slowness = 1;
@@ -69,7 +69,7 @@ export class Pace {
 }
 
 /** Of this process. */
-const pace = new Pace();
+const limits = new TimeLimits();
 
-export const patient = (ms: number): number => pace.patient(ms);
-export const limit = (ms: number): (() => boolean) => pace.limit(ms);
+export const patient = (ms: number): number => limits.patient(ms);
+export const limit = (ms: number): (() => boolean) => limits.limit(ms);

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { loadKubeConfig } from '../../src/cli/cluster/find-kubeconfig.ts';
 import { applyManifest, parseManifest } from '../../src/cli/up/manifest.ts';
 import { Client, type Existing, type Kind, type KubeObject, Pod } from '../../src/kube/index.ts';
-import { limit } from '../pace.ts';
+import { limit } from '../time-limits.ts';
 import { family, type Running } from './processes.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -62,7 +62,7 @@ export class Home {
   }
 
   static async make(): Promise<Home> {
-    return new Home(await mkdtemp(join(tmpdir(), 'murmur-story-')));
+    return new Home(await mkdtemp(join(tmpdir(), 'murmur-scenario-')));
   }
 
   /** Runs `murmur` and returns its exit code and output. */
@@ -103,7 +103,7 @@ export class Home {
   }
 
   apply(yaml: string, namespace = 'default'): Promise<unknown> {
-    return applyManifest(this.client, parseManifest(yaml, 'story'), namespace);
+    return applyManifest(this.client, parseManifest(yaml, 'scenario'), namespace);
   }
 
   find<T extends KubeObject>(kind: Kind<T>, name: string, namespace = 'default'): Promise<Existing<T> | undefined> {

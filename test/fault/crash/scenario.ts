@@ -71,7 +71,7 @@ const first = async (...all: readonly Promise<string | undefined>[]): Promise<st
 const PASSING = [ValidatorFleet, Model, ModelShard, ValidatorNode, Pod] as const;
 
 /** The actions of users, from creating a fleet to deleting it. */
-export const STORY: readonly Step[] = [
+export const SCENARIO: readonly Step[] = [
   {
     name: 'create a fleet of 3, and a validator that is to be retained',
     act: async (place) => {

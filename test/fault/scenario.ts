@@ -36,7 +36,7 @@ const ignoreGone = (error: unknown): void => {
 const template = (cpu: string): object => ({ resources: { requests: { cpu } } });
 
 /** The actions of users: create, edit, scale and change a fleet, and replace a validator by a new one with the same name. */
-export const story: readonly Chapter[] = [
+export const scenario: readonly Chapter[] = [
   {
     what: 'a model and a fleet of three are made',
     replicas: 3,

@@ -4,7 +4,7 @@ import { gunzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { Pod } from '../../src/kube/index.ts';
 import { Model, ValidatorFleet, ValidatorNode } from '../../src/operator/kinds.ts';
-import { patient } from '../pace.ts';
+import { patient } from '../time-limits.ts';
 import { findPrometheus } from '../unit/metrics/prometheus-programs.ts';
 import { panels } from '../unit/metrics/queries.ts';
 import { eventually, type Home } from './cluster.ts';

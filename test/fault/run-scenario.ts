@@ -4,12 +4,12 @@ import type { OperatorOptions } from '../../src/operator/operator.ts';
 import type { Access } from '../apiserver/control-plane.ts';
 import { connect } from '../apiserver/harness.ts';
 import { type Stage, setStage } from '../apiserver/operator/stage.ts';
-import { limit } from '../pace.ts';
+import { limit } from '../time-limits.ts';
 import { JumpingClock } from './clock.ts';
 import { changedKeys, inventory, keysMadeTwice, keysOf, missed } from './compare-results.ts';
 import type { Begin } from './faults.ts';
 import { FaultProxy, type Passed } from './proxy.ts';
-import { type Chapter, settled, story } from './story.ts';
+import { type Chapter, scenario, settled } from './scenario.ts';
 
 export interface PlayInit {
   readonly access: Access;
@@ -19,7 +19,7 @@ export interface PlayInit {
   /** Time limit of each step. ms */
   readonly chapterMs: number;
   readonly times: NonNullable<OperatorOptions['times']>;
-  /** Default: the whole {@link story}. */
+  /** Default: the whole {@link scenario}. */
   readonly chapters?: readonly Chapter[];
   readonly onStep?: (what: string) => void;
 }
@@ -63,7 +63,7 @@ export async function disturbedStage(
 
 /** Runs the user actions during the faults, and checks the result after the faults have ended. */
 export async function play(faults: readonly Begin[], init: PlayInit): Promise<Played> {
-  const { access, random, awayMs, chapterMs, times, chapters = story, onStep = () => undefined } = init;
+  const { access, random, awayMs, chapterMs, times, chapters = scenario, onStep = () => undefined } = init;
   const { stage, proxy, clock } = await disturbedStage(access, { times, leaderElect: true });
   const problems: string[] = [];
   try {

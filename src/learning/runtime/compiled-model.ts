@@ -11,7 +11,7 @@ import type { Backend } from './tensorflow/backend.ts';
 import type { Trainer } from './trainer.ts';
 
 /** A neural network with its task and optimizer, computed by the first runtime that supports it. */
-export class Network implements Omit<Trainer, 'follow'> {
+export class CompiledModel implements Omit<Trainer, 'follow'> {
   /** The tensors that are exchanged, checkpointed and certified. Nothing else of a model leaves the runtime. */
   readonly layout: Layout;
   readonly task: Task;
@@ -22,7 +22,7 @@ export class Network implements Omit<Trainer, 'follow'> {
   readonly #trainer: Trainer;
   readonly #followed: number;
 
-  /** @param model belongs to the network from now on */
+  /** @param model is owned by this object from now on */
   constructor(
     backend: Backend,
     model: LayersModel,

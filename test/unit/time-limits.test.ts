@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Pace } from '../pace.ts';
+import { TimeLimits } from '../time-limits.ts';
 
 /** A machine that is so many times slower than the one that limits are written for, with a clock of its own. */
 class Machine {
@@ -25,12 +25,12 @@ describe('a limit of a wait', () => {
     [3, 3000],
     [500, 20_000],
   ])('of 1000 ms on a machine that is %d times slower is %i ms', (slowness, expected) => {
-    expect(Math.abs(new Pace(new Machine(slowness)).patient(1000) - expected)).toBeLessThanOrEqual(1);
+    expect(Math.abs(new TimeLimits(new Machine(slowness)).patient(1000) - expected)).toBeLessThanOrEqual(1);
   });
 
   it('follows a machine that gets slow while one waits', () => {
     const machine = new Machine(1);
-    const isOver = new Pace(machine).limit(10_000);
+    const isOver = new TimeLimits(machine).limit(10_000);
     const waitFor = (seconds: number): boolean => {
       for (let at = 0; at < seconds; at += 1) {
         machine.pass(1000);
@@ -47,7 +47,7 @@ describe('a limit of a wait', () => {
 
   it('is not measured anew at every look', () => {
     const machine = new Machine(1);
-    const isOver = new Pace(machine).limit(10_000);
+    const isOver = new TimeLimits(machine).limit(10_000);
     isOver();
     const before = machine.now();
     for (let at = 0; at < 1000; at += 1) isOver();
