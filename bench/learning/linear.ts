@@ -21,7 +21,7 @@ export interface ScaledTable {
   readonly classes: number;
 }
 
-/** A scaled table with its validation set. */
+/** A scaled table with its reference set. */
 export interface Task {
   readonly table: ScaledTable;
   readonly validation: Rows;
@@ -96,7 +96,7 @@ export class Softmax implements Trainee {
     return loss / batch.length;
   }
 
-  validationLoss(weights: Float32Array): number {
+  referenceLoss(weights: Float32Array): number {
     const { table, validation } = this.#task;
     let loss = 0;
     for (const row of validation) {
@@ -191,7 +191,7 @@ export class Pegasos implements Trainee {
     return { steps: 1, loss: Math.max(0, hinge) };
   }
 
-  validationLoss(weights: Float32Array): number {
+  referenceLoss(weights: Float32Array): number {
     return pegasosError(weights, this.#task.table, this.#task.validation);
   }
 }

@@ -186,7 +186,7 @@ const DEFENCES: Readonly<Record<string, Defence & { readonly learning: object }>
   'norm clipping alone': {
     learning: {},
     reputation: false,
-    guard: () => new Guard({ baselineLoss: 1, validationLoss: () => 0 }, { clips: true, isIid: false }),
+    guard: () => new Guard({ baselineLoss: 1, referenceLoss: () => 0 }, { clips: true, isIid: false }),
   },
   'validation loss, norm clipping, reputation': { learning: {} },
 };

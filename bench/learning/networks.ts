@@ -4,7 +4,7 @@ import { ModelError } from '../../src/data/errors.ts';
 import type { DataFile } from '../../src/data/files/data-file.ts';
 import { DEFAULT_DATA_LIMITS } from '../../src/data/files/limits.ts';
 import { Batches, Sample } from '../../src/data/sample.ts';
-import { judgedRows, partitionRows, type Scaling, scalingOf, splitRows, validationRows } from '../../src/data/split.ts';
+import { judgedRows, partitionRows, referenceRows, type Scaling, scalingOf, splitRows } from '../../src/data/split.ts';
 import { prepareData, type Tables } from '../../src/data/tables.ts';
 import type { Trainee } from '../../src/learning/exchange/trainee.ts';
 import { CompiledModel } from '../../src/learning/runtime/compiled-model.ts';
@@ -80,7 +80,7 @@ export class NetworkTask {
     const start = new Float32Array(network.layout.size);
     network.read(start);
     const evaluator = new Evaluator(network);
-    const judged = judgedRows(validationRows(train, VALIDATION_SEED), partition, network.isConvolutional);
+    const judged = judgedRows(referenceRows(train, VALIDATION_SEED), partition, network.isConvolutional);
     const [validation, held] = [judged, test].map((rows) => new Sample(shared, rows, this.#scaling)) as [
       Sample,
       Sample,
@@ -93,7 +93,7 @@ export class NetworkTask {
       return {
         layout: network.layout,
         baselineLoss: network.task.baselineLoss,
-        validationLoss: (weights) => evaluator.evaluate(weights, validation).loss,
+        referenceLoss: (weights) => evaluator.evaluate(weights, validation).loss,
         followMerge: (...merge) => own.followMerge(...merge),
         train: trainerOf(own, batches, localSteps),
       };

@@ -166,7 +166,7 @@ export class Fleet {
     return {
       layout: trainee.layout,
       baselineLoss: trainee.baselineLoss,
-      validationLoss: (weights) => trainee.validationLoss(weights),
+      referenceLoss: (weights) => trainee.referenceLoss(weights),
       followMerge: (...merge) => trainee.followMerge?.(...merge),
       train: (weights, age) => {
         const trained = trainee.train(weights, age);

@@ -6,9 +6,9 @@ import {
   judgedRows,
   partitionRows,
   type Rows,
+  referenceRows,
   scalingOf,
   splitRows,
-  validationRows,
 } from '../../src/data/split.ts';
 import { readTable } from '../../src/data/tables.ts';
 import { type ScaledTable, Softmax, type StepOptions } from './linear.ts';
@@ -46,7 +46,7 @@ function prepare(read: Dataset, classes: number, testRows: number, scale: number
   const { test, train } = splitRows(rows, { seed: 42, testRows });
   const features = read.read(Int32Array.from({ length: rows }, (_, row) => row));
   applyScaling(features, scalingOf(read, train, scale));
-  return { table: { features, labels, rows, columns, classes }, train, test, validation: validationRows(train, 7) };
+  return { table: { features, labels, rows, columns, classes }, train, test, validation: referenceRows(train, 7) };
 }
 
 export type Partition = 'iid' | 'byLabel';

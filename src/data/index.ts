@@ -25,9 +25,9 @@ export {
   type PartitionSlot,
   partitionRows,
   type Rows,
+  referenceRows,
   type Scaling,
   scalingOf,
   splitRows,
-  validationRows,
 } from './split.ts';
 export { type DataSpec, fileNameOf, prepareData, readTable, type TableSpec, type Tables } from './tables.ts';

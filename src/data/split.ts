@@ -16,8 +16,8 @@ export type InputScaling =
 /** Row numbers of a dataset. */
 export type Rows = Int32Array;
 
-/** Number of rows in the shared validation set. */
-export const VALIDATION_ROWS = 200;
+/** Number of rows in the shared reference set. */
+export const REFERENCE_ROWS = 200;
 
 export interface Split {
   readonly train: Rows;
@@ -74,27 +74,27 @@ export function partitionRows(
 }
 
 /**
- * The shared validation set: 200 labelled rows (or all, if there are fewer) on which validators compare models. They are training
+ * The shared reference set: 200 labelled rows (or all, if there are fewer) on which validators compare models. They are training
  * rows, not test rows: merges and votes depend on them, and a test set that influenced decisions would overestimate the result. One
- * validator also trains on each of these rows, which lowers its loss a little. That does not matter, since the validation set only
+ * validator also trains on each of these rows, which lowers its loss a little. That does not matter, since the reference set only
  * has to tell good models from bad ones.
  */
-export function validationRows(train: Rows, seed: number): Rows {
-  return shuffle(train.slice(), seeded(seed)).slice(0, VALIDATION_ROWS);
+export function referenceRows(train: Rows, seed: number): Rows {
+  return shuffle(train.slice(), seeded(seed)).slice(0, REFERENCE_ROWS);
 }
 
-/** Number of validation rows for evaluating a received model, if the data are IID. */
+/** Number of reference rows for evaluating a received model, if the data are IID. */
 const JUDGED_ROWS = 64;
 /** The same for convolutional networks, which take much longer per row. */
 const JUDGED_IMAGES = 24;
 
 /**
- * The validation rows on which received models are evaluated, the same for all validators. Each model is evaluated one to three
- * times; on the whole validation set this would take a fifth of the training time. With IID data, honest models are similar and a
+ * The reference rows on which received models are evaluated, the same for all validators. Each model is evaluated one to three
+ * times; on the whole reference set this would take a fifth of the training time. With IID data, honest models are similar and a
  * few rows are enough to detect a bad one. Otherwise all are needed, to have enough rows of each class.
  */
-export const judgedRows = (validation: Rows, partition: 'iid' | 'byLabel' | 'own', isConvolutional = false): Rows =>
-  partition === 'iid' ? validation.subarray(0, isConvolutional ? JUDGED_IMAGES : JUDGED_ROWS) : validation;
+export const judgedRows = (reference: Rows, partition: 'iid' | 'byLabel' | 'own', isConvolutional = false): Rows =>
+  partition === 'iid' ? reference.subarray(0, isConvolutional ? JUDGED_IMAGES : JUDGED_ROWS) : reference;
 
 /** Features are scaled as `(x - offset) * factor`, with one offset and one factor for each column. */
 export interface Scaling {

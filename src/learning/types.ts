@@ -36,7 +36,7 @@ export interface MergeOutcome {
   /** ||w_k - w_r|| / ||w_k||; NaN when the message could not be read. */
   readonly distance: number;
   /**
-   * The fraction by which a merge reduces the local loss on the validation set; below 0 if it increases it, NaN if the message could not be
+   * The fraction by which a merge reduces the local loss on the reference set; below 0 if it increases it, NaN if the message could not be
    * read. See Judgement.gain.
    */
   readonly gain: number;
@@ -95,7 +95,7 @@ export interface ModelInit {
   /** Name of the Model, for error messages. */
   readonly name: string;
   readonly spec: LearnableModelSpec;
-  /** Seed of the validation set. */
+  /** Seed of the reference set. */
   readonly probeSeed: number;
 }
 
@@ -173,7 +173,7 @@ export interface Learner {
   snapshot(): Promise<Snapshot>;
   /** Loads the weights and age of `snapshot`; rejects with ModelError if it belongs to another model. */
   load(snapshot: Snapshot): Promise<void>;
-  /** Loss and accuracy of other weights, or of the local ones, on the validation set. The local model does not change. */
+  /** Loss and accuracy of other weights, or of the local ones, on the reference set. The local model does not change. */
   score(snapshot?: Snapshot): Promise<Evaluation>;
   /** Class probabilities for rows as in the data file; rejects with BadInputError, or with TrainingDivergedError if the model is at fault. */
   predict(instances: readonly Instance[]): Promise<number[][]>;

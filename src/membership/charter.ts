@@ -34,7 +34,7 @@ export interface CharterModel {
   readonly name: string;
   readonly generation: number;
   readonly spec: ModelSpec;
-  /** Seed that selects the validation set: the rows on which validators score updates. */
+  /** Seed that selects the reference set: the rows on which validators score updates. */
   readonly probeSeed: number;
   /** Labels of the Model object, to find it by; absent where it has none. */
   readonly labels?: Readonly<Record<string, string>>;

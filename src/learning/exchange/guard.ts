@@ -35,7 +35,7 @@ export interface Judgement {
   /** ||own - received|| / ||own|| */
   readonly distance: number;
   /**
-   * The fraction by which a merge would reduce the local loss on the validation set; below 0 if it would increase it. Where the received
+   * The fraction by which a merge would reduce the local loss on the reference set; below 0 if it would increase it. Where the received
    * model is no worse than the local one, or has hardly any share, its loss is compared instead. 0 for a model that is as good as
    * the others received recently, where validators have the same kind of data: then the local weights are not evaluated, which saves
    * half of the time.
@@ -48,7 +48,7 @@ export interface Judgement {
 }
 
 /** What a guard needs of a trainee. */
-type Judged = Pick<Trainee, 'baselineLoss' | 'validationLoss' | 'mergedValidationLoss'>;
+type Judged = Pick<Trainee, 'baselineLoss' | 'referenceLoss' | 'mergedReferenceLoss'>;
 
 /** How strict a guard is. */
 export interface GuardOptions {
@@ -59,7 +59,7 @@ export interface GuardOptions {
 }
 
 /**
- * Judges a received model before it is merged. The validation set decides whether it is good enough, clipping limits how far it can
+ * Judges a received model before it is merged. The reference set decides whether it is good enough, clipping limits how far it can
  * move the local model, and the reputation of its sender weighs it.
  *
  * Where validators have different data, a model that was just trained on two labels is bad at all others, but useful to a
@@ -68,7 +68,7 @@ export interface GuardOptions {
  * models. If it were refused, the fleet would never learn these rows. So a near model is shortened until it is good enough, which
  * gives its sender nothing that it could not have sent itself.
  *
- * Where they have the same kind of data, the loss on the validation set can fall to almost 0 while one validator still has rows
+ * Where they have the same kind of data, the loss on the reference set can fall to almost 0 while one validator still has rows
  * to learn. Its models are accepted if the loss after the merge is negligible. Otherwise the fleet would never learn these rows,
  * and refuse it for ever.
  */
@@ -106,7 +106,7 @@ export class Guard {
     return { distance, gain, strength: isWhole ? 1 : Math.min(strength, clipped) * trust };
   }
 
-  /** Judges by the validation set. */
+  /** Judges by the reference set. */
   #judgeByLoss(
     own: Float32Array,
     received: Float32Array,
@@ -114,12 +114,12 @@ export class Guard {
     isFromNeighbour: boolean,
     mayShorten: boolean,
   ): Omit<Judgement, 'distance'> {
-    const loss = this.#judged.validationLoss(received);
+    const loss = this.#judged.referenceLoss(received);
     if (this.#gate.isUsual(loss, share, isFromNeighbour)) {
       this.#gate.remember(loss, share);
       return { gain: 0, strength: 1 };
     }
-    const before = this.#judged.validationLoss(own);
+    const before = this.#judged.referenceLoss(own);
     const after = loss > before && share >= HARMLESS_SHARE ? lossAfterMerge(this.#judged, own, received, share) : loss;
     const limit = this.#gate.limit(before, share, isFromNeighbour);
     if (isFromNeighbour) this.#gate.remember(loss, share);
@@ -135,7 +135,7 @@ export class Guard {
     return {
       gain,
       strength: 0,
-      reason: `its loss on the validation set is ${loss.toPrecision(3)}, the limit is ${limit.toPrecision(3)}`,
+      reason: `its loss on the reference set is ${loss.toPrecision(3)}, the limit is ${limit.toPrecision(3)}`,
     };
   }
 }

@@ -15,7 +15,7 @@ const NARROW = { spreads: 0.5, always: 0.02 } as const;
 const MAX_LOSS_FACTOR = 6;
 
 /**
- * Decides by its loss on the validation set whether a received model may be merged.
+ * Decides by its loss on the reference set whether a received model may be merged.
  * - Never: a loss above twice the baseline loss and above twice the local loss.
  * - Otherwise accepted: a loss that is no higher than the local one, or not far above the median of the models received recently, or below
  *   a small share of the baseline loss. "Not far" is median + 4 (median - 10th percentile), at most six times the local loss.

@@ -12,17 +12,17 @@ const POWER = 4;
 
 /**
  * Lets models count less that are much further away than most: the further, the less they move the local weights. This is for
- * validators with different data, where the validation set does not find attackers: an old or a blank model can be better there
+ * validators with different data, where the reference set does not find attackers: an old or a blank model can be better there
  * than one just trained on a single class.
  *
  * A validator that is far from the others catches up at once if their models are better than what it serves. Otherwise it does so when they
  * have moved the median. In this way the smaller side of a network partition joins the larger one. See docs/adr/0021.
  */
 export class Outliers {
-  readonly #trainee: Pick<Trainee, 'validationLoss'>;
+  readonly #trainee: Pick<Trainee, 'referenceLoss'>;
   readonly #distances = new Distances(MIN_SAMPLES);
 
-  constructor(trainee: Pick<Trainee, 'validationLoss'>) {
+  constructor(trainee: Pick<Trainee, 'referenceLoss'>) {
     this.#trainee = trainee;
   }
 
@@ -33,7 +33,7 @@ export class Outliers {
   weigh(distance: number, received: Float32Array, served: Float32Array): number {
     const radius = Math.max(NEAR, MEDIAN_FACTOR * (this.#distances.quantile(0.5) ?? distance));
     this.#distances.remember(distance);
-    if (distance <= radius || this.#trainee.validationLoss(received) < this.#trainee.validationLoss(served)) return 1;
+    if (distance <= radius || this.#trainee.referenceLoss(received) < this.#trainee.referenceLoss(served)) return 1;
     return (radius / distance) ** POWER;
   }
 }

@@ -3,12 +3,12 @@ import { mergeInto } from '../model/weight-layout.ts';
 /** The average covers about 1 / (1 - 0.95) = 20 updates. */
 const DECAY = 0.95;
 /**
- * At least one of this number of consecutive merged weights is included. The validation set is small, and does not show all that
+ * At least one of this number of consecutive merged weights is included. The reference set is small, and does not show all that
  * a fleet learns.
  */
 const PATIENCE = 20;
 
-/** The loss on the validation set that `average` would have after taking in `weights` with this share. */
+/** The loss on the reference set that `average` would have after taking in `weights` with this share. */
 export type LossAfterMerge = (average: Float32Array, weights: Float32Array, share: number) => number;
 
 /**
@@ -19,7 +19,7 @@ export type LossAfterMerge = (average: Float32Array, weights: Float32Array, shar
 export class RunningAverage {
   readonly flat: Float32Array;
   #observed: number;
-  /** Its loss on the validation set; infinite if that is not known. */
+  /** Its loss on the reference set; infinite if that is not known. */
   #loss = Number.POSITIVE_INFINITY;
   /** How often merged weights were offered since any were taken. */
   #offered = 0;
@@ -38,7 +38,7 @@ export class RunningAverage {
   }
 
   /**
-   * Leaves out weights that would make the average worse on the validation set. Where a validator has only some of the labels, each update
+   * Leaves out weights that would make the average worse on the reference set. Where a validator has only some of the labels, each update
    * pulls its weights towards these, and without merges it soon forgets the others; see docs/adr/0020.
    * @param isMerged whether another model was merged into the weights since they were trained
    */

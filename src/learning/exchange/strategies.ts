@@ -86,7 +86,7 @@ export const isDrifting = (partition: ModelData['partition'], validators: number
  */
 export function outliersOf(
   { data, learning }: GuardSpec,
-  trainee: Pick<Trainee, 'validationLoss'>,
+  trainee: Pick<Trainee, 'referenceLoss'>,
 ): Outliers | undefined {
   const { strategy, clip, compression } = learning;
   const isComparable = STRATEGIES[strategy].routing === amongPeers && (compression.partitions ?? 1) === 1;

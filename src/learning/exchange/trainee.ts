@@ -1,7 +1,7 @@
 import { type Layout, mergeInto } from '../model/weight-layout.ts';
 
 /**
- * A model that can be trained, as strategies see it: flat weights, training on the local rows, and a loss on the validation set. The
+ * A model that can be trained, as strategies see it: flat weights, training on the local rows, and a loss on the reference set. The
  * training worker implements it with a CompiledModel, the fleet simulator with a few loops over rows.
  */
 export interface Trainee {
@@ -17,21 +17,21 @@ export interface Trainee {
   train(weights: Float32Array, age: number): { readonly steps: number; readonly loss: number };
   /** Called before `received` is merged into `weights` with this share, so that the momentum can follow. Absent where there is none. */
   followMerge?(weights: Float32Array, received: Float32Array, share: number, age: number): void;
-  /** Mean loss on the rows of the validation set. */
-  validationLoss(weights: Float32Array): number;
+  /** Mean loss on the rows of the reference set. */
+  referenceLoss(weights: Float32Array): number;
   /** The same for what `mergeInto` would make of the weights. Without it they are merged in a copy, which needs more memory. */
-  mergedValidationLoss?(weights: Float32Array, received: Float32Array, share: number): number;
+  mergedReferenceLoss?(weights: Float32Array, received: Float32Array, share: number): number;
 }
 
-/** Loss on the validation set after a merge with this share. */
+/** Loss on the reference set after a merge with this share. */
 export function lossAfterMerge(
-  trainee: Pick<Trainee, 'validationLoss' | 'mergedValidationLoss'>,
+  trainee: Pick<Trainee, 'referenceLoss' | 'mergedReferenceLoss'>,
   weights: Float32Array,
   received: Float32Array,
   share: number,
 ): number {
-  if (trainee.mergedValidationLoss !== undefined) return trainee.mergedValidationLoss(weights, received, share);
+  if (trainee.mergedReferenceLoss !== undefined) return trainee.mergedReferenceLoss(weights, received, share);
   const merged = weights.slice();
   mergeInto(merged, received, share);
-  return trainee.validationLoss(merged);
+  return trainee.referenceLoss(merged);
 }

@@ -15,12 +15,12 @@ import {
   originsOf,
   overflowMessage,
   prepareData,
+  referenceRows,
   Sample,
   type Scaling,
   scalingOf,
   splitRows,
   type Tables,
-  validationRows,
 } from '../../data/index.ts';
 import { TrainingDivergedError } from '../errors.ts';
 import { Guard } from '../exchange/guard.ts';
@@ -76,7 +76,7 @@ export class Engine {
   readonly #vocabulary: number | undefined;
   readonly #scaling: Scaling;
   readonly #test: Sample;
-  readonly #validation: Sample;
+  readonly #reference: Sample;
   readonly #tables: Tables;
   readonly #trainingRows: TrainingRows;
   readonly #participant: Participant;
@@ -99,11 +99,11 @@ export class Engine {
         ? scalingOf(withProgress(shared, options), split.train, this.#vocabulary === undefined ? scale : 1)
         : givenScaling(options.scaling, shared.columns, options.model.name, originsOf(shared.schema));
     this.#test = new Sample(shared, split.test, this.#scaling);
-    const validation = validationRows(split.train, probeSeed);
-    this.#validation = new Sample(shared, validation, this.#scaling);
+    const reference = referenceRows(split.train, probeSeed);
+    this.#reference = new Sample(shared, reference, this.#scaling);
     const judged = new Sample(
       shared,
-      judgedRows(validation, spec.data.partition, compiled.isConvolutional),
+      judgedRows(reference, spec.data.partition, compiled.isConvolutional),
       this.#scaling,
     );
     const trained = {
@@ -124,8 +124,8 @@ export class Engine {
       baselineLoss: compiled.task.baselineLoss,
       train: (weights, age) => this.#train(weights, age),
       followMerge: (...merge) => compiled.followMerge(...merge),
-      validationLoss: (weights) => evaluator.evaluate(weights, judged).loss,
-      mergedValidationLoss: (weights, received, share) =>
+      referenceLoss: (weights) => evaluator.evaluate(weights, judged).loss,
+      mergedReferenceLoss: (weights, received, share) =>
         evaluator.evaluateMerged(weights, received, share, judged).loss,
     };
     this.#participant = new Participant({
@@ -247,7 +247,7 @@ export class Engine {
   score(snapshot?: Snapshot): Evaluation {
     const { average } = this.#participant;
     const weights = snapshot === undefined ? average : fromTensors(snapshot.tensors, this.#compiled.layout);
-    return this.#evaluator.evaluate(weights, this.#validation);
+    return this.#evaluator.evaluate(weights, this.#reference);
   }
 
   /** @throws BadInputError if an instance is wrong or overflows; TrainingDivergedError if the model's own data overflow too */

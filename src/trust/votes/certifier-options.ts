@@ -46,7 +46,7 @@ export interface CertifierOptions {
   readonly publish: (bytes: Uint8Array) => Promise<void>;
   /** Builds a version from the current weights and stores its blocks. Returns its CID, or `undefined` when there is nothing to propose. */
   readonly propose: (model: string, height: number) => Promise<string | undefined>;
-  /** Fetches the proposed version and scores it on the validation set. */
+  /** Fetches the proposed version and scores it on the reference set. */
   readonly score: (proposal: Proposal) => Promise<Verdict>;
   /** Monotonic clock, in milliseconds. */
   readonly clock: { now(): number };

@@ -18,7 +18,7 @@ export interface NeighbourOptions {
   /** What the other validators report of a model's age. */
   readonly ages: (uid: string) => readonly number[];
   readonly send: (peer: string, model: CharterModel, message: Uint8Array, signal: AbortSignal) => Promise<void>;
-  /** A neighbour's model was scored on the validation set. */
+  /** A neighbour's model was scored on the reference set. */
   readonly judged: (peer: string, gain: number) => void;
   /** Whether training of a model is paused. */
   readonly isPaused?: (uid: string) => boolean;

@@ -7,7 +7,7 @@ import type { CharterModel } from '../../membership/index.ts';
 import type { Proposal, Verdict } from '../../trust/index.ts';
 
 /**
- * A proposal is accepted when its loss on the validation set is at most the local model's loss times this factor, plus the task's
+ * A proposal is accepted when its loss on the reference set is at most the local model's loss times this factor, plus the task's
  * margin. Honest models differ by what they were trained on last, most where each validator has only some labels; bad ones differ
  * far more.
  */

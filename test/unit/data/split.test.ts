@@ -8,10 +8,10 @@ import {
   applyScaling,
   judgedRows,
   partitionRows,
+  REFERENCE_ROWS,
+  referenceRows,
   scalingOf,
   splitRows,
-  VALIDATION_ROWS,
-  validationRows,
 } from '../../../src/data/split.ts';
 import { digits, featuresOf } from '../learning/fleet.ts';
 
@@ -67,13 +67,13 @@ describe('partitionRows', async () => {
   });
 });
 
-describe('the validation set', () => {
+describe('the reference set', () => {
   it('is the same for all validators, depends on the seed, and has no held-out rows', () => {
     const { train, test } = splitRows(1797, split);
-    const validation = validationRows(train, 7);
-    expect(validation.length).toBe(VALIDATION_ROWS);
-    expect(validationRows(train, 7)).toEqual(validation);
-    expect(validationRows(train, 8)).not.toEqual(validation);
+    const validation = referenceRows(train, 7);
+    expect(validation.length).toBe(REFERENCE_ROWS);
+    expect(referenceRows(train, 7)).toEqual(validation);
+    expect(referenceRows(train, 8)).not.toEqual(validation);
     expect([...validation].filter((row) => test.includes(row))).toEqual([]);
   });
 });
@@ -81,7 +81,7 @@ describe('the validation set', () => {
 describe('judgedRows', () => {
   const validation = Int32Array.from({ length: 200 }, (_, row) => row);
 
-  it('are 64 if all validators have the same kind of data, 24 with convolutions, else the whole validation set', () => {
+  it('are 64 if all validators have the same kind of data, 24 with convolutions, else the whole reference set', () => {
     expect(judgedRows(validation, 'iid')).toHaveLength(64);
     expect(judgedRows(validation, 'iid', true)).toHaveLength(24);
     expect(judgedRows(validation, 'byLabel', true)).toHaveLength(200);

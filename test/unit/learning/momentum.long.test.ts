@@ -16,7 +16,7 @@ describe('a simulated fleet of neural networks with default settings', () => {
     expect(await errorUnder(digits, { attack }, 1)).toBeLessThan(0.06);
   });
 
-  // The validation set cannot tell an old honest model from a new one, so this attack costs more.
+  // The reference set cannot tell an old honest model from a new one, so this attack costs more.
   it('reaches 0.93 beside a third that replay an old model', async () => {
     expect(await errorUnder(digits, { attack: replay }, 1)).toBeLessThan(0.07);
   });

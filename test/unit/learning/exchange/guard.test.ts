@@ -27,15 +27,15 @@ describe('clipping', () => {
 
 describe('the guard', () => {
   // The loss is the first weight.
-  const judged = { baselineLoss: 1, validationLoss: ([loss = 0]: Float32Array) => loss };
+  const judged = { baselineLoss: 1, referenceLoss: ([loss = 0]: Float32Array) => loss };
   const weights = (...values: number[]) => Float32Array.from(values);
 
-  it('refuses models that are bad on the validation set, with the reason', () => {
+  it('refuses models that are bad on the reference set, with the reason', () => {
     const guard = new Guard(judged, { clips: true, isIid: false });
     expect(guard.judge(weights(0.5, 0), weights(3, 0), 0.5, false, 1)).toMatchObject({
       strength: 0,
       gain: -2.5, // from 0.5 to 1.75, halfway
-      reason: expect.stringContaining('its loss on the validation set is 3.00, the limit is 2.00'),
+      reason: expect.stringContaining('its loss on the reference set is 3.00, the limit is 2.00'),
     });
     for (const loss of [Number.NaN, Number.POSITIVE_INFINITY, -1])
       expect(guard.judge(weights(0.5, 0), weights(loss, 0), 0.5, false, 1).gain).toBe(Number.NEGATIVE_INFINITY);
@@ -44,7 +44,7 @@ describe('the guard', () => {
 
   it('does not evaluate its own weights for a model as good as the others, where all have the same kind of data', () => {
     const tried: number[] = [];
-    const validationLoss = ([loss = 0]: Float32Array): number => {
+    const referenceLoss = ([loss = 0]: Float32Array): number => {
       tried.push(loss);
       return loss;
     };
@@ -54,7 +54,7 @@ describe('the guard', () => {
       return { gain, strength, tried: [...tried] };
     };
     const [isIid, unlike] = [true, false].map(
-      (isIid) => new Guard({ baselineLoss: 1, validationLoss }, { clips: false, isIid }),
+      (isIid) => new Guard({ baselineLoss: 1, referenceLoss }, { clips: false, isIid }),
     );
     for (const guard of [isIid!, unlike!]) for (let i = 0; i < 8; i++) triedFor(guard, 0.5);
     expect(triedFor(isIid!, 0.5)).toEqual({ gain: 0, strength: 1, tried: [0.5] });
@@ -65,7 +65,7 @@ describe('the guard', () => {
   it('judges a merge without a copy of the weights if the trainee can', () => {
     const inPlace = {
       ...judged,
-      mergedValidationLoss: ([own = 0]: Float32Array, [other = 0]: Float32Array, share: number) => own + share * other,
+      mergedReferenceLoss: ([own = 0]: Float32Array, [other = 0]: Float32Array, share: number) => own + share * other,
     };
     expect(new Guard(inPlace, { clips: false, isIid: false }).judge(weights(0.5), weights(1), 0.5, false, 1).gain).toBe(
       -1,
@@ -74,7 +74,7 @@ describe('the guard', () => {
 
   it('accepts a bad model that improves the local one, unless all have the same kind of data', () => {
     // What is wanted is 1: ours has too little of it, and theirs far too much.
-    const valley = { baselineLoss: 1, validationLoss: ([at = 0]: Float32Array) => Math.abs(at - 1) };
+    const valley = { baselineLoss: 1, referenceLoss: ([at = 0]: Float32Array) => Math.abs(at - 1) };
     const [own, received] = [weights(0), weights(3.5)];
     const met = { clips: false, isIid: false };
     expect(new Guard(valley, met).judge(own, received, 0.5, false, 1)).toMatchObject({ gain: 0.25, strength: 1 });
@@ -117,7 +117,7 @@ describe('the guard', () => {
   describe('in a fleet whose loss is almost 0', () => {
     /** Judges a model with this loss, after whose merge the local loss of 0.001 would be `merged`. */
     function judge(loss: number, merged: number, isIid = true) {
-      const guard = new Guard({ ...judged, mergedValidationLoss: () => merged }, { clips: false, isIid });
+      const guard = new Guard({ ...judged, mergedReferenceLoss: () => merged }, { clips: false, isIid });
       for (let i = 0; i < 8; i++) guard.judge(weights(0.001), weights(0.001), 0.5, false, 1);
       return guard.judge(weights(0.001), weights(loss), 0.5, false, 1);
     }

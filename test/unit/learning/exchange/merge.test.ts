@@ -62,7 +62,7 @@ describe('merge by age', () => {
 
   it('measures the distance of two models, relative to the norm of the local one', () => {
     const distance = (own: number[], received: number[]) =>
-      new Guard({ validationLoss: () => 0, baselineLoss: 1 }, { clips: false, isIid: false }).judge(
+      new Guard({ referenceLoss: () => 0, baselineLoss: 1 }, { clips: false, isIid: false }).judge(
         Float32Array.from(own),
         Float32Array.from(received),
         0.5,
@@ -98,9 +98,9 @@ describe('the running average', () => {
 
 describe('a running average that leaves out harmful weights', () => {
   /** The loss is the distance from 10. */
-  const validationLoss: LossAfterMerge = ([from], [to], share) => Math.abs(10 - (from! + share * (to! - from!)));
+  const referenceLoss: LossAfterMerge = ([from], [to], share) => Math.abs(10 - (from! + share * (to! - from!)));
   function offer(average: RunningAverage, weight: number, times: number, isMerged: boolean): number {
-    for (let i = 0; i < times; i++) average.observeUnlessHarmful(Float32Array.of(weight), isMerged, validationLoss);
+    for (let i = 0; i < times; i++) average.observeUnlessHarmful(Float32Array.of(weight), isMerged, referenceLoss);
     return average.flat[0]!;
   }
   function at(weight: number): RunningAverage {

@@ -4,7 +4,7 @@ import { outliersOf } from '../../../../src/learning/exchange/strategies.ts';
 import { digitsSpec } from '../fleet.ts';
 
 // The loss is the first weight.
-const trainee = { validationLoss: ([loss = 0]: Float32Array) => loss };
+const trainee = { referenceLoss: ([loss = 0]: Float32Array) => loss };
 const [good, bad] = [Float32Array.of(0.1), Float32Array.of(1)];
 
 /** Has received models at these distances. */

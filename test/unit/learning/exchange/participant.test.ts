@@ -18,7 +18,7 @@ const trainee: Trainee = {
     });
     return { steps: 1, loss: 1 };
   },
-  validationLoss: ([first = 0]) => Math.abs(10 - first),
+  referenceLoss: ([first = 0]) => Math.abs(10 - first),
 };
 
 function participant(
@@ -79,7 +79,7 @@ describe('a frame for users', () => {
     }
   });
 
-  it('is judged by the validation set, and does not change how models of neighbours are judged', () => {
+  it('is judged by the reference set, and does not change how models of neighbours are judged', () => {
     const guard = new Guard(trainee, { clips: true, isIid: false });
     const [one, bad, fair] = [participant({}, guard), participant(), participant()];
     one.load(Float32Array.of(9.5, 0, 0, 0), 100);
@@ -108,7 +108,7 @@ describe('the served weights of a validator that drifts', () => {
     expect([one.own.flat[0], one.average[0]]).toEqual([60, 10]);
   });
 
-  it('follow what the fleet agrees on, even if the validation set does not', () => {
+  it('follow what the fleet agrees on, even if the reference set does not', () => {
     const [one, other] = [drifting(), drifting()];
     for (let i = 0; i < 25; i++) {
       expect(one.merge(other.message()!).accepted).toBe(true);

@@ -168,7 +168,7 @@ describe('an engine', () => {
     expect(leastAccuracy(others)).toBeGreaterThan(before - 0.02);
   });
 
-  it('merges: age is the maximum, the distance shrinks, the gain is that on the validation set', async () => {
+  it('merges: age is the maximum, the distance shrinks, the gain is that on the reference set', async () => {
     const [one, two] = await fleet(2);
     for (let i = 0; i < 10; i++) one!.update();
     for (let i = 0; i < 30; i++) two!.update();
@@ -192,7 +192,7 @@ describe('an engine', () => {
     }
     const { age, tensors } = two!.snapshot();
     two!.load({ age, tensors: tensors.map((each) => ({ ...each, data: each.data.map((w) => -4 * w) })) });
-    expect(one!.merge(messageOf(two!)).reason).toMatch(/loss on the validation set/);
+    expect(one!.merge(messageOf(two!)).reason).toMatch(/loss on the reference set/);
     two!.load({ age, tensors: tensors.map((each) => ({ ...each, data: each.data.map(() => 3e38) })) });
     expect(one!.merge(messageOf(two!)).accepted).toBe(false);
     expect(one!.snapshot()).toEqual(before);
@@ -237,7 +237,7 @@ describe('an engine', () => {
     expect(losses.reduce((sum, loss) => sum + loss, 0) / losses.length).toBeCloseTo(one.evaluate().loss, 4);
   });
 
-  it('keeps the held-out rows out of the validation set', async () => {
+  it('keeps the held-out rows out of the reference set', async () => {
     const one = await engine({ spec: digitsSpec({ data: { split: { testRows: 3 } } }) });
     // A score over 200 rows, not over the 3 held out.
     const { loss } = one.score(one.snapshot());
@@ -286,7 +286,7 @@ describe('an engine', () => {
     expect(one.evaluate().accuracy).toBeLessThan(0.5);
   });
 
-  it('serves what its own data teach, whatever the validation set says, once it is the only validator', async () => {
+  it('serves what its own data teach, whatever the reference set says, once it is the only validator', async () => {
     const trained = await engine();
     for (let i = 0; i < 30; i++) trained.update();
     const allSevens = new TextEncoder().encode(gunzipSync(DIGITS).toString().replace(/,\d$/gm, ',7'));

@@ -101,7 +101,7 @@ describe('a model from a user', () => {
     expect(one.age).toBe(10);
   });
 
-  it('is evaluated on the validation set like any other model', async () => {
+  it('is evaluated on the reference set like any other model', async () => {
     const [one, two] = [await engine(), await engine()];
     for (let i = 0; i < 20; i++) one.update();
     const { age, tensors } = two.snapshot();

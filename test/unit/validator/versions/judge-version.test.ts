@@ -17,7 +17,7 @@ const proposal: Proposal = {
 };
 const ours = 0.4;
 
-/** How a proposal whose weights have this loss on the validation set is judged. */
+/** How a proposal whose weights have this loss on the reference set is judged. */
 function judged(theirs: number, overrides: Partial<JudgeOptions> = {}, manifest: Manifest = built.manifest) {
   const { log, lines } = keptLog();
   const verdict = judge(proposal, {
