@@ -60,7 +60,7 @@ describe('a learner, in its worker', () => {
   it('reads a file that the main thread has opened, and no longer needs it once it is ready', async () => {
     const dataDir = fileURLToPath(new URL('../../../../data', import.meta.url));
     const fetch = () => Promise.reject(new Error('no network here'));
-    const { file, release } = await loadData(digitsSpec().data, { dataDir, fetch, memoryBytes: 1 });
+    const { file, release } = await loadData({ source: {}, ...digitsSpec().data }, { dataDir, fetch, memoryBytes: 1 });
     expect(file).toHaveProperty('descriptor');
     const [one, two] = [learner({ data: file }), learner()];
     await one.ready();
