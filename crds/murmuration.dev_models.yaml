@@ -84,6 +84,12 @@ spec:
                   x-kubernetes-validations:
                     - rule: self.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
                       message: network must be lower-case letters, digits and "-", beginning with a letter, such as "default".
+                task:
+                  description: "classification: the labels are classes. regression: they are quantities. Default: classification."
+                  type: string
+                  enum:
+                    - classification
+                    - regression
                 architecture:
                   description: "Architecture of the model. Default: a small multi-layer perceptron."
                   default: {}
@@ -384,10 +390,10 @@ spec:
                           minLength: 1
                           maxLength: 32
                     classes:
+                      description: "Number of classes. Labels are names, or numbers from 0 to classes - 1. Default: counted in the data."
                       type: integer
                       minimum: 2
                       maximum: 65536
-                      description: Number of classes. Labels are names, or numbers from 0 to classes - 1.
                       format: int32
                     scale:
                       description: "Features are divided by this number. Default: 255 for bytes; other columns are standardised to mean 0 and standard deviation 1."
@@ -399,7 +405,7 @@ spec:
                         - rule: "!self.matches(r'^0([.]0*)?$')"
                           message: data.scale must be more than zero, because features are divided by it.
                     split:
-                      description: Which rows are held out for testing.
+                      description: Which rows are held out for testing and validation.
                       default: {}
                       type: object
                       properties:
@@ -413,6 +419,12 @@ spec:
                         testRows:
                           default: 360
                           description: Number of rows to measure the accuracy with. No validator trains on them.
+                          type: integer
+                          minimum: 1
+                          maximum: 1000000
+                          format: int32
+                        validationRows:
+                          description: "Number of rows by which the best version is chosen. They are not test rows, and no validator trains on them. Default: a tenth of the other rows, at most 2000; none with serving.version latest."
                           type: integer
                           minimum: 1
                           maximum: 1000000
@@ -456,7 +468,6 @@ spec:
                           fieldPath: .maxRowsPerUser
                   required:
                     - source
-                    - classes
                   x-kubernetes-validations:
                     - rule: "!has(self.source.url) || has(self.sha256)"
                       message: "data.sha256 is required with data.source.url: run sha256sum on the file and set it."
@@ -559,6 +570,13 @@ spec:
                               message: learning.optimizer.maxVelocity must be a decimal number in quotes such as "5".
                             - rule: "!self.matches(r'^0([.]0*)?$')"
                               message: learning.optimizer.maxVelocity must be more than zero such as "5".
+                        weightDecay:
+                          description: 'Decoupled weight decay, as in AdamW and Keras: each step multiplies the weights, except biases and those of normalization layers, by 1 - learningRate * weightDecay. Default: "0".'
+                          type: string
+                          maxLength: 25
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
+                              message: learning.optimizer.weightDecay must be a decimal number in quotes such as "0.001".
                         decaySteps:
                           description: "Learning rate decay: the rate is learningRate / (1 + age / decaySteps), where age is the number of updates. Ignored with preset: pegasos. Default: no decay."
                           type: integer
@@ -745,6 +763,17 @@ spec:
                         - rule: self.metric != 'accuracy' || self.value.matches(r'^(0([.][0-9]*)?|1([.]0*)?)$') || !self.value.matches(r'^[0-9.]+$')
                           message: 'learning.target.value is an accuracy and must be from "0" to "1": write "0.95" for 95 %.'
                           fieldPath: .value
+                    earlyStopping:
+                      description: "Stop training when it no longer lowers the loss on the validation rows. Default: training goes on."
+                      type: object
+                      properties:
+                        patience:
+                          default: 5000
+                          description: Number of updates without a better version after which training stops.
+                          type: integer
+                          minimum: 1
+                          maximum: 1000000000
+                          format: int32
                     stopAtTarget:
                       description: "true: stop training when every validator has reached the target, and resume if one is clearly below it for 30 seconds. Validators keep serving predictions, voting and holding chunks. Default: false."
                       type: boolean
@@ -838,12 +867,47 @@ spec:
                       minimum: 1024
                       maximum: 1048576
                       format: int32
+                serving:
+                  description: Which version answers requests for predictions, and who may ask.
+                  type: object
+                  properties:
+                    version:
+                      description: "best: the certified version with the lowest loss on the validation rows. latest: the weights in training. A CID: that certified version, to roll back. Default: best; latest for Models that were created with release 0.2.0 or earlier."
+                      type: string
+                      maxLength: 64
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^(best|latest|bafy[a-z2-7]{55})$')
+                          message: serving.version must be best, latest or the CID of a certified version, as in status.servedVersion.cid.
+                    apiKeySecretRef:
+                      description: "An API key that requests for predictions must have. Default: none is needed."
+                      type: object
+                      properties:
+                        name:
+                          type: string
+                          maxLength: 253
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                              message: 'serving.apiKeySecretRef.name must be the name of an object: lower-case letters, digits, "-" and ".".'
+                          description: The Secret.
+                        key:
+                          default: apiKey
+                          description: Key of the API key in the Secret.
+                          type: string
+                          maxLength: 253
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[-._A-Za-z0-9]+$')
+                              message: serving.apiKeySecretRef.key must be a key of the Secret.
+                      required:
+                        - name
               required:
                 - data
               x-kubernetes-validations:
-                - rule: "!has(self.architecture) || !has(self.architecture.preset) || self.architecture.preset != 'pegasos' || self.data.classes == 2"
+                - rule: "!has(self.architecture) || !has(self.architecture.preset) || self.architecture.preset != 'pegasos' || (has(self.data.classes) && self.data.classes == 2)"
                   message: "architecture.preset pegasos supports two classes only: set data.classes to 2, or use preset: logistic."
                   fieldPath: .architecture
+                - rule: "!has(self.task) || self.task != 'regression' || !has(self.data.classes)"
+                  message: "data.classes cannot be used with task: regression: remove it."
+                  fieldPath: .data.classes
                 - rule: has(self.network) == has(oldSelf.network) && (!has(self.network) || self.network == oldSelf.network)
                   message: network cannot be changed once set. Create a new Model in the other network.
                   fieldPath: .network
@@ -950,6 +1014,79 @@ spec:
                     - certifiedAt
                     - bytes
                     - chunks
+                servedVersion:
+                  description: The certified version that answers requests for predictions. Absent while the weights in training answer.
+                  type: object
+                  properties:
+                    cid:
+                      type: string
+                      maxLength: 128
+                      description: CID of the version.
+                    short:
+                      type: string
+                      maxLength: 16
+                      description: The CID, shortened.
+                    age:
+                      type: integer
+                      minimum: 0
+                      description: "Its number, as in /versions/<number>: the age at which it was certified."
+                      format: int64
+                    updates:
+                      type: integer
+                      minimum: 0
+                      description: Number of training updates in its weights. Less than age if earlier weights were better.
+                      format: int64
+                    metrics:
+                      description: Its metrics on the test rows.
+                      type: object
+                      properties:
+                        accuracy:
+                          type: string
+                          maxLength: 32
+                        loss:
+                          type: string
+                          maxLength: 32
+                        balancedAccuracy:
+                          type: string
+                          maxLength: 32
+                        f1:
+                          type: string
+                          maxLength: 32
+                        auc:
+                          type: string
+                          maxLength: 32
+                        rmse:
+                          type: string
+                          maxLength: 32
+                        mae:
+                          type: string
+                          maxLength: 32
+                        r2:
+                          type: string
+                          maxLength: 32
+                  required:
+                    - cid
+                    - short
+                    - age
+                    - updates
+                serving:
+                  description: How the model is served.
+                  type: object
+                  properties:
+                    policy:
+                      type: string
+                      maxLength: 16
+                      description: "Which weights answer: best, latest or pinned."
+                    service:
+                      description: Name of the Service of the model.
+                      type: string
+                      maxLength: 63
+                    url:
+                      description: URL for predictions inside the cluster.
+                      type: string
+                      maxLength: 512
+                  required:
+                    - policy
                 lostVersion:
                   description: A certified version that no validator has any more. Absent once a version with as many updates is certified.
                   type: object
@@ -1025,6 +1162,34 @@ spec:
                   description: "Loss on the held-out rows: the mean of all validators."
                   type: string
                   maxLength: 32
+                metrics:
+                  description: "Metrics of the weights in training on the test rows: the worst of all validators."
+                  type: object
+                  properties:
+                    accuracy:
+                      type: string
+                      maxLength: 32
+                    loss:
+                      type: string
+                      maxLength: 32
+                    balancedAccuracy:
+                      type: string
+                      maxLength: 32
+                    f1:
+                      type: string
+                      maxLength: 32
+                    auc:
+                      type: string
+                      maxLength: 32
+                    rmse:
+                      type: string
+                      maxLength: 32
+                    mae:
+                      type: string
+                      maxLength: 32
+                    r2:
+                      type: string
+                      maxLength: 32
                 divergence:
                   description: "How far the validators' weights are apart: the mean distance, relative to the norm of the weights."
                   type: string

@@ -37,12 +37,13 @@ export async function bundled(name: keyof typeof FILES): Promise<Prepared> {
 /** @param label name or number of the label column. Default: the last one */
 export async function fromFile(path: string, label = 'last'): Promise<Prepared> {
   const table = await readTable(readFileSync(path), path, { format: 'auto', label, classes: 1000 });
-  const classes = table.labels.reduce((most, one) => Math.max(most, one), 0) + 1;
+  const classes = Int32Array.from(table.labels).reduce((most, one) => Math.max(most, one), 0) + 1;
   return prepare(table, classes, Math.floor(table.rows / 10), undefined);
 }
 
 function prepare(read: Dataset, classes: number, testRows: number, scale: number | undefined): Prepared {
-  const { rows, columns, labels } = read;
+  const { rows, columns } = read;
+  const labels = Int32Array.from(read.labels);
   const { test, train } = splitRows(rows, { seed: 42, testRows });
   const features = read.read(Int32Array.from({ length: rows }, (_, row) => row));
   applyScaling(features, scalingOf(read, train, scale));

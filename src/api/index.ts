@@ -8,9 +8,11 @@ export { type ListenAddress, listenHost, parseListenAddress } from './listen-add
 export { FILE_PATH, ObjectMeta, OwnerReference } from './metadata.ts';
 export { type Architecture, type ArchitectureSource, LAYERS, Layers, PRESETS } from './model/architecture.ts';
 export { BUILTIN_DATA, type DataSource, type ModelData } from './model/data.ts';
-export type { Learning, Target } from './model/learning.ts';
+export { DEFAULT_PATIENCE, type Learning, type Target } from './model/learning.ts';
+export * from './model/metrics.ts';
 export * from './model/model.ts';
 export { stepSizeOf } from './model/optimizer.ts';
+export { type ServingPolicy, servingPolicyOf } from './model/serving.ts';
 export { isClearlyShort, judgeTarget, meets, SHORT_FOR_MS, type TargetState } from './model/target.ts';
 export type { ModelUsers } from './model/users.ts';
 export * from './model-shard.ts';

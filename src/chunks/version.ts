@@ -1,6 +1,6 @@
 import { endianness } from 'node:os';
 import type { CID } from 'multiformats/cid';
-import type { NamedTensor } from '../codec/index.ts';
+import { MalformedError, type NamedTensor } from '../codec/index.ts';
 import { cidOf, matches } from './cid.ts';
 import { WrongBytesError } from './errors.ts';
 import {
@@ -11,7 +11,9 @@ import {
   encodeManifest,
   type Manifest,
   manifestCid,
+  type Provenance,
 } from './manifest.ts';
+import { merkleRoot } from './merkle.ts';
 
 /** A block and its CID. */
 export interface Block {
@@ -28,6 +30,8 @@ export interface VersionInput {
   /** Bytes per chunk; default 128 KiB. */
   readonly chunkBytes?: number;
   readonly parent?: CID;
+  /** Absent: the manifest has format 1. */
+  readonly provenance?: Provenance;
 }
 
 export interface BuiltVersion {
@@ -48,8 +52,10 @@ export function buildVersion(input: VersionInput): BuiltVersion {
   const chunkBytes = input.chunkBytes ?? DEFAULT_CHUNK_BYTES;
   const stream = input.tensors.map(({ data }) => littleEndian(data));
   const chunks = [...cut(stream, chunkBytes)].map((bytes) => ({ cid: cidOf(bytes), bytes }));
+  const cids = chunks.map((chunk) => chunk.cid);
+  const { provenance } = input;
   const manifestBlock = encodeManifest({
-    v: 1,
+    ...(provenance === undefined ? { v: 1 } : { v: 2, ...provenance, merkleRoot: merkleRoot(cids) }),
     model: input.model,
     network: input.network,
     age: input.age,
@@ -61,7 +67,7 @@ export function buildVersion(input: VersionInput): BuiltVersion {
     })),
     chunkBytes,
     bytes: stream.reduce((sum, { length }) => sum + length, 0),
-    chunks: chunks.map((chunk) => chunk.cid),
+    chunks: cids,
     ...(input.parent === undefined ? {} : { parent: input.parent }),
   });
   return { cid: manifestCid(manifestBlock), manifest: decodeManifest(manifestBlock), manifestBlock, chunks };
@@ -84,9 +90,11 @@ export class MissingChunkError extends Error {
 
 /**
  * Assembles the tensors of a version from its chunks. Every chunk is checked against its CID.
- * @throws MissingChunkError, WrongBytesError
+ * @throws MissingChunkError, WrongBytesError; MalformedError if a tensor is not float32
  */
 export async function assemble(manifest: Manifest, getChunk: GetChunk): Promise<readonly NamedTensor[]> {
+  const other = manifest.tensors.find(({ dtype }) => dtype !== 'float32');
+  if (other !== undefined) throw new MalformedError('a version', `tensor ${other.name} is ${other.dtype}, not float32`);
   const stream = new Uint8Array(manifest.bytes);
   for (const [index, cid] of manifest.chunks.entries()) {
     const bytes = await getChunk(cid, index);

@@ -12,9 +12,9 @@ export interface Dataset {
   readonly columns: number;
   /** Shape of a record: [64], or [28, 28, 1] for an image (height, width, channels). */
   readonly shape: readonly number[];
+  /** Number of classes; 0 if the labels are quantities. */
   readonly classes: number;
-  /** One label for each row, from 0 to classes - 1. */
-  readonly labels: Int32Array;
+  readonly labels: Labels;
   /** `uint8`: features are bytes, 0..255. */
   readonly kind: FeatureKind;
   /** What features are divided by if the Model does not set `data.scale`. Absent: the default for `kind`. */
@@ -28,6 +28,9 @@ export interface Dataset {
   /** Deletes the scratch file. */
   close(): void;
 }
+
+/** One label for each row: classes from 0 to classes - 1, or quantities as the file has them. */
+export type Labels = Int32Array | Float32Array;
 
 export type FeatureKind = 'float32' | 'uint8';
 

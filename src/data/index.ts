@@ -1,7 +1,7 @@
 // Datasets: sources and file formats, read into rows and a schema, and split for training and testing.
 // It imports base, api and disk. Files are fetched by a function that is passed in. Other modules import only this file.
 
-export type { Dataset } from './dataset.ts';
+export type { Dataset, Labels } from './dataset.ts';
 export { BadInputError, DataError, type DataReason, ModelError } from './errors.ts';
 export { originsOf } from './features.ts';
 export type { DataBytes, DataFile } from './files/data-file.ts';
@@ -31,3 +31,4 @@ export {
   splitRows,
 } from './split.ts';
 export { type DataSpec, fileNameOf, prepareData, readTable, type TableSpec, type Tables } from './tables.ts';
+export { defaultValidationRows, holdOut } from './validation-rows.ts';

@@ -1,5 +1,5 @@
 import { seeded, shuffle } from '../base/index.ts';
-import type { Dataset } from './dataset.ts';
+import type { Dataset, Labels } from './dataset.ts';
 import { DataError, ModelError } from './errors.ts';
 
 /** Partition `index` of `of` equal partitions of the training rows. */
@@ -52,7 +52,7 @@ export function splitRows(rows: number, split: { readonly seed: number; readonly
  */
 export function partitionRows(
   train: Rows,
-  labels: Int32Array,
+  labels: Labels,
   partition: 'iid' | 'byLabel' | 'own',
   slot: PartitionSlot,
 ): Rows {

@@ -1,5 +1,5 @@
 import { tmpdir } from 'node:os';
-import type { ModelData } from '../api/index.ts';
+import type { ModelData, TaskName } from '../api/index.ts';
 import { readIdx } from './arrays/idx.ts';
 import { readNpy, readNpz } from './arrays/npz.ts';
 import { BUILTIN_DATASETS } from './builtin.ts';
@@ -44,7 +44,7 @@ export function fileNameOf(source: DataSpec['source'] = {}): string {
  */
 export async function prepareData(
   init: {
-    readonly model: { readonly spec: { readonly data: DataSpec } };
+    readonly model: { readonly spec: { readonly data: DataSpec; readonly task?: TaskName | undefined } };
     readonly data: DataFile;
     /** Name of `data`, for messages. Default: the file of the spec's source. */
     readonly dataName?: string | undefined;
@@ -54,9 +54,9 @@ export async function prepareData(
   },
   context: ReadContext,
 ): Promise<Tables> {
-  const { data } = init.model.spec;
+  const { data, task } = init.model.spec;
   const facts = data.source?.builtin === undefined ? undefined : BUILTIN_DATASETS[data.source.builtin];
-  const spec = { ...data, missing: data.missing ?? facts?.missing, schema: init.schema };
+  const spec = { ...data, task, missing: data.missing ?? facts?.missing, schema: init.schema };
   const shared = await readTable(init.data, init.dataName ?? fileNameOf(spec.source), spec, context);
   try {
     const defaultScale = shared.scale ?? (shared.kind === 'uint8' ? BYTE_SCALE : Number.NaN);
@@ -97,6 +97,8 @@ function ownSpec(spec: TableSpec, schema: TableSchema | undefined): TableSpec {
 export interface TableSpec
   extends Pick<ModelData, 'format'>,
     Partial<Pick<ModelData, 'shape' | 'label' | 'labels' | 'ignore' | 'categories' | 'missing' | 'dialect'>> {
+  /** Default: classification. */
+  readonly task?: TaskName | undefined;
   /** Number of classes; by default, it is inferred from the labels. */
   readonly classes?: number | undefined;
   /** Columns and classes, if another table defines them. */

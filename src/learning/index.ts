@@ -14,6 +14,7 @@ export type { Routing, RoutingOptions, View } from './exchange/routing.ts';
 export { type SendPolicy, STEADY, TokenAccount } from './exchange/send-policy.ts';
 export { createRouting } from './exchange/strategies.ts';
 export type { Way } from './exchange/strategy.ts';
+export { describeModel, descriptionOf, type ModelDescription } from './model/description.ts';
 export { type LayersModelParts, layersModelOf } from './model/layers-model.ts';
 export { loadStart, type StartContext } from './model/start-files.ts';
 export { type LearnableModelSpec, lossMarginOf } from './spec.ts';
@@ -32,6 +33,8 @@ export type {
   Sender,
   Snapshot,
   StartModel,
+  TargetScaling,
+  ValidatedSnapshot,
 } from './types.ts';
 export { type CheckpointOptions, CheckpointStore } from './worker/checkpoint.ts';
 export { freeSnapshot } from './worker/free-memory.ts';

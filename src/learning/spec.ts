@@ -3,8 +3,10 @@ import type { DataSpec } from '../data/index.ts';
 import { taskOf } from './task/tasks.ts';
 
 /** What this module needs of a Model's spec. */
-export type LearnableModelSpec = Pick<ModelSpec, 'architecture' | 'learning'> & { readonly data: DataSpec };
+export type LearnableModelSpec = Pick<ModelSpec, 'task' | 'architecture' | 'learning' | 'serving'> & {
+  readonly data: DataSpec;
+};
 
 /** The loss margin of a model's task. The task itself is not exported: its type would make programs that use the library load TensorFlow.js's types. */
 export const lossMarginOf = ({ architecture, data }: LearnableModelSpec): number =>
-  taskOf({ architecture, classes: data.classes }).lossMargin;
+  taskOf({ architecture, classes: data.classes ?? 2 }).lossMargin;

@@ -1,4 +1,4 @@
-import type { Architecture } from '../api/index.ts';
+import type { Architecture, Metrics } from '../api/index.ts';
 import type { NamedTensor } from '../codec/index.ts';
 import type { DataFile, InputScaling, Instance, OnDataProgress, PartitionSlot, TableSchema } from '../data/index.ts';
 import type { Relation, Way } from './exchange/strategy.ts';
@@ -13,10 +13,23 @@ export interface Snapshot {
   readonly tensors: readonly NamedTensor[];
 }
 
-/** Mean cross-entropy (nats), and accuracy, 0..1. */
+/** Mean loss of the task, and accuracy, 0..1; NaN for regression. */
 export interface Evaluation {
   readonly loss: number;
   readonly accuracy: number;
+  /** All metrics of the task. Only evaluations on the test rows have them. */
+  readonly metrics?: Metrics;
+}
+
+/** Weights and their loss on the validation rows. */
+export interface ValidatedSnapshot extends Snapshot {
+  readonly validationLoss: number;
+}
+
+/** Regression: a model learns `(label - offset) * factor`. */
+export interface TargetScaling {
+  readonly offset: number;
+  readonly factor: number;
 }
 
 /** An evaluation, and how long it took the worker. */
@@ -65,6 +78,9 @@ export interface ModelInput {
   /** The layers, if the spec's architecture is `from`. */
   readonly layers?: Architecture['layers'];
   readonly scaling: InputScaling;
+  /** Number of classes; 0 for regression. Releases up to 0.2.0 leave it out, since their specs state it. */
+  readonly classes?: number | undefined;
+  readonly targetScaling?: TargetScaling | undefined;
 }
 
 /** Additional rows to train on, such as those of users. Not scaled, as in the data file. */
@@ -168,8 +184,12 @@ export interface Learner {
   blend(bytes: Uint8Array, terms: BlendTerms): Promise<MergeOutcome>;
   /** Replaces the local weights and age with those of such a frame, without checking how good they are; rejects with ModelError. */
   adopt(bytes: Uint8Array): Promise<void>;
-  /** Loss and accuracy on the held-out rows. */
-  evaluate(): Promise<TimedEvaluation>;
+  /** Metrics of other weights, or of the local ones, on the test rows. */
+  evaluate(snapshot?: Snapshot): Promise<TimedEvaluation>;
+  /** Loss of weights on the validation rows; undefined if no rows are held out for validation. */
+  validate(snapshot: Snapshot): Promise<number | undefined>;
+  /** The local weights with the lowest validation loss since the start, if it is below `limit`. */
+  best(limit: number): Promise<ValidatedSnapshot | undefined>;
   snapshot(): Promise<Snapshot>;
   /** Loads the weights and age of `snapshot`; rejects with ModelError if it belongs to another model. */
   load(snapshot: Snapshot): Promise<void>;

@@ -70,6 +70,10 @@ export const modelsSchema = z
         .refine((labels) => Object.keys(labels).length <= MAX_MODEL_LABELS, 'has too many labels')
         .exactOptional(),
       certified: z.object({ version: cidText, age: count }).exactOptional(),
+      apiKeyDigest: z
+        .string()
+        .regex(/^[0-9a-f]{64}$/)
+        .exactOptional(),
       voting: votingEntries.exactOptional(),
     }),
   )

@@ -43,6 +43,8 @@ export interface CharterModel {
    * be able to check the certificate, since its signers may have left.
    */
   readonly certified?: { readonly version: string; readonly age: number };
+  /** SHA-256 of the model's uid, a zero byte and the API key, in hex. Absent if the spec names no key, or if it cannot be read. */
+  readonly apiKeyDigest?: string;
   /** The voting sets of its heights, ascending by `from`. Absent, and for heights below the first entry: the members vote. */
   readonly voting?: readonly VotingEntry[];
 }

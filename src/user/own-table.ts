@@ -41,7 +41,7 @@ export async function readByPosition(own: LocalFile, model: CharterModel): Promi
     const problem = new UserError(
       'data',
       `${own.file} has classes or columns that are no plain numbers, which validators could take for others. Write labels as 0 to ` +
-        `${model.spec.data.classes - 1} and columns as numbers, in the order that model ${model.name} has them.`,
+        `${(model.spec.data.classes ?? 0) - 1} and columns as numbers, in the order that model ${model.name} has them.`,
     );
     return { problem };
   } catch (error) {

@@ -122,7 +122,9 @@ export const data = withRules(
           'out. fill: the cells get the mean of the column, or its most frequent category. Default: refuse.',
       ),
     dialect: dialect.optional().describe('The format of a table, if it cannot be detected from its first lines.'),
-    classes: integer(2, 65_536).describe('Number of classes. Labels are names, or numbers from 0 to classes - 1.'),
+    classes: integer(2, 65_536)
+      .optional()
+      .describe('Number of classes. Labels are names, or numbers from 0 to classes - 1. Default: counted in the data.'),
     scale: withRules(decimal('data.scale', '16'), [
       {
         cel: `!self.matches(r'^0([.]0*)?$')`,
@@ -140,9 +142,15 @@ export const data = withRules(
         testRows: integer(1, 1_000_000)
           .default(360)
           .describe('Number of rows to measure the accuracy with. No validator trains on them.'),
+        validationRows: integer(1, 1_000_000)
+          .optional()
+          .describe(
+            'Number of rows by which the best version is chosen. They are not test rows, and no validator trains on them. ' +
+              'Default: a tenth of the other rows, at most 2000; none with serving.version latest.',
+          ),
       })
       .prefault({})
-      .describe('Which rows are held out for testing.'),
+      .describe('Which rows are held out for testing and validation.'),
     partition: z
       .enum(['iid', 'byLabel', 'own'])
       .default('iid')

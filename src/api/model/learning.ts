@@ -23,6 +23,9 @@ const target = withRules(
 
 export type Target = z.output<typeof target>;
 
+/** After this many updates without a better version, training has stopped helping. */
+export const DEFAULT_PATIENCE = 5000;
+
 /** Ways to learn together. */
 export const STRATEGY_NAMES = ['gossip', 'outer', 'federated', 'grouped'] as const;
 type StrategyName = (typeof STRATEGY_NAMES)[number];
@@ -187,6 +190,14 @@ export const learning = withRules(
     target: target
       .optional()
       .describe('Metric that every validator is to reach. Condition Converged is True once all have.'),
+    earlyStopping: z
+      .object({
+        patience: integer(1, 1_000_000_000)
+          .default(DEFAULT_PATIENCE)
+          .describe('Number of updates without a better version after which training stops.'),
+      })
+      .optional()
+      .describe('Stop training when it no longer lowers the loss on the validation rows. Default: training goes on.'),
     stopAtTarget: z
       .boolean()
       .optional()

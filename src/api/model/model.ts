@@ -6,6 +6,8 @@ import { immutable, integer, type Transition, text, withRules } from '../rules.t
 import { architecture } from './architecture.ts';
 import { data } from './data.ts';
 import { learning } from './learning.ts';
+import { METRIC_NAMES, type MetricName, TASK_NAMES } from './metrics.ts';
+import { serving } from './serving.ts';
 
 const QUORUM = /^[1-9][0-9]{0,2}\/[1-9][0-9]{0,2}$/;
 const fraction = (value: string): readonly [number, number] => {
@@ -49,6 +51,10 @@ export const modelTransitions: readonly Transition[] = [
 export const ModelSpec = withRules(
   z.object({
     network: label('network').default(DEFAULT_NETWORK).describe('Network whose validators train the model.'),
+    task: z
+      .enum(TASK_NAMES)
+      .optional()
+      .describe('classification: the labels are classes. regression: they are quantities. Default: classification.'),
     architecture: architecture
       .prefault({})
       .describe('Architecture of the model. Default: a small multi-layer perceptron.'),
@@ -56,13 +62,20 @@ export const ModelSpec = withRules(
     learning: learning.prefault({}).describe('How validators train the model together.'),
     versions: versions.prefault({}).describe('When versions are proposed and certified.'),
     shards: shards.prefault({}).describe('How versions are stored on validators.'),
+    serving: serving.optional().describe('Which version answers requests for predictions, and who may ask.'),
   }),
   [
     {
-      cel: `!has(self.architecture) || !has(self.architecture.preset) || self.architecture.preset != 'pegasos' || self.data.classes == 2`,
+      cel: `!has(self.architecture) || !has(self.architecture.preset) || self.architecture.preset != 'pegasos' || (has(self.data.classes) && self.data.classes == 2)`,
       says: 'architecture.preset pegasos supports two classes only: set data.classes to 2, or use preset: logistic.',
       at: '.architecture',
       holds: (self) => self.architecture.preset !== 'pegasos' || self.data.classes === 2,
+    },
+    {
+      cel: `!has(self.task) || self.task != 'regression' || !has(self.data.classes)`,
+      says: 'data.classes cannot be used with task: regression: remove it.',
+      at: '.data.classes',
+      holds: (self) => self.task !== 'regression' || self.data.classes === undefined,
     },
   ],
   modelTransitions,
@@ -72,6 +85,14 @@ export type ModelSpec = z.output<typeof ModelSpec>;
 const count = z.int().min(0);
 /** A measured number as text, such as "0.957". */
 const measured = z.string().max(32);
+
+/** Measured values by the name of the metric. */
+const metrics = z.object(
+  Object.fromEntries(METRIC_NAMES.map((name) => [name, measured.optional()])) as Record<
+    MetricName,
+    z.ZodOptional<typeof measured>
+  >,
+);
 
 const modelStatus = z.object({
   ...statusBase,
@@ -88,6 +109,28 @@ const modelStatus = z.object({
     })
     .optional()
     .describe('The newest certified version.'),
+  servedVersion: z
+    .object({
+      cid: z.string().max(128).describe('CID of the version.'),
+      short: z.string().max(16).describe('The CID, shortened.'),
+      age: count.describe('Its number, as in /versions/<number>: the age at which it was certified.'),
+      updates: count.describe(
+        'Number of training updates in its weights. Less than age if earlier weights were better.',
+      ),
+      metrics: metrics.optional().describe('Its metrics on the test rows.'),
+    })
+    .optional()
+    .describe(
+      'The certified version that answers requests for predictions. Absent while the weights in training answer.',
+    ),
+  serving: z
+    .object({
+      policy: z.string().max(16).describe('Which weights answer: best, latest or pinned.'),
+      service: z.string().max(63).optional().describe('Name of the Service of the model.'),
+      url: z.string().max(512).optional().describe('URL for predictions inside the cluster.'),
+    })
+    .optional()
+    .describe('How the model is served.'),
   lostVersion: z
     .object({
       cid: z.string().max(128).describe('CID of the version.'),
@@ -127,6 +170,9 @@ const modelStatus = z.object({
   updates: count.optional().describe('Largest number of training updates on any validator.'),
   accuracy: measured.optional().describe('Accuracy on the held-out rows, from 0 to 1: the lowest of all validators.'),
   loss: measured.optional().describe('Loss on the held-out rows: the mean of all validators.'),
+  metrics: metrics
+    .optional()
+    .describe('Metrics of the weights in training on the test rows: the worst of all validators.'),
   divergence: measured
     .optional()
     .describe("How far the validators' weights are apart: the mean distance, relative to the norm of the weights."),

@@ -27,6 +27,12 @@ export const optimizer = z.object({
       'With momentum: maximum norm of the velocity, as decimal text. No step is longer than learningRate times this. ' +
         `Default: "${DEFAULT_MAX_VELOCITY}".`,
     ),
+  weightDecay: decimal('learning.optimizer.weightDecay', '0.001')
+    .optional()
+    .describe(
+      'Decoupled weight decay, as in AdamW and Keras: each step multiplies the weights, except biases and those of normalization ' +
+        'layers, by 1 - learningRate * weightDecay. Default: "0".',
+    ),
   decaySteps: integer(1, 1_000_000_000)
     .optional()
     .describe(
@@ -48,6 +54,7 @@ export interface StepSize {
   readonly momentum: number;
   /** With momentum, a step is at most this multiple of the learning rate. */
   readonly maxVelocity: number;
+  readonly weightDecay: number;
 }
 
 /** The hyperparameters of an optimizer, with defaults filled in. */
@@ -55,6 +62,12 @@ export function stepSizeOf({
   learningRate,
   momentum = '0',
   maxVelocity = DEFAULT_MAX_VELOCITY,
+  weightDecay = '0',
 }: z.output<typeof optimizer>): StepSize {
-  return { learningRate: Number(learningRate), momentum: Number(momentum), maxVelocity: Number(maxVelocity) };
+  return {
+    learningRate: Number(learningRate),
+    momentum: Number(momentum),
+    maxVelocity: Number(maxVelocity),
+    weightDecay: Number(weightDecay),
+  };
 }

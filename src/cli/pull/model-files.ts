@@ -42,7 +42,7 @@ export interface PulledVersion {
  */
 export function modelFiles(pulled: PulledVersion, shards: readonly string[]): readonly PulledFile[] {
   const { manifest, model, input, manifestBlock, release } = pulled;
-  const { topology, scaling } = layersModelOf(model.spec.architecture, model.spec.data.classes, input.input);
+  const { topology, scaling } = layersModelOf(model.spec.architecture, model.spec.data.classes ?? 0, input.input);
   const weights = (tensors: readonly { readonly name: string; readonly shape: readonly number[] }[]) =>
     tensors.map(({ name, shape }) => ({ name, shape, dtype: 'float32' }));
   const modelJson = {
@@ -58,7 +58,7 @@ export function modelFiles(pulled: PulledVersion, shards: readonly string[]): re
   return [
     { name: 'model.json', content: json(modelJson) },
     ...(scaling.length === 0 ? [] : [{ name: scalingName, content: littleEndian(scaling) }]),
-    { name: schemaName, content: json(schemaOf(input, model.spec.data.classes)) },
+    { name: schemaName, content: json(schemaOf(input, model.spec.data.classes ?? 0)) },
     { name: manifestName, content: manifestBlock },
     { name: METADATA_FILE, content: json(metadataOf(pulled)) },
   ];

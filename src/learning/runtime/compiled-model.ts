@@ -40,7 +40,7 @@ export class CompiledModel implements Omit<Trainer, 'follow'> {
     );
     this.isConvolutional = model.layers.some((layer) => layer.getClassName().includes('Conv'));
     this.task = taskOf({ architecture, classes });
-    const { learningRate, momentum, maxVelocity } = stepSizeOf(learning.optimizer);
+    const { learningRate, momentum, maxVelocity, weightDecay } = stepSizeOf(learning.optimizer);
     const { runtime, trainer } = createTrainer({
       backend,
       architecture,
@@ -52,6 +52,7 @@ export class CompiledModel implements Omit<Trainer, 'follow'> {
       optimizer: learning.optimizer.name,
       momentum,
       maxVelocity,
+      weightDecay,
       rate: (age) => rateAt(learningRate, learning.optimizer.decaySteps, age - 1),
     });
     this.runtime = runtime;

@@ -18,6 +18,8 @@ export interface TrainerOptions extends MomentumOptions {
   readonly columns: number;
   readonly batchSize: number;
   readonly optimizer: 'sgd' | 'adam';
+  /** Each step multiplies kernels and embeddings by 1 - rate * weightDecay. */
+  readonly weightDecay: number;
   /** Learning rate of the step that leads to this age. */
   readonly rate: (age: number) => number;
 }

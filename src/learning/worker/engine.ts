@@ -45,9 +45,12 @@ import type {
   Sender,
   Snapshot,
   StartModel,
+  ValidatedSnapshot,
 } from '../types.ts';
+import { BestWeights } from './best-weights.ts';
 import { divergedMessage } from './diverged-message.ts';
 import { Evaluator } from './evaluator.ts';
+import { heldOutRows } from './held-out-rows.ts';
 import { TrainingRows } from './training-rows.ts';
 
 export interface EngineOptions {
@@ -77,6 +80,8 @@ export class Engine {
   readonly #scaling: Scaling;
   readonly #test: Sample;
   readonly #reference: Sample;
+  /** Absent if no rows are held out for validation. */
+  readonly #validation: { readonly sample: Sample; readonly weights: BestWeights } | undefined;
   readonly #tables: Tables;
   readonly #trainingRows: TrainingRows;
   readonly #participant: Participant;
@@ -99,7 +104,14 @@ export class Engine {
         ? scalingOf(withProgress(shared, options), split.train, this.#vocabulary === undefined ? scale : 1)
         : givenScaling(options.scaling, shared.columns, options.model.name, originsOf(shared.schema));
     this.#test = new Sample(shared, split.test, this.#scaling);
-    const reference = referenceRows(split.train, probeSeed);
+    const { train, validation } = heldOutRows(withProgress(shared, options), split.train, spec);
+    if (validation.length > 0) {
+      const sample = new Sample(shared, validation, this.#scaling);
+      const lossOf = (weights: Float32Array): number => evaluator.validationLoss(weights, sample);
+      const weights = new BestWeights({ lossOf, rows: sample.size, batchSize: spec.learning.batchSize });
+      this.#validation = { sample, weights };
+    }
+    const reference = referenceRows(train, probeSeed);
     this.#reference = new Sample(shared, reference, this.#scaling);
     const judged = new Sample(
       shared,
@@ -109,7 +121,7 @@ export class Engine {
     const trained = {
       model: options.model,
       table: own ?? shared,
-      rows: own === undefined ? split.train : Int32Array.from({ length: own.rows }, (_, row) => row),
+      rows: own === undefined ? train : Int32Array.from({ length: own.rows }, (_, row) => row),
       scaling: this.#scaling,
       vocabulary: this.#vocabulary,
       // Validators of one model draw different mini-batches.
@@ -190,6 +202,7 @@ export class Engine {
     const arranged = from === undefined ? (shape.length > 1 ? { shape } : {}) : { layers };
     return {
       columns: offset.length,
+      classes: this.#tables.shared.classes,
       ...arranged,
       scaling,
       ...(hasMeaning(schema) ? { schema } : {}),
@@ -201,7 +214,9 @@ export class Engine {
   /** See Learner.update. @throws TrainingDivergedError; weights and age are then as before the call */
   update(): { readonly age: number; readonly loss: number } {
     this.#evaluation = undefined;
-    return this.#participant.update();
+    const updated = this.#participant.update();
+    this.#validation?.weights.observe(this.#participant.average, updated.age);
+    return updated;
   }
 
   message(way?: Way): Uint8Array | undefined {
@@ -226,9 +241,20 @@ export class Engine {
     this.#participant.adopt(bytes);
   }
 
-  evaluate(): Evaluation {
+  evaluate(snapshot?: Snapshot): Evaluation {
+    if (snapshot !== undefined) return this.#evaluator.evaluate(this.#flat(snapshot), this.#test);
     this.#evaluation ??= this.#evaluator.evaluate(this.#participant.average, this.#test);
     return this.#evaluation;
+  }
+
+  validate(snapshot: Snapshot): number | undefined {
+    return this.#validation && this.#evaluator.validationLoss(this.#flat(snapshot), this.#validation.sample);
+  }
+
+  best(limit: number): ValidatedSnapshot | undefined {
+    const best = this.#validation?.weights.best;
+    if (best === undefined || best.loss >= limit) return undefined;
+    return { age: best.age, tensors: toTensors(best.flat, this.#compiled.layout), validationLoss: best.loss };
   }
 
   snapshot(): Snapshot {
@@ -236,7 +262,7 @@ export class Engine {
   }
 
   load(snapshot: Snapshot): void {
-    const flat = fromTensors(snapshot.tensors, this.#compiled.layout);
+    const flat = this.#flat(snapshot);
     if (!Number.isSafeInteger(snapshot.age) || snapshot.age < 0) {
       throw new ModelError(`The weights have age ${snapshot.age}, which is not a number of updates.`);
     }
@@ -246,7 +272,7 @@ export class Engine {
 
   score(snapshot?: Snapshot): Evaluation {
     const { average } = this.#participant;
-    const weights = snapshot === undefined ? average : fromTensors(snapshot.tensors, this.#compiled.layout);
+    const weights = snapshot === undefined ? average : this.#flat(snapshot);
     return this.#evaluator.evaluate(weights, this.#reference);
   }
 
@@ -278,6 +304,11 @@ export class Engine {
     this.#compiled.dispose();
     this.#tables.shared.close();
     this.#tables.own?.close();
+  }
+
+  /** @throws ModelError if the weights belong to another model */
+  #flat({ tensors }: Snapshot): Float32Array {
+    return fromTensors(tensors, this.#compiled.layout);
   }
 
   #train(weights: Float32Array, age: number): { readonly steps: number; readonly loss: number } {

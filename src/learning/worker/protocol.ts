@@ -12,6 +12,8 @@ export const OPERATIONS = [
   'blend',
   'adopt',
   'evaluate',
+  'validate',
+  'best',
   'snapshot',
   'load',
   'score',

@@ -16,7 +16,7 @@ const report = (...what: readonly Report[]): void => port.postMessage(what);
 const log: LearnerLog = (...entry) => report({ kind: 'log', entry });
 
 function perform(engine: Operations, request: Request): unknown {
-  if (request.operation === 'evaluate') return timed(() => engine.evaluate());
+  if (request.operation === 'evaluate') return timed(() => engine.evaluate(...request.arguments));
   return Reflect.apply(engine[request.operation], engine, request.arguments);
 }
 

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { METRIC_NAMES, type Metrics } from '../../api/index.ts';
 import { bytesUpTo, decodeChecked, encodeChecked } from '../../codec/index.ts';
 import { cidText, count, nameText, peerIdText, uidText } from '../../membership/index.ts';
 import { MAX_GOSSIP_BYTES } from '../limits.ts';
@@ -12,6 +13,17 @@ export interface CertifiedReport {
   readonly voters: number;
   /** Unix milliseconds. */
   readonly at: number;
+}
+
+/** A certified version that has a role, such as the best or the served one. */
+export interface VersionReport {
+  readonly cid: string;
+  /** The height at which it was certified. */
+  readonly age: number;
+  /** Number of training updates in its weights. */
+  readonly updates: number;
+  /** On the test rows. Absent until they are measured, and if the version was trained on other data. */
+  readonly metrics?: Metrics;
 }
 
 /** A problem to show to users. `reason` is in CamelCase and stable, `message` says how to fix it. */
@@ -31,7 +43,15 @@ export interface ModelReport {
   readonly accuracy: number | null;
   /** >= 0 */
   readonly divergence: number | null;
+  /** All metrics of the weights in training, on the test rows. */
+  readonly metrics?: Metrics;
   readonly certified?: CertifiedReport;
+  /** The best version, as the newest certified one names it. */
+  readonly best?: VersionReport;
+  /** The version that the spec pins, if it is known to be certified. */
+  readonly pinned?: VersionReport;
+  /** CID of the version that answers requests here, or `training` for the weights in training. Absent if none can. */
+  readonly serves?: string;
   readonly problem?: ProblemReport;
   /** How far its data are read, while it is being loaded: `reading train.csv, 40 %`. */
   readonly loading?: string;
@@ -89,6 +109,8 @@ export interface Report {
   readonly problems: readonly ProblemReport[];
   /** The newest version of votes that the sender understands. Absent: 1. */
   readonly votes?: number;
+  /** The newest format of manifests that the sender can read. Absent: 1. */
+  readonly manifests?: number;
   readonly closed?: readonly ClosedReport[];
   /** Encoded evidence of double votes by members. Receivers verify it; it may be different in each report. */
   readonly evidence?: readonly Uint8Array[];
@@ -117,6 +139,11 @@ const problem = z.object({
   message: z.string().max(reportLimits.message),
 });
 
+/** Metrics of later releases are left out. */
+const metrics = z.object(Object.fromEntries(METRIC_NAMES.map((name) => [name, z.number().exactOptional()])));
+
+const version = z.object({ cid: cidText, age: count, updates: count, metrics: metrics.exactOptional() });
+
 const held = z
   .object({ model: uidText, cid: cidText, chunks: count, bitmap: bytesUpTo(reportLimits.bitmapBytes) })
   .refine((h) => h.bitmap.byteLength === Math.ceil(h.chunks / 8), 'the bitmap does not have one bit for each chunk');
@@ -142,6 +169,10 @@ const report = z.object({
         certified: z
           .object({ cid: cidText, age: count, bytes: count, chunks: count, voters: count, at: count })
           .exactOptional(),
+        metrics: metrics.exactOptional(),
+        best: version.exactOptional(),
+        pinned: version.exactOptional(),
+        serves: z.union([cidText, z.literal('training')]).exactOptional(),
         problem: problem.exactOptional(),
         loading: z.string().max(reportLimits.loading).exactOptional(),
         notes: z.array(z.string().max(reportLimits.note)).max(reportLimits.notes).exactOptional(),
@@ -155,6 +186,7 @@ const report = z.object({
   held: z.array(held).max(reportLimits.held),
   problems: z.array(problem).max(reportLimits.problems),
   votes: count.min(1).exactOptional(),
+  manifests: count.min(1).exactOptional(),
   closed: z
     .array(z.object({ uid: uidText, from: count }))
     .max(reportLimits.closed)

@@ -180,7 +180,7 @@ export class UserRequests {
       columns,
       ...(shape === undefined ? {} : { shape: [...shape] }),
       ...(layers === undefined ? {} : { layers }),
-      classes: model.spec.data.classes,
+      classes: model.spec.data.classes ?? 0,
       scaling: offset === undefined ? { factor } : { factor: [...factor], offset: [...offset] },
       rowsFree: rows.capacity(model.uid, terms, member.peerId, columns),
       rowsHeld: rows.count(model.uid, member.peerId),

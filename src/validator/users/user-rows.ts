@@ -167,7 +167,7 @@ export class UserRows {
       if (error instanceof UserError) throw new Refusal('malformed', error.message);
       throw error;
     });
-    const rows = decodeRows(opened, { columns, classes });
+    const rows = decodeRows(opened, { columns, classes: classes ?? 0 });
     const name = createHash('sha256').update(`${user}\0${uid}\0`).update(opened).digest('hex');
     const known = this.#boxes.get(name);
     if (known !== undefined) return { v: 1, rows: this.count(uid, user), until: known.until };

@@ -6,7 +6,7 @@ it('the files of `murmur pull` can be trained further with data.scale: "1", sinc
   const before = digitsSpec();
   const learner = await engine({ spec: before });
   for (let i = 0; i < 20; i++) learner.update();
-  const { topology, scaling } = layersModelOf(before.architecture, before.data.classes, learner.input);
+  const { topology, scaling } = layersModelOf(before.architecture, before.data.classes ?? 0, learner.input);
   const tensors = [...learner.snapshot().tensors, ...scaling];
   const weights = tensors.map(({ name, shape }) => ({ name, shape, dtype: 'float32' }));
   const json = { format: 'layers-model', modelTopology: topology, weightsManifest: [{ paths: ['group1'], weights }] };

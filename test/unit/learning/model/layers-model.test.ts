@@ -8,7 +8,7 @@ import { DIGITS, digitsSpec, engine, SPAMBASE, wasm } from '../fleet.ts';
 /** The predictions of TensorFlow.js with the weights of a learner and the result of `layersModelOf`. */
 async function predictedByTensorFlow(learner: Engine, spec: LearnableModelSpec, rows: number[][]) {
   const { core, layers } = await wasm();
-  const { topology, scaling } = layersModelOf(spec.architecture, spec.data.classes, learner.input);
+  const { topology, scaling } = layersModelOf(spec.architecture, spec.data.classes ?? 0, learner.input);
   const tensors = [...learner.snapshot().tensors, ...scaling];
   const model = await layers.loadLayersModel(
     core.io.fromMemory({

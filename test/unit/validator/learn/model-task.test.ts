@@ -49,6 +49,8 @@ function fakeLearner(init: LearnerInit, size: number, done: string[]): Learner {
       age = snapshot.age;
     },
     score: async () => ({ loss: 1, accuracy: 0.5 }),
+    validate: async () => undefined,
+    best: async () => undefined,
     predict: async () => [],
     repartition: async ({ index, of }) => void done.push(`part ${index}/${of}`),
     frame: async () => new Uint8Array(),

@@ -1,0 +1,38 @@
+import { z } from 'zod';
+import { objectName } from '../metadata.ts';
+import { text } from '../rules.ts';
+
+/** Which version of a model answers, and who may ask. */
+export const serving = z.object({
+  version: text(
+    /^(best|latest|bafy[a-z2-7]{55})$/,
+    64,
+    'serving.version must be best, latest or the CID of a certified version, as in status.servedVersion.cid.',
+  )
+    .optional()
+    .describe(
+      'best: the certified version with the lowest loss on the validation rows. latest: the weights in training. A CID: that ' +
+        'certified version, to roll back. Default: best; latest for Models that were created with release 0.2.0 or earlier.',
+    ),
+  apiKeySecretRef: z
+    .object({
+      name: objectName('serving.apiKeySecretRef.name').describe('The Secret.'),
+      key: text(/^[-._A-Za-z0-9]+$/, 253, 'serving.apiKeySecretRef.key must be a key of the Secret.')
+        .default('apiKey')
+        .describe('Key of the API key in the Secret.'),
+    })
+    .optional()
+    .describe('An API key that requests for predictions must have. Default: none is needed.'),
+});
+
+/** Which weights answer requests that name no version. */
+export type ServingPolicy = { readonly kind: 'best' | 'latest' } | { readonly kind: 'pinned'; readonly cid: string };
+
+/**
+ * The policy of a spec in a charter. The operator has filled in the default there. Operators up to release 0.2.0 do not, and their
+ * models are served as in those releases.
+ */
+export function servingPolicyOf(spec: { readonly serving?: z.output<typeof serving> | undefined }): ServingPolicy {
+  const { version = 'latest' } = spec.serving ?? {};
+  return version === 'best' || version === 'latest' ? { kind: version } : { kind: 'pinned', cid: version };
+}

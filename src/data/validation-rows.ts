@@ -1,0 +1,62 @@
+import type { Dataset } from './dataset.ts';
+import type { Rows } from './split.ts';
+
+/** By default this share of the training rows is held out for validation, */
+const DEFAULT_SHARE = 0.1;
+/** but at most this many: more rows make the comparison of versions slower, and hardly more reliable. */
+const MAX_DEFAULT_ROWS = 2000;
+/** Rows that are read at once. */
+const READ_ROWS = 256;
+/** Number of counters for equal rows. A power of two. */
+const COUNTERS = 1 << 20;
+
+/** Default number of validation rows among this many rows that are not test rows. */
+export const defaultValidationRows = (rows: number): number =>
+  Math.min(MAX_DEFAULT_ROWS, Math.max(1, Math.round(rows * DEFAULT_SHARE)), rows - 1);
+
+/**
+ * Holds out `count` of the training rows for validation: those with the lowest hash of their features. The choice depends on the
+ * content and not on the position, so when rows are added or reordered, rows that were trained on do not become validation rows.
+ * Otherwise weights that have memorized them would look best for ever. Equal rows get different hashes.
+ * @returns both parts, in the order of `train`
+ */
+export function holdOut(
+  table: Dataset,
+  train: Rows,
+  count: number,
+  seed: number,
+): { readonly train: Rows; readonly validation: Rows } {
+  if (count === 0) return { train, validation: new Int32Array() };
+  const hashes = hashesOf(table, seed);
+  const limit = Uint32Array.from(train, (row) => hashes[row] as number).sort()[count - 1] ?? 0;
+  const isHeldOut = (row: number): boolean => (hashes[row] as number) <= limit;
+  return { train: train.filter((row) => !isHeldOut(row)), validation: train.filter(isHeldOut) };
+}
+
+function hashesOf(table: Dataset, seed: number): Uint32Array {
+  const { rows, columns } = table;
+  const hashes = new Uint32Array(rows);
+  const repeats = new Uint32Array(COUNTERS);
+  for (let start = 0; start < rows; start += READ_ROWS) {
+    const length = Math.min(READ_ROWS, rows - start);
+    const features = table.read(Int32Array.from({ length }, (_, i) => start + i));
+    const bits = new Int32Array(features.buffer, features.byteOffset, features.length);
+    for (let row = 0; row < length; row++) {
+      let hash = seed;
+      for (let at = row * columns; at < (row + 1) * columns; at++) hash = mix(hash, bits[at] as number);
+      const counter = hash & (COUNTERS - 1);
+      const before = repeats[counter] as number;
+      repeats[counter] = before + 1;
+      hashes[start + row] = mix(mix(hash, before), 0);
+    }
+  }
+  return hashes;
+}
+
+/** Adds 32 bits to a hash. The constants are those of MurmurHash3's finalizer. */
+function mix(hash: number, bits: number): number {
+  let mixed = (hash + 0x9e3779b9) ^ bits;
+  mixed = Math.imul(mixed ^ (mixed >>> 16), 0x85ebca6b);
+  mixed = Math.imul(mixed ^ (mixed >>> 13), 0xc2b2ae35);
+  return mixed ^ (mixed >>> 16);
+}

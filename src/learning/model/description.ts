@@ -1,0 +1,64 @@
+import { z } from 'zod';
+import { type Architecture, type ModelSpec, ModelSpec as Spec, TASK_NAMES, type TaskName } from '../../api/index.ts';
+import { MalformedError } from '../../codec/index.ts';
+import { type InputScaling, type TableSchema, tableSchema } from '../../data/index.ts';
+import type { ModelInput, TargetScaling } from '../types.ts';
+
+/** What the weights of a version mean. With them, it is all that is needed to predict. It is part of the version's manifest. */
+export interface ModelDescription {
+  readonly task: TaskName;
+  /** As in the spec. An existing model is replaced by its layers. */
+  readonly architecture: Architecture;
+  /** Number of classes; 0 for regression. */
+  readonly classes: number;
+  /** Number of features in a record. */
+  readonly columns: number;
+  /** Shape of a record, if it is not a flat row. */
+  readonly shape?: readonly number[];
+  readonly scaling: InputScaling;
+  readonly schema?: TableSchema;
+  readonly targetScaling?: TargetScaling;
+}
+
+const MAX_COLUMNS = 1024 * 1024;
+const perColumn = z.array(z.number()).max(MAX_COLUMNS);
+
+const descriptionSchema: z.ZodType<ModelDescription> = z.object({
+  task: z.enum(TASK_NAMES),
+  architecture: Spec.shape.architecture,
+  classes: z.int().min(0).max(65_536),
+  columns: z.int().min(1).max(MAX_COLUMNS),
+  shape: z.array(z.int().min(1).max(65_536)).min(1).max(4).exactOptional(),
+  scaling: z.union([z.object({ factor: perColumn, offset: perColumn }), z.object({ factor: z.number() })]),
+  schema: tableSchema.exactOptional(),
+  targetScaling: z.object({ offset: z.number(), factor: z.number() }).exactOptional(),
+});
+
+/** Describes the model that a learner trains. The result is plain JSON, and equal on all validators with the same spec and data. */
+export function describeModel(
+  spec: Pick<ModelSpec, 'task' | 'architecture'> & { readonly data: Pick<ModelSpec['data'], 'classes'> },
+  { layers, classes, columns, shape, scaling, schema, targetScaling }: ModelInput,
+): ModelDescription {
+  const description = {
+    task: spec.task ?? 'classification',
+    architecture: layers === undefined ? spec.architecture : { layers },
+    classes: classes ?? spec.data.classes ?? 0,
+    columns,
+    shape,
+    scaling,
+    schema,
+    targetScaling,
+  };
+  return JSON.parse(JSON.stringify(description)) as ModelDescription;
+}
+
+/** The description in a manifest; undefined for manifests of format 1, which have none. @throws MalformedError */
+export function descriptionOf(manifest: {
+  readonly v: number;
+  readonly description?: unknown;
+}): ModelDescription | undefined {
+  if (manifest.description === undefined) return undefined;
+  const parsed = descriptionSchema.safeParse(manifest.description);
+  if (parsed.success) return parsed.data;
+  throw new MalformedError('the description of a model', z.prettifyError(parsed.error).slice(0, 200));
+}
