@@ -11,6 +11,7 @@ import { CompiledModel } from '../../src/learning/runtime/compiled-model.ts';
 import { type Backend, loadBackend } from '../../src/learning/runtime/tensorflow/backend.ts';
 import { buildModel } from '../../src/learning/runtime/tensorflow/build-model.ts';
 import type { LearnableModelSpec } from '../../src/learning/spec.ts';
+import { taskOf } from '../../src/learning/task/tasks.ts';
 import { Evaluator } from '../../src/learning/worker/evaluator.ts';
 import { uidOf } from './processes/runs.ts';
 import type { Partition } from './tables.ts';
@@ -72,8 +73,20 @@ export class NetworkTask {
     const optimizer = { name: 'sgd' as const, learningRate: String(learningRate), momentum: String(momentum) };
     const spec = { ...this.#spec, learning: { ...this.#spec.learning, optimizer, localSteps } };
     const build = async (): Promise<CompiledModel> => {
-      const model = await buildModel(this.#backend, spec.architecture, shared, classes, seedOf(uidOf(seed)));
-      return new CompiledModel(this.#backend, model, spec, columns, classes);
+      const model = await buildModel(
+        this.#backend,
+        spec.architecture,
+        shared,
+        taskOf({ architecture: spec.architecture, classes }),
+        seedOf(uidOf(seed)),
+      );
+      return new CompiledModel(
+        this.#backend,
+        model,
+        spec,
+        columns,
+        taskOf({ architecture: spec.architecture, classes }),
+      );
     };
     const network = await build();
     const trained = await Promise.all(Array.from({ length: of }, build));

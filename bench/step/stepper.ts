@@ -2,6 +2,7 @@ import { ModelSpec } from '../../src/api/index.ts';
 import { CompiledModel } from '../../src/learning/runtime/compiled-model.ts';
 import { loadBackend } from '../../src/learning/runtime/tensorflow/backend.ts';
 import { buildModel } from '../../src/learning/runtime/tensorflow/build-model.ts';
+import { taskOf } from '../../src/learning/task/tasks.ts';
 import type { Task } from './python-peer.ts';
 
 export const ROWS = 32;
@@ -17,8 +18,20 @@ export async function stepper({ columns, steps }: Task, layers: readonly object[
     learning: { batchSize: ROWS, optimizer: { learningRate: '0.1', momentum: '0' } },
   });
   const backend = await loadBackend('wasm', () => undefined);
-  const model = await buildModel(backend, spec.architecture, { columns }, CLASSES, 1);
-  const network = new CompiledModel(backend, model, spec, columns, CLASSES);
+  const model = await buildModel(
+    backend,
+    spec.architecture,
+    { columns },
+    taskOf({ architecture: spec.architecture, classes: CLASSES }),
+    1,
+  );
+  const network = new CompiledModel(
+    backend,
+    model,
+    spec,
+    columns,
+    taskOf({ architecture: spec.architecture, classes: CLASSES }),
+  );
   const features = Float32Array.from({ length: ROWS * columns }, Math.random);
   const labels = Int32Array.from({ length: ROWS }, (_, i) => i % CLASSES);
   return () => {

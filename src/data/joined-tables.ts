@@ -1,8 +1,9 @@
-import type { Dataset } from './dataset.ts';
+import type { Dataset, Labels } from './dataset.ts';
+import { concatLabels } from './label-arrays.ts';
 
 /** A table of rows that are in memory already. They are not copied. */
 export function memoryTable(
-  { features, labels }: { readonly features: Float32Array; readonly labels: Int32Array },
+  { features, labels }: { readonly features: Float32Array; readonly labels: Labels },
   { shape, columns, classes }: Pick<Dataset, 'shape' | 'columns' | 'classes'>,
 ): Dataset {
   return {
@@ -25,9 +26,7 @@ export function memoryTable(
 /** Concatenates two tables whose records have the same shape. Closing the result closes both. */
 export function concatTables(first: Dataset, second: Dataset): Dataset {
   const { rows: end, columns, shape, classes } = first;
-  const labels = new Int32Array(end + second.rows);
-  labels.set(first.labels);
-  labels.set(second.labels, end);
+  const labels = concatLabels([first.labels, second.labels]);
   return {
     rows: labels.length,
     columns,

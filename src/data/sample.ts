@@ -1,11 +1,12 @@
 import { type Random, shuffle } from '../base/index.ts';
-import type { Dataset } from './dataset.ts';
+import type { Dataset, Labels } from './dataset.ts';
+import { labelsAt } from './label-arrays.ts';
 import { applyScaling, type Rows, type Scaling } from './split.ts';
 
 /** Rows with their labels. */
 export interface Examples {
   readonly features: Float32Array;
-  readonly labels: Int32Array;
+  readonly labels: Labels;
 }
 
 /** Samples with up to this many values cache their scaled rows. */
@@ -53,13 +54,13 @@ export class Sample {
     positions.forEach((at, i) => {
       this.#features.set(all.features.subarray(at * columns, (at + 1) * columns), i * columns);
     });
-    return { features: this.#features, labels: positions.map((at) => all.labels[at] as number) };
+    return { features: this.#features, labels: labelsAt(all.labels, positions) };
   }
 
   #read(rows: Rows): Examples {
     const features = this.#table.read(rows);
     applyScaling(features, this.#scaling);
-    return { features, labels: rows.map((row) => this.#table.labels[row] as number) };
+    return { features, labels: labelsAt(this.#table.labels, rows) };
   }
 }
 

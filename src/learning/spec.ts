@@ -8,5 +8,5 @@ export type LearnableModelSpec = Pick<ModelSpec, 'task' | 'architecture' | 'lear
 };
 
 /** The loss margin of a model's task. The task itself is not exported: its type would make programs that use the library load TensorFlow.js's types. */
-export const lossMarginOf = ({ architecture, data }: LearnableModelSpec): number =>
-  taskOf({ architecture, classes: data.classes ?? 2 }).lossMargin;
+export const lossMarginOf = ({ task, architecture, data }: LearnableModelSpec): number =>
+  taskOf({ task, architecture, classes: data.classes ?? 2 }).lossMargin;

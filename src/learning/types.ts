@@ -1,6 +1,14 @@
 import type { Architecture, Metrics } from '../api/index.ts';
 import type { NamedTensor } from '../codec/index.ts';
-import type { DataFile, InputScaling, Instance, OnDataProgress, PartitionSlot, TableSchema } from '../data/index.ts';
+import type {
+  DataFile,
+  InputScaling,
+  Instance,
+  Labels,
+  OnDataProgress,
+  PartitionSlot,
+  TableSchema,
+} from '../data/index.ts';
 import type { Relation, Way } from './exchange/strategy.ts';
 import type { LearnableModelSpec } from './spec.ts';
 
@@ -87,7 +95,7 @@ export interface ModelInput {
 export interface LentRows {
   /** Row-major, with the model's number of columns. */
   readonly features: Float32Array;
-  readonly labels: Int32Array;
+  readonly labels: Labels;
 }
 
 /** How the model of a user is merged. Users are trusted less than validators. */

@@ -1,6 +1,6 @@
 /** The files beside a version's weights: model.json for TensorFlow.js, and a record of what was verified. Pure. */
 import type { Manifest } from '../../chunks/index.ts';
-import { layersModelOf } from '../../learning/index.ts';
+import { describeModel, layersModelOf } from '../../learning/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import { type Certificate, showCertificate, type VotingSet } from '../../trust/index.ts';
 import type { Input } from './agree-input.ts';
@@ -42,7 +42,7 @@ export interface PulledVersion {
  */
 export function modelFiles(pulled: PulledVersion, shards: readonly string[]): readonly PulledFile[] {
   const { manifest, model, input, manifestBlock, release } = pulled;
-  const { topology, scaling } = layersModelOf(model.spec.architecture, model.spec.data.classes ?? 0, input.input);
+  const { topology, scaling } = layersModelOf(describeModel(model.spec, input.input));
   const weights = (tensors: readonly { readonly name: string; readonly shape: readonly number[] }[]) =>
     tensors.map(({ name, shape }) => ({ name, shape, dtype: 'float32' }));
   const modelJson = {

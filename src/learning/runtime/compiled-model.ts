@@ -1,9 +1,9 @@
 import type { LayersModel } from '@tensorflow/tfjs-layers';
 import { stepSizeOf } from '../../api/index.ts';
+import type { Labels } from '../../data/index.ts';
 import { type Layout, layoutOf } from '../model/weight-layout.ts';
 import type { LearnableModelSpec } from '../spec.ts';
 import type { Task } from '../task/task.ts';
-import { taskOf } from '../task/tasks.ts';
 import { rateAt } from './learning-rate.ts';
 import { followedShare } from './momentum.ts';
 import { createTrainer } from './runtimes.ts';
@@ -28,7 +28,7 @@ export class CompiledModel implements Omit<Trainer, 'follow'> {
     model: LayersModel,
     { architecture, learning }: Pick<LearnableModelSpec, 'architecture' | 'learning'>,
     columns: number,
-    classes: number,
+    task: Task,
   ) {
     this.layout = layoutOf(
       model.layers.flatMap((layer) =>
@@ -39,7 +39,7 @@ export class CompiledModel implements Omit<Trainer, 'follow'> {
       ),
     );
     this.isConvolutional = model.layers.some((layer) => layer.getClassName().includes('Conv'));
-    this.task = taskOf({ architecture, classes });
+    this.task = task;
     const { learningRate, momentum, maxVelocity, weightDecay } = stepSizeOf(learning.optimizer);
     const { runtime, trainer } = createTrainer({
       backend,
@@ -77,7 +77,7 @@ export class CompiledModel implements Omit<Trainer, 'follow'> {
     return this.#trainer.read(into);
   }
 
-  step(features: Float32Array, labels: Int32Array, age: number): number {
+  step(features: Float32Array, labels: Labels, age: number): number {
     return this.#trainer.step(features, labels, age);
   }
 

@@ -1,3 +1,5 @@
+import type { Labels } from '../../data/index.ts';
+
 /**
  * Weights, and what is computed with them. Weights are read and written as flat arrays, because merging, averaging and compression are
  * fast on these.
@@ -12,7 +14,7 @@ export interface Trainer {
   /** Copies the weights out if all are finite numbers. @returns whether they are */
   read(into: Float32Array): boolean;
   /** Trains one step on rows of scaled features; `age` is the model's age after it. @returns the mean loss before the step */
-  step(features: Float32Array, labels: Int32Array, age: number): number;
+  step(features: Float32Array, labels: Labels, age: number): number;
   /** The logits for rows of scaled features, one for each class and row. */
   logits(features: Float32Array): Float32Array;
   dispose(): void;

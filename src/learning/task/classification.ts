@@ -1,6 +1,8 @@
 import type * as Core from '@tensorflow/tfjs-core';
+import type { Labels } from '../../data/index.ts';
 import { argMax, crossEntropy, hinge, softmax } from './logits.ts';
-import type { Task, TaskOptions } from './task.ts';
+import type { Task } from './task.ts';
+import type { TaskOptions } from './task-options.ts';
 
 /** Predicts one of `classes` classes. The loss is the cross-entropy, or the hinge loss for the preset pegasos. */
 export function classification({ architecture, classes }: TaskOptions): Task {
@@ -26,7 +28,7 @@ export function classification({ architecture, classes }: TaskOptions): Task {
   };
 }
 
-function oneHot(labels: Int32Array, classes: number): Float32Array {
+function oneHot(labels: Labels, classes: number): Float32Array {
   const targets = new Float32Array(labels.length * classes);
   labels.forEach((label, i) => {
     targets[i * classes + label] = 1;

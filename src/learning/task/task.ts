@@ -1,11 +1,6 @@
 import type * as Core from '@tensorflow/tfjs-core';
-import type { Architecture } from '../../api/index.ts';
-
-/** What selects and configures the task of a model. */
-export interface TaskOptions {
-  readonly architecture: Architecture;
-  readonly classes: number;
-}
+import type { Labels } from '../../data/index.ts';
+import type { TargetScaling } from '../types.ts';
 
 /** What a model learns: its output, targets, loss and metric. To add a task, implement this and list it in tasks.ts. */
 export interface Task {
@@ -17,14 +12,14 @@ export interface Task {
   /** Difference in loss that is too small to reject a proposed version for. */
   readonly lossMargin: number;
   /** The targets of a mini-batch: `output.units` numbers for each label. */
-  targets(labels: Int32Array): Float32Array;
+  targets(labels: Labels): Float32Array;
   /** Mean loss of a mini-batch, as a differentiable tensor. */
   batchLoss(core: typeof Core, outputs: Core.Tensor, targets: Core.Tensor): Core.Scalar;
   /** Loss of one record. */
   loss(outputs: Float32Array, label: number): number;
-  /** Accuracy on one record, 0..1. */
+  /** Accuracy on one record, 0..1; NaN for regression. */
   accuracy(outputs: Float32Array, label: number): number;
-  /** The prediction for one record: its outputs after `output.activation`. */
+  /** The prediction for one record: its outputs after `output.activation` and `output.scaling`. */
   predict(outputs: Float32Array): number[];
 }
 
@@ -33,6 +28,8 @@ export interface TaskOutput {
   readonly units: number;
   /** Keras name of the final activation. It is removed from the model and applied in the loss and in `predict`, which is more accurate. */
   readonly activation: string;
+  /** For regression: the prediction is `output / factor + offset`. */
+  readonly scaling?: TargetScaling;
   /** Completes "The output must be ..." in error messages. */
   readonly description: string;
   /** Completes "Models must ..." in error messages. */

@@ -1,14 +1,10 @@
+import type { TaskName } from '../../api/index.ts';
 import { classification } from './classification.ts';
-import type { Task, TaskOptions } from './task.ts';
+import { regression } from './regression.ts';
+import type { Task } from './task.ts';
+import type { TaskOptions } from './task-options.ts';
 
-/** All tasks. Each returns undefined for a model of another task. The last one is the default. */
-const TASKS: readonly ((options: TaskOptions) => Task | undefined)[] = [classification];
+const TASKS: Readonly<Record<TaskName, (options: TaskOptions) => Task>> = { classification, regression };
 
-/** The task of a model. */
-export function taskOf(options: TaskOptions): Task {
-  for (const create of TASKS) {
-    const task = create(options);
-    if (task !== undefined) return task;
-  }
-  throw new Error('No task applies to this model.');
-}
+/** The task of a model. It takes a ModelDescription too. */
+export const taskOf = (options: TaskOptions): Task => TASKS[options.task ?? 'classification'](options);

@@ -35,6 +35,7 @@ import { allFinite, fromTensors, toTensors } from '../model/weight-layout.ts';
 import { CompiledModel } from '../runtime/compiled-model.ts';
 import type { Backend } from '../runtime/tensorflow/backend.ts';
 import { buildModel } from '../runtime/tensorflow/build-model.ts';
+import { taskOf } from '../task/tasks.ts';
 import type {
   BlendTerms,
   Evaluation,
@@ -165,8 +166,9 @@ export class Engine {
       checkTokens({ ...tables, shared: withProgress(shared, init) }, spec);
       // An existing model defines the shape of its records itself.
       const record = start === undefined ? shared : { columns: shared.columns };
-      const model = await buildModel(backend, spec.architecture, record, shared.classes, seedOf(uid));
-      compiled = new CompiledModel(backend, model, spec, shared.columns, shared.classes);
+      const task = taskOf({ task: spec.task, architecture: spec.architecture, classes: shared.classes });
+      const model = await buildModel(backend, spec.architecture, record, task, seedOf(uid));
+      compiled = new CompiledModel(backend, model, spec, shared.columns, task);
       if (start !== undefined) compiled.write(start.flat(compiled.layout));
       return new Engine(compiled, init, tables);
     } catch (error) {

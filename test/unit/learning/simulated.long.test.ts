@@ -8,6 +8,7 @@ import { ModelSpec } from '../../../src/api/index.ts';
 import { seeded } from '../../../src/base/random.ts';
 import { CompiledModel } from '../../../src/learning/runtime/compiled-model.ts';
 import { buildModel } from '../../../src/learning/runtime/tensorflow/build-model.ts';
+import { taskOf } from '../../../src/learning/task/tasks.ts';
 import { wasm } from './fleet.ts';
 
 const spambase = await bundled('spambase');
@@ -35,8 +36,20 @@ describe('the plain learner', () => {
       data: { source: { builtin: 'spambase' }, classes: 2 },
       learning: { optimizer: { name: 'sgd', learningRate: '0.3', decaySteps } },
     });
-    const model = await buildModel(backend, spec.architecture, { columns }, 2, 1);
-    const network = new CompiledModel(backend, model, spec, columns, 2);
+    const model = await buildModel(
+      backend,
+      spec.architecture,
+      { columns },
+      taskOf({ architecture: spec.architecture, classes: 2 }),
+      1,
+    );
+    const network = new CompiledModel(
+      backend,
+      model,
+      spec,
+      columns,
+      taskOf({ architecture: spec.architecture, classes: 2 }),
+    );
     const weights = new Float32Array(network.layout.size);
     network.read(weights);
     const plain = new Softmax(spambase, spambase.train, { ...STEPS, decaySteps }, seeded(1));

@@ -1,3 +1,4 @@
+import type { Labels } from '../../../data/index.ts';
 import type { Images } from './placement.ts';
 
 /**
@@ -7,7 +8,7 @@ import type { Images } from './placement.ts';
 export function softmaxCrossEntropy(
   heap: Float32Array,
   { at, gradient, pixel, channels }: Images & { readonly gradient: number },
-  labels: Int32Array,
+  labels: Labels,
   scale: number,
 ): number {
   let loss = 0;

@@ -1,3 +1,4 @@
+import type { Labels } from '../../../data/index.ts';
 import { allFinite, mergeInto } from '../../model/weight-layout.ts';
 import type { MomentumOptions } from '../momentum.ts';
 import type { Trainer } from '../trainer.ts';
@@ -98,7 +99,7 @@ export class SimdTrainer implements Trainer {
     return true;
   }
 
-  step(features: Float32Array, labels: Int32Array, age: number): number {
+  step(features: Float32Array, labels: Labels, age: number): number {
     const rows = labels.length;
     const rate = this.#options.rate(age);
     this.#forward(features, rows);

@@ -5,7 +5,7 @@ import { ModelError } from '../../../data/index.ts';
 import type { Json, JsonObject, Topology } from '../../model/layer-json.ts';
 import { checkSizes } from '../../model/layer-sizes.ts';
 import { type RecordShape, topologyOf } from '../../model/topology.ts';
-import { taskOf } from '../../task/tasks.ts';
+import type { Task } from '../../task/task.ts';
 import { mayBeDense } from '../simd/layers.ts';
 import { type Backend, outsideWasm } from './backend.ts';
 
@@ -27,16 +27,15 @@ const RANDOM_INITIALIZERS = new Set([
 /**
  * Builds the model of a spec. Its first weights depend only on `seed`, so all validators start with the same ones.
  * Its output is logits; see TaskOutput.activation.
- * @throws ModelError if the layers do not fit each other, the data or the classes
+ * @throws ModelError if the layers do not fit each other, the data or the task
  */
 export async function buildModel(
   backend: Backend,
   architecture: Architecture,
   record: RecordShape,
-  classes: number,
+  { output }: Pick<Task, 'output'>,
   seed: number,
 ): Promise<LayersModel> {
-  const { output } = taskOf({ architecture, classes });
   const topology = topologyOf(architecture, record, output);
   const { layers } = topology.config;
   checkSizes(layers, record.columns);

@@ -1,5 +1,6 @@
 import type { Optimizer, Tensor, Variable } from '@tensorflow/tfjs-core';
 import type { LayersModel } from '@tensorflow/tfjs-layers';
+import type { Labels } from '../../../data/index.ts';
 import { allFinite, type Layout, mergeInto, type Slot } from '../../model/weight-layout.ts';
 import type { Task } from '../../task/task.ts';
 import type { Runtime, TrainerOptions } from '../runtime.ts';
@@ -71,7 +72,7 @@ export class TensorFlowTrainer implements Trainer {
     return true;
   }
 
-  step(features: Float32Array, labels: Int32Array, age: number): number {
+  step(features: Float32Array, labels: Labels, age: number): number {
     const { core } = this.#backend;
     const rows = labels.length;
     return core.tidy(() => {

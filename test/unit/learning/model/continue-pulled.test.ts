@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { describeModel } from '../../../../src/learning/model/description.ts';
 import { layersModelOf } from '../../../../src/learning/model/layers-model.ts';
 import { digitsSpec, engine } from '../fleet.ts';
 
@@ -6,7 +7,7 @@ it('the files of `murmur pull` can be trained further with data.scale: "1", sinc
   const before = digitsSpec();
   const learner = await engine({ spec: before });
   for (let i = 0; i < 20; i++) learner.update();
-  const { topology, scaling } = layersModelOf(before.architecture, before.data.classes ?? 0, learner.input);
+  const { topology, scaling } = layersModelOf(describeModel(before, learner.input));
   const tensors = [...learner.snapshot().tensors, ...scaling];
   const weights = tensors.map(({ name, shape }) => ({ name, shape, dtype: 'float32' }));
   const json = { format: 'layers-model', modelTopology: topology, weightsManifest: [{ paths: ['group1'], weights }] };

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Architecture } from '../../../../src/api/index.ts';
+import { describeModel } from '../../../../src/learning/model/description.ts';
 import { layersModelOf } from '../../../../src/learning/model/layers-model.ts';
 import type { LearnableModelSpec } from '../../../../src/learning/spec.ts';
 import type { Engine } from '../../../../src/learning/worker/engine.ts';
@@ -8,7 +9,7 @@ import { DIGITS, digitsSpec, engine, SPAMBASE, wasm } from '../fleet.ts';
 /** The predictions of TensorFlow.js with the weights of a learner and the result of `layersModelOf`. */
 async function predictedByTensorFlow(learner: Engine, spec: LearnableModelSpec, rows: number[][]) {
   const { core, layers } = await wasm();
-  const { topology, scaling } = layersModelOf(spec.architecture, spec.data.classes ?? 0, learner.input);
+  const { topology, scaling } = layersModelOf(describeModel(spec, learner.input));
   const tensors = [...learner.snapshot().tensors, ...scaling];
   const model = await layers.loadLayersModel(
     core.io.fromMemory({

@@ -8,6 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ModelSpec } from '../../../../src/api/index.ts';
 import { DataError, ModelError } from '../../../../src/data/errors.ts';
 import type { FetchLike } from '../../../../src/data/files/download.ts';
+import { describeModel } from '../../../../src/learning/model/description.ts';
 import { layersModelOf } from '../../../../src/learning/model/layers-model.ts';
 import { loadStart } from '../../../../src/learning/model/start-files.ts';
 import { startOf } from '../../../../src/learning/model/start-model.ts';
@@ -139,7 +140,7 @@ describe('a model that starts from one of TensorFlow.js', () => {
   it('can be loaded by TensorFlow.js again, with the layers that validators report', async () => {
     const learner = await begun(image.saved);
     const { layers } = await wasm();
-    const { topology, scaling } = layersModelOf(spec().architecture, 10, learner.input);
+    const { topology, scaling } = layersModelOf(describeModel(spec(), learner.input));
     const tensors = [...learner.snapshot().tensors, ...scaling];
     const model = await layers.loadLayersModel(
       core.io.fromMemory({
@@ -152,7 +153,7 @@ describe('a model that starts from one of TensorFlow.js', () => {
     predicted.flat().forEach((probability, i) => {
       expect(probability).toBeCloseTo(image.predicted.flat()[i]!, 5);
     });
-    expect(() => layersModelOf(spec().architecture, 10, { columns: 64, scaling: { factor: 1 } })).toThrow(
+    expect(() => layersModelOf(describeModel(spec(), { columns: 64, scaling: { factor: 1 } }))).toThrow(
       'no validator reports them',
     );
     learner.dispose();

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { Architecture } from '../../../../src/api/index.ts';
 import { CompiledModel } from '../../../../src/learning/runtime/compiled-model.ts';
 import { buildModel } from '../../../../src/learning/runtime/tensorflow/build-model.ts';
+import { taskOf } from '../../../../src/learning/task/tasks.ts';
 import type { BackendName } from '../../../../src/learning/types.ts';
 import { digitsSpec, wasm } from '../fleet.ts';
 
@@ -15,9 +16,21 @@ const IMAGE = layer('Reshape', { target_shape: [6, 6, 1] });
 async function runtimeOf(given: object, learning: object = {}, name: BackendName = 'wasm'): Promise<string> {
   const backend = await wasm();
   const architecture = given as Architecture;
-  const model = await buildModel(backend, architecture, { columns: COLUMNS }, CLASSES, 1);
+  const model = await buildModel(
+    backend,
+    architecture,
+    { columns: COLUMNS },
+    taskOf({ architecture, classes: CLASSES }),
+    1,
+  );
   const spec = { ...digitsSpec({ learning }), architecture };
-  const network = new CompiledModel({ ...backend, name }, model, spec, COLUMNS, CLASSES);
+  const network = new CompiledModel(
+    { ...backend, name },
+    model,
+    spec,
+    COLUMNS,
+    taskOf({ architecture: spec.architecture, classes: CLASSES }),
+  );
   network.dispose();
   return network.runtime;
 }

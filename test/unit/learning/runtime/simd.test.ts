@@ -4,6 +4,7 @@ import { seeded } from '../../../../src/base/random.ts';
 import { mergeInto } from '../../../../src/learning/model/weight-layout.ts';
 import { CompiledModel } from '../../../../src/learning/runtime/compiled-model.ts';
 import { buildModel } from '../../../../src/learning/runtime/tensorflow/build-model.ts';
+import { taskOf } from '../../../../src/learning/task/tasks.ts';
 import { digitsSpec, wasm } from '../fleet.ts';
 
 const COLUMNS = 36;
@@ -28,8 +29,20 @@ const DROPOUT = layer('Dropout', { rate: 0 });
 async function networkOf(layers: readonly object[], learning: object): Promise<CompiledModel> {
   const backend = await wasm();
   const architecture = { layers } as Architecture;
-  const model = await buildModel(backend, architecture, { columns: COLUMNS }, CLASSES, 1);
-  return new CompiledModel(backend, model, { ...digitsSpec({ learning }), architecture }, COLUMNS, CLASSES);
+  const model = await buildModel(
+    backend,
+    architecture,
+    { columns: COLUMNS },
+    taskOf({ architecture, classes: CLASSES }),
+    1,
+  );
+  return new CompiledModel(
+    backend,
+    model,
+    { ...digitsSpec({ learning }), architecture },
+    COLUMNS,
+    taskOf({ architecture, classes: CLASSES }),
+  );
 }
 
 function weightsOf(network: CompiledModel): Float32Array {

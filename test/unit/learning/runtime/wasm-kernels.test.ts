@@ -4,6 +4,7 @@ import { type Architecture, LAYERS } from '../../../../src/api/index.ts';
 import { seeded } from '../../../../src/base/random.ts';
 import { buildModel } from '../../../../src/learning/runtime/tensorflow/build-model.ts';
 import { patchWasmKernels } from '../../../../src/learning/runtime/tensorflow/wasm-kernels.ts';
+import { taskOf } from '../../../../src/learning/task/tasks.ts';
 import { wasm } from '../fleet.ts';
 
 let core: typeof Core;
@@ -158,7 +159,13 @@ describe('a model with', () => {
     for (const use of ['cpu', 'wasm'] as const) {
       await core.setBackend(use);
       const layers = MODELS[name] as NonNullable<Architecture['layers']>;
-      const model = await buildModel({ ...backend, name: use }, { layers }, { columns: 64 }, 3, 11);
+      const model = await buildModel(
+        { ...backend, name: use },
+        { layers },
+        { columns: 64 },
+        taskOf({ architecture: { layers }, classes: 3 }),
+        11,
+      );
       const { value, grads } = core.variableGrads(() => {
         const logits = model.apply(core.tensor2d(records), { training: true }) as Core.Tensor;
         return core.sum(core.mul(logits, core.tensor2d(weigh, [4, 3]))) as Core.Scalar;

@@ -4,6 +4,7 @@ import { DataError, ModelError } from '../../../../src/data/errors.ts';
 import { splitRows } from '../../../../src/data/split.ts';
 import { CompiledModel } from '../../../../src/learning/runtime/compiled-model.ts';
 import { buildModel } from '../../../../src/learning/runtime/tensorflow/build-model.ts';
+import { taskOf } from '../../../../src/learning/task/tasks.ts';
 import { DIGITS, digits, digitsSpec, engine, fleet, gossip, leastAccuracy, messageOf, wasm } from '../fleet.ts';
 
 describe('an engine', () => {
@@ -64,8 +65,20 @@ describe('an engine', () => {
     const spec = digitsSpec({ architecture: { preset: 'logistic' }, learning });
     const backend = await wasm();
     const moved = async (age: number): Promise<number> => {
-      const model = await buildModel(backend, spec.architecture, { columns: 2 }, 10, 1);
-      const network = new CompiledModel(backend, model, spec, 2, 10);
+      const model = await buildModel(
+        backend,
+        spec.architecture,
+        { columns: 2 },
+        taskOf({ architecture: spec.architecture, classes: 10 }),
+        1,
+      );
+      const network = new CompiledModel(
+        backend,
+        model,
+        spec,
+        2,
+        taskOf({ architecture: spec.architecture, classes: 10 }),
+      );
       const [before, after] = [new Float32Array(network.layout.size), new Float32Array(network.layout.size)];
       network.read(before);
       network.step(Float32Array.of(1, 1), Int32Array.of(3), age);
@@ -85,10 +98,16 @@ describe('an engine', () => {
     const backend = await wasm();
     const network = new CompiledModel(
       backend,
-      await buildModel(backend, spec.architecture, { columns: 2 }, 3, 1),
+      await buildModel(
+        backend,
+        spec.architecture,
+        { columns: 2 },
+        taskOf({ architecture: spec.architecture, classes: 3 }),
+        1,
+      ),
       spec,
       2,
-      3,
+      taskOf({ architecture: spec.architecture, classes: 3 }),
     );
     const [records, labels] = [Float32Array.of(1, 0, -1, 2), Int32Array.of(2, 0)];
     const flat = Float32Array.of(0.1, 0.2, 0.3, -0.4, 0.5, 0, 0.2, -0.1, 0);

@@ -1,0 +1,13 @@
+import type { Architecture, TaskName } from '../../api/index.ts';
+import type { TargetScaling } from '../types.ts';
+
+/** What selects and configures the task of a model. A ModelDescription has all that predictions need. */
+export interface TaskOptions {
+  /** Default: classification. */
+  readonly task?: TaskName | undefined;
+  readonly architecture: Architecture;
+  /** Number of classes; 0 for regression. */
+  readonly classes: number;
+  /** For regression. Default: the labels are learned as they are. */
+  readonly targetScaling?: TargetScaling | undefined;
+}
