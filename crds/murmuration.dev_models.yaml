@@ -1077,6 +1077,10 @@ spec:
                       type: string
                       maxLength: 16
                       description: "Which weights answer: best, latest or pinned."
+                    defaultVersion:
+                      description: "What an unset spec.serving.version means for this Model: best or latest."
+                      type: string
+                      maxLength: 16
                     service:
                       description: Name of the Service of the model.
                       type: string

@@ -126,6 +126,11 @@ const modelStatus = z.object({
   serving: z
     .object({
       policy: z.string().max(16).describe('Which weights answer: best, latest or pinned.'),
+      defaultVersion: z
+        .string()
+        .max(16)
+        .optional()
+        .describe('What an unset spec.serving.version means for this Model: best or latest.'),
       service: z.string().max(63).optional().describe('Name of the Service of the model.'),
       url: z.string().max(512).optional().describe('URL for predictions inside the cluster.'),
     })

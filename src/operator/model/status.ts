@@ -1,4 +1,4 @@
-import { type ModelStatus, readyText } from '../../api/index.ts';
+import { type ModelStatus, readyText, servingPolicyOf } from '../../api/index.ts';
 import type { ModelReport } from '../../overlay/index.ts';
 import { faultTolerance } from '../../trust/index.ts';
 import { updateConditions } from '../reconcile/conditions.ts';
@@ -6,6 +6,7 @@ import { formatMeasurement, mean } from '../reconcile/numbers.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import { isReplicated, modelConditions } from './conditions.ts';
 import { dataStatus } from './data-status.ts';
+import { defaultVersionOf, effectiveSpec } from './default-version.ts';
 import type { Point } from './learning-curve.ts';
 import { dataInUse } from './observed-data.ts';
 import { startedAt, type TargetProgress, targetProgress } from './target-progress.ts';
@@ -35,6 +36,7 @@ export function modelStatus(world: ModelWorld, refused: readonly Refusal[] = [])
     ready: readyText(conditions.find(({ type }) => type === 'Ready')),
     conditions,
     ...versions,
+    serving: { policy: servingPolicyOf(effectiveSpec(model)).kind, defaultVersion: defaultVersionOf(model) },
     ...toleranceOf(world),
     observedData,
     ...numbers(reports, before),

@@ -12,6 +12,7 @@ import {
   type RecordedCharter,
 } from '../../membership/index.ts';
 import type { Model, ModelShard, ValidatorNode } from '../kinds.ts';
+import { effectiveSpec } from '../model/default-version.ts';
 import { isPodReady } from '../node/pod-state.ts';
 import { withdrawn } from '../node/stopped.ts';
 import { digestOf } from '../reconcile/digest.ts';
@@ -211,7 +212,7 @@ function charterModel(model: Model, members: readonly Member[]): CharterModel {
     uid,
     name,
     generation,
-    spec: model.spec,
+    spec: effectiveSpec(model),
     probeSeed: probeSeed(uid),
     ...(Object.keys(labels).length === 0 ? {} : { labels }),
     ...(certified === undefined ? {} : { certified }),

@@ -16,6 +16,7 @@ import {
 } from '../../kube/index.ts';
 import { Model, ModelShard, type StakeKeyReservation, type ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { managed, STAKE_KEY } from '../labels.ts';
+import { defaultVersionOf } from '../model/default-version.ts';
 import { charterLabels } from '../network/charter-record.ts';
 import { isPodReady } from '../node/pod-state.ts';
 import { mustStop } from '../node/stopped.ts';
@@ -128,8 +129,9 @@ export const relevant = {
   ],
   address: (pod: Pod) => [pod.metadata.deletionTimestamp, pod.status?.podIP, pod.status?.phase, isPodReady(pod)],
   /** What a charter says of a model. Of its certified versions only the first needs a new charter at once. */
-  charter: ({ metadata: { deletionTimestamp, labels }, spec, status }: Model) => {
-    return [deletionTimestamp, labels, spec, status?.version !== undefined];
+  charter: (model: Model) => {
+    const { metadata, spec, status } = model;
+    return [metadata.deletionTimestamp, metadata.labels, spec, defaultVersionOf(model), status?.version !== undefined];
   },
   version: ({ metadata, spec, status }: Model) => [metadata.deletionTimestamp, spec, status?.version],
 };

@@ -1,0 +1,25 @@
+import type { ModelSpec } from '../../api/index.ts';
+import type { Model } from '../kinds.ts';
+
+/** What `serving.version` can mean if it is not set. */
+export type DefaultVersion = 'best' | 'latest';
+
+const parse = (text: string | undefined): DefaultVersion | undefined =>
+  text === 'best' || text === 'latest' ? text : undefined;
+
+/**
+ * What an unset `serving.version` means: best, or latest for a Model whose first status is from release 0.2.0 or earlier. Every status
+ * records the result, so writing one never changes it.
+ * @param remembered the copy on the Model's Service. It outlasts a rollback to an operator that removes `status.serving`
+ */
+export function defaultVersionOf({ status }: Model, remembered?: string): DefaultVersion {
+  if (status === undefined) return 'best';
+  return parse(status.serving?.defaultVersion) ?? parse(remembered) ?? 'latest';
+}
+
+/** The spec that validators get. There, no `serving.version` means latest, so an upgrade does not change the specs of older Models. */
+export function effectiveSpec(model: Model, defaultVersion: DefaultVersion = defaultVersionOf(model)): ModelSpec {
+  const { spec } = model;
+  if (spec.serving?.version !== undefined || defaultVersion === 'latest') return spec;
+  return { ...spec, serving: { ...spec.serving, version: 'best' } };
+}
