@@ -1,6 +1,7 @@
 import { DataError } from './errors.ts';
 import { labelOf } from './labels.ts';
 import { folded, plainText } from './names.ts';
+import { looksLikeQuantity, quantityOf } from './quantities.ts';
 import { caseNotes } from './text/column-names.ts';
 import { escapeInvisible, hasControlCharacter, isGarbled } from './text/control-characters.ts';
 import { type Decimal, numberOf } from './text/values.ts';
@@ -49,6 +50,8 @@ export class ClassNames {
   readonly #aliases = new Map<string, number>();
   /** Row in which each label occurs first. */
   readonly #rows: number[] = [];
+  /** Number of rows with each label. */
+  readonly #counts: number[] = [];
   /** Classes by name, in any letter case if that is unambiguous. */
   readonly #known: ReadonlyMap<string, number> | undefined;
   /** The distinct labels: 1 and 1.0 are the same. */
@@ -67,7 +70,9 @@ export class ClassNames {
    */
   add(text: string, row: number): number {
     this.#count++;
-    return this.#ids.get(text) ?? this.#aliases.get(text) ?? this.#register(text, row);
+    const id = this.#ids.get(text) ?? this.#aliases.get(text) ?? this.#register(text, row);
+    this.#counts[id] = (this.#counts[id] ?? 0) + 1;
+    return id;
   }
 
   /** @throws DataError if the labels do not fit the number of classes */
@@ -82,6 +87,26 @@ export class ClassNames {
         notes: [],
       };
     }
+    if (areNumbers === true || !this.#isQuantity(texts)) return this.#counted(texts);
+    if (classes === undefined) throw this.#quantity(texts);
+    const found = this.#counted(texts);
+    const note =
+      `The labels look like a quantity, but are used as ${classes} classes because data.classes is set. To predict the quantity, ` +
+      'set task to regression and remove data.classes.';
+    return { ...found, notes: [note, ...found.notes] };
+  }
+
+  #isQuantity(texts: readonly string[]): boolean {
+    const rowsOf = new Map<number, number>();
+    texts.forEach((text, id) => {
+      const value = quantityOf(text, this.#options.decimal ?? 'point');
+      rowsOf.set(value, (rowsOf.get(value) ?? 0) + (this.#counts[id] ?? 0));
+    });
+    return looksLikeQuantity(rowsOf);
+  }
+
+  #counted(texts: readonly string[]): Classes {
+    const { areNumbers, classes } = this.#options;
     const numbers = texts.map(numberIn);
     const given = classes ?? countOf(numbers, this.#distinct.size);
     if (areNumbers === true || numbers.every((value) => Number.isInteger(value) && value >= 0 && value < given)) {
@@ -146,12 +171,16 @@ export class ClassNames {
     const areNumbers = !numbers.some(Number.isNaN);
     const hasNumbers = numbers.some((value) => !Number.isNaN(value));
     const sorted = areNumbers ? [...new Set(numbers)].sort((a, b) => a - b).map(String) : texts.toSorted();
-    if (!areNumbers && sorted.length === 1 && this.#options.isNamed !== true) throw this.#onlyOne(texts[0] ?? '');
+    const isCounted = this.#options.classes === undefined;
+    if (sorted.length === 1 && (areNumbers ? isCounted : this.#options.isNamed !== true))
+      throw this.#onlyOne(texts[0] ?? '');
     if (hasNumbers && !(sorted.length === classes && (!areNumbers || this.#areLabels(numbers, classes)))) {
       throw this.#outOfRange(texts, numbers, classes);
     }
     const few =
-      sorted.length < classes ? [`The labels have only ${sorted.length} classes, but data.classes is ${classes}.`] : [];
+      sorted.length < classes && !isCounted
+        ? [`The labels have only ${sorted.length} classes, but data.classes is ${classes}.`]
+        : [];
     const order = new Map(sorted.map((name, i) => [name, i]));
     return {
       classes,
@@ -181,13 +210,31 @@ export class ClassNames {
     );
   }
 
+  #quantity(texts: readonly string[]): DataError {
+    const { file, decimal = 'point' } = this.#options;
+    const { size } = this.#distinct;
+    const areWhole = texts.every((text) => Number.isInteger(quantityOf(text, decimal)));
+    const asClasses = areWhole && size <= MAX_CLASSES ? `If they are classes, set data.classes to ${size}. ` : '';
+    return new DataError(
+      'LabelOutOfRange',
+      `The labels of ${file} look like a quantity: ${this.#count} rows have ${size} different numbers, such as ` +
+        `${texts.slice(0, 3).join(', ').slice(0, 60)}. To predict it, set task to regression. ${asClasses}If another column has the labels, set data.label.`,
+    );
+  }
+
   #outOfRange(texts: readonly string[], numbers: readonly number[], classes: number): DataError {
+    const areNumbers = !numbers.some(Number.isNaN);
+    if (areNumbers && this.#options.classes === undefined) return this.#quantity(texts);
     const wrong = numbers.findIndex((value) => !(Number.isInteger(value) && value >= 0 && value < classes));
+    // Nearly all labels are out of range, so this is not a mistake in one row.
+    const isQuantity =
+      areNumbers &&
+      numbers.filter((value) => Number.isInteger(value) && value >= 0 && value < classes).length * 2 < numbers.length;
     return new DataError(
       'LabelOutOfRange',
       `Row ${this.#rows[wrong]} of ${this.#options.file} has label ${texts[wrong]?.slice(0, 100)}, but with data.classes ${classes}, labels ` +
         `must be whole numbers from 0 to ${classes - 1}, or ${classes} names. Fix the row or data.classes. If another column has the ` +
-        'labels, set data.label to its name, its number or first.',
+        `labels, set data.label to its name, its number or first.${isQuantity ? ' If they are a quantity, set task to regression.' : ''}`,
     );
   }
 
@@ -196,6 +243,7 @@ export class ClassNames {
     const texts = [...this.#ids.keys()];
     const numbers = texts.map(numberIn);
     if (!numbers.some(Number.isNaN)) return this.#outOfRange(texts, numbers, classes);
+    if (classes === MAX_CLASSES && this.#isQuantity(texts)) return this.#quantity(texts);
     return new DataError(
       'LabelOutOfRange',
       `Row ${row} of ${file} has class "${text.slice(0, 100)}", but data.classes is ${classes}, and the rows above already have ` +

@@ -1,3 +1,4 @@
+import type { TaskName } from '../api/index.ts';
 import { DataError } from './errors.ts';
 import { readFully } from './files/byte-source.ts';
 import type { DataLimits } from './files/limits.ts';
@@ -39,6 +40,8 @@ export interface TableShape {
   readonly file: string;
   readonly shape: readonly number[];
   readonly classes: number;
+  /** With regression, labels are quantities. Default: classification. */
+  readonly task?: TaskName | undefined;
   readonly kind: FeatureKind;
   /** See Dataset. */
   readonly scale?: number | undefined;
@@ -58,7 +61,7 @@ interface Finish {
   /** Number of classes, if it was not known before. */
   readonly classes?: number;
   /** The final label for each provisional label that `add` was given. */
-  readonly relabelled?: readonly number[];
+  readonly relabelled?: readonly number[] | undefined;
   readonly schema?: TableSchema | undefined;
   readonly notes?: readonly string[] | undefined;
 }
@@ -80,7 +83,7 @@ export class TableBuilder {
   #open: Block;
   #inOpen = 0;
   #rows = 0;
-  #labels = new Int32Array(1024);
+  #labels: Labels;
   #scratch: ScratchFile | undefined;
 
   /** @throws DataError if a record is larger than the limit */
@@ -93,6 +96,7 @@ export class TableBuilder {
     this.#rowsPerBlock = Math.max(1, Math.floor(BLOCK_BYTES / this.#bytesPerRow));
     this.#maxRows = Math.min(limits.rows, Math.floor(limits.scratchBytes / this.#bytesPerRow));
     this.#open = this.#newBlock();
+    this.#labels = newLabels(table.task, 1024);
   }
 
   get rows(): number {
@@ -116,7 +120,7 @@ export class TableBuilder {
         `${this.#table.file} has more than ${this.#maxRows} rows of ${this.#columns} numbers, the limit. Use fewer rows or columns.`,
       );
     }
-    if (this.#rows === this.#labels.length) this.#labels = grown(this.#labels);
+    if (this.#rows === this.#labels.length) this.#labels = grown(this.#labels, this.#table.task);
     this.#labels[this.#rows++] = label;
     if (++this.#inOpen === this.#rowsPerBlock) this.#flush();
   }
@@ -131,7 +135,7 @@ export class TableBuilder {
       rows: this.#rows,
       columns,
       shape,
-      classes: counted ?? classes,
+      classes: this.#table.task === 'regression' ? 0 : (counted ?? classes),
       labels,
       kind,
       ...(scale === undefined ? {} : { scale }),
@@ -190,8 +194,11 @@ export function columnsOf(shape: readonly number[], file: string, limits: DataLi
   );
 }
 
-function grown(labels: Int32Array<ArrayBuffer>): Int32Array<ArrayBuffer> {
-  const larger = new Int32Array(labels.length * 2);
+export const newLabels = (task: TaskName | undefined, rows: number): Labels =>
+  task === 'regression' ? new Float32Array(rows) : new Int32Array(rows);
+
+function grown(labels: Labels, task: TaskName | undefined): Labels {
+  const larger = newLabels(task, labels.length * 2);
   larger.set(labels);
   return larger;
 }

@@ -30,6 +30,7 @@ export const tableSchema: z.ZodType<TableSchema> = z.object({
   columns: z.array(column).max(MAX_COLUMNS),
   label: text.exactOptional(),
   labelAt: z.int().min(0).max(MAX_COLUMNS).exactOptional(),
+  labelUnit: text.exactOptional(),
   classes: z.array(text).min(1).max(MAX_CLASSES).exactOptional(),
   image: z.array(z.int().min(1).max(MAX_IMAGE_SIDE)).min(2).max(3).exactOptional(),
 });

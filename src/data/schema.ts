@@ -9,6 +9,8 @@ export interface TableSchema {
   readonly label?: string;
   /** Index of the label column among the columns that are used; absent if it is the last. For tables without a header. */
   readonly labelAt?: number;
+  /** A currency or percent sign that the labels of a regression have in the file. */
+  readonly labelUnit?: string;
   /** Names of classes 0, 1, 2 ..., if labels are names. */
   readonly classes?: readonly string[];
   /** For images: height, width and channels. Other images for the same model are converted to this number of channels. */

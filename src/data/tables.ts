@@ -70,7 +70,12 @@ export async function prepareData(
           'ValidatorNode, or set data.partition of the Model to iid.',
       );
     }
-    const own = await readTable(init.ownData, "the validator's own data", ownSpec(spec, shared.schema), context);
+    const own = await readTable(
+      init.ownData,
+      "the validator's own data",
+      ownSpec({ ...spec, classes: shared.classes }, shared.schema),
+      context,
+    );
     if (own.columns !== shared.columns) {
       own.close();
       throw new DataError(
@@ -159,7 +164,7 @@ export async function readTable(
 /** The spec for the CSV reader, with the labels if they are in a separate file. */
 async function tableSpec(spec: TableSpec, labels: DataBytes | undefined, context: ReadContext): Promise<CsvOptions> {
   if (labels === undefined || 'folder' in labels) return spec;
-  return { ...spec, beside: await readSeparateLabels(labelsSource(labels, spec), context) };
+  return { ...spec, beside: await readSeparateLabels(labelsSource(labels, spec), context, spec) };
 }
 
 const labelsSource = (labels: Exclude<DataBytes, { readonly folder: string }>, spec: TableSpec): ByteSource =>

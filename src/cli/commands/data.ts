@@ -14,6 +14,7 @@ import { readingText } from '../render/reading.ts';
 export interface DataFlags extends OutputFlags {
   readonly file: string;
   readonly label?: string;
+  readonly task?: TableSpec['task'];
   readonly classes?: number;
   readonly format?: TableSpec['format'];
   readonly labels?: string;
@@ -32,7 +33,10 @@ export async function data(flags: DataFlags, io: Io): Promise<void> {
   try {
     const reading = withName(summarize(shared, spec), basename(flags.file));
     const size = await sizeOf(resolve(io.folder, flags.file));
-    const model = { data: specFor(shared, spec, { name: basename(flags.file), size }) };
+    const model = {
+      ...(spec.task === 'regression' ? { task: spec.task } : {}),
+      data: specFor(shared, spec, { name: basename(flags.file), size }),
+    };
     const own = flags.own === undefined ? undefined : await readOwn(flags.own, spec, shared, io);
     if (flags.output === 'json') {
       printJson(io.out, 'DataReading', { ...reading, ...model, ...(own === undefined ? {} : { own }) });
@@ -77,12 +81,13 @@ async function readOwn(file: string, spec: TableSpec, shared: Dataset, io: Io): 
 
 /** Builds the data spec from the flags, and validates it as the API server validates a Model. */
 function specOf(flags: DataFlags): TableSpec {
-  const { label, classes, format = 'auto', labels, ignore, categories, missing } = flags;
+  const { task, label, classes, format = 'auto', labels, ignore, categories, missing } = flags;
   const dialect = flags.dialect && Object.fromEntries(flags.dialect.map((pair) => pair.split(/=(.*)/s, 2)));
   const source = { claim: { claimName: 'data', path: 'data' } };
   const given = { label, format, ignore, categories, missing, dialect };
   const parsed = ModelSpec.safeParse({
-    data: { ...given, source, classes: classes ?? 2, labels: labels && { file: storedName(basename(labels)) } },
+    task,
+    data: { ...given, source, classes, labels: labels && { file: storedName(basename(labels)) } },
   });
   if (!parsed.success) {
     const [issue] = parsed.error.issues;
@@ -92,7 +97,7 @@ function specOf(flags: DataFlags): TableSpec {
     );
   }
   const { source: _, split: __, partition: ___, ...spec } = parsed.data.data;
-  return { ...spec, classes };
+  return { ...spec, task };
 }
 
 async function sizeOf(path: string): Promise<number> {

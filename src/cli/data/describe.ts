@@ -9,12 +9,18 @@ export interface DataSummary {
     readonly kind: string;
     readonly categories?: readonly string[];
   }[];
-  readonly label: { readonly column: string; readonly classes: readonly string[] };
+  readonly label: {
+    readonly column: string;
+    /** Empty for regression. */
+    readonly classes: readonly string[];
+    /** For regression only. */
+    readonly range?: { readonly min: number; readonly mean: number; readonly max: number };
+  };
   /** How features are scaled: divided by a number, or each to mean 0 and deviation 1. */
   readonly scaling: { readonly divisor: number } | 'standardized';
   /** Values of the first rows, before scaling. For a category, its index in `categories`. */
   readonly first: readonly (readonly number[])[];
-  /** Classes of the same rows. */
+  /** Classes or quantities of the same rows. */
   readonly labels: readonly number[];
   readonly warnings: readonly string[];
 }
@@ -46,14 +52,25 @@ export function summarize(table: Dataset, spec: TableSpec): DataSummary {
     label: {
       column: schema?.label ?? spec.label ?? spec.labels?.file ?? 'last',
       classes: schema?.classes ?? Array.from({ length: classes }, (_, label) => String(label)),
+      ...(classes === 0 ? { range: rangeOf(labels) } : {}),
     },
     scaling: divisor === undefined ? 'standardized' : { divisor },
     first: [...shown].map((row) =>
       valuesOf(features.subarray(row * table.columns, (row + 1) * table.columns), columns),
     ),
-    labels: [...shown].map((row) => labels[row] ?? 0),
+    labels: [...shown].map((row) => shortest(labels[row] ?? 0)),
     warnings: notes,
   };
+}
+
+function rangeOf(labels: Dataset['labels']): NonNullable<DataSummary['label']['range']> {
+  let [min, sum, max] = [Number.POSITIVE_INFINITY, 0, Number.NEGATIVE_INFINITY];
+  for (const label of labels) {
+    min = Math.min(min, label);
+    sum += label;
+    max = Math.max(max, label);
+  }
+  return { min: shortest(min), mean: Number((sum / labels.length).toPrecision(6)), max: shortest(max) };
 }
 
 /** Numbers of the features among all columns, as the flags and the Model count them. */
@@ -87,7 +104,7 @@ function shortest(value: number): number {
 /** The `data` section of a Model that reads the file in this way. */
 export function specFor(
   table: Dataset,
-  { split: _, ...spec }: TableSpec & { readonly split?: unknown },
+  { split: _, task: ____, ...spec }: TableSpec & { readonly split?: unknown },
   { name, size }: { readonly name: string; readonly size: number },
 ): object {
   const { schema: __, classes: ___, format, label, ...rest } = spec;
@@ -100,7 +117,7 @@ export function specFor(
     source,
     ...(format === 'auto' ? {} : { format }),
     ...(named === undefined ? {} : { label: named }),
-    classes: table.classes,
+    ...(table.classes === 0 ? {} : { classes: table.classes }),
     ...Object.fromEntries(Object.entries(rest).filter(([, value]) => value !== undefined)),
     // Nothing would be left to learn from.
     ...(table.rows > DEFAULT_TEST_ROWS * 2 ? {} : { split: { testRows: Math.max(1, Math.floor(table.rows / 5)) } }),

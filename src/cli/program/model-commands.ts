@@ -27,6 +27,12 @@ export function addData(program: Command, io: Io): void {
     .argument('<file>', 'a table, NumPy arrays, or images in folders')
     .option('--label <column>', 'label column: its name, first, last, or its number from 1 on')
     .addOption(
+      new Option('--task <task>', 'whether labels are classes or a quantity (default: classification)').choices([
+        'classification',
+        'regression',
+      ]),
+    )
+    .addOption(
       new Option('--classes <count>', 'number of classes (default: as many as there are)').argParser(readCount),
     )
     .addOption(
@@ -45,6 +51,7 @@ export function addData(program: Command, io: Io): void {
   withExamples(withOutput(data), [
     ['murmur data iris.csv', 'columns, classes, first rows, and the section for the Model'],
     ['murmur data wine.data --label first -o json', 'labels in the first column; as JSON'],
+    ['murmur data houses.csv --task regression --label price', 'a label that is a quantity'],
     ['murmur data shared.csv --own mine.csv', 'whether a private table fits the shared one'],
   ]).action(async (file, flags) => (await import('../commands/data.ts')).data({ ...flags, file }, io));
 }

@@ -18,9 +18,10 @@ const some = (names: readonly string[]): string =>
 export function readingText(file: string, reading: DataSummary): readonly string[] {
   const { rows, columns, label, scaling, warnings } = reading;
   const scaled = scaling === 'standardized' ? 'each column to mean 0 and deviation 1' : `divided by ${scaling.divisor}`;
+  const { range } = label;
   return [
-    `${file}: ${plural(rows, 'row')}, ${plural(columns.length, 'column')}, ${plural(label.classes.length, 'class', 'classes')}`,
-    `Label:    ${label.column}: ${some(label.classes)}`,
+    `${file}: ${plural(rows, 'row')}, ${plural(columns.length, 'column')}, ${range === undefined ? plural(label.classes.length, 'class', 'classes') : 'regression'}`,
+    `Label:    ${label.column}: ${range === undefined ? some(label.classes) : `from ${range.min} to ${range.max}, mean ${range.mean}`}`,
     `Scaling:  ${scaled}`,
     '',
     ...table(
@@ -46,7 +47,7 @@ function firstRows({ columns, first, labels, label }: DataSummary): readonly str
   }));
   const more = columns.length > SHOWN_COLUMNS ? [{ head: '...', cell: () => '...' }] : [];
   const last = {
-    head: 'CLASS',
+    head: label.range === undefined ? 'CLASS' : 'LABEL',
     cell: ({ row }: { readonly row: number }) => `${labels[row]} ${classText(label.classes, labels[row] ?? 0)}`.trim(),
   };
   return table([...shown, ...more, last], rows);
@@ -54,7 +55,7 @@ function firstRows({ columns, first, labels, label }: DataSummary): readonly str
 
 /** A class's name, if it is more than its number. */
 const classText = (classes: readonly string[], label: number): string =>
-  classes[label] === String(label) ? '' : `(${brief(classes[label] ?? '')})`;
+  classes.length === 0 || classes[label] === String(label) ? '' : `(${brief(classes[label] ?? '')})`;
 
 function valueText(value: number, kind: string, categories: readonly string[] | undefined): string {
   if (categories !== undefined) return brief(categories[value] ?? '-');

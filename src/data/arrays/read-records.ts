@@ -2,13 +2,14 @@ import { ColumnRanges } from '../column-ranges.ts';
 import { columnsOf, type Dataset, type ReadContext, TableBuilder } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { originsOf } from '../features.ts';
+import { type LabelOptions, labelReader, labelSchema, type ReadLabels } from '../label-reader.ts';
 import type { SourceColumn, TableSchema } from '../schema.ts';
 import type { NumberElement } from './elements.ts';
-import { type ArrayLabels, checkRows, classNamesOf, type Labelling } from './read-labels.ts';
+import { type ArrayLabels, checkRows } from './read-labels.ts';
 import { eachRow, type RecordArray } from './record-array.ts';
 
 /** What is known about classes and records. */
-export interface ArrayOptions extends Labelling {
+export interface ArrayOptions extends LabelOptions {
   readonly shape?: readonly number[] | undefined;
 }
 
@@ -66,9 +67,9 @@ async function tableOf(
     known === undefined && element.isWide
       ? new ColumnRanges(new Array<SourceColumn>(columns).fill({ kind: 'number' }))
       : undefined;
-  const inside = 'column' in labels ? { at: labels.column, names: classNamesOf(name, wanted) } : undefined;
+  const inside = 'column' in labels ? { at: labels.column, names: labelReader(name, wanted) } : undefined;
   const classes = 'column' in labels ? (wanted.classes ?? 0) : labels.classes;
-  const builder = new TableBuilder({ file: name, shape, classes, kind }, context);
+  const builder = new TableBuilder({ file: name, shape, classes, task: wanted.task, kind }, context);
   try {
     await eachRow(array, context, (view, at, row) => {
       const into = builder.next;
@@ -82,8 +83,8 @@ async function tableOf(
       builder.add(id ?? ('values' in labels ? (labels.values[row] as number) : 0));
     });
     const found = inside?.names.finish();
-    const { names, notes } = 'values' in labels ? labels : { names: found?.names, notes: found?.notes };
-    const table = builder.finish({ ...found, schema: schemaOf(known, names), notes });
+    const read = 'values' in labels ? labels : found;
+    const table = builder.finish({ ...found, schema: schemaOf(known, read), notes: read?.notes });
     return { table, shifted: ranges?.shifted() };
   } catch (error) {
     builder.discard();
@@ -93,10 +94,10 @@ async function tableOf(
 
 function schemaOf(
   columns: readonly SourceColumn[] | undefined,
-  classes: readonly string[] | undefined,
+  labels: Pick<ReadLabels, 'names' | 'unit'> = {},
 ): TableSchema | undefined {
-  if (columns === undefined && classes === undefined) return undefined;
-  return { columns: columns ?? [], ...(classes === undefined ? {} : { classes }) };
+  if (columns === undefined && labels.names === undefined && labels.unit === undefined) return undefined;
+  return { columns: columns ?? [], ...labelSchema(labels) };
 }
 
 function layoutOf(

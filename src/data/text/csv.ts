@@ -1,9 +1,9 @@
-import { ClassNames } from '../class-names.ts';
 import { columnsOf, type Dataset, type ReadContext, TableBuilder } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { featuresIn } from '../features.ts';
 import type { ByteSource } from '../files/byte-source.ts';
-import type { SourceColumn, TableSchema } from '../schema.ts';
+import { type LabelOptions, labelReader } from '../label-reader.ts';
+import type { SourceColumn } from '../schema.ts';
 import type { Separator } from './cells.ts';
 import { caseNotes, columnFor } from './column-names.ts';
 import { type Dialect, declaredSeparator, dialectOf, recordsIn } from './dialect.ts';
@@ -17,11 +17,9 @@ import { unitNotes } from './units.ts';
 import { type DateOrder, type Decimal, kindOf } from './values.ts';
 
 /** What the spec says about a table. All fields are optional. */
-export interface CsvOptions {
+export interface CsvOptions extends LabelOptions {
   /** Label column: its name, `first`, `last` or its number from 1 on. */
   readonly label?: string | undefined;
-  /** Number of classes; by default, it is inferred from the labels. */
-  readonly classes?: number | undefined;
   /** Shape of a record; absent: a flat row. */
   readonly shape?: readonly number[] | undefined;
   /** Columns to leave out. */
@@ -31,8 +29,6 @@ export interface CsvOptions {
   /** How rows with missing cells are handled; absent: `refuse`. */
   readonly missing?: 'refuse' | 'drop' | 'fill' | undefined;
   readonly dialect?: DialectSpec | undefined;
-  /** Columns and classes, if another table defines them. */
-  readonly schema?: TableSchema | undefined;
   /** The labels, if they are in another file. */
   readonly beside?: SeparateLabels | undefined;
   /** Names of the columns, if they are in another file. A header overrides them. */
@@ -96,6 +92,7 @@ function openedTable(source: ByteSource, { form, lines }: Head, wanted: CsvOptio
   const found = layoutOf(records, dialect, file, {
     ...wanted,
     header,
+    classes: wanted.task === 'regression' ? undefined : wanted.classes,
     hasLabelsBeside: wanted.beside !== undefined,
   });
   const layout = {
@@ -212,17 +209,12 @@ async function rowsOf(opened: Opened, columns: readonly SourceColumn[]): Promise
         `${arranged.reduce((product, side) => product * side, 1)}. Set data.shape to the shape of a record, or remove it.`,
     );
   }
-  const { schema, classes } = wanted;
-  const names = new ClassNames({
-    file,
-    classes,
-    names: schema?.classes,
+  const { task, classes } = wanted;
+  const names = labelReader(file, wanted, {
     decimal: dialect.decimal,
-    mayBeNumbers: schema?.image !== undefined,
-    areNumbers: schema !== undefined && schema.classes === undefined,
     isNamed: wanted.beside !== undefined || (wanted.label !== undefined && wanted.label !== 'last'),
   });
-  const builder = new TableBuilder({ file, shape: arranged, classes: classes ?? 0, kind: 'float32' }, context);
+  const builder = new TableBuilder({ file, shape: arranged, classes: classes ?? 0, task, kind: 'float32' }, context);
   const writer = new RowWriter({
     file,
     layout,

@@ -38,6 +38,21 @@ export function defaultLabel(
   return best;
 }
 
+/** For regression: the last column, unless another one is called `target`, `label` or `y`. Beside a column `x`, `y` is a coordinate. */
+export function defaultQuantity(
+  names: readonly string[] | undefined,
+  candidates: readonly number[],
+  notes: string[],
+): number {
+  const last = candidates.at(-1) ?? 0;
+  const called = (name: string) => candidates.findLast((at) => names?.[at]?.toLowerCase() === name);
+  const usual = [called('target'), called('label'), called('x') === undefined ? called('y') : undefined];
+  const best = usual.find((at) => at !== undefined);
+  if (best === undefined || usual.includes(last)) return last;
+  notes.push(`Column ${names?.[best]} is used as the labels because of its name. If that is wrong, set data.label.`);
+  return best;
+}
+
 /** How well a column fits as labels. */
 interface Labels {
   /**

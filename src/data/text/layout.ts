@@ -1,4 +1,5 @@
 /** Determines which columns of a table are features, which is the label, and which are ignored. Pure. */
+import type { TaskName } from '../../api/index.ts';
 import { DataError } from '../errors.ts';
 import { listed } from '../names.ts';
 import type { TableSchema } from '../schema.ts';
@@ -6,12 +7,13 @@ import type { TableRecord } from './cells.ts';
 import { type Columns, columnFor, distinctNames, indexOfColumn, UnusedColumns } from './column-names.ts';
 import { type Dialect, usualWidth, withoutComments } from './dialect.ts';
 import { splitHeader } from './header.ts';
-import { defaultLabel } from './label-column.ts';
+import { defaultLabel, defaultQuantity } from './label-column.ts';
 import { plainNumber } from './values.ts';
 
 /** What the spec says about columns. */
 export interface ColumnOptions {
   readonly label?: string | undefined;
+  readonly task?: TaskName | undefined;
   readonly classes?: number | undefined;
   /** Columns to leave out. */
   readonly ignore?: readonly string[] | undefined;
@@ -161,7 +163,7 @@ function countingNote(at: number, names: readonly string[] | undefined, below: r
 }
 
 function labelOf(
-  { label, schema, classes }: ColumnOptions,
+  { label, schema, classes, task }: ColumnOptions,
   columns: Columns & { readonly given: readonly string[] | undefined },
   candidates: readonly number[],
   below: readonly TableRecord[],
@@ -197,6 +199,7 @@ function labelOf(
       `There is no column "${schema.label}" in ${file}, but it is the label column of the model's data. The columns are ${listed(names)}.`,
     );
   }
+  if (task === 'regression') return defaultQuantity(columns.given, candidates, notes);
   return defaultLabel(file, columns.given, candidates, below, classes, notes);
 }
 

@@ -1,8 +1,8 @@
-import type { ClassNames } from '../class-names.ts';
 import { ColumnRanges } from '../column-ranges.ts';
 import type { Dataset, TableBuilder } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { cellValue, expectedValue, widthOf, writeCell, writeFill } from '../features.ts';
+import { type LabelReader, labelSchema } from '../label-reader.ts';
 import type { SourceColumn, TableSchema } from '../schema.ts';
 import type { TableRecord } from './cells.ts';
 import { escapeInvisible } from './control-characters.ts';
@@ -19,7 +19,7 @@ export interface RowOptions {
   readonly decimal: Decimal;
   readonly missing: 'refuse' | 'drop' | 'fill' | undefined;
   readonly builder: TableBuilder;
-  readonly names: ClassNames;
+  readonly names: LabelReader;
   /** The labels, if they are in another file. */
   readonly beside: SeparateLabels | undefined;
 }
@@ -94,12 +94,13 @@ export class RowWriter {
         const why = this.#dropped === 0 ? 'a header but no rows' : 'no row without missing cells';
         throw new DataError('DataMalformed', `${file} has ${why}. Use a CSV file with one record per row.`);
       }
-      const { classes, names: classNames, relabelled, notes: more } = names.finish();
+      const labels = names.finish();
+      const { classes, relabelled, notes: more } = labels;
       const dropped = this.#dropped === 0 ? [] : [`Rows with missing cells are left out: ${this.#dropped}.`];
       return builder.finish({
         classes,
         relabelled,
-        schema: { ...schema, ...(classNames === undefined ? {} : { classes: classNames }) },
+        schema: { ...schema, ...labelSchema(labels) },
         notes: [...notes, ...more, ...dropped],
       });
     } catch (error) {
