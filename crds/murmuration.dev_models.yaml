@@ -118,13 +118,20 @@ spec:
                               - InputLayer
                               - Dense
                               - Activation
+                              - ReLU
+                              - LeakyReLU
+                              - Softmax
                               - Dropout
+                              - SpatialDropout1D
+                              - SpatialDropout2D
                               - Flatten
                               - Reshape
                               - Rescaling
                               - Embedding
                               - Conv1D
                               - Conv2D
+                              - DepthwiseConv2D
+                              - SeparableConv2D
                               - MaxPooling1D
                               - MaxPooling2D
                               - AveragePooling1D
@@ -136,14 +143,49 @@ spec:
                               - ZeroPadding2D
                               - BatchNormalization
                               - LayerNormalization
+                              - Add
+                              - Concatenate
+                              - LSTM
+                              - GRU
                             description: Name of the layer in Keras.
                           config:
                             description: "Configuration of the layer as in Keras: {units: 32, activation: relu}."
                             type: object
                             properties: {}
                             x-kubernetes-preserve-unknown-fields: true
+                          name:
+                            description: Name by which the layers of a functional model refer to this one.
+                            type: string
+                            maxLength: 256
+                          inbound_nodes:
+                            description: "Inputs of the layer in a functional model, as Keras 3 writes them. Default: the layer before it."
+                            maxItems: 16
+                            type: array
+                            items:
+                              type: object
+                              properties: {}
+                              x-kubernetes-preserve-unknown-fields: true
+                          module:
+                            description: Python module of the layer, as Keras 3 writes it.
+                            type: string
+                            maxLength: 256
+                          registered_name:
+                            description: Written by Keras 3. It is not used.
+                            nullable: true
+                            type: string
+                            maxLength: 256
+                          build_config:
+                            description: Written by Keras 3. It is not used.
+                            type: object
+                            properties: {}
+                            x-kubernetes-preserve-unknown-fields: true
                         required:
                           - class_name
+                    keras:
+                      description: "A sequential or functional model of Keras: the text that model.to_json() returns."
+                      type: string
+                      minLength: 1
+                      maxLength: 262144
                     from:
                       description: A TensorFlow.js layers model to start from, with its weights.
                       type: object
@@ -206,6 +248,9 @@ spec:
                   x-kubernetes-validations:
                     - rule: "(has(self.preset) ? 1 : 0) + (has(self.layers) ? 1 : 0) + (has(self.from) ? 1 : 0) <= 1"
                       message: "architecture takes only one of preset, layers and from: remove the others."
+                    - rule: "!has(self.keras) || !(has(self.preset) || has(self.layers) || has(self.from))"
+                      message: "architecture.keras cannot be used with preset, layers or from: remove one of them."
+                      fieldPath: .keras
                     - rule: has(self.vocabulary) == (has(self.preset) && self.preset == 'text')
                       message: "architecture.vocabulary is required with preset: text and must not be set otherwise: set it to the number of tokens."
                       fieldPath: .vocabulary

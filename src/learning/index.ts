@@ -15,6 +15,7 @@ export { type SendPolicy, STEADY, TokenAccount } from './exchange/send-policy.ts
 export { createRouting } from './exchange/strategies.ts';
 export type { Way } from './exchange/strategy.ts';
 export { describeModel, descriptionOf, type ModelDescription } from './model/description.ts';
+export { GRAPH_INPUT, type Graph, type GraphLayer, graphOf } from './model/graph.ts';
 export { type LayersModelParts, layersModelOf } from './model/layers-model.ts';
 export { loadStart, type StartContext } from './model/start-files.ts';
 export { type LearnableModelSpec, lossMarginOf } from './spec.ts';

@@ -11,13 +11,20 @@ export const LAYERS = [
   'InputLayer',
   'Dense',
   'Activation',
+  'ReLU',
+  'LeakyReLU',
+  'Softmax',
   'Dropout',
+  'SpatialDropout1D',
+  'SpatialDropout2D',
   'Flatten',
   'Reshape',
   'Rescaling',
   'Embedding',
   'Conv1D',
   'Conv2D',
+  'DepthwiseConv2D',
+  'SeparableConv2D',
   'MaxPooling1D',
   'MaxPooling2D',
   'AveragePooling1D',
@@ -29,7 +36,14 @@ export const LAYERS = [
   'ZeroPadding2D',
   'BatchNormalization',
   'LayerNormalization',
+  'Add',
+  'Concatenate',
+  'LSTM',
+  'GRU',
 ] as const;
+
+/** Enough for the 128 layers that a model may have. */
+const MAX_KERAS_LENGTH = 256 * 1024;
 
 const layer = z.object({
   class_name: z.enum(LAYERS).describe('Name of the layer in Keras.'),
@@ -37,6 +51,15 @@ const layer = z.object({
     .looseObject({})
     .optional()
     .describe('Configuration of the layer as in Keras: {units: 32, activation: relu}.'),
+  name: z.string().max(256).optional().describe('Name by which the layers of a functional model refer to this one.'),
+  inbound_nodes: z
+    .array(z.looseObject({}))
+    .max(16)
+    .optional()
+    .describe('Inputs of the layer in a functional model, as Keras 3 writes them. Default: the layer before it.'),
+  module: z.string().max(256).optional().describe('Python module of the layer, as Keras 3 writes it.'),
+  registered_name: z.string().max(256).nullable().optional().describe('Written by Keras 3. It is not used.'),
+  build_config: z.looseObject({}).optional().describe('Written by Keras 3. It is not used.'),
 });
 
 /** Layers from first to last. */
@@ -65,8 +88,8 @@ const from = withRules(
 );
 
 /**
- * The architecture of a model: a preset, a list of layers as in the JSON of a Keras model, or a TensorFlow.js model whose
- * training is continued. The input is the features of one record; the last layer has one output per class.
+ * The architecture of a model: a preset, a Keras model or its list of layers, or a TensorFlow.js model whose training is continued.
+ * The input is the features of one record.
  */
 export const architecture = withRules(
   z.object({
@@ -78,6 +101,13 @@ export const architecture = withRules(
           'for images. text: the mean of token embeddings. pegasos: a linear support vector machine. Default: mlp.',
       ),
     layers: Layers.optional().describe('Layers from first to last, as in the JSON of a Keras model.'),
+    // Text, because kubectl and Helm drop the nulls of an object in some requests, which would change an immutable field.
+    keras: z
+      .string()
+      .min(1)
+      .max(MAX_KERAS_LENGTH)
+      .optional()
+      .describe('A sequential or functional model of Keras: the text that model.to_json() returns.'),
     from: from.optional().describe('A TensorFlow.js layers model to start from, with its weights.'),
     vocabulary: integer(2, 10_000_000)
       .optional()
@@ -91,6 +121,12 @@ export const architecture = withRules(
       ['preset', 'layers', 'from'],
       'architecture takes only one of preset, layers and from: remove the others.',
     ),
+    {
+      cel: '!has(self.keras) || !(has(self.preset) || has(self.layers) || has(self.from))',
+      says: 'architecture.keras cannot be used with preset, layers or from: remove one of them.',
+      at: '.keras',
+      holds: (self) => self.keras === undefined || (self.preset ?? self.layers ?? self.from) === undefined,
+    },
     {
       cel: `has(self.vocabulary) == (has(self.preset) && self.preset == 'text')`,
       says: 'architecture.vocabulary is required with preset: text and must not be set otherwise: set it to the number of tokens.',

@@ -3,8 +3,10 @@ import type { TaskOutput } from '../task/task.ts';
 import { taskOf } from '../task/tasks.ts';
 import type { ModelInput, NamedTensor } from '../types.ts';
 import type { ModelDescription } from './description.ts';
+import { graphOf } from './graph.ts';
+import { GRAPH_INPUT, type GraphLayer, isChain } from './graph-layer.ts';
 import type { LayerJson, Topology } from './layer-json.ts';
-import { topologyOf } from './topology.ts';
+import { tfjsLayerOf, unsupportedByTfjs } from './tfjs-layer.ts';
 
 const SCALING = 'input_scaling';
 
@@ -16,46 +18,71 @@ export interface LayersModelParts {
   readonly scaling: readonly NamedTensor[];
 }
 
+type Node = LayerJson & Pick<GraphLayer, 'name' | 'inputs'>;
+
 /**
  * Everything besides a version's weights that TensorFlow.js needs to give the same results as {@link Learner.predict}: it takes
  * unscaled features and returns class probabilities, or the quantity in the unit of the labels.
- * @throws ModelError if there are no layers, or if they are unknown
+ * @throws ModelError if the layers are unknown, or if TensorFlow.js cannot compute one of them
  */
 export function layersModelOf(description: ModelDescription): LayersModelParts {
-  const { architecture } = description;
-  if (architecture.from !== undefined && architecture.layers === undefined) {
-    throw new ModelError(
-      'The layers of the model in architecture.from are unknown, because no validator reports them.',
-    );
+  const { layers } = graphOf(description);
+  const unsupported = unsupportedByTfjs(layers);
+  if (unsupported !== undefined) {
+    throw new ModelError(`TensorFlow.js cannot load this model: it lacks ${unsupported}. Use --format keras or onnx.`);
   }
-  const { output } = taskOf(description);
-  const { class_name, config } = topologyOf(architecture, description, output);
-  const [first, ...rest] = config.layers;
-  const { batch_input_shape, ...own } = first?.config ?? {};
-  const front = scalingOf(description, { name: SCALING, batch_input_shape: batch_input_shape ?? null });
-  const layers = [
-    front.layer,
-    ...(first === undefined ? [] : [{ ...first, config: own }]),
-    ...rest,
-    lastLayerOf(output),
+  const front = scalingOf(description);
+  // Token ids are not scaled, and an Embedding must read them directly if the training is continued.
+  const isScaled = layers[0]?.className !== 'Embedding' || description.scaling.factor !== 1;
+  const nodes: Node[] = [
+    ...(isScaled ? [{ ...front.layer, name: SCALING, inputs: [GRAPH_INPUT] }] : []),
+    ...layers.map((layer) => ({
+      ...tfjsLayerOf(layer),
+      name: layer.name,
+      inputs: layer.inputs.map((input) => (isScaled && input === GRAPH_INPUT ? SCALING : input)),
+    })),
+    { ...lastLayerOf(taskOf(description).output), inputs: layers.slice(-1).map(({ name }) => name) },
   ];
-  return { topology: { class_name, config: { ...config, layers } }, scaling: front.weights };
+  const topology = (isChain(nodes) ? sequential : functional)(nodes, description.columns);
+  return { topology, scaling: front.weights };
 }
 
-function lastLayerOf({ activation, scaling }: TaskOutput): LayerJson {
-  if (scaling === undefined) return { class_name: 'Activation', config: { name: 'probabilities', activation } };
-  return { class_name: 'Rescaling', config: { name: 'prediction', scale: 1 / scaling.factor, offset: scaling.offset } };
+function sequential(nodes: readonly Node[], columns: number): Topology {
+  const layers = nodes.map(({ class_name, config, name }, i) => ({
+    class_name,
+    config: { ...config, name, ...(i === 0 ? { batch_input_shape: [null, columns] } : {}) },
+  }));
+  return { class_name: 'Sequential', config: { name: 'model', layers } };
 }
 
-function scalingOf(
-  { columns, scaling }: ModelInput,
-  config: LayerJson['config'],
-): { readonly layer: LayerJson; readonly weights: readonly NamedTensor[] } {
+function functional(nodes: readonly Node[], columns: number): Topology {
+  const input: Node = {
+    class_name: 'InputLayer',
+    config: { batch_input_shape: [null, columns], dtype: 'float32' },
+    name: GRAPH_INPUT,
+    inputs: [],
+  };
+  const layers = [input, ...nodes].map(({ class_name, config, name, inputs }) => ({
+    class_name,
+    config: { ...config, name },
+    name,
+    inbound_nodes: inputs.length === 0 ? [] : [inputs.map((from) => [from, 0, 0, {}])],
+  }));
+  const output_layers = nodes.slice(-1).map(({ name }) => [name, 0, 0]);
+  return { class_name: 'Model', config: { name: 'model', layers, input_layers: [[GRAPH_INPUT, 0, 0]], output_layers } };
+}
+
+function lastLayerOf({ activation, scaling }: TaskOutput): Omit<Node, 'inputs'> {
+  if (scaling === undefined) return { name: 'probabilities', class_name: 'Activation', config: { activation } };
+  return { name: 'prediction', class_name: 'Rescaling', config: { scale: 1 / scaling.factor, offset: scaling.offset } };
+}
+
+function scalingOf({ columns, scaling }: ModelInput): {
+  readonly layer: LayerJson;
+  readonly weights: readonly NamedTensor[];
+} {
   if (scaling.offset === undefined) {
-    return {
-      layer: { class_name: 'Rescaling', config: { ...config, scale: scaling.factor, offset: 0 } },
-      weights: [],
-    };
+    return { layer: { class_name: 'Rescaling', config: { scale: scaling.factor, offset: 0 } }, weights: [] };
   }
   // (x - offset) / sqrt(1 + 0) * factor
   const weight = (name: string, data: Float32Array): NamedTensor => ({
@@ -64,7 +91,8 @@ function scalingOf(
     data,
   });
   return {
-    layer: { class_name: 'BatchNormalization', config: { ...config, epsilon: 0, center: false } },
+    // Frozen, so that it stays the same if the training is continued.
+    layer: { class_name: 'BatchNormalization', config: { epsilon: 0, center: false, trainable: false } },
     weights: [
       weight('gamma', Float32Array.from(scaling.factor)),
       weight('moving_mean', Float32Array.from(scaling.offset)),

@@ -2,30 +2,14 @@ import { z } from 'zod';
 import type { Architecture } from '../../api/index.ts';
 import { ModelError } from '../../data/index.ts';
 import type { NamedTensor, StartModel } from '../types.ts';
-import type { LayerJson } from './layer-json.ts';
+import { product } from './graph-layer.ts';
+import { inSnakeCase, type JsonObject } from './layer-json.ts';
 import { jsonOf } from './start-files.ts';
-import { plainLayer } from './topology.ts';
+import { callOf, type GivenLayer, kerasModel, layersOfModel } from './topology.ts';
 import { fromTensors, type Layout } from './weight-layout.ts';
 
-const layerSchema = z.object({
-  class_name: z.string().max(64),
-  name: z.string().max(256).optional(),
-  config: z.record(z.string(), z.unknown()).prefault({}),
-  inbound_nodes: z.array(z.unknown()).optional(),
-});
-type StartLayer = z.output<typeof layerSchema>;
-
-const layersSchema = z.array(layerSchema).min(1).max(128);
-const topologySchema = z.object({
-  class_name: z.enum(['Sequential', 'Model', 'Functional']),
-  // In older files, `config` is the list of layers.
-  config: z.union([layersSchema, z.object({ layers: layersSchema }).transform(({ layers }) => layers)]),
-});
 const fileSchema = z.object({
-  modelTopology: z.union([
-    topologySchema,
-    z.object({ model_config: topologySchema }).transform((it) => it.model_config),
-  ]),
+  modelTopology: z.union([kerasModel, z.object({ model_config: kerasModel }).transform((it) => it.model_config)]),
   weightsManifest: z.array(
     z.object({
       weights: z
@@ -57,7 +41,7 @@ export interface Start {
 }
 
 /**
- * Reads a layers model of TensorFlow.js: a Sequential one, or a functional one whose layers form a chain.
+ * Reads a layers model of TensorFlow.js: a sequential or functional one, from Keras 2, Keras 3 or TensorFlow.js itself.
  * @param columns how many numbers a record has
  * @throws ModelError that says what is wrong with the files
  */
@@ -71,19 +55,20 @@ export function startOf({ json, weights }: StartModel, columns: number): Start {
     );
   }
   const { modelTopology, weightsManifest } = parsed.data;
-  if (modelTopology.class_name !== 'Sequential') checkChain(modelTopology.config);
-  const { layers, names } = layersOf(modelTopology.config, columns);
+  const { layers, names } = layersOf(layersOfModel(modelTopology), modelTopology.class_name === 'Sequential', columns);
   const tensors = tensorsOf(
     weightsManifest.flatMap((group) => group.weights),
     weights,
     names,
   );
   return {
-    // The types of layers were checked by plainLayer. Their configs are not checked in a spec either.
+    // The layers are checked when the model is built.
     architecture: { layers } as unknown as Architecture,
     flat(layout) {
       const held = layout.slots.map(({ name }) => {
-        const tensor = tensors.get(name.replace(/^([0-9]+)_[^/]*/, '$1'));
+        const own = name.replace(/^([0-9]+)_[^/]*/, '$1');
+        // In Keras 3, the weight of a DepthwiseConv2D is called `kernel`.
+        const tensor = tensors.get(own) ?? tensors.get(own.replace('depthwise_', ''));
         if (tensor === undefined) throw invalidModel(`it has no weight ${name}`);
         return { ...tensor, name };
       });
@@ -93,41 +78,56 @@ export function startOf({ json, weights }: StartModel, columns: number): Start {
   };
 }
 
-/** Checks that the input of each layer is the output of the one before: [[["before", 0, 0, {}]]]. */
-function checkChain(layers: readonly StartLayer[]): void {
-  layers.forEach(({ inbound_nodes }, i) => {
-    const before = layers[i - 1];
-    if (before === undefined) return;
-    const name = before.name ?? before.config.name;
-    const from = (inbound_nodes?.[0] as unknown[] | undefined)?.[0] as unknown[] | undefined;
-    const isNext = inbound_nodes?.length === 1 && (inbound_nodes[0] as unknown[]).length === 1 && from?.[0] === name;
-    if (!isNext) throw invalidModel('its layers do not form a chain, and other functional models are not supported');
+/** Whether each layer is called as [[["before", 0, 0, {}]]], which is how Keras 2 writes a chain. */
+const isPlainChain = (layers: readonly GivenLayer[]): boolean =>
+  layers.slice(1).every(({ inbound_nodes: [call, ...others] = [] }, i) => {
+    const [from, ...more] = callOf(call).tensors;
+    const isOnly = Array.isArray(call) && others.length + more.length === 0;
+    return isOnly && Array.isArray(from) && from[0] === (layers[i]?.name ?? configOf(layers[i]).name);
   });
-}
 
-/** The layers in the format of a spec, and their names in the file. */
+const configOf = (layer: GivenLayer | undefined): JsonObject => inSnakeCase((layer?.config ?? {}) as JsonObject);
+
+/** The layers in the format of a spec, and the names in the file of those that the graph numbers. */
 function layersOf(
-  own: readonly StartLayer[],
+  own: readonly GivenLayer[],
+  isSequential: boolean,
   columns: number,
-): { readonly layers: readonly LayerJson[]; readonly names: readonly (string | undefined)[] } {
+): { readonly layers: readonly GivenLayer[]; readonly names: readonly (string | undefined)[] } {
   const [first] = own;
-  const sides = inputSides(first?.config);
-  if (sides.reduce((product, side) => product * side, 1) !== columns) {
+  const sides = inputSides(configOf(first), columns);
+  if (product(sides) !== columns) {
     throw new ModelError(
       `The model of architecture.from takes records of shape [${sides.join(', ')}], but those of the data have ${columns} numbers. Use data of this shape.`,
     );
   }
   const kept = first?.class_name === 'InputLayer' ? own.slice(1) : own;
-  const layers = kept.map((layer) => plainLayer(layer));
-  const names = kept.map(({ name, config }) => (typeof config.name === 'string' ? config.name : name));
-  if (sides.length < 2) return { layers, names };
-  const arranging = { class_name: 'Reshape', config: { target_shape: [...sides] } };
-  return { layers: [arranging, ...layers], names: [undefined, ...names] };
+  const reshapes = sides.length < 2 ? [] : [{ class_name: 'Reshape', config: { target_shape: [...sides] } }];
+  const names = [...reshapes, ...kept].map((layer: GivenLayer) => {
+    const { name } = configOf(layer);
+    return typeof name === 'string' ? name : layer.name;
+  });
+  if (!isSequential && !isPlainChain(own)) return { layers: own.map(withKeras3Calls), names };
+  const chain = kept.map((layer) => ({ class_name: layer.class_name, config: configOf(layer) }));
+  return { layers: [...reshapes, ...chain], names };
 }
 
-function inputSides(config: Readonly<Record<string, unknown>> | undefined): readonly number[] {
-  const shape = config?.batch_input_shape ?? config?.batchInputShape ?? config?.batch_shape;
-  const sides: readonly unknown[] = Array.isArray(shape) ? shape.slice(1) : [];
+/** A spec takes `inbound_nodes` only as Keras 3 writes them. */
+function withKeras3Calls({ module, inbound_nodes = [], ...layer }: GivenLayer): GivenLayer {
+  const calls = inbound_nodes.map(callOf).map(({ tensors, options }) => ({
+    args: tensors.map((keras_history) => ({ config: { keras_history } })),
+    kwargs: options,
+  }));
+  return { ...layer, ...(typeof module === 'string' ? { module } : {}), inbound_nodes: calls };
+}
+
+/** The shape that the first layer takes. One side may be left open, such as the length of texts. */
+function inputSides(config: JsonObject, columns: number): readonly number[] {
+  const shape = config.batch_input_shape ?? config.batch_shape;
+  const given = Array.isArray(shape) ? shape.slice(1) : [];
+  const sides: readonly unknown[] = given.map(
+    (side) => side ?? columns / product(given.map((one) => Number(one ?? 1))),
+  );
   if (sides.length > 0 && sides.length <= 4 && sides.every((side) => Number.isSafeInteger(side) && Number(side) > 0)) {
     return sides as readonly number[];
   }
@@ -153,7 +153,7 @@ function tensorsOf(
         `weight ${name.slice(0, 80)} is ${quantization === undefined ? dtype : 'quantised'}, not float32`,
       );
     }
-    const size = shape.reduce((product, side) => product * side, 1) * Float32Array.BYTES_PER_ELEMENT;
+    const size = product(shape) * Float32Array.BYTES_PER_ELEMENT;
     if (!(at + size <= bytes.length))
       throw invalidModel(`the files with weights are too short: they end within weight ${name.slice(0, 80)}`);
     const own = ownName(name, names);
@@ -167,14 +167,14 @@ function tensorsOf(
   return tensors;
 }
 
-/** Converts names such as `dense_1/kernel` and `sequential/dense_1/kernel:0`, of which the last two parts matter. */
+/** Converts names such as `dense_1/kernel`, `sequential/dense_1/kernel:0` and `lstm/lstm_cell/kernel`. */
 function ownName(name: string, layers: readonly (string | undefined)[]): string | undefined {
-  const [layer, variable] = name
+  const [variable, ...scopes] = name
     .replace(/:[0-9]+$/, '')
     .split('/')
-    .slice(-2);
-  const index = layers.findIndex((one) => one !== undefined && one === layer);
-  return index < 0 || variable === undefined ? undefined : `${index}/${variable}`;
+    .reverse();
+  const layer = scopes.slice(0, 2).find((scope) => layers.includes(scope));
+  return layer === undefined ? undefined : `${layers.indexOf(layer)}/${variable}`;
 }
 
 const invalidModel = (why: string): ModelError =>

@@ -1,142 +1,167 @@
+import { z } from 'zod';
 import { type Architecture, LAYERS } from '../../api/index.ts';
+import { errorMessage } from '../../base/index.ts';
 import { ModelError } from '../../data/index.ts';
-import type { TaskOutput } from '../task/task.ts';
-import type { JsonObject, LayerJson, Topology } from './layer-json.ts';
+import { cannotBuild, GRAPH_INPUT } from './graph-layer.ts';
+import { inSnakeCase, isObject, type Json, type JsonObject, shown } from './layer-json.ts';
 
-/** Units of the hidden layer of preset mlp. */
-const MLP_UNITS = 32;
-/** Filters of the two convolutions of preset cnn. */
-const CNN_FILTERS = [8, 16] as const;
-/** Size of the embedding in preset text, and units of its hidden layer. */
-const TEXT_UNITS = 16;
+/** A layer as Keras or a user has written it. */
+export interface GivenLayer {
+  readonly class_name: string;
+  readonly config?: object | undefined;
+  readonly module?: string | null | undefined;
+  readonly name?: string | undefined;
+  readonly inbound_nodes?: readonly unknown[] | undefined;
+}
 
-/** The shape of a model's input. */
-export interface RecordShape {
-  /** How many numbers a record has. */
-  readonly columns: number;
-  /** Shape of a record, if it is not a flat row. */
-  readonly shape?: readonly number[] | undefined;
+/** A layer of a supported class, whose arguments are not checked yet. */
+export interface SourceLayer {
+  /** Identifies it in `inputs`. */
+  readonly name: string;
+  readonly className: string;
+  readonly config: JsonObject;
+  readonly inputs: readonly string[];
+  readonly givenName?: string;
+  readonly label: string;
+  /** Whether Keras 3 has written it. Some values had another meaning before. */
+  readonly isKeras3: boolean;
+}
+
+/** The layers of an architecture in topological order, without the InputLayer. */
+export interface SourceModel {
+  readonly layers: readonly SourceLayer[];
+  readonly input?: SourceLayer;
+}
+
+const givenLayer = z.object({
+  class_name: z.string().max(64),
+  config: z.record(z.string(), z.unknown()).prefault({}),
+  module: z.string().max(256).nullish(),
+  name: z.string().max(256).optional(),
+  inbound_nodes: z.array(z.unknown()).optional(),
+});
+const givenLayers = z.array(givenLayer).min(1).max(128);
+
+/** A model in the JSON format of Keras or TensorFlow.js. */
+export const kerasModel = z.object({
+  class_name: z.enum(['Sequential', 'Model', 'Functional']),
+  // In older files, `config` is the list of layers.
+  config: z.preprocess(
+    (config) => (Array.isArray(config) ? { layers: config } : config),
+    z.object({ layers: givenLayers, output_layers: z.unknown().optional() }),
+  ),
+});
+
+/** @throws ModelError if the model has several outputs */
+export function layersOfModel({ config }: z.output<typeof kerasModel>): readonly GivenLayer[] {
+  // One output is [name, node, tensor], alone or in a list or dictionary.
+  const { output_layers = [] } = config;
+  const outputs = isObject(output_layers) ? Object.values(output_layers) : [output_layers].flat();
+  if (outputs.filter(Array.isArray).length > 1) throw cannotBuild('the model has several outputs', 'Keep one of them.');
+  return config.layers;
+}
+
+/** The layers in `architecture.keras` or `architecture.layers`; undefined for a preset. @throws ModelError */
+export function givenLayersOf({ keras, layers }: Architecture): readonly GivenLayer[] | undefined {
+  if (keras === undefined) return layers;
+  const fix = 'Set it to the output of model.to_json() of a sequential or functional model.';
+  let json: unknown;
+  try {
+    json = JSON.parse(keras);
+  } catch (error) {
+    throw cannotBuild(`architecture.keras is not valid JSON (${errorMessage(error).slice(0, 120)})`, fix);
+  }
+  const parsed = kerasModel.safeParse(json);
+  if (parsed.success) return layersOfModel(parsed.data);
+  const [issue] = parsed.error.issues;
+  throw cannotBuild(`architecture.keras is not a Keras model (${issue?.path.join('.')}: ${issue?.message})`, fix);
 }
 
 /**
- * The layers of a spec as a Sequential model whose output is logits. Layers get the names that identify their weights. The input is
- * flat rows of numbers; if records have another shape, the first layer reshapes them.
- * @throws ModelError if there is no layer, or if the records for preset cnn are not images
+ * Connects layers: by their `inbound_nodes` if they have any, else each to the one before it.
+ * @throws ModelError if a class is not supported, or if the layers do not lead from one input to one output
  */
-export function topologyOf(architecture: Architecture, record: RecordShape, output: TaskOutput): Topology {
-  const layers = withLogits(layersOf(architecture, record, output), output).map((layer, i) => named(layer, i));
-  const [first, ...rest] = layers;
-  if (first === undefined)
-    throw new ModelError(`architecture.layers has only a ${output.activation}. Add a Dense layer before it.`);
-  const shaped = { ...first, config: { ...first.config, batch_input_shape: [null, record.columns] } };
-  return { class_name: 'Sequential', config: { name: 'model', layers: [shaped, ...rest] } };
+export function sourceModelOf(given: readonly GivenLayer[]): SourceModel {
+  const isFunctional = given.some(({ inbound_nodes = [] }) => inbound_nodes.length > 0);
+  const layers: SourceLayer[] = [];
+  const names = new Map<string | undefined, string>();
+  let input: SourceLayer | undefined;
+  for (const [index, one] of given.entries()) {
+    const layer = sourceLayerOf(one, index);
+    if (isFunctional && names.has(layer.givenName)) throw cannotBuild(`${layer.label} has no name of its own`);
+    if (layer.className === 'InputLayer') {
+      if (index > 0) throw cannotBuild(`${layer.label} is not the first layer, but a model can have only one input`);
+      input = layer;
+    } else {
+      const inputs = isFunctional ? inputsOf(one, layer.label, names) : [layers.at(-1)?.name ?? GRAPH_INPUT];
+      layers.push({ ...layer, inputs });
+    }
+    names.set(layer.givenName, layer === input ? GRAPH_INPUT : layer.name);
+  }
+  const used = new Set(layers.flatMap(({ inputs }) => inputs));
+  const loose = layers.slice(0, -1).find(({ name }) => !used.has(name));
+  if (loose !== undefined) throw cannotBuild(`no layer uses ${loose.label}, but a model can have only one output`);
+  return input === undefined ? { layers } : { layers, input };
 }
 
-/** Number of tokens, if features are token ids because the first layer is an Embedding; else undefined. */
+function sourceLayerOf(layer: GivenLayer, index: number): SourceLayer {
+  const { class_name: className, module } = layer;
+  const config = inSnakeCase((layer.config ?? {}) as JsonObject);
+  const givenName = layer.name ?? (typeof config.name === 'string' ? config.name : undefined);
+  const where = `layer ${givenName === undefined ? index : shown(givenName)}`;
+  const isCustom = typeof module === 'string' && !/^(tf_)?keras(\.|$)/.test(module);
+  if (isCustom || !(LAYERS as readonly string[]).includes(className)) {
+    const kind = `${isCustom ? module.slice(0, 64).concat('.') : ''}${className.slice(0, 64)}`;
+    throw new ModelError(`Layer ${kind} is not supported (${where}). Use ${LAYERS.join(', ')}.`);
+  }
+  return {
+    name: String(index),
+    className,
+    config,
+    inputs: [],
+    ...(givenName === undefined ? {} : { givenName }),
+    label: `${where} (${className})`,
+    isKeras3: typeof module === 'string' || isObject(config.dtype),
+  };
+}
+
+function inputsOf(layer: GivenLayer, label: string, names: ReadonlyMap<string | undefined, string>): string[] {
+  const [call, ...others] = layer.inbound_nodes ?? [];
+  if (others.length > 0) throw cannotBuild(`${label} is called several times`, 'Use a new layer for each call.');
+  const { tensors, options } = callOf(call);
+  for (const [key, value] of Object.entries(options)) {
+    // Keras replaces `training: false` while it trains.
+    if (value === null || (key === 'training' && value === false)) continue;
+    throw cannotBuild(`${label} is called with the argument ${shown(key)}, which is not supported`);
+  }
+  if (tensors.length === 0) throw cannotBuild(`${label} has no input`);
+  return tensors.map((tensor) => {
+    const [from, node, output] = Array.isArray(tensor) ? tensor : [];
+    const name = typeof from === 'string' ? names.get(from) : undefined;
+    if (name !== undefined && node === 0 && output === 0) return name;
+    throw cannotBuild(`${label} has the input ${shown(tensor)}, which is not the output of an earlier layer`);
+  });
+}
+
+/** The inputs of a call as [layer, node, tensor], and its other arguments. Keras 3 writes `{args, kwargs}`, Keras 2 a list. */
+export function callOf(call: unknown): { readonly tensors: readonly Json[]; readonly options: JsonObject } {
+  if (Array.isArray(call)) {
+    const tensors = call.map((tensor: Json) => (Array.isArray(tensor) ? tensor : [tensor]));
+    const options = tensors[0]?.[3];
+    return { tensors: tensors.map((tensor) => tensor.slice(0, 3)), options: isObject(options) ? options : {} };
+  }
+  const { args = [], kwargs } = isObject(call) ? call : {};
+  const tensors = [args]
+    .flat(2)
+    .map((arg) => (isObject(arg) && isObject(arg.config) ? arg.config.keras_history : arg) ?? null);
+  return { tensors, options: isObject(kwargs) ? kwargs : {} };
+}
+
+/** Number of tokens, if features are token ids because an Embedding reads them; else undefined. @throws ModelError */
 export function vocabularyOf(architecture: Architecture): number | undefined {
   if (architecture.preset === 'text') return architecture.vocabulary;
-  const first = (architecture.layers ?? []).find(({ class_name }) => class_name !== 'InputLayer');
-  if (first?.class_name !== 'Embedding') return undefined;
-  const tokens = inSnakeCase((first.config ?? {}) as JsonObject).input_dim;
-  return typeof tokens === 'number' ? tokens : undefined;
-}
-
-function layersOf(architecture: Architecture, record: RecordShape, output: TaskOutput): LayerJson[] {
-  if (architecture.layers !== undefined) return withReshape(architecture.layers.map(plainLayer), record);
-  const last = { class_name: 'Dense', config: { units: output.units, activation: output.activation } };
-  switch (architecture.preset) {
-    case 'logistic':
-      return [last];
-    case 'pegasos':
-      // Two weight vectors with opposite signs, which start at zero; see Pegasos in tensorflow-trainer.ts.
-      return [{ class_name: 'Dense', config: { ...last.config, use_bias: false, kernel_initializer: 'zeros' } }];
-    case 'cnn':
-      return [...convolutions(imageShape(record)), { class_name: 'Flatten', config: {} }, last];
-    case 'text':
-      return [
-        { class_name: 'Embedding', config: { input_dim: architecture.vocabulary ?? 0, output_dim: TEXT_UNITS } },
-        { class_name: 'GlobalAveragePooling1D', config: {} },
-        { class_name: 'Dense', config: { units: TEXT_UNITS, activation: 'relu' } },
-        last,
-      ];
-    default:
-      return [{ class_name: 'Dense', config: { units: MLP_UNITS, activation: 'relu' } }, last];
-  }
-}
-
-/** Checks the type of a layer, and converts its arguments to snake case. @param layer from a spec, or from an unchecked file */
-export function plainLayer(layer: { readonly class_name: string; readonly config?: object | undefined }): LayerJson {
-  const { class_name } = layer;
-  if (!(LAYERS as readonly string[]).includes(class_name)) {
-    throw new ModelError(`Layer ${class_name.slice(0, 64)} is not supported. Use ${LAYERS.join(', ')}.`);
-  }
-  return { class_name, config: inSnakeCase((layer.config ?? {}) as JsonObject) };
-}
-
-/** Converts the names of arguments to snake case: TensorFlow.js also accepts camel case. */
-function inSnakeCase(config: JsonObject): JsonObject {
-  const spelled: JsonObject = {};
-  for (const [key, value] of Object.entries(config)) {
-    const snake = key.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
-    if (snake === key || !Object.hasOwn(config, snake)) spelled[snake] = value;
-  }
-  return spelled;
-}
-
-/** Adds a layer that reshapes flat rows for the first layer, if necessary. */
-function withReshape(layers: readonly LayerJson[], { shape = [] }: RecordShape): LayerJson[] {
-  const own = layers[0]?.class_name === 'InputLayer' ? layers.slice(1) : [...layers];
-  const first = own[0]?.class_name;
-  if (shape.length < 2 || first === 'Reshape') return own;
-  const target_shape = shape.length === 2 && first === 'Conv2D' ? [...shape, 1] : [...shape];
-  return [{ class_name: 'Reshape', config: { target_shape } }, ...own];
-}
-
-/** Height, width and channels of a record. @throws ModelError if it cannot be an image */
-function imageShape({ columns, shape = [] }: RecordShape): [number, number, number] {
-  const [height = 0, width = 0, channels = 1] = shape;
-  if (shape.length === 2 || shape.length === 3) return [height, width, channels];
-  const side = Math.sqrt(columns);
-  if (shape.length < 2 && Number.isInteger(side)) return [side, side, 1];
-  throw new ModelError(
-    `architecture.preset cnn needs images, but ${columns} columns are not a square image. Set data.shape to [height, width, channels].`,
-  );
-}
-
-function convolutions([height, width, channels]: [number, number, number]): LayerJson[] {
-  let side = Math.min(height, width);
-  const layers: LayerJson[] = [{ class_name: 'Reshape', config: { target_shape: [height, width, channels] } }];
-  for (const filters of CNN_FILTERS) {
-    layers.push({
-      class_name: 'Conv2D',
-      config: { filters, kernel_size: [3, 3], padding: 'same', activation: 'relu' },
-    });
-    if (side >= 2) layers.push({ class_name: 'MaxPooling2D', config: { pool_size: [2, 2] } });
-    side = Math.floor(side / 2);
-  }
-  return layers;
-}
-
-function withLogits(layers: readonly LayerJson[], output: TaskOutput): LayerJson[] {
-  const last = layers.at(-1);
-  if (last === undefined) return [];
-  const before = layers.slice(0, -1);
-  const activation = last.config.activation;
-  if (last.class_name === 'Activation' && activation === output.activation) return before;
-  if (last.class_name === 'Dense') {
-    if (activation !== undefined && activation !== output.activation && activation !== 'linear') {
-      throw new ModelError(
-        `The last layer has activation ${String(activation)}, but models must ${output.purpose}. Set it to ${output.activation}.`,
-      );
-    }
-    return [...before, { ...last, config: { ...last.config, activation: 'linear' } }];
-  }
-  return [...layers];
-}
-
-/** Sets the name of a layer. The default names of TensorFlow.js depend on which layers the process created before. */
-function named(layer: LayerJson, index: number): LayerJson {
-  const config: JsonObject = { ...layer.config, name: `${index}_${layer.class_name.toLowerCase()}` };
-  for (const key of ['input_shape', 'batch_input_shape', 'batch_size']) delete config[key];
-  return { class_name: layer.class_name, config };
+  const sizes = sourceModelOf(givenLayersOf(architecture) ?? [])
+    .layers.filter(({ className, inputs }) => className === 'Embedding' && inputs[0] === GRAPH_INPUT)
+    .flatMap(({ config }) => (typeof config.input_dim === 'number' ? [config.input_dim] : []));
+  return sizes.length === 0 ? undefined : Math.min(...sizes);
 }

@@ -1,4 +1,3 @@
-import type { LayersModel } from '@tensorflow/tfjs-layers';
 import { stepSizeOf } from '../../api/index.ts';
 import type { Labels } from '../../data/index.ts';
 import { type Layout, layoutOf } from '../model/weight-layout.ts';
@@ -8,6 +7,7 @@ import { rateAt } from './learning-rate.ts';
 import { followedShare } from './momentum.ts';
 import { createTrainer } from './runtimes.ts';
 import type { Backend } from './tensorflow/backend.ts';
+import type { BuiltModel } from './tensorflow/build-model.ts';
 import type { Trainer } from './trainer.ts';
 
 /** A neural network with its task and optimizer, computed by the first runtime that supports it. */
@@ -25,7 +25,7 @@ export class CompiledModel implements Omit<Trainer, 'follow'> {
   /** @param model is owned by this object from now on */
   constructor(
     backend: Backend,
-    model: LayersModel,
+    model: BuiltModel,
     { architecture, learning }: Pick<LearnableModelSpec, 'architecture' | 'learning'>,
     columns: number,
     task: Task,

@@ -1,9 +1,9 @@
-import type { LayersModel } from '@tensorflow/tfjs-layers';
 import type { Architecture } from '../../api/index.ts';
 import type { Layout } from '../model/weight-layout.ts';
 import type { Task } from '../task/task.ts';
 import type { MomentumOptions } from './momentum.ts';
 import type { Backend } from './tensorflow/backend.ts';
+import type { BuiltModel } from './tensorflow/build-model.ts';
 import type { Trainer } from './trainer.ts';
 
 /** A model and its hyperparameters. */
@@ -11,7 +11,7 @@ export interface TrainerOptions extends MomentumOptions {
   readonly backend: Backend;
   readonly architecture: Architecture;
   /** The layers with their initial weights. The trainer that is created owns them. */
-  readonly model: LayersModel;
+  readonly model: BuiltModel;
   readonly layout: Layout;
   readonly task: Task;
   /** Number of features in a record. */

@@ -245,7 +245,9 @@ function taskOf({ spec }: CharterModel): string {
 }
 
 const architectureOf = ({ spec: { architecture } }: CharterModel): string =>
-  architecture.layers === undefined && architecture.from === undefined ? (architecture.preset ?? 'mlp') : 'layers';
+  (architecture.layers ?? architecture.keras ?? architecture.from) === undefined
+    ? (architecture.preset ?? 'mlp')
+    : 'layers';
 
 /** Number of copies of the rarest chunk. */
 function leastCopies(maps: readonly BufferMap[]): number {

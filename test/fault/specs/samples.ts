@@ -232,6 +232,23 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
     nonsense: [{ units: { deep: { er: [] } } }, { units: 'many' }, { blob: 'x'.repeat(1_100_000) }],
     alongside: { 'architecture.preset': undefined, 'architecture.layers.0.class_name': 'Dense' },
   },
+  ...Object.fromEntries(
+    Object.entries({
+      name: ['hidden'],
+      module: ['keras.layers'],
+      registered_name: ['Dense'],
+      build_config: [{ input_shape: [1, 64] }],
+      inbound_nodes: [[]],
+    }).map(([field, valid]) => [
+      `Model.architecture.layers.0.${field}`,
+      { valid, alongside: { 'architecture.preset': undefined, 'architecture.layers.0.class_name': 'Dense' } },
+    ]),
+  ),
+  'Model.architecture.keras': {
+    valid: ['{"class_name": "Sequential", "config": {"layers": [{"class_name": "Dense", "config": {"units": 10}}]}}'],
+    nonsense: ['{', '[]'],
+    alongside: { ...start, 'architecture.from': undefined },
+  },
   'Model.data.source.builtin': { valid: ['spambase'], alongside: source('builtin') },
   'Model.data.source.url': {
     valid: ['https://data.example/a.csv'],

@@ -1,4 +1,5 @@
 import type { LayersModel } from '@tensorflow/tfjs-layers';
+import { type Graph, isChain } from '../../model/graph-layer.ts';
 import { type Shape, type Window, wholeWindow } from './window.ts';
 
 /** A convolution, or a dense layer, which is a convolution with a window as large as the image. */
@@ -21,13 +22,24 @@ export type Layer = WeightedLayer | PoolingLayer;
 /** Layers that change only the shape of a record, not the order of its values. */
 const RESHAPING = ['InputLayer', 'Reshape', 'Flatten'];
 
-/** Whether a model with these layer classes may consist of dense layers only. */
-export const mayBeDense = (classes: readonly string[]): boolean =>
-  classes.every((name) => [...RESHAPING, 'Dense', 'Activation'].includes(name));
+/** Whether the layers form a chain, and are trained by the gradient of the loss alone. */
+const isPlain = ({ layers }: Graph): boolean =>
+  isChain(layers) &&
+  layers.every(({ config }) => config.data_format !== 'channels_first') &&
+  layers.every(({ config }) =>
+    Object.entries(config).every(([name, value]) => value === null || !/_(regularizer|constraint)$/.test(name)),
+  );
 
-/** The layers of a model that has only dense layers, convolutions and max pooling. Undefined if it has others, or frozen weights. */
-export function layersOf(model: LayersModel): readonly Layer[] | undefined {
-  if (model.trainableWeights.length !== model.weights.length) return undefined;
+/** Whether a model may consist of plain dense layers only. */
+export const mayBeDense = (graph: Graph): boolean =>
+  isPlain(graph) && graph.layers.every(({ className }) => [...RESHAPING, 'Dense', 'Activation'].includes(className));
+
+/**
+ * The layers of a model that has only dense layers, convolutions and max pooling. Undefined if it has others, or branches, frozen weights,
+ * regularizers or constraints.
+ */
+export function layersOf(model: LayersModel & { readonly graph: Graph }): readonly Layer[] | undefined {
+  if (!isPlain(model.graph) || model.trainableWeights.length !== model.weights.length) return undefined;
   const found: Layer[] = [];
   let inputShape = model.inputs[0]?.shape.slice(1) ?? [];
   for (const layer of model.layers) {

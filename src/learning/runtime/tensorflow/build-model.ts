@@ -1,28 +1,21 @@
-import type { LayersModel } from '@tensorflow/tfjs-layers';
+import type { LayersModel, SymbolicTensor } from '@tensorflow/tfjs-layers';
 import type { Architecture } from '../../../api/index.ts';
 import { errorMessage } from '../../../base/index.ts';
 import { ModelError } from '../../../data/index.ts';
-import type { Json, JsonObject, Topology } from '../../model/layer-json.ts';
-import { checkSizes } from '../../model/layer-sizes.ts';
-import { type RecordShape, topologyOf } from '../../model/topology.ts';
+import { graphFor } from '../../model/graph.ts';
+import { GRAPH_INPUT, type Graph, type GraphLayer } from '../../model/graph-layer.ts';
+import type { RecordShape } from '../../model/input-shape.ts';
+import { weightOption } from '../../model/weight-options.ts';
 import type { Task } from '../../task/task.ts';
 import { mayBeDense } from '../simd/layers.ts';
 import { type Backend, outsideWasm } from './backend.ts';
+import { computedLayer, createLayer, type Layer } from './create-layer.ts';
+import type { Forward } from './forward-pass.ts';
+import { InitialWeights } from './initial-weights.ts';
+import { withActivityPenalty } from './regularization.ts';
 
-/** Initializers that use random numbers and need a seed. */
-const RANDOM_INITIALIZERS = new Set([
-  'RandomNormal',
-  'RandomUniform',
-  'TruncatedNormal',
-  'VarianceScaling',
-  'GlorotNormal',
-  'GlorotUniform',
-  'HeNormal',
-  'HeUniform',
-  'LeCunNormal',
-  'LeCunUniform',
-  'Orthogonal',
-]);
+/** A model of TensorFlow.js, and the graph that it computes. Its layers and weights are in the order of the graph. */
+export type BuiltModel = LayersModel & { readonly graph: Graph };
 
 /**
  * Builds the model of a spec. Its first weights depend only on `seed`, so all validators start with the same ones.
@@ -35,71 +28,55 @@ export async function buildModel(
   record: RecordShape,
   { output }: Pick<Task, 'output'>,
   seed: number,
-): Promise<LayersModel> {
-  const topology = topologyOf(architecture, record, output);
-  const { layers } = topology.config;
-  checkSizes(layers, record.columns);
-  const build = () => seededModel(backend, topology, record.columns, seed);
+): Promise<BuiltModel> {
+  const graph = graphFor(architecture, record, output);
+  const build = async () => modelOf(backend, graph, record.columns, seed);
   // TensorFlow.js does not train a model of dense layers, so its memory must not reserve space for the weights.
-  const isDense = mayBeDense(layers.map(({ class_name }) => class_name));
-  const model = await (isDense ? outsideWasm(backend, build) : build());
-  const shape = model.outputs[0]?.shape ?? [];
-  if (model.outputs.length !== 1 || shape.length !== 2 || shape[1] !== output.units) {
-    model.dispose();
-    throw new ModelError(
-      `The output of the last layer has shape [${shape.slice(1).join(', ')}], but it must be ${output.description}. ` +
-        `End architecture.layers with {class_name: Dense, config: {units: ${output.units}, activation: ${output.activation}}}.`,
-    );
-  }
-  return model;
+  return mayBeDense(graph) ? outsideWasm(backend, build) : build();
 }
 
-/** Builds a model whose first weights depend only on `seed`, and runs it once. */
-async function seededModel(backend: Backend, topology: Topology, columns: number, seed: number): Promise<LayersModel> {
-  const draft = await load(backend, topology);
-  const expanded = draft.toJSON(null, false) as unknown as { class_name: string; config: Json };
-  draft.dispose();
-  const model = await load(backend, {
-    class_name: expanded.class_name,
-    config: seedInitializers(expanded.config, { next: seed }) as JsonObject,
-  });
-  tryOnce(backend, model, columns);
-  return model;
-}
-
-async function load(backend: Backend, topology: object): Promise<LayersModel> {
+function modelOf(backend: Backend, graph: Graph, columns: number, seed: number): BuiltModel {
+  const initial = new InitialWeights(backend.core, seed);
+  const input = backend.layers.input({ shape: [columns], name: GRAPH_INPUT });
+  const outputs = new Map([[GRAPH_INPUT, input]]);
+  const created: Layer[] = [];
+  let model: LayersModel | undefined;
+  let output = input;
   try {
-    // Cloned, because the library changes its argument.
-    return await backend.layers.models.modelFromJSON(structuredClone(topology) as never);
+    for (const layer of graph.layers) {
+      const names = layer.mask === undefined ? layer.inputs : [...layer.inputs, layer.mask];
+      let inputs = names.map((name) => outputs.get(name) as SymbolicTensor);
+      for (const part of [createLayer(backend, layer, initial), ...activityLayer(backend, layer)]) {
+        output = part.apply(inputs) as SymbolicTensor;
+        created.push(part);
+        inputs = [output];
+      }
+      outputs.set(layer.name, output);
+    }
+    model = backend.layers.model({ inputs: input, outputs: output });
+    // The library sorts them by their distance from the output.
+    model.layers = [input.sourceLayer, ...created];
+    tryOnce(backend, model, columns);
+    return Object.assign(model, { graph });
   } catch (error) {
-    throw buildError(error);
+    for (const one of model === undefined ? created : [model]) one.dispose();
+    const why = errorMessage(error).replace(/(?<![.\s])[.\s]*$/, '.');
+    throw new ModelError(`The architecture cannot be built: ${why} Fix the layers.`, { cause: error });
   }
 }
 
-/** Runs the model once, because some layers (Reshape) detect wrong sizes only when they get data. */
+/** The layer that applies the activity regularizer of another one, if that has one. */
+function activityLayer(backend: Backend, layer: GraphLayer): readonly Layer[] {
+  const regularizer = weightOption(layer.config, 'activity', 'regularizer');
+  if (regularizer === undefined) return [];
+  const forward: Forward = (x, { core, isTraining }) => (isTraining ? withActivityPenalty(core, x, regularizer) : x);
+  const own = { name: `${layer.name}_activity`, className: 'ActivityRegularization', weights: [] };
+  return [computedLayer(backend, { ...layer, ...own }, forward)];
+}
+
+/** Runs the model once, because some layers detect wrong sizes only when they get data. */
 function tryOnce({ core }: Backend, model: LayersModel, columns: number): void {
-  try {
-    core.tidy(() => {
-      model.apply(core.zeros([1, columns]), { training: false });
-    });
-  } catch (error) {
-    model.dispose();
-    throw buildError(error);
-  }
-}
-
-function buildError(error: unknown): ModelError {
-  const why = errorMessage(error).replace(/(?<![.\s])[.\s]*$/, '.');
-  return new ModelError(`architecture.layers cannot be built: ${why} Fix the layers.`, { cause: error });
-}
-
-/** Sets a different seed for every random initializer in `value`. */
-function seedInitializers(value: Json, seed: { next: number }): Json {
-  if (Array.isArray(value)) return value.map((item) => seedInitializers(item, seed));
-  if (value === null || typeof value !== 'object') return value;
-  if (typeof value.class_name === 'string' && RANDOM_INITIALIZERS.has(value.class_name)) {
-    const config = value.config !== null && typeof value.config === 'object' ? value.config : {};
-    return { ...value, config: { ...(config as JsonObject), seed: seed.next++ } };
-  }
-  return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, seedInitializers(item, seed)]));
+  core.tidy(() => {
+    model.apply(core.zeros([1, columns]), { training: false });
+  });
 }

@@ -6,6 +6,7 @@ import type { Task } from '../../task/task.ts';
 import type { Runtime, TrainerOptions } from '../runtime.ts';
 import type { Trainer } from '../trainer.ts';
 import type { Backend } from './backend.ts';
+import { Regularization } from './regularization.ts';
 import { TensorFlowMomentum } from './tensorflow-momentum.ts';
 
 /** Supports every model. */
@@ -22,6 +23,8 @@ export class TensorFlowTrainer implements Trainer {
   readonly #variables: readonly Variable[];
   readonly #trainable: Variable[];
   readonly #optimizer: Optimizer | TensorFlowMomentum | Pegasos;
+  readonly #regularization: Regularization;
+  readonly #weightDecay: number;
   readonly #rate: (age: number) => number;
   readonly #columns: number;
   readonly #task: Task;
@@ -36,6 +39,10 @@ export class TensorFlowTrainer implements Trainer {
     this.#variables = model.layers.flatMap(({ weights }) => weights.map((weight) => weight.read() as Variable));
     this.#trainable = model.trainableWeights.map((weight) => weight.read() as Variable);
     this.#rate = rate;
+    const named = new Map(layout.slots.map(({ name }, i) => [name, this.#variables[i] as Variable]));
+    this.#regularization = new Regularization(backend.core, model.graph, named);
+    // Pegasos has a decay of its own.
+    this.#weightDecay = architecture.preset === 'pegasos' ? 0 : options.weightDecay;
     if (architecture.preset === 'pegasos') this.#optimizer = new Pegasos(backend, architecture.lambda);
     else if (optimizer === 'sgd' && momentum > 0) this.#optimizer = new TensorFlowMomentum(backend, options);
     else this.#optimizer = backend.core.train[optimizer](rate(1));
@@ -82,6 +89,8 @@ export class TensorFlowTrainer implements Trainer {
         const logits = this.#model.apply(inputs, { training: true }) as Tensor;
         return this.#task.batchLoss(core, logits, targets);
       }, this.#trainable);
+      this.#regularization.penalize(grads);
+      this.#regularization.decay(1 - this.#rate(age) * this.#weightDecay);
       if (this.#optimizer instanceof Pegasos) this.#optimizer.step(this.#trainable, grads, age);
       else if (this.#optimizer instanceof TensorFlowMomentum)
         this.#optimizer.step(this.#trainable, grads, this.#rate(age));
@@ -89,6 +98,7 @@ export class TensorFlowTrainer implements Trainer {
         this.#setRate(this.#optimizer, age);
         this.#optimizer.applyGradients(grads);
       }
+      this.#regularization.constrain();
       return value.dataSync()[0] ?? Number.NaN;
     });
   }

@@ -1,5 +1,7 @@
 import type * as Core from '@tensorflow/tfjs-core';
 import type { KernelBackend, KernelConfig, KernelFunc, Tensor4D, TensorInfo } from '@tensorflow/tfjs-core';
+import { depthwiseGradient } from './depthwise-kernels.ts';
+import type { Numbers, Sides, Sliding, WasmMemory } from './kernel-types.ts';
 
 const BACKEND = 'wasm';
 const MATMUL_KERNELS = ['BatchMatMul', '_FusedMatMul'] as const;
@@ -13,6 +15,7 @@ const MATMUL_KERNELS = ['BatchMatMul', '_FusedMatMul'] as const;
  * - Sum over all dimensions but the channels is four times slower than pooling. It is computed with pooling.
  * - Identity copies, and is called dozens of times in every step. Now the result shares the data, as in the cpu backend.
  * - UnsortedSegmentSum is missing, which is the gradient of an embedding.
+ * - The gradients of depthwise convolutions are missing.
  * - The gradient of MaxPool ignores windows without a number above zero.
  */
 export function patchWasmKernels(core: typeof Core): void {
@@ -30,23 +33,11 @@ export function patchWasmKernels(core: typeof Core): void {
   replace('Sum', (kernel) => (args) => sumOverPixels(core, args) ?? kernel.kernelFunc(args));
   replace('Identity', () => identity);
   add('UnsortedSegmentSum', unsortedSegmentSum);
+  add('DepthwiseConv2dNativeBackpropInput', depthwiseGradient(core, 'input'));
+  add('DepthwiseConv2dNativeBackpropFilter', depthwiseGradient(core, 'filter'));
   replace('MaxPoolGrad', () => (args) => maxPoolGrad(core, args));
 }
 
-/** The functions of the wasm backend that kernels use. */
-interface WasmMemory {
-  makeOutput(shape: number[], dtype: string): TensorInfo;
-  typedArrayFromHeap(tensor: TensorInfo): Numbers;
-}
-type Numbers = Float32Array | Int32Array;
-
-/** How a window slides over an image, in the arguments of kernels. */
-interface Sliding {
-  readonly strides: number | [number, number];
-  readonly pad: 'valid' | 'same' | number;
-  readonly dimRoundingMode?: 'floor' | 'round' | 'ceil';
-}
-type Sides = [number, number, number, number];
 type Windows = ReturnType<typeof Core.backend_util.computePool2DInfo>;
 
 function transposingFirst(core: typeof Core, kernel: KernelConfig): KernelFunc {

@@ -178,7 +178,7 @@ describe('a model that starts from one of TensorFlow.js', () => {
     );
     chain[3]!.inbound_nodes = [[['in', 0, 0, {}]]];
     await expect(begun({ json: { ...json, modelTopology: functional }, weights })).rejects.toThrow(
-      'do not form a chain',
+      'a model can have only one output',
     );
     learner.dispose();
   });
@@ -220,7 +220,7 @@ describe('a model that starts from one of TensorFlow.js', () => {
     [
       'has huge layers',
       (it) => Object.assign(layersIn(it.json)[0]!.config, { units: 1e9 }),
-      /weights up to layer 0 \(Dense\), but the limit/,
+      /weights up to layer "dense_\w+" \(Dense\), but the limit/,
     ],
     [
       'has an unknown layer',

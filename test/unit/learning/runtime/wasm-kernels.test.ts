@@ -6,6 +6,7 @@ import { buildModel } from '../../../../src/learning/runtime/tensorflow/build-mo
 import { patchWasmKernels } from '../../../../src/learning/runtime/tensorflow/wasm-kernels.ts';
 import { taskOf } from '../../../../src/learning/task/tasks.ts';
 import { wasm } from '../fleet.ts';
+import { called } from '../model/keras-layers.ts';
 
 let core: typeof Core;
 beforeAll(async () => {
@@ -111,12 +112,35 @@ const image = layer('Reshape', { target_shape: [8, 8, 1] });
 const series = layer('Reshape', { target_shape: [16, 4] });
 const conv = layer('Conv2D', { filters: 3, kernel_size: 3, padding: 'same', activation: 'tanh' });
 const flat = layer('Flatten');
+const merging = (class_name: string) => [
+  called('InputLayer', 'x', []),
+  called('Dense', 'hidden', ['x'], { units: 64 }),
+  called(class_name, 'both', ['x', 'hidden']),
+  called('Dense', 'out', ['both'], { units: 3 }),
+];
 
 /** Each layer that a spec may name, in a model where it matters. */
 const MODELS: Readonly<Record<(typeof LAYERS)[number], readonly object[]>> = {
   InputLayer: [layer('InputLayer', { batch_input_shape: [null, 64] }), dense],
   Dense: [layer('Dense', { units: 7, activation: 'relu' }), dense],
   Activation: [layer('Dense', { units: 7 }), layer('Activation', { activation: 'sigmoid' }), dense],
+  ReLU: [layer('Dense', { units: 7 }), layer('ReLU', { max_value: 1, negative_slope: 0.1, threshold: 0.2 }), dense],
+  LeakyReLU: [layer('Dense', { units: 7 }), layer('LeakyReLU'), dense],
+  Softmax: [layer('Dense', { units: 7 }), layer('Softmax'), dense],
+  SpatialDropout1D: [series, layer('SpatialDropout1D', { rate: 0.5, seed: 1 }), flat, dense],
+  SpatialDropout2D: [image, conv, layer('SpatialDropout2D', { rate: 0.5, seed: 1 }), flat, dense],
+  DepthwiseConv2D: [
+    image,
+    conv,
+    layer('DepthwiseConv2D', { kernel_size: [3, 2], strides: 2, padding: 'same', depth_multiplier: 2 }),
+    flat,
+    dense,
+  ],
+  SeparableConv2D: [image, conv, layer('SeparableConv2D', { filters: 2, kernel_size: 3 }), flat, dense],
+  Add: merging('Add'),
+  Concatenate: merging('Concatenate'),
+  LSTM: [series, layer('LSTM', { units: 3, dropout: 0.2, recurrent_dropout: 0.2, seed: 1 }), dense],
+  GRU: [series, layer('GRU', { units: 3 }), dense],
   Dropout: [layer('Dropout', { rate: 0 }), dense],
   Flatten: [image, flat, dense],
   Reshape: [image, flat, dense],

@@ -1,0 +1,66 @@
+import type { Tensor4D, Variable } from '@tensorflow/tfjs-core';
+import type { GraphLayer } from '../../model/graph-layer.ts';
+import type { Forward } from './forward-pass.ts';
+import { gru, lstm } from './recurrent.ts';
+
+/** The function of a layer that TensorFlow.js lacks, or computes differently from Keras 3; undefined for the others. */
+export function forwardOf({ className, mask }: GraphLayer): Forward | undefined {
+  return className === 'GlobalAveragePooling1D' && mask !== undefined ? maskedMean : FORWARD[className];
+}
+
+const maskedMean: Forward = (x, { core, mask = core.scalar(1) }) =>
+  core.div(core.sum(core.mul(x, mask), 1), core.maximum(core.sum(mask, 1), 1));
+
+const dropout: Forward = (x, { core, config, isTraining, dropoutMask }) => {
+  const sides = (config.noise_shape as (number | null)[] | null) ?? x.shape;
+  const shape = sides.map((side, i) => side ?? x.shape[i] ?? 1);
+  return isTraining && config.rate !== 0 ? core.mul(x, dropoutMask(shape, config.rate as number)) : x;
+};
+
+const relu: Forward = (x, { core, config }) => {
+  const { negative_slope: slope = 0, threshold = 0 } = config as Readonly<Record<string, number>>;
+  const above = threshold === 0 ? core.relu(x) : core.mul(x, core.step(core.sub(x, threshold)));
+  const limited = typeof config.max_value === 'number' ? core.clipByValue(above, 0, config.max_value) : above;
+  return slope === 0 ? limited : core.sub(limited, core.mul(core.relu(core.sub(threshold, x)), slope));
+};
+
+/** DepthwiseConv2D, and SeparableConv2D, which has a pointwise kernel too. */
+const depthwise: Forward = (x, { core, config, weights, activate }) => {
+  const { depthwise_kernel, pointwise_kernel, bias } = weights as Readonly<Record<string, Tensor4D>>;
+  const [strides, padding] = [config.strides as [number, number], config.padding as 'valid' | 'same'];
+  const spread = core.depthwiseConv2d(x as Tensor4D, depthwise_kernel as Tensor4D, strides, padding);
+  const mixed = pointwise_kernel === undefined ? spread : core.conv2d(spread, pointwise_kernel, 1, 'valid');
+  return activate(bias === undefined ? mixed : core.add(mixed, bias));
+};
+
+/** A frozen layer uses its moving statistics in training too, and does not change them. */
+const batchNormalization: Forward = (x, { core, config, weights, isTraining }) => {
+  const { gamma, beta } = weights;
+  const moving = { mean: weights.moving_mean as Variable, variance: weights.moving_variance as Variable };
+  const axis = ((config.axis as number) + x.rank) % x.rank;
+  const others = [...x.shape.keys()].filter((one) => one !== axis);
+  const isUpdated = isTraining && config.trainable === true;
+  const found = isUpdated ? core.moments(x, others) : moving;
+  for (const key of isUpdated ? (['mean', 'variance'] as const) : []) {
+    const change = core.mul(core.sub(moving[key], found[key]), 1 - (config.momentum as number));
+    moving[key].assign(core.sub(moving[key], change));
+  }
+  const epsilon = config.epsilon as number;
+  if (axis === x.rank - 1 && x.rank <= 4) return core.batchNorm(x, found.mean, found.variance, beta, gamma, epsilon);
+  // The kernel of the wasm backend normalizes the last axis only.
+  const sides = x.shape.map((side, i) => (i === axis ? side : 1));
+  const factor = core.mul(core.rsqrt(core.add(found.variance, epsilon)), gamma ?? 1);
+  const shift = core.sub(beta ?? 0, core.mul(found.mean, factor));
+  return core.add(core.mul(x, core.reshape(factor, sides)), core.reshape(shift, sides));
+};
+
+const FORWARD: Readonly<Record<string, Forward>> = {
+  BatchNormalization: batchNormalization,
+  DepthwiseConv2D: depthwise,
+  SeparableConv2D: depthwise,
+  Dropout: dropout,
+  ReLU: relu,
+  LeakyReLU: relu,
+  LSTM: lstm,
+  GRU: gru,
+};
