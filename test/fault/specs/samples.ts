@@ -234,14 +234,13 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
   },
   ...Object.fromEntries(
     Object.entries({
-      name: ['hidden'],
-      module: ['keras.layers'],
-      registered_name: ['Dense'],
-      build_config: [{ input_shape: [1, 64] }],
-      inbound_nodes: [[]],
-    }).map(([field, valid]) => [
+      name: { valid: ['hidden'], nonsense: ['x'.repeat(300)] },
+      module: { valid: ['keras.layers'], nonsense: ['x'.repeat(300)] },
+      registered_name: { valid: ['Dense'], nonsense: ['x'.repeat(300)] },
+      inbound_nodes: { valid: [[]], nonsense: [['hidden']] },
+    }).map(([field, sample]) => [
       `Model.architecture.layers.0.${field}`,
-      { valid, alongside: { 'architecture.preset': undefined, 'architecture.layers.0.class_name': 'Dense' } },
+      { ...sample, alongside: { 'architecture.preset': undefined, 'architecture.layers.0.class_name': 'Dense' } },
     ]),
   ),
   'Model.architecture.keras': {
