@@ -4,12 +4,13 @@ import { featuresIn } from '../features.ts';
 import type { ByteSource } from '../files/byte-source.ts';
 import { type LabelOptions, labelReader } from '../label-reader.ts';
 import type { SourceColumn } from '../schema.ts';
+import type { CellTable } from './cell-table.ts';
 import type { Separator } from './cells.ts';
 import { caseNotes, columnFor } from './column-names.ts';
 import { type Dialect, declaredSeparator, dialectOf, recordsIn } from './dialect.ts';
 import type { TextFormat } from './encoding.ts';
 import { type Layout, layoutOf } from './layout.ts';
-import { type Head, headOf, recordsOf } from './records.ts';
+import { headOf, recordsOf } from './records.ts';
 import { hasAllColumns, RowWriter } from './row-writer.ts';
 import type { SeparateLabels } from './separate-labels.ts';
 import { ColumnSurvey, checkCategories, checkSurveyWidth } from './survey.ts';
@@ -55,8 +56,7 @@ const NUMBER: SourceColumn = { kind: 'number' };
 
 /** A table whose first lines have been examined. */
 interface Opened {
-  readonly source: ByteSource;
-  readonly form: TextFormat;
+  readonly source: CellTable;
   readonly dialect: Dialect;
   readonly layout: Layout;
   readonly wanted: CsvOptions;
@@ -69,7 +69,12 @@ interface Opened {
  * @throws DataError that names the row and the fix
  */
 export async function readCsv(source: ByteSource, wanted: CsvOptions, context: ReadContext): Promise<Dataset> {
-  const opened = openedTable(source, await headOf(source, context, wanted.dialect?.encoding), wanted, context);
+  return readCells(await openCsv(source, wanted.dialect, context), wanted, context);
+}
+
+/** Reads a table of any format. @throws DataError that names the row and the fix */
+export async function readCells(source: CellTable, wanted: CsvOptions, context: ReadContext): Promise<Dataset> {
+  const opened = openedTable(source, wanted, context);
   if (opened.layout.sample.length === 0) throw await noRows(opened);
   // The schema of arrays and images does not describe columns: any table with the same number of numeric columns fits.
   const described = wanted.schema?.columns.length === 0 ? undefined : wanted.schema?.columns;
@@ -79,16 +84,35 @@ export async function readCsv(source: ByteSource, wanted: CsvOptions, context: R
   return readRows(surveyed.opened, surveyed.columns);
 }
 
-function openedTable(source: ByteSource, { form, lines }: Head, wanted: CsvOptions, context: ReadContext): Opened {
+/** Detects the format of a text table. @throws DataError if it is empty or ambiguous */
+export async function openCsv(
+  source: ByteSource,
+  spec: DialectSpec | undefined,
+  context: ReadContext,
+): Promise<CellTable> {
+  const { form, lines } = await headOf(source, context, spec?.encoding);
   const { name: file } = source;
   if (lines.length === 0) {
     throw new DataError('DataMalformed', `${file} is empty. Use a CSV file with one record per row.`);
   }
-  const { separator, decimal, header } = wanted.dialect ?? {};
+  const { separator, decimal } = spec ?? {};
   const hints = { separator: separator && SEPARATORS[separator], decimal };
   const dialect = dialectOf(lines, file, hints);
   const declared = declaredSeparator(lines[0]?.text) === undefined ? 0 : (lines[0]?.row ?? 0);
-  const records = recordsIn(declared > 0 ? lines.slice(1) : lines, dialect.separator);
+  return {
+    name: file,
+    dialect,
+    head: recordsIn(declared > 0 ? lines.slice(1) : lines, dialect.separator),
+    hasNames: false,
+    above: declared,
+    notes: notesOn(form, dialect),
+    records: () => recordsOf(source, form, dialect.separator, context),
+  };
+}
+
+function openedTable(source: CellTable, wanted: CsvOptions, context: ReadContext): Opened {
+  const { name: file, head: records, dialect } = source;
+  const header = source.hasNames ? 'present' : wanted.dialect?.header;
   const found = layoutOf(records, dialect, file, {
     ...wanted,
     header,
@@ -97,8 +121,8 @@ function openedTable(source: ByteSource, { form, lines }: Head, wanted: CsvOptio
   });
   const layout = {
     ...found,
-    above: Math.max(found.above, declared),
-    notes: [...notesOn(form, dialect), ...found.notes],
+    above: Math.max(found.above, source.above),
+    notes: [...source.notes, ...found.notes],
   };
   if (layout.features.length < 1 && layout.sample.length > 0) {
     throw new DataError(
@@ -106,12 +130,12 @@ function openedTable(source: ByteSource, { form, lines }: Head, wanted: CsvOptio
       `${file} has one column, but a label column and at least one feature column are needed. Separate columns by commas, semicolons, tabs or blanks.`,
     );
   }
-  return { source, form, dialect, layout, wanted, context };
+  return { source, dialect, layout, wanted, context };
 }
 
 /** The error for a table without records. The reason can be an unclosed quote, for which `recordsOf` throws. */
-async function noRows({ source, form, dialect, context }: Opened): Promise<DataError> {
-  for await (const records of recordsOf(source, form, dialect.separator, context)) for (const _ of records);
+async function noRows({ source }: Opened): Promise<DataError> {
+  for await (const records of source.records()) for (const _ of records);
   return new DataError(
     'DataMalformed',
     `${source.name} has a header but no rows. Use a CSV file with one record per row.`,
@@ -153,7 +177,7 @@ const numbersOf = ({ features, names }: Layout): readonly SourceColumn[] =>
 async function inferColumns(
   opened: Opened,
 ): Promise<{ readonly opened: Opened; readonly columns: readonly SourceColumn[] }> {
-  const { source, form, dialect, layout, wanted, context } = opened;
+  const { source, dialect, layout, wanted, context } = opened;
   const { features, names, width, above } = layout;
   checkSurveyWidth(features.length, source.name, context.limits.columns);
   const options = {
@@ -166,7 +190,7 @@ async function inferColumns(
     wanted.categories?.map((name) => columnFor(name, 'data.categories', { file: source.name, names, width })),
   );
   const surveys = features.map((at) => new ColumnSurvey(at, names?.[at] || undefined, forced.has(at), options));
-  for await (const records of recordsOf(source, form, dialect.separator, context)) {
+  for await (const records of source.records()) {
     for (const record of records) {
       if (record.row <= above || !hasAllColumns(record, layout, source.name)) continue;
       for (const survey of surveys) survey.add(record);
@@ -198,7 +222,7 @@ async function readRows(opened: Opened, columns: readonly SourceColumn[]): Promi
 }
 
 async function rowsOf(opened: Opened, columns: readonly SourceColumn[]): Promise<RowWriter> {
-  const { source, form, dialect, layout, wanted, context } = opened;
+  const { source, dialect, layout, wanted, context } = opened;
   const { name: file } = source;
   const count = featuresIn(columns);
   const arranged = wanted.shape ?? [count];
@@ -226,7 +250,7 @@ async function rowsOf(opened: Opened, columns: readonly SourceColumn[]): Promise
     beside: wanted.beside,
   });
   try {
-    for await (const records of recordsOf(source, form, dialect.separator, context)) {
+    for await (const records of source.records()) {
       for (const record of records) if (record.row > layout.above) writer.add(record);
     }
     return writer;
