@@ -7,6 +7,7 @@ export { KINDS, type Kind, type KindName } from './kinds.ts';
 export { type ListenAddress, listenHost, parseListenAddress } from './listen-address.ts';
 export { FILE_PATH, ObjectMeta, OwnerReference } from './metadata.ts';
 export { type Architecture, type ArchitectureSource, LAYERS, Layers, PRESETS } from './model/architecture.ts';
+export type { ClassWeights } from './model/class-weights.ts';
 export { BUILTIN_DATA, type DataSource, type ModelData } from './model/data.ts';
 export { DEFAULT_PATIENCE, type Learning, type Target } from './model/learning.ts';
 export * from './model/metrics.ts';

@@ -1,4 +1,5 @@
 /** What the page shows, as JSON between server and browser. Types only, so that the page can import them. */
+import type { MetricName } from '../api/index.ts';
 
 /** ready: works. waiting: starts, is paused or leaves. troubled: needs attention. */
 export type Health = 'ready' | 'waiting' | 'troubled';
@@ -60,7 +61,7 @@ export interface ShownModel {
   /** Mean of all validators. */
   readonly loss?: number;
   readonly updates: number;
-  readonly target?: { readonly metric: 'accuracy' | 'loss'; readonly value: number };
+  readonly target?: { readonly metric: MetricName; readonly value: number };
   /** Time that the target took, or will probably take from now. ms */
   readonly taken?: number;
   readonly left?: number;

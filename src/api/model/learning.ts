@@ -1,14 +1,21 @@
 import { z } from 'zod';
 import { decimal } from '../quantity.ts';
 import { atMostOne, integer, type Rule, withRules } from '../rules.ts';
+import { classWeights } from './class-weights.ts';
+import { isHigherBetter, METRIC_NAMES } from './metrics.ts';
 import { DEFAULT_OPTIMIZER, optimizer } from './optimizer.ts';
+
+/** Metrics besides accuracy that are at most 1. */
+const SCORES = METRIC_NAMES.filter((name) => name !== 'accuracy' && isHigherBetter(name));
 
 const target = withRules(
   z.object({
     metric: z
-      .enum(['accuracy', 'loss'])
+      .enum(METRIC_NAMES)
       .default('accuracy')
-      .describe('accuracy must be at least value, loss at most value.'),
+      .describe(
+        'Measured on the test rows. accuracy, balancedAccuracy, f1, auc and r2 must be at least value; loss, rmse and mae at most value.',
+      ),
     value: decimal('learning.target.value', '0.95').describe('Value to reach, as decimal text.'),
   }),
   [
@@ -17,6 +24,12 @@ const target = withRules(
       says: 'learning.target.value is an accuracy and must be from "0" to "1": write "0.95" for 95 %.',
       at: '.value',
       holds: (self) => self.metric !== 'accuracy' || !(Number(self.value) > 1),
+    },
+    {
+      cel: `!(${SCORES.map((name) => `self.metric == '${name}'`).join(' || ')}) || self.value.matches(r'^(0([.][0-9]*)?|1([.]0*)?)$') || !self.value.matches(r'^[0-9.]+$')`,
+      says: `learning.target.value must be from "0" to "1" for the metrics ${SCORES.join(', ')}: write "0.95" for 95 %.`,
+      at: '.value',
+      holds: (self) => !SCORES.some((name) => name === self.metric) || !(Number(self.value) > 1),
     },
   ],
 );
@@ -150,6 +163,11 @@ export const learning = withRules(
       .describe(
         `Optimizer of the training steps. Default: learningRate "${DEFAULT_OPTIMIZER.learningRate}" and momentum ` +
           `"${DEFAULT_OPTIMIZER.momentum}". If any field of optimizer is set, the others have defaults of their own.`,
+      ),
+    classWeights: classWeights
+      .optional()
+      .describe(
+        'For task: classification. How much the rows of each class count in the loss. Default: all count equally.',
       ),
     merge: z
       .enum(['ageWeighted', 'mean', 'limited'])

@@ -18,3 +18,32 @@ export const METRIC_NAMES = Object.keys(METRICS) as [MetricName, ...MetricName[]
 
 /** Finite values of the metrics that apply to a model. */
 export type Metrics = { readonly [Name in MetricName]?: number };
+
+/** The metrics of each task. `auc` needs exactly two classes. */
+export const TASK_METRICS: Readonly<Record<TaskName, readonly MetricName[]>> = {
+  classification: ['accuracy', 'loss', 'balancedAccuracy', 'f1', 'auc'],
+  regression: ['loss', 'rmse', 'mae', 'r2'],
+};
+
+/** Whether higher values of a metric are better. The best value of such a metric is 1, and that of the others is 0. */
+export const isHigherBetter = (metric: MetricName): boolean => METRICS[metric] === 'higher';
+
+/** An evaluation or a report. Releases up to 0.2.0 report accuracy and loss only. */
+export interface Measurements {
+  readonly accuracy?: number | null | undefined;
+  readonly loss?: number | null | undefined;
+  readonly metrics?: Metrics | undefined;
+}
+
+/** The value of a metric; undefined if it was not measured or is not finite. */
+export function metricOf(measured: Measurements | undefined, metric: MetricName): number | undefined {
+  const direct = metric === 'accuracy' || metric === 'loss' ? measured?.[metric] : undefined;
+  const value = direct ?? measured?.metrics?.[metric];
+  return Number.isFinite(value) ? value : undefined;
+}
+
+/** The worst of some values of a metric; undefined if there are none. */
+export function worstOf(metric: MetricName, values: readonly number[]): number | undefined {
+  if (values.length === 0) return undefined;
+  return isHigherBetter(metric) ? Math.min(...values) : Math.max(...values);
+}

@@ -8,6 +8,7 @@ import { data } from './data.ts';
 import { learning } from './learning.ts';
 import { METRIC_NAMES, type MetricName, TASK_NAMES } from './metrics.ts';
 import { serving } from './serving.ts';
+import { taskRules } from './task-rules.ts';
 
 const QUORUM = /^[1-9][0-9]{0,2}\/[1-9][0-9]{0,2}$/;
 const fraction = (value: string): readonly [number, number] => {
@@ -77,6 +78,7 @@ export const ModelSpec = withRules(
       at: '.data.classes',
       holds: (self) => self.task !== 'regression' || self.data.classes === undefined,
     },
+    ...taskRules,
   ],
   modelTransitions,
 );

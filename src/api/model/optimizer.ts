@@ -4,7 +4,7 @@ import { integer, withRules } from '../rules.ts';
 
 const DEFAULT_MAX_VELOCITY = '5';
 
-export const optimizer = z.object({
+const fields = z.object({
   name: z.enum(['sgd', 'adam']).default('sgd').describe('Optimizer of the training steps.'),
   learningRate: positiveDecimal('learning.optimizer.learningRate', '0.3')
     .default('0.3')
@@ -40,6 +40,17 @@ export const optimizer = z.object({
         'Ignored with preset: pegasos. Default: no decay.',
     ),
 });
+
+const isNumber = (field: string): string => `self.${field}.matches(r'^[0-9]+([.][0-9]+)?$')`;
+
+export const optimizer = withRules(fields, [
+  {
+    cel: `!has(self.weightDecay) || !${isNumber('weightDecay')} || !${isNumber('learningRate')} || double(self.learningRate) * double(self.weightDecay) < 1.0`,
+    says: 'learning.optimizer.weightDecay times learningRate must be below 1, or each step would erase the weights: lower it.',
+    at: '.weightDecay',
+    holds: ({ learningRate, weightDecay = '0' }) => !(Number(learningRate) * Number(weightDecay) >= 1),
+  },
+]);
 
 /**
  * The optimizer of models that name none. It is not made of the defaults of the fields: those have to stay, since a model that sets only

@@ -1,9 +1,10 @@
 import type { Target } from './learning.ts';
+import { isHigherBetter } from './metrics.ts';
 
-/** An accuracy is clearly short of the target if it is this much below it. */
-const ACCURACY_SLACK = 0.01;
-/** A loss is clearly short of the target if it is above it by this share of the target. */
-const LOSS_SLACK = 0.05;
+/** A score, such as accuracy or R², is clearly short of the target if it is this much below it. */
+const SCORE_SLACK = 0.01;
+/** An error, such as loss or RMSE, is clearly short of the target if it is above it by this share of the target. */
+const ERROR_SLACK = 0.05;
 /** A target that was reached counts as lost when a validator has been clearly short of it for this long. */
 export const SHORT_FOR_MS = 30_000;
 
@@ -20,13 +21,13 @@ export interface TargetState {
 
 /** Whether a value reaches the target. */
 export const meets = ({ metric, value }: Target, measured: Measured): boolean =>
-  typeof measured === 'number' && (metric === 'accuracy' ? measured >= Number(value) : measured <= Number(value));
+  typeof measured === 'number' && (isHigherBetter(metric) ? measured >= Number(value) : measured <= Number(value));
 
 /** Whether a value misses the target by more than normal variation. False for an unknown value. */
 export function isClearlyShort({ metric, value }: Target, measured: Measured): boolean {
   if (typeof measured !== 'number') return false;
   const bound = Number(value);
-  return metric === 'accuracy' ? measured < bound - ACCURACY_SLACK : measured > bound * (1 + LOSS_SLACK);
+  return isHigherBetter(metric) ? measured < bound - SCORE_SLACK : measured > bound * (1 + ERROR_SLACK);
 }
 
 /**

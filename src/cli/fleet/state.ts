@@ -6,6 +6,7 @@ import {
   type Condition,
   type Conditioned,
   findCondition,
+  type MetricName,
   MODEL_CONDITIONS,
   type Model,
   type ModelShard,
@@ -45,7 +46,7 @@ export interface ModelLine {
   readonly timeToTarget?: number;
   /** Estimated time until the target is reached, milliseconds. Absent if there is no trend. */
   readonly timeLeft?: number;
-  readonly target?: { readonly metric: 'accuracy' | 'loss'; readonly value: number };
+  readonly target?: { readonly metric: MetricName; readonly value: number };
   /** Lowest accuracy of any validator, 0..1. */
   readonly accuracy?: number;
   /** Mean loss over validators. */

@@ -1,4 +1,5 @@
 /** Draws learning curves as SVG. Pure. */
+import type { MetricName } from '../../api/index.ts';
 import { linearScale, linePath, px, roundUp, timeTicks } from '../../ui/index.ts';
 import { duration } from '../render/duration.ts';
 import { plural } from '../render/numbers.ts';
@@ -7,7 +8,7 @@ import type { Curve, Sample } from './fetch-curves.ts';
 /** Title, target line and size of the picture. */
 export interface PlotOptions {
   readonly model: string;
-  readonly target?: { readonly metric: 'accuracy' | 'loss'; readonly value: number } | undefined;
+  readonly target?: { readonly metric: MetricName; readonly value: number } | undefined;
   /** Pixels. */
   readonly width: number;
   readonly height: number;

@@ -1,4 +1,4 @@
-import { findCondition, meets, REASONS } from '../../api/index.ts';
+import { findCondition, meets, metricOf, REASONS } from '../../api/index.ts';
 import type { ModelShard } from '../kinds.ts';
 import { STUCK_MS } from '../network/received-report.ts';
 import { DELETION_WARNING } from '../node/deletion-warning.ts';
@@ -148,7 +148,7 @@ function convergedCondition(found: Findings): DesiredCondition {
       `Network ${model.spec.network} has no validators to reach ${wanted}.`,
     );
   if (isWaiting && reports.length < staying) return unchangedCondition(model, 'Converged');
-  const values = reports.flatMap(({ report }) => report[target.metric] ?? []);
+  const values = reports.flatMap(({ report }) => metricOf(report, target.metric) ?? []);
   const count = values.filter((value) => meets(target, value)).length;
   if (!isReached)
     return falseCondition(

@@ -1,4 +1,4 @@
-import type { Target } from '../../api/index.ts';
+import { isHigherBetter, type Target } from '../../api/index.ts';
 import { dropOldest } from '../../base/index.ts';
 
 /** A measured value and its time. */
@@ -90,7 +90,7 @@ export function timeLeft(curve: readonly Point[], target: Target, started: numbe
 }
 
 /** The error, which training brings towards zero. */
-const errorOf = ({ metric }: Target, value: number): number => (metric === 'accuracy' ? 1 - value : value);
+const errorOf = ({ metric }: Target, value: number): number => (isHigherBetter(metric) ? 1 - value : value);
 
 function median(values: readonly number[]): number {
   const sorted = values.toSorted((a, b) => a - b);

@@ -1,4 +1,4 @@
-import { type ModelStatus, readyText, servingPolicyOf } from '../../api/index.ts';
+import { isHigherBetter, type ModelStatus, metricOf, readyText, servingPolicyOf } from '../../api/index.ts';
 import type { ModelReport } from '../../overlay/index.ts';
 import { faultTolerance } from '../../trust/index.ts';
 import { updateConditions } from '../reconcile/conditions.ts';
@@ -56,9 +56,9 @@ export function worstValue(world: Reported): Point | undefined {
   const { target } = world.model.spec.learning;
   if (target === undefined) return undefined;
   const staying = world.learners.filter(counts).length;
-  const values = dataInUse(world).reports.flatMap(({ report }) => report[target.metric] ?? []);
+  const values = dataInUse(world).reports.flatMap(({ report }) => metricOf(report, target.metric) ?? []);
   if (values.length === 0 || values.length < staying) return undefined;
-  return { at: world.now, value: target.metric === 'accuracy' ? Math.min(...values) : Math.max(...values) };
+  return { at: world.now, value: isHigherBetter(target.metric) ? Math.min(...values) : Math.max(...values) };
 }
 
 /** When training began, and how far the model is from its target. */
@@ -73,7 +73,7 @@ function progressOf(
   const { target } = model.spec.learning;
   if (target === undefined) return started;
   const staying = learners.filter(counts);
-  const known = new Map(reports.map(({ node, report }) => [node, report[target.metric]]));
+  const known = new Map(reports.map(({ node, report }) => [node, metricOf(report, target.metric)]));
   const values = staying.map(({ node }) => known.get(node));
   if (isWaiting && reports.length < staying.length && before?.target !== undefined)
     return { ...started, target: before.target };

@@ -53,7 +53,7 @@ function makeCard({ name, target }: ShownModel): Card {
   const other = el('dd');
   const otherName = el('dt');
   const version = el('dd');
-  const chart = makeChart(name, target?.metric ?? 'accuracy');
+  const chart = makeChart(name, target?.metric === 'loss' ? 'loss' : 'accuracy');
   const shards = makeShards();
   const element = el(
     'article',

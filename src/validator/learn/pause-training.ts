@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import { judgeTarget, type TargetState } from '../../api/index.ts';
+import { judgeTarget, type MetricName, metricOf, type TargetState } from '../../api/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import type { ModelReport, Report } from '../../overlay/index.ts';
 import type { ModelTask } from './model-task.ts';
@@ -74,7 +74,7 @@ export class TrainingPause {
       const standing = judgeTarget(
         target,
         before?.standing,
-        this.#values(model, progress[target.metric], target.metric),
+        this.#values(model, metricOf(progress, target.metric), target.metric),
         monotonic(),
       );
       const certified = certifiedAge(model.uid);
@@ -103,11 +103,11 @@ export class TrainingPause {
   #values(
     { uid, generation }: CharterModel,
     own: number | undefined,
-    metric: 'accuracy' | 'loss',
+    metric: MetricName,
   ): readonly (number | null | undefined)[] {
     const { self, members, report } = this.#options;
     const isCurrent = (model: ModelReport): boolean =>
       model.uid === uid && (model.generation ?? generation) >= generation;
-    return members().map((peer) => (peer === self ? own : report(peer)?.models.find(isCurrent)?.[metric]));
+    return members().map((peer) => (peer === self ? own : metricOf(report(peer)?.models.find(isCurrent), metric)));
   }
 }

@@ -37,6 +37,9 @@ const model = (title: string, spec: Fields, says?: string): Case => ({
 const withData = (title: string, data: Fields, says?: string): Case =>
   model(title, { data: { ...digits, ...data } }, says);
 const learning = (title: string, fields: Fields, says?: string): Case => model(title, { learning: fields }, says);
+const unclassed = { source: digits.source };
+const regression = (title: string, fields: Fields, says?: string): Case =>
+  model(`for regression ${title}`, { task: 'regression', data: unclassed, learning: fields }, says);
 const shard = (title: string, spec: Fields, says?: string): Case => ({
   ...node(title, { modelRef: { name: 'digits' }, index: 0, of: 2, ...spec }, says),
   kind: 'ModelShard',
@@ -699,6 +702,47 @@ const MODELS: readonly Case[] = [
     'must be from "0" to "1": write "0.95" for 95 %.',
   ),
   learning('with a target accuracy of one', { target: { value: '1.0' } }),
+  learning(
+    'with a target F1 above one',
+    { target: { metric: 'f1', value: '80' } },
+    'must be from "0" to "1" for the metrics',
+  ),
+  learning(
+    'of classes with a target RMSE',
+    { target: { metric: 'rmse', value: '3' } },
+    'does not fit task: classification',
+  ),
+  learning('of ten classes with a target AUC', { target: { metric: 'auc', value: '0.9' } }, 'auc needs two classes'),
+  model('with a target AUC and no number of classes', {
+    data: unclassed,
+    learning: { target: { metric: 'auc', value: '0.9' } },
+  }),
+  regression('with a target RMSE', { target: { metric: 'rmse', value: '2500' } }),
+  regression('with a target accuracy', { target: { value: '0.9' } }, 'does not fit task: regression'),
+  regression(
+    'with class weights',
+    { classWeights: { balanced: true } },
+    'classWeights cannot be used with task: regression',
+  ),
+  learning('with balanced class weights', { classWeights: { balanced: true } }),
+  learning('with class weights by name', { classWeights: { byClass: { 'not paid': '2.5' } } }),
+  learning('with a class weight of zero', { classWeights: { byClass: { a: '0' } } }, 'byClass must be more than zero'),
+  learning('with empty class weights', { classWeights: {} }, 'takes either balanced: true or byClass'),
+  learning('with weight decay', { optimizer: { weightDecay: '0.01' } }),
+  learning(
+    'with weight decay that erases the weights',
+    { optimizer: { weightDecay: '4' } },
+    'times learningRate must be below 1',
+  ),
+  model(
+    'with weight decay for pegasos',
+    {
+      architecture: { preset: 'pegasos' },
+      data: { ...digits, classes: 2 },
+      learning: { optimizer: { weightDecay: '0.01' } },
+    },
+    'weightDecay cannot be used with preset: pegasos',
+  ),
   learning('that stops at its target', { target: { value: '0.9' }, stopAtTarget: true }),
   learning('that does not stop, and has no target', { stopAtTarget: false }),
   learning(

@@ -628,6 +628,34 @@ spec:
                           minimum: 1
                           maximum: 1000000000
                           format: int32
+                      x-kubernetes-validations:
+                        - rule: "!has(self.weightDecay) || !self.weightDecay.matches(r'^[0-9]+([.][0-9]+)?$') || !self.learningRate.matches(r'^[0-9]+([.][0-9]+)?$') || double(self.learningRate) * double(self.weightDecay) < 1.0"
+                          message: "learning.optimizer.weightDecay times learningRate must be below 1, or each step would erase the weights: lower it."
+                          fieldPath: .weightDecay
+                    classWeights:
+                      description: "For task: classification. How much the rows of each class count in the loss. Default: all count equally."
+                      type: object
+                      properties:
+                        balanced:
+                          description: Weights that are inversely proportional to the frequency of each class in the shared training rows.
+                          type: boolean
+                          enum:
+                            - true
+                        byClass:
+                          description: Weights by the name of the class, as decimal text. Other classes have weight "1". Only ratios matter.
+                          type: object
+                          additionalProperties:
+                            type: string
+                            maxLength: 25
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
+                                message: learning.classWeights.byClass must be a decimal number in quotes such as "3".
+                              - rule: "!self.matches(r'^0([.]0*)?$')"
+                                message: learning.classWeights.byClass must be more than zero such as "3".
+                          maxProperties: 256
+                      x-kubernetes-validations:
+                        - rule: "(has(self.balanced) ? 1 : 0) + (has(self.byClass) ? 1 : 0) == 1"
+                          message: 'learning.classWeights takes either balanced: true or byClass, such as byClass: {fraud: "3"}.'
                     merge:
                       default: ageWeighted
                       description: "For strategy: gossip. How a received model is merged with the local model. ageWeighted: weighted by the number of updates in each. mean: unweighted. limited: as ageWeighted, but if the numbers differ by more than mergeLimit, the model with more updates is used as it is."
@@ -790,11 +818,17 @@ spec:
                       properties:
                         metric:
                           default: accuracy
-                          description: accuracy must be at least value, loss at most value.
+                          description: Measured on the test rows. accuracy, balancedAccuracy, f1, auc and r2 must be at least value; loss, rmse and mae at most value.
                           type: string
                           enum:
                             - accuracy
                             - loss
+                            - balancedAccuracy
+                            - f1
+                            - auc
+                            - rmse
+                            - mae
+                            - r2
                         value:
                           type: string
                           maxLength: 25
@@ -807,6 +841,9 @@ spec:
                       x-kubernetes-validations:
                         - rule: self.metric != 'accuracy' || self.value.matches(r'^(0([.][0-9]*)?|1([.]0*)?)$') || !self.value.matches(r'^[0-9.]+$')
                           message: 'learning.target.value is an accuracy and must be from "0" to "1": write "0.95" for 95 %.'
+                          fieldPath: .value
+                        - rule: "!(self.metric == 'balancedAccuracy' || self.metric == 'f1' || self.metric == 'auc' || self.metric == 'r2') || self.value.matches(r'^(0([.][0-9]*)?|1([.]0*)?)$') || !self.value.matches(r'^[0-9.]+$')"
+                          message: 'learning.target.value must be from "0" to "1" for the metrics balancedAccuracy, f1, auc, r2: write "0.95" for 95 %.'
                           fieldPath: .value
                     earlyStopping:
                       description: "Stop training when it no longer lowers the loss on the validation rows. Default: training goes on."
@@ -953,6 +990,21 @@ spec:
                 - rule: "!has(self.task) || self.task != 'regression' || !has(self.data.classes)"
                   message: "data.classes cannot be used with task: regression: remove it."
                   fieldPath: .data.classes
+                - rule: "!(has(self.learning) && has(self.learning.target)) || !(!(has(self.task) && self.task == 'regression')) || (self.learning.target.metric == 'accuracy' || self.learning.target.metric == 'loss' || self.learning.target.metric == 'balancedAccuracy' || self.learning.target.metric == 'f1' || self.learning.target.metric == 'auc')"
+                  message: "learning.target.metric does not fit task: classification: use one of accuracy, loss, balancedAccuracy, f1, auc, or set task: regression."
+                  fieldPath: .learning.target.metric
+                - rule: "!(has(self.learning) && has(self.learning.target)) || !((has(self.task) && self.task == 'regression')) || (self.learning.target.metric == 'loss' || self.learning.target.metric == 'rmse' || self.learning.target.metric == 'mae' || self.learning.target.metric == 'r2')"
+                  message: "learning.target.metric does not fit task: regression: use one of loss, rmse, mae, r2. The default is accuracy."
+                  fieldPath: .learning.target.metric
+                - rule: "!(has(self.learning) && has(self.learning.target)) || !(self.learning.target.metric == 'auc') || !has(self.data.classes) || self.data.classes == 2"
+                  message: "learning.target.metric auc needs two classes: use balancedAccuracy or f1."
+                  fieldPath: .learning.target.metric
+                - rule: "!(has(self.task) && self.task == 'regression') || !has(self.learning) || !has(self.learning.classWeights)"
+                  message: "learning.classWeights cannot be used with task: regression: remove it."
+                  fieldPath: .learning.classWeights
+                - rule: "!has(self.architecture) || !has(self.architecture.preset) || self.architecture.preset != 'pegasos' || !has(self.learning) || !has(self.learning.optimizer) || !has(self.learning.optimizer.weightDecay)"
+                  message: "learning.optimizer.weightDecay cannot be used with preset: pegasos: remove it, and set architecture.lambda."
+                  fieldPath: .learning.optimizer.weightDecay
                 - rule: has(self.network) == has(oldSelf.network) && (!has(self.network) || self.network == oldSelf.network)
                   message: network cannot be changed once set. Create a new Model in the other network.
                   fieldPath: .network

@@ -105,7 +105,7 @@ describe('a model that is loaded by TensorFlow.js', () => {
 
   it('has one factor if all columns are scaled equally, else a factor and an offset for each column', async () => {
     const uniform = await engine();
-    expect(uniform.input).toEqual({ columns: 64, scaling: { factor: 1 / 16 } });
+    expect(uniform.input).toEqual({ columns: 64, classes: 10, scaling: { factor: 1 / 16 } });
     const spec = digitsSpec({ data: { source: { builtin: 'spambase' }, classes: 2, scale: undefined } });
     const { columns, scaling } = (await engine({ spec, data: SPAMBASE })).input;
     expect([columns, scaling.offset?.length, (scaling.factor as number[]).length]).toEqual([57, 57, 57]);
