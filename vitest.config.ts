@@ -3,13 +3,13 @@ import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { patient } from './test/time-limits.ts';
 
-/** Tests of test/apiserver that the embedded API server is let off, each with the reason: `{"kube/x.test.ts": "..."}`. */
+/** Tests of test/apiserver that are skipped on the embedded API server, each with the reason: `{"kube/x.test.ts": "..."}`. */
 const EXCEPTIONS = 'test/apiserver/embedded-exceptions.json';
 const exceptions = existsSync(EXCEPTIONS) ? Object.keys(JSON.parse(readFileSync(EXCEPTIONS, 'utf8')) as object) : [];
 
 /**
- * A test that waits has a limit of its own and says what it waited for, so these only end what hangs. They are the same for
- * all, and longer on a slow machine; see test/time-limits.ts.
+ * A test that waits has its own time limit and says what it waited for, so these limits only end tests that hang. They are the same for all
+ * tests, and longer on a slow machine; see test/time-limits.ts.
  */
 const limits = {
   testTimeout: patient(300_000),
@@ -39,11 +39,11 @@ class LongFilesFirst extends BaseSequencer {
 }
 
 /**
- * From cheap to dear. `make test` runs what is quick and needs nothing but Node: `unit`, and `scenario` on the embedded cluster.
- * `make test-cluster` runs the others: `contract`, which is the tests of `apiserver` on the embedded API server, `unit-long` and
- * `package` take minutes, `browser` needs Chromium, `apiserver` and `fault` (the short form of the fault bench) need a real
- * kube-apiserver and etcd (KUBEBUILDER_ASSETS), `e2e` a real cluster (KUBECONFIG) with the operator's image in it. Only people run
- * `operator`: the operator's tests in `apiserver`, without the wait for a real API server.
+ * The projects are ordered by cost. `make test` runs the quick ones that need only Node: `unit`, and `scenario` on the embedded cluster.
+ * `make test-cluster` runs the others. `contract` runs the tests of `apiserver` on the embedded API server. `unit-long` and `package` take
+ * minutes, and `browser` needs Chromium. `apiserver` and `fault` (the short form of the fault bench) need a real kube-apiserver and etcd
+ * (KUBEBUILDER_ASSETS). `e2e` needs a real cluster (KUBECONFIG) with the operator's image. `operator` is run only by hand: it runs the
+ * operator's tests of `apiserver` on the embedded API server.
  */
 export default defineConfig({
   test: {
@@ -59,7 +59,7 @@ export default defineConfig({
           include: ['test/unit/**/*.test.ts'],
           exclude: ['**/*.long.test.ts'],
           setupFiles: ['test/seed.ts'],
-          // Loading libp2p, TensorFlow.js and the Kubernetes client anew for each file took half of the time.
+          // Loading libp2p, TensorFlow.js and the Kubernetes client again for each file took half of the time.
           isolate: false,
         },
       },
@@ -91,7 +91,7 @@ export default defineConfig({
           name: 'fault',
           include: ['test/fault/**/*.test.ts'],
           globalSetup: ['test/apiserver/setup.ts'],
-          // These tests mostly wait for time limits, and some wait for others that run beside them.
+          // These tests mostly wait for time limits, and some wait for others that run in parallel.
           maxWorkers: 4,
           testTimeout: patient(900_000),
           hookTimeout: patient(900_000),

@@ -72,14 +72,14 @@ export const judged = <Name extends string>(
   goals: Readonly<Record<Name, Goal>>,
   of: (row: Row<Name>) => number = ({ value }) => value,
 ): Columns<Row<Name>> => ({
-  goal: ({ name }) => inWords(goals[name]),
+  goal: ({ name }) => formatGoal(goals[name]),
   reached: (row) => {
     const reached = isReached(of(row), goals[row.name]);
     return reached === undefined ? '' : reached ? 'yes' : 'NO';
   },
 });
 
-function inWords({ least, below, most }: Goal = {}): string {
+function formatGoal({ least, below, most }: Goal = {}): string {
   if (least !== undefined) return `>= ${least}`;
   if (below !== undefined) return `< ${below}`;
   return most === undefined ? '' : `<= ${most}`;

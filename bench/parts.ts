@@ -14,17 +14,17 @@ export class Parts<Part extends string, R extends { readonly name: string }> {
   /** Results of the completed parts. */
   readonly rows: R[] = [];
   readonly #wanted: ReadonlySet<string>;
-  readonly #tell: (line: string) => void;
+  readonly #progress: (line: string) => void;
 
   /** @param only comma-separated names of parts and figures. Default: all. Exits if a name is unknown. */
-  constructor(parts: PartFigures<R['name'], Part>, only: string | undefined, tell: (line: string) => void) {
+  constructor(parts: PartFigures<R['name'], Part>, only: string | undefined, progress: (line: string) => void) {
     const known = Object.entries<readonly string[]>(parts);
     const named = only?.split(',') ?? Object.keys(parts);
     const unknown = named.find((name) => !known.flat(2).includes(name));
     if (unknown !== undefined) refuse(`There is no part or figure "${unknown}". See --help.`);
     const wanted = known.filter((names) => names.flat().some((name) => named.includes(name)));
     this.#wanted = new Set(wanted.map(([part]) => part));
-    this.#tell = tell;
+    this.#progress = progress;
   }
 
   isWanted(part: Part): boolean {
@@ -34,15 +34,15 @@ export class Parts<Part extends string, R extends { readonly name: string }> {
   /** Runs a part if it is selected. If it fails, the other parts still run, and the exit code is 1. */
   async run(part: Part, measure: () => Promise<readonly R[]>): Promise<void> {
     if (!this.isWanted(part)) return;
-    this.#tell(part);
+    this.#progress(part);
     const started = performance.now();
     try {
       this.rows.push(...(await measure()));
     } catch (error) {
       process.exitCode = 1;
-      this.#tell(`${part} failed: ${String(error)}`);
+      this.#progress(`${part} failed: ${String(error)}`);
     }
-    this.#tell(`${part} took ${((performance.now() - started) / 1000).toFixed(0)} s`);
+    this.#progress(`${part} took ${((performance.now() - started) / 1000).toFixed(0)} s`);
   }
 }
 

@@ -16,7 +16,7 @@ interface Failed {
 }
 
 /** How to start a process and communicate with it. */
-export interface ProcessInit<Command> {
+export interface ProcessOptions<Command> {
   readonly name: string;
   /** Folder for its stderr. */
   readonly folder: string;
@@ -31,20 +31,20 @@ export interface ProcessInit<Command> {
 export class BenchProcess<Command extends { readonly do: string }, Event extends { readonly event: string }> {
   readonly name: string;
   protected readonly child: ChildProcess;
-  readonly #init: ProcessInit<Command>;
+  readonly #options: ProcessOptions<Command>;
   readonly #log: string;
   readonly #exited: Promise<void>;
   readonly #waiting = new Map<string, PromiseWithResolvers<Event>>();
-  readonly #told = new Map<string, Event>();
+  readonly #unread = new Map<string, Event>();
   #failure: Error | undefined;
   #isLeaving = false;
 
-  constructor(init: ProcessInit<Command>) {
-    this.#init = init;
-    this.name = init.name;
-    this.#log = join(init.folder, 'stderr.log');
+  constructor(options: ProcessOptions<Command>) {
+    this.#options = options;
+    this.name = options.name;
+    this.#log = join(options.folder, 'stderr.log');
     const log = openSync(this.#log, 'w');
-    this.child = init.start(log);
+    this.child = options.start(log);
     closeSync(log);
     this.#exited = new Promise((resolve) => this.child.once('exit', () => resolve()));
     this.child.once('error', (error) => this.#fail(`could not be started: ${error.message}`));
@@ -55,9 +55,9 @@ export class BenchProcess<Command extends { readonly do: string }, Event extends
 
   /** Waits for the next event of a kind, or returns the last unread one. Rejects if the process fails. */
   async next<K extends Event['event']>(kind: K): Promise<Extract<Event, { readonly event: K }>> {
-    const told = this.#told.get(kind);
-    this.#told.delete(kind);
-    if (told !== undefined) return told as Extract<Event, { readonly event: K }>;
+    const unread = this.#unread.get(kind);
+    this.#unread.delete(kind);
+    if (unread !== undefined) return unread as Extract<Event, { readonly event: K }>;
     if (this.#failure !== undefined) throw this.#failure;
     const waiting = this.#waiting.get(kind) ?? Promise.withResolvers<Event>();
     this.#waiting.set(kind, waiting);
@@ -66,13 +66,13 @@ export class BenchProcess<Command extends { readonly do: string }, Event extends
 
   tell(command: Command | Leave): void {
     if (command.do === 'leave') this.#isLeaving = true;
-    this.#init.send(this.child, command);
+    this.#options.send(this.child, command);
   }
 
   /** Stops it, or kills it if it takes too long. */
   async stop(): Promise<void> {
     this.tell({ do: 'leave' });
-    const kill = setTimeout(() => this.child.kill('SIGKILL'), this.#init.patienceMs);
+    const kill = setTimeout(() => this.child.kill('SIGKILL'), this.#options.patienceMs);
     if (this.child.exitCode === null && this.child.signalCode === null && this.child.pid !== undefined)
       await this.#exited;
     clearTimeout(kill);
@@ -86,7 +86,7 @@ export class BenchProcess<Command extends { readonly do: string }, Event extends
     }
     const waiting = this.#waiting.get(event.event);
     this.#waiting.delete(event.event);
-    if (waiting === undefined) this.#told.set(event.event, event as Event);
+    if (waiting === undefined) this.#unread.set(event.event, event as Event);
     else waiting.resolve(event as Event);
   }
 

@@ -1,4 +1,4 @@
 import fc from 'fast-check';
 
-/** Random tests try the same cases in each run, so that only a change can make them fail. */
+/** Property tests try the same cases in each run, so that only a change can make them fail. */
 fc.configureGlobal({ seed: 1 });

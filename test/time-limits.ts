@@ -1,23 +1,23 @@
 /**
- * Limits of waits in tests, all written for one quiet core of 2 GHz. A machine that is slower, or busy with other things,
- * gets more time, so that tests take long there and do not fail.
+ * Time limits of tests are written for one idle 2 GHz core. A slower or busy machine gets more time, so that tests take longer there but do
+ * not fail.
  */
 
 const NUMBERS = Float64Array.from({ length: 60_000 }, (_, i) => (i * 7919) % 100_003);
-/** What {@link sorted} takes on the machine that the limits are written for. */
+/** The duration of {@link sorted} on the reference machine. */
 const REFERENCE_MS = 8.2;
-/** Measured no more often than this, which costs a hundredth of a core. */
+/** The shortest interval between measurements, which then cost 1 % of a core. */
 const FRESH_MS = 1_000;
-/** Whatever takes longer than this many times its limit is not slow but stuck. */
+/** The largest factor by which a limit is extended. Anything slower counts as stuck. */
 const SLOWEST = 20;
 
-/** Native code, so that the first time is as quick as the last. */
+/** This is native code, so it needs no warm-up. */
 const sorted = (): Float64Array => Float64Array.from(NUMBERS).sort();
 
 interface World {
-  /** ms, monotonic */
+  /** Monotonic time in milliseconds. */
   readonly now: () => number;
-  /** Work that takes REFERENCE_MS on the machine of reference. */
+  /** Work that takes REFERENCE_MS on the reference machine. */
   readonly work: () => unknown;
 }
 
@@ -31,12 +31,12 @@ export class TimeLimits {
     this.#world = world;
   }
 
-  /** How many times longer than on the machine of reference something takes now: 1 to 20. */
+  /** The current slowdown relative to the reference machine, from 1 to 20. */
   get slowness(): number {
     const { now, work } = this.#world;
     const begun = now();
     if (begun - this.#measuredAt < FRESH_MS) return this.#slowness;
-    // The first time there is nothing to smooth the measure with: one piece of work may just have been interrupted.
+    // The first measurement has no history to smooth it, and a single run may have been interrupted.
     const pieces = this.#measuredAt === Number.NEGATIVE_INFINITY ? 5 : 1;
     for (let piece = 0; piece < pieces; piece += 1) work();
     this.#measuredAt = now();
@@ -46,14 +46,14 @@ export class TimeLimits {
     return this.#slowness;
   }
 
-  /** For what takes a number, like a timeout of vitest: so many ms, or more on a machine that is slow now. */
+  /** Extends a time limit in milliseconds by the machine's current slowdown. Use it where a number is needed, such as a Vitest timeout. */
   patient(ms: number): number {
     return Math.ceil(ms * this.slowness);
   }
 
   /**
-   * For loops: begins a limit of so many ms, and gives a function that says whether it is over. The slower the machine is
-   * meanwhile, the slower its time passes.
+   * Starts a time limit for a polling loop, and returns a function that says whether it has expired. Its time passes more slowly while the
+   * machine is slow.
    */
   limit(ms: number): () => boolean {
     const { now } = this.#world;
@@ -68,7 +68,7 @@ export class TimeLimits {
   }
 }
 
-/** Of this process. */
+/** The slowdown as this process measures it. */
 const limits = new TimeLimits();
 
 export const patient = (ms: number): number => limits.patient(ms);

@@ -16,7 +16,7 @@ const { spec } = modelOf({ task: 'digits', preset: 'mlp', partition: 'iid' });
 export interface Fault extends Pick<FleetOptions, 'partition' | 'conditions' | 'work' | 'stragglers' | 'attack'> {
   /** Default: 12. */
   readonly validators?: number;
-  /** Into how many parts the rows are cut. Default: one for each validator. */
+  /** Number of partitions of the rows. Default: one for each validator. */
   readonly parts?: number;
   readonly exchanges?: number;
   /** Afterwards all train for this many exchanges without a network. */
@@ -32,7 +32,7 @@ export const lateAttack = (attack: Attack): Fault => ({
   attack: honestAtFirst(EXCHANGES, attack),
 });
 
-/** Wrong labels are in the rows, so that attack cannot begin later. */
+/** Label flipping changes the data, so that attack cannot begin later. */
 const { 'label roll': _, ...LATE_ATTACKS } = ATTACKS;
 
 const FAULTS: Readonly<Record<string, Fault>> = {

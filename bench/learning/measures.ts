@@ -247,7 +247,7 @@ export async function byz33(settings: Settings): Promise<readonly Row[]> {
   return [row('byz33_cost_iid', error - clean, ERROR, `${digits(error)} by ${by}, ${digits(clean)} without attackers`)];
 }
 
-/** All attacks, shares of attackers and protections. Takes long. */
+/** All attacks, shares of attackers and protections. This takes a long time. */
 export async function byzantine(settings: Settings): Promise<readonly Row[]> {
   const columns = [
     ['iid', [0, 0.2, 0.33, 0.45]],

@@ -25,14 +25,14 @@ export interface TraineeOptions {
   /** Mini-batches between two exchanges. */
   readonly localSteps: number;
   readonly partition?: Partition;
-  /** Into how many parts the rows are cut. Further trainers get the same parts again. Default: one for each. */
+  /** Number of partitions of the rows. Further trainers reuse the partitions. Default: one for each trainer. */
   readonly parts?: number;
   readonly seed: number;
   /** Number of trainers with wrong labels, which are the last ones. */
   readonly rolled?: number;
 }
 
-/** Trainers of one fleet, and what they start from. */
+/** The trainers of one fleet, and their initial weights. */
 export interface NetworkTrainees {
   readonly trainees: readonly Trainee[];
   readonly start: Float32Array;
@@ -42,8 +42,8 @@ export interface NetworkTrainees {
 }
 
 /**
- * A task for neural networks, with the code of the training worker. All simulated validators share one table. Each has a network of its own
- * to train, since momentum stays in it, and all share one to evaluate models.
+ * A task for neural networks, with the code of the training worker. All simulated validators share one table. Each trains its own network,
+ * which holds its momentum, and all share one network for evaluation.
  */
 export class NetworkTask {
   readonly #backend: Backend;

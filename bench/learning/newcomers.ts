@@ -13,7 +13,7 @@ const AFTER = [0, 5, 10, 20, 30, 40, 60] as const;
 
 type Trust = typeof trustInModels;
 
-/** Counts a model by the learning reputation of its sender alone, so that a newcomer counts fully. */
+/** Weights a model by the learning reputation of its sender alone, so that a newcomer has full weight. */
 const byRating: Trust = (book, peer) => Math.min(1, book.of(peer).learning / NEUTRAL);
 
 export interface NewcomerOptions {

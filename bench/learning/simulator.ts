@@ -212,7 +212,7 @@ export class Fleet {
     const all = this.peers.length;
     // All other validators, without copying the list.
     const neighbours = all > 500 ? members : members.filter((id) => id !== peer.id);
-    // In a large fleet hardly anybody meets twice, and all others would take long to look through.
+    // In a large fleet two validators rarely meet twice, and scanning all others would be slow.
     const compared = (from: string): readonly string[] =>
       all > 500 ? [from] : neighbours.filter((id) => this.#isOnline[this.#numbers.get(id) ?? -1]);
     const { participant } = peer;

@@ -17,7 +17,11 @@ const SILENCE_MS = 33_000;
 const PROTOCOLS: readonly Protocol[] = ['HTTP/1.1, 32 connections', 'HTTP/2, 2 connections'];
 
 /** Measures the time to create ValidatorNodes, and that of a plain loop that sends the same writes. */
-export async function converge(count: number, rounds: number, tell: (line: string) => void): Promise<readonly Row[]> {
+export async function converge(
+  count: number,
+  rounds: number,
+  progress: (line: string) => void,
+): Promise<readonly Row[]> {
   const ours = Array.from({ length: rounds + 1 }, (_, round) => `ours-${round}`);
   const bare = Array.from({ length: PROTOCOLS.length * (rounds + 1) }, (_, round) => `bare-${round}`);
   const stage = await Stage.open([...ours, ...bare]);
@@ -32,11 +36,11 @@ export async function converge(count: number, rounds: number, tell: (line: strin
       const started = performance.now();
       await Promise.all([watch.untilReady(count, LIMIT_MS), work(), stage.untilRunning(namespace, count, LIMIT_MS)]);
       const seconds = (performance.now() - started) / 1000;
-      // At once: what the operator writes after all are ready (events, one after the other) is in no time either.
+      // Stop the clock now. The events that the operator writes after all validators are ready are not timed either.
       wrote.set(name, writesBetween(before, await writesSeen(stage.api)));
       await watch.stop();
       await operator.untilIdle(200);
-      tell(`  ${name}: ${seconds.toFixed(2)} s, ${(count / seconds).toFixed(0)} validators/s`);
+      progress(`  ${name}: ${seconds.toFixed(2)} s, ${(count / seconds).toFixed(0)} validators/s`);
       return seconds;
     };
     const order = { network: NETWORK, prefix: 'v', count };
@@ -44,7 +48,7 @@ export async function converge(count: number, rounds: number, tell: (line: strin
     let at = 0;
     for (let turn = 0; turn <= rounds; turn += 1) {
       const warming = turn === 0;
-      tell(warming ? 'warming up' : `round ${turn} of ${rounds}`);
+      progress(warming ? 'warming up' : `round ${turn} of ${rounds}`);
       const namespace = ours[turn] ?? '';
       const before = await operator.cpu();
       const seconds = await measure('ours', namespace, () => stage.write({ ...order, do: 'create', namespace }));
@@ -67,8 +71,9 @@ export async function converge(count: number, rounds: number, tell: (line: strin
     const mine = median(times.get('ours') ?? []);
     const theirs = median(times.get(best) ?? []);
     const own = total(withoutOthers(wrote.get('ours') ?? new Map()));
-    tell(`  writes of ours: ${writesText(wrote.get('ours') ?? new Map())}`);
-    for (const protocol of PROTOCOLS) tell(`  writes of ${protocol}: ${writesText(wrote.get(protocol) ?? new Map())}`);
+    progress(`  writes of ours: ${writesText(wrote.get('ours') ?? new Map())}`);
+    for (const protocol of PROTOCOLS)
+      progress(`  writes of ${protocol}: ${writesText(wrote.get(protocol) ?? new Map())}`);
     const all = [...times].map(([name, of]) => `${name}: ${of.map((one) => one.toFixed(1)).join(' ')} s`).join('; ');
     return [
       {

@@ -87,7 +87,7 @@ async function run(kubeconfig: string): Promise<void> {
     const key = { namespace: metadata.namespace ?? '', name: metadata.name };
     later(async () => void (await client.patch(PersistentVolumeClaim, key, { metadata: { finalizers: null } })));
   };
-  const follow = <T extends KubeObject>(kind: typeof Pod, look: (object: Existing<T>) => void): Promise<void> =>
+  const follow = <T extends KubeObject>(kind: typeof Pod, handle: (object: Existing<T>) => void): Promise<void> =>
     new Reflector<T>({
       client,
       kind: kind as never,
@@ -95,9 +95,9 @@ async function run(kubeconfig: string): Promise<void> {
       clock: systemClock,
       random: Math.random,
       log: silent,
-      onDelta: (news: Delta<T>) => {
-        if (news.type === 'replaced') news.objects.forEach(look);
-        else if (news.type === 'applied') look(news.object);
+      onDelta: (delta: Delta<T>) => {
+        if (delta.type === 'replaced') delta.objects.forEach(handle);
+        else if (delta.type === 'applied') handle(delta.object);
       },
     }).run(stop.signal);
   await Promise.all([follow<Pod>(Pod, onPod), follow<PersistentVolumeClaim>(PersistentVolumeClaim as never, onVolume)]);

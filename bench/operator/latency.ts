@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { quantile, round, spread } from '../figures.ts';
 import type { Row } from './figures.ts';
-import { answers, change, type Herd } from './settled-validators.ts';
+import { answers, change, type SettledValidators } from './settled-validators.ts';
 
 /** Background load: changes per second. */
 const LOAD_PER_S = 25;
@@ -13,8 +13,8 @@ const ANSWER_MS = 10_000;
  * Measures the time from a user's change until a watch shows the operator's first write for it, including the time that
  * the API server needs for that write.
  */
-export async function latency(herd: Herd, tell: (line: string) => void): Promise<readonly Row[]> {
-  const { watch, operator, names } = herd;
+export async function latency(settled: SettledValidators, progress: (line: string) => void): Promise<readonly Row[]> {
+  const { watch, operator, names } = settled;
   const half = Math.floor(names.length / 2);
   const loaded = names.slice(0, half);
   const probed = names.slice(half);
@@ -39,7 +39,7 @@ export async function latency(herd: Herd, tell: (line: string) => void): Promise
   const load = (async () => {
     for (; !stop.signal.aborted; changes += 1) {
       const name = loaded[changes % loaded.length] ?? '';
-      void change(herd, name, Math.floor(changes / loaded.length) % 2 === 0 ? 'Retain' : 'Delete').catch(
+      void change(settled, name, Math.floor(changes / loaded.length) % 2 === 0 ? 'Retain' : 'Delete').catch(
         () => undefined,
       );
       await sleep(1000 / LOAD_PER_S, undefined, { signal: stop.signal }).catch(() => undefined);
@@ -49,7 +49,7 @@ export async function latency(herd: Herd, tell: (line: string) => void): Promise
   for (let at = 0; at < probes; at += 1) {
     const name = probed[at] ?? '';
     void (async () => {
-      const { metadata } = await change(herd, name, 'Retain');
+      const { metadata } = await change(settled, name, 'Retain');
       const generation = metadata.generation ?? 0;
       const now = performance.now();
       const seen = early.get(name);
@@ -67,7 +67,7 @@ export async function latency(herd: Herd, tell: (line: string) => void): Promise
   const seconds = (performance.now() - started) / 1000;
   const used = ((await operator.cpu()) - cpu) / seconds;
   if (waits.length < probes) throw new Error(`${probes - waits.length} of ${probes} changes were not answered`);
-  tell(`  ${waits.length} changes: ${spread(waits)} ms, longest ${Math.max(...waits).toFixed(0)} ms`);
+  progress(`  ${waits.length} changes: ${spread(waits)} ms, longest ${Math.max(...waits).toFixed(0)} ms`);
   return [
     {
       name: 'event_to_write_p99_ms',

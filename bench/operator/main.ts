@@ -9,7 +9,7 @@ import { type FigureName, type Row, table } from './figures.ts';
 import { latency } from './latency.ts';
 import { large } from './many-validators.ts';
 import { reports } from './reports.ts';
-import { settledHerd } from './settled-validators.ts';
+import { settledValidators } from './settled-validators.ts';
 
 const PARTS = {
   converge: ['converge1000_vs_bare'],
@@ -62,25 +62,25 @@ const root = join(import.meta.dirname, '..', '..');
 const most = wholeNumber('nodes', values.nodes ?? '1000000');
 const rounds = wholeNumber('rounds', values.rounds);
 const size = (count: number): number => Math.min(count, most);
-const tell = (line: string): void => console.error(line);
-const parts = new Parts<keyof typeof PARTS, Row>(PARTS, values.only, tell);
+const progress = (line: string): void => console.error(line);
+const parts = new Parts<keyof typeof PARTS, Row>(PARTS, values.only, progress);
 
-tell('building');
+progress('building');
 execFileSync('npm', ['run', '--silent', 'build'], { cwd: root, stdio: ['ignore', 'inherit', 'inherit'] });
 
-await parts.run('converge', () => converge(size(1000), rounds, tell));
+await parts.run('converge', () => converge(size(1000), rounds, progress));
 if (parts.isWanted('latency') || parts.isWanted('failover')) {
-  tell('creating validators for latency and failover');
-  const herd = await settledHerd(size(2000));
+  progress('creating validators for latency and failover');
+  const settled = await settledValidators(size(2000));
   try {
-    await parts.run('latency', () => latency(herd, tell));
-    await parts.run('failover', () => failover(herd, rounds, tell));
+    await parts.run('latency', () => latency(settled, progress));
+    await parts.run('failover', () => failover(settled, rounds, progress));
   } finally {
-    await herd.close();
+    await settled.close();
   }
 }
-await parts.run('reports', () => reports(size(1000), tell));
-await parts.run('large', () => large(size(10_000), rounds, tell));
+await parts.run('reports', () => reports(size(1000), progress));
+await parts.run('large', () => large(size(10_000), rounds, progress));
 
 console.log(table(parts.rows));
 if (values.nodes !== undefined)

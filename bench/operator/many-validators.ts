@@ -13,13 +13,13 @@ const NAMESPACE = 'large';
 const FLEET = 500;
 /** Time limit. It takes ten minutes on two idle cores, and longer on a busy machine. */
 const LIMIT_MS = 3_600_000;
-const TELL_MS = 60_000;
+const PROGRESS_MS = 60_000;
 /** After 30 s without reports the operator updates all statuses. Wait until that is done. ms */
 const SILENCE_MS = 33_000;
 const STEADY_MS = 60_000;
 
 /** Measures an operator with many validators: creation, memory, scaling up, idle load, and restarts. */
-export async function large(count: number, rounds: number, tell: (line: string) => void): Promise<readonly Row[]> {
+export async function large(count: number, rounds: number, progress: (line: string) => void): Promise<readonly Row[]> {
   const stage = await Stage.open([NAMESPACE]);
   const watch = stage.watch(NAMESPACE);
   try {
@@ -31,12 +31,12 @@ export async function large(count: number, rounds: number, tell: (line: string) 
 
     const started = performance.now();
     for (let at = 0; at < fleets; at += 1) await createFleet(stage, `fleet-${at}`, size);
-    const progress = setInterval(() => tell(`  ${watch.ready} of ${all} validators are ready`), TELL_MS);
-    const ready = await watch.untilReady(all, LIMIT_MS).finally(() => clearInterval(progress));
+    const timer = setInterval(() => progress(`  ${watch.ready} of ${all} validators are ready`), PROGRESS_MS);
+    const ready = await watch.untilReady(all, LIMIT_MS).finally(() => clearInterval(timer));
     const seconds = (ready - started) / 1000;
     const cpu = await operator.cpu();
     const requests = await operator.requests('writes');
-    tell(
+    progress(
       `  ${all} validators in ${seconds.toFixed(0)} s; operator: ${cpu.toFixed(0)} s CPU, ${await memoryText(operator)}`,
     );
     const made: Row = {
@@ -53,10 +53,10 @@ export async function large(count: number, rounds: number, tell: (line: string) 
     operator = stage.operator('grower', [NAMESPACE]);
     await settle(operator);
     const grown = await grow(stage, operator, watch, all, size);
-    tell(`  grown by ${size}: no key waited longer than ${grown.value} s`);
+    progress(`  grown by ${size}: no key waited longer than ${grown.value} s`);
     await settle(operator);
     const steady = await steadyState(stage, operator);
-    tell(`  steady: ${steady.value} writes/min; ${await memoryText(operator)}`);
+    progress(`  steady: ${steady.value} writes/min; ${await memoryText(operator)}`);
     const { now, peak } = await operator.memory();
     const rss: Row = {
       name: 'rss_10000_mb',
@@ -65,7 +65,7 @@ export async function large(count: number, rounds: number, tell: (line: string) 
       detail: `settled, with ${all + size} validators; peak ${peak.toFixed(0)} MB since its cold start, a fleet's growth by ${size} included; ${operator.limited ? 'in a memory cgroup of 1 GiB, as its pod' : 'without the memory limit of its pod'}`,
     };
     await operator.stop();
-    const restarts = await restart(stage, watch, all + size, rounds, tell);
+    const restarts = await restart(stage, watch, all + size, rounds, progress);
     return [made, rss, grown, steady, ...restarts];
   } finally {
     await watch.stop();
@@ -145,7 +145,7 @@ async function restart(
   watch: NodeWatch,
   all: number,
   rounds: number,
-  tell: (line: string) => void,
+  progress: (line: string) => void,
 ): Promise<readonly Row[]> {
   const [synced, drained, jumps]: [number[], number[], number[]] = [[], [], []];
   let writes: Writes = new Map();
@@ -160,7 +160,7 @@ async function restart(
     const person = withPerson ? await personsChange(stage, watch) : undefined;
     await operator.untilIdle(20);
     const idle = (performance.now() - operator.startedAt) / 1000;
-    tell(
+    progress(
       `  restart: ready ${ready.toFixed(1)} s, drained ${idle.toFixed(1)} s, ${await memoryText(operator)}${person === undefined ? '' : `, a person waited ${person.toFixed(0)} ms`}`,
     );
     if (person === undefined) {

@@ -23,9 +23,9 @@ export class NodeWatch {
       clock: systemClock,
       random: Math.random,
       log: silent,
-      onDelta: (news: Delta<ValidatorNode>) => {
-        if (news.type === 'replaced') news.objects.forEach(see);
-        else if (news.type === 'applied') see(news.object);
+      onDelta: (delta: Delta<ValidatorNode>) => {
+        if (delta.type === 'replaced') delta.objects.forEach(see);
+        else if (delta.type === 'applied') see(delta.object);
       },
     }).run(this.#stop.signal);
   }

@@ -13,7 +13,7 @@ const STOP_MS = 20_000;
 /** Unit of CPU time in /proc: USER_HZ, ticks per second. */
 const TICKS = 100;
 
-export interface OperatorInit {
+export interface OperatorOptions {
   readonly url: string;
   /** Folder with the service account's token and certificate. */
   readonly account: string;
@@ -49,7 +49,7 @@ export class OperatorProcess {
   /** ms on the monotonic clock. */
   readonly startedAt = performance.now();
 
-  constructor({ url, account, system, namespaces, folder, name }: OperatorInit) {
+  constructor({ url, account, system, namespaces, folder, name }: OperatorOptions) {
     this.#logFile = join(folder, `${name}.log`);
     const log = openSync(this.#logFile, 'w');
     const profile = process.env.BENCH_PROFILE;

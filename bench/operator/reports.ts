@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { API_VERSION, findCondition, NODE_CONDITIONS } from '../../src/api/index.ts';
 import { round } from '../figures.ts';
 import type { Row } from './figures.ts';
-import type { Spoken } from './send-reports.ts';
+import type { SentReports } from './send-reports.ts';
 import { Stage } from './stage.ts';
 
 const NAMESPACE = 'reports';
@@ -16,7 +16,7 @@ const MEASURED_MS = 60_000;
 const WARM_MS = 30_000;
 
 /** Measures the CPU that the operator needs for the reports of many validators. */
-export async function reports(count: number, tell: (line: string) => void): Promise<readonly Row[]> {
+export async function reports(count: number, progress: (line: string) => void): Promise<readonly Row[]> {
   const stage = await Stage.open([NAMESPACE]);
   const watch = stage.watch(NAMESPACE);
   const connected = new Set<string>();
@@ -40,38 +40,38 @@ export async function reports(count: number, tell: (line: string) => void): Prom
     if (model.code !== 201) throw new Error(`the Model was refused: ${model.body?.message}`);
     await operator.untilIdle(200, LIMIT_MS);
     const args = [stage.api.kubeconfig, NAMESPACE, NETWORK, String(EVERY_MS)];
-    const speaker = fork(join(import.meta.dirname, 'send-reports.ts'), args);
-    let spoken: Spoken = { reports: 0, peers: [] };
-    speaker.on('message', (said: Spoken) => {
-      spoken = said;
+    const sender = fork(join(import.meta.dirname, 'send-reports.ts'), args);
+    let sent: SentReports = { reports: 0, peers: [] };
+    sender.on('message', (message: SentReports) => {
+      sent = message;
     });
     try {
       const deadline = performance.now() + LIMIT_MS;
       while (connected.size < count) {
         if (performance.now() > deadline) {
-          throw new Error(`${connected.size} of ${count} were heard; spoken: ${JSON.stringify(spoken)}`);
+          throw new Error(`${connected.size} of ${count} were heard; spoken: ${JSON.stringify(sent)}`);
         }
         await sleep(100);
       }
-      tell(`  all ${count} are heard`);
+      progress(`  all ${count} are heard`);
       await sleep(WARM_MS);
       const before = {
         cpu: await operator.cpu(),
-        said: spoken.reports,
+        message: sent.reports,
         at: performance.now(),
         writes: await operator.requests('writes'),
       };
       await sleep(MEASURED_MS);
       const seconds = (performance.now() - before.at) / 1000;
       const cpu = ((await operator.cpu()) - before.cpu) / seconds;
-      const rate = (spoken.reports - before.said) / seconds;
+      const rate = (sent.reports - before.message) / seconds;
       const writes = ((await operator.requests('writes')) - before.writes) / seconds;
       const heard = await operator.samples('murmuration_validator_report_timestamp_seconds');
       const fresh = heard.filter(({ value }) => Date.now() / 1000 - value < 15).length;
       const { now } = await operator.memory();
-      tell(`  ${(100 * cpu).toFixed(1)} % of a core, ${rate.toFixed(0)} reports/s, ${fresh} heard within 15 s`);
+      progress(`  ${(100 * cpu).toFixed(1)} % of a core, ${rate.toFixed(0)} reports/s, ${fresh} heard within 15 s`);
       if (fresh < count || connected.size < count)
-        throw new Error(`only ${fresh} of ${count} are still heard; spoken: ${JSON.stringify(spoken)}`);
+        throw new Error(`only ${fresh} of ${count} are still heard; spoken: ${JSON.stringify(sent)}`);
       return [
         {
           name: 'reports1000_cpu_pct',
@@ -79,12 +79,12 @@ export async function reports(count: number, tell: (line: string) => void): Prom
           unit: '% of a core',
           detail:
             `${count} validators, each heard every ${EVERY_MS / 1000} s: ${rate.toFixed(0)} signed reports/s over gossipsub ` +
-            `from ${spoken.peers.length} peers, ${((cpu * 1000) / rate).toFixed(2)} ms CPU a report, ${writes.toFixed(0)} writes/s ` +
+            `from ${sent.peers.length} peers, ${((cpu * 1000) / rate).toFixed(2)} ms CPU a report, ${writes.toFixed(0)} writes/s ` +
             `of what they say into statuses; RSS ${now.toFixed(0)} MB`,
         },
       ];
     } finally {
-      speaker.kill('SIGKILL');
+      sender.kill('SIGKILL');
     }
   } finally {
     await watch.stop();

@@ -23,7 +23,7 @@ import { createOverlay, encodeReport, type Overlay, type Report } from '../../sr
 import { POD_IPS } from './kubelet.ts';
 
 /** Message to the parent process. */
-export interface Spoken {
+export interface SentReports {
   readonly reports: number;
   /** Number of connections of each peer. */
   readonly peers: readonly number[];
@@ -38,7 +38,7 @@ interface Signing {
   publishConfig: { author: unknown; key: Uint8Array; privateKey: PrivateKey };
 }
 
-interface Voice {
+interface Identity {
   readonly name: string;
   readonly bytes: Uint8Array;
   readonly privateKey: PrivateKey;
@@ -57,7 +57,7 @@ async function run([
   config.loadFromFile(kubeconfig);
   const client = Client.from(config);
   const { items: secrets } = await client.list(Secret, { namespace });
-  const voices = secrets.flatMap(({ metadata, data }): Voice[] => {
+  const identities = secrets.flatMap(({ metadata, data }): Identity[] => {
     const text = data?.[KEY_FILE.identity];
     const name = metadata.labels?.[LABELS.node];
     if (text === undefined || name === undefined || metadata.labels?.[LABELS.network] !== network) return [];
@@ -73,10 +73,10 @@ async function run([
   const authority = args[args.indexOf('--authority') + 1] ?? '';
   const signed = decodeSignedCharter(Buffer.from(record.binaryData?.[CHARTER_FILE] ?? '', 'base64'));
 
-  const mouths = await gossips();
+  const routers = await gossips();
   const overlays: Overlay[] = [];
   for (const [at, ip] of POD_IPS.entries()) {
-    const voice = voices[at];
+    const voice = identities[at];
     if (voice === undefined) break;
     const overlay = createOverlay({
       network: `${namespace}/${network}`,
@@ -93,26 +93,26 @@ async function run([
   for (const signal of ['SIGTERM', 'SIGINT', 'disconnect'] as const) process.once(signal, () => ended.abort());
 
   let reports = 0;
-  const tell = setInterval(() => {
-    process.send?.({ reports, peers: overlays.map((overlay) => overlay.peers().length) } satisfies Spoken);
+  const progress = setInterval(() => {
+    process.send?.({ reports, peers: overlays.map((overlay) => overlay.peers().length) } satisfies SentReports);
   }, 1000);
   const started = performance.now();
   const uids = models.map(({ metadata }) => metadata.uid);
-  for (let said = 0; !ended.signal.aborted; ) {
-    const due = Math.floor(((performance.now() - started) / Number(everyMs)) * voices.length);
-    for (; said < due; said += 1) {
-      const voice = voices[said % voices.length] as Voice;
-      const at = said % overlays.length;
-      const mouth = mouths[at] as Signing;
+  for (let sentCount = 0; !ended.signal.aborted; ) {
+    const due = Math.floor(((performance.now() - started) / Number(everyMs)) * identities.length);
+    for (; sentCount < due; sentCount += 1) {
+      const voice = identities[sentCount % identities.length] as Identity;
+      const at = sentCount % overlays.length;
+      const router = routers[at] as Signing;
       const key = publicKeyToProtobuf(voice.privateKey.publicKey);
       // Read synchronously during the call.
-      mouth.publishConfig = {
-        ...mouth.publishConfig,
+      router.publishConfig = {
+        ...router.publishConfig,
         author: peerIdFromPrivateKey(voice.privateKey),
         key,
         privateKey: voice.privateKey,
       };
-      overlays[at]?.publish('reports', reportOf(voices, said, uids)).then(
+      overlays[at]?.publish('reports', reportOf(identities, sentCount, uids)).then(
         () => {
           reports += 1;
         },
@@ -121,22 +121,22 @@ async function run([
     }
     await sleep(10);
   }
-  clearInterval(tell);
+  clearInterval(progress);
   await Promise.all(overlays.map((overlay) => overlay.stop()));
   process.disconnect?.();
 }
 
 /** The report of a training validator. */
-function reportOf(voices: readonly Voice[], said: number, models: readonly string[]): Uint8Array {
-  const at = said % voices.length;
-  const turn = Math.floor(said / voices.length);
+function reportOf(identities: readonly Identity[], sentCount: number, models: readonly string[]): Uint8Array {
+  const at = sentCount % identities.length;
+  const turn = Math.floor(sentCount / identities.length);
   const neighbours = Array.from(
-    { length: Math.min(JUDGED, voices.length - 1) },
-    (_, n) => voices[(at + n + 1) % voices.length],
+    { length: Math.min(JUDGED, identities.length - 1) },
+    (_, n) => identities[(at + n + 1) % identities.length],
   );
   const report: Report = {
     v: 1,
-    node: voices[at]?.name ?? '',
+    node: identities[at]?.name ?? '',
     at: Date.now(),
     charterSeq: 1,
     peers: JUDGED,

@@ -13,7 +13,7 @@ const LIMIT_MS = 300_000;
 const SILENCE_MS = 33_000;
 
 /** Validators without a fleet, for measuring how the operator handles changes. */
-export interface Herd {
+export interface SettledValidators {
   readonly stage: Stage;
   readonly watch: NodeWatch;
   readonly operator: OperatorProcess;
@@ -21,7 +21,7 @@ export interface Herd {
   close(): Promise<void>;
 }
 
-export async function settledHerd(count: number): Promise<Herd> {
+export async function settledValidators(count: number): Promise<SettledValidators> {
   const stage = await Stage.open([NAMESPACE]);
   const watch = stage.watch(NAMESPACE);
   try {
@@ -62,7 +62,7 @@ export async function settledHerd(count: number): Promise<Herd> {
 export type Retain = ValidatorNode['spec']['storage']['retain'];
 
 /** Changes a spec as a user would. */
-export const change = ({ stage }: Herd, name: string, retain: Retain): Promise<Existing<ValidatorNode>> =>
+export const change = ({ stage }: SettledValidators, name: string, retain: Retain): Promise<Existing<ValidatorNode>> =>
   stage.client.patch(ValidatorNode, { namespace: NAMESPACE, name }, { spec: { storage: { retain } } });
 
 /** Whether the status refers to this generation or a later one. */

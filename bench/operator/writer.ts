@@ -59,7 +59,7 @@ if (import.meta.main) {
 }
 
 /** Number of ValidatorNodes that are created in parallel. */
-const PERSONS = 16;
+const PARALLEL_CREATES = 16;
 
 type Send = (method: Dispatcher.HttpMethod, path: string, body: object, type?: string) => Promise<string>;
 
@@ -84,7 +84,8 @@ async function run(task: Task): Promise<void> {
     return text;
   };
   try {
-    if (task.do === 'create') await each(task.count, PERSONS, async (at) => void (await createNode(send, task, at)));
+    if (task.do === 'create')
+      await each(task.count, PARALLEL_CREATES, async (at) => void (await createNode(send, task, at)));
     else await Promise.all([everything(send, task), charters(send, task)]);
   } finally {
     await pool.close();
@@ -155,7 +156,7 @@ async function everything(send: Send, task: Task & { readonly do: 'everything' }
     const status = async (): Promise<void> => {
       wrote += 1;
       await patch('/status', {
-        status: { ...shape.status, ...said(shape.status, wrote), stake: { publicKey, reserved: true } },
+        status: { ...shape.status, ...changedConditions(shape.status, wrote), stake: { publicKey, reserved: true } },
       });
     };
     await status();
@@ -170,7 +171,7 @@ async function everything(send: Send, task: Task & { readonly do: 'everything' }
 }
 
 /** Changes the conditions, so that each write has an effect. */
-function said(status: object, wrote: number): object {
+function changedConditions(status: object, wrote: number): object {
   const { conditions = [] } = status as { readonly conditions?: readonly { readonly message: string }[] };
   return { conditions: conditions.map((condition) => ({ ...condition, message: `${condition.message} ${wrote}` })) };
 }

@@ -11,21 +11,26 @@ export class Watch {
   /** Bytes of chunks that were written. */
   moved = 0;
   /** Number of measurements. */
-  looks = 0;
+  polls = 0;
   readonly #cluster: Cluster;
   readonly #machines: readonly string[];
-  readonly #tell: (line: string) => void;
+  readonly #progress: (line: string) => void;
   #chunks: readonly string[];
   readonly #before = new Map<string, Volume>();
   readonly #stop = new AbortController();
   #running: Promise<void> | undefined;
   #failure: unknown;
 
-  constructor(cluster: Cluster, machines: readonly string[], chunks: readonly string[], tell: (line: string) => void) {
+  constructor(
+    cluster: Cluster,
+    machines: readonly string[],
+    chunks: readonly string[],
+    progress: (line: string) => void,
+  ) {
     this.#cluster = cluster;
     this.#machines = machines;
     this.#chunks = chunks;
-    this.#tell = tell;
+    this.#progress = progress;
   }
 
   /** Switches to the chunks of another version. */
@@ -44,7 +49,7 @@ export class Watch {
   async stop(): Promise<void> {
     this.#stop.abort();
     await this.#running;
-    if (this.looks < 2) throw this.#failure ?? new Error('nobody looked');
+    if (this.polls < 2) throw this.#failure ?? new Error('the copies were not counted');
   }
 
   async #run(): Promise<void> {
@@ -58,7 +63,7 @@ export class Watch {
   }
 
   #take(census: Census): void {
-    this.looks += 1;
+    this.polls += 1;
     const now = copies(this.#chunks, census);
     const least = Math.min(...now);
     if (least < this.least) {
@@ -67,14 +72,14 @@ export class Watch {
         const chunks = this.#chunks.filter((cid) => volume.blocks.has(cid)).length;
         return `${volume.validator} ${chunks}${census.live.has(volume.validator) ? '' : ' (not ready)'}`;
       });
-      this.#tell(
+      this.#progress(
         `  ${now.filter((count) => count === least).length} chunks have ${least} live copies; ${held.join(', ')}`,
       );
     }
     for (const volume of census.volumes) {
       const before = this.#before.get(volume.folder);
       // The folder of a new volume appears with its first block.
-      const known = before?.blocks ?? (this.looks === 1 ? volume.blocks : undefined);
+      const known = before?.blocks ?? (this.polls === 1 ? volume.blocks : undefined);
       for (const cid of this.#chunks) {
         const file = volume.blocks.get(cid);
         if (file !== undefined && known?.get(cid)?.inode !== file.inode) this.moved += file.bytes;

@@ -4,7 +4,7 @@ import { FLEET, REPLICAS } from './fleet.ts';
 import { type Census, onMachine, type Volume } from './list-chunks.ts';
 import type { Stage, Version } from './stage.ts';
 
-/** A caused failure and the expected result. */
+/** An injected fault and the expected result. */
 export interface Disturbance {
   /** Description. */
   readonly what: string;
@@ -32,7 +32,7 @@ function fullest({ volumes }: Census, { chunks }: Version, but: readonly string[
 }
 
 /** All validators on the same node. */
-function crowded(census: Census, version: Version): readonly Volume[] {
+function onSameNode(census: Census, version: Version): readonly Volume[] {
   const { machine: on } = fullest(census, version);
   return census.volumes.filter(({ machine: at }) => at === on);
 }
@@ -52,11 +52,11 @@ const volume: Disturb = async (stage, version, census, spared) => {
 
 /** Damages all chunks of one validator. */
 const rot: Disturb = async (_stage, version, census, spared) => {
-  const rotten = fullest(census, version, spared);
-  await flip(rotten, version);
+  const damaged = fullest(census, version, spared);
+  await flip(damaged, version);
   return {
-    what: `bytes were flipped in all chunks of ${rotten.validator}`,
-    lost: bytesOf([rotten], version),
+    what: `bytes were flipped in all chunks of ${damaged.validator}`,
+    lost: bytesOf([damaged], version),
     replicas: REPLICAS,
   };
 };
@@ -85,7 +85,7 @@ const together =
 /** Kills a node, and restarts it after the repair. */
 const machine: Disturb = async (stage, version, census) => {
   const { machine: gone } = fullest(census, version);
-  const on = crowded(census, version);
+  const on = onSameNode(census, version);
   await command('docker', ['kill', gone]);
   return {
     what: `${gone} vanished with ${namesOf(on).join(', ')}`,
@@ -101,7 +101,7 @@ const machine: Disturb = async (stage, version, census) => {
 /** Drains a node with `kubectl drain`. */
 const drain: Disturb = async (stage, version, census) => {
   const { machine: leaves } = fullest(census, version);
-  const on = crowded(census, version);
+  const on = onSameNode(census, version);
   const begun = Date.now();
   const { cluster } = stage;
   await cluster.kubectl('drain', leaves, '--ignore-daemonsets', '--delete-emptydir-data', '--timeout=900s');
@@ -190,6 +190,6 @@ export const DISTURBANCES: Readonly<Record<PartName, Disturb>> = {
   drain,
   disk,
   shrink,
-  drainRot: together(drain, rot, crowded),
+  drainRot: together(drain, rot, onSameNode),
   shrinkVolume: together(shrink, volume, surplus),
 };

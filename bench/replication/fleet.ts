@@ -9,9 +9,9 @@ export const FLEET = 'flock';
 export const REPLICAS = 3;
 
 /** Wait between exchanges that effectively stops training. */
-export const CALM_MILLISECONDS = 3_600_000;
+export const IDLE_WAIT_MS = 3_600_000;
 /** Wait between exchanges until a version is certified. */
-export const BUSY_MILLISECONDS = 20_000;
+export const TRAINING_WAIT_MS = 20_000;
 
 /**
  * A fleet with a model of the given size. It uses few rows, since the model is large for the machine. A version is
@@ -32,7 +32,7 @@ export const manifest = (mib: number, validators: number): readonly object[] => 
       },
       data: { source: { builtin: 'digits' }, classes: 10, scale: '16', split: { testRows: 8 } },
       learning: {
-        waitMilliseconds: BUSY_MILLISECONDS,
+        waitMilliseconds: TRAINING_WAIT_MS,
         localSteps: 1,
         batchSize: 1,
         checkpointSeconds: 3600,

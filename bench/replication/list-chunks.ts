@@ -85,7 +85,7 @@ export function copies(chunks: readonly string[], { volumes, live }: Census): re
 }
 
 /** Number of damaged files of these chunks on live disks. */
-export async function unsound(chunks: ReadonlySet<string>, { volumes, live }: Census): Promise<number> {
+export async function countDamaged(chunks: ReadonlySet<string>, { volumes, live }: Census): Promise<number> {
   const wrong = await Promise.all(
     volumes
       .filter(({ validator }) => live.has(validator))

@@ -43,10 +43,10 @@ if (values.help) {
   process.exit(0);
 }
 
-const tell = (line: string): void => console.error(line);
-const parts = new Parts<PartName, Row>(PARTS, values.only, tell);
+const progress = (line: string): void => console.error(line);
+const parts = new Parts<PartName, Row>(PARTS, values.only, progress);
 const [mib, validators] = [wholeNumber('mib', values.mib), wholeNumber('validators', values.validators)];
-const stage = await Stage.make(mib, validators, tell);
+const stage = await Stage.make(mib, validators, progress);
 try {
   for (const part of Object.keys(PARTS) as PartName[]) await parts.run(part, () => measure(part));
   console.log(table(parts.rows));
@@ -59,23 +59,23 @@ async function measure(part: PartName): Promise<readonly Row[]> {
   await stage.allReady(WITHIN);
   const before = await stage.whole(REPLICAS, WITHIN);
   const census = await stage.census();
-  const watch = new Watch(stage.cluster, stage.machines, before.chunks, tell);
+  const watch = new Watch(stage.cluster, stage.machines, before.chunks, progress);
   watch.start(census);
   const begun = performance.now();
   const { what, lost, replicas, version, undo } = await DISTURBANCES[part](stage, before, census);
-  tell(`  ${what}`);
+  progress(`  ${what}`);
   if (version !== undefined) watch.follow(version.chunks);
   const { chunks } = await stage.whole(replicas, WITHIN).finally(() => watch.stop());
   const seconds = (performance.now() - begun) / 1000;
   const rows: Row[] = [
-    row(`${part}_least_copies`, watch.least, 'copies', `${what}; looked ${watch.looks} times`),
+    row(`${part}_least_copies`, watch.least, 'copies', `${what}; looked ${watch.polls} times`),
     row(`${part}_repair_s`, seconds, 's', `to ${replicas} sound live copies of each of ${chunks.length} chunks`),
   ];
   if (part !== 'disk') {
     const detail = `${mibOf(watch.moved)} written, ${mibOf(lost)} lost`;
     rows.push(row(`${part}_moved_vs_lost`, watch.moved / lost, '', detail));
   }
-  for (const { name, value, detail } of rows) tell(`  ${name} ${value}: ${detail}`);
+  for (const { name, value, detail } of rows) progress(`  ${name} ${value}: ${detail}`);
   await undo?.();
   return rows;
 }

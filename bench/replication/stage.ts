@@ -2,8 +2,8 @@ import { writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Cluster, command, condition, eventually, type KubeObject } from '../../test/e2e/cluster.ts';
-import { BUSY_MILLISECONDS, CALM_MILLISECONDS, FLEET, MODEL, manifest, REPLICAS } from './fleet.ts';
-import { type Census, copies, readManifest, takeCensus, unsound } from './list-chunks.ts';
+import { FLEET, IDLE_WAIT_MS, MODEL, manifest, REPLICAS, TRAINING_WAIT_MS } from './fleet.ts';
+import { type Census, copies, countDamaged, readManifest, takeCensus } from './list-chunks.ts';
 
 const NAME = 'murmuration-replication';
 /** Time limit for each operation in seconds. */
@@ -28,22 +28,27 @@ export class Stage {
   readonly validators: number;
   /** Names of the nodes, which are containers. */
   readonly machines: readonly string[];
-  readonly #tell: (line: string) => void;
+  readonly #progress: (line: string) => void;
 
-  private constructor(cluster: Cluster, validators: number, machines: readonly string[], tell: (line: string) => void) {
+  private constructor(
+    cluster: Cluster,
+    validators: number,
+    machines: readonly string[],
+    progress: (line: string) => void,
+  ) {
     this.cluster = cluster;
     this.validators = validators;
     this.machines = machines;
-    this.#tell = tell;
+    this.#progress = progress;
   }
 
   /** Creates everything, or reuses the cluster of the last run with KEEP=1. */
-  static async make(mib: number, validators: number, tell: (line: string) => void): Promise<Stage> {
+  static async make(mib: number, validators: number, progress: (line: string) => void): Promise<Stage> {
     const file = join(tmpdir(), `${NAME}.yaml`);
     const documents = manifest(mib, validators).map((one) => JSON.stringify(one));
     await writeFile(file, documents.join('\n---\n'));
     await command('npx', ['tsc', '-p', 'tsconfig.build.json']);
-    tell('creating the cluster and the fleet');
+    progress('creating the cluster and the fleet');
     const up = ['dist/cli/main.js', 'up', '--cluster', 'kind', '--name', NAME, '--manifest', file, '--timeout', '20m'];
     await command(process.execPath, up);
     const kubeconfig = (await command('bash', ['tools/cluster.sh', 'create', NAME])).trim();
@@ -51,7 +56,7 @@ export class Stage {
     const machines = (await cluster.list('node'))
       .filter(({ metadata }) => metadata.labels?.['node-role.kubernetes.io/control-plane'] === undefined)
       .map(({ metadata }) => metadata.name);
-    const stage = new Stage(cluster, validators, machines, tell);
+    const stage = new Stage(cluster, validators, machines, progress);
     await stage.#certify(0);
     await stage.whole(REPLICAS, WITHIN);
     return stage;
@@ -67,7 +72,7 @@ export class Stage {
 
   /** Starts or stops training, and with it the certification of new versions. */
   async #learn(isWanted: boolean): Promise<void> {
-    const waitMilliseconds = isWanted ? BUSY_MILLISECONDS : CALM_MILLISECONDS;
+    const waitMilliseconds = isWanted ? TRAINING_WAIT_MS : IDLE_WAIT_MS;
     await this.cluster.patch('mdl', MODEL, { spec: { learning: { waitMilliseconds } } });
   }
 
@@ -100,18 +105,17 @@ export class Stage {
     for (let past = age; !(await isCertified()); past += 1) {
       if (performance.now() > end) throw new Error(`no version is certified after ${WITHIN} s`);
       await this.#learn(true);
-      this.#tell(`waiting until all are older than ${past} updates`);
+      this.#progress(`waiting until all are older than ${past} updates`);
       const older = async (): Promise<boolean> => {
         const nodes = await this.cluster.list('vn');
         return nodes.length > 0 && nodes.every(({ status }) => (status?.updates ?? 0) > past);
       };
       await eventually('every validator to learn', WITHIN, older, 2);
       await this.#learn(false);
-      this.#tell('waiting for a version to be certified');
+      this.#progress('waiting for a version to be certified');
       await eventually('a version to be certified', AGREE_SECONDS, isCertified, 2).catch(() => undefined);
     }
-    await this.#learn(false); // a killed run may have left training enabled
-    // Restarted validators do one update. That must not lead to a new version.
+    await this.#learn(false); // A killed run may have left training enabled. Restarted validators do one update, which must not lead to a new version.
     await this.#every(NEVER);
   }
 
@@ -149,14 +153,14 @@ export class Stage {
         least = Math.min(...copies(version.chunks, census));
         const available = shards.map(({ status }) => status?.availableReplicas ?? 0);
         const now = `at least ${least} copies on disks, shards ${available.join(' ')} of ${replicas}`;
-        if (now !== said) this.#tell(`  ${now}`);
+        if (now !== said) this.#progress(`  ${now}`);
         said = now;
         const isRight = shards.every(
           ({ status }, at) =>
             (available[at] ?? 0) >= replicas && status.versionCid === version.cid && status.repair === undefined,
         );
         if (!isRight || least < replicas) return undefined;
-        return (await unsound(new Set(version.chunks), census)) === 0 ? version : undefined;
+        return (await countDamaged(new Set(version.chunks), census)) === 0 ? version : undefined;
       },
       2,
     );

@@ -48,7 +48,7 @@ const TASKS: readonly LargeTask[] = [
   },
 ];
 
-/** Mini-batches of larger models for each second of CPU time, beside TensorFlow for Python on one thread. */
+/** Mini-batches of larger models per second of CPU time, compared with TensorFlow for Python on one thread. */
 export async function largeSteps(rounds: number): Promise<readonly Row[]> {
   const peer = new PythonPeer(TENSORFLOW, 'tensorflow_peer.py');
   try {
@@ -56,7 +56,7 @@ export async function largeSteps(rounds: number): Promise<readonly Row[]> {
     for (const task of TASKS) {
       const ours = await stepper(task, task.layers);
       const found: (readonly [number, number])[] = [];
-      // The first round is not counted: the code is compiled in it.
+      // The first round is a warm-up, in which the code is compiled.
       for (let turn = 0; turn <= rounds; turn++) found.push([ours(), await peer.speed(task, ROWS)]);
       const [own, theirs] = [0, 1].map((who) => median(found.slice(1).map((each) => each[who] ?? Number.NaN)));
       const beside = { name: 'TensorFlow', value: theirs ?? Number.NaN };

@@ -7,7 +7,10 @@ const SMALL = 32;
 const COLUMNS = 64;
 const CLASSES = 10;
 
-/** How many times its weights a model takes, beyond what a small model takes. @param units of both hidden layers */
+/**
+ * The memory that a model needs beyond that of a small model, as a multiple of the size of its weights.
+ * @param units of both hidden layers
+ */
 export function memory(units: number): readonly Row[] {
   const weights = 4 * ((COLUMNS + 1) * units + (units + 1) * units + (units + 1) * CLASSES);
   const [base, peak] = [peakOf(SMALL), peakOf(units)];

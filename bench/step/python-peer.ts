@@ -6,7 +6,7 @@ import { installPython, type PythonPackage } from '../learning/processes/install
 
 const ONE_THREAD = { OMP_NUM_THREADS: '1', OPENBLAS_NUM_THREADS: '1', TF_CPP_MIN_LOG_LEVEL: '3' };
 
-/** A model for both programs, and how many of its steps take some 50 ms. */
+/** A model for both programs, and the number of steps that take about 50 ms. */
 export interface Task {
   readonly name: string;
   readonly columns: number;
@@ -27,7 +27,7 @@ export class PythonPeer {
     this.#answers = createInterface({ input: stdout })[Symbol.asyncIterator]();
   }
 
-  /** Steps for each second of CPU time. */
+  /** Steps per second of CPU time. */
   async speed(task: Task, rows: number): Promise<number> {
     this.#tasks.write(`${JSON.stringify({ ...task, rows })}\n`);
     const { value, done } = await this.#answers.next();

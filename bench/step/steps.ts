@@ -4,7 +4,7 @@ import { PythonPeer, type Task } from './python-peer.ts';
 import { CLASSES, layer, ROWS, stepper } from './stepper.ts';
 
 const NUMPY = { name: 'numpy', version: '2.4.6', modules: 'numpy' } as const;
-/** Does nothing, but a model with it is computed by TensorFlow.js. */
+/** This layer has no effect, but makes TensorFlow.js compute the model. */
 const DROPOUT = layer('Dropout', { rate: 0 });
 
 interface SmallTask extends Task {
@@ -21,7 +21,7 @@ const TASKS: readonly SmallTask[] = [
   { name: 'convolution_28_steps_s', columns: 784, hidden: null, steps: 6 },
 ];
 
-/** Mini-batches for each second of CPU time, beside NumPy. All take turns, since other programs may slow down the machine. */
+/** Mini-batches per second of CPU time, compared with NumPy. The programs take turns, since other load may slow down the machine. */
 export async function steps(rounds: number): Promise<readonly Row[]> {
   const peer = new PythonPeer(NUMPY, 'peer.py');
   try {
@@ -31,7 +31,7 @@ export async function steps(rounds: number): Promise<readonly Row[]> {
       const ours = await stepper(task, layers);
       const tensorFlow = await stepper(task, [DROPOUT, ...layers]);
       const found: Readonly<Record<'ours' | 'numPy' | 'tensorFlow', number>>[] = [];
-      // The first round is not counted: the code is compiled in it.
+      // The first round is a warm-up, in which the code is compiled.
       for (let turn = 0; turn <= rounds; turn++) {
         found.push({ ours: ours(), numPy: await peer.speed(task, ROWS), tensorFlow: tensorFlow() });
       }
@@ -45,7 +45,7 @@ export async function steps(rounds: number): Promise<readonly Row[]> {
   }
 }
 
-/** Without a hidden layer, those of the preset cnn. */
+/** Without a hidden layer, these are the layers of the preset cnn. */
 function layersOf({ columns, hidden }: SmallTask): readonly object[] {
   const classes = layer('Dense', { units: CLASSES, activation: 'softmax' });
   if (hidden !== null) return [layer('Dense', { units: hidden, activation: 'relu' }), classes];

@@ -6,13 +6,13 @@ import { ModelSpec } from '../../src/api/index.ts';
 import { CheckpointStore, createLearner, freeSnapshot } from '../../src/learning/index.ts';
 
 /**
- * A process that trains, exchanges, evaluates and saves one model as a validator does, and then prints its greatest memory in bytes.
- * Its argument is the number of units of two hidden layers.
+ * A process that trains, exchanges, evaluates and saves one model as a validator does, and then prints its peak memory in bytes. Its
+ * argument is the number of units of two hidden layers.
  */
 const units = Number(process.argv[2]);
 const ROUNDS = 4;
 /** Other programs may take most of the processor time. */
-const PATIENCE_MILLISECONDS = 3_600_000;
+const TIMEOUT_MS = 3_600_000;
 
 const hidden = { class_name: 'Dense', config: { units, activation: 'relu' } };
 const spec = ModelSpec.parse({
@@ -27,8 +27,8 @@ const learner = createLearner({
   partition: { index: 0, of: 1 },
   data: readFileSync(new URL('../../data/digits.csv.gz', import.meta.url)),
   backend: 'wasm',
-  deadlineMilliseconds: PATIENCE_MILLISECONDS,
-  startStallMilliseconds: PATIENCE_MILLISECONDS,
+  deadlineMilliseconds: TIMEOUT_MS,
+  startStallMilliseconds: TIMEOUT_MS,
   log: () => undefined,
 });
 const peak = (): number => process.resourceUsage().maxRSS * 1024;

@@ -80,8 +80,8 @@ if (values.help) {
   process.exit(0);
 }
 
-const tell = (line: string): void => console.error(line);
-const parts = new Parts<keyof typeof PARTS, Row>(PARTS, values.only, tell);
+const progress = (line: string): void => console.error(line);
+const parts = new Parts<keyof typeof PARTS, Row>(PARTS, values.only, progress);
 const settings = values.libtorrent === 'none' ? [] : values.libtorrent.split(',');
 for (const name of settings) {
   if (!LIBTORRENT_SETTINGS.includes(name as LibtorrentSetting))
@@ -101,7 +101,7 @@ const race = new Race({
   rounds: wholeNumber('rounds', values.rounds),
   libtorrent: settings as readonly LibtorrentSetting[],
   folder: values.folder,
-  tell,
+  progress,
 });
 
 await parts.run('crowd16', () => race.crowd16(large));

@@ -52,7 +52,7 @@ export function measure(outcome: SwarmOutcome, fullRate: number | undefined): Me
 export const slowest = (times: readonly number[]): number => Math.max(...times);
 
 /** Formats the results as one line. @param bestMs the minimum time, if known */
-export function inWords(measures: Measures, bestMs: number | undefined): string {
+export function formatMeasures(measures: Measures, bestMs: number | undefined): string {
   const { times, seedEgress, wastedPct, cpuMsPerMb, maxRssMb, aboveIdleMb, loopMs, wire, othersPct } = measures;
   const time = (ms: number): string =>
     `${(ms / 1000).toFixed(2)} s${bestMs === undefined ? '' : ` (${(bestMs / ms).toFixed(3)})`}`;

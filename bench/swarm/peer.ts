@@ -24,23 +24,23 @@ async function run(path: string): Promise<void> {
   const go = async (at: number): Promise<void> => {
     await sleep(Math.max(0, at - monotonicMs()));
     loop.reset();
-    forgetMostRss();
+    resetPeakRss();
     if (config.role !== 'receiver') return peer.publish();
     await peer.fetch(config.version ?? '');
-    tell({ event: 'done', ms: monotonicMs() - at });
+    emit({ event: 'done', ms: monotonicMs() - at });
   };
   const execute = async (command: PeerCommand): Promise<void> => {
     switch (command.do) {
       case 'meet':
         await peer.meet();
         loop.enable();
-        return tell({ event: 'ready' });
+        return emit({ event: 'ready' });
       case 'go':
         return go(command.at);
       case 'stats': {
         const { user, system } = process.cpuUsage();
         const late = (ns: number): number => Math.max(0, ns / 1e6 - LOOP_RESOLUTION_MS);
-        return tell({
+        return emit({
           event: 'stats',
           ...peer.stats(),
           cpuMs: (user + system) / 1000,
@@ -55,10 +55,10 @@ async function run(path: string): Promise<void> {
   };
   commands.on('line', (line) => {
     execute(JSON.parse(line) as PeerCommand).catch((error: unknown) => {
-      tell({ event: 'failed', why: error instanceof Error ? (error.stack ?? error.message) : String(error) });
+      emit({ event: 'failed', why: error instanceof Error ? (error.stack ?? error.message) : String(error) });
     });
   });
-  tell({ event: 'up', ...(peer.version === undefined ? {} : { version: peer.version }) });
+  emit({ event: 'up', ...(peer.version === undefined ? {} : { version: peer.version }) });
 }
 
 /** Resident memory of this process. MB (10^6 bytes) */
@@ -69,10 +69,10 @@ function residentMb(what: 'VmRSS' | 'VmHWM'): number {
 }
 
 /** Resets the peak memory VmHWM (proc(5), clear_refs). */
-const forgetMostRss = (): void => writeFileSync('/proc/self/clear_refs', '5');
+const resetPeakRss = (): void => writeFileSync('/proc/self/clear_refs', '5');
 
 const monotonicMs = (): number => Number(process.hrtime.bigint()) / 1e6;
 
-function tell(event: PeerEvent): void {
+function emit(event: PeerEvent): void {
   process.stdout.write(`${JSON.stringify(event)}\n`);
 }

@@ -2,7 +2,7 @@ import { availableParallelism } from 'node:os';
 import { median, round, row } from '../figures.ts';
 import { type Engine, type LibtorrentSetting, libtorrent, ours } from './engines.ts';
 import type { Row } from './figures.ts';
-import { inWords, type Measures, measure, slowest } from './measures.ts';
+import { formatMeasures, type Measures, measure, slowest } from './measures.ts';
 import { type Part, swarm } from './run-swarm.ts';
 import { boundMs, crowd, leavers, liars, pair, type Size, slow, staggered } from './scenarios.ts';
 
@@ -11,7 +11,7 @@ export interface RaceOptions {
   readonly libtorrent: readonly LibtorrentSetting[];
   /** Folder for the files of the peers. */
   readonly folder: string;
-  readonly tell: (line: string) => void;
+  readonly progress: (line: string) => void;
 }
 
 type Results = ReadonlyMap<Engine, readonly Measures[]>;
@@ -193,11 +193,11 @@ export class Race {
   }
 
   async #turns(what: string, engines: readonly Engine[], shape: Shape): Promise<Results> {
-    const { rounds, folder, tell } = this.#init;
+    const { rounds, folder, progress } = this.#init;
     const results = new Map<Engine, Measures[]>();
     for (let turn = 1; turn <= rounds; turn += 1) {
       for (const engine of engines) {
-        tell(`  ${what}, round ${turn} of ${rounds}, ${engine.name}`);
+        progress(`  ${what}, round ${turn} of ${rounds}, ${engine.name}`);
         try {
           const outcome = await swarm(
             {
@@ -210,16 +210,16 @@ export class Race {
               limitMs: shape.limitMs,
               folder,
             },
-            (line) => tell(`    ${line}`),
+            (line) => progress(`    ${line}`),
           );
           const measures = measure(outcome, shape.mbit);
-          tell(`  ${engine.name}: ${inWords(measures, shape.bestMs)}`);
+          progress(`  ${engine.name}: ${formatMeasures(measures, shape.bestMs)}`);
           results.set(engine, [...(results.get(engine) ?? []), measures]);
         } catch (error) {
           // Continue if libtorrent fails.
           if (engine === this.#ours) throw error;
           process.exitCode = 1;
-          tell(`  ${engine.name} failed: ${String(error)}`);
+          progress(`  ${engine.name} failed: ${String(error)}`);
         }
       }
     }

@@ -69,7 +69,7 @@ const MEET_LIMIT_MS = 120_000;
 const SETTLE_MS = 3000;
 /** Time between the start command and the start, so that all peers receive it before. */
 const NOTICE_MS = 500;
-const TELL_MS = 10_000;
+const PROGRESS_MS = 10_000;
 
 const open = new Set<() => Promise<void>>();
 for (const signal of ['SIGINT', 'SIGTERM'] as const) {
@@ -79,7 +79,7 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) {
 }
 
 /** Creates links and processes, distributes a file, and removes everything. */
-export async function swarm(plan: SwarmPlan, tell: (line: string) => void): Promise<SwarmOutcome> {
+export async function swarm(plan: SwarmPlan, progress: (line: string) => void): Promise<SwarmOutcome> {
   const { engine, parts } = plan;
   const folder = await folderIn(plan.folder);
   const peers: PeerProcess[] = [];
@@ -97,7 +97,7 @@ export async function swarm(plan: SwarmPlan, tell: (line: string) => void): Prom
   };
   open.add(close);
   try {
-    tell(`${engine.name}: starting ${parts.length + 1} processes`);
+    progress(`${engine.name}: starting ${parts.length + 1} processes`);
     links = await Links.open([plan.seedRate, ...parts.map(({ rate }) => rate)]);
     const { addresses } = links;
     const reachedAt = plan.delayMs === 0 ? addresses : links.doors;
@@ -143,7 +143,7 @@ export async function swarm(plan: SwarmPlan, tell: (line: string) => void): Prom
     const wireBefore = await links.wire();
     const machineBefore = machineCpuMs();
     const at = monotonicMs() + NOTICE_MS;
-    tell(`${engine.name}: all are connected, go`);
+    progress(`${engine.name}: all are connected, go`);
     seed.tell({ do: 'go', at });
     for (const [index, peer] of others.entries()) peer.tell({ do: 'go', at: at + (parts[index]?.startMs ?? 0) });
     const leaving = new AbortController();
@@ -164,14 +164,14 @@ export async function swarm(plan: SwarmPlan, tell: (line: string) => void): Prom
       return ms;
     });
     const wanted = parts.filter(({ role, leaveMs }) => role === 'receiver' && leaveMs === undefined).length;
-    const progress = setInterval(() => {
-      tell(`${engine.name}: ${((monotonicMs() - at) / 1000).toFixed(0)} s, ${finished} of ${wanted} have it`);
-    }, TELL_MS);
+    const reporting = setInterval(() => {
+      progress(`${engine.name}: ${((monotonicMs() - at) / 1000).toFixed(0)} s, ${finished} of ${wanted} have it`);
+    }, PROGRESS_MS);
     let took: readonly (number | undefined)[];
     try {
       took = await within(plan.limitMs, 'all have the file', Promise.all(times));
     } finally {
-      clearInterval(progress);
+      clearInterval(reporting);
       leaving.abort();
     }
     await leave;

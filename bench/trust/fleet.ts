@@ -8,7 +8,7 @@ const MODEL_SPEC = {
   architecture: { preset: 'mlp' },
   data: { source: { builtin: 'digits' }, classes: 10, scale: '16', split: { testRows: 120 } },
   learning: { waitMilliseconds: 3_000, localSteps: 10, optimizer: { learningRate: '0.1' } },
-  // About a version every ten seconds.
+  // This gives about one version every ten seconds.
   versions: { everyAge: 40, quorum: '2/3', minimumVoters: 2, keep: KEPT },
   shards: { count: 2, replicas: 3, chunkBytes: 2_048 },
 };
@@ -27,7 +27,7 @@ export const VALIDATOR = {
   podTemplate: { spec: { containers: [PATIENT] } },
 };
 
-/** A small model and four validators that certify a version of it again and again. */
+/** A small model and four validators that keep certifying versions of it. */
 export const manifest = {
   apiVersion: 'v1',
   kind: 'List',

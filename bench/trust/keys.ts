@@ -16,14 +16,14 @@ async function removeNode(stage: Stage, name: string): Promise<void> {
   await stage.cluster.kubectl('delete', 'vn', name, '--timeout=180s');
 }
 
-/** Copies the volume of a validator, lets the fleet go on voting, and puts the old copy back. */
+/** Copies the volume of a validator, lets the fleet continue voting, and restores the old copy. */
 export const oldVolume: Scenario = async (stage) => {
   const validator = `${FLEET}-1`;
   const { machine, folder } = await stage.volume(validator);
   const copy = `/var/${validator}.copy`;
   await onMachine(machine, `rm -rf ${copy} && cp -a ${folder} ${copy}`);
   await stage.versions(4, 120);
-  // Nobody may start the validator while its volume is changed.
+  // The validator must not start while its volume is changed.
   await stage.cluster.system.kubectl('scale', 'deployment', '--all', '--replicas=0');
   await stage.cluster.system.kubectl('wait', '--for=delete', 'pod', '--all', '--timeout=120s');
   await stage.cluster.kubectl('delete', 'pod', validator, '--timeout=60s');
@@ -34,7 +34,7 @@ export const oldVolume: Scenario = async (stage) => {
   return `${validator} went on with a volume that lacked at least four of its votes`;
 };
 
-/** A second ValidatorNode names the stake key of a running validator, and somebody deletes the reservation of the key. */
+/** A second ValidatorNode names the stake key of a running validator, and the reservation of the key is deleted. */
 export const sharedKey: Scenario = async (stage) => {
   const [owner, twin] = [`${FLEET}-2`, 'twin'];
   await stage.cluster.apply(nodeNamed(twin, { stake: { keySecretRef: { name: `${owner}-stake` } } }));
@@ -76,7 +76,7 @@ export const killedOperator: Scenario = async (stage) => {
   return 'the next operator went on with the same key';
 };
 
-/** The active operator freezes until another one is active, and then goes on while a pod has to be replaced. */
+/** The active operator freezes until another one is active, and then resumes while a pod has to be replaced. */
 export const twoOperators: Scenario = async (stage) => {
   const frozen = await stage.leader();
   const pod = (await stage.operators()).find(({ metadata }) => metadata.name === frozen);
@@ -106,7 +106,7 @@ export const twoOperators: Scenario = async (stage) => {
   return 'the frozen one gave up its role, and the validator was replaced once';
 };
 
-/** Makes `Date` of a Node process wrong. */
+/** Skews `Date` in a Node process. */
 const wrongClock = (minutes: number): string => {
   const script =
     `const D=Date,o=${minutes * 60_000};globalThis.Date=class extends D{` +
@@ -126,7 +126,7 @@ export const wrongTime: Scenario = async (stage) => {
   };
   let before = '';
   for (const minutes of [0, 10, -10]) {
-    stage.tell(`clock ${minutes} minutes off`);
+    stage.progress(`clock ${minutes} minutes off`);
     await stage.cluster.apply(node(minutes));
     const isNew = async (): Promise<boolean> => {
       const pod = await stage.cluster.get('pod', name);

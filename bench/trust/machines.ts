@@ -4,7 +4,7 @@ import { FLEET, VALIDATORS } from './fleet.ts';
 import type { Scenario } from './scenario.ts';
 import { isReady } from './stage.ts';
 
-/** The kubelet of a machine stops, but its containers go on running, and somebody deletes a pod there by force. */
+/** The kubelet of a machine stops, but its containers keep running, and a pod there is force-deleted. */
 export const lostMachine: Scenario = async (stage) => {
   const { machine, validator } = await stage.lonely();
   await onMachine(machine, 'systemctl stop kubelet');
@@ -44,7 +44,7 @@ export const partition: Scenario = async (stage) => {
   try {
     await eventually('the operator to notice', 90, async () => !isReady(await stage.node(validator)));
     await change('next');
-    // Three of four validators are left, the fewest that can certify versions.
+    // Three of four validators are left, which is the smallest quorum.
     await stage.versions(3, 120);
     during = await updated();
   } finally {

@@ -15,7 +15,7 @@ const SCENARIOS = {
   volume: 'the volume of a validator is restored from an old copy',
   key: 'two ValidatorNodes name one stake key, and its reservation is deleted',
   killed: 'both operators are killed while a stake key is being reserved',
-  operators: 'the active operator freezes, and goes on when another one is active',
+  operators: 'the active operator freezes, and resumes when another one is active',
   clock: 'the clock of a validator jumps to 10 minutes ahead, and to 10 minutes behind',
   image: 'the fleet is upgraded to an image that crashes',
   partition: 'the fleet is upgraded while one machine is cut off from the others',
@@ -55,12 +55,12 @@ const names = (values.only?.split(',') ?? Object.keys(SCENARIOS)) as readonly Na
 const unknown = names.find((name) => !(name in SCENARIOS));
 if (unknown !== undefined) refuse(`There is no scenario "${unknown}". See --help.`);
 
-const tell = (line: string): void => console.error(`${new Date().toISOString().slice(11, 19)} ${line}`);
-const stage = await Stage.make(tell);
+const progress = (line: string): void => console.error(`${new Date().toISOString().slice(11, 19)} ${line}`);
+const stage = await Stage.make(progress);
 const records = new Records(stage);
 const rows: string[][] = [];
 try {
-  tell('building the images');
+  progress('building the images');
   const now = await stage.build();
   const before = names.includes('releases') ? await stage.buildCommit(values.before) : now;
   const scenarios: Readonly<Record<Name, Scenario>> = {
@@ -92,7 +92,7 @@ console.log(`\n${votes} votes on ${heights} heights: ${faults.length === 0 ? 'no
 if (faults.length > 0) process.exitCode = 1;
 
 async function run(name: Name, scenario: Scenario): Promise<void> {
-  tell(`${name}: ${SCENARIOS[name]}`);
+  progress(`${name}: ${SCENARIOS[name]}`);
   records.begin();
   let seen: string;
   try {
@@ -100,13 +100,15 @@ async function run(name: Name, scenario: Scenario): Promise<void> {
     await stage.replicated(180);
   } catch (error) {
     process.exitCode = 1;
-    tell(String(error));
+    progress(String(error));
     seen = `FAILED: ${String(error).split('\n')[0]}`;
   }
   const { versions, longestPause, fewestCopies } = await records.end();
   // Each scenario waits for new versions, so without any the records are incomplete.
   if (versions === 0 || fewestCopies < 1) process.exitCode = 1;
-  tell(`${name}: ${seen}; ${versions} versions, longest pause ${longestPause.toFixed(0)} s, ${fewestCopies} copies`);
+  progress(
+    `${name}: ${seen}; ${versions} versions, longest pause ${longestPause.toFixed(0)} s, ${fewestCopies} copies`,
+  );
   rows.push([
     `\`${name}\``,
     SCENARIOS[name],

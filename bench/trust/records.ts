@@ -21,8 +21,8 @@ export interface Span {
 }
 
 /**
- * Collects from the volumes of all validators, while they run, what their signers have recorded, the certificates with the votes in them, and
- * the evidence of double votes that validators have heard. Volumes that are deleted or restored later stay in these records.
+ * Collects from the volumes of all running validators the records of their signers, the certificates with their votes, and the evidence of
+ * double votes. The records keep what they read from volumes that are later deleted or restored.
  */
 export class Records {
   /** Versions by stake key, model and age. */
@@ -84,7 +84,7 @@ export class Records {
     return this.#certified.size;
   }
 
-  /** Everything that must not be there. */
+  /** All violations that were found. */
   get faults(): readonly string[] {
     const twice = (what: string, versions: ReadonlyMap<string, ReadonlySet<string>>): readonly string[] =>
       [...versions].filter(([, all]) => all.size > 1).map(([of, all]) => `${what} ${of}: ${[...all].join(', ')}`);
@@ -151,7 +151,7 @@ export class Records {
     this.#versions += 1;
   }
 
-  /** Counts the copies of the newest certified version, as validators know it: without an operator, the Model's status is old. */
+  /** Counts the copies of the newest certified version, as validators know it. Without an operator, the Model's status is stale. */
   async #count(): Promise<void> {
     const { version } = this.#newest;
     if (version === '') return;

@@ -3,7 +3,7 @@ import { FLEET, VALIDATORS } from './fleet.ts';
 import type { Scenario } from './scenario.ts';
 import { isReady, isRolledBack, type Release, type Stage } from './stage.ts';
 
-/** Upgrades a running fleet from an earlier release to the present one, back, and forward again. */
+/** Upgrades a running fleet from an earlier release to the current one, rolls it back, and upgrades it again. */
 export const releases =
   (before: Release, now: Release): Scenario =>
   async (stage) => {
@@ -14,7 +14,7 @@ export const releases =
   };
 
 async function change(stage: Stage, to: Release): Promise<void> {
-  stage.tell(`changing to ${to.image}`);
+  stage.progress(`changing to ${to.image}`);
   const [keys, ages] = [await stage.keys(), await agesOf(stage)];
   await stage.install(to);
   await stage.ready(600, to.image);
@@ -36,7 +36,7 @@ async function modelsOf(stage: Stage): Promise<readonly ValidatorStatus['models'
 
 const agesOf = async (stage: Stage): Promise<readonly number[]> => (await modelsOf(stage)).map(({ age }) => age);
 
-/** The fleet is upgraded to an image whose program ends at once. */
+/** The fleet is upgraded to an image whose program exits at once. */
 export const brokenImage =
   ({ image }: Release): Scenario =>
   async (stage) => {

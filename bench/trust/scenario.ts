@@ -1,4 +1,4 @@
 import type { Stage } from './stage.ts';
 
-/** Causes a failure, waits until the fleet has recovered, and returns what was seen. Rejects if something is not as it must be. */
+/** Injects a fault, waits until the fleet has recovered, and returns the observations. Rejects if an expectation is not met. */
 export type Scenario = (stage: Stage) => Promise<string>;

@@ -20,18 +20,18 @@ export class Stage {
   readonly cluster: Cluster;
   readonly machines: readonly string[];
   readonly #helm: string;
-  readonly #tell: (line: string) => void;
+  readonly #progress: (line: string) => void;
 
-  private constructor(cluster: Cluster, machines: readonly string[], helm: string, tell: (line: string) => void) {
+  private constructor(cluster: Cluster, machines: readonly string[], helm: string, progress: (line: string) => void) {
     this.cluster = cluster;
     this.machines = machines;
     this.#helm = helm;
-    this.#tell = tell;
+    this.#progress = progress;
   }
 
   /** Creates the cluster, or reuses that of the last run with KEEP=1. */
-  static async make(tell: (line: string) => void): Promise<Stage> {
-    tell('creating the cluster');
+  static async make(progress: (line: string) => void): Promise<Stage> {
+    progress('creating the cluster');
     const cluster = new Cluster((await command('bash', ['tools/cluster.sh', 'create', NAME])).trim());
     const helm = (await command('bash', ['tools/get.sh', 'helm'])).trim();
     const nodes = await cluster.list('node');
@@ -42,7 +42,7 @@ export class Stage {
       cluster,
       nodes.map(({ metadata }) => metadata.name),
       helm,
-      tell,
+      progress,
     );
   }
 
@@ -50,8 +50,8 @@ export class Stage {
     await command('bash', ['tools/cluster.sh', 'delete', NAME]);
   }
 
-  tell(line: string): void {
-    this.#tell(`  ${line}`);
+  progress(line: string): void {
+    this.#progress(`  ${line}`);
   }
 
   /** Builds the image of these sources and loads it into the cluster. */
@@ -96,9 +96,9 @@ export class Stage {
     return (await this.cluster.get('mdl', MODEL))?.status?.version?.cid;
   }
 
-  /** Waits until all validators of the fleet are ready with this image, and no other change is going on. */
+  /** Waits until all validators of the fleet are ready with this image, and no other change is in progress. */
   async ready(within: number, image?: string): Promise<void> {
-    let said = '';
+    let logged = '';
     await eventually(
       'all validators to be ready',
       within,
@@ -107,9 +107,9 @@ export class Stage {
         const current = pods.filter((pod) => image === undefined || imageOf(pod) === image);
         const ready = nodes.filter(isReady);
         const now = `${ready.length} validators are ready, ${current.length} pods are current`;
-        if (now !== said) this.tell(now);
-        said = now;
-        // Validators that have returned to the template before are not updated.
+        if (now !== logged) this.progress(now);
+        logged = now;
+        // Validators that were rolled back to the previous template are not updated.
         const isSettled = fleet?.status?.updatedReplicas === VALIDATORS || isRolledBack(fleet);
         return isSettled && ready.length === VALIDATORS && current.length === VALIDATORS;
       },
@@ -117,7 +117,7 @@ export class Stage {
     );
   }
 
-  /** Waits for so many new certified versions. */
+  /** Waits for this number of new certified versions. */
   async versions(count: number, within: number): Promise<void> {
     let last = await this.certified();
     for (let seen = 0; seen < count; seen += 1) {
@@ -193,7 +193,7 @@ export class Stage {
 /** Whether the condition Ready of an object is true. */
 export const isReady = (object: KubeObject | undefined): boolean => condition(object, 'Ready').status === 'True';
 
-/** Whether the operator has undone the last upgrade of a fleet. */
+/** Whether the operator has rolled back the last upgrade of a fleet. */
 export const isRolledBack = (fleet: KubeObject | undefined): boolean => fleet?.status?.upgrade?.phase === 'RolledBack';
 
 /** Image of the validator. */

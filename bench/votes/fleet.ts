@@ -15,20 +15,20 @@ import { versionOf } from './versions.ts';
 const MODEL = 'model';
 const EVERY_AGE = 100;
 /** Time that a message takes to all validators, in simulated milliseconds. */
-const GOSSIP_MILLISECONDS = 500;
+const GOSSIP_MS = 500;
 
-/** What it took to certify one version. */
+/** The cost of certifying one version. */
 export interface Height {
   /** Simulated time from the proposal until all validators had the certificate. */
   readonly seconds: number;
-  /** Processor time of all validators, without signing and checking signatures. */
+  /** CPU time of all validators, without signing and verifying signatures. */
   readonly protocolMilliseconds: number;
-  /** Processor time for checking all votes once, as each validator does. */
+  /** CPU time for verifying all votes once, as each validator does. */
   readonly verifyMilliseconds: number;
   readonly certificate: Certificate;
 }
 
-interface Letter {
+interface Envelope {
   readonly from: string;
   readonly message: VotesMessage;
 }
@@ -41,7 +41,7 @@ export class VotingFleet {
   readonly #members: readonly CertifyingMember[];
   readonly #certifiers = new Map<string, Certifier>();
   readonly #checked = new Map<string, boolean>();
-  #mail: Letter[] = [];
+  #queue: Envelope[] = [];
   #now = 0;
   #signatures = 0;
   #verifying = 0;
@@ -66,7 +66,7 @@ export class VotingFleet {
         votingSet: () => ({ kind: 'set', digest: set.digest, set }),
         sign: async (vote) =>
           this.#timed('signatures', () => keys[index]?.sign(voteDigest(vote)) ?? new Uint8Array(64)),
-        publish: async (bytes) => void this.#mail.push({ from: self.peerId, message: decodeVotesMessage(bytes) }),
+        publish: async (bytes) => void this.#queue.push({ from: self.peerId, message: decodeVotesMessage(bytes) }),
         propose: async (_model, height) => versionOf(height),
         score: async () => 'accept',
         clock: { now: () => this.#now },
@@ -78,7 +78,7 @@ export class VotingFleet {
     }
   }
 
-  /** Lets the model grow to the next height, until all validators have a certificate for it. */
+  /** Advances the model to the next height, and waits until all validators have a certificate for it. */
   async certifyNext(): Promise<Height> {
     this.#age += EVERY_AGE;
     const [start, before] = [this.#now, process.cpuUsage().user];
@@ -86,7 +86,7 @@ export class VotingFleet {
     this.#verifying = 0;
     for (const certifier of this.#certifiers.values()) certifier.advance(MODEL, this.#age);
     while (!this.#isCertified()) {
-      this.#now += GOSSIP_MILLISECONDS;
+      this.#now += GOSSIP_MS;
       if (this.#now - start > 120_000)
         throw new Error(`no certificate for age ${this.#age} after two simulated minutes`);
       await this.#deliver();
@@ -108,9 +108,9 @@ export class VotingFleet {
 
   async #deliver(): Promise<void> {
     for (const certifier of this.#certifiers.values()) await certifier.idle();
-    const mail = this.#mail;
-    this.#mail = [];
-    for (const { from, message } of mail)
+    const queue = this.#queue;
+    this.#queue = [];
+    for (const { from, message } of queue)
       for (const [peer, certifier] of this.#certifiers) if (peer !== from) certifier.receive(message, from);
   }
 

@@ -1,6 +1,6 @@
 /**
- * Data of a peer or a file, or a message about to be sent, is not valid: too large, not DAG-CBOR, or against the schema. Trying again does not
- * help.
+ * Data from a peer or a file, or a message about to be sent, is invalid: it is too large, is not DAG-CBOR, or violates the schema. Retrying
+ * does not help.
  */
 export class MalformedError extends Error {
   override readonly name = 'MalformedError';

@@ -8,8 +8,8 @@ const MAP = 5;
 const LONG = 4096;
 
 /**
- * Encodes a value like `encode`, but returns the encoding in parts: long byte strings are not copied, since for the weights of a large
- * model that would need much memory for a moment.
+ * Encodes a value like `encode`, but returns the encoding in parts. Long byte strings are not copied, since a copy of a large model's
+ * weights would raise the peak memory.
  */
 export function encodeInParts(value: unknown): readonly Uint8Array[] {
   const parts: Uint8Array[] = [];

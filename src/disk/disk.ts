@@ -19,7 +19,7 @@ export interface Space {
 
 /** The functions of a file system that stores use. Tests pass one that fails. Errors have Node's `code`. */
 export interface Disk {
-  /** Resolves to the path of the first folder that it made, if any. */
+  /** Resolves to the path of the first folder that it created, if any. */
   mkdir(path: string, options: { readonly recursive: true }): Promise<unknown>;
   /** `w` replaces an existing file, `wx` fails with EEXIST. New files can be read by their owner only. */
   open(path: string, flags: 'r' | 'w' | 'wx'): Promise<DiskFile>;
@@ -62,7 +62,7 @@ class RealFile implements DiskFile {
 }
 const CLOSED = -1;
 
-/** The machine's own file system. */
+/** The real file system. */
 export const realDisk: Disk = {
   mkdir,
   open: async (path, flags) => new RealFile(await openFile(path, flags, 0o600)),

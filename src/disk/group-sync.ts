@@ -2,11 +2,11 @@ import type { Disk, DiskFile } from './disk.ts';
 import { isVolumeFull, VolumeFullError } from './volume-full.ts';
 
 export interface GroupSyncOptions {
-  /** Bytes that may be written and not synced yet. Beyond that, writers wait. Default 64 MiB. */
+  /** Limit for bytes that are written but not yet synced. Beyond it, writers wait. Default: 64 MiB. */
   readonly maxBytes?: number;
-  /** Files that may be written and not synced yet. Each stays open until then. Default 512. */
+  /** Limit for files that are written but not yet synced. Each stays open until it is synced. Default: 512. */
   readonly maxFiles?: number;
-  /** Files that are synced in parallel. Default 4, the number of Node's threads for files. */
+  /** Number of files that are synced in parallel. Default: 4, the size of Node's thread pool. */
   readonly parallel?: number;
   /**
    * Waits for more files before a group is synced, unless a caller is waiting. Syncing files one by one costs a write to the journal of the
@@ -75,7 +75,7 @@ export class GroupSync {
     } else this.#take(bytes);
   }
 
-  /** Gives back the room of a file that was not written. */
+  /** Releases the reservation of a file that was not written. */
   release(bytes: number): void {
     this.#bytes -= bytes;
     this.#files--;

@@ -3,21 +3,21 @@ import { VolumeFullError } from './volume-full.ts';
 
 /** Free space is measured again after this many bytes were written. */
 const MEASURE_EVERY_BYTES = 64 * 1024 * 1024;
-/** It is also measured again after this time, because others write to the volume too. */
+/** It is also measured again after this time, because other processes write to the volume too. */
 const MEASURE_EVERY_MS = 5_000;
 
 /**
- * Keeps some space of a volume free for other files. Free space is measured now and then, and whenever it seems to be used up, so freed space can
- * be used at once.
+ * Keeps some space of a volume free for other files. Free space is measured periodically, and whenever it seems to be used up, so freed
+ * space can be used at once.
  */
 export class Headroom {
   readonly #disk: Pick<Disk, 'space'>;
   readonly #folder: string;
   readonly #keepFreeBytes: number;
   readonly #now: () => number;
-  /** Bytes that may be taken before free space is measured again. */
+  /** Bytes that may be reserved before free space is measured again. */
   #left = 0;
-  /** Bytes that were taken and may not be written yet. */
+  /** Bytes that were reserved and may not be written yet. */
   #pending = 0;
   #measuredAt = Number.NEGATIVE_INFINITY;
   #measuring: Promise<void> | undefined;
@@ -33,7 +33,10 @@ export class Headroom {
     this.#now = now;
   }
 
-  /** Takes space for a file. Call {@link Headroom.release} when it was written or has failed. @throws VolumeFullError, or the disk's error */
+  /**
+   * Reserves space for a file. Call {@link Headroom.release} when the write has succeeded or failed.
+   * @throws VolumeFullError, or the disk's error
+   */
   async take(bytes: number): Promise<void> {
     if (this.#keepFreeBytes <= 0) return;
     if (bytes > this.#left || this.#now() - this.#measuredAt >= MEASURE_EVERY_MS) {
@@ -45,7 +48,10 @@ export class Headroom {
     this.#pending += bytes;
   }
 
-  /** Checks that there is space for a number of bytes now, without taking it. @throws as {@link Headroom.take} */
+  /**
+   * Checks that there is space for a number of bytes now, without reserving it.
+   * @throws as {@link Headroom.take}
+   */
   async check(bytes: number): Promise<void> {
     if (this.#keepFreeBytes <= 0) return;
     const left = await this.free();
@@ -66,7 +72,7 @@ export class Headroom {
     }
   }
 
-  /** Bytes that could be taken now; negative when others use what should stay free. */
+  /** Bytes that could be reserved now. It is negative if other writers use the space that should stay free. */
   async free(): Promise<number> {
     const { freeBytes } = await this.#disk.space(this.#folder);
     return freeBytes - this.#keepFreeBytes - this.#pending;

@@ -69,7 +69,7 @@ export class Fleet implements AsyncDisposable {
     }
   }
 
-  /** Lets all train until this total number of updates. */
+  /** Lets all validators train until this total number of updates. */
   go(updates?: number): void {
     for (const { process } of this.#validators)
       process.tell(updates === undefined ? { do: 'go' } : { do: 'go', updates });
@@ -186,7 +186,7 @@ export class Fleet implements AsyncDisposable {
     return this.#within(Promise.all(this.#validators.map(ask)));
   }
 
-  /** Rejects if the signal is aborted before. */
+  /** Rejects if the signal is aborted first. */
   async #within<T>(promise: Promise<T>): Promise<T> {
     const { signal } = this.#options;
     const late = Promise.withResolvers<never>();

@@ -23,7 +23,7 @@ export interface ValidatorConfig {
 }
 
 export type Command =
-  /** Train until this total number of updates. Default: without end. */
+  /** Train until this total number of updates. Default: no limit. */
   | { readonly do: 'go'; readonly updates?: number }
   /** Save a checkpoint and end, as a pod does. */
   | { readonly do: 'leave' };

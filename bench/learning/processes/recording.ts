@@ -42,7 +42,7 @@ export class Recorder {
   }
 }
 
-/** Each tensor is copied out of the file's buffer, since a learner takes away the buffers that it is given. */
+/** Each tensor is copied out of the file's buffer, since a learner transfers the buffers that it is given. */
 export function readRecording(folder: string): Recording {
   const { times, snapshots } = deserialize(readFileSync(join(folder, FILE))) as Recording;
   const copy = ({ age, tensors }: Snapshot): Snapshot => ({

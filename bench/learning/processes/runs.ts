@@ -25,7 +25,7 @@ export interface ModelOptions {
   readonly splitSeed?: number;
 }
 
-/** A training of a fixed length. */
+/** A training run of a fixed length. */
 export interface Run extends ModelOptions {
   /** Updates per validator. */
   readonly updates: number;

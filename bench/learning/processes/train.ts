@@ -4,9 +4,9 @@ import { evaluate, withLearner } from './data.ts';
 import { Fleet, type FleetOptions } from './fleet.ts';
 import { monotonicMs } from './messages.ts';
 
-/** A training by one trainer, by Flower or by a fleet. */
+/** A training run by one trainer, by Flower or by a fleet. */
 export interface TrainOptions extends Pick<FleetOptions, 'validators' | 'model' | 'folder' | 'mounts' | 'signal'> {
-  /** Of each participant. */
+  /** Number of updates of each participant. */
   readonly updates: number;
   /** Whether the last participant is throttled. The result is then that of the others. */
   readonly hasStraggler: boolean;
@@ -64,7 +64,7 @@ export function trainAlone({ model, validators, updates, mounts, signal }: Train
   });
 }
 
-/** The result of a training that ends with the last point of its curve. */
+/** The result of a training run that ends with the last point of its curve. */
 export function resultOf(curve: readonly Point[], bytes: number): TrainResult {
   const last = curve.at(-1);
   if (last === undefined) throw new RangeError('The learning curve has no points.');

@@ -23,8 +23,8 @@ async function run({ name, network, authority, folder, charter, mounts, recorded
   const stop = new AbortController();
   const limiter = new UpdateLimiter(() => send({ event: 'paused' }));
   const recorder = recorded && new Recorder(recorded, monotonicMs);
-  const createLearner: World['createLearner'] = (init) => {
-    const learner = realWorld.createLearner(init);
+  const createLearner: World['createLearner'] = (options) => {
+    const learner = realWorld.createLearner(options);
     recorder?.watch(learner);
     limiter.watch(learner);
     return learner;

@@ -1,8 +1,8 @@
 /** The keys under which providers are announced and looked up in the DHT. */
 export const providerKey = {
-  /** Validators that learn a model, by its uid. */
+  /** Validators that train a model, by its uid. */
   model: (uid: string): string => `model/${uid}`,
-  /** Validators that accept data or models of users for a model, and have room. */
+  /** Validators that accept data or models of users for a model, and have free capacity. */
   data: (uid: string): string => `data/${uid}`,
   /** Validators with the manifest and at least one chunk of a version, by the CID of the manifest. */
   version: (cid: string): string => `version/${cid}`,

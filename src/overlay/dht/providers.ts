@@ -26,16 +26,16 @@ export interface ProvidersOptions {
 }
 
 /**
- * Announces and finds providers of keys in the Kademlia DHT. A record is a claim of a peer that is valid for minutes; ask the peer to verify it.
- * Provided keys are announced again regularly, and soon after peers have connected, because only connected peers store a record. Records of a
- * withheld key expire.
+ * Announces and finds providers of keys in the Kademlia DHT. A record is a peer's claim and is valid for minutes; ask the peer to verify
+ * it. Provided keys are announced again regularly, and soon after peers have connected, because only connected peers store a record.
+ * Records of a withheld key expire.
  */
 export class Providers {
   readonly #options: ProvidersOptions;
   /** Announced keys, newest last. The controller is aborted when the key is withheld. */
   readonly #keys = new Map<string, AbortController>();
   #dht: KadDHT | undefined;
-  /** Until all keys are announced again. */
+  /** The timer of the next round of announcements. */
   #timer: NodeJS.Timeout | undefined;
   /** Number of the newest round of announcements. An older round stops. */
   #round = 0;
@@ -61,7 +61,7 @@ export class Providers {
     if (this.#keys.size > 0) this.#schedule(SETTLE_MS);
   }
 
-  /** Announce a key. When there are too many, the oldest is withheld. */
+  /** Announces a key. When there are too many, the oldest is withheld. */
   async provide(key: string): Promise<void> {
     const announced = this.#keys.get(key) ?? new AbortController();
     this.#keys.delete(key);
@@ -119,7 +119,7 @@ export class Providers {
       await this.#announce(key);
       if (round !== this.#round) return;
     }
-    // Unless a peer connected meanwhile and the next round is planned already.
+    // If a peer connected meanwhile, the next round is already scheduled.
     if (this.#timer === undefined) this.#schedule(REPROVIDE_MS);
   }
 
@@ -141,7 +141,7 @@ export class Providers {
     }
   }
 
-  /** Remove the key from the own record store, from which libp2p would announce it again. */
+  /** Removes the key from the local record store, from which libp2p would announce it again. */
   async #forget(key: string): Promise<void> {
     try {
       await this.#dht?.cancelReprovide(await cidOfKey(this.#options.network, key));

@@ -16,18 +16,21 @@ const values = '/dht/record/';
 const MAX_KEY_LENGTH = 256;
 
 export interface RecordLimits {
-  /** Records of one peer. More than it may announce, because withheld ones stay until they expire. */
+  /**
+   * Limit for the records of one peer. It is higher than the number of keys that a peer may announce, because withheld records stay until
+   * they expire.
+   */
   readonly perPeer: number;
-  /** Records of all peers together. */
+  /** Limit for the records of all peers together. */
   readonly total: number;
 }
 
 const recordLimits: RecordLimits = { perPeer: 4 * MAX_PROVIDED_KEYS, total: 8192 };
 
 /**
- * libp2p's data store, in memory: the address book, and provider records of other peers. The number of records is limited, for one peer and in
- * total. When there are too many, the oldest record of the peer with the most records is dropped, so a peer that announces without end does not
- * displace others.
+ * libp2p's data store, in memory: the address book, and provider records of other peers. The number of records is limited, per peer and in
+ * total. When there are too many, the oldest record of the peer with the most records is dropped, so a peer that floods the store does not
+ * evict the records of others.
  */
 export class RecordStore extends MemoryDatastore {
   readonly #limits: RecordLimits;

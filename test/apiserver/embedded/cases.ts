@@ -547,11 +547,11 @@ const MALFORMED: readonly Scenario[] = [
 ];
 
 /** For these the API server reports additional errors, which the embedded cluster does not have. */
-const TOLD_TWICE = ['with an invalid memory quantity', 'with "four" replicas'];
+const WITH_EXTRA_ERRORS = ['with an invalid memory quantity', 'with "four" replicas'];
 
 /** Valid and invalid objects of our kinds, and updates. */
 const OWN: readonly Scenario[] = CASES.filter(
-  (one) => KINDS[one.kind].namespaced && !TOLD_TWICE.includes(one.title),
+  (one) => KINDS[one.kind].namespaced && !WITH_EXTRA_ERRORS.includes(one.title),
 ).map(({ title, kind, spec: wanted, name, before }) => {
   const body = { ...(name === undefined ? {} : { metadata: { name } }), spec: wanted };
   const steps = before === undefined ? [create(body)] : [create({ spec: before }), replace(body)];

@@ -25,8 +25,7 @@ export function bodyOf(
 const KNOWN: readonly (readonly [RegExp, string])[] = [
   // the embedded cluster adds the reason why a JSON patch failed
   [/(due to an error in our request): [^"]*/g, '$1'],
-  // it lists the changed fields instead of a diff of Go values
-  // for wrong types it names the field instead of the Go type
+  // It lists the changed fields instead of a diff of Go values. For wrong types it names the field instead of the Go type.
   [/(cannot be handled as a \w+): (?!strict)(?:[^"\\]|\\.)*/g, '$1'],
   [/(patch: Invalid value): (?:[^"\\]|\\.)*/g, '$1'],
   [/"message":"Invalid value: (?:[^"\\]|\\.)*"(,"field":"patch")/g, '"message":""$1'],

@@ -197,7 +197,7 @@ describe('apply, with an API server', () => {
     expect((await applier().apply(map({ a: '1' }), { owner })).data).toEqual({ a: '1', c: 'theirs' });
   });
 
-  it('changes nothing because of an outdated cache: newer objects stay unchanged, deleted ones stay deleted', async () => {
+  it('changes nothing because of a stale cache: newer objects stay unchanged, deleted ones stay deleted', async () => {
     const map = (value: string): ConfigMap => ({
       apiVersion: 'v1',
       kind: 'ConfigMap',

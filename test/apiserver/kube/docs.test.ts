@@ -16,7 +16,7 @@ describe('the controller in docs/kube.md', () => {
   let folder: string;
   let namespace: string;
   let controller: ChildProcess;
-  let said = '';
+  let output = '';
 
   beforeAll(async () => {
     folder = await mkdtemp(join(tmpdir(), 'kube-docs-'));
@@ -30,7 +30,8 @@ describe('the controller in docs/kube.md', () => {
       env: { PATH: process.env.PATH, KUBECONFIG: api.kubeconfig },
       stdio: ['ignore', 'pipe', 'pipe'],
     });
-    for (const stream of [controller.stdout, controller.stderr]) stream?.on('data', (chunk) => (said += String(chunk)));
+    for (const stream of [controller.stdout, controller.stderr])
+      stream?.on('data', (chunk) => (output += String(chunk)));
   });
   afterAll(async () => {
     controller.kill('SIGKILL');
@@ -66,6 +67,6 @@ describe('the controller in docs/kube.md', () => {
     const ended = new Promise<number | null>((resolve) => controller.once('exit', (code) => resolve(code)));
     controller.kill('SIGTERM');
     expect(await ended).toBe(0);
-    expect(said).toBe('');
+    expect(output).toBe('');
   });
 });

@@ -12,7 +12,7 @@ async function folder(): Promise<string> {
   return dir;
 }
 
-describe("the machine's own disk", () => {
+describe('the real disk', () => {
   it('writes parts in order, replaces existing files, and lets only the owner read them', async () => {
     const file = join(await folder(), 'file');
     await writeFile(file, 'something longer');

@@ -2,7 +2,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { type DiskFile, GroupSync } from '../../../src/disk/index.ts';
 
-/** Files and a folder that note what becomes of them. */
+/** Fake files and a fake folder that record their calls. */
 function noted() {
   const done: string[] = [];
   let running = 0;
@@ -83,7 +83,7 @@ describe('files that are synced in groups', () => {
     await Promise.all(reserved);
   });
 
-  it('are collected until the time is over or somebody waits', async () => {
+  it('are collected until the delay is over or a caller waits', async () => {
     const { done, file, disk } = noted();
     const time: (() => void)[] = [];
     const gather = () => new Promise<void>((over) => time.push(over));
@@ -106,7 +106,7 @@ describe('files that are synced in groups', () => {
     await next.durable;
     await add('d');
     await add('e');
-    await add('f'); // for which there is no room before the others are synced
+    await add('f'); // This file exceeds the limit until the others are synced.
     expect(done).toContain('sync d');
     await syncs.close();
     expect(done).toContain('sync f');
@@ -115,8 +115,8 @@ describe('files that are synced in groups', () => {
   it.each(['sync', 'close'] as const)('are reported when they cannot be %sed', async (step) => {
     const { file, disk } = noted();
     const syncs = new GroupSync(disk, 'folder');
-    const fates = [file('a'), file('b', step), file('c')].map((one) => syncs.add(one, 1));
-    expect((await Promise.allSettled(fates)).map(({ status }) => status)).toEqual([
+    const results = [file('a'), file('b', step), file('c')].map((one) => syncs.add(one, 1));
+    expect((await Promise.allSettled(results)).map(({ status }) => status)).toEqual([
       'fulfilled',
       'rejected',
       'fulfilled',

@@ -21,7 +21,7 @@ async function folder(): Promise<string> {
   return dir;
 }
 
-/** A disk that notes what is done, and fails the step that `failing` names with a code. */
+/** A disk that records its calls, and fails the step that `failing` names with an error code. */
 function watched(done: string[], failing?: { readonly step: string; readonly code: string }): Disk {
   const note = (step: string): void => {
     done.push(step);
@@ -39,7 +39,7 @@ function watched(done: string[], failing?: { readonly step: string; readonly cod
       const file = await realDisk.open(path, flags);
       return {
         writeFile: async (data) => {
-          await file.writeFile(data.subarray(0, 1)); // what a full disk leaves: a part
+          await file.writeFile(data.subarray(0, 1)); // A full disk leaves a partial file.
           note('write');
           await file.writeFile(data.subarray(1));
         },
@@ -139,8 +139,17 @@ describe('a missing file', () => {
   });
 });
 
-it('a full volume is recognised by the error of the disk and by our own', () => {
-  const said = (code: string): Error => Object.assign(new Error(code), { code });
-  expect([said('ENOSPC'), said('EDQUOT'), new VolumeFullError('dir', 1)].map(isVolumeFull)).toEqual([true, true, true]);
-  expect([said('EIO'), new Error('full'), 'ENOSPC', undefined].map(isVolumeFull)).toEqual([false, false, false, false]);
+it("a full volume is recognised by the disk's error code and by VolumeFullError", () => {
+  const errorWith = (code: string): Error => Object.assign(new Error(code), { code });
+  expect([errorWith('ENOSPC'), errorWith('EDQUOT'), new VolumeFullError('dir', 1)].map(isVolumeFull)).toEqual([
+    true,
+    true,
+    true,
+  ]);
+  expect([errorWith('EIO'), new Error('full'), 'ENOSPC', undefined].map(isVolumeFull)).toEqual([
+    false,
+    false,
+    false,
+    false,
+  ]);
 });

@@ -5,13 +5,17 @@ import { FakeClock } from './store/cluster.ts';
 
 const setUp = () => {
   const clock = new FakeClock();
-  const said: string[] = [];
-  const say = (_: object, message: string): void => void said.push(message);
-  return { clock, said, retries: new Retries({ clock, log: { debug() {}, info: say, warn: say, error: say } }) };
+  const logged: string[] = [];
+  const record = (_: object, message: string): void => void logged.push(message);
+  return {
+    clock,
+    logged,
+    retries: new Retries({ clock, log: { debug() {}, info: record, warn: record, error: record } }),
+  };
 };
 
 it('tasks that fail on a full disk are retried until there is space, and reported once', () => {
-  const { clock, said, retries } = setUp();
+  const { clock, logged, retries } = setUp();
   const done: string[] = [];
   let isFull = true;
   const write = (name: string) => () => {
@@ -22,12 +26,12 @@ it('tasks that fail on a full disk are retried until there is space, and reporte
   retries.run('second', write('old'));
   retries.run('second', write('new'));
   clock.advance(5_000);
-  expect(said).toEqual(['a cluster task failed and will be retried']);
+  expect(logged).toEqual(['a cluster task failed and will be retried']);
   isFull = false;
   clock.advance(5_000);
   clock.advance(5_000);
   expect(done).toEqual(['first', 'new']);
-  expect(said.slice(1)).toEqual(['all failed cluster tasks have succeeded']);
+  expect(logged.slice(1)).toEqual(['all failed cluster tasks have succeeded']);
 });
 
 it('a task that is rejected is not retried', () => {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { loadCredentials, saveCredentials } from '../../../src/embedded/saved-credentials.ts';
 
-it('credentials stay the same over restarts, and are made anew if their file is damaged', async () => {
+it('credentials stay the same over restarts, and are recreated if their file is damaged', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'credentials-'));
   const first = await loadCredentials(folder, 0);
   await saveCredentials(folder, { ...first, port: 1234 });

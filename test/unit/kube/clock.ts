@@ -1,6 +1,6 @@
 import type { Clock } from '../../../src/base/index.ts';
 
-/** A clock that stands still until it is moved. */
+/** A fake clock that the test advances. */
 export class StillClock implements Clock {
   #now: number;
   #jumped = 0;
@@ -14,7 +14,7 @@ export class StillClock implements Clock {
     return this.#now + this.#jumped;
   }
 
-  /** The wall clock is set, forwards or backwards; nothing passes. */
+  /** Sets the wall clock forwards or backwards, without advancing monotonic time. */
   jump(ms: number): void {
     this.#jumped += ms;
   }
@@ -32,7 +32,7 @@ export class StillClock implements Clock {
     };
   }
 
-  /** Moves time on; runs what comes due, in order, and lets promises settle after each. */
+  /** Advances the time, runs due timers in order, and lets promises settle after each. */
   async pass(ms: number): Promise<void> {
     const until = this.#now + ms;
     await settle();
@@ -52,7 +52,10 @@ export class StillClock implements Clock {
     return this.#timers.length;
   }
 
-  /** Runs what comes due next, at its time. @returns whether there was something */
+  /**
+   * Advances to the next timer and runs it.
+   * @returns whether there was one
+   */
   #runNext(until: number): boolean {
     const next = this.#timers.filter(({ at }) => at <= until).sort((a, b) => a.at - b.at)[0];
     if (next === undefined) return false;
@@ -63,7 +66,7 @@ export class StillClock implements Clock {
   }
 }
 
-/** Lets everything that can go on without time go on. */
+/** Runs all pending work that does not wait for a timer. */
 export async function settle(): Promise<void> {
   for (let turn = 0; turn < 20; turn += 1) await Promise.resolve();
   await new Promise((resolve) => setImmediate(resolve));

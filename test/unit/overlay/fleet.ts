@@ -39,7 +39,7 @@ export class Fleet {
     return new Fleet(await generateIdentity());
   }
 
-  /** A started peer that knows no charter yet. */
+  /** A started peer that has no charter yet. */
   async peer(
     name: string,
     more: {
@@ -47,7 +47,7 @@ export class Fleet {
       store?: CharterStore;
       listen?: readonly string[];
       network?: string;
-      /** Before it is started. */
+      /** Runs before the peer is started. */
       setUp?: (overlay: Overlay) => void;
     } = {},
   ): Promise<TestPeer> {
@@ -99,14 +99,14 @@ export function memberOf(name: string, peerId: string, addresses: readonly strin
   return { peerId, name, stakeKey: '', weight: 0, role: 'validator', notAfter: 0, addresses };
 }
 
-/** Until every one counts all the others as peers. */
+/** Waits until every peer is connected to all others. */
 export async function allConnected(peers: readonly TestPeer[], ms = 10_000): Promise<void> {
   await eventually('everyone is connected to everyone', ms, () =>
     peers.every((p) => p.overlay.peers().length === peers.length - 1),
   );
 }
 
-/** Waits for a state, at most `ms` (more on a slow machine), and says what it waited for. */
+/** Waits for a condition for at most `ms` (longer on a slow machine). The error says what it waited for. */
 export async function eventually(what: string, ms: number, holds: () => boolean): Promise<void> {
   await vi.waitFor(
     () => {

@@ -13,22 +13,22 @@ afterEach(async () => {
 describe('four peers with the same charter', () => {
   it('get the reports of each other, with the verified signer', async () => {
     const peers = await fleet.flock(4);
-    const heard = peers.map(() => new Map<string, string>());
+    const received = peers.map(() => new Map<string, string>());
     peers.forEach(({ overlay }, i) => {
-      overlay.subscribe('reports', ({ node }, from) => heard[i]!.set(from, node));
+      overlay.subscribe('reports', ({ node }, from) => received[i]!.set(from, node));
     });
-    // A subscription travels after the connection: say it until it is heard, as a validator does.
+    // Subscriptions arrive after the connection, so publish until the report is received, as a validator does.
     const say = () => Promise.all(peers.map((p) => p.overlay.publish('reports', encodeReport(report(p.member.name)))));
     await say();
     const again = setInterval(say, 300);
     try {
-      await eventually('everyone has heard everyone else', 10_000, () => heard.every((h) => h.size === 3));
+      await eventually('everyone has heard everyone else', 10_000, () => received.every((h) => h.size === 3));
     } finally {
       clearInterval(again);
     }
     for (const [i, peer] of peers.entries()) {
       const others = peers.filter((p) => p !== peer);
-      expect([...heard[i]!].sort()).toEqual(others.map((p) => [p.key.peerId, p.member.name]).sort());
+      expect([...received[i]!].sort()).toEqual(others.map((p) => [p.key.peerId, p.member.name]).sort());
     }
   });
 });

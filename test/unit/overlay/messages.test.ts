@@ -87,7 +87,7 @@ describe('invalid bytes', () => {
         return new Uint8Array();
       }
     }),
-    // A good report with one field replaced by anything.
+    // A valid report with one field replaced by an arbitrary value.
     fc.tuple(fc.constantFrom(...Object.keys(full)), fc.anything({ maxDepth: 2 })).map(([key, value]) => {
       try {
         return dagCbor.encode({ ...full, [key]: value });
@@ -115,8 +115,8 @@ describe('invalid bytes', () => {
   });
 
   it('cannot change the prototype of decoded objects', () => {
-    const evil = dagCbor.encode({ ...full, ['__proto__']: { admin: true } });
-    expect((decodeReport(evil) as { admin?: boolean }).admin).toBeUndefined();
+    const malicious = dagCbor.encode({ ...full, ['__proto__']: { admin: true } });
+    expect((decodeReport(malicious) as { admin?: boolean }).admin).toBeUndefined();
     expect(({} as { admin?: boolean }).admin).toBeUndefined();
   });
 });

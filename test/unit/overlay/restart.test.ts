@@ -28,7 +28,7 @@ describe('a peer that restarts', () => {
     await allConnected([first!, second!, back]);
   });
 
-  it('hears gossip at its new place, although the connection from the old one was closed later', async () => {
+  it('receives gossip at its new address, although its old connection was closed later', async () => {
     const validator = await fleet.peer('flock-0');
     const before = await fleet.peer('operator');
     const heard: string[] = [];
@@ -54,7 +54,7 @@ describe('a peer that restarts', () => {
     await before.overlay.stop();
     const after = await fleet.peer('one', { key: before.key, store: fileCharterStore(path) });
     expect(after.overlay.charter).toMatchObject({ seq: 41, members: [before.member] });
-    // The number is remembered too: what was replaced before the restart stays replaced.
+    // The charter's number is stored too, so a charter that was replaced before the restart stays replaced.
     await expect(after.overlay.adopt(await fleet.charter([before.member], { seq: 40 }))).resolves.toBe('older');
   });
 

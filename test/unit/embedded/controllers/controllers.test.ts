@@ -4,7 +4,7 @@ import type { KubeObject, OwnerReference } from '../../../../src/embedded/json.t
 import type { DeleteOptions } from '../../../../src/embedded/objects.ts';
 import type { Resource } from '../../../../src/embedded/resource.ts';
 import type { Store } from '../../../../src/embedded/store/index.ts';
-import { complaints, FakeClock, log, open } from '../store/cluster.ts';
+import { FakeClock, log, loggedErrors, open } from '../store/cluster.ts';
 import { builtIn, configMaps, definitions, gadgetDefinition, kind, namespaces, pods } from '../store/kinds.ts';
 
 const free = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } as const;
@@ -21,7 +21,7 @@ let clock: FakeClock;
 let stop: () => void;
 
 beforeEach(async () => {
-  complaints.length = 0;
+  loggedErrors.length = 0;
   clock = new FakeClock();
   objects = await open({ clock, resources: [...builtIn, budgets, accounts] });
   stop = startControllers(objects, objects.resources, { clock, log });
@@ -29,10 +29,10 @@ beforeEach(async () => {
 });
 afterEach(() => {
   stop();
-  expect(complaints).toEqual([]);
+  expect(loggedErrors).toEqual([]);
 });
 
-/** Lets the controllers do all that they have to. */
+/** Runs the controllers until they are idle. */
 const settle = () => {
   for (let turn = 0; turn < 20; turn += 1) clock.advance(0);
 };
@@ -67,7 +67,7 @@ describe('a dependent', () => {
     expect(names()).toEqual(['other']);
   });
 
-  it('stays while one of several owners is there, and forgets the others', () => {
+  it('stays while one of several owners exists, and loses its references to the others', () => {
     const [first, second] = [make('first'), make('second')];
     make('child', [ownedBy(first), ownedBy(second)]);
     remove('first');
@@ -85,7 +85,7 @@ describe('a dependent', () => {
     expect(names()).toEqual(['of-an-unknown-kind', 'owner']);
   });
 
-  it('of a kind that came later is looked after as well', () => {
+  it('of a kind that was defined later is collected too', () => {
     objects.create(definitions, '', gadgetDefinition);
     const gadgets = objects.resources.find('kube.test', 'v1', 'gadgets')!;
     make('child', [ownedBy(make('gadget', [], gadgets))]);
@@ -94,7 +94,7 @@ describe('a dependent', () => {
     expect(names()).toEqual([]);
   });
 
-  it('is found after a restart, when its owner went while nobody looked', () => {
+  it('is collected after a restart if its owner was deleted while the collector was stopped', () => {
     make('child', [ownedBy(make('owner'))]);
     settle();
     stop();
@@ -119,7 +119,7 @@ describe('an owner that is deleted in the foreground', () => {
     expect(names()).toEqual(['free']);
   });
 
-  it('goes after the dependents of its dependents', () => {
+  it('is removed after the dependents of its dependents', () => {
     const owner = make('owner');
     const child = make('child', [ownedBy(owner, { blockOwnerDeletion: true })]);
     make('grandchild', [ownedBy(child, { blockOwnerDeletion: true })]);
@@ -131,7 +131,7 @@ describe('an owner that is deleted in the foreground', () => {
     expect(names()).toEqual([]);
   });
 
-  it('does not wait for ever for one that it is owned by itself', () => {
+  it('does not deadlock in an ownership cycle', () => {
     const owner = make('owner');
     const child = make('child', [ownedBy(owner, { blockOwnerDeletion: true })]);
     const body = { metadata: { ownerReferences: [ownedBy(child, { blockOwnerDeletion: true })] } };
@@ -141,7 +141,7 @@ describe('an owner that is deleted in the foreground', () => {
   });
 });
 
-it('leaves dependents alone that are to be orphans', () => {
+it('keeps its dependents when it is deleted with the policy Orphan', () => {
   make('child', [ownedBy(make('owner'))]);
   remove('owner', { propagationPolicy: 'Orphan' });
   expect(names()).toEqual(['child']);
@@ -149,14 +149,14 @@ it('leaves dependents alone that are to be orphans', () => {
 });
 
 describe('a namespace', () => {
-  it('has a default service account, also when somebody deletes it', () => {
+  it('has a default service account, which is recreated when it is deleted', () => {
     expect(names(accounts)).toEqual(['default']);
     objects.delete(accounts, at('default'));
     settle();
     expect(names(accounts)).toEqual(['default']);
   });
 
-  it('is emptied when it is deleted, and goes when it is empty', () => {
+  it('is emptied when it is deleted, and is removed when it is empty', () => {
     objects.create(namespaces, '', { metadata: { name: 'n' } });
     objects.create(configMaps, 'n', { metadata: { name: 'a' } });
     objects.create(pods, 'n', { metadata: { name: 'p' }, spec: { nodeName: 'x', terminationGracePeriodSeconds: 30 } });
@@ -193,7 +193,7 @@ describe('a PodDisruptionBudget', () => {
   };
   const selector = { matchExpressions: [{ key: 'app', operator: 'In', values: ['a', 'b'] }] };
 
-  it('says how many disruptions are allowed, and is updated when pods change', () => {
+  it('reports how many disruptions are allowed, and is updated when pods change', () => {
     for (const [name, isReady] of [
       ['x', true],
       ['y', true],
@@ -217,7 +217,7 @@ describe('a PodDisruptionBudget', () => {
     });
   });
 
-  it('allows nothing where nobody says how many pods there should be', () => {
+  it('allows no disruption if the expected number of pods is unknown', () => {
     pod('x', true);
     expect(statusOf({ maxUnavailable: 1, selector })).toMatchObject({
       disruptionsAllowed: 0,

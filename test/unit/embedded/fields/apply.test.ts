@@ -21,7 +21,7 @@ const schema = schemaOf('ConfigMap');
 describe('server-side apply', () => {
   const one = apply(schema, undefined, configMap({ a: '1', b: '1' }), by('one'), false).object;
 
-  it('says who owns what', () => {
+  it('records which manager owns which fields', () => {
     expect(one.metadata.managedFields).toEqual([
       {
         manager: 'one',
@@ -34,7 +34,7 @@ describe('server-side apply', () => {
     ]);
   });
 
-  it('refuses to change what another owns, unless forced', () => {
+  it('refuses to change fields of another manager, unless forced', () => {
     const { conflicts } = apply(schema, one, configMap({ a: '2' }), by('two'), false);
     expect(applyConflict(conflicts).status).toEqual({
       kind: 'Status',
@@ -61,7 +61,7 @@ describe('server-side apply', () => {
     expect(apply(schema, left, configMap({}), by('two'), false).object.data).toEqual({ b: '1' });
   });
 
-  it('names the client that updated', () => {
+  it('records the manager of an update', () => {
     const after = configMap({ a: '3', b: '1' });
     const updated = {
       ...after,

@@ -73,7 +73,7 @@ const object = (fields: unknown): KubeObject => ({
 const by = (manager: string, time = '2026-01-01T00:00:00Z') => ({ manager, apiVersion: 'x/v1', time });
 
 describe('server-side apply', () => {
-  it('changes nothing the second time', () => {
+  it('is idempotent', () => {
     fc.assert(
       fc.property(spec, spec, (theirs, ours) => {
         const live = apply(schema, undefined, object(theirs), by('them'), true).object;
@@ -85,19 +85,19 @@ describe('server-side apply', () => {
     );
   });
 
-  it('gives a lone manager what it wants, whatever it wanted before', () => {
+  it('gives a single manager the object that it applies, whatever it applied before', () => {
     fc.assert(
       fc.property(spec, spec, (before, after) => {
         const live = apply(schema, undefined, object(before), by('us'), false).object;
         const now = apply(schema, live, object(after), by('us'), false).object;
         const fresh = apply(schema, undefined, object(after), by('us'), false).object;
-        expect(said(now)).toEqual(said(fresh));
+        expect(withoutEmpty(now)).toEqual(withoutEmpty(fresh));
       }),
       SEED,
     );
   });
 
-  it('has a conflict exactly where forcing changes what another wants', () => {
+  it('reports a conflict exactly where forcing changes a field of another manager', () => {
     fc.assert(
       fc.property(spec, spec, (theirs, ours) => {
         const live = apply(schema, undefined, object(theirs), by('them'), false).object;
@@ -111,8 +111,8 @@ describe('server-side apply', () => {
   });
 });
 
-/** What is in the object, without empty lists and maps, which say the same as none. */
-function said(value: unknown): unknown {
+/** The content of the object without empty lists and maps, which are equivalent to absent ones. */
+function withoutEmpty(value: unknown): unknown {
   return JSON.parse(
     JSON.stringify(value, (field, inner) => (field === 'managedFields' || isEmpty(inner) ? undefined : inner)),
   );
@@ -121,14 +121,14 @@ const isEmpty = (value: unknown): boolean =>
   typeof value === 'object' && value !== null && Object.keys(value).length === 0;
 
 describe('patches', () => {
-  it('lead from one object to another by what differs', () => {
+  it('turn one object into another by their difference', () => {
     fc.assert(
       fc.property(spec, spec, (from, to) => deepEqual(mergePatch(from, mergePatchOf(from, to) ?? {}), to)),
       SEED,
     );
   });
 
-  it('lead from one list to another by strategic merge', () => {
+  it('turn one list into another by strategic merge', () => {
     const parts = fc.uniqueArray(part, { selector: ({ name }) => name, minLength: 1, maxLength: 4 });
     fc.assert(
       fc.property(parts, parts, (from, to) => {
@@ -150,7 +150,7 @@ describe('patches', () => {
 });
 
 describe('defaults and pruning', () => {
-  it('change nothing the second time', () => {
+  it('are idempotent', () => {
     fc.assert(
       fc.property(spec, fc.dictionary(word, fc.jsonValue({ maxDepth: 1 }), { maxKeys: 2 }), (fields, more) => {
         const { value } = prune(schema, object({ ...fields, ...more }));
@@ -168,7 +168,7 @@ describe('sets of fields', () => {
   const texts = (all: Iterable<Path>): readonly string[] =>
     [...new Set([...all].map((path) => JSON.stringify(path)))].sort();
 
-  it('are what their paths say', () => {
+  it('contain exactly their paths', () => {
     fc.assert(
       fc.property(paths, paths, (a, b) => {
         const [one, other, inB] = [fieldSet(a), fieldSet(b), new Set(texts(b))];
@@ -180,7 +180,7 @@ describe('sets of fields', () => {
     );
   });
 
-  it('come back from what managedFields holds', () => {
+  it('survive a round trip through managedFields', () => {
     fc.assert(
       fc.property(paths, (all) => deepEqual(texts(pathsOf(fromFieldsV1(toFieldsV1(fieldSet(all))))), texts(all))),
       SEED,

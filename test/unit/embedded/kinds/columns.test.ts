@@ -6,7 +6,7 @@ import { kubernetesResources } from '../../../../src/embedded/kinds/index.ts';
 const NOW = Date.parse('2026-01-02T00:00:00Z');
 const CREATED = '2026-01-01T23:58:50Z';
 
-/** What `kubectl get` shows of an object; all columns, wide ones too. */
+/** All columns that `kubectl get -o wide` shows for an object. */
 function row(apiVersion: string, kind: string, fields: object, metadata: object = {}): string {
   const [version = '', group = ''] = apiVersion.split('/').reverse();
   const resource = kubernetesResources().find(
@@ -16,7 +16,7 @@ function row(apiVersion: string, kind: string, fields: object, metadata: object 
   return resource?.columns.map(({ cell }) => cell(object, NOW)).join(' | ') ?? '';
 }
 
-describe('an age is told as kubectl does', () => {
+describe('an age is formatted as in kubectl', () => {
   const [minute, hour, day] = [60, 3600, 86_400];
   it.each([
     [0, '0s'],
@@ -122,7 +122,7 @@ describe('a pod', () => {
     );
   });
 
-  it('that is to go', () => {
+  it('that is terminating', () => {
     const pod = { spec: { containers, nodeName: 'n' }, status: { phase: 'Running', podIP: '127.0.0.2' } };
     expect(row('v1', 'Pod', pod, { deletionTimestamp: CREATED })).toBe(
       'x | 0/2 | Terminating | 0 | 70s | 127.0.0.2 | n | <none> | <none>',
@@ -130,7 +130,7 @@ describe('a pod', () => {
   });
 });
 
-describe('others', () => {
+describe('other kinds', () => {
   const event = { reason: 'Made', type: 'Normal', eventTime: CREATED };
   it.each([
     [
@@ -190,7 +190,7 @@ describe('others', () => {
   ])('a %s %s', (apiVersion, kind, fields, expected) => expect(row(apiVersion, kind, fields)).toBe(expected));
 });
 
-describe('a path of a column', () => {
+describe('the JSONPath of a column', () => {
   const object = {
     status: { models: [{ accuracy: '0.9' }], conditions: [{ type: 'Ready', status: 'True' }], 'a.b': 1 },
   };
@@ -203,5 +203,5 @@ describe('a path of a column', () => {
     [".status['a.b']", [1]],
     ['.status.models[3].accuracy', []],
   ])('%s', (path, found) => expect(jsonPath(path)?.(object)).toEqual(found));
-  it('that is none', () => expect(jsonPath('.a[')).toBeUndefined());
+  it('that is invalid', () => expect(jsonPath('.a[')).toBeUndefined());
 });

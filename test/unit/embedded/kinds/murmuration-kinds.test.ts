@@ -17,7 +17,7 @@ const refusalOf = (act: () => unknown): string | undefined => {
   }
 };
 
-/** What the embedded cluster says of a document, or of the change that leads to it. */
+/** The embedded cluster's verdict on a document, or on the update that leads to it. */
 function verdictOn(of: Case, index: number): string | undefined {
   const { plural, namespaced } = KINDS[of.kind];
   const resource = objects.resources.find('murmuration.dev', 'v1alpha1', plural);
@@ -32,10 +32,10 @@ function verdictOn(of: Case, index: number): string | undefined {
   return refusalOf(() => objects.replace(resource, { namespace, name }, changed));
 }
 
-describe('the embedded cluster says what the API server says of', () => {
+describe("the embedded cluster gives the API server's verdict on", () => {
   it.each(CASES.map((of, index) => [`a ${of.kind} ${of.title}`, of, index] as const))('%s', (_, of, index) => {
-    const said = verdictOn(of, index);
-    if (of.says === undefined) expect(said).toBeUndefined();
-    else expect(said).toContain(of.says);
+    const verdict = verdictOn(of, index);
+    if (of.says === undefined) expect(verdict).toBeUndefined();
+    else expect(verdict).toContain(of.says);
   });
 });

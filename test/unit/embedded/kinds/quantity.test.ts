@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { parseQuantity } from '../../../../src/base/index.ts';
 import { canonicalQuantity, compareQuantities } from '../../../../src/base/quantity.ts';
 
-describe('a quantity is written as the API server does', () => {
+describe('a quantity is formatted as by the API server', () => {
   it.each([
     ['1000m', '1'],
     ['0.5', '500m'],
@@ -22,7 +22,7 @@ describe('a quantity is written as the API server does', () => {
     ['0.0000000001', '1n'],
     ['9999999Ei', '9223372036854775807'],
   ])('%s: %s', (given, written) => expect(canonicalQuantity(given)).toBe(written));
-  it.each(['', 'x', '1 Gi', '1GB', '.', '1e3m'])('and "%s" is none', (text) =>
+  it.each(['', 'x', '1 Gi', '1GB', '.', '1e3m'])('and "%s" is invalid', (text) =>
     expect(canonicalQuantity(text)).toBeUndefined(),
   );
 });

@@ -22,11 +22,11 @@ export const image = 'script:1';
 export const isReady = (pod: Pod | undefined): boolean =>
   pod?.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true;
 
-/** What the kubelet complained of. */
-export const complaints: string[] = [];
-const complain = (fields: object, message: string): void => {
+/** The warnings and errors that the kubelet logged. */
+export const loggedErrors: string[] = [];
+const logError = (fields: object, message: string): void => {
   const { err } = fields as { readonly err?: Error };
-  complaints.push(`${message}: ${err?.stack ?? JSON.stringify(fields)}`);
+  loggedErrors.push(`${message}: ${err?.stack ?? JSON.stringify(fields)}`);
 };
 
 /** A kubelet and its objects. Containers run their one argument as JavaScript. */
@@ -59,17 +59,17 @@ export class TestCluster {
     this.create('pods', name, { metadata: { name, labels: { app: name } }, spec });
   }
 
-  /** Settles when the pod looks as wanted. */
+  /** Resolves when the pod meets the condition. */
   until(name: string, is: (pod: Pod | undefined) => boolean): Promise<Pod> {
     return new Promise((resolve) => {
-      const look = (): void => {
+      const check = (): void => {
         const pod = this.pod(name);
         if (!is(pod)) return;
         end();
         resolve(pod as Pod);
       };
-      const end = this.objects.follow(this.kind('pods'), () => queueMicrotask(look));
-      queueMicrotask(look);
+      const end = this.objects.follow(this.kind('pods'), () => queueMicrotask(check));
+      queueMicrotask(check);
     });
   }
 
@@ -98,7 +98,7 @@ export async function startCluster(
   options: Partial<KubeletOptions> & { readonly objects?: Store } = {},
 ): Promise<TestCluster> {
   const folder = options.folder ?? (await realpath(await mkdtemp(join(tmpdir(), 'kubelet-'))));
-  const dependencies = { clock, random: Math.random, log: { debug() {}, info() {}, warn: complain, error: complain } };
+  const dependencies = { clock, random: Math.random, log: { debug() {}, info() {}, warn: logError, error: logError } };
   const objects =
     options.objects ?? (await openStore({ resources: kubernetesResources(), resourcesOf: () => [], ...dependencies }));
   const kubelet = await startKubelet({

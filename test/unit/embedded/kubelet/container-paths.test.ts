@@ -27,11 +27,11 @@ describe('the paths of a container', () => {
     'x/tmp/a',
     'https://example.com/tmp/a',
     '0.0.0.0:8080',
-  ])('leave %s as it is', (text) => {
+  ])('leave %s unchanged', (text) => {
     expect(inText(text)).toBe(text);
   });
 
-  it('leave everything as it is where nothing is mounted', () => {
+  it('leave everything unchanged if nothing is mounted', () => {
     expect(pathsOf([]).inText('/tmp /data')).toBe('/tmp /data');
   });
 });

@@ -53,7 +53,7 @@ describe('the scheduling of a pod', () => {
 });
 
 describe('the restart backoff', () => {
-  it('is none at first, then doubles up to five minutes, and begins anew after a long run', () => {
+  it('is zero at first, then doubles up to five minutes, and is reset after a long run', () => {
     const backOff = new RestartBackoff();
     const seconds = Array.from({ length: 8 }, () => backOff.next(1000) / 1000);
     expect(seconds).toEqual([0, 10, 20, 40, 80, 160, 300, 300]);
@@ -100,7 +100,7 @@ describe('the status of a pod', () => {
     expect([phase, is('Initialized'), is('Ready')]).toEqual([expected, isInitialized, isReady]);
   });
 
-  it('keeps the time of a condition that did not change, and conditions of others', () => {
+  it('keeps the time of a condition that did not change, and conditions of other writers', () => {
     const before = view(up, done, one('main', running, true));
     const other = { type: 'example.com/open', status: 'True' } as const;
     const { conditions = [] } = statusOf(

@@ -9,7 +9,7 @@ import { startTimeOf } from '../../../../src/embedded/kubelet/system-process.ts'
 import { image, startCluster } from './cluster.ts';
 
 describe('processes of pods', () => {
-  it('end when the kubelet is killed, also those that hang or ask not to end', async () => {
+  it('end when the kubelet is killed, even if they hang or ignore signals', async () => {
     const folder = realpathSync(mkdtempSync(join(tmpdir(), 'killed-')));
     const victim = spawn(process.execPath, [fileURLToPath(new URL('./victim.ts', import.meta.url)), folder], {
       stdio: ['ignore', 'pipe', 'inherit'],
@@ -23,7 +23,7 @@ describe('processes of pods', () => {
     rmSync(folder, { recursive: true });
   });
 
-  it('are started again by the next kubelet, which goes on counting', async () => {
+  it('are restarted by the next kubelet, which continues the restart count', async () => {
     const first = await startCluster();
     const containers = [{ name: 'main', image, args: ["console.log('run'); setInterval(() => {}, 1000)"] }];
     first.run('steady', { containers });

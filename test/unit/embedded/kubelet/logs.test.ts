@@ -28,7 +28,7 @@ describe('the log of a container', () => {
     return text;
   };
 
-  it('gives back what was written, however it was cut', async () => {
+  it('returns what was written, however it was split into chunks', async () => {
     const to = writer();
     for (const part of ['on', 'e\ntwo\nth', 'ree']) to.write('stdout', Buffer.from(part));
     to.end();
@@ -49,7 +49,7 @@ describe('the log of a container', () => {
     expect(lastText(blocked, 0, 100)).toBe('kept\n');
   });
 
-  it('knows when each line came', async () => {
+  it('has a timestamp for each line', async () => {
     const to = writer();
     to.write('stdout', Buffer.from('early\n'));
     clock.advance(60_000);
@@ -73,7 +73,7 @@ describe('the log of a container', () => {
     expect((await read({})).length).toBeLessThan(4000);
   });
 
-  it('ends when nobody wants it any more', async () => {
+  it('ends when its reader aborts', async () => {
     const to = writer();
     const stop = new AbortController();
     const following = read({ follow: true }, to, stop.signal);
@@ -82,7 +82,7 @@ describe('the log of a container', () => {
     to.end();
   });
 
-  it('is kept of the present run and the one before', () => {
+  it('is kept for the current and the previous run', () => {
     for (let run = 0; run < 4; run += 1) writer(run).end();
     expect(readdirSync(folder).sort()).toEqual(['2.log', '3.log']);
   });

@@ -73,14 +73,14 @@ describe('the service registry', () => {
     spec: { selector: { app: 'web' }, clusterIP: 'None', ...spec },
   });
 
-  it('has pods that are ready, and others only where the service says so', () => {
+  it('has the ready pods, and others only if the service publishes them', () => {
     expect(serviceRecords([service({})], pods).names.get('web.a')).toEqual(['127.64.0.2']);
     const { names } = serviceRecords([service({ publishNotReadyAddresses: true })], pods);
     expect(names.get('web.a')).toEqual(['127.64.0.2', '127.64.0.3']);
     expect(names.get('two.web.a')).toEqual(['127.64.0.3']);
   });
 
-  it('leads from the ports of a service with an address to those of a pod', () => {
+  it('maps the ports of a service with a cluster IP to the target ports of a pod', () => {
     const { names, routes } = serviceRecords(
       [service({ clusterIP: '10.0.0.7', ports: [{ port: 443, targetPort: 'http' }] })],
       pods,

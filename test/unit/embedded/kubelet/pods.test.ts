@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Pod, PodSpec } from '../../../../src/embedded/pod.ts';
-import { complaints, image, isReady, startCluster, type TestCluster } from './cluster.ts';
+import { image, isReady, loggedErrors, startCluster, type TestCluster } from './cluster.ts';
 
 const isOver = (pod: Pod | undefined): boolean => ['Succeeded', 'Failed'].includes(pod?.status?.phase ?? '');
 const waitsFor = (reason: string) => (pod: Pod | undefined) =>
@@ -21,10 +21,10 @@ describe('a pod on the kubelet', () => {
 
   afterAll(async () => {
     await cluster.close();
-    expect(complaints).toEqual([]);
+    expect(loggedErrors).toEqual([]);
   });
 
-  it('starts its sidecar first, and ends it last', async () => {
+  it('starts its sidecar first, and stops it last', async () => {
     const socket = '/run/app/side.sock';
     const volumeMounts = [{ name: 'run', mountPath: '/run/app' }];
     cluster.run('web', {
@@ -87,7 +87,7 @@ describe('a pod on the kubelet', () => {
     expect(await cluster.until(name, (pod) => pod === undefined)).toBeUndefined();
   });
 
-  it('tells how its program ended, and what that said', async () => {
+  it('reports the exit code and the termination message', async () => {
     cluster.run('failing', once("console.log('one'); console.error('two'); process.exitCode = 3;"));
     const { status } = await cluster.until('failing', isOver);
     expect(status?.phase).toBe('Failed');
@@ -101,7 +101,7 @@ describe('a pod on the kubelet', () => {
     );
   });
 
-  it('has the environment that it asks for, and none of who started the cluster', async () => {
+  it('has the environment of its spec, and none of the process that started the cluster', async () => {
     const code =
       "const { NAME, GREETING, HOME, SECRET_OF_SHELL } = process.env; console.log(NAME, GREETING, HOME !== '', SECRET_OF_SHELL);";
     cluster.create('secrets', 'words', { data: { word: text('hello') } });
@@ -125,7 +125,7 @@ describe('a pod on the kubelet', () => {
     expect(await cluster.logs('env')).toBe('env hello-$(WORD) true undefined\n');
   });
 
-  it('runs again when it failed: at once, then after a while', async () => {
+  it('is restarted after a failure: at once, then with backoff', async () => {
     cluster.run('crashing', {
       containers: [{ name: 'main', image, args: ["console.log('run'); process.exitCode = 1;"] }],
     });
@@ -139,7 +139,7 @@ describe('a pod on the kubelet', () => {
     expect(cluster.reasons('crashing')).toContain('BackOff');
   });
 
-  it('is told where it cannot run: another image, no GPU', async () => {
+  it('reports why it cannot run: another image, or no GPU', async () => {
     cluster.run('other', { containers: [{ name: 'main', image: 'nginx' }] });
     const { status } = await cluster.until('other', waitsFor('ErrImagePull'));
     expect(status?.containerStatuses?.[0]?.state.waiting?.message).toMatch(/can only run images of script; a kind/);
@@ -153,7 +153,7 @@ describe('a pod on the kubelet', () => {
     });
   });
 
-  it('waits for its Secret, and sees new content of it', async () => {
+  it('waits for its Secret, and sees updates of it', async () => {
     cluster.run('reading', {
       volumes: [{ name: 'keys', secret: { secretName: 'late', defaultMode: 0o440 } }],
       containers: [
@@ -185,7 +185,7 @@ describe('a pod on the kubelet', () => {
     expect(await logs).toBe('one\ntwo\n');
   });
 
-  it('is ended and started again when its liveness probe fails', async () => {
+  it('is restarted when its liveness probe fails', async () => {
     cluster.run('stuck', {
       terminationGracePeriodSeconds: 1,
       containers: [

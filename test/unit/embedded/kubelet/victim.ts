@@ -1,4 +1,4 @@
-/** A cluster to be killed: `node victim.ts FOLDER`. It says `ready` when its containers run. */
+/** A cluster that a test kills: `node victim.ts FOLDER`. It prints `ready` when its containers run. */
 import { image, startCluster } from './cluster.ts';
 
 const cluster = await startCluster({ folder: process.argv[2] as string });

@@ -4,7 +4,7 @@ import { administrator, anyOf, newCertificate, newToken } from '../../../../src/
 
 const now = Date.parse('2026-01-01T00:00:00Z');
 
-test('the certificate is for this machine, for years, and signed by its own key', () => {
+test('the certificate is self-signed and valid for this machine for years', () => {
   const { certificate, key } = newCertificate(now);
   const read = new X509Certificate(certificate);
   expect(read.verify(read.publicKey)).toBe(true);

@@ -48,8 +48,8 @@ const resources: Resources = {
   ofKind: (_, name) => Object.values(KINDS).find((one) => one.kind === name),
 };
 
-/** One call of the store, as the server made it. */
-export interface Said {
+/** One call from the server to the store. */
+export interface Call {
   readonly verb: string;
   readonly kind: string;
   readonly ref?: Ref;
@@ -57,19 +57,19 @@ export interface Said {
   readonly options?: unknown;
 }
 
-/** Objects without rules: it keeps what it is given, and remembers how it was asked. */
-export class StandIn implements Objects {
-  readonly said: Said[] = [];
+/** A store without validation. It keeps what it is given and records its calls. */
+export class FakeObjects implements Objects {
+  readonly calls: Call[] = [];
   readonly warnings: string[] = [];
   readonly #stored = new Map<string, KubeObject>();
-  readonly #news = new EventEmitter();
+  readonly #events = new EventEmitter();
   #version = 0;
 
   #key = ({ plural }: Resource, { namespace, name }: Ref): string => `${plural}/${namespace}/${name}`;
 
-  /** As a watch hears it. */
-  tell(event: WatchEvent): void {
-    this.#news.emit('event', event);
+  /** Sends an event to the watch. */
+  emit(event: WatchEvent): void {
+    this.#events.emit('event', event);
   }
 
   put(resource: Resource, object: object, namespace = ''): KubeObject {
@@ -98,37 +98,37 @@ export class StandIn implements Objects {
     return found;
   };
   list: Objects['list'] = (resource, options = {}) => {
-    this.said.push({ verb: 'list', kind: resource.kind, options });
+    this.calls.push({ verb: 'list', kind: resource.kind, options });
     const under = `${resource.plural}/${options.namespace === undefined ? '' : `${options.namespace}/`}`;
     const items = [...this.#stored].filter(([key]) => key.startsWith(under)).map(([, object]) => object);
     return { items, resourceVersion: `${this.#version}` };
   };
   async *watch(resource: Resource, options: object, signal: AbortSignal): AsyncGenerator<WatchEvent> {
-    this.said.push({ verb: 'watch', kind: resource.kind, options });
-    for await (const [event] of on(this.#news, 'event', { signal })) yield event;
+    this.calls.push({ verb: 'watch', kind: resource.kind, options });
+    for await (const [event] of on(this.#events, 'event', { signal })) yield event;
   }
   create: Objects['create'] = (resource, namespace, body, options) => {
     const { metadata } = body as KubeObject;
     const ref = { namespace, name: metadata.name };
-    this.said.push({ verb: 'create', kind: resource.kind, ref, body, options });
+    this.calls.push({ verb: 'create', kind: resource.kind, ref, body, options });
     if (this.find(resource, ref) !== undefined) throw alreadyExists(resource, ref.name);
     return { object: this.put(resource, body as object, namespace), created: true, warnings: this.warnings };
   };
   replace: Objects['replace'] = (resource, ref, body, options) => this.#write('replace', resource, ref, body, options);
   patch: Objects['patch'] = (resource, ref, patch, options) => this.#write('patch', resource, ref, patch, options);
   #write(verb: string, resource: Resource, ref: Ref, body: unknown, options: WriteOptions | undefined) {
-    this.said.push({ verb, kind: resource.kind, ref, body, ...(options === undefined ? {} : { options }) });
+    this.calls.push({ verb, kind: resource.kind, ref, body, ...(options === undefined ? {} : { options }) });
     return { object: this.get(resource, ref), created: false, warnings: this.warnings };
   }
   delete: Objects['delete'] = (resource, ref, options) => {
     const object = this.get(resource, ref);
-    this.said.push({ verb: 'delete', kind: resource.kind, ref, options });
+    this.calls.push({ verb: 'delete', kind: resource.kind, ref, options });
     const gone = object.metadata.finalizers === undefined;
     if (gone) this.#stored.delete(this.#key(resource, ref));
     return { object, gone };
   };
   deleteAll: Objects['deleteAll'] = (resource, which, options) => {
-    this.said.push({ verb: 'deleteAll', kind: resource.kind, options: { which, options } });
+    this.calls.push({ verb: 'deleteAll', kind: resource.kind, options: { which, options } });
     return this.list(resource, which).items;
   };
   amend: Objects['amend'] = (resource, ref, change) => {
@@ -139,7 +139,7 @@ export class StandIn implements Objects {
   follow: Objects['follow'] = () => () => undefined;
 }
 
-/** Pods whose ports are ports of this machine, and whose log is given. */
+/** Fake pods with local ports and a given log. */
 export class FakePods implements Pods {
   log: (signal: AbortSignal) => AsyncIterable<Uint8Array> = async function* () {};
   readonly asked: unknown[] = [];
@@ -171,9 +171,9 @@ export class FakePods implements Pods {
   }
 }
 
-/** A server with a fake store and fake pods. Its clock stands still; `pass` lets time go. */
+/** A server with a fake store, fake pods and a fake clock, which `pass` advances. */
 export async function standInServer() {
-  const objects = new StandIn();
+  const objects = new FakeObjects();
   const pods = new FakePods();
   const timers = new Set<() => void>();
   const log: object[] = [];

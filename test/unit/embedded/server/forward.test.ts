@@ -26,7 +26,7 @@ afterEach(() => served.close());
 const ROOT = '/api/v1/namespaces/default';
 
 describe('a proxied request', () => {
-  /** Answers each request with what it was. */
+  /** Echoes each request. */
   const echo = () =>
     served.pods.serve(80, (socket) => {
       socket.once('data', (bytes: Buffer) => {
@@ -36,18 +36,18 @@ describe('a proxied request', () => {
     });
 
   test.each(['pods/web:80', 'pods/web', 'pods/http:web:80', 'services/web:8080', 'services/web'])(
-    'to %s comes as it was sent, without the token',
+    'to %s arrives unchanged, without the token',
     async (target) => {
       await echo();
       const headers = { 'x-mine': 'yes', 'content-type': 'text/odd' };
       const {
         code,
         headers: got,
-        text: said,
+        text: payload,
       } = await served.call('PUT', `${ROOT}/${target}/proxy/a%2Fb?c=d`, 'body', headers);
       expect([code, got['x-of']]).toEqual([201, 'the pod']);
-      expect(said).toMatch(/^PUT \/a%2Fb\?c=d HTTP\/1\.1\n[\s\S]*x-mine: yes\n[\s\S]*\n\nbody$/);
-      expect(said).not.toContain(TOKEN);
+      expect(payload).toMatch(/^PUT \/a%2Fb\?c=d HTTP\/1\.1\n[\s\S]*x-mine: yes\n[\s\S]*\n\nbody$/);
+      expect(payload).not.toContain(TOKEN);
     },
   );
 
@@ -62,7 +62,7 @@ describe('a proxied request', () => {
     expect([answer.code, answer.json.message]).toEqual([code, expect.stringMatching(says)]);
   });
 
-  test('to a pod that speaks no HTTP is answered by the server', async () => {
+  test('to a pod that does not speak HTTP is answered by the server', async () => {
     await served.pods.serve(80, (socket) => socket.end('what?'));
     expect((await served.call('GET', `${ROOT}/pods/web:80/proxy/`)).json.message).toMatch(
       /error trying to reach service/,
@@ -86,7 +86,7 @@ describe('a port-forward of a client library', () => {
     return { output, errors };
   };
 
-  test('passes on all that the pod says, and ends when it does', async () => {
+  test('forwards all data from the pod, and ends when the pod closes the connection', async () => {
     await served.pods.serve(80, (socket) => {
       socket.once('data', (bytes) => socket.end(Buffer.concat([bytes, Buffer.alloc(5e6, 'x')])));
     });
@@ -96,7 +96,7 @@ describe('a port-forward of a client library', () => {
     expect(await text(output)).toBe(`hello ${'x'.repeat(5e6)}`);
   });
 
-  test('tells why it cannot', async () => {
+  test('reports why it fails', async () => {
     const { errors } = await dial(81, new PassThrough());
     expect(await text(errors)).toMatch(/error forwarding port 81 to pod web: .*connection refused/);
     await expect(dial(80, new PassThrough(), 'nobody')).rejects.toMatchObject({
@@ -106,7 +106,7 @@ describe('a port-forward of a client library', () => {
 });
 
 describe('a port-forward of kubectl', () => {
-  test('pairs streams by number, passes on data, and tells why it cannot', async () => {
+  test('pairs streams by request id, forwards data, and reports failures', async () => {
     await served.pods.serve(80, (socket) => socket.pipe(socket));
     const [client, server] = duplexPair();
     const cluster = { ...served, clock: { now: () => 0, after: () => () => undefined }, random: () => 0 };
@@ -120,15 +120,15 @@ describe('a port-forward of kubectl', () => {
     client.write(open(5, await compressor.write(headers('data', 81))));
     client.write(open(7, await compressor.write(headers('data', 80))));
     client.write(Buffer.concat([data(7, 'hello'), data(7, '', true), data(5, '', true)]));
-    const heard: Record<number, string> = {};
+    const received: Record<number, string> = {};
     const last = new Set<number>();
     for await (const frame of readFrames(client)) {
       if (frame.type !== 'data') continue;
-      heard[frame.stream] = (heard[frame.stream] ?? '') + frame.bytes;
+      received[frame.stream] = (received[frame.stream] ?? '') + frame.bytes;
       if (frame.last) last.add(frame.stream);
       if (last.size === 4) break;
     }
-    expect(heard).toEqual({
+    expect(received).toEqual({
       1: '',
       3: expect.stringMatching(/^error forwarding port 81 to pod web: .*connection refused$/),
       5: '',
@@ -146,7 +146,7 @@ test.each([
   ['exec', 'pods/web/exec?command=ls', 'v5.channel.k8s.io', 405],
   ['the proxy', 'pods/web:80/proxy/', 'v4.channel.k8s.io', 400],
   ['a Service', 'services/web/portforward', 'v4.channel.k8s.io', 404],
-])('a WebSocket of %s is refused before it is one', async (who, path, protocol, code) => {
+])('a WebSocket of %s is refused before the upgrade', async (who, path, protocol, code) => {
   const authorization = who === 'nobody' ? '' : `Bearer ${TOKEN}`;
   const { url, ca } = served.server;
   const socket = new WebSocket(`${url.replace('https', 'wss')}${ROOT}/${path}`, protocol, {
@@ -162,12 +162,12 @@ test.each([
   socket.terminate();
 });
 
-test('logs come as they are written, with the options that were asked for', async () => {
+test('logs are streamed as they are written, with the requested options', async () => {
   served.pods.log = async function* () {
     yield Buffer.from('one\n');
     yield Buffer.from('two\n');
   };
-  const { text: said } = await served.call('GET', `${ROOT}/pods/web/log?tailLines=2&follow=true&container=c`);
-  expect(said).toBe('one\ntwo\n');
+  const { text: payload } = await served.call('GET', `${ROOT}/pods/web/log?tailLines=2&follow=true&container=c`);
+  expect(payload).toBe('one\ntwo\n');
   expect(served.pods.asked).toEqual([{ pod: 'web', tailLines: 2, follow: true, container: 'c' }]);
 });

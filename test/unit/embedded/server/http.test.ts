@@ -12,22 +12,22 @@ afterEach(() => served.close());
 const PODS = '/api/v1/namespaces/default/pods';
 const GADGETS = '/apis/kube.test/v1alpha1/namespaces/default/gadgets';
 
-describe('who asks', () => {
+describe('a request', () => {
   test.each([undefined, 'Bearer wrong', `Basic ${TOKEN}`, 'Bearer', `Bearer ${TOKEN}x`])(
-    'as %s is nobody',
-    async (said) => {
-      const { code, json } = await served.call('GET', PODS, undefined, { authorization: said ?? '' });
+    'with %s is not authenticated',
+    async (header) => {
+      const { code, json } = await served.call('GET', PODS, undefined, { authorization: header ?? '' });
       expect([code, json.message, json.reason]).toEqual([401, 'Unauthorized', 'Unauthorized']);
     },
   );
 
-  test('about health and version may be anybody', async () => {
+  test('for health or version needs no authentication', async () => {
     for (const path of ['/healthz', '/livez', '/readyz', '/version'])
       expect((await served.call('GET', path, undefined, { authorization: '' })).code).toBe(200);
   });
 
   test.each(['/api/v1/pods/../../../healthz', '/openapi/v3/../../healthz', '//localhost/healthz', 'http://[', '*'])(
-    'is asked for at %s, too',
+    'to %s needs authentication too',
     async (path) => {
       const { port, ca } = served.server;
       const code = await new Promise((resolve, reject) => {
@@ -53,7 +53,7 @@ describe('who asks', () => {
 describe('a write', () => {
   const body = { metadata: { name: 'new' }, data: { a: 'b' } };
 
-  test('hands on what the client says about it', async () => {
+  test("passes the client's options to the store", async () => {
     served.objects.warnings.push('unknown field "x"', 'with "quotes" and\nlines');
     const query = 'dryRun=All&fieldValidation=Strict';
     const { code, headers } = await served.call('POST', `${PODS}?${query}`, body, {
@@ -61,7 +61,7 @@ describe('a write', () => {
     });
     expect(code).toBe(201);
     expect(headers.warning).toEqual(['299 - "unknown field \\"x\\""', '299 - "with \\"quotes\\" and lines"']);
-    expect(served.objects.said).toEqual([
+    expect(served.objects.calls).toEqual([
       {
         verb: 'create',
         kind: 'Pod',
@@ -72,7 +72,7 @@ describe('a write', () => {
     ]);
   });
 
-  test('comes as JSON, YAML or a patch of a type that the kind takes', async () => {
+  test('is accepted as JSON, YAML or a patch type that the kind supports', async () => {
     expect(
       (await served.call('POST', PODS, 'metadata: {name: yaml}', { 'content-type': 'application/yaml' })).code,
     ).toBe(201);
@@ -80,7 +80,7 @@ describe('a write', () => {
       served.call('PATCH', path, text, { 'content-type': `application/${type}` });
     expect((await patch(`${PODS}/web`, 'strategic-merge-patch+json', '{}')).code).toBe(200);
     expect((await patch(`${PODS}/web?fieldManager=me&force=true`, 'apply-patch+yaml', 'spec: {}')).code).toBe(200);
-    expect(served.objects.said.map((one) => one.body).slice(1)).toEqual([
+    expect(served.objects.calls.map((one) => one.body).slice(1)).toEqual([
       { type: 'strategic', body: {} },
       { type: 'apply', body: { spec: {} }, force: true },
     ]);
@@ -96,7 +96,7 @@ describe('a write', () => {
   ])('with %s is refused', async (_, text, code, says) => {
     const answer = await served.call('POST', PODS, text);
     expect([answer.code, answer.json.message]).toEqual([code, expect.stringMatching(says)]);
-    expect(served.objects.said).toEqual([]);
+    expect(served.objects.calls).toEqual([]);
   });
 
   test.each([
@@ -111,7 +111,7 @@ describe('a write', () => {
 describe('a deletion', () => {
   const options = async (query: string, body?: object) => {
     const { code, json } = await served.call('DELETE', `${PODS}/web${query}`, body);
-    return [code, json.message ?? json.status, served.objects.said.at(-1)?.options];
+    return [code, json.message ?? json.status, served.objects.calls.at(-1)?.options];
   };
 
   test('takes options from its query or its body', async () => {
@@ -127,12 +127,12 @@ describe('a deletion', () => {
     ).toEqual([200, 'Success', { dryRun: true, preconditions: { uid: 'u' } }]);
   });
 
-  test('answers with the object as long as something holds it', async () => {
+  test('returns the object while it still exists', async () => {
     served.objects.put(KINDS.pods, { metadata: { name: 'web', finalizers: ['x/y'] } }, 'default');
     expect((await served.call('DELETE', `${PODS}/web`)).json).toMatchObject({ kind: 'Pod', metadata: { name: 'web' } });
   });
 
-  test('refuses options that it does not know', async () => {
+  test('refuses unknown options', async () => {
     expect(await options('?gracePeriodSeconds=soon')).toEqual([
       400,
       expect.stringMatching(/not a whole number/),
@@ -146,7 +146,7 @@ describe('a deletion', () => {
   });
 });
 
-describe('an answer', () => {
+describe('a response', () => {
   const as = (type: string) => ({ accept: `application/json;as=${type};v=v1;g=meta.k8s.io,application/json` });
 
   test('is a table for kubectl get', async () => {
@@ -157,7 +157,7 @@ describe('an answer', () => {
     expect(whole.json.rows[0].object).toMatchObject({ kind: 'Pod', spec: {} });
   });
 
-  test('is metadata alone where that is asked for', async () => {
+  test('has only metadata if the client asks for that', async () => {
     const { json } = await served.call('GET', PODS, undefined, as('PartialObjectMetadataList'));
     expect(json.items).toEqual([
       {
@@ -168,7 +168,7 @@ describe('an answer', () => {
     ]);
   });
 
-  test('is JSON where protobuf is asked for first, and 406 where nothing else is taken', async () => {
+  test('is JSON if protobuf is preferred, and 406 if only protobuf is accepted', async () => {
     const protobuf = 'application/vnd.kubernetes.protobuf';
     expect((await served.call('GET', PODS, undefined, { accept: `${protobuf},application/json` })).json.kind).toBe(
       'PodList',

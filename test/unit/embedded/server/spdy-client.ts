@@ -1,4 +1,4 @@
-/** The other side of a SPDY connection, as far as kubectl speaks it. */
+/** The client side of a SPDY connection, with the features that kubectl uses. */
 import { constants, createDeflate } from 'node:zlib';
 import { DICTIONARY } from '../../../../src/embedded/server/spdy/dictionary.ts';
 import { dataHeader } from '../../../../src/embedded/server/spdy/frames.ts';

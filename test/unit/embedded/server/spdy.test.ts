@@ -9,7 +9,7 @@ import { serveSpdy } from '../../../../src/embedded/server/spdy/session.ts';
 import { Compressor, control, data, number, open } from './spdy-client.ts';
 
 describe('headers', () => {
-  test('are read block by block, each from what came before it', async () => {
+  test('are decompressed block by block with a shared state', async () => {
     const compressor = new Compressor();
     const reader = new HeaderReader();
     for (let at = 0; at < 3000; at += 1) {
@@ -18,15 +18,15 @@ describe('headers', () => {
     }
   });
 
-  test('that say more than a port-forward has to say are refused', async () => {
+  test('that are larger than a port-forward needs are refused', async () => {
     const block = await new Compressor().write({ port: '8'.repeat(1e6) });
     expect(() => new HeaderReader().read(block)).toThrow(SpdyError);
   });
 
-  test('of answers are none, in a form that every zlib reads', () => {
+  test('of replies are empty, in a form that every zlib reads', () => {
     const writer = new HeaderWriter();
     const reader = new HeaderReader();
-    // What we write names no dictionary, which is four bytes less than what clients write.
+    // Our header blocks name no dictionary, so they are four bytes shorter than those of clients.
     const first = writer.none();
     expect(reader.read(Buffer.concat([first.subarray(0, 2), Buffer.alloc(4), first.subarray(2)])).size).toBe(0);
     expect(reader.read(writer.none()).size).toBe(0);
@@ -44,7 +44,7 @@ describe('frames', () => {
     return frames;
   };
 
-  test('are the same however the bytes come', async () => {
+  test('are the same however the bytes are split', async () => {
     const expected = [
       { type: 'data', stream: 1, last: false, bytes: Buffer.from('abc') },
       { type: 'ping', id: 7 },
@@ -59,7 +59,7 @@ describe('frames', () => {
     );
   });
 
-  test('that are none, or too long, end the connection', async () => {
+  test('that are invalid or too long close the connection', async () => {
     await expect(read([Buffer.from('GET / HTTP/1.1\r\n\r\n')])).rejects.toThrow(SpdyError);
     await expect(read([dataHeader(1, 2 ** 24 - 1, false)])).rejects.toThrow(/too long/);
     await expect(read([control(1, Buffer.alloc(3))])).rejects.toThrow(/ends too early/);
@@ -67,13 +67,13 @@ describe('frames', () => {
 });
 
 describe('a connection', () => {
-  test('gives each stream its bytes, both ways, until both have ended', async () => {
+  test('carries the bytes of each stream in both directions until both sides have closed it', async () => {
     const [client, server] = duplexPair();
-    const heard: string[] = [];
+    const received: string[] = [];
     const served = serveSpdy(server, (stream) => {
-      void text(stream).then((said) => {
-        heard.push(`${stream.headers.get('streamtype')}: ${said}`);
-        stream.end(`heard ${said}`);
+      void text(stream).then((payload) => {
+        received.push(`${stream.headers.get('streamtype')}: ${payload}`);
+        stream.end(`heard ${payload}`);
       });
     });
     const compressor = new Compressor();
@@ -88,7 +88,7 @@ describe('a connection', () => {
       if (frame.last) ends.add(frame.stream);
       if (ends.size === 2) break;
     }
-    expect(heard.sort()).toEqual(['one: aa', 'two: bb']);
+    expect(received.sort()).toEqual(['one: aa', 'two: bb']);
     expect(Object.fromEntries(answers)).toEqual({ 1: 'heard aa', 3: 'heard bb' });
     await served.catch(() => undefined);
   });

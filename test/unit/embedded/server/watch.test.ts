@@ -22,17 +22,17 @@ const watch = async (query = '', accept = 'application/json') => {
 };
 const pod = (name: string) => served.objects.put(KINDS.pods, { metadata: { name } }, 'default');
 
-test('a watch answers before anything happens, then sends a line for each event', async () => {
+test('a watch sends its headers before any event, then a line for each event', async () => {
   const { body, statusCode } = await watch('&allowWatchBookmarks=1&timeoutSeconds=7&resourceVersion=5');
   expect(statusCode).toBe(200);
-  expect(served.objects.said[0]?.options).toEqual({
+  expect(served.objects.calls[0]?.options).toEqual({
     allowWatchBookmarks: true,
     timeoutSeconds: 7,
     resourceVersion: '5',
   });
   const lines = body.setEncoding('utf8')[Symbol.asyncIterator]();
   for (const name of ['a', 'b']) {
-    served.objects.tell({ type: 'ADDED', object: pod(name) });
+    served.objects.emit({ type: 'ADDED', object: pod(name) });
     const { value } = await lines.next();
     expect(value.endsWith('\n')).toBe(true);
     expect(JSON.parse(value)).toMatchObject({ type: 'ADDED', object: { kind: 'Pod', metadata: { name } } });
@@ -45,7 +45,7 @@ test('a watch of tables names the columns once', async () => {
   const lines = body.setEncoding('utf8')[Symbol.asyncIterator]();
   const columns: (number | undefined)[] = [];
   for (const name of ['a', 'b']) {
-    served.objects.tell({ type: 'MODIFIED', object: pod(name) });
+    served.objects.emit({ type: 'MODIFIED', object: pod(name) });
     const { object } = JSON.parse((await lines.next()).value);
     expect(object.rows[0].cells[0]).toBe(name);
     columns.push(object.columnDefinitions?.length);
@@ -54,7 +54,7 @@ test('a watch of tables names the columns once', async () => {
   body.destroy();
 });
 
-test('a reader who is slow is waited for, and one who leaves ends the watch', async () => {
+test('a watch waits for a slow reader, and ends when the reader disconnects', async () => {
   const large: WatchEvent = { type: 'ADDED', object: { ...pod('large'), data: 'x'.repeat(2 ** 20) } };
   let given = 0;
   const ended = Promise.withResolvers<void>();
@@ -71,7 +71,7 @@ test('a reader who is slow is waited for, and one who leaves ends the watch', as
     before = given;
     await new Promise((resolve) => setTimeout(resolve, 200));
   }
-  // What buffers of sockets hold, and no more.
+  // No more is sent than the socket buffers hold.
   expect(given).toBeLessThan(64);
   body.destroy();
   body.on('error', () => undefined);

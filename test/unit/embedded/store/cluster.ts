@@ -3,7 +3,7 @@ import type { Store, StoreOptions } from '../../../../src/embedded/store/index.t
 import { openStore } from '../../../../src/embedded/store/index.ts';
 import { builtIn, resourcesOf } from './kinds.ts';
 
-/** A clock that stands still until it is moved. */
+/** A fake clock that the test advances. */
 export class FakeClock implements Clock {
   #now = Date.parse('2026-01-01T00:00:00Z');
   #timers: { readonly at: number; readonly run: () => void }[] = [];
@@ -38,12 +38,12 @@ export function seededRandom(seed = 1): () => number {
 }
 
 /** Logged warnings and errors, for tests that expect none. */
-export const complaints: string[] = [];
+export const loggedErrors: string[] = [];
 export const log = {
   debug() {},
   info() {},
-  warn: (_: object, message: string) => void complaints.push(message),
-  error: (fields: object, message: string) => void complaints.push(`${message}: ${JSON.stringify(fields)}`),
+  warn: (_: object, message: string) => void loggedErrors.push(message),
+  error: (fields: object, message: string) => void loggedErrors.push(`${message}: ${JSON.stringify(fields)}`),
 };
 
 /** A store with a few kinds, in memory by default. */

@@ -11,7 +11,7 @@ import { configMaps, namespaces } from './kinds.ts';
 
 const settings = { seed: 17, numRuns: 60 };
 
-/** What clients may do to one of a few objects, refusals included. */
+/** Operations of clients on a few objects, including those that are refused. */
 const steps = fc.array(
   fc.record({
     verb: fc.constantFrom('create', 'label', 'finalize', 'unfinalize', 'delete'),
@@ -69,7 +69,7 @@ it('replays its file to the same objects in the same versions', async () => {
   );
 });
 
-it('shows by a list at any version and a watch from there what is there now, to every selection', async () => {
+it('gives the current state by a list at any version and a watch from there, for every selector', async () => {
   await fc.assert(
     fc.asyncProperty(steps, fc.nat(40), fc.constantFrom(...selections), async (taken, when, selection) => {
       const clock = new FakeClock();

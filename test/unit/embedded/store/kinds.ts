@@ -19,7 +19,7 @@ const metadata: Schema = {
   'x-kubernetes-preserve-unknown-fields': true,
 };
 
-/** A kind of a few fields, as tests of the store need it. */
+/** A kind with a few fields, for tests of the store. */
 export function kind(plural: string, name: string, more: Partial<Resource> = {}, fields: Schema['properties'] = {}) {
   return {
     group: '',
@@ -85,7 +85,7 @@ export const gadgetDefinition = {
   },
 } satisfies KubeObject;
 
-/** Every definition is one of gadgets. */
+/** Every CRD defines gadgets. */
 export const resourcesOf = ({ spec }: KubeObject): readonly Resource[] => {
   if (!isRecord(spec)) return [];
   const scale = { specReplicasPath: '.spec.replicas', statusReplicasPath: '.status.replicas' };

@@ -20,13 +20,13 @@ const page = (options: ListOptions = {}) => {
 };
 
 describe('a list', () => {
-  it('is in the order of names, by namespace', () => {
+  it('is sorted by namespace and name', () => {
     expect(page().names).toBe('d a b c');
     expect(page({ namespace: 'default' }).names).toBe('a b c');
     expect(page({ namespace: 'default-' }).names).toBe('');
   });
 
-  it('comes in pages that show one state, whatever changes between them', () => {
+  it('returns pages of one snapshot, whatever changes between them', () => {
     const first = page({ limit: 2 });
     expect(first).toMatchObject({ names: 'd a', remainingItemCount: 2 });
     objects.delete(configMaps, { namespace: 'default', name: 'b' });
@@ -36,13 +36,13 @@ describe('a list', () => {
     expect(page().names).toBe('d a c e');
   });
 
-  it('says that a page is too old where the history does not reach back', () => {
+  it('reports an expired page if the history was compacted', () => {
     const { continue: token } = page({ limit: 2 });
     for (let count = 0; count < 40; count += 1) put(`x${count}`);
     expect(() => page({ continue: token! })).toThrow(expect.objectContaining({ code: 410, reason: 'Expired' }));
   });
 
-  it('shows the very version that is asked for, or one not older', () => {
+  it('returns the exact requested version, or one that is not older', () => {
     const { resourceVersion } = page();
     put('e');
     expect(page({ resourceVersion, resourceVersionMatch: 'Exact' }).names).toBe('d a b c');

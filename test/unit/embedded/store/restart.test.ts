@@ -39,7 +39,7 @@ afterEach(async () => {
   rmSync(folder, { recursive: true });
 });
 
-/** As after a kill: the file is as it is at this moment, and nobody closes anything. */
+/** Simulates a kill: the file keeps its current content, and nothing is closed. */
 async function kill(options: Parameters<typeof open>[0] = {}): Promise<void> {
   const other = mkdtempSync(join(tmpdir(), 'objects-'));
   copyFileSync(file(), join(other, 'objects.jsonl'));
@@ -50,7 +50,7 @@ async function kill(options: Parameters<typeof open>[0] = {}): Promise<void> {
 }
 
 describe('after a kill', () => {
-  it('everything that was answered is there, in the same versions', async () => {
+  it('all acknowledged writes exist, with the same versions', async () => {
     for (const name of ['a', 'b', 'c']) put(name);
     put('a', 'changed');
     objects.delete(configMaps, at('b'));
@@ -61,7 +61,7 @@ describe('after a kill', () => {
     expect(objects.resources.find('kube.test', 'v1', 'gadgets')).toBeDefined();
   });
 
-  it('a watch goes on where it was', async () => {
+  it('a watch resumes from its last version', async () => {
     const { resourceVersion } = put('a').object.metadata;
     put('b');
     objects.delete(configMaps, at('a'));
@@ -75,7 +75,7 @@ describe('after a kill', () => {
     expect(seen).toEqual(['ADDED b', 'DELETED a']);
   });
 
-  it('a line that was being written is dropped, and the next one is whole', async () => {
+  it('a partly written line is dropped, and the next one is complete', async () => {
     put('a');
     const before = everything();
     appendFileSync(file(), '{"table":"configmaps","object":{"apiVers');
@@ -87,7 +87,7 @@ describe('after a kill', () => {
     expect(everything()).toEqual(after);
   });
 
-  it('nothing is lost of what was written during compaction', async () => {
+  it('no write during compaction is lost', async () => {
     for (let count = 0; count < 7; count += 1) put(`m${count}`);
     await kill({ compactBytes: 20_000 });
     for (let count = 0; count < 3_000; count += 1) {
@@ -138,11 +138,11 @@ describe('the file', () => {
     objects = await open({ folder });
   });
 
-  it('is for its owner alone, since secrets are in it', () => {
+  it('can be read only by its owner, since it contains secrets', () => {
     expect(statSync(file()).mode & 0o777).toBe(0o600);
   });
 
-  it('of a newer version is left alone, with a word on what to do', async () => {
+  it('of a newer version is left unchanged, and the error says what to do', async () => {
     await objects.close();
     const [, ...lines] = readFileSync(file(), 'utf8').split('\n');
     writeFileSync(file(), [JSON.stringify({ format: 2, revision: 1 }), ...lines].join('\n'));

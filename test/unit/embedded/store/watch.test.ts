@@ -20,7 +20,7 @@ const put = (name: string, labels?: Record<string, string>) =>
 const label = (name: string, labels: Record<string, string | null>) =>
   objects.patch(configMaps, at(name), { type: 'merge', body: { metadata: { labels } } }).object;
 
-/** An event in a few words. */
+/** A short description of an event. */
 const text = ({ type, object }: WatchEvent): string => {
   const { name, resourceVersion } = (object.metadata ?? {}) as { name?: string; resourceVersion?: string };
   return `${type} ${name ?? resourceVersion ?? object.message}`;
@@ -44,7 +44,7 @@ function watch(options: WatchOptions = {}) {
 }
 
 describe('a watch', () => {
-  it('begins with what exists, and goes on with what changes', async () => {
+  it('sends the existing objects, then the changes', async () => {
     put('a');
     const { next } = watch();
     put('b');
@@ -56,13 +56,13 @@ describe('a watch', () => {
     expect(await waiting).toEqual(['ADDED c']);
   });
 
-  it('goes on after a version, without what was there', async () => {
+  it('resumes after a version, without the existing objects', async () => {
     const { resourceVersion } = put('a').metadata;
     put('b');
     expect(await watch({ resourceVersion: resourceVersion! }).next(1)).toEqual(['ADDED b']);
   });
 
-  it('marks the end of what exists, as clients that list by watching wait for it', async () => {
+  it('marks the end of the initial events, which streaming lists wait for', async () => {
     put('a');
     const { resourceVersion } = objects.list(configMaps);
     const { event } = watch({ sendInitialEvents: true, allowWatchBookmarks: true });
@@ -76,7 +76,7 @@ describe('a watch', () => {
     });
   });
 
-  it('sees an object that it selects no longer as deleted, in its last state that was selected', async () => {
+  it('reports an object that no longer matches as deleted, in its last matching state', async () => {
     put('a', { x: 'y' });
     const { next, event } = watch({ labelSelector: 'x=y' });
     const { resourceVersion } = label('a', { x: 'z' }).metadata;
@@ -90,14 +90,14 @@ describe('a watch', () => {
     expect(await next(1)).toEqual(['ADDED a']);
   });
 
-  it('says that its version is too old where the history does not reach back', async () => {
+  it('reports an expired version if the history was compacted', async () => {
     const { resourceVersion } = put('a').metadata;
     for (let count = 0; count < 20; count += 1) put(`b${count}`);
     const { next } = watch({ resourceVersion: resourceVersion! });
     expect(await next(2)).toEqual([expect.stringMatching(/^ERROR too old resource version/), 'end']);
   });
 
-  it('tells the same to a reader who is too slow', async () => {
+  it('reports an expired version to a reader that is too slow', async () => {
     const { next } = watch();
     put('a');
     expect(await next(1)).toEqual(['ADDED a']);
@@ -105,32 +105,32 @@ describe('a watch', () => {
     expect(await next(2)).toEqual([expect.stringMatching(/^ERROR too old resource version/), 'end']);
   });
 
-  it('says how far it is when nothing of its own happens, and before it ends', async () => {
+  it('sends bookmarks while it has no events, and before it ends', async () => {
     const { next } = watch({ allowWatchBookmarks: true, timeoutSeconds: 90 });
-    const told = next(3);
+    const delivered = next(3);
     await new Promise(setImmediate);
     const first = objects.create(pods, 'default', { metadata: { name: 'p' } }).object.metadata.resourceVersion;
     clock.advance(60_000);
     await new Promise(setImmediate);
     const second = objects.create(pods, 'default', { metadata: { name: 'q' } }).object.metadata.resourceVersion;
     clock.advance(30_000);
-    expect(await told).toEqual([`BOOKMARK ${first}`, `BOOKMARK ${second}`, 'end']);
+    expect(await delivered).toEqual([`BOOKMARK ${first}`, `BOOKMARK ${second}`, 'end']);
   });
 
-  it('ends with its signal', async () => {
+  it('ends when its signal is aborted', async () => {
     const ended = watch().next(1);
     await new Promise(setImmediate);
     stop.abort();
     expect(await ended).toEqual(['end']);
   });
 
-  it('refuses a selector that makes no sense before it begins', () => {
+  it('refuses an invalid selector before it starts', () => {
     expect(() => watch({ fieldSelector: 'data.a=1' })).toThrow('"data.a" is not a known field selector');
   });
 });
 
 describe('following', () => {
-  it('hands over what exists at once, then each change in its order, also those that followers make', () => {
+  it('delivers existing objects at once, then each change in order, including those that followers make', () => {
     put('a');
     const seen: string[] = [];
     const end = objects.follow(configMaps, ({ type, object }) => {
@@ -147,7 +147,7 @@ describe('following', () => {
     expect(seen.slice(4)).toEqual(['second: applied c']);
   });
 
-  it('hands over nothing twice to who begins while changes are being told', () => {
+  it('delivers nothing twice to a follower that is added while changes are delivered', () => {
     const seen: string[] = [];
     let isFirst = true;
     objects.follow(configMaps, () => {

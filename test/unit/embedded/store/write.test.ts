@@ -18,7 +18,7 @@ beforeEach(async () => {
 });
 
 describe('creating', () => {
-  it('gives an object its identity, whatever the client says of it', () => {
+  it('assigns the identity of an object, whatever the client sends', () => {
     const { object, created } = objects.create(configMaps, 'default', {
       apiVersion: 'v1',
       kind: 'ConfigMap',
@@ -69,7 +69,7 @@ describe('creating', () => {
     expect(() => objects.create(configMaps, 'nowhere', map('a'))).toThrow('namespaces "nowhere" not found');
   });
 
-  it('warns of unknown fields, refuses them or drops them, as the client wishes', () => {
+  it('warns of unknown fields, refuses them or drops them, as the client requests', () => {
     const body = { ...map('a'), spce: 1 };
     const dryRun = true;
     expect(objects.create(configMaps, 'default', body, { dryRun }).warnings).toEqual(['unknown field "spce"']);
@@ -87,7 +87,7 @@ describe('creating', () => {
   });
 });
 
-describe('changing', () => {
+describe('updating', () => {
   const merge = (resource: Resource, name: string, body: unknown, subresource?: 'status') =>
     objects.patch(resource, at(name), { type: 'merge', body }, subresource === undefined ? {} : { subresource }).object;
 
@@ -98,13 +98,13 @@ describe('changing', () => {
     expect(merge(gadgets, 'g', { spec: { size: 3 } }).metadata.generation).toBe(2);
   });
 
-  it('writes nothing where nothing changes', () => {
+  it('writes nothing if nothing changes', () => {
     const made = create(configMaps, map('a', { a: '1' }));
     expect(merge(configMaps, 'a', { data: { a: '1' } })).toBe(made);
     expect(objects.replace(configMaps, at('a'), map('a', { a: '1' })).object).toBe(made);
   });
 
-  it('refuses a change of a version that is not the present one', () => {
+  it('refuses an update with a stale resourceVersion', () => {
     const { resourceVersion } = create(configMaps, map('a')).metadata;
     const change = { metadata: { resourceVersion }, data: { a: '1' } };
     merge(configMaps, 'a', change);
@@ -113,14 +113,14 @@ describe('changing', () => {
     );
   });
 
-  it('keeps the status apart from the rest', () => {
+  it('updates the status separately from the rest', () => {
     create(gadgets, { metadata: { name: 'g' }, status: { replicas: 9 } });
     expect(merge(gadgets, 'g', { spec: { size: 1 }, status: { replicas: 9 } }).status).toBeUndefined();
-    const told = merge(gadgets, 'g', { spec: { size: 2 }, status: { replicas: 3 } }, 'status');
-    expect(told).toMatchObject({ spec: { size: 1, replicas: 1 }, status: { replicas: 3 } });
+    const updated = merge(gadgets, 'g', { spec: { size: 2 }, status: { replicas: 3 } }, 'status');
+    expect(updated).toMatchObject({ spec: { size: 1, replicas: 1 }, status: { replicas: 3 } });
   });
 
-  it('scales through a path of its own', () => {
+  it('scales through the scale subresource', () => {
     create(gadgets, { metadata: { name: 'g' } });
     const scaled = objects.patch(
       gadgets,
@@ -133,7 +133,7 @@ describe('changing', () => {
     expect(objects.get(gadgets, at('g'), 'scale').spec).toEqual({ replicas: 4 });
   });
 
-  it('leaves alone what clients may not change', () => {
+  it('keeps fields that clients may not change', () => {
     const { uid, creationTimestamp } = create(configMaps, map('a')).metadata;
     const changed = merge(configMaps, 'a', { metadata: { generation: 9, creationTimestamp: '2020-01-01T00:00:00Z' } });
     expect(changed.metadata).toMatchObject({ uid, creationTimestamp });
@@ -151,7 +151,7 @@ describe('server-side apply', () => {
       { fieldManager },
     );
 
-  it('creates what is missing, and then removes what its manager gives no longer', () => {
+  it('creates a missing object, and later removes fields that its manager omits', () => {
     expect(apply({ data: { a: '1', b: '2' } }).created).toBe(true);
     const { object, created } = apply({ data: { a: '1' } });
     expect(created).toBe(false);
@@ -159,13 +159,13 @@ describe('server-side apply', () => {
     expect(apply({ data: { a: '1' } }).object).toBe(object);
   });
 
-  it('tells of conflicts unless it is forced', () => {
+  it('reports conflicts unless it is forced', () => {
     apply({ data: { a: '1' } });
     expect(() => apply({ data: { a: '2' } }, 'b')).toThrow('Apply failed with 1 conflict: conflict with "a": .data.a');
     expect(apply({ data: { a: '2' } }, 'b', true).object.data).toEqual({ a: '2' });
   });
 
-  it('makes nothing anew from an old picture, and undoes nothing newer', () => {
+  it('does not recreate an object or undo newer changes from a stale copy', () => {
     const { uid, resourceVersion } = apply({ data: { a: '1' } }).object.metadata;
     objects.patch(configMaps, at('a'), { type: 'merge', body: { data: { b: '1' } } });
     const old = { metadata: { name: 'a', uid, resourceVersion }, data: { a: '2' } };
@@ -180,13 +180,13 @@ describe('deleting', () => {
   const finalize = (resource: Resource, name: string) =>
     objects.patch(resource, at(name), { type: 'merge', body: { metadata: { finalizers: null } } }).object;
 
-  it('removes an object at once where nothing holds it', () => {
+  it('removes an object without finalizers at once', () => {
     create(configMaps, map('a'));
     expect(objects.delete(configMaps, at('a'))).toMatchObject({ gone: true, object: { metadata: { name: 'a' } } });
     expect(() => objects.get(configMaps, at('a'))).toThrow('configmaps "a" not found');
   });
 
-  it('keeps an object until its last finalizer is taken off', () => {
+  it('keeps an object until its last finalizer is removed', () => {
     create(gadgets, { metadata: { name: 'g', finalizers: ['a.b/c'] } });
     const { object, gone } = objects.delete(gadgets, at('g'));
     expect(gone).toBe(false);
@@ -214,7 +214,7 @@ describe('deleting', () => {
     expect(objects.delete(pods, at('p'), { gracePeriodSeconds: 0 }).gone).toBe(true);
   });
 
-  it('removes a pod that runs nowhere at once', () => {
+  it('removes an unscheduled pod at once', () => {
     create(pods, { metadata: { name: 'p' }, spec: { terminationGracePeriodSeconds: 30 } });
     expect(objects.delete(pods, at('p')).gone).toBe(true);
   });
@@ -227,20 +227,20 @@ describe('deleting', () => {
     expect(finalizers('b', 'Orphan')).toEqual(['orphan']);
   });
 
-  it('deletes only the very object that is meant', () => {
+  it('deletes an object only if the preconditions match', () => {
     create(configMaps, map('a'));
     expect(() => objects.delete(configMaps, at('a'), { preconditions: { uid: 'other' } })).toThrow(
       expect.objectContaining({ reason: 'Conflict' }),
     );
   });
 
-  it('deletes what is selected', () => {
+  it('deletes the objects that match a selector', () => {
     for (const name of ['a', 'b', 'c']) create(configMaps, { metadata: { name, labels: { b: String(name !== 'b') } } });
     expect(names(objects.deleteAll(configMaps, { labelSelector: 'b=true' }))).toEqual(['a', 'c']);
     expect(names(objects.list(configMaps).items)).toEqual(['b']);
   });
 
-  it('takes the objects of a kind away with its definition', () => {
+  it('deletes the objects of a kind with its CRD', () => {
     create(gadgets, { metadata: { name: 'a' } });
     create(gadgets, { metadata: { name: 'b', finalizers: ['a.b/c'] } });
     const definition = { namespace: '', name: 'gadgets.kube.test' };

@@ -5,10 +5,10 @@ import { limit } from '../../../time-limits.ts';
 import { type Act, hang, json, reset, ScriptedServer, status, stream } from '../client/scripted-server.ts';
 import { Widget, type Widget as WidgetObject, widget } from '../objects/objects.ts';
 
-/** Delays of 0.8..30 s are passed over, but remembered. */
-class HastyClock implements Clock {
+/** A clock that skips and records delays of 0.8 to 30 s. */
+class SkippingClock implements Clock {
   readonly delays: number[] = [];
-  /** Time that has passed at once. ms */
+  /** The skipped time in milliseconds. */
   skipped = 0;
   now = systemClock.now;
   monotonic = (): number => systemClock.monotonic() + this.skipped;
@@ -48,27 +48,27 @@ describe('the reflector', () => {
   let server: ScriptedServer;
   let client: Client;
   let store: Store<WidgetObject>;
-  let clock: HastyClock;
+  let clock: SkippingClock;
   let watcher: Reflector<WidgetObject>;
   let running: Promise<void>;
   let stop: AbortController;
-  let told: string[];
+  let announced: string[];
 
   beforeEach(async () => {
     server = new ScriptedServer();
     await server.start();
     client = server.client();
-    clock = new HastyClock();
+    clock = new SkippingClock();
     store = new Store<WidgetObject>();
-    told = [];
+    announced = [];
     store.subscribe(({ type, object }) =>
-      told.push(`${type} ${object.metadata.name}@${object.metadata.resourceVersion}`),
+      announced.push(`${type} ${object.metadata.name}@${object.metadata.resourceVersion}`),
     );
     stop = new AbortController();
     watch(5000);
   });
 
-  /** The watcher under test: `idleMs` after which a silent connection is dead, `behindMs` after which an old state is new. */
+  /** The watcher under test. A silent connection counts as dead after `idleMs`, and an older state is accepted after `behindMs`. */
   function watch(idleMs: number, behindMs?: number): void {
     watcher = new Reflector({
       client,
@@ -90,7 +90,7 @@ describe('the reflector', () => {
     await server.stop();
   });
 
-  /** Runs until `names` is what the store holds and `requests` requests have come. */
+  /** Runs until the store holds `names` and the server has received `requests` requests. */
   async function follow(names: readonly string[], requests: number) {
     running = watcher.run(stop.signal);
     await server.whenAsked(requests);
@@ -113,7 +113,7 @@ describe('the reflector', () => {
   it('gets the list from the watch if the server supports it', async () => {
     server.play(stream([added('a', 3), added('b', 4), end(9), modified('a', 11)]));
     await follow(['a', 'b'], 1);
-    expect(told).toEqual(['added a@3', 'added b@4', 'updated a@11']);
+    expect(announced).toEqual(['added a@3', 'added b@4', 'updated a@11']);
     expect(asked(0)).toMatchObject({
       watch: '1',
       sendInitialEvents: 'true',
@@ -133,7 +133,7 @@ describe('the reflector', () => {
   it('delivers nothing of an interrupted list', async () => {
     server.play(stream([added('a', 3)], 'reset'), stream([added('b', 4), end(9)]));
     await follow(['b'], 2);
-    expect(told).toEqual(['added b@4']);
+    expect(announced).toEqual(['added b@4']);
   });
 
   it.each([
@@ -146,7 +146,7 @@ describe('the reflector', () => {
     server.play(failed, list(9, ['a']), stream([added('b', 12)]));
     await follow(['a', 'b'], 3);
     expect(asked(1)).not.toHaveProperty('watch');
-    expect(told).toEqual(['added a@8', 'added b@12']);
+    expect(announced).toEqual(['added a@8', 'added b@12']);
     expect([clock.delays, watcher.problem]).toEqual([[], undefined]);
   });
 
@@ -161,7 +161,7 @@ describe('the reflector', () => {
     expect(asked(3)).toMatchObject({ sendInitialEvents: 'true' });
   });
 
-  it('waits for Retry-After, and asks an overloaded server for no plain list', async () => {
+  it('waits for Retry-After, and does not ask an overloaded server for a plain list', async () => {
     const later = { 'retry-after': '5' };
     server.play(status(429, 'TooManyRequests', {}, later), status(503, 'ServiceUnavailable', {}, later));
     server.play(list(9, ['a']), hang);
@@ -175,7 +175,7 @@ describe('the reflector', () => {
     server.play(refused, list(9, ['a']), status(410, 'Expired'), refused, list(5, ['old']));
     server.play(refused, list(20, ['b']), hang);
     await follow(['b'], 8);
-    expect(told).toEqual(['added a@8', 'added b@19', 'deleted a@8']);
+    expect(announced).toEqual(['added a@8', 'added b@19', 'deleted a@8']);
   });
 
   it('continues from the last version without delay when the server ends the watch', async () => {
@@ -191,25 +191,25 @@ describe('the reflector', () => {
     ['silence', stream([end(9), added('a', 11)])],
     ['an ERROR 500', stream([end(9), added('a', 11), failure(500, 'InternalError')])],
     ['an event without a version', stream([end(9), added('a', 11), { type: 'ADDED', object: {} }])],
-  ])('goes on from the last version after %s', async (what, broken) => {
+  ])('resumes from the last version after %s', async (what, broken) => {
     if (what === 'silence') watch(200);
     const refused = status(429, 'TooManyRequests', {}, { 'retry-after': '1' });
     server.play(broken, list(11, ['a']), reset, list(12, ['a']), refused, list(15, ['a']), stream([added('b', 16)]));
     await follow(['a', 'b'], 7);
     expect(asked(5)).toMatchObject({ limit: '1' });
     expect(asked(6)).toMatchObject({ resourceVersion: expect.stringMatching(/^(11|9)$/) });
-    expect(told).toEqual(['added a@11', 'added b@16']);
+    expect(announced).toEqual(['added a@11', 'added b@16']);
   });
 
   it.each([
     ['the stream says so', stream([end(9), added('a', 11), failure(410, 'Expired')])],
     ['the request is refused', stream([end(9), added('a', 11)], 'end')],
-  ])('lists anew after 410 (%s), and announces what vanished meanwhile', async (_, first) => {
+  ])('relists after 410 (%s), and announces objects that were deleted meanwhile', async (_, first) => {
     server.play(first);
     if (_.startsWith('the request')) server.play(status(410, 'Expired'));
     server.play(stream([added('b', 20), end(30)]));
     await follow(['b'], _.startsWith('the request') ? 3 : 2);
-    expect(told).toEqual(['added a@11', 'added b@20', 'deleted a@11']);
+    expect(announced).toEqual(['added a@11', 'added b@20', 'deleted a@11']);
   });
 
   it('lists again when the server was restored to an older state', async () => {
@@ -222,7 +222,7 @@ describe('the reflector', () => {
     );
     watch(5000, 0);
     await follow(['b'], 3);
-    expect(told).toEqual(['added a@911', 'added b@20', 'deleted a@911']);
+    expect(announced).toEqual(['added a@911', 'added b@20', 'deleted a@911']);
   });
 
   it('notices by a silent watch that the server was restored to an older state', async () => {
@@ -230,21 +230,21 @@ describe('the reflector', () => {
     server.play(stream([added('b', 29), end(31)]));
     watch(5000, 0);
     await follow(['b'], 4);
-    expect(told).toEqual(['added a@911', 'added b@29', 'deleted a@911']);
+    expect(announced).toEqual(['added a@911', 'added b@29', 'deleted a@911']);
   });
 
   it.each([
     ['streamed', [stream([added('old', 5), end(8)])], [stream([added('b', 12), end(20)])]],
     ['paged', [unserved, list(8, ['old'])], [list(20, ['b']), hang]],
-  ])('goes back to no older list (%s), and on once the server has caught up', async (_, behind, caughtUp) => {
+  ])('does not accept an older list (%s), and continues once the server has caught up', async (_, behind, caughtUp) => {
     const first = stream([end(9), added('a', 11), failure(410, 'Expired')]);
     server.play(first, ...behind, ...behind.slice(-1), ...caughtUp);
     running = watcher.run(stop.signal);
     await server.whenAsked(behind.length + 2);
     expect(watcher.problem).toMatch(/the server is at version 8, older than 11/);
-    expect(told).toEqual(['added a@11']);
+    expect(announced).toEqual(['added a@11']);
     await server.whenAsked(behind.length + 3);
-    await expect.poll(() => told).toEqual(['added a@11', expect.stringMatching(/^added b/), 'deleted a@11']);
+    await expect.poll(() => announced).toEqual(['added a@11', expect.stringMatching(/^added b/), 'deleted a@11']);
     expect(watcher.problem).toBeUndefined();
   });
 
@@ -252,7 +252,7 @@ describe('the reflector', () => {
     const before = [added('a', 11), deleted('a', 12), added('b', 13)];
     server.play(stream([end(9), ...before, ...before, added('c', 14), bookmark(10), ...before]));
     await follow(['b', 'c'], 1);
-    expect(told).toEqual(['added a@11', 'deleted a@11', 'added b@13', 'added c@14']);
+    expect(announced).toEqual(['added a@11', 'deleted a@11', 'added b@13', 'added c@14']);
   });
 
   it('does not count a second watch without events as progress', async () => {
@@ -275,7 +275,7 @@ describe('the reflector', () => {
     await follow(['b'], 5);
   });
 
-  it('waits longer and longer while the server is away, up to 30 s', async () => {
+  it('backs off while the server is unavailable, up to 30 s', async () => {
     server.play(...Array.from({ length: 8 }, () => reset), stream([added('a', 3), end(9)]));
     await follow(['a'], 9);
     expect(clock.delays).toEqual([800, 1600, 3200, 6400, 12_800, 25_600, 30_000, 30_000]);
@@ -302,7 +302,7 @@ describe('the reflector', () => {
     server.play(stream([end(501)]));
     watch(5000, 0);
     await follow([], 5);
-    await expect.poll(() => told).toEqual(['added a@11', 'deleted a@11']);
+    await expect.poll(() => announced).toEqual(['added a@11', 'deleted a@11']);
   });
 
   it('reports why it makes no progress, and since when', async () => {
@@ -337,6 +337,6 @@ describe('the reflector', () => {
   it('delivers deletions', async () => {
     server.play(stream([added('a', 3), added('b', 4), end(9), deleted('a', 12)]));
     await follow(['b'], 1);
-    expect(told.at(-1)).toBe('deleted a@3');
+    expect(announced.at(-1)).toBe('deleted a@3');
   });
 });

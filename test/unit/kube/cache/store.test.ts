@@ -6,41 +6,41 @@ import { type Widget, widget } from '../objects/objects.ts';
 const at = (name: string, namespace = 'ns') => ({ namespace, name });
 
 function watched(store = new Store<Widget>()) {
-  const told: string[] = [];
+  const announced: string[] = [];
   store.subscribe((change) => {
-    told.push(`${change.type} ${change.object.metadata.name}@${change.object.metadata.resourceVersion}`);
+    announced.push(`${change.type} ${change.object.metadata.name}@${change.object.metadata.resourceVersion}`);
   });
-  return { store, told };
+  return { store, announced };
 }
 
 function listed(objects: readonly Existing<Widget>[] = [], resourceVersion = '10') {
   const both = watched();
   both.store.feed({ type: 'replaced', objects, resourceVersion });
-  both.told.length = 0;
+  both.announced.length = 0;
   return both;
 }
 
 describe('the store', () => {
   it('is complete after its first list', () => {
-    const { store, told } = watched();
+    const { store, announced } = watched();
     expect(store.hasSynced).toBe(false);
     store.feed({ type: 'replaced', objects: [widget('a', 3)], resourceVersion: '10' });
     expect(store.hasSynced).toBe(true);
     store.feed({ type: 'applied', object: widget('b', 11) });
-    expect(told).toEqual(['added a@3', 'added b@11']);
+    expect(announced).toEqual(['added a@3', 'added b@11']);
   });
 
   it('replaces everything after a new list, and announces missing objects as deleted', () => {
-    const { store, told } = listed([widget('a', 3), widget('b', 4)]);
+    const { store, announced } = listed([widget('a', 3), widget('b', 4)]);
     store.feed({ type: 'replaced', objects: [widget('b', 4), widget('c', 12)], resourceVersion: '20' });
-    expect(told.sort()).toEqual(['added c@12', 'deleted a@3']);
+    expect(announced.sort()).toEqual(['added c@12', 'deleted a@3']);
     expect(store.get(at('a'))).toBeUndefined();
   });
 
   it('announces an object that was created again as deleted, then added', () => {
-    const { store, told } = listed([widget('a', 3, { uid: 'first' })]);
+    const { store, announced } = listed([widget('a', 3, { uid: 'first' })]);
     store.feed({ type: 'applied', object: widget('a', 12, { uid: 'second' }) });
-    expect(told).toEqual(['deleted a@3', 'added a@12']);
+    expect(announced).toEqual(['deleted a@3', 'added a@12']);
   });
 
   it('ignores a late deletion of an earlier object with the same name', () => {
@@ -50,15 +50,15 @@ describe('the store', () => {
   });
 
   it('announces each version once, even if the watch repeats it', () => {
-    const { store, told } = listed([widget('a', 3)]);
+    const { store, announced } = listed([widget('a', 3)]);
     store.feed({ type: 'applied', object: widget('a', 12) });
     store.feed({ type: 'applied', object: widget('a', 12) });
     store.feed({ type: 'applied', object: widget('a', 11) });
-    expect(told).toEqual(['updated a@12']);
+    expect(announced).toEqual(['updated a@12']);
   });
 
   it('shows a pending write at once, and ignores older events until the watch has caught up', () => {
-    const { store, told } = listed([widget('a', 3)]);
+    const { store, announced } = listed([widget('a', 3)]);
     store.recordWrite(widget('a', 15, { size: 2 }));
     expect(store.get(at('a'))?.spec?.size).toBe(2);
     store.feed({ type: 'applied', object: widget('a', 12, { size: 1 }) });
@@ -67,7 +67,7 @@ describe('the store', () => {
     store.feed({ type: 'applied', object: widget('a', 16, { size: 3 }) });
     expect(store.get(at('a'))?.spec?.size).toBe(3);
     expect(store.aheadCount).toBe(0);
-    expect(told).toEqual(['updated a@15', 'updated a@16']);
+    expect(announced).toEqual(['updated a@15', 'updated a@16']);
   });
 
   it('does not restore an object whose deletion was seen before the write returned', () => {
@@ -80,13 +80,13 @@ describe('the store', () => {
   });
 
   it('hides an object that was deleted here until the watch shows it, but not a new one with the same name', () => {
-    const { store, told } = listed([widget('a', 3, { uid: 'first' })]);
+    const { store, announced } = listed([widget('a', 3, { uid: 'first' })]);
     store.recordDeletion(at('a'), 'first');
     store.feed({ type: 'applied', object: widget('a', 12, { uid: 'first' }) });
     expect(store.get(at('a'))).toBeUndefined();
     store.feed({ type: 'applied', object: widget('a', 14, { uid: 'second' }) });
     expect(store.get(at('a'))?.metadata.uid).toBe('second');
-    expect(told).toEqual(['deleted a@3', 'added a@14']);
+    expect(announced).toEqual(['deleted a@3', 'added a@14']);
   });
 
   it('keeps a pending write after an older list, and drops it after a newer one', () => {
@@ -182,11 +182,11 @@ describe('the store', () => {
 
   it('ends equal to the server, with matching changes and indexes, for every history and every order of responses and events', () => {
     const name = fc.constantFrom('a', 'b', 'c');
-    const deed = fc.oneof(
+    const operation = fc.oneof(
       fc.record({ do: fc.constant('put' as const), name, size: fc.integer({ min: 0, max: 3 }), own: fc.boolean() }),
       fc.record({ do: fc.constant('delete' as const), name, own: fc.boolean() }),
     );
-    // After each deed: how many news the watch delivers, and how (one by one, repeated, or by a relist).
+    // After each operation: how many events the watch delivers, and how (one by one, repeated, or by a relist).
     const delivery = fc.record({
       news: fc.integer({ min: 0, max: 3 }),
       answerLate: fc.boolean(),
@@ -194,7 +194,7 @@ describe('the store', () => {
       repeat: fc.nat({ max: 5 }),
     });
     fc.assert(
-      fc.property(fc.array(fc.tuple(deed, delivery), { maxLength: 40 }), (history) => {
+      fc.property(fc.array(fc.tuple(operation, delivery), { maxLength: 40 }), (history) => {
         const store = new Store<Widget>({ indexes: { size: (object) => [String(object.spec?.size)] } });
         const mirror = new Map<string, Existing<Widget>>();
         store.subscribe((change: Change<Widget>) => {
@@ -208,12 +208,12 @@ describe('the store', () => {
         const log: { type: 'applied' | 'deleted'; object: Existing<Widget> }[] = [];
         const late: (() => void)[] = [];
         let version = 8;
-        let told = 0;
+        let announced = 0;
         let lives = 0;
         store.feed({ type: 'replaced', objects: [], resourceVersion: String(version) });
         const tell = (count: number) => {
-          for (const news of log.slice(told, told + count)) store.feed(news);
-          told = Math.min(log.length, told + count);
+          for (const news of log.slice(announced, announced + count)) store.feed(news);
+          announced = Math.min(log.length, announced + count);
         };
         for (const [one, how] of history) {
           version += 1;
@@ -243,10 +243,10 @@ describe('the store', () => {
             expect(store.get(at(one.name))?.metadata.resourceVersion).toBe(String(version));
           }
           tell(how.news);
-          if (how.repeat === 0) for (const news of log.slice(Math.max(0, told - 2), told)) store.feed(news);
+          if (how.repeat === 0) for (const news of log.slice(Math.max(0, announced - 2), announced)) store.feed(news);
           if (how.relist === 0) {
             store.feed({ type: 'replaced', objects: [...server.values()], resourceVersion: String(version) });
-            told = log.length;
+            announced = log.length;
           }
           for (const answer of late.splice(0, how.news)) answer();
         }

@@ -71,15 +71,12 @@ describe('the client', () => {
     [409, 'AlreadyExists', AlreadyExists],
     [410, 'Expired', Gone],
     [422, 'Invalid', Invalid],
-  ])(
-    'throws a class of its own for %i %s, which says what was tried and what the server said',
-    async (code, reason, type) => {
-      server.play(status(code, reason));
-      const error = await client.create(ConfigMap, config).catch((thrown: unknown) => thrown);
-      expect(error).toBeInstanceOf(type);
-      expect((error as Error).message).toBe(`create ConfigMap ns/a: ${code} ${reason}: it is ${reason}`);
-    },
-  );
+  ])("throws a specific error for %i %s, with the request and the server's message", async (code, reason, type) => {
+    server.play(status(code, reason));
+    const error = await client.create(ConfigMap, config).catch((thrown: unknown) => thrown);
+    expect(error).toBeInstanceOf(type);
+    expect((error as Error).message).toBe(`create ConfigMap ns/a: ${code} ${reason}: it is ${reason}`);
+  });
 
   it('returns undefined for a missing object', async () => {
     server.play(status(404, 'NotFound'));
@@ -155,7 +152,7 @@ describe('the client', () => {
 
   it('deletes only the object with the given uid, and returns it if it still exists', async () => {
     const written: Written[] = [];
-    const telling = client.with({ onWritten: (one) => written.push(one) });
+    const observed = client.with({ onWritten: (one) => written.push(one) });
     server.play(
       json(200, { kind: 'Status', status: 'Success', details: { uid: 'u1' } }),
       json(200, {
@@ -163,8 +160,8 @@ describe('the client', () => {
         metadata: { ...widget('b', 6).metadata, deletionTimestamp: '2026-01-01T00:00:00Z' },
       }),
     );
-    expect(await telling.delete(Widget, key, { uid: 'u1' })).toBeUndefined();
-    expect((await telling.delete(Widget, { namespace: 'ns', name: 'b' }))?.metadata.name).toBe('b');
+    expect(await observed.delete(Widget, key, { uid: 'u1' })).toBeUndefined();
+    expect((await observed.delete(Widget, { namespace: 'ns', name: 'b' }))?.metadata.name).toBe('b');
     expect(JSON.parse(server.asked[0]?.body ?? '').preconditions).toEqual({ uid: 'u1' });
     expect(written.map(({ type }) => type)).toEqual(['removed', 'stored']);
   });

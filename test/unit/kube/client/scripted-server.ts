@@ -3,10 +3,10 @@ import type { AddressInfo, Socket } from 'node:net';
 import { KubeConfig } from '@kubernetes/client-node';
 import { Client, type ClientOptions } from '../../../../src/kube/index.ts';
 
-/** Answers one request in whatever way it likes: also badly, or never. */
+/** Handles one request. It may also respond wrongly or never. */
 export type Act = (request: IncomingMessage, response: ServerResponse, body: string) => void;
 
-/** A server on a real socket that plays a script of acts, one a request, and remembers what it was asked. */
+/** A server on a real socket that runs one scripted handler per request and records the requests. */
 export class ScriptedServer {
   readonly asked: {
     readonly method: string;
@@ -41,7 +41,7 @@ export class ScriptedServer {
     });
   }
 
-  /** Connections open now. */
+  /** Number of open connections. */
   get connections(): number {
     return this.#sockets.size;
   }
@@ -69,7 +69,7 @@ export class ScriptedServer {
     return Client.from(this.config(), { random: () => 0, ...init });
   }
 
-  /** Resolves when `count` requests have come. */
+  /** Resolves when `count` requests have arrived. */
   async whenAsked(count: number, ms = 20_000): Promise<void> {
     await this.until(() => this.asked.length >= count, `${count} requests (${this.asked.length} came)`, ms);
   }
@@ -105,13 +105,13 @@ export const json =
 export const status = (code: number, reason: string, more: object = {}, headers: Record<string, string> = {}): Act =>
   json(code, { kind: 'Status', status: 'Failure', code, reason, message: `it is ${reason}`, ...more }, headers);
 
-/** Breaks the connection without an answer. */
+/** Resets the connection without a response. */
 export const reset: Act = (request) => request.socket.destroy();
 
-/** Takes the request and says nothing. */
+/** Accepts the request and never responds. */
 export const hang: Act = () => undefined;
 
-/** Sends lines of a watch, and leaves it open unless told how to end it. */
+/** Sends the lines of a watch. The stream stays open unless an ending is given. */
 export const stream =
   (lines: readonly (object | string)[], end: 'open' | 'end' | 'reset' = 'open'): Act =>
   (request, response) => {
@@ -119,6 +119,6 @@ export const stream =
     response.flushHeaders();
     for (const line of lines) response.write(typeof line === 'string' ? line : `${JSON.stringify(line)}\n`);
     if (end === 'end') response.end();
-    // After the lines have left.
+    // Wait until the lines were sent.
     if (end === 'reset') setImmediate(() => setImmediate(() => request.socket.destroy()));
   };

@@ -7,7 +7,7 @@ import { patient } from '../../../time-limits.ts';
 
 it('aborts a call at its deadline even if no connection is established', async () => {
   const sockets: Socket[] = [];
-  // Takes connections and never says a word: the TLS handshake hangs.
+  // Accepts connections and sends nothing, so the TLS handshake hangs.
   const server = createServer((socket) => sockets.push(socket));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const config = new KubeConfig();

@@ -37,7 +37,7 @@ function candidate(name: string, server: LeaseServer, clock: StillClock): Candid
   return { name, elector, fence, way, stop, terms, running: elector.run(stop.signal) };
 }
 
-/** a leads, b has waited for so long. */
+/** a is the leader, and b has waited for the given time. */
 async function leaderAndOther(ms: number) {
   const clock = new StillClock();
   const server = new LeaseServer();
@@ -99,7 +99,7 @@ describe('the elector', () => {
   it.each([
     ['takes', 1],
     ['renews', 3],
-  ])('gives the lease back when it stops while it %s it and the answer is under way', async (_, write) => {
+  ])('releases the lease when it stops while it %s it and the response is in flight', async (_, write) => {
     const clock = new StillClock();
     const server = new LeaseServer();
     const a = candidate('a', server, clock);
@@ -120,7 +120,7 @@ describe('the elector', () => {
     expect([a.elector.leading, a.terms, b.elector.leading]).toEqual([false, ['begins', 'ends'], false]);
     await clock.pass(6_000);
     expect([mayWrite(b), b.elector.leading]).toEqual([true, true]);
-    // It comes back: it competes again, and does not disturb.
+    // When it returns, it is a candidate again and does not disturb the leader.
     a.way.cut = false;
     await clock.pass(60_000);
     expect([a.elector.leading, b.elector.leading]).toEqual([false, true]);
@@ -134,7 +134,7 @@ describe('the elector', () => {
     const before = server.writes;
     const renewed = Date.parse(String(server.lease?.spec.renewTime));
     while (server.writes === before) await clock.pass(10);
-    // Seen half a second late at the most, and not looked at any later than it runs out.
+    // The renewal is seen at most half a second late, and the lease is polled when it expires.
     expect(clock.now() - renewed).toBeGreaterThanOrEqual(15_000);
     expect(clock.now() - renewed).toBeLessThanOrEqual(15_520);
     a.way.cut = false;

@@ -6,12 +6,12 @@ import { Widget } from '../objects/objects.ts';
 const SECOND = 1_000;
 const MINUTE = 60 * SECOND;
 
-/** One quiet kind on a network that may hang. Time passes on the clock of the test. */
+/** One kind without events, on a network that may hang. The test controls the clock. */
 class QuietNetwork implements Transport {
   readonly host = 'quiet';
-  /** `hangs`: nothing is answered. `stalls`: watches are accepted, and nothing comes. */
+  /** `hangs`: no request is answered. `stalls`: watches are accepted but send nothing. */
   is: 'up' | 'hangs' | 'stalls' = 'up';
-  /** Watches that are open now. */
+  /** The open watches. */
   watches = 0;
   readonly #clock: StillClock;
 

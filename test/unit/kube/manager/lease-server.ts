@@ -1,18 +1,18 @@
 import type { Transport, TransportRequest, TransportResponse } from '../../../../src/kube/index.ts';
 
-/** Just enough of an API server for one Lease: get, create, replace with a version check. In memory, without time. */
+/** A minimal API server for one Lease: get, create, and replace with a version check. It runs in memory, without delays. */
 export class LeaseServer {
   lease: { metadata: { resourceVersion: string; uid: string }; spec: Record<string, unknown> } | undefined;
   writes = 0;
   #version = 0;
 
-  /** A way to the server, which can be cut. */
+  /** A connection to the server, which can be cut. */
   transport(): Transport & { cut: boolean; loseAnswers: boolean; holdAnswers: boolean } {
     const way = {
       host: 'memory',
       cut: false,
       loseAnswers: false,
-      /** What is written arrives, and its answer does not. */
+      /** Writes arrive, but their responses are lost. */
       holdAnswers: false,
       refreshCredentials() {},
       close: async () => undefined,

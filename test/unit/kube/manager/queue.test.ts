@@ -8,7 +8,7 @@ function queue(more: { random?: () => number } = {}) {
   return { clock, queue: new WorkQueue({ clock, random: more.random ?? (() => 0) }) };
 }
 
-/** What can be taken now, in order; each is done at once. */
+/** Takes all keys that are due, in order, and marks each as done. */
 async function drain(of: WorkQueue): Promise<string[]> {
   const taken: string[] = [];
   while (of.depth > 0) {
@@ -74,7 +74,7 @@ describe('the work queue', () => {
     expect(await drain(q)).toEqual(['person', 'resync-2', 'resync-1']);
   });
 
-  it('does not block low priority for ever', async () => {
+  it('does not starve low priority', async () => {
     const { queue: q } = queue();
     q.add('low', { priority: 'low' });
     for (let at = 0; at < 100; at += 1) q.add(`high-${at}`);
@@ -117,7 +117,7 @@ describe('the work queue', () => {
     await fc.assert(
       fc.asyncProperty(fc.array(step, { maxLength: 80 }), async (steps) => {
         const { queue: q, clock } = queue();
-        /** When each key that is wanted is due. */
+        /** The due time of each queued key. */
         const wanted = new Map<string, number>();
         const working = new Set<string>();
         const take = async () => {

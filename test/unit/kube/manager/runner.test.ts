@@ -70,7 +70,7 @@ const feedWidgets = (caches: Caches, ...objects: ReturnType<typeof widget>[]) =>
   for (const object of objects) store.feed({ type: 'applied', object });
 };
 
-/** Keeps each reconcile open until it is let go. */
+/** Blocks each reconcile until the test releases it. */
 function gate() {
   const open: { readonly key: string; readonly letGo: () => void }[] = [];
   let most = 0;
@@ -101,20 +101,20 @@ describe('a running controller', () => {
     await term.stop(0);
   });
 
-  it('begins with changes that were made while nobody led', async () => {
+  it('begins with changes that were made while there was no leader', async () => {
     const { open, reconcile } = gate();
     const { owners, term } = work((c) => c, reconcile, { concurrency: 1 });
-    const told = (name: string, generation: number, observedGeneration: number | undefined, gone = false) => {
+    const addOwner = (name: string, generation: number, observedGeneration: number | undefined, gone = false) => {
       const { metadata, ...rest } = owner(name, 2, { generation });
       const deletionTimestamp = gone ? '2026-01-01T00:00:00Z' : undefined;
       const object = { ...rest, metadata: { ...metadata, deletionTimestamp }, status: { observedGeneration } };
       owners.feed({ type: 'applied', object });
     };
-    told('settled', 4, 4);
-    told('changed', 5, 4);
-    told('new', 1, undefined);
-    told('settled-too', 1, 1);
-    told('going', 3, 3, true);
+    addOwner('settled', 4, 4);
+    addOwner('changed', 5, 4);
+    addOwner('new', 1, undefined);
+    addOwner('settled-too', 1, 1);
+    addOwner('going', 3, 3, true);
     term.start();
     const keys: string[] = [];
     for (let turn = 0; turn < 5; turn++) {
@@ -210,7 +210,7 @@ describe('a running controller', () => {
     }
   });
 
-  it('is woken by what it owns, by what it watches, and from outside', async () => {
+  it('is woken by owned objects, watched objects and external triggers', async () => {
     const keys: string[] = [];
     const wakeups = new Wakeups();
     const { caches, term } = work(
@@ -227,7 +227,7 @@ describe('a running controller', () => {
     await settle();
     expect(keys.sort()).toEqual(['called', 'lucky', 'mother']);
     keys.length = 0;
-    // Of the watched, both what it was and what it is.
+    // Both the old and the new state of the watched object are mapped.
     feedWidgets(caches, widget('seven', 8, { size: 8 }), widget('child', 9, { owner: 'stepmother' }));
     await settle();
     expect(keys.sort()).toEqual(['lucky', 'mother', 'stepmother']);

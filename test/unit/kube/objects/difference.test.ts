@@ -66,7 +66,7 @@ describe('the shape of an object', () => {
 });
 
 describe('a merge patch', () => {
-  /** RFC 7386, written down once more. */
+  /** An independent implementation of RFC 7386. */
   function apply(target: unknown, patch: unknown): unknown {
     if (typeof patch !== 'object' || patch === null || Array.isArray(patch)) return patch;
     const result: Record<string, unknown> =

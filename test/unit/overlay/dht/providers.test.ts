@@ -7,15 +7,15 @@ import { Fleet, log, network } from '../fleet.ts';
 
 const minute = 60_000;
 
-/** A DHT that remembers what it was told, and by whose end it stopped to be told. */
+/** A fake DHT that records announcements, and those that were aborted. */
 function fakeDht() {
-  const told: string[] = [];
+  const announced: string[] = [];
   const cancelled: string[] = [];
   const ended: string[] = [];
   let hold: Promise<void> | undefined;
   const dht = {
     async *provide(cid: { toString(): string }, { signal }: { signal: AbortSignal }) {
-      told.push(cid.toString());
+      announced.push(cid.toString());
       signal.addEventListener('abort', () => ended.push(cid.toString()));
       if (hold !== undefined)
         await Promise.race([hold, new Promise((_, reject) => signal.addEventListener('abort', reject))]);
@@ -25,7 +25,7 @@ function fakeDht() {
   };
   return {
     dht: dht as unknown as KadDHT,
-    told,
+    announced,
     cancelled,
     ended,
     holdBack: (until: Promise<void>) => {
@@ -48,61 +48,61 @@ describe('a provided key', () => {
   });
 
   it('is announced again before its record expires, until it is withheld', async () => {
-    const { dht, told, cancelled } = fakeDht();
+    const { dht, announced, cancelled } = fakeDht();
     providing = providers();
     providing.start(dht);
     await providing.provide('a');
     await providing.provide('b');
-    const [a = '', b = ''] = told;
+    const [a = '', b = ''] = announced;
     expect(a).not.toBe(b);
     await providing.withhold('a');
     expect(cancelled).toEqual([a]);
-    told.length = 0;
+    announced.length = 0;
     await vi.advanceTimersByTimeAsync(15 * minute);
-    expect(told.length).toBeGreaterThanOrEqual(3);
-    expect(new Set(told)).toEqual(new Set([b]));
+    expect(announced.length).toBeGreaterThanOrEqual(3);
+    expect(new Set(announced)).toEqual(new Set([b]));
   });
 
   it('is not announced further when it is withheld during an announcement', async () => {
-    const { dht, told, ended, holdBack } = fakeDht();
+    const { dht, announced, ended, holdBack } = fakeDht();
     providing = providers();
     providing.start(dht);
     holdBack(new Promise(() => undefined));
     const walk = providing.provide('a');
-    await vi.waitFor(() => expect(told).toHaveLength(1));
+    await vi.waitFor(() => expect(announced).toHaveLength(1));
     await providing.withhold('a');
-    expect(ended).toEqual(told);
+    expect(ended).toEqual(announced);
     await walk;
     await vi.advanceTimersByTimeAsync(6 * minute);
-    expect(told).toHaveLength(1);
+    expect(announced).toHaveLength(1);
   });
 
   it('replaces the oldest one when there are too many', async () => {
-    const { dht, told, cancelled } = fakeDht();
+    const { dht, announced, cancelled } = fakeDht();
     providing = providers(2);
     providing.start(dht);
     for (const key of ['a', 'b', 'a', 'c']) await providing.provide(key);
-    const [a = '', b = '', again, c = ''] = told;
+    const [a = '', b = '', again, c = ''] = announced;
     expect(again).toBe(a);
     expect(cancelled).toEqual([b]);
-    told.length = 0;
+    announced.length = 0;
     await vi.advanceTimersByTimeAsync(4_000);
-    expect(told).toEqual([a, c]);
+    expect(announced).toEqual([a, c]);
   });
 
   it('is announced to peers that connect during an announcement', async () => {
-    const { dht, told, holdBack } = fakeDht();
+    const { dht, announced, holdBack } = fakeDht();
     const slow = Promise.withResolvers<void>();
     providing = providers();
     await providing.provide('a');
     providing.start(dht);
     holdBack(slow.promise);
     await vi.advanceTimersByTimeAsync(4_000);
-    expect(told).toHaveLength(1);
+    expect(announced).toHaveLength(1);
     providing.peersChanged();
     slow.resolve();
     await vi.advanceTimersByTimeAsync(4_000);
-    expect(told).toHaveLength(2);
+    expect(announced).toHaveLength(2);
   });
 });
 
@@ -131,7 +131,7 @@ describe('finding providers', () => {
   it('uses only addresses of the charter, and finds peers that cannot be dialed', async () => {
     const [anna, user] = [await fleet.peer('anna'), await fleet.peer('user', { listen: [] })];
     const port = anna.overlay.addresses[0]!.split('/').at(-1);
-    // A name, as pods have; what they announce are numbers.
+    // The charter has DNS names, as for pods, but peers announce IP addresses.
     const members = [
       { ...anna.member, addresses: [`/dns4/localhost/tcp/${port}`] },
       { ...user.member, addresses: [] },

@@ -13,7 +13,7 @@ const options: ChannelOptions = {
 
 interface End extends TestPeer {
   readonly channels: Channels;
-  readonly heard: (readonly [string, Uint8Array])[];
+  readonly received: (readonly [string, Uint8Array])[];
   readonly closed: string[];
   drained: number;
 }
@@ -27,16 +27,16 @@ afterEach(async () => {
 });
 
 async function ends(size: number, more: Partial<ChannelOptions> = {}): Promise<readonly End[]> {
-  const made: { channels: Channels; heard: [string, Uint8Array][]; closed: string[]; drained: number }[] = [];
+  const made: { channels: Channels; received: [string, Uint8Array][]; closed: string[]; drained: number }[] = [];
   const peers = await fleet.flock(size, (overlay, index) => {
-    const end = { heard: [] as [string, Uint8Array][], closed: [] as string[], drained: 0 };
+    const end = { received: [] as [string, Uint8Array][], closed: [] as string[], drained: 0 };
     const channels = overlay.channels(
       protocol,
       { ...options, ...more },
       {
         onFrame: (peer, frame) => {
           if (frame[0] === 0xff) throw new Error('nonsense');
-          end.heard.push([peer, frame]);
+          end.received.push([peer, frame]);
         },
         onDrain: () => {
           made[index]!.drained += 1;
@@ -57,13 +57,13 @@ describe('a channel', () => {
     const sizes = [0, 1, 127, 128, 16 * kib, 65_535, 65_536, 128 * kib + 9, 256 * kib];
     for (const [i, size] of sizes.entries())
       a.channels.send(b.key.peerId, [bytes(size >> 1, i), bytes(size - (size >> 1), i)]);
-    await eventually('b.heard.length === sizes.length', 15_000, () => b.heard.length === sizes.length);
-    for (const [i, [from, frame]] of b.heard.entries()) {
+    await eventually('b.received.length === sizes.length', 15_000, () => b.received.length === sizes.length);
+    for (const [i, [from, frame]] of b.received.entries()) {
       expect(from).toBe(a.key.peerId);
       expect(Buffer.compare(frame, bytes(sizes[i]!, i))).toBe(0);
     }
     b.channels.send(a.key.peerId, [bytes(3)]);
-    await eventually('a.heard.length === 1', 15_000, () => a.heard.length === 1);
+    await eventually('a.received.length === 1', 15_000, () => a.received.length === 1);
     expect([a.closed, b.closed]).toEqual([[], []]);
   });
 
@@ -73,16 +73,16 @@ describe('a channel', () => {
     await a.overlay.start();
     a.channels.send(b.key.peerId, [bytes(3)]);
     expect(a.overlay.peers()).toEqual([]);
-    await eventually('b.heard.length === 1', 5_000, () => b.heard.length === 1);
+    await eventually('b.received.length === 1', 5_000, () => b.received.length === 1);
   });
 
-  it('reports when it is full, and when there is room again', async () => {
+  it('reports when it is full, and when it has drained', async () => {
     const [a, b] = (await ends(2)) as [End, End];
     let sent = 0;
     while (a.channels.send(b.key.peerId, [bytes(64 * kib)]) && sent < 1_000) sent += 1;
     expect(sent).toBeLessThan(100);
     await eventually('a.drained > 0', 15_000, () => a.drained > 0);
-    await eventually('b.heard.length === sent + 1', 15_000, () => b.heard.length === sent + 1);
+    await eventually('b.received.length === sent + 1', 15_000, () => b.received.length === sent + 1);
   });
 
   it('does not report that it is full while the socket buffers everything', async () => {
@@ -91,7 +91,7 @@ describe('a channel', () => {
     await eventually('there is a direct channel', 15_000, () => a.channels.isOpen(b.key.peerId));
     const rooms = Array.from({ length: 50 }, () => a.channels.send(b.key.peerId, [bytes(80)]));
     expect(rooms).not.toContain(false);
-    await eventually('all are heard', 15_000, () => b.heard.length === 51);
+    await eventually('all are heard', 15_000, () => b.received.length === 51);
   });
 
   it('is closed when the peer sends malformed or too large frames, which is reported; the next frame opens a new one', async () => {
@@ -113,13 +113,13 @@ describe('a channel', () => {
     );
     expect(seen).toContain('oversize');
     a.channels.send(b.key.peerId, [bytes(3)]);
-    await eventually('b.heard.length === 1', 15_000, () => b.heard.length === 1);
+    await eventually('b.received.length === 1', 15_000, () => b.received.length === 1);
   });
 
   it('is closed when the peer is no longer a member, and not opened again', async () => {
     const [a, b] = (await ends(2)) as [End, End];
     a.channels.send(b.key.peerId, [bytes(3)]);
-    await eventually('b.heard.length === 1', 15_000, () => b.heard.length === 1);
+    await eventually('b.received.length === 1', 15_000, () => b.received.length === 1);
     const signed = await fleet.charter([a.member]);
     await a.overlay.adopt(signed);
     await eventually(
@@ -129,14 +129,14 @@ describe('a channel', () => {
     );
     a.channels.send(b.key.peerId, [bytes(3)]);
     await eventually('a.closed.length === 2', 15_000, () => a.closed.length === 2);
-    expect(b.heard).toHaveLength(1);
+    expect(b.received).toHaveLength(1);
   });
 
   it('limits the number of frames in a second', async () => {
     const [a, b] = (await ends(2, { maxFramesPerSecond: 50 })) as [End, End];
     for (let i = 0; i < 120; i++) a.channels.send(b.key.peerId, [bytes(2_000)]);
     const begun = performance.now();
-    await eventually('b.heard.length === 120', 15_000, () => b.heard.length === 120);
+    await eventually('b.received.length === 120', 15_000, () => b.received.length === 120);
     expect(performance.now() - begun).toBeGreaterThan(900);
   });
 
@@ -153,19 +153,19 @@ describe('a channel', () => {
     const [a, b] = (await ends(2)) as [End, End];
     a.channels.send(b.key.peerId, [bytes(3)]);
     b.channels.send(a.key.peerId, [bytes(3)]);
-    await eventually('both heard', 15_000, () => a.heard.length === 1 && b.heard.length === 1);
+    await eventually('both heard', 15_000, () => a.received.length === 1 && b.received.length === 1);
     a.channels.close(b.key.peerId, new Error('lost'));
     a.channels.send(b.key.peerId, [bytes(4)]);
-    await eventually('the next frame', 15_000, () => b.heard.length === 2);
+    await eventually('the next frame', 15_000, () => b.received.length === 2);
     expect([a.closed.length, b.closed.length]).toEqual([1, 1]);
     b.channels.send(a.key.peerId, [bytes(4)]);
-    await eventually('and back', 15_000, () => a.heard.length === 2);
+    await eventually('and back', 15_000, () => a.received.length === 2);
   });
 
   it('is closed when the overlay stops', async () => {
     const [a, b] = (await ends(2)) as [End, End];
     a.channels.send(b.key.peerId, [bytes(3)]);
-    await eventually('b.heard.length === 1', 15_000, () => b.heard.length === 1);
+    await eventually('b.received.length === 1', 15_000, () => b.received.length === 1);
     await a.overlay.stop();
     await eventually('b.closed.length === 1', 15_000, () => b.closed.length === 1);
     expect(a.closed).toHaveLength(1);

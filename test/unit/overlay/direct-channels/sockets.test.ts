@@ -13,7 +13,7 @@ afterEach(() => {
   for (const sockets of opened.splice(0)) sockets.stop();
 });
 
-/** Two ends, b listening; `through` is what becomes of a's questions on their way. */
+/** Two endpoints, of which b listens. `through` can change a's requests in transit. */
 async function ends({ through = (bytes: Uint8Array) => bytes, now = (): number => 0 } = {}) {
   const arrived: { readonly peer: string; readonly socket: TLSSocket }[] = [];
   const init = { log, isServed: (protocol: string) => protocol === PROTOCOL, hostsOf: () => ['127.0.0.1'], now };
@@ -39,10 +39,10 @@ it('connect two peers that know each other, and carry bytes in both directions',
   expect(socket.getProtocol()).toBe('TLSv1.3');
   await eventually('it has arrived', 5_000, () => arrived.length === 1);
   expect(arrived[0]!.peer).toBe('a');
-  const heard: Buffer[] = [];
-  socket.on('data', (bytes) => heard.push(bytes));
+  const received: Buffer[] = [];
+  socket.on('data', (bytes) => received.push(bytes));
   arrived[0]!.socket.write('good morning');
-  await eventually('it is heard', 5_000, () => Buffer.concat(heard).toString() === 'good morning');
+  await eventually('it is heard', 5_000, () => Buffer.concat(received).toString() === 'good morning');
 });
 
 it('cannot be opened with a wrong or used key', async () => {

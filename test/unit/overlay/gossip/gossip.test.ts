@@ -21,7 +21,7 @@ afterEach(async () => {
   await fleet.stop();
 });
 
-/** A member whose program does not keep our rules: plain gossipsub with a member's key. */
+/** A member that does not follow our rules: plain gossipsub with a member's key. */
 async function rogue(role: 'validator' | 'user') {
   const key = await generateIdentity();
   const node = await createLibp2p({
@@ -36,58 +36,58 @@ async function rogue(role: 'validator' | 'user') {
   const peer = await fleet.peer('honest');
   const member = { ...memberOf('rogue', key.peerId, []), role };
   await peer.overlay.adopt(await fleet.charter([peer.member, member]));
-  const heard: unknown[] = [];
+  const received: unknown[] = [];
   const seen: [string, Interaction][] = [];
-  peer.overlay.subscribe('votes', (bytes) => heard.push(bytes));
-  peer.overlay.subscribe('reports', (report) => heard.push(report));
+  peer.overlay.subscribe('votes', (bytes) => received.push(bytes));
+  peer.overlay.subscribe('reports', (report) => received.push(report));
   peer.overlay.onInteraction((from, event) => seen.push([from, event]));
   await node.dial(multiaddr(peer.overlay.addresses[0]!));
   const topic = topicName(network, 'votes');
   await eventually('the two have exchanged their topics', 5000, () => pubsub.getSubscribers(topic).length === 1);
-  return { key, peer, heard, seen, pubsub, topic };
+  return { key, peer, received, seen, pubsub, topic };
 }
 
-/** A last good word, so that "it was not heard" does not mean "it was not heard yet". */
-async function lastWord(pubsub: GossipSub, topic: string, heard: readonly unknown[], withinMs = 3000) {
+/** A final valid message shows that the earlier ones were dropped and not just delayed. */
+async function publishSentinel(pubsub: GossipSub, topic: string, received: readonly unknown[], withinMs = 3000) {
   await pubsub.publish(topic, Uint8Array.of(42));
-  await eventually('the last word was heard', withinMs, () => heard.length > 0);
+  await eventually('the last word was heard', withinMs, () => received.length > 0);
 }
 
 describe('a gossip message', () => {
   it('of 16 KiB or more is dropped and reported', async () => {
-    const { key, heard, seen, pubsub, topic } = await rogue('validator');
+    const { key, received, seen, pubsub, topic } = await rogue('validator');
     await pubsub.publish(topic, new Uint8Array(16 * 1024));
-    await lastWord(pubsub, topic, heard);
-    expect(heard).toEqual([Uint8Array.of(42)]);
+    await publishSentinel(pubsub, topic, received);
+    expect(received).toEqual([Uint8Array.of(42)]);
     expect(seen).toContainEqual([key.peerId, 'oversize']);
   });
 
   it('with a malformed report is dropped and reported', async () => {
-    const { key, heard, seen, pubsub, topic } = await rogue('validator');
+    const { key, received, seen, pubsub, topic } = await rogue('validator');
     await pubsub.publish(topicName(network, 'reports'), new TextEncoder().encode('rubbish'));
-    await lastWord(pubsub, topic, heard);
-    expect(heard).toEqual([Uint8Array.of(42)]);
+    await publishSentinel(pubsub, topic, received);
+    expect(received).toEqual([Uint8Array.of(42)]);
     expect(seen).toContainEqual([key.peerId, 'malformed']);
   });
 
   it('with an earlier report than the last one is not delivered', async () => {
-    const { heard, pubsub } = await rogue('validator');
+    const { received, pubsub } = await rogue('validator');
     const topic = topicName(network, 'reports');
     const say = (number: number) => pubsub.publish(topic, encodeReport(report('rogue', { sent: { run: 1, number } })));
     for (const number of [1, 0, 1, 2]) await say(number);
-    await eventually('the last report was heard', 3000, () => heard.length >= 2);
-    expect(heard).toMatchObject([{ sent: { number: 1 } }, { sent: { number: 2 } }]);
+    await eventually('the last report was heard', 3000, () => received.length >= 2);
+    expect(received).toMatchObject([{ sent: { number: 1 } }, { sent: { number: 2 } }]);
   });
 
   it('of a member with role user is ignored', async () => {
-    const { heard, seen, pubsub, topic } = await rogue('user');
+    const { received, seen, pubsub, topic } = await rogue('user');
     await pubsub.publish(topicName(network, 'reports'), encodeReport(report('rogue')));
-    await expect(lastWord(pubsub, topic, heard, 500)).rejects.toThrow('the last word was heard');
+    await expect(publishSentinel(pubsub, topic, received, 500)).rejects.toThrow('the last word was heard');
     expect(seen.filter(([, event]) => event === 'malformed')).toEqual([]);
   });
 
   it('reaches a peer without a direct connection', async () => {
-    // A chain: the ends do not know each other's address and do not dial each other.
+    // The peers form a chain. Its ends do not know each other's address and do not dial each other.
     const [left, middle, right] = (await Promise.all(['left', 'middle', 'right'].map((n) => fleet.peer(n)))) as [
       TestPeer,
       TestPeer,

@@ -5,14 +5,14 @@ import { encodeReport } from '../../../../src/overlay/index.ts';
 import type { ChannelEvents } from '../../../../src/overlay/types.ts';
 import { eventually, Fleet, memberOf, report } from '../fleet.ts';
 
-/** Reports of `self` among members of whom some are connected, with or without a direct channel. */
+/** The reports of `self` in a network where some members are connected, with or without a direct channel. */
 function reports(others: readonly Member[], connected: readonly string[], direct = connected) {
   const send = vi.fn((_peer: string) => true);
   const gossip = vi.fn(async () => undefined);
   const hear = vi.fn();
   let events: ChannelEvents | undefined;
   const all = [memberOf('self', 'self', []), ...others];
-  const speaker = new Reports({
+  const reporter = new Reports({
     self: 'self',
     channels: (given) => {
       events = given;
@@ -24,7 +24,7 @@ function reports(others: readonly Member[], connected: readonly string[], direct
     member: (peer) => all.find(({ peerId }) => peerId === peer),
     onReport: hear,
   });
-  return { speaker, send, gossip, hear, events: events! };
+  return { reporter, send, gossip, hear, events: events! };
 }
 
 const named = (count: number) =>
@@ -35,8 +35,8 @@ describe('a report', () => {
   it('goes to all connected peers, and not by gossip when these are all members', async () => {
     const others = named(3);
     const user: Member = { ...memberOf('ann', 'ann', []), role: 'user' };
-    const { speaker, send, gossip } = reports([...others, user], ids(others));
-    for (let i = 0; i < 10; i++) await speaker.publish(new Uint8Array(1));
+    const { reporter, send, gossip } = reports([...others, user], ids(others));
+    for (let i = 0; i < 10; i++) await reporter.publish(new Uint8Array(1));
     expect(send).toHaveBeenCalledTimes(30);
     expect(gossip).not.toHaveBeenCalled();
   });
@@ -48,16 +48,16 @@ describe('a report', () => {
     'in a network of %i is sent by gossip %i times of ten when some members are not connected',
     async (count, times) => {
       const others = named(count);
-      const { speaker, gossip } = reports(others, ids(others).slice(1));
-      for (let i = 0; i < 10; i++) await speaker.publish(new Uint8Array(1));
+      const { reporter, gossip } = reports(others, ids(others).slice(1));
+      for (let i = 0; i < 10; i++) await reporter.publish(new Uint8Array(1));
       expect(gossip).toHaveBeenCalledTimes(times);
     },
   );
 
   it('is also sent by gossip when the port for direct channels is closed', async () => {
     const others = ids(named(3));
-    const { speaker, gossip } = reports(named(3), others, others.slice(1));
-    for (let i = 0; i < 10; i++) await speaker.publish(new Uint8Array(1));
+    const { reporter, gossip } = reports(named(3), others, others.slice(1));
+    for (let i = 0; i < 10; i++) await reporter.publish(new Uint8Array(1));
     expect(gossip).toHaveBeenCalledTimes(4);
   });
 

@@ -9,7 +9,7 @@ import {
 } from '../../../../src/overlay/peers/choose-neighbours.ts';
 import { memberOf } from '../fleet.ts';
 
-const crowd = (size: number) =>
+const membersOf = (size: number) =>
   Array.from({ length: size }, (_, i) => memberOf(`n-${i}`, `peer-${i}`, ['/ip4/10.0.0.1/tcp/1']));
 const nobody: ReadonlySet<string> = new Set();
 
@@ -30,17 +30,17 @@ describe('backoff', () => {
 
 describe('the members to dial', () => {
   it('are all, with up to sixteen others', () => {
-    const others = crowd(MAX_FULL_MESH_PEERS);
+    const others = membersOf(MAX_FULL_MESH_PEERS);
     expect(planDials(rankNeighbours('me', others), new Map(), nobody, 0).dial).toHaveLength(MAX_FULL_MESH_PEERS);
   });
 
   it('are eight in a larger network', () => {
-    const plan = planDials(rankNeighbours('me', crowd(40)), new Map(), nobody, 0);
+    const plan = planDials(rankNeighbours('me', membersOf(40)), new Map(), nobody, 0);
     expect(plan.dial).toHaveLength(TARGET_NEIGHBOURS);
   });
 
   it('do not include members in backoff, which are replaced by others', () => {
-    const ranked = rankNeighbours('me', crowd(40));
+    const ranked = rankNeighbours('me', membersOf(40));
     const states = new Map(ranked.slice(0, 20).map((m, i) => [m.peerId, { notBefore: 1000 + i, dialing: false }]));
     const plan = planDials(ranked, states, nobody, 500);
     expect(plan.dial).toEqual(ranked.slice(20, 28));
@@ -48,7 +48,7 @@ describe('the members to dial', () => {
   });
 
   it('do not include those that are connected, being dialed, or without an address', () => {
-    const [a, b, c, d] = crowd(4);
+    const [a, b, c, d] = membersOf(4);
     const plan = planDials(
       [a!, b!, { ...c!, addresses: [] }, d!],
       new Map([['peer-1', { notBefore: 0, dialing: true }]]),
@@ -62,7 +62,7 @@ describe('the members to dial', () => {
   it('connect all peers of a large network', () => {
     fc.assert(
       fc.property(fc.integer({ min: 18, max: 80 }), fc.string(), (size, salt) => {
-        const all = crowd(size).map((m) => ({ ...m, peerId: `${salt}${m.peerId}` }));
+        const all = membersOf(size).map((m) => ({ ...m, peerId: `${salt}${m.peerId}` }));
         const links = new Map<string, Set<string>>(all.map((m) => [m.peerId, new Set()]));
         for (const { peerId } of all) {
           const others = all.filter((m) => m.peerId !== peerId);

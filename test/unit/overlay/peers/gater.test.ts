@@ -27,7 +27,7 @@ function membership(nowSeconds = 100) {
   return made;
 }
 
-/** What the gater answers for a peer at each stage of a connection. */
+/** The gater's decision for a peer at each stage of a connection. */
 function verdicts(made: Membership, peer: string): readonly unknown[] {
   const gater = made.gater();
   const id = peerIdFromString(peer);

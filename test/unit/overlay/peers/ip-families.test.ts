@@ -16,7 +16,7 @@ describe('IPv4 and IPv6', () => {
     await fleet.stop();
   });
 
-  it('are both used for an address that means all of the machine', () => {
+  it('are both used for a wildcard address', () => {
     const both = ['/ip4/0.0.0.0/tcp/4001', '/ip6/::/tcp/4001'];
     expect(everyFamily(['/ip4/0.0.0.0/tcp/4001'])).toEqual(both);
     expect(everyFamily(['/ip6/::/tcp/4001'])).toEqual(both);
@@ -39,7 +39,7 @@ describe('IPv4 and IPv6', () => {
       { ...bert.member, addresses: [] },
     ];
     const signed = await fleet.charter(members);
-    // Anna first, so that she accepts the first dial of Bert.
+    // Anna starts first, so that she accepts Bert's first dial.
     for (const { overlay } of [anna, bert]) await overlay.adopt(signed);
     await allConnected([anna, bert]);
   });

@@ -44,7 +44,7 @@ it('disconnects a peer that does not answer, but not one that is busy', async ()
   greeter.opened(connection);
   await greeter.answer(encodeHello({ versions: [1], network, seq: 1, charter, clock: 0 }), connection);
   greeter.probe(peerId);
-  greeter.probe(peerId); // asked once at a time
+  greeter.probe(peerId); // Only one probe is in flight at a time.
   await eventually('it is hung up on', 1_000, () => abort.mock.calls.length > 0);
   expect(newStream).toHaveBeenCalledTimes(1);
 });

@@ -19,7 +19,7 @@ afterEach(async () => {
   await fleet.stop();
 });
 
-/** A plain libp2p node that plays by nobody's rules, and what it managed to learn. */
+/** A plain libp2p node that ignores our rules, and what it was able to learn. */
 async function stranger(key?: Uint8Array) {
   const node = await createLibp2p({
     ...(key === undefined ? {} : { privateKey: parseIdentity(key).privateKey }),
@@ -36,7 +36,7 @@ async function stranger(key?: Uint8Array) {
   node.addEventListener('connection:close', () => {
     seen.closed += 1;
   });
-  /** Dials, tries to open a stream on every protocol it can think of, and returns when the connection is closed. */
+  /** Dials, tries to open a stream for every known protocol, and returns when the connection is closed. */
   const knock = async (peer: TestPeer) => {
     const door = multiaddr(peer.overlay.addresses[0]!);
     const before = seen.closed;
@@ -144,7 +144,7 @@ describe('a removed member', () => {
       peers.every((p) => (p === out ? p.overlay.peers().length === 0 : p.overlay.peers().length === 2)),
     );
     expect(stay.map((p) => p.overlay.charter?.seq)).toEqual([2, 2, 2]);
-    // It keeps knocking, with its real key, and gets no protocol.
+    // It keeps dialing with its real key, and cannot negotiate any protocol.
     await out!.overlay.stop();
     for (const peer of stay) {
       const { seen, knock } = await stranger(out!.key.key);
@@ -175,7 +175,7 @@ describe('a new member', () => {
       { ...memberOf('operator', operator.key.peerId, []), role: 'observer' as const },
     ];
     const signed = await fleet.charter(members);
-    // The new one has it from its ConfigMap, the operator made it, one old peer is told.
+    // The new peer reads the charter from its ConfigMap, and the operator sends it to one existing peer.
     await Promise.all([late, operator, peers[0]!].map((p) => p.overlay.adopt(signed)));
     await allConnected([...peers, late, operator]);
   });

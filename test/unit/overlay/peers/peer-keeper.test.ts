@@ -13,7 +13,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-/** A keeper of peer `m` whose dials are told how to end. */
+/** The keeper of peer `m`. The test decides the result of each dial. */
 function keeper(members: readonly Member[], outcome: (peer: string) => Promise<void>) {
   const connected = new Set<string>();
   const dials: { readonly peer: string; readonly at: number }[] = [];
@@ -80,7 +80,7 @@ describe('the peer keeper', () => {
     made.stop();
   });
 
-  it('lets the peer with the lesser id dial first, and dials if that does not', async () => {
+  it('lets the peer with the lower id dial first, and dials if that peer does not', async () => {
     const { made, times } = keeper(
       [self, memberOf('lesser', 'a', address), memberOf('greater', 'z', address)],
       async () => undefined,
