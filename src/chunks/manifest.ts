@@ -68,8 +68,8 @@ const provenanceShape = {
   updates: count,
   /** Task, architecture, schema and scaling: a ModelDescription of the module `learning`. */
   description: z.record(z.string(), z.unknown()),
-  /** SHA-256 of the parts of the spec that define training, of the shared data, and of the choice of validation rows. */
-  sha256: z.object({ spec: sha256, data: sha256, split: sha256 }).readonly(),
+  /** SHA-256 of the parts of the spec that define training, of the shared data, and of the parts that define the validation loss. */
+  sha256: z.object({ spec: sha256, data: sha256, validation: sha256 }).readonly(),
   /** A frozen model that the tensors are added to. */
   base: cidSchema.optional(),
   /** Loss on the validation rows. Present if this version is the best so far. */

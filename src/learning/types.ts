@@ -183,7 +183,7 @@ export interface Learner {
   message(way?: Way): Promise<Uint8Array | undefined>;
   /**
    * Checks and merges a message of the given sender (default: an equal peer). Never rejects because of its content. The bytes are moved to
-   * the worker: they cannot be used afterwards. The same holds for the weights that `load` and `score` are given.
+   * the worker: they cannot be used afterwards. The same holds for the weights that `load`, `score`, `validate` and `evaluate` are given.
    */
   merge(bytes: Uint8Array, sender?: Sender): Promise<MergeOutcome>;
   /** The local weights and age, compressed, but complete with every strategy. For users, who do not take part in the strategy. */
@@ -194,8 +194,8 @@ export interface Learner {
   adopt(bytes: Uint8Array): Promise<void>;
   /** Metrics of other weights, or of the local ones, on the test rows. */
   evaluate(snapshot?: Snapshot): Promise<TimedEvaluation>;
-  /** Loss of weights on the validation rows; undefined if no rows are held out for validation. */
-  validate(snapshot: Snapshot): Promise<number | undefined>;
+  /** Loss of other weights, or of the local ones, on the validation rows; undefined if no rows are held out for validation. */
+  validate(snapshot?: Snapshot): Promise<number | undefined>;
   /** The local weights with the lowest validation loss since the start, if it is below `limit`. */
   best(limit: number): Promise<ValidatedSnapshot | undefined>;
   snapshot(): Promise<Snapshot>;

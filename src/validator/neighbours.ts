@@ -1,4 +1,4 @@
-import { BufferMap } from '../chunks/index.ts';
+import { BufferMap, MANIFEST_FORMAT } from '../chunks/index.ts';
 import { MalformedError } from '../codec/index.ts';
 import { type HeldReport, type ModelReport, ModelsInTurn, type Report } from '../overlay/index.ts';
 
@@ -32,6 +32,11 @@ export class Neighbours {
   report(peer: string): Report | undefined {
     const heard = this.#reports.get(peer);
     return heard !== undefined && this.#clock() - heard.at <= STALE_MS ? heard.report : undefined;
+  }
+
+  /** The newest format of manifests that all members can read. A member counts by its last report, however old that is. */
+  manifestFormat(): number {
+    return Math.min(MANIFEST_FORMAT, ...[...this.#reports.values()].map(({ report }) => report.manifests ?? 1));
   }
 
   /** The recent reports of all members about a model. */

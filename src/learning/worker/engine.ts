@@ -249,8 +249,9 @@ export class Engine {
     return this.#evaluation;
   }
 
-  validate(snapshot: Snapshot): number | undefined {
-    return this.#validation && this.#evaluator.validationLoss(this.#flat(snapshot), this.#validation.sample);
+  validate(snapshot?: Snapshot): number | undefined {
+    const weights = snapshot === undefined ? this.#participant.average : this.#flat(snapshot);
+    return this.#validation && this.#evaluator.validationLoss(weights, this.#validation.sample);
   }
 
   best(limit: number): ValidatedSnapshot | undefined {

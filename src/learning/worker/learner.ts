@@ -26,7 +26,7 @@ const START_STALL_MS = 180 * second;
 const WORKER_LIMITS = { maxYoungGenerationSizeMb: 8, maxOldGenerationSizeMb: 256 } as const;
 
 /** Calls whose messages and snapshots are moved to the worker, because copies of a large model need much memory. */
-const MOVED: ReadonlySet<Operation> = new Set(['merge', 'load', 'score']);
+const MOVED: ReadonlySet<Operation> = new Set(['merge', 'load', 'score', 'validate', 'evaluate']);
 
 interface Pending {
   readonly operation: Operation;

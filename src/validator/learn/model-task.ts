@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import { REASONS } from '../../api/index.ts';
+import { type Metrics, REASONS } from '../../api/index.ts';
 import { backoffMs } from '../../base/index.ts';
 import { DataError, type DataProgress, ModelError, type OnDataProgress, type PartitionSlot } from '../../data/index.ts';
 import {
@@ -24,6 +24,7 @@ import { movedDivergence, reportedLoss } from './measurements.ts';
 import { SameData } from './same-data.ts';
 import { CheckpointSaver } from './save-checkpoints.ts';
 import { chooseStart, type LoadedData, type Origin, type StartLearnerOptions, startLearner } from './start-learner.ts';
+import { dataSha256Of, type TrainingRun, trainingRunOf } from './training-run.ts';
 
 const second = 1000;
 /** How often the model is evaluated: as often as a report is sent, */
@@ -61,6 +62,7 @@ export interface ModelProgress {
   readonly age: number;
   readonly loss?: number | undefined;
   readonly accuracy?: number | undefined;
+  readonly metrics?: Metrics | undefined;
   readonly divergence?: number | undefined;
   readonly problem?: ProblemReport | undefined;
   readonly backend?: BackendName | undefined;
@@ -86,6 +88,7 @@ export class ModelTask {
   #partition: PartitionSlot;
   #origin: Origin | undefined;
   #learner: Learner | undefined;
+  #run: TrainingRun | undefined;
   #loop: ExchangeLoop | undefined;
   #progress: ModelProgress = { age: 0 };
   /** Learners in a row that failed. */
@@ -120,6 +123,11 @@ export class ModelTask {
     return this.#learner;
   }
 
+  /** What the learner trains, while the model is loaded. */
+  get run(): TrainingRun | undefined {
+    return this.#learner && this.#run;
+  }
+
   get origin(): Origin | undefined {
     return this.#origin;
   }
@@ -129,7 +137,7 @@ export class ModelTask {
   }
 
   start(): void {
-    this.#running = this.#run(this.#stop.signal);
+    this.#running = this.#keepLearning(this.#stop.signal);
   }
 
   /** Takes another part of the data, because the network has other validators now. Never rejects. */
@@ -155,7 +163,7 @@ export class ModelTask {
     await this.#running;
   }
 
-  async #run(signal: AbortSignal): Promise<void> {
+  async #keepLearning(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       try {
         await this.#learn(signal);
@@ -181,6 +189,7 @@ export class ModelTask {
     await this.sameData.begin();
     const loaded = await options.loadData(model, signal, onProgress);
     await this.sameData.take(loaded);
+    const dataSha256 = dataSha256Of(model.spec, loaded);
     const slot = this.#partition;
     const checkpoints = this.#checkpoints;
     const starting = startLearner(
@@ -209,6 +218,7 @@ export class ModelTask {
       this.#progress = { ...this.#progress, age: this.#origin.age };
       this.sameData.check();
       const loop = this.#exchangeLoop(learner);
+      this.#run = learner.input && trainingRunOf(model.spec, learner.input, dataSha256);
       this.#learner = learner;
       this.#loop = loop;
       if (this.#divergedAt === undefined) this.#failures = 0;
@@ -281,8 +291,8 @@ export class ModelTask {
 
   async #evaluate(learner: Learner): Promise<number> {
     this.sameData.check();
-    const { loss, accuracy, milliseconds } = await learner.evaluate();
-    this.#progress = { ...this.#progress, loss: reportedLoss(loss), accuracy };
+    const { loss, accuracy, metrics, milliseconds } = await learner.evaluate();
+    this.#progress = { ...this.#progress, loss: reportedLoss(loss), accuracy, metrics };
     if (this.#divergedAt !== undefined && this.#options.isPaused?.(this.model.uid) === true) this.#clearProblem();
     return Math.max(EVALUATE_MS, milliseconds / EVALUATE_SHARE - milliseconds);
   }

@@ -22,7 +22,7 @@ export interface Chunks {
 }
 
 export interface ChunksLinks {
-  readonly versions: () => Pick<Versions, 'kept' | 'inUse'>;
+  readonly versions: () => Pick<Versions, 'kept' | 'stored' | 'inUse'>;
   /** This validator holds more than it last reported. */
   readonly onHeld: () => void;
 }
@@ -68,6 +68,7 @@ export function buildChunks(
     charter: () => overlay.charter,
     peers: roster.peers,
     kept: () => versions().kept(),
+    selected: () => versions().stored.selected(),
     inUse: () => versions().inUse(),
     problems,
     log,

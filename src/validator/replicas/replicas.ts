@@ -40,6 +40,8 @@ export interface ReplicasOptions {
   readonly peers: () => readonly string[];
   /** Certified versions that are kept, newest of a model first. */
   readonly kept: () => readonly CertifiedVersion[];
+  /** Older versions that are replicated like the newest: the best one of a model, and the one that its spec pins. */
+  readonly selected: () => readonly Pick<CertifiedVersion, 'cid' | 'model'>[];
   /** Blocks in use though no certified version names them. */
   readonly inUse: () => ReadonlySet<string>;
   readonly problems: Problems;
@@ -54,7 +56,7 @@ interface Wanted {
 }
 
 /**
- * Holds the chunks that the charter places on this validator: fetches missing ones of the newest certified and of pinned
+ * Holds the chunks that the charter places on this validator: fetches missing ones of the newest, the best and pinned
  * versions. It deletes a chunk that is placed elsewhere only when all validators that it is placed on report that they hold it.
  */
 export class Replicas {
@@ -64,7 +66,7 @@ export class Replicas {
     this.#options = options;
   }
 
-  /** How many chunks of the newest and of pinned versions are placed here, and how many of those are held. */
+  /** How many chunks of the newest, the best and pinned versions are placed here, and how many of those are held. */
   standing(): { readonly assigned: number; readonly held: number } {
     let assigned = 0;
     let held = 0;
@@ -93,12 +95,14 @@ export class Replicas {
     }
   }
 
-  /** Versions whose placed chunks are fetched: the newest of each model, and pinned ones. */
+  /** Versions whose placed chunks are fetched: the newest and the best of each model, and pinned ones. */
   #wanted(): readonly Wanted[] {
-    const { kept, charter } = this.#options;
+    const { kept, selected, charter } = this.#options;
     const certified = kept();
     const newest = certified.filter(({ model }, i) => certified.findIndex((other) => other.model === model) === i);
-    const wanted = new Map(newest.map(({ cid, model }) => [cid.toString(), { cid, model, isCertified: true }]));
+    const wanted = new Map(
+      [...newest, ...selected()].map(({ cid, model }) => [cid.toString(), { cid, model, isCertified: true }]),
+    );
     for (const { cid: name, model } of pinnedVersions(charter())) {
       const cid = parseBlockCid(name);
       const isCertified = certified.some((version) => version.cid.toString() === name);
@@ -109,10 +113,13 @@ export class Replicas {
 
   /** Chunks of older versions are kept but not fetched: their manifests are read from the disk only. */
   async #followKept(): Promise<void> {
-    const { kept, holdings, store, fetcher } = this.#options;
-    for (const { cid } of kept()) {
-      if (holdings.get(cid) === undefined && (await store.check(cid)))
-        holdings.follow(cid, await fetcher.manifest(cid, { sources: () => [] }));
+    const { kept, selected, holdings, store, fetcher } = this.#options;
+    // In this order, since the manifest of the newest version names the best.
+    for (const versions of [kept, selected]) {
+      for (const { cid } of versions()) {
+        if (holdings.get(cid) === undefined && (await store.check(cid)))
+          holdings.follow(cid, await fetcher.manifest(cid, { sources: () => [] }));
+      }
     }
   }
 
@@ -179,7 +186,8 @@ export class Replicas {
 
   /** Every kept version with its manifest; undefined while a manifest is missing. */
   #versions(): readonly KeptVersion[] | undefined {
-    const { kept, holdings } = this.#options;
+    const { kept, selected, holdings, store } = this.#options;
+    if (selected().some(({ cid }) => store.has(cid) && holdings.get(cid) === undefined)) return undefined;
     const versions: KeptVersion[] = [];
     for (const { cid, model, age } of kept()) {
       const manifest = holdings.get(cid)?.manifest;

@@ -44,6 +44,7 @@ export function buildReporting(
     peers,
     tasks: () => tasks.list(),
     latest: (uid) => versions.latest(uid),
+    selected: (model) => versions.reports.of(model),
     certifiedAt: (version) => versions.certifiedAt(version),
     holdings,
     usedBytes: () => state.chunks.usedBytes,

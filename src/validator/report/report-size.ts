@@ -6,7 +6,7 @@ const MAX_SHORT_MESSAGE = 120;
 
 /**
  * Encodes a report within the limit of gossip, 16 KiB. What does not fit is left out, the least important first: buffer maps from
- * the end of the list, notes on data, the ends of long messages, reputation from the end, evidence. A missing map only means that others keep
+ * the end of the list, notes on data, the ends of long messages, reputation from the end, metrics, evidence. A missing map only means that others keep
  * their copies longer, and the operator keeps the notes that it knows.
  * @throws MalformedError when the report is invalid for another reason than its size
  */
@@ -43,6 +43,9 @@ function smallerThan(report: Report): Report | undefined {
     };
   }
   if (reputation.length > 0) return { ...report, reputation: reputation.slice(0, Math.floor(reputation.length / 2)) };
+  if (models.some(({ metrics }) => metrics !== undefined)) {
+    return { ...report, models: models.map(({ metrics, ...model }) => model) };
+  }
   if (held.length > 0) return { ...report, held: held.slice(0, -1) };
   if (report.evidence !== undefined) {
     const { evidence, ...rest } = report;

@@ -1,4 +1,5 @@
-import type { Holding, Holdings } from '../../chunks/index.ts';
+import { type Holding, type Holdings, MANIFEST_FORMAT } from '../../chunks/index.ts';
+import type { CharterModel } from '../../membership/index.ts';
 import { type ModelReport, type Report, type ReputationReport, reportLimits } from '../../overlay/index.ts';
 import type { Certificate, ReputationBook } from '../../trust/index.ts';
 import { progressText } from '../learn/log-progress.ts';
@@ -20,6 +21,7 @@ export interface ReportOptions {
   readonly peers: () => readonly string[];
   readonly tasks: () => readonly ModelTask[];
   readonly latest: (uid: string) => Certificate | undefined;
+  readonly selected: (model: CharterModel) => Pick<ModelReport, 'best' | 'pinned'>;
   /** When this validator learned that a version is certified, in unix milliseconds; 0 if that is not known. */
   readonly certifiedAt: (version: string) => number;
   readonly holdings: Holdings;
@@ -75,13 +77,15 @@ export async function composeReport(
       .slice(0, reportLimits.problems)
       .map(({ reason, message }) => ({ reason, message: message.slice(0, reportLimits.message) })),
     votes: VOTES_VERSION,
+    manifests: MANIFEST_FORMAT,
     ...(heights.length === 0 ? {} : { closed: heights }),
     ...(evidence.length === 0 ? {} : { evidence }),
   };
 }
 
-/** Held versions, most important first: the newest certified one of each model, then the newest of each, the second newest, ... */
-function byImportance({ holdings, latest }: ReportOptions): readonly Holding[] {
+/** Held versions, most important first: the newest certified one of each model, best and pinned ones, then the others by age. */
+function byImportance({ holdings, latest, selected, tasks }: ReportOptions): readonly Holding[] {
+  const isSelected = new Set(tasks().flatMap(({ model }) => Object.values(selected(model)).map(({ cid }) => cid)));
   const ranks = new Map<string, number>();
   return holdings
     .list()
@@ -90,7 +94,8 @@ function byImportance({ holdings, latest }: ReportOptions): readonly Holding[] {
       const { model } = holding.manifest;
       const rank = ranks.get(model) ?? 0;
       ranks.set(model, rank + 1);
-      return { holding, rank: latest(model)?.version === holding.cid.toString() ? -1 : rank };
+      const cid = holding.cid.toString();
+      return { holding, rank: latest(model)?.version === cid ? -2 : isSelected.has(cid) ? -1 : rank };
     })
     .sort((a, b) => a.rank - b.rank)
     .map(({ holding }) => holding);
@@ -98,7 +103,7 @@ function byImportance({ holdings, latest }: ReportOptions): readonly Holding[] {
 
 function modelReport(
   { model, progress, learner, sameData }: ModelTask,
-  { latest, certifiedAt, holdings }: ReportOptions,
+  { latest, selected, certifiedAt, holdings }: ReportOptions,
 ): ModelReport {
   const certificate = latest(model.uid);
   const manifest = holdings.list().find(({ cid }) => cid.toString() === certificate?.version)?.manifest;
@@ -109,6 +114,8 @@ function modelReport(
     loss: known(progress.loss),
     accuracy: known(progress.accuracy),
     divergence: known(progress.divergence),
+    ...(progress.metrics === undefined ? {} : { metrics: progress.metrics }),
+    ...selected(model),
     ...(certificate === undefined || manifest === undefined
       ? {}
       : {

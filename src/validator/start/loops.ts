@@ -55,6 +55,7 @@ export async function runLoops(context: ValidatorContext, parts: LoopsOptions, u
     reporter.run(until),
     followFile(options.charter, mountedCharter, until),
     again(VERSIONS_MS, 'continue votes on versions', () => versions.tick()),
+    again(VERSIONS_MS, 'measure versions', () => versions.reports.measure(overlay.charter?.models ?? [], until)),
     again(REPLICAS_MS, 'fetch or delete chunks as the charter places them', () => replicas.sync(until)),
     again(ANNOUNCE_MS, 'announce in the DHT what is here', () => announcer.sync()),
     again(USERS_MS, 'delete expired rows of users', () => userRequests.sweep()),

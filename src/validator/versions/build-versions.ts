@@ -5,6 +5,7 @@ import type { ValidatorContext } from '../start/context.ts';
 import { DoppelgangerProtection } from './doppelganger.ts';
 import { doppelgangerStateFile } from './doppelganger-state.ts';
 import { NetworkTime } from './network-time.ts';
+import { StoredVersions } from './stored-versions.ts';
 import { Versions } from './versions.ts';
 import { VoteFloor } from './vote-floor.ts';
 
@@ -14,7 +15,7 @@ export interface VersionsLinks {
 }
 
 export function buildVersions(
-  { options, state, overlay, roster, signer, votingSets, metrics, problems, world, log }: ValidatorContext,
+  { options, state, overlay, roster, neighbours, signer, votingSets, metrics, problems, world, log }: ValidatorContext,
   { holdings, fetcher }: Chunks,
   { task, onCertified }: VersionsLinks,
 ): Versions {
@@ -49,6 +50,16 @@ export function buildVersions(
     floor.onReport(from, report);
     clocks.onReport(from, report);
   });
+  const stored = new StoredVersions({
+    charter: () => overlay.charter,
+    certificates: state.certificates,
+    store: state.chunks,
+    holdings,
+    fetcher,
+    peers,
+    isFleetComplete: () => roster.others().every(({ peerId }) => neighbours.report(peerId) !== undefined),
+  });
+  overlay.onCharter(() => stored.prune());
   const versions: Versions = new Versions({
     overlay,
     network: options.network,
@@ -70,6 +81,8 @@ export function buildVersions(
     holdings,
     fetcher,
     certificates: state.certificates,
+    stored,
+    manifestFormat: () => neighbours.manifestFormat(),
     times: state.times,
     evidence: state.evidence,
     reputation: state.reputation,

@@ -34,10 +34,15 @@ export class CertificateStore {
     return model === undefined ? [...this.#kept.values()].flat() : (this.#kept.get(model) ?? []);
   }
 
-  /** Adds a certificate, in memory at once and then on disk, and deletes the oldest beyond `keep`. */
-  async add(certificate: Certificate, keep: number): Promise<void> {
+  /**
+   * Adds a certificate, in memory at once and then on disk, and deletes the oldest beyond `keep`.
+   * @param spared CIDs of versions whose certificates stay
+   */
+  async add(certificate: Certificate, keep: number, spared: readonly string[] = []): Promise<void> {
     const kept = this.#keep(certificate);
-    const dropped = kept.splice(keep);
+    const older = kept.splice(keep);
+    const dropped = older.filter(({ version }) => !spared.includes(version));
+    kept.push(...older.filter(({ version }) => spared.includes(version)));
     await replaceFile(realDisk, this.#file(certificate), encodeCertificate(certificate));
     for (const old of dropped) await removeIfThere(realDisk, this.#file(old));
   }

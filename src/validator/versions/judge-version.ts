@@ -1,24 +1,42 @@
 import type { Logger } from 'pino';
-import { FetchStalledError, type Manifest, WrongBytesError } from '../../chunks/index.ts';
+import { deepEqual } from '../../base/index.ts';
+import { type BestVersion, FetchStalledError, type Manifest, WrongBytesError } from '../../chunks/index.ts';
 import { MalformedError } from '../../codec/index.ts';
 import { ModelError } from '../../data/index.ts';
 import { type Learner, lossMarginOf, type Snapshot } from '../../learning/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import type { Proposal, Verdict } from '../../trust/index.ts';
+import { canDescribe, type VersionContext } from './propose-version.ts';
 
 /**
- * A proposal is accepted when its loss on the reference set is at most the local model's loss times this factor, plus the task's
- * margin. Honest models differ by what they were trained on last, most where each validator has only some labels; bad ones differ
- * far more.
+ * A proposal is accepted when its loss is at most the local model's loss times this factor, plus the task's margin. Honest models
+ * differ by what they were trained on last, most where each validator has only some labels; bad ones differ far more.
  */
 const LOSS_FACTOR = 1.5;
+/** Backends round differently, so a claimed validation loss may differ from the measured one by this share. */
+const LOSS_TOLERANCE = 0.001;
+const MIN_LOSS_TOLERANCE = 1e-6;
 
 /** How long fetching a proposal may take; after that it is judged later. */
 export const JUDGE_MS = 10_000;
 
+/** What a voter knows besides the weights. */
+export interface VoterContext extends VersionContext {
+  /** The best version if it is lost. Proposers that have not noticed still name it. */
+  readonly lostBest?: BestVersion | undefined;
+  /** Age of the newest certified version that is known here. */
+  readonly certifiedAge: number;
+  /** Whether the newest certified version has format 2. */
+  readonly hasFormat2: boolean;
+}
+
+type Judged = Pick<Learner, 'score' | 'validate'>;
+
 export interface JudgeOptions {
   readonly model: (uid: string) => CharterModel | undefined;
-  readonly learner: (uid: string) => Pick<Learner, 'score'> | undefined;
+  readonly learner: (uid: string) => Judged | undefined;
+  /** Undefined while the model is being loaded. */
+  readonly context: (uid: string) => Promise<VoterContext | undefined>;
   /** Fetches a proposed version; undefined where the volume has no space for it. */
   readonly open: (proposal: Proposal) => Promise<OpenedVersion | undefined>;
   readonly log: Logger;
@@ -30,7 +48,17 @@ export interface OpenedVersion {
   snapshot(): Promise<Snapshot>;
 }
 
-/** Judges a proposal: whether its content is what it says, and about as good as the local model. `later`: not possible yet. */
+/** Why a proposal is rejected, and the numbers for the log. */
+interface Objection {
+  readonly why: string;
+  readonly theirs?: number | undefined;
+  readonly ours?: number | undefined;
+}
+
+/**
+ * Judges a proposal: whether its manifest tells the truth about model, data and the best version, and whether its weights are about
+ * as good as the local ones. `later`: not possible yet.
+ */
 export async function judge(proposal: Proposal, options: JudgeOptions): Promise<Verdict> {
   const { log } = options;
   const model = options.model(proposal.model);
@@ -38,17 +66,18 @@ export async function judge(proposal: Proposal, options: JudgeOptions): Promise<
   if (model === undefined || learner === undefined) return 'later';
   try {
     const opened = await options.open(proposal);
-    if (opened === undefined) return 'later';
-    if (!describes(opened.manifest, proposal)) return 'reject';
-    const theirs = await learner.score(await opened.snapshot());
-    const ours = await learner.score();
-    const lossMargin = lossMarginOf(model.spec);
-    // NaN is above every limit.
-    if (theirs.loss <= ours.loss * LOSS_FACTOR + lossMargin) return 'accept';
-    log.warn(
-      { model: model.name, age: proposal.age, proposer: proposal.proposer, theirs: theirs.loss, ours: ours.loss },
-      'rejected a version: its loss is far above that of the local model',
-    );
+    const context = opened && (await options.context(proposal.model));
+    if (opened === undefined || context === undefined) return 'later';
+    const { manifest } = opened;
+    if (!describes(manifest, proposal)) return 'reject';
+    // The certificate of the version that it names as the best has not arrived yet.
+    if (manifest.v === 2 && (manifest.best?.age ?? 0) > context.certifiedAge) return 'later';
+    const margin = lossMarginOf(model.spec);
+    const objection = checkManifest(manifest, context) ?? (await checkWeights(opened, learner, context, margin));
+    if (objection === undefined) return 'accept';
+    const { why, ...numbers } = objection;
+    const { age, proposer } = proposal;
+    log.warn({ model: model.name, age, proposer, ...numbers }, `rejected a version: ${why}`);
     return 'reject';
   } catch (error) {
     // The proposed bytes are not a version of this model.
@@ -61,3 +90,46 @@ export async function judge(proposal: Proposal, options: JudgeOptions): Promise<
 
 const describes = (manifest: Manifest, { model, network, age }: Proposal): boolean =>
   manifest.model === model && manifest.network === network && manifest.age === age;
+
+function checkManifest(manifest: Manifest, context: VoterContext): Objection | undefined {
+  const { run, incumbent, lostBest, needsFormat1, hasFormat2 } = context;
+  if (manifest.v === 1) {
+    const isAllowed = needsFormat1 || !hasFormat2 || !canDescribe(run);
+    return isAllowed ? undefined : { why: 'its manifest has format 1, but all validators can read format 2' };
+  }
+  if (manifest.sha256.data !== run.sha256.data) return { why: 'it was trained on other data' };
+  if (!deepEqual(manifest.sha256, run.sha256)) return { why: 'it was trained with another spec' };
+  if (!deepEqual(manifest.description, run.description) || manifest.base !== undefined)
+    return { why: 'it describes another architecture, schema or scaling' };
+  const { best, validationLoss } = manifest;
+  if (validationLoss === undefined) {
+    const isRight = isSame(best, incumbent) || (lostBest !== undefined && isSame(best, lostBest));
+    return isRight ? undefined : { why: 'it does not name the best version' };
+  }
+  if (incumbent === undefined || validationLoss <= incumbent.validationLoss) return undefined;
+  return { why: 'it is not better than the best version', theirs: validationLoss, ours: incumbent.validationLoss };
+}
+
+const isSame = (a: BestVersion | undefined, b: BestVersion | undefined): boolean =>
+  deepEqual(a && { ...a, cid: a.cid.toString() }, b && { ...b, cid: b.cid.toString() });
+
+/** Each comparison is written so that NaN fails it. */
+async function checkWeights(
+  { manifest, snapshot }: OpenedVersion,
+  learner: Judged,
+  { incumbent }: VoterContext,
+  margin: number,
+): Promise<Objection | undefined> {
+  const nearLocal = (theirs: number, ours: number): Objection | undefined =>
+    theirs <= ours * LOSS_FACTOR + margin
+      ? undefined
+      : { why: 'its loss is far above that of the local model', theirs, ours };
+  const claimed = manifest.v === 2 ? manifest.validationLoss : undefined;
+  if (claimed === undefined)
+    return nearLocal((await learner.score(await snapshot())).loss, (await learner.score()).loss);
+  const measured = (await learner.validate(await snapshot())) ?? Number.NaN;
+  if (!(Math.abs(measured - claimed) <= Math.max(MIN_LOSS_TOLERANCE, claimed * LOSS_TOLERANCE)))
+    return { why: 'its validation loss is not what it claims', theirs: claimed, ours: measured };
+  // Not on the reference set: a model that overfits has memorized those rows, and would reject better weights from earlier.
+  return incumbent === undefined ? nearLocal(measured, (await learner.validate()) ?? Number.NaN) : undefined;
+}

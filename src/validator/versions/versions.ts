@@ -38,8 +38,12 @@ import { catchUp } from './catch-up.ts';
 import type { CertificateStore } from './certificates.ts';
 import type { CertifiedTimes } from './certified-times.ts';
 import { NotVotingError } from './doppelganger.ts';
-import { JUDGE_MS, judge, type OpenedVersion } from './judge-version.ts';
+import { JUDGE_MS, judge, type OpenedVersion, type VoterContext } from './judge-version.ts';
+import { contentOf } from './propose-version.ts';
 import { ProtectedBlocks } from './protected-blocks.ts';
+import type { StoredVersions } from './stored-versions.ts';
+import { versionContext } from './version-context.ts';
+import { VersionReports } from './version-reports.ts';
 
 export interface VersionsOptions {
   readonly overlay: Overlay;
@@ -60,6 +64,9 @@ export interface VersionsOptions {
   readonly holdings: Holdings;
   readonly fetcher: ChunkFetcher;
   readonly certificates: CertificateStore;
+  readonly stored: StoredVersions;
+  /** The newest format of manifests that all members can read. */
+  readonly manifestFormat: () => number;
   readonly times: CertifiedTimes;
   readonly evidence: EvidenceStore;
   /** Penalises the authors of invalid vote messages. */
@@ -76,6 +83,8 @@ export interface VersionsOptions {
 
 /** Versions of this validator's models: proposes them, evaluates and votes on those of others, and fetches certified ones. */
 export class Versions {
+  readonly stored: StoredVersions;
+  readonly reports: VersionReports;
   readonly #options: VersionsOptions;
   readonly #certifier: Certifier;
   readonly #protected = new ProtectedBlocks();
@@ -85,6 +94,8 @@ export class Versions {
 
   constructor(options: VersionsOptions) {
     this.#options = options;
+    this.stored = options.stored;
+    this.reports = new VersionReports(options);
     const { overlay, network, stakeKey, sign, validators, certificates, world, log } = options;
     this.#certifier = new Certifier({
       network,
@@ -160,28 +171,14 @@ export class Versions {
     return this.#options.times.of(version);
   }
 
-  /**
-   * Certified versions that are kept, known by a certificate or named in the charter, newest of a model first. Includes models
-   * whose spec only a newer release can read.
-   */
+  /** Certified versions that are kept, newest of a model first. */
   kept(): readonly CertifiedVersion[] {
-    const { charter } = this.#options.overlay;
-    const models = new Set([...(charter?.models ?? []), ...(charter?.unreadable ?? [])].map(({ uid }) => uid));
-    const proven = this.#options.certificates.list().filter(({ model }) => models.has(model));
-    const vouchedFor = (charter?.models ?? []).flatMap(({ uid, certified }) =>
-      certified === undefined || proven.some(({ model, age }) => model === uid && age >= certified.age)
-        ? []
-        : [{ ...certified, model: uid }],
-    );
-    return [...vouchedFor, ...proven].flatMap(({ version, model, age }) => {
-      const cid = parseBlockCid(version);
-      return cid === undefined ? [] : [{ cid, model, age }];
-    });
+    return this.stored.kept();
   }
 
-  /** Blocks in use that belong to no certified version yet. */
+  /** Blocks in use that belong to no certified version yet, or that are being read. */
   inUse(): ReadonlySet<string> {
-    return this.#protected.blocks();
+    return new Set([...this.#protected.blocks(), ...this.stored.inUse()]);
   }
 
   /** The age of a model has grown: a new version may be due. */
@@ -226,14 +223,18 @@ export class Versions {
   async #propose(uid: string, height: number): Promise<string | undefined> {
     const { store, holdings, problems, network, metrics, world, log } = this.#options;
     const model = this.#model(uid);
-    const snapshot = await this.#options.task(uid)?.learner?.snapshot();
-    if (model === undefined || snapshot === undefined) return undefined;
+    const context = await this.#context(uid);
+    const learner = this.#options.task(uid)?.learner;
+    if (model === undefined || context === undefined || learner === undefined) return undefined;
+    const content = await contentOf(height, learner, context);
+    // The data may have been read again meanwhile.
+    if (this.#options.task(uid)?.run !== context.run) return undefined;
     const parent = parseBlockCid(this.latest(uid)?.version ?? '');
     const built = buildVersion({
       model: uid,
       network,
       age: height,
-      tensors: snapshot.tensors,
+      ...content,
       chunkBytes: model.spec.shards.chunkBytes,
       ...(parent === undefined ? {} : { parent }),
     });
@@ -255,6 +256,7 @@ export class Versions {
     const verdict = await judge(proposal, {
       model: () => model,
       learner: (uid) => task(uid)?.learner,
+      context: (uid) => this.#context(uid),
       open: async () => {
         let opened: OpenedVersion | undefined;
         const limit = AbortSignal.any([this.#stop.signal, AbortSignal.timeout(JUDGE_MS)]);
@@ -268,6 +270,10 @@ export class Versions {
     });
     if (model !== undefined && verdict !== 'later') metrics.votes.inc({ model: model.name, verdict });
     return verdict;
+  }
+
+  #context(uid: string): Promise<VoterContext | undefined> {
+    return versionContext(uid, this.#options, this.#stop.signal);
   }
 
   /**
@@ -297,8 +303,9 @@ export class Versions {
     times.record(version, world.now());
     if (model !== undefined) metrics.certification.certified(uid, age, model.name, world.monotonic());
     log.info({ model: model?.name, age, version, voters: signatures.length }, 'a version is certified');
+    const selected = this.stored.selected().map(({ cid }) => cid.toString());
     this.#keep('certificates', async () => {
-      await certificates.add(certificate, model?.spec.versions.keep ?? 1);
+      await certificates.add(certificate, model?.spec.versions.keep ?? 1, selected);
       await times.keepOnly(new Set(certificates.list().map((kept) => kept.version)));
     });
     this.#protected.decided(uid, age);

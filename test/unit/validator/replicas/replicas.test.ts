@@ -49,6 +49,7 @@ async function replicas(options: {
     charter: () => world.charter,
     peers: () => others.map(([name]) => name),
     kept: () => world.kept.map(({ cid, manifest }) => ({ cid, model: manifest.model, age: manifest.age })),
+    selected: () => [],
     inUse: options.inUse ?? (() => new Set()),
     problems,
     log,

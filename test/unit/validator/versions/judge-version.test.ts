@@ -1,9 +1,15 @@
 import { describe, expect, it } from 'vitest';
-import { FetchStalledError, type Manifest, WrongBytesError } from '../../../../src/chunks/index.ts';
+import {
+  buildVersion,
+  FetchStalledError,
+  type Manifest,
+  type Provenance,
+  WrongBytesError,
+} from '../../../../src/chunks/index.ts';
 import { MalformedError } from '../../../../src/codec/index.ts';
 import { ModelError } from '../../../../src/data/index.ts';
 import type { Proposal } from '../../../../src/trust/index.ts';
-import { type JudgeOptions, judge } from '../../../../src/validator/versions/judge-version.ts';
+import { type JudgeOptions, judge, type VoterContext } from '../../../../src/validator/versions/judge-version.ts';
 import { keptLog, peer, version } from '../fixtures.ts';
 import { digits } from '../flock.ts';
 
@@ -16,6 +22,12 @@ const proposal: Proposal = {
   proposer: peer(1),
 };
 const ours = 0.4;
+const digest = (digit: string): string => digit.repeat(64);
+const run = {
+  description: { classes: 2, schema: { classes: ['crow', 'finch'] } },
+  sha256: { spec: digest('a'), data: digest('b'), validation: digest('c') },
+};
+const context: VoterContext = { run, incumbent: undefined, needsFormat1: false, certifiedAge: 100, hasFormat2: false };
 
 /** How a proposal whose weights have this loss on the reference set is judged. */
 function judged(theirs: number, overrides: Partial<JudgeOptions> = {}, manifest: Manifest = built.manifest) {
@@ -24,7 +36,9 @@ function judged(theirs: number, overrides: Partial<JudgeOptions> = {}, manifest:
     model: () => digits(),
     learner: () => ({
       score: async (snapshot) => ({ loss: snapshot === undefined ? ours : theirs, accuracy: 0 }),
+      validate: async (snapshot) => (snapshot === undefined ? ours : theirs),
     }),
+    context: async () => context,
     open: async () => ({ manifest, snapshot: async () => ({ age: 200, tensors: [] }) }),
     log,
     ...overrides,
@@ -73,5 +87,70 @@ describe('a proposal', () => {
     expect(await judged(ours, { open: async () => undefined }).verdict).toBe('later');
     expect(await judged(ours, { learner: () => undefined }).verdict).toBe('later');
     expect(await judged(ours, { model: () => undefined }).verdict).toBe('later');
+  });
+});
+
+describe('a proposal with a manifest of format 2', () => {
+  const incumbent = { cid: version(2, 100).cid, age: 100, updates: 80, validationLoss: 0.3 };
+
+  /** The verdict and the logged reason, for weights with this loss. */
+  async function outcome(
+    loss: number,
+    claims: Partial<Provenance>,
+    known: Partial<VoterContext> = { incumbent },
+  ): Promise<string> {
+    const provenance = { ...run, updates: 200, ...claims };
+    const { manifest } = buildVersion({ ...proposal, tensors: [], provenance });
+    const { verdict, lines } = judged(loss, { context: async () => ({ ...context, ...known }) }, manifest);
+    return [await verdict, ...lines.map(({ msg }) => msg.replace('rejected a version: ', ''))].join(': ');
+  }
+
+  it('is accepted if it names the best version', async () => {
+    expect(await outcome(ours, { best: incumbent })).toBe('accept');
+  });
+
+  it.each([
+    ['none', {}],
+    ['another one', { best: { ...incumbent, cid: version(3, 100).cid } }],
+    ['it with a higher loss', { best: { ...incumbent, validationLoss: 9 } }],
+  ])('is rejected if it names %s', async (_what, claims) => {
+    expect(await outcome(ours, claims)).toBe('reject: it does not name the best version');
+  });
+
+  it('is judged later if it names a version whose certificate has not arrived', async () => {
+    expect(await outcome(ours, { best: { ...incumbent, age: 150 } })).toBe('later');
+  });
+
+  it('may name a lost version, or none', async () => {
+    expect(await outcome(ours, { best: incumbent }, { lostBest: incumbent })).toBe('accept');
+    expect(await outcome(ours, {}, { lostBest: incumbent })).toBe('accept');
+  });
+
+  it('becomes the best version only with a lower validation loss, which the voter measures', async () => {
+    expect(await outcome(0.2, { validationLoss: 0.2 })).toBe('accept');
+    expect(await outcome(0.20001, { validationLoss: 0.2 })).toBe('accept');
+    expect(await outcome(0.31, { validationLoss: 0.31 })).toBe('reject: it is not better than the best version');
+    for (const loss of [0.21, Number.NaN, Number.POSITIVE_INFINITY])
+      expect(await outcome(loss, { validationLoss: 0.2 })).toBe('reject: its validation loss is not what it claims');
+  });
+
+  it('becomes the first best version only if it is about as good as the local model', async () => {
+    expect(await outcome(0.8, { validationLoss: 0.8 }, {})).toBe('accept');
+    expect(await outcome(0.9, { validationLoss: 0.9 }, {})).toMatch(/^reject: its loss is far above/);
+  });
+
+  it.each([
+    ['other data', { sha256: { ...run.sha256, data: digest('d') } }],
+    ['another spec', { sha256: { ...run.sha256, spec: digest('d') } }],
+    ['another architecture', { description: { classes: 2, schema: { classes: ['finch', 'crow'] } } }],
+    ['another architecture', { base: incumbent.cid }],
+  ])('is rejected for %s', async (what, claims) => {
+    expect(await outcome(ours, { best: incumbent, ...claims })).toMatch(new RegExp(`^reject: .*${what}`));
+  });
+
+  it('is followed by format 1 only while a member needs that', async () => {
+    const after = (needsFormat1: boolean) =>
+      judged(ours, { context: async () => ({ ...context, hasFormat2: true, needsFormat1 }) }).verdict;
+    expect([await after(true), await after(false)]).toEqual(['accept', 'reject']);
   });
 });

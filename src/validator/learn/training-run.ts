@@ -1,0 +1,44 @@
+import { createHash } from 'node:crypto';
+import type { ModelSpec } from '../../api/index.ts';
+import { deepEqual } from '../../base/index.ts';
+import type { Provenance } from '../../chunks/index.ts';
+import { encode } from '../../codec/index.ts';
+import { describeModel, type ModelInput } from '../../learning/index.ts';
+import type { LoadedData } from './start-learner.ts';
+
+/** What is trained, on which data and how. It is equal on all validators with the same spec and data, and versions carry it. */
+export type TrainingRun = Pick<Provenance, 'description' | 'sha256'>;
+
+/** @param dataSha256 see {@link dataSha256Of} */
+export function trainingRunOf(spec: ModelSpec, input: ModelInput, dataSha256: string): TrainingRun {
+  const { task, architecture, data, learning } = spec;
+  const { source, sha256, users, partition, ...reading } = data;
+  const { classWeights } = learning as { classWeights?: unknown };
+  return {
+    description: { ...describeModel(spec, input) },
+    sha256: {
+      spec: digestOf({ task, architecture, data, learning }),
+      data: dataSha256,
+      validation: digestOf({ reading, classWeights }),
+    },
+  };
+}
+
+/** Whether validation losses of two runs can be compared: model, data and validation rows are the same. Hyperparameters may differ. */
+export const isComparable = (a: TrainingRun, b: TrainingRun): boolean =>
+  a.sha256.data === b.sha256.data &&
+  a.sha256.validation === b.sha256.validation &&
+  deepEqual(a.description, b.description);
+
+/** The digest of the shared data. */
+export function dataSha256Of({ data: spec }: ModelSpec, { digest, data }: LoadedData): string {
+  // Only a built-in dataset has neither, and it is in memory.
+  const known = digest ?? spec.sha256?.toLowerCase();
+  if (known !== undefined) return known;
+  return data instanceof Uint8Array ? sha256Of(data) : digestOf(spec.source);
+}
+
+const sha256Of = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex');
+
+/** SHA-256 of the DAG-CBOR of a JSON value, which does not depend on the order of fields. */
+const digestOf = (value: unknown): string => sha256Of(encode(JSON.parse(JSON.stringify(value))));

@@ -1,0 +1,41 @@
+import type { BestVersion, Provenance } from '../../chunks/index.ts';
+import { encode, type NamedTensor } from '../../codec/index.ts';
+import type { Learner } from '../../learning/index.ts';
+import type { TrainingRun } from '../learn/training-run.ts';
+
+/** Weights replace the best version only if they lower its validation loss by this share. Less is noise, and would reload all servers. */
+const MIN_GAIN = 0.001;
+/** A description must leave space in the manifest for the largest list of chunks. */
+const MAX_DESCRIPTION_BYTES = 1024 * 1024;
+
+/** What a proposer and a voter know besides the weights. */
+export interface VersionContext {
+  readonly run: TrainingRun;
+  /** The best version so far; undefined if there is none that can be compared with the local model. */
+  readonly incumbent: BestVersion | undefined;
+  /** Whether manifests must have format 1, because a member cannot read format 2. */
+  readonly needsFormat1: boolean;
+}
+
+/** Whether the description of a model fits into a manifest. */
+export const canDescribe = ({ description }: TrainingRun): boolean =>
+  encode(description).byteLength <= MAX_DESCRIPTION_BYTES;
+
+/**
+ * What to propose for a height: the best weights that this validator has seen, if they beat the incumbent. Otherwise the present
+ * weights, which new validators start from, with a link to the incumbent.
+ */
+export async function contentOf(
+  height: number,
+  learner: Pick<Learner, 'best' | 'snapshot'>,
+  { run, incumbent, needsFormat1 }: VersionContext,
+): Promise<{ readonly tensors: readonly NamedTensor[]; readonly provenance?: Provenance }> {
+  if (needsFormat1 || !canDescribe(run)) return { tensors: (await learner.snapshot()).tensors };
+  const better = await learner.best((incumbent?.validationLoss ?? Number.POSITIVE_INFINITY) * (1 - MIN_GAIN));
+  if (better !== undefined) {
+    const { tensors, age, validationLoss } = better;
+    return { tensors, provenance: { ...run, updates: Math.min(age, height), validationLoss } };
+  }
+  const { tensors } = await learner.snapshot();
+  return { tensors, provenance: { ...run, updates: height, ...(incumbent === undefined ? {} : { best: incumbent }) } };
+}

@@ -1,0 +1,190 @@
+import type { CID } from 'multiformats/cid';
+import { servingPolicyOf } from '../../api/index.ts';
+import {
+  assemble,
+  type BestVersion,
+  bestVersionOf,
+  type ChunkFetcher,
+  type ChunkStore,
+  FetchStalledError,
+  type Holdings,
+  type Manifest,
+  parseBlockCid,
+} from '../../chunks/index.ts';
+import type { NamedTensor } from '../../codec/index.ts';
+import type { Charter, CharterModel } from '../../membership/index.ts';
+import type { CertifiedVersion } from '../replicas/replicas.ts';
+import type { CertificateStore } from './certificates.ts';
+
+export interface StoredVersionsOptions {
+  readonly charter: () => Charter | undefined;
+  readonly certificates: Pick<CertificateStore, 'list'>;
+  readonly store: Pick<ChunkStore, 'get'>;
+  readonly holdings: Pick<Holdings, 'get'>;
+  readonly fetcher: Pick<ChunkFetcher, 'fetch' | 'manifest'>;
+  /** Connected validators. */
+  readonly peers: () => readonly string[];
+  /** Whether every other validator is reporting. */
+  readonly isFleetComplete: () => boolean;
+}
+
+/** A version and its manifest. */
+export interface KnownVersion {
+  readonly cid: CID;
+  readonly manifest: Manifest;
+}
+
+/**
+ * The certified versions that are kept: the newest ones, the best, and the one that the spec pins. Which is the best is written in the
+ * manifest of the newest, so all validators agree on it without the operator; see docs/adr/0024.
+ */
+export class StoredVersions {
+  readonly #options: StoredVersionsOptions;
+  /** By uid of the model: the newest certified version whose manifest has arrived. */
+  readonly #newest = new Map<string, KnownVersion>();
+  /** Versions that could not be fetched although all validators were there. */
+  readonly #lost = new Set<string>();
+  /** Blocks of the versions that are being read. */
+  readonly #reading = new Set<readonly string[]>();
+
+  constructor(options: StoredVersionsOptions) {
+    this.#options = options;
+  }
+
+  /** The kept versions of a model, newest first. */
+  list(uid: string): readonly CertifiedVersion[] {
+    const { holdings } = this.#options;
+    const certified = this.#certified(uid);
+    const others = this.#selected(uid).flatMap((cid) => {
+      const manifest = holdings.get(cid)?.manifest;
+      const isListed = certified.some((version) => version.cid.equals(cid));
+      return isListed || manifest?.model !== uid ? [] : [{ cid, model: uid, age: manifest.age }];
+    });
+    return [...certified, ...others].sort((a, b) => b.age - a.age);
+  }
+
+  /** The kept versions of all models, also of those whose spec only a newer release can read. */
+  kept(): readonly CertifiedVersion[] {
+    return this.#uids().flatMap((uid) => this.list(uid));
+  }
+
+  /** The best and the pinned versions of all models. They are replicated like the newest, whatever their age. */
+  selected(): readonly Pick<CertifiedVersion, 'cid' | 'model'>[] {
+    return this.#uids().flatMap((model) => this.#selected(model).map((cid) => ({ cid, model })));
+  }
+
+  /** The newest certified version whose manifest is here. */
+  newest(uid: string): KnownVersion | undefined {
+    for (const { cid, age } of this.#certified(uid)) {
+      const known = this.#newest.get(uid);
+      if (known?.cid.equals(cid) === true) break;
+      const manifest = this.#options.holdings.get(cid)?.manifest;
+      if (manifest === undefined || (known !== undefined && age < known.manifest.age)) continue;
+      this.#newest.set(uid, { cid, manifest });
+      break;
+    }
+    return this.#newest.get(uid);
+  }
+
+  /** The best version, as the newest names it; undefined if versions are not compared. */
+  best(uid: string): BestVersion | undefined {
+    const newest = this.newest(uid);
+    return newest && bestVersionOf(newest.cid, newest.manifest);
+  }
+
+  /** The version that the spec pins, once its manifest is here. */
+  pinned({ uid, spec }: CharterModel): KnownVersion | undefined {
+    const cid = pinnedCidOf(spec);
+    const manifest = cid && this.#options.holdings.get(cid)?.manifest;
+    return cid !== undefined && manifest?.model === uid ? { cid, manifest } : undefined;
+  }
+
+  /**
+   * The version that is to answer requests. Undefined with the policy `latest`, before the first certificate, and for a pinned
+   * version that no validator has sent. Where no version is known as the best, or the best is lost, it is the newest.
+   */
+  served(model: CharterModel): Pick<CertifiedVersion, 'cid' | 'age'> | undefined {
+    const { kind } = servingPolicyOf(model.spec);
+    if (kind === 'latest') return undefined;
+    const best = kind === 'best' ? this.best(model.uid) : undefined;
+    if (best !== undefined && !this.isLost(best.cid)) return { cid: best.cid, age: best.age };
+    const known = kind === 'best' ? this.newest(model.uid) : this.pinned(model);
+    return known && { cid: known.cid, age: known.manifest.age };
+  }
+
+  /** Whether the last attempt to read a version failed although all validators were there. */
+  isLost(cid: CID): boolean {
+    return this.#lost.has(cid.toString());
+  }
+
+  /**
+   * The weights of a version. Chunks that are not here are fetched from neighbours.
+   * @throws FetchStalledError, MalformedError, VolumeFullError, or the signal's reason
+   */
+  async read(
+    cid: CID,
+    signal: AbortSignal,
+  ): Promise<{ readonly manifest: Manifest; readonly tensors: readonly NamedTensor[] }> {
+    const { fetcher, store, peers: sources, isFleetComplete } = this.#options;
+    const blocks = [cid.toString()];
+    const wasComplete = isFleetComplete();
+    this.#reading.add(blocks);
+    try {
+      const manifest = await fetcher.manifest(cid, { sources, signal });
+      for (const chunk of manifest.chunks) blocks.push(chunk.toString());
+      await fetcher.fetch(cid, { chunks: 'all', sources, signal });
+      const tensors = await assemble(manifest, (chunk) => store.get(chunk));
+      this.#lost.delete(cid.toString());
+      return { manifest, tensors };
+    } catch (error) {
+      const isSelected = this.selected().some((version) => version.cid.equals(cid));
+      if (error instanceof FetchStalledError && isSelected && wasComplete && isFleetComplete())
+        this.#lost.add(cid.toString());
+      throw error;
+    } finally {
+      this.#reading.delete(blocks);
+    }
+  }
+
+  /** Blocks that must not be deleted now, since they are being read. */
+  inUse(): readonly string[] {
+    return [...this.#reading].flat();
+  }
+
+  /** Forgets models that have left the charter. */
+  prune(): void {
+    const uids = this.#uids();
+    for (const uid of this.#newest.keys()) if (!uids.includes(uid)) this.#newest.delete(uid);
+  }
+
+  /** Versions that are known by a certificate or named in the charter, newest first. */
+  #certified(uid: string): readonly CertifiedVersion[] {
+    const proven = this.#options.certificates.list(uid);
+    const vouchedFor = this.#model(uid)?.certified;
+    const isNewer = vouchedFor !== undefined && vouchedFor.age > (proven[0]?.age ?? -1);
+    return [...(isNewer ? [vouchedFor] : []), ...proven].flatMap(({ version, age }) => {
+      const cid = parseBlockCid(version);
+      return cid === undefined ? [] : [{ cid, model: uid, age }];
+    });
+  }
+
+  #selected(uid: string): readonly CID[] {
+    const [best, model] = [this.best(uid)?.cid, this.#model(uid)];
+    const pinned = model && pinnedCidOf(model.spec);
+    return [best, pinned?.equals(best) === true ? undefined : pinned].filter((cid) => cid !== undefined);
+  }
+
+  #model(uid: string): CharterModel | undefined {
+    return this.#options.charter()?.models.find((model) => model.uid === uid);
+  }
+
+  #uids(): readonly string[] {
+    const { models = [], unreadable = [] } = this.#options.charter() ?? {};
+    return [...models, ...unreadable].map(({ uid }) => uid);
+  }
+}
+
+function pinnedCidOf(spec: CharterModel['spec']): CID | undefined {
+  const policy = servingPolicyOf(spec);
+  return policy.kind === 'pinned' ? parseBlockCid(policy.cid) : undefined;
+}

@@ -1,0 +1,49 @@
+import { type ChunkFetcher, FetchStalledError, type Holdings, MANIFEST_FORMAT } from '../../chunks/index.ts';
+import { MalformedError } from '../../codec/index.ts';
+import type { ModelTask } from '../learn/model-task.ts';
+import { isComparable } from '../learn/training-run.ts';
+import type { VoterContext } from './judge-version.ts';
+import type { StoredVersions } from './stored-versions.ts';
+
+export interface VersionContextOptions {
+  readonly stored: Pick<StoredVersions, 'list' | 'newest' | 'best' | 'isLost'>;
+  readonly fetcher: Pick<ChunkFetcher, 'manifest'>;
+  readonly holdings: Pick<Holdings, 'follow'>;
+  readonly peers: () => readonly string[];
+  readonly task: (uid: string) => Pick<ModelTask, 'run'> | undefined;
+  readonly manifestFormat: () => number;
+}
+
+/**
+ * What is needed to propose or judge the next version of a model; undefined while the model is being loaded. The manifest of the
+ * newest certified version is fetched first, since it names the best.
+ */
+export async function versionContext(
+  uid: string,
+  options: VersionContextOptions,
+  signal: AbortSignal,
+): Promise<VoterContext | undefined> {
+  const { stored, fetcher, holdings, peers: sources, task, manifestFormat } = options;
+  const [latest] = stored.list(uid);
+  if (latest !== undefined && stored.newest(uid)?.cid.equals(latest.cid) !== true) {
+    try {
+      holdings.follow(latest.cid, await fetcher.manifest(latest.cid, { sources, signal }));
+    } catch (error) {
+      // A version that is lost or unreadable must not stop all later ones.
+      if (!(error instanceof FetchStalledError || error instanceof MalformedError)) throw error;
+    }
+  }
+  const run = task(uid)?.run;
+  if (run === undefined) return undefined;
+  const newest = stored.newest(uid)?.manifest;
+  const best = newest?.v === 2 && isComparable(newest, run) ? stored.best(uid) : undefined;
+  const isLost = best !== undefined && stored.isLost(best.cid);
+  return {
+    run,
+    incumbent: isLost ? undefined : best,
+    lostBest: isLost ? best : undefined,
+    certifiedAge: latest?.age ?? 0,
+    hasFormat2: newest?.v === 2,
+    needsFormat1: manifestFormat() < MANIFEST_FORMAT,
+  };
+}

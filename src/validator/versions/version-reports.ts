@@ -1,0 +1,67 @@
+import type { CID } from 'multiformats/cid';
+import type { Logger } from 'pino';
+import type { Metrics } from '../../api/index.ts';
+import { dropOldest } from '../../base/index.ts';
+import { updatesOf } from '../../chunks/index.ts';
+import type { CharterModel } from '../../membership/index.ts';
+import type { ModelReport, VersionReport } from '../../overlay/index.ts';
+import type { ModelTask } from '../learn/model-task.ts';
+import { isComparable } from '../learn/training-run.ts';
+import type { StoredVersions } from './stored-versions.ts';
+
+/** Metrics of this many versions are remembered. */
+const MAX_MEASURED = 1024;
+
+export interface VersionReportsOptions {
+  readonly stored: Pick<StoredVersions, 'best' | 'pinned' | 'read'>;
+  readonly task: (uid: string) => Pick<ModelTask, 'learner' | 'run'> | undefined;
+  readonly log: Logger;
+}
+
+/** What a validator reports of the best and the pinned version. Each is measured once on the test rows, which decides nothing. */
+export class VersionReports {
+  readonly #options: VersionReportsOptions;
+  /** By CID. Undefined for a version that was trained on other data. */
+  readonly #metrics = new Map<string, Metrics | undefined>();
+
+  constructor(options: VersionReportsOptions) {
+    this.#options = options;
+  }
+
+  of(model: CharterModel): Pick<ModelReport, 'best' | 'pinned'> {
+    const { stored } = this.#options;
+    const [best, pinned] = [stored.best(model.uid), stored.pinned(model)];
+    return {
+      ...(best && { best: this.#report(best.cid, best.age, best.updates) }),
+      ...(pinned && { pinned: this.#report(pinned.cid, pinned.manifest.age, updatesOf(pinned.manifest)) }),
+    };
+  }
+
+  /** Measures the versions that have no metrics yet. Never rejects; what fails is tried again in the next call. */
+  async measure(models: readonly CharterModel[], signal: AbortSignal): Promise<void> {
+    const { stored, log } = this.#options;
+    for (const model of models) {
+      for (const { cid } of [stored.best(model.uid) ?? [], stored.pinned(model) ?? []].flat()) {
+        if (this.#metrics.has(cid.toString())) continue;
+        await this.#measure(model.uid, cid, signal).catch((error: unknown) =>
+          log.debug({ err: error, version: cid.toString() }, 'a version cannot be measured yet'),
+        );
+      }
+    }
+  }
+
+  async #measure(uid: string, cid: CID, signal: AbortSignal): Promise<void> {
+    const { learner, run } = this.#options.task(uid) ?? {};
+    if (learner === undefined || run === undefined) return;
+    const { manifest, tensors } = await this.#options.stored.read(cid, signal);
+    const isMeasurable = manifest.v === 2 && isComparable(manifest, run);
+    const evaluation = isMeasurable ? await learner.evaluate({ age: manifest.age, tensors }) : undefined;
+    this.#metrics.set(cid.toString(), evaluation?.metrics);
+    dropOldest(this.#metrics, MAX_MEASURED);
+  }
+
+  #report(cid: CID, age: number, updates: number): VersionReport {
+    const metrics = this.#metrics.get(cid.toString());
+    return { cid: cid.toString(), age, updates, ...(metrics && { metrics }) };
+  }
+}
