@@ -398,6 +398,13 @@ spec:
                         - refuse
                         - drop
                         - fill
+                    missingValues:
+                      description: 'Texts that mean a missing cell, such as "-999". Empty cells always do, and so do NA, None and the like among numbers and dates. With [], NA is a category. Default: ?, NA, N/A, NaN, null, - and errors of spreadsheets.'
+                      maxItems: 32
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 64
                     dialect:
                       description: The format of a table, if it cannot be detected from its first lines.
                       type: object

@@ -2,7 +2,7 @@
 import { indexOfName, listed, plainText } from './names.ts';
 import type { SourceColumn, TableSchema } from './schema.ts';
 import { splitUnit } from './text/units.ts';
-import { booleanOf, type Decimal, dateOf, isMissing, numberOf } from './text/values.ts';
+import { booleanOf, type Decimal, dateOf, isListed, isMissing, isNullWord, numberOf } from './text/values.ts';
 
 /** Number of features of a column. */
 export const widthOf = ({ categories }: SourceColumn): number => categories?.length ?? 1;
@@ -34,10 +34,12 @@ export function writeCell(
   into: Float32Array | Uint8Array,
   at: number,
 ): Problem | undefined {
-  if (isMissing(cell)) return 'missing';
+  if (isListed(cell, column.missingValues)) return 'missing';
+  // NA and the like are categories only if data.missingValues said so.
+  if (isMissing(cell) && column.categories?.includes(cell) !== true) return 'missing';
   if (column.categories !== undefined) return writeCategory(cell, column.categories, into, at);
   const value = cellValue(cell, column, decimal);
-  if (!Number.isFinite(Math.fround(value))) return 'invalid';
+  if (!Number.isFinite(Math.fround(value))) return isNullWord(cell) ? 'missing' : 'invalid';
   into[at] = value - (column.origin ?? 0);
   return undefined;
 }

@@ -15,6 +15,7 @@ export { StallTimer } from './files/stall-timer.ts';
 export { type Cell, featuresOf, type Instance, isToken, overflowMessage } from './instances.ts';
 export { concatTables, memoryTable } from './joined-tables.ts';
 export { concatLabels, labelsAt } from './label-arrays.ts';
+export { Refusal } from './problems.ts';
 export { Batches, type Examples, Sample } from './sample.ts';
 export type { SourceColumn, TableSchema } from './schema.ts';
 export { tableSchema } from './schema-shape.ts';

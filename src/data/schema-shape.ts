@@ -11,7 +11,8 @@ const MAX_IMAGE_SIDE = 65_536;
 /** Numbers of a table are converted to float32, where larger ones would be infinite. */
 const finite = z.number().refine((value) => Number.isFinite(Math.fround(value)), 'is not a finite 32-bit number');
 const name = text.exactOptional();
-const measured = { name, fill: finite.exactOptional(), origin: finite.exactOptional() };
+const missingValues = z.array(text).max(64).exactOptional();
+const measured = { name, missingValues, fill: finite.exactOptional(), origin: finite.exactOptional() };
 
 const column = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('number'), ...measured, unit: text.exactOptional() }),
@@ -20,6 +21,7 @@ const column = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('category'),
     name,
+    missingValues,
     categories: z.array(text).min(1).max(MAX_CATEGORIES),
     fill: text.exactOptional(),
   }),

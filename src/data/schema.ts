@@ -26,6 +26,8 @@ export interface SourceColumn {
   readonly categories?: readonly string[];
   /** The imputed value for missing cells, if `data.missing` is `fill`. */
   readonly fill?: number | string;
+  /** `data.missingValues`, if the column has one of them. */
+  readonly missingValues?: readonly string[];
   /** Which comes first in dates such as 3/4/2024. */
   readonly dates?: 'dayFirst' | 'monthFirst';
   /** A currency or percent sign that the numbers have in the file. */

@@ -101,7 +101,9 @@ function ownSpec(spec: TableSpec, schema: TableSchema | undefined): TableSpec {
 /** How to read a file. */
 export interface TableSpec
   extends Pick<ModelData, 'format'>,
-    Partial<Pick<ModelData, 'shape' | 'label' | 'labels' | 'ignore' | 'categories' | 'missing' | 'dialect'>> {
+    Partial<
+      Pick<ModelData, 'shape' | 'label' | 'labels' | 'ignore' | 'categories' | 'missing' | 'missingValues' | 'dialect'>
+    > {
   /** Default: classification. */
   readonly task?: TaskName | undefined;
   /** Number of classes; by default, it is inferred from the labels. */

@@ -121,6 +121,14 @@ export const data = withRules(
         'How rows of a table with empty cells are handled. refuse: no validator trains until the table is fixed. drop: the rows are left ' +
           'out. fill: the cells get the mean of the column, or its most frequent category. Default: refuse.',
       ),
+    missingValues: z
+      .array(z.string().max(64))
+      .max(32)
+      .optional()
+      .describe(
+        'Texts that mean a missing cell, such as "-999". Empty cells always do, and so do NA, None and the like among numbers and dates. ' +
+          'With [], NA is a category. Default: ?, NA, N/A, NaN, null, - and errors of spreadsheets.',
+      ),
     dialect: dialect.optional().describe('The format of a table, if it cannot be detected from its first lines.'),
     classes: integer(2, 65_536)
       .optional()

@@ -2,7 +2,7 @@ import { type FileHandle, open, stat } from 'node:fs/promises';
 import { basename, resolve } from 'node:path';
 import { stringify } from 'yaml';
 import { ModelSpec } from '../../api/index.ts';
-import { DataError, type DataFile, type Dataset, readTable, type TableSpec } from '../../data/index.ts';
+import { DataError, type DataFile, type Dataset, Refusal, readTable, type TableSpec } from '../../data/index.ts';
 import { type DataSummary, specFor, storedName, summarize } from '../data/describe.ts';
 import { failed, fileReason, usageError } from '../errors.ts';
 import type { OutputFlags } from '../flags.ts';
@@ -21,6 +21,7 @@ export interface DataFlags extends OutputFlags {
   readonly ignore?: readonly string[];
   readonly categories?: readonly string[];
   readonly missing?: 'refuse' | 'drop' | 'fill';
+  readonly missingValues?: readonly string[];
   /** `decimal=comma` and the like. */
   readonly dialect?: readonly string[];
   readonly own?: string;
@@ -81,10 +82,10 @@ async function readOwn(file: string, spec: TableSpec, shared: Dataset, io: Io): 
 
 /** Builds the data spec from the flags, and validates it as the API server validates a Model. */
 function specOf(flags: DataFlags): TableSpec {
-  const { task, label, classes, format = 'auto', labels, ignore, categories, missing } = flags;
+  const { task, label, classes, format = 'auto', labels, ignore, categories, missing, missingValues } = flags;
   const dialect = flags.dialect && Object.fromEntries(flags.dialect.map((pair) => pair.split(/=(.*)/s, 2)));
   const source = { claim: { claimName: 'data', path: 'data' } };
-  const given = { label, format, ignore, categories, missing, dialect };
+  const given = { label, format, ignore, categories, missing, missingValues, dialect };
   const parsed = ModelSpec.safeParse({
     task,
     data: { ...given, source, classes, labels: labels && { file: storedName(basename(labels)) } },
@@ -98,6 +99,15 @@ function specOf(flags: DataFlags): TableSpec {
   }
   const { source: _, split: __, partition: ___, ...spec } = parsed.data.data;
   return { ...spec, task };
+}
+
+/** Lists each problem on a line of its own. */
+function refused(error: DataError): Error {
+  if (!(error instanceof Refusal) || error.problems.length === 0) return failed(error.message);
+  return failed(
+    [error.summary, ...error.problems.map((problem) => `- ${problem}`)].join('\n'),
+    'To try a field of data here, use its flag, such as --missing drop.',
+  );
 }
 
 async function sizeOf(path: string): Promise<number> {
@@ -127,7 +137,7 @@ async function readFile(file: string, spec: TableSpec, io: Io, labels?: string):
     const whole = labels === undefined ? records : { records, labels: await stored(labels) };
     return await readTable(whole, basename(file), spec);
   } catch (error) {
-    if (error instanceof DataError) throw failed(error.message);
+    if (error instanceof DataError) throw refused(error);
     throw error;
   } finally {
     for (const handle of opened) await handle.close();

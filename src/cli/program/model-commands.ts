@@ -46,6 +46,15 @@ export function addData(program: Command, io: Io): void {
     .addOption(
       new Option('--missing <what>', 'rows with missing cells (default: refuse)').choices(['refuse', 'drop', 'fill']),
     )
+    .option(
+      '--missing-values <texts>',
+      "texts that mean a missing cell, with commas between them; '' for none",
+      (texts) =>
+        texts
+          .split(',')
+          .map((text) => text.trim())
+          .filter((text) => text !== ''),
+    )
     .option('--dialect <field=value...>', 'how the table is written, such as decimal=comma')
     .option('--own <file>', 'another table, read by the columns and classes of the first, as data of one validator');
   withExamples(withOutput(data), [

@@ -3,6 +3,7 @@ import { columnsOf, type Dataset, type ReadContext, TableBuilder } from '../data
 import { DataError } from '../errors.ts';
 import { originsOf } from '../features.ts';
 import { type LabelOptions, labelReader, labelSchema, type ReadLabels } from '../label-reader.ts';
+import { type Problem, Problems } from '../problems.ts';
 import type { SourceColumn, TableSchema } from '../schema.ts';
 import type { NumberElement } from './elements.ts';
 import { type ArrayLabels, checkRows } from './read-labels.ts';
@@ -70,12 +71,15 @@ async function tableOf(
   const inside = 'column' in labels ? { at: labels.column, names: labelReader(name, wanted) } : undefined;
   const classes = 'column' in labels ? (wanted.classes ?? 0) : labels.classes;
   const builder = new TableBuilder({ file: name, shape, classes, task: wanted.task, kind }, context);
+  const problems = new Problems(name);
   try {
     await eachRow(array, context, (view, at, row) => {
+      problems.checked(columns);
       const into = builder.next;
       for (let i = 0; i < columns; i++) {
         const value = element.get(view, at + (inside === undefined || i < inside.at ? i : i + 1));
-        if (!Number.isFinite(Math.fround(value))) throw notFinite(value, row, i, name);
+        if (!Number.isFinite(Math.fround(value)))
+          problems.add(`column ${i}`, row + 1, () => notFinite(value, row, i, name));
         ranges?.add(value, i);
         into[i] = origins === undefined ? value : value - (origins[i] ?? 0);
       }
@@ -83,12 +87,13 @@ async function tableOf(
       builder.add(id ?? ('values' in labels ? (labels.values[row] as number) : 0));
     });
     const found = inside?.names.finish();
+    problems.check();
     const read = 'values' in labels ? labels : found;
     const table = builder.finish({ ...found, schema: schemaOf(known, read), notes: read?.notes });
     return { table, shifted: ranges?.shifted() };
   } catch (error) {
     builder.discard();
-    throw error;
+    throw problems.endedBy(error);
   }
 }
 
@@ -131,8 +136,6 @@ function layoutOf(
   return { shape, columns, kind: element.isByte && 'values' in labels ? 'uint8' : 'float32' };
 }
 
-const notFinite = (value: number, row: number, column: number, name: string): DataError =>
-  new DataError(
-    'DataMalformed',
-    `Row ${row + 1} of ${name} has ${value} in column ${column + 1}, which must be a finite number. Fix or remove the row.`,
-  );
+const notFinite = (value: number, row: number, column: number, name: string): Problem => ({
+  message: `Row ${row + 1} of ${name} has ${value} in column ${column + 1}, which must be a finite number. Fix or remove the row.`,
+});

@@ -12,7 +12,7 @@ export interface CellTable {
   readonly hasNames: boolean;
   /** Rows up to this one are not part of the table. */
   readonly above: number;
-  /** What was inferred about the format. */
+  /** What was inferred about the format. Reading the records may add to it. */
   readonly notes: readonly string[];
   /** Reads all records from the start, in groups. @throws DataError */
   records(): AsyncIterable<Iterable<TableRecord>>;

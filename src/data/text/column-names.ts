@@ -1,6 +1,11 @@
 /** Finds columns by the names and positions in a Model's spec. Pure. */
 import { DataError } from '../errors.ts';
 import { folded, indexOfName, listed } from '../names.ts';
+import { escapeInvisible } from './control-characters.ts';
+
+/** How messages call a column: by its name, or else by its number. */
+export const nameOfColumn = (names: readonly string[] | undefined, at: number): string =>
+  escapeInvisible((names?.[at] ?? '').slice(0, 60)) || String(at + 1);
 
 const trimmed = (name: string): string => folded(name.trim());
 

@@ -47,6 +47,9 @@ export const isGarbled = (text: string): boolean => /[\u0080-\u009f\ufffd]/.test
 export const hasControlCharacter = (text: string): boolean =>
   /\p{Cc}/u.test(text) && /\p{Cc}/u.test(text.replace(/[\t\n\r\v\f]/g, ''));
 
+/** The start of a cell in quotes, for messages. */
+export const quotedCell = (cell: string): string => `"${escapeInvisible(cell.slice(0, 40))}"`;
+
 /** Escapes control characters and invisible characters, for messages. */
 export const escapeInvisible = (text: string): string =>
   text.replace(

@@ -3,19 +3,20 @@ import { DataError } from '../errors.ts';
 import { featuresIn } from '../features.ts';
 import type { ByteSource } from '../files/byte-source.ts';
 import { type LabelOptions, labelReader } from '../label-reader.ts';
+import { Problems } from '../problems.ts';
 import type { SourceColumn } from '../schema.ts';
 import type { CellTable } from './cell-table.ts';
-import type { Separator } from './cells.ts';
-import { caseNotes, columnFor } from './column-names.ts';
+import type { Separator, TableRecord } from './cells.ts';
+import { nameOfColumn } from './column-names.ts';
+import { leakNotes } from './column-notes.ts';
 import { type Dialect, declaredSeparator, dialectOf, recordsIn } from './dialect.ts';
-import type { TextFormat } from './encoding.ts';
+import { type TextFormat, WESTERN } from './encoding.ts';
+import { inferColumns } from './infer-columns.ts';
 import { type Layout, layoutOf } from './layout.ts';
 import { headOf, recordsOf } from './records.ts';
-import { hasAllColumns, RowWriter } from './row-writer.ts';
+import { RowWriter } from './row-writer.ts';
 import type { SeparateLabels } from './separate-labels.ts';
-import { ColumnSurvey, checkCategories, checkSurveyWidth } from './survey.ts';
-import { unitNotes } from './units.ts';
-import { type DateOrder, type Decimal, kindOf } from './values.ts';
+import { type DateOrder, type Decimal, isListed, kindOf } from './values.ts';
 
 /** What the spec says about a table. All fields are optional. */
 export interface CsvOptions extends LabelOptions {
@@ -29,6 +30,8 @@ export interface CsvOptions extends LabelOptions {
   readonly categories?: readonly string[] | undefined;
   /** How rows with missing cells are handled; absent: `refuse`. */
   readonly missing?: 'refuse' | 'drop' | 'fill' | undefined;
+  /** Texts that mean a missing cell; absent: the usual ones. */
+  readonly missingValues?: readonly string[] | undefined;
   readonly dialect?: DialectSpec | undefined;
   /** The labels, if they are in another file. */
   readonly beside?: SeparateLabels | undefined;
@@ -61,12 +64,13 @@ interface Opened {
   readonly layout: Layout;
   readonly wanted: CsvOptions;
   readonly context: ReadContext;
+  readonly problems: Problems;
 }
 
 /**
  * Reads a text table, plain or gzipped. Its format and columns are detected from the first rows, unless the spec sets them. Tables of
  * numbers are read once, others twice. In messages, "row" is the number of a line of the file.
- * @throws DataError that names the row and the fix
+ * @throws DataError that names all problems, each with its first rows and the fix
  */
 export async function readCsv(source: ByteSource, wanted: CsvOptions, context: ReadContext): Promise<Dataset> {
   return readCells(await openCsv(source, wanted.dialect, context), wanted, context);
@@ -80,8 +84,14 @@ export async function readCells(source: CellTable, wanted: CsvOptions, context: 
   const described = wanted.schema?.columns.length === 0 ? undefined : wanted.schema?.columns;
   const columns = described ?? (isOfNumbers(opened) ? numbersOf(opened.layout) : undefined);
   if (columns !== undefined) return readRows(opened, columns);
-  const surveyed = await inferColumns(opened);
-  return readRows(surveyed.opened, surveyed.columns);
+  const surveyed = await inferColumns(opened, wanted.categories, {
+    file: source.name,
+    decimal: source.dialect.decimal,
+    dates: wanted.dialect?.dates,
+    isFilled: wanted.missing === 'fill',
+    missingValues: wanted.missingValues,
+  });
+  return readRows({ ...opened, layout: surveyed.layout }, surveyed.columns);
 }
 
 /** Detects the format of a text table. @throws DataError if it is empty or ambiguous */
@@ -105,13 +115,16 @@ export async function openCsv(
     head: recordsIn(declared > 0 ? lines.slice(1) : lines, dialect.separator),
     hasNames: false,
     above: declared,
-    notes: notesOn(form, dialect),
+    get notes() {
+      return notesOn(form, dialect);
+    },
     records: () => recordsOf(source, form, dialect.separator, context),
   };
 }
 
 function openedTable(source: CellTable, wanted: CsvOptions, context: ReadContext): Opened {
-  const { name: file, head: records, dialect } = source;
+  const { name: file, dialect } = source;
+  const records = source.head.map((record) => withoutListed(record, wanted.missingValues));
   const header = source.hasNames ? 'present' : wanted.dialect?.header;
   const found = layoutOf(records, dialect, file, {
     ...wanted,
@@ -122,7 +135,6 @@ function openedTable(source: CellTable, wanted: CsvOptions, context: ReadContext
   const layout = {
     ...found,
     above: Math.max(found.above, source.above),
-    notes: [...source.notes, ...found.notes],
   };
   if (layout.features.length < 1 && layout.sample.length > 0) {
     throw new DataError(
@@ -130,7 +142,16 @@ function openedTable(source: CellTable, wanted: CsvOptions, context: ReadContext
       `${file} has one column, but a label column and at least one feature column are needed. Separate columns by commas, semicolons, tabs or blanks.`,
     );
   }
-  return { source, dialect, layout, wanted, context };
+  return { source, dialect, layout, wanted, context, problems: new Problems(file) };
+}
+
+/** Empties the texts that are stated to mean a missing cell, so that they are not taken for names of columns. */
+function withoutListed(record: TableRecord, texts: readonly string[] | undefined): TableRecord {
+  if (texts === undefined) return record;
+  return {
+    ...record,
+    cells: record.cells.map((cell) => (isListed(cell, texts) && kindOf(cell, 'point') === 'text' ? '' : cell)),
+  };
 }
 
 /** The error for a table without records. The reason can be an unclosed quote, for which `recordsOf` throws. */
@@ -142,20 +163,20 @@ async function noRows({ source }: Opened): Promise<DataError> {
   );
 }
 
-function notesOn({ encoding, isAssumed }: TextFormat, { separator, decimal }: Dialect): readonly string[] {
+function notesOn({ isAssumed }: TextFormat, { separator, decimal }: Dialect): readonly string[] {
   const between = { ',': 'commas', ';': 'semicolons', '\t': 'tabs', '|': 'vertical bars', blanks: 'blanks' }[separator];
   return [
     ...(separator === ',' ? [] : [`Cells are separated by ${between}.`]),
     ...(decimal === 'comma' ? ['Numbers have a decimal comma.'] : []),
     ...(isAssumed
-      ? [`The text is not Unicode and is read as ${encoding}. If that is wrong, set data.dialect.encoding.`]
+      ? [`The text is not Unicode and is read as ${WESTERN}. If that is wrong, set data.dialect.encoding.`]
       : []),
   ];
 }
 
 /** Whether all features of the first records are numbers. Then no extra pass is needed to infer the column types. */
 function isOfNumbers({ layout, wanted, dialect }: Opened): boolean {
-  if (wanted.missing === 'fill' || wanted.categories !== undefined) return false;
+  if (wanted.missing === 'fill' || wanted.categories !== undefined || wanted.missingValues !== undefined) return false;
   // Shorter records are reported later, with their row.
   const whole = layout.sample.filter(({ cells }) => cells.length >= layout.width);
   return layout.features.every((at) => {
@@ -173,45 +194,6 @@ function isOfNumbers({ layout, wanted, dialect }: Opened): boolean {
 const numbersOf = ({ features, names }: Layout): readonly SourceColumn[] =>
   features.map((at) => (names?.[at] ? { name: names[at], kind: 'number' } : NUMBER));
 
-/** Reads all rows to infer the column types. Empty columns are dropped. */
-async function inferColumns(
-  opened: Opened,
-): Promise<{ readonly opened: Opened; readonly columns: readonly SourceColumn[] }> {
-  const { source, dialect, layout, wanted, context } = opened;
-  const { features, names, width, above } = layout;
-  checkSurveyWidth(features.length, source.name, context.limits.columns);
-  const options = {
-    file: source.name,
-    decimal: dialect.decimal,
-    dates: wanted.dialect?.dates,
-    isFilled: wanted.missing === 'fill',
-  };
-  const forced = new Set(
-    wanted.categories?.map((name) => columnFor(name, 'data.categories', { file: source.name, names, width })),
-  );
-  const surveys = features.map((at) => new ColumnSurvey(at, names?.[at] || undefined, forced.has(at), options));
-  for await (const records of source.records()) {
-    for (const record of records) {
-      if (record.row <= above || !hasAllColumns(record, layout, source.name)) continue;
-      for (const survey of surveys) survey.add(record);
-      checkCategories(surveys, source.name, context.limits.columns);
-    }
-  }
-  const found = surveys.map((survey) => survey.finish());
-  const empty = features.filter((_, i) => found[i] === undefined).map((at) => names?.[at] || String(at + 1));
-  const notes = [
-    ...layout.notes,
-    ...(empty.length === 0 ? [] : [`Empty columns are left out: ${empty.join(', ').slice(0, 200)}.`]),
-    ...found.flatMap((column) => caseNotes('Categories', column?.categories ?? [])),
-    ...found.flatMap((column) => (column === undefined ? [] : unitNotes(column))),
-  ];
-  const left = features.filter((_, i) => found[i] !== undefined);
-  return {
-    opened: { ...opened, layout: { ...layout, features: left, notes } },
-    columns: found.filter((column) => column !== undefined),
-  };
-}
-
 /** Reads the rows. If a column has numbers that float32 cannot distinguish, they are read again with an offset subtracted. */
 async function readRows(opened: Opened, columns: readonly SourceColumn[]): Promise<Dataset> {
   const writer = await rowsOf(opened, columns);
@@ -222,11 +204,12 @@ async function readRows(opened: Opened, columns: readonly SourceColumn[]): Promi
 }
 
 async function rowsOf(opened: Opened, columns: readonly SourceColumn[]): Promise<RowWriter> {
-  const { source, dialect, layout, wanted, context } = opened;
+  const { source, dialect, layout, wanted, context, problems } = opened;
   const { name: file } = source;
   const count = featuresIn(columns);
-  const arranged = wanted.shape ?? [count];
-  if (columnsOf(arranged, file, context.limits) !== count) {
+  // Without the columns that have problems, the shape means nothing. The rows are only checked.
+  const arranged = problems.isEmpty ? (wanted.shape ?? [count]) : [Math.max(1, count)];
+  if (columnsOf(arranged, file, context.limits) !== count && problems.isEmpty) {
     throw new DataError(
       'DataShapeMismatch',
       `${file} has ${count} feature columns, but data.shape [${arranged.join(', ')}] needs ` +
@@ -234,7 +217,7 @@ async function rowsOf(opened: Opened, columns: readonly SourceColumn[]): Promise
     );
   }
   const { task, classes } = wanted;
-  const names = labelReader(file, wanted, {
+  const labels = labelReader(file, wanted, {
     decimal: dialect.decimal,
     isNamed: wanted.beside !== undefined || (wanted.label !== undefined && wanted.label !== 'last'),
   });
@@ -245,8 +228,12 @@ async function rowsOf(opened: Opened, columns: readonly SourceColumn[]): Promise
     columns,
     decimal: dialect.decimal,
     missing: wanted.missing,
+    missingValues: wanted.missingValues,
+    isInferred: wanted.schema === undefined,
+    areQuantities: task === 'regression',
     builder,
-    names,
+    labels,
+    problems,
     beside: wanted.beside,
   });
   try {
@@ -256,17 +243,21 @@ async function rowsOf(opened: Opened, columns: readonly SourceColumn[]): Promise
     return writer;
   } catch (error) {
     writer.discard();
-    throw error;
+    throw problems.endedBy(error);
   }
 }
 
-function finished({ layout, wanted }: Opened, columns: readonly SourceColumn[], writer: RowWriter): Dataset {
+function finished({ source, layout, wanted }: Opened, columns: readonly SourceColumn[], writer: RowWriter): Dataset {
   const label = layout.names?.[layout.labelAt] || wanted.schema?.label;
   const labelAt = wanted.schema === undefined ? labelPlace(layout) : wanted.schema.labelAt;
-  return writer.finish(
+  const table = writer.finish(
     { columns, ...(label === undefined ? {} : { label }), ...(labelAt === undefined ? {} : { labelAt }) },
-    layout.notes,
+    [...source.notes, ...layout.notes],
   );
+  if (wanted.schema !== undefined) return table;
+  const leaks = leakNotes(table, columns, (i) => nameOfColumn(layout.names, layout.features[i] as number));
+  // First, because a report has room for a few notes only.
+  return leaks.length === 0 ? table : { ...table, notes: [...leaks, ...(table.notes ?? [])] };
 }
 
 /** Index of the label among the columns that are used; undefined if it is the last, or in another file. */

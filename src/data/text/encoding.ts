@@ -1,4 +1,5 @@
 /** Detects the encoding of a text, and converts it to UTF-8 with newlines. */
+import { isAscii } from 'node:buffer';
 
 /** Encoding and line ends of a text. */
 export interface TextFormat {
@@ -6,14 +7,18 @@ export interface TextFormat {
   readonly encoding: string;
   /** Whether lines end with a carriage return alone. */
   readonly hasReturnsOnly: boolean;
-  /** Whether the encoding is a guess. */
-  readonly isAssumed: boolean;
+  /** Whether the text starts with ASCII only, so that its first other characters show the encoding. */
+  readonly isUndecided: boolean;
+  /** Whether the text is not Unicode, and is assumed to be windows-1252. For an undecided text, reading it sets this. */
+  isAssumed: boolean;
 }
 
 const RETURN = 0x0d;
 const NEWLINE = 0x0a;
 /** What Windows programs in Western countries write if they do not write Unicode. */
-const WESTERN = 'windows-1252';
+export const WESTERN = 'windows-1252';
+/** Bytes from the first non-ASCII one on that decide the encoding of an undecided text. */
+const DECIDING_BYTES = 256 * 1024;
 
 /**
  * Detects the encoding and line ends of the text that starts with these bytes.
@@ -24,7 +29,9 @@ export function formOf(head: Buffer, wanted?: string): TextFormat {
   const encoding = marked ?? (isUtf8(head) ? 'utf-8' : WESTERN);
   const text = encoding.startsWith('utf-16') ? head.filter((byte) => byte !== 0) : head;
   const hasReturnsOnly = !text.includes(NEWLINE) && text.subarray(0, -1).includes(RETURN);
-  return { encoding, hasReturnsOnly, isAssumed: marked === undefined && encoding === WESTERN };
+  // The last bytes may be the start of a character.
+  const isUndecided = marked === undefined && encoding === 'utf-8' && isAscii(head.subarray(0, -3));
+  return { encoding, hasReturnsOnly, isUndecided, isAssumed: marked === undefined && encoding === WESTERN };
 }
 
 /** The encoding according to the byte order mark. */
@@ -53,12 +60,39 @@ function isUtf8(head: Buffer): boolean {
 }
 
 /** Converts a text to UTF-8 without a byte order mark, and lone carriage returns to newlines. */
-export async function* asUtf8(parts: AsyncIterable<Buffer>, form: TextFormat): AsyncGenerator<Buffer> {
+export async function* asUtf8(stored: AsyncIterable<Buffer>, form: TextFormat): AsyncGenerator<Buffer> {
+  const parts = form.isUndecided ? decidedLater(stored, form) : stored;
   if (form.encoding === 'utf-8' && !form.hasReturnsOnly) return yield* withoutMark(parts);
   const decoder = new TextDecoder(form.encoding);
   const written = (text: string) => Buffer.from(form.hasReturnsOnly ? text.replaceAll('\r', '\n') : text);
   for await (const part of parts) yield written(decoder.decode(part, { stream: true }));
   yield written(decoder.decode());
+}
+
+/** Converts an undecided text to UTF-8. The result does not depend on how the text is split into parts. */
+async function* decidedLater(parts: AsyncIterable<Buffer>, form: TextFormat): AsyncGenerator<Buffer> {
+  const western = new TextDecoder(WESTERN);
+  const held: Buffer[] = [];
+  let [heldBytes, isDecided] = [0, false];
+  const converted = (part: Buffer) => (form.isAssumed ? Buffer.from(western.decode(part, { stream: true })) : part);
+  const decide = (): Buffer => {
+    const bytes = Buffer.concat(held.splice(0));
+    isDecided = true;
+    form.isAssumed = !isUtf8(bytes.subarray(0, DECIDING_BYTES));
+    return converted(bytes);
+  };
+  for await (const part of parts) {
+    if (isDecided) yield converted(part);
+    else if (heldBytes === 0 && isAscii(part)) yield part;
+    else {
+      const start = heldBytes === 0 ? part.findIndex((byte) => byte > 0x7f) : 0;
+      if (start > 0) yield part.subarray(0, start);
+      held.push(part.subarray(start));
+      heldBytes += part.length - start;
+      if (heldBytes >= DECIDING_BYTES) yield decide();
+    }
+  }
+  if (held.length > 0) yield decide();
 }
 
 async function* withoutMark(parts: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {

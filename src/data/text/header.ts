@@ -2,7 +2,7 @@
 import { listed } from '../names.ts';
 import type { TableRecord } from './cells.ts';
 import type { Dialect } from './dialect.ts';
-import { type CellKind, isMissing, kindOf, numberOf } from './values.ts';
+import { type CellKind, isMissing, isNullWord, kindOf, numberOf } from './values.ts';
 
 /** Number of records that are compared with the first one. */
 const MAX_COMPARED_RECORDS = 200;
@@ -103,7 +103,8 @@ function isHeader(
   if (options.header !== undefined) return options.header === 'present' ? 'yes' : 'no';
   const { decimal } = options.dialect;
   if (options.names !== undefined && isNamed(first, options.names)) return 'yes';
-  const kinds = first.map((cell) => kindOf(cell, decimal));
+  const hasNumber = first.some((cell) => kindOf(cell, decimal) === 'number');
+  const kinds = first.map((cell) => (hasNumber && isNullWord(cell) ? 'missing' : kindOf(cell, decimal)));
   const shift = below[0] !== undefined && below[0].cells.length === first.length + 1 ? 1 : 0;
   // Files that were appended to each other repeat the header. The repetition is reported later, with its row.
   const others = kinds.includes('number')

@@ -1,7 +1,8 @@
 /** Finds the label column of a table if the spec does not set it. Pure. */
 import { DataError } from '../errors.ts';
 import type { TableRecord } from './cells.ts';
-import { plainNumber } from './values.ts';
+import { nameOfColumn } from './column-names.ts';
+import { kindOf, plainNumber } from './values.ts';
 
 const LABEL_NAMES = ['label', 'class', 'target', 'y'];
 
@@ -51,6 +52,36 @@ export function defaultQuantity(
   if (best === undefined || usual.includes(last)) return last;
   notes.push(`Column ${names?.[best]} is used as the labels because of its name. If that is wrong, set data.label.`);
   return best;
+}
+
+/** Further names that columns of labels often have. */
+const LIKELY_NAME =
+  /^(labels?|class(es)?|target|species|category|outcome|diagnosis|survived|churn(ed)?|result|response)$/i;
+
+/** Says that the last column is the labels only by default, unless its name or its cells leave no doubt. */
+export function lastColumnNotes(
+  names: readonly string[] | undefined,
+  candidates: readonly number[],
+  below: readonly TableRecord[],
+  areQuantities: boolean,
+): readonly string[] {
+  const [first = 0] = candidates;
+  const last = candidates.at(-1) ?? 0;
+  if (names === undefined) {
+    const isText = (at: number) => kindOf(below[0]?.cells[at] ?? '', 'point') === 'text';
+    const isOnlyText = !areQuantities && isText(first) && !candidates.slice(1).some(isText);
+    return isOnlyText && candidates.length > 2
+      ? ['The last column is used as the labels. If they are the texts in the first column, set data.label to first.']
+      : [];
+  }
+  if (LABEL_NAMES.includes(names[last]?.toLowerCase() ?? '')) return [];
+  const other = candidates.find((at) => at !== last && LIKELY_NAME.test(names[at] ?? ''));
+  if (other === undefined && LIKELY_NAME.test(names[last] ?? '')) return [];
+  const fix =
+    other === undefined
+      ? 'If that is wrong, set data.label.'
+      : `If they are in column ${names[other]}, set data.label to it.`;
+  return [`The last column, ${nameOfColumn(names, last)}, is used as the labels. ${fix}`];
 }
 
 /** How well a column fits as labels. */

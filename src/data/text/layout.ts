@@ -2,12 +2,14 @@
 import type { TaskName } from '../../api/index.ts';
 import { DataError } from '../errors.ts';
 import { listed } from '../names.ts';
+import { Problems } from '../problems.ts';
 import type { TableSchema } from '../schema.ts';
 import type { TableRecord } from './cells.ts';
 import { type Columns, columnFor, distinctNames, indexOfColumn, UnusedColumns } from './column-names.ts';
+import { numericIdNotes } from './column-notes.ts';
 import { type Dialect, usualWidth, withoutComments } from './dialect.ts';
 import { splitHeader } from './header.ts';
-import { defaultLabel, defaultQuantity } from './label-column.ts';
+import { defaultLabel, defaultQuantity, lastColumnNotes } from './label-column.ts';
 import { plainNumber } from './values.ts';
 
 /** What the spec says about columns. */
@@ -99,7 +101,10 @@ export function layoutOf(
   if (schema === undefined || schema.columns.length === 0) {
     // A short record ends every count, so only the columns that all records have are examined.
     const shortest = below.reduce((least, { cells }) => Math.min(least, cells.length), width);
-    notes.push(...features.flatMap((at) => (at < shortest ? countingNote(at, names, below) : [])));
+    for (const at of features.filter((one) => one < shortest)) {
+      const [note] = [...countingNote(at, names, below), ...numericIdNotes(names?.[at] ?? '', at, below)];
+      if (note !== undefined) notes.push(note);
+    }
     return { above, width, standard, names, features, labelAt, notes, sample: below };
   }
   const matched = matchedColumns(schema, columns, features);
@@ -199,8 +204,12 @@ function labelOf(
       `There is no column "${schema.label}" in ${file}, but it is the label column of the model's data. The columns are ${listed(names)}.`,
     );
   }
-  if (task === 'regression') return defaultQuantity(columns.given, candidates, notes);
-  return defaultLabel(file, columns.given, candidates, below, classes, notes);
+  const areQuantities = task === 'regression';
+  const at = areQuantities
+    ? defaultQuantity(columns.given, candidates, notes)
+    : defaultLabel(file, columns.given, candidates, below, classes, notes);
+  if (at === last) notes.push(...lastColumnNotes(names, candidates, below, areQuantities));
+  return at;
 }
 
 /** The feature columns of a table in the order of the schema, which comes from another table. */
@@ -218,20 +227,21 @@ function matchedColumns(
     );
   }
   const left = new UnusedColumns(names, features);
-  const places = wanted.map(({ name = '' }) => {
+  const problems = new Problems(file);
+  const places = wanted.flatMap(({ name = '' }) => {
     const at = left.take(name);
     if (at !== undefined) return at;
-    throw new DataError(
-      'DataMalformed',
-      `There is no column "${name}" in ${file}, but the model needs it. The columns are ${listed(names)}.`,
-    );
+    problems.addOne({
+      message: `There is no column "${name}" in ${file}, but the model needs it. The columns are ${listed(names)}.`,
+    });
+    return [];
   });
   const taken = new Set(places);
-  const unknown = features.find((at) => !taken.has(at));
-  if (unknown === undefined) return places;
-  throw new DataError(
-    'DataMalformed',
-    `There is a column "${names[unknown] || unknown + 1}" in ${file} that the model's data do not have. ` +
-      'Remove it, or add it to data.ignore.',
-  );
+  for (const unknown of features.filter((at) => !taken.has(at))) {
+    problems.addOne({
+      message: `There is a column "${names[unknown] || unknown + 1}" in ${file} that the model's data do not have. Remove it, or add it to data.ignore.`,
+    });
+  }
+  problems.check();
+  return places;
 }

@@ -3,12 +3,14 @@ import type { Dataset, TableBuilder } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { cellValue, expectedValue, widthOf, writeCell, writeFill } from '../features.ts';
 import { type LabelReader, labelSchema } from '../label-reader.ts';
+import type { Problem, Problems } from '../problems.ts';
 import type { SourceColumn, TableSchema } from '../schema.ts';
 import type { TableRecord } from './cells.ts';
-import { escapeInvisible } from './control-characters.ts';
 import type { Layout } from './layout.ts';
+import { MissingCells } from './missing-cells.ts';
+import { invalidCell, missingCell, repeatedHeader, wrongWidth } from './row-problems.ts';
 import type { SeparateLabels } from './separate-labels.ts';
-import { type Decimal, isMissing, plainNumber } from './values.ts';
+import { type Decimal, isListed, isMissing, isNullWord, plainNumber } from './values.ts';
 
 export interface RowOptions {
   /** Name of the file, for messages. */
@@ -16,15 +18,20 @@ export interface RowOptions {
   readonly layout: Layout;
   /** The feature columns, in the order of the layout. */
   readonly columns: readonly SourceColumn[];
+  /** Whether the columns were inferred from this table, and not taken from the model's. */
+  readonly isInferred: boolean;
   readonly decimal: Decimal;
   readonly missing: 'refuse' | 'drop' | 'fill' | undefined;
+  readonly missingValues: readonly string[] | undefined;
   readonly builder: TableBuilder;
-  readonly names: LabelReader;
+  readonly labels: LabelReader;
+  readonly areQuantities: boolean;
   /** The labels, if they are in another file. */
   readonly beside: SeparateLabels | undefined;
+  readonly problems: Problems;
 }
 
-/** Converts text records to rows of numbers, and keeps the range of each column. */
+/** Converts text records to rows of numbers, and keeps the range of each column. After a problem, it only checks the records. */
 export class RowWriter {
   readonly #options: RowOptions;
   /** Index of each column's first feature. */
@@ -32,57 +39,76 @@ export class RowWriter {
   /** Columns of plain numbers from which nothing is subtracted. */
   readonly #isPlain: readonly boolean[];
   readonly #ranges: ColumnRanges;
+  readonly #missing: MissingCells;
   #dropped = 0;
   /** Number of records so far, including those that were left out. */
   #records = 0;
+  /** Number of labels that were read. */
+  #labelled = 0;
+  #hasWrongLabel = false;
 
   constructor(options: RowOptions) {
     this.#options = options;
-    const { columns, decimal } = options;
+    const { columns, decimal, missingValues = [] } = options;
     let start = 0;
     this.#starts = columns.map((column) => {
       const own = start;
       start += widthOf(column);
       return own;
     });
+    const isUsual = decimal === 'point' && missingValues.length === 0;
     this.#isPlain = columns.map(
-      ({ kind, origin, unit }) =>
-        kind === 'number' && origin === undefined && unit === undefined && decimal === 'point',
+      ({ kind, origin, unit }) => isUsual && kind === 'number' && origin === undefined && unit === undefined,
     );
     this.#ranges = new ColumnRanges(columns);
+    this.#missing = new MissingCells(options.layout.names);
   }
 
-  /** Adds a record. @throws DataError that names the row and the fix */
+  /** Adds a record, or its problems. @throws DataError if the table is too large, or the search for problems ends */
   add(record: TableRecord): void {
-    const { layout, builder, names, beside, file } = this.#options;
+    const { layout, builder, problems, file } = this.#options;
     const { cells, row } = record;
-    if (!hasAllColumns(record, layout, file)) return;
+    problems.checked(cells.length);
+    if (isBlank(record)) {
+      // It is a record if a separate file has a label for it.
+      if (this.#options.beside === undefined || cells.length !== layout.width) return;
+      if (this.#options.missing !== 'fill') {
+        this.#records++;
+        return;
+      }
+    }
     const number = this.#records++;
-    const { features, labelAt } = layout;
+    if (!hasAllColumns(record, layout)) {
+      problems.add('width', row, () => wrongWidth(file, layout, record));
+      return;
+    }
+    const { features } = layout;
     const into = builder.next;
+    let isKept = true;
     for (let i = 0; i < features.length; i++) {
       const cell = cells[features[i] as number] as string;
       const value = this.#isPlain[i] === true ? plainNumber(cell) : Number.NaN;
-      if (Number.isNaN(value)) {
-        if (!this.#write(record, i, into)) return;
+      if (!Number.isNaN(value)) {
+        into[this.#starts[i] as number] = value;
+        if (isKept) this.#ranges.add(value, i);
         continue;
       }
-      into[this.#starts[i] as number] = value;
-      this.#ranges.add(value, i);
+      const outcome = this.#write(record, i, into, isKept);
+      if (outcome === 'header') return;
+      if (outcome === 'dropped') isKept = false;
     }
-    const label = beside === undefined ? (cells[labelAt] ?? '') : beside.at(number);
-    if (isMissing(label)) this.#unlabelled(record, number);
-    else builder.add(names.add(label, row));
+    if (isKept) this.#addLabel(record, number);
+    else this.#dropped++;
   }
 
   /** If rows must be read again with offsets subtracted, all columns with these offsets; else undefined. */
   shifted(): readonly SourceColumn[] | undefined {
-    return this.#ranges.shifted();
+    return this.#options.problems.isEmpty ? this.#ranges.shifted() : undefined;
   }
 
-  /** @throws DataError if there are no rows, or the labels do not fit the classes */
+  /** @throws DataError with all problems of the table */
   finish(schema: Omit<TableSchema, 'classes'>, notes: readonly string[]): Dataset {
-    const { builder, names, file, beside } = this.#options;
+    const { builder, labels, file, beside, problems } = this.#options;
     try {
       if (beside !== undefined && beside.count !== this.#records) {
         throw new DataError(
@@ -90,22 +116,24 @@ export class RowWriter {
           `${file} has ${this.#records} records, but ${beside.file} has ${beside.count} labels. Each record needs one label.`,
         );
       }
-      if (builder.rows === 0) {
+      // The labels as a whole can only be judged if nearly all of them were read.
+      if (this.#hasWrongLabel || this.#labelled <= 0.9 * (this.#records - this.#dropped)) problems.check();
+      if (this.#labelled === 0) {
         const why = this.#dropped === 0 ? 'a header but no rows' : 'no row without missing cells';
-        throw new DataError('DataMalformed', `${file} has ${why}. Use a CSV file with one record per row.`);
+        const advice = this.#missing.notes(0, this.#dropped).slice(-1)[0] ?? 'Use a CSV file with one record per row.';
+        throw new DataError('DataMalformed', `${file} has ${why}. ${advice}`);
       }
-      const labels = names.finish();
-      const { classes, relabelled, notes: more } = labels;
-      const dropped = this.#dropped === 0 ? [] : [`Rows with missing cells are left out: ${this.#dropped}.`];
+      const read = labels.finish();
+      problems.check();
       return builder.finish({
-        classes,
-        relabelled,
-        schema: { ...schema, ...labelSchema(labels) },
-        notes: [...notes, ...more, ...dropped],
+        classes: read.classes,
+        relabelled: read.relabelled,
+        schema: { ...schema, ...labelSchema(read) },
+        notes: [...notes, ...read.notes, ...this.#missing.notes(builder.rows, this.#dropped)],
       });
     } catch (error) {
       this.discard();
-      throw error;
+      throw problems.endedBy(error);
     }
   }
 
@@ -113,75 +141,94 @@ export class RowWriter {
     this.#options.builder.discard();
   }
 
-  /** Writes a cell that is not a plain number. @returns false if the row is left out */
-  #write(record: TableRecord, i: number, into: Float32Array | Uint8Array): boolean {
-    const { layout, columns, decimal, missing, file } = this.#options;
+  /**
+   * Writes a cell that is not a plain number, or reports its problem.
+   * @param isKept false if the row is left out anyway, so that only missing cells are counted
+   */
+  #write(
+    record: TableRecord,
+    i: number,
+    into: Float32Array | Uint8Array,
+    isKept: boolean,
+  ): 'dropped' | 'header' | undefined {
+    const { layout, columns, decimal, missing, missingValues, file, problems, isInferred } = this.#options;
     const at = layout.features[i] as number;
     const column = columns[i] as SourceColumn;
     const start = this.#starts[i] as number;
     const cell = record.cells[at] ?? '';
-    const problem = writeCell(cell, column, decimal, into, start);
+    const isStated = isListed(cell, missingValues);
+    const problem = isStated ? 'missing' : writeCell(cell, column, decimal, into, start);
     if (problem === undefined) {
-      if (column.kind === 'number') this.#ranges.add(cellValue(cell, column, decimal), i);
-      return true;
+      if (isKept && column.kind === 'number') this.#ranges.add(cellValue(cell, column, decimal), i);
+      return undefined;
     }
+    const isText = column.kind === 'category';
     // An unknown category is treated like a missing cell, if the spec says how to handle these.
-    const isAbsent = problem === 'missing' || column.kind === 'category';
-    if (isAbsent && missing === 'fill' && writeFill(column, into, start)) return true;
-    if (isAbsent) return this.#missing(record, at, expectedValue(column));
-    throw new DataError(
-      'DataMalformed',
-      `Row ${record.row} of ${file} has "${escapeInvisible(cell.slice(0, 40))}" in column ${at + 1}, which must be ${expectedValue(column)}. ` +
-        `Fix or remove the row${otherSpelling(cell)}.`,
+    const isAbsent = problem === 'missing' || isText;
+    const mayBeValue = isText && missingValues === undefined;
+    if (isAbsent && (missing === 'drop' || (missing === 'fill' && writeFill(column, into, start)))) {
+      this.#missing.add(cell, at, mayBeValue);
+      return missing === 'drop' ? 'dropped' : undefined;
+    }
+    if (!isKept) return undefined;
+    if (cell === layout.names?.[at] && layout.names[layout.labelAt] === record.cells[layout.labelAt]) {
+      problems.add('header', record.row, () => repeatedHeader(file, record));
+      return 'header';
+    }
+    const place = { file, layout, record, at };
+    problems.add(`${problem} ${at}`, record.row, () =>
+      isAbsent
+        ? missingCell(place, expectedValue(column), missing === 'fill' ? 'drop' : 'drop or fill', mayBeValue)
+        : invalidCell(place, column, isInferred),
     );
+    return undefined;
   }
 
-  #unlabelled(record: TableRecord, number: number): void {
-    const { layout, beside, missing } = this.#options;
-    if (beside === undefined || missing === 'drop') {
-      this.#missing(record, layout.labelAt, 'a label');
+  #addLabel(record: TableRecord, number: number): void {
+    const { layout, builder, labels, beside, problems, missingValues, areQuantities } = this.#options;
+    const label = beside === undefined ? (record.cells[layout.labelAt] ?? '') : beside.at(number);
+    const isUsual = areQuantities || missingValues === undefined ? isMissing(label) : label === '';
+    if (isUsual || isListed(label, missingValues) || (areQuantities && isNullWord(label))) {
+      this.#unlabelled(record, number, label);
+      return;
+    }
+    // Once there are too many classes, all further ones would be reported too.
+    if (this.#hasWrongLabel && !areQuantities) return;
+    let value: number;
+    try {
+      value = labels.add(label, record.row);
+    } catch (error) {
+      if (!(error instanceof DataError)) throw error;
+      this.#hasWrongLabel = true;
+      problems.add('label', record.row, () => error);
+      return;
+    }
+    this.#labelled++;
+    if (problems.isEmpty) builder.add(value);
+  }
+
+  #unlabelled(record: TableRecord, number: number, label: string): void {
+    const { layout, beside, missing, missingValues, areQuantities, file, problems } = this.#options;
+    const mayBeValue = !areQuantities && missingValues === undefined;
+    if (missing === 'drop') {
+      this.#dropped++;
+      this.#missing.add(label, -1, mayBeValue);
       return;
     }
     // Too few labels are reported after all records were counted.
-    if (number >= beside.count) return;
-    throw new DataError(
-      'DataMalformed',
-      `${beside.file} has no label for record ${number + 1}. Add it, or set data.missing to drop.`,
-    );
-  }
-
-  #missing({ cells, row }: TableRecord, at: number, wanted: string): false {
-    const { missing, file } = this.#options;
-    if (cells.every((cell) => cell === '')) return false;
-    if (missing === 'drop') {
-      this.#dropped++;
-      return false;
-    }
-    const cell = cells[at] ?? '';
-    const shown = cell === '' ? 'an empty cell' : `"${escapeInvisible(cell.slice(0, 40))}"`;
-    const fix = missing === 'fill' ? 'to drop' : 'to drop or fill';
-    throw new DataError(
-      'DataMalformed',
-      `Row ${row} of ${file} has ${shown} in column ${at + 1}, which must be ${wanted}. Fix or remove the row, or set data.missing ${fix}.`,
-    );
+    if (beside !== undefined && number >= beside.count) return;
+    problems.add('no label', record.row, (): Problem => {
+      if (beside === undefined)
+        return missingCell({ file, layout, record, at: layout.labelAt }, 'a label', 'drop', mayBeValue);
+      const message = `${beside.file} has no label for record ${number + 1}. Add it, or set data.missing to drop.`;
+      return { message, missing: 'drop' };
+    });
   }
 }
 
-/**
- * Whether a record has a cell for each column. Additional empty cells are allowed.
- * @returns false for an empty record of another width
- * @throws DataError for other records that are too short or too long
- */
-export function hasAllColumns({ cells, row }: TableRecord, { width, standard }: Layout, file: string): boolean {
-  if (cells.length === width) return true;
-  if (cells.every((cell) => cell === '')) return false;
-  if (cells.length > width && cells.slice(width).every((cell) => cell === '')) return true;
-  throw new DataError(
-    'DataMalformed',
-    `Row ${row} of ${file} has ${cells.length} columns, but ${standard} has ${width}. Fix or remove the row.`,
-  );
-}
+/** Whether a record has only empty cells. */
+export const isBlank = ({ cells }: TableRecord): boolean => cells[0] === '' && cells.every((cell) => cell === '');
 
-/** An additional fix, if the cell may be a number with another decimal mark. */
-const otherSpelling = (cell: string): string =>
-  /^[+-]?\d[\d.,]*$/.test(cell) ? ', or set data.dialect.decimal to the decimal mark of the file' : '';
+/** Whether a record has a cell for each column. Additional empty cells are allowed. */
+export const hasAllColumns = ({ cells }: TableRecord, { width }: Layout): boolean =>
+  cells.length === width || (cells.length > width && cells.slice(width).every((cell) => cell === ''));

@@ -1,15 +1,34 @@
 /** Infers the types of a table's columns from all of its rows. */
 import { DataError } from '../errors.ts';
 import { plainText } from '../names.ts';
+import type { Problem } from '../problems.ts';
 import type { SourceColumn } from '../schema.ts';
 import type { TableRecord } from './cells.ts';
-import { escapeInvisible, hasControlCharacter, isGarbled } from './control-characters.ts';
+import { categoryNotes, looksLikeDate } from './column-notes.ts';
+import { escapeInvisible, hasControlCharacter, isGarbled, quotedCell } from './control-characters.ts';
 import { needsOrigin, originOf } from './origin.ts';
 import { splitUnit, unitOf } from './units.ts';
-import { booleanOf, type DateOrder, type Decimal, dateOf, isMissing, needsOrder, numberOf, orderOf } from './values.ts';
+import {
+  booleanOf,
+  type DateOrder,
+  type Decimal,
+  dateOf,
+  isListed,
+  isMissing,
+  isNullWord,
+  needsOrder,
+  numberOf,
+  orderOf,
+} from './values.ts';
 
 /** Maximum number of categories in a column. */
 export const MAX_CATEGORIES = 256;
+/** A column with fewer different texts has categories, even if most of them are dates or amounts: 5%, 10%, none. */
+const MIN_MEASURED_TEXTS = 8;
+/** With this share of dates or amounts in a column, its other cells are mistakes. */
+const MOSTLY = 0.8;
+/** More different words than this among numbers are not mistakes. */
+const MAX_WORDS = 20;
 
 export interface SurveyOptions {
   readonly file: string;
@@ -17,6 +36,7 @@ export interface SurveyOptions {
   readonly dates?: DateOrder | undefined;
   /** Whether missing cells are filled, so that a value must be imputed. */
   readonly isFilled: boolean;
+  readonly missingValues?: readonly string[] | undefined;
 }
 
 /**
@@ -44,6 +64,8 @@ export function checkCategories(surveys: readonly ColumnSurvey[], file: string, 
   );
 }
 
+type Named = Pick<SourceColumn, 'name' | 'missingValues'>;
+
 /** Examines the cells of one column. */
 export class ColumnSurvey {
   readonly #at: number;
@@ -51,7 +73,14 @@ export class ColumnSurvey {
   readonly #isCategory: boolean;
   readonly #options: SurveyOptions;
   #filled = 0;
+  /** Cells such as NA that `data.missingValues` does not list. They are missing unless the column has categories. */
+  #markers = 0;
+  /** Cells such as None. */
+  #nulls = 0;
+  #hasListed = false;
   #numbers = 0;
+  /** Number of different numbers in `#texts`, which has those that follow a word. */
+  #distinctNumbers = 0;
   #booleans = 0;
   /** Cells that are 0 or 1. */
   #bits = 0;
@@ -67,8 +96,8 @@ export class ColumnSurvey {
   #order: DateOrder | undefined;
   /** A date in which the month may come first or second. */
   #ambiguousDate: { readonly cell: string; readonly row: number } | undefined;
-  /** The first cell that is not a number. */
-  #text: { readonly cell: string; readonly row: number } | undefined;
+  /** The first cell that is neither a number nor missing. */
+  #text: string | undefined;
   #texts = new Map<string, number>();
 
   /**
@@ -85,90 +114,129 @@ export class ColumnSurvey {
 
   add({ cells, row }: TableRecord): void {
     const cell = cells[this.#at] ?? '';
-    if (isMissing(cell)) return;
+    const { missingValues, decimal } = this.#options;
+    const isMarker = isMissing(cell);
+    if (missingValues === undefined ? isMarker : cell === '') return;
+    if (isListed(cell, missingValues)) {
+      this.#hasListed = true;
+      return;
+    }
     this.#filled++;
-    const value = this.#isCategory ? Number.NaN : numberOf(cell, this.#options.decimal);
+    const value = this.#isCategory ? Number.NaN : numberOf(cell, decimal);
     if (!Number.isNaN(value)) {
       this.#numbers++;
       if (cell === '0' || cell === '1') this.#bits++;
       this.#accumulate(value);
+      if (this.#text !== undefined && this.#count(cell)) this.#distinctNumbers++;
       return;
     }
-    this.#text ??= { cell: cell.slice(0, 100), row };
-    if (!this.#isCategory) this.#classify(cell, row);
-    if (this.#texts.size > MAX_CATEGORIES) return;
+    if (isMarker) this.#markers++;
+    else if (isNullWord(cell)) this.#nulls++;
+    else {
+      this.#text ??= cell.slice(0, 100);
+      if (!this.#isCategory) this.#classify(cell, row);
+    }
+    this.#count(cell);
+  }
+
+  /**
+   * The kind of the column, or why it cannot be used; undefined if it is empty. Single cells that are not of this kind are found when
+   * the rows are read.
+   */
+  finish(): SourceColumn | Problem | undefined {
+    if (this.#filled === 0) return undefined;
+    const { isFilled, missingValues = [] } = this.#options;
+    const named = {
+      ...(this.#name === undefined ? {} : { name: this.#name }),
+      ...(this.#hasListed ? { missingValues } : {}),
+    };
+    const present = this.#filled - this.#markers;
+    // Yes, no and none are three categories.
+    if (this.#booleans > 0 && this.#booleans + this.#bits + (this.#bits > 0 ? this.#nulls : 0) === present) {
+      const fill = this.#sum * 2 >= this.#booleans + this.#bits ? 1 : 0;
+      return { ...named, kind: 'boolean', ...(isFilled ? { fill } : {}) };
+    }
+    if (this.#isMostly(this.#dates)) return this.#dated(named);
+    const words = this.#texts.size - this.#distinctNumbers;
+    if (this.#texts.size > MAX_CATEGORIES && words > MAX_WORDS && !this.#isMostly(this.#withUnit))
+      return this.#tooMany();
+    if (this.#numbers > 0) return this.#measured({ ...named, kind: 'number' });
+    if (this.#isMostly(this.#withUnit)) return this.#withOneUnit(named, this.#unit ?? '');
+    return this.#categorical(named);
+  }
+
+  /** Warnings for the column that `finish` returned. */
+  notes({ categories }: SourceColumn): readonly string[] {
+    return categories === undefined || this.#isCategory ? [] : categoryNotes(this.#shown, categories, this.#filled);
+  }
+
+  /** A lower bound on the number of features of the column. */
+  get minFeatures(): number {
+    const others = this.#numbers + this.#booleans + this.#dates + this.#withUnit + this.#markers + this.#nulls;
+    return others === this.#filled ? 0 : this.#texts.size;
+  }
+
+  get #shown(): string {
+    return escapeInvisible(this.#name?.slice(0, 60) ?? '') || String(this.#at + 1);
+  }
+
+  /** Counts a text. @returns whether it is new */
+  #count(cell: string): boolean {
+    if (this.#texts.size > MAX_CATEGORIES) return false;
     const text = plainText(cell);
     const known = this.#texts.get(text);
     // Copied, because a part of a long line would keep the whole line in memory.
     this.#texts.set(known === undefined ? Buffer.from(text).toString() : text, (known ?? 0) + 1);
+    return known === undefined;
   }
 
-  /** The kind of the column; undefined if it is empty. @throws DataError if its cells are of different kinds */
-  finish(): SourceColumn | undefined {
+  /** Whether a column with this many dates, or this many amounts, has no categories. */
+  #isMostly(count: number): boolean {
+    const present = this.#filled - this.#markers;
+    if (count === 0 || count === present) return count > 0;
+    return this.#texts.size >= MIN_MEASURED_TEXTS && count >= MOSTLY * (present - this.#nulls);
+  }
+
+  #tooMany(): Problem {
+    const text = this.#text ?? '';
+    const number = unitOf(text) ? 'If they are numbers, remove the unit from the cells. Otherwise, add' : 'Add';
+    const fix = looksLikeDate(text) ? 'If they are dates, write them like 2024-01-31. Otherwise, add' : number;
+    return {
+      message:
+        `Column ${this.#shown} of ${this.#options.file} has more than ${MAX_CATEGORIES} different texts, such as ${quotedCell(text)}: ` +
+        `too many for categories. ${fix} it to data.ignore.`,
+      ignore: this.#shown,
+    };
+  }
+
+  #categorical(named: Named): SourceColumn | Problem {
     const { file, isFilled } = this.#options;
-    if (this.#filled === 0) return undefined;
-    const named = this.#name === undefined ? {} : { name: this.#name };
-    if (this.#text === undefined) return this.#measured({ ...named, kind: 'number' });
-    const shown = this.#name || String(this.#at + 1);
-    if (this.#numbers > 0 && !this.#isBoolean) {
-      throw new DataError(
-        'DataMalformed',
-        `Row ${this.#text.row} of ${file} has "${escapeInvisible(this.#text.cell.slice(0, 40))}" in column ${this.#at + 1}, which must be a number. ` +
-          `Fix or remove the row. If the column has categories, add "${shown}" to data.categories.`,
-      );
-    }
-    if (this.#isBoolean) {
-      const fill = this.#sum * 2 >= this.#filled ? 1 : 0;
-      return { ...named, kind: 'boolean', ...(isFilled ? { fill } : {}) };
-    }
-    if (this.#dates === this.#filled) return this.#dated(named, shown);
-    if (this.#withUnit === this.#filled && this.#unit !== undefined) return this.#withOneUnit(named, this.#unit);
-    if (this.#texts.size > MAX_CATEGORIES) {
-      throw new DataError(
-        'DataMalformed',
-        `Column ${shown} of ${file} has more than ${MAX_CATEGORIES} different texts, such as "${escapeInvisible(this.#text.cell.slice(0, 40))}". ` +
-          `These are too many for categories. ${unitOf(this.#text.cell) ? 'If they are numbers, remove the unit from the cells. Otherwise, add' : 'Add'} ` +
-          'the column to data.ignore to leave it out.',
-      );
-    }
     const categories = [...this.#texts.keys()].sort();
     if (categories.some(isGarbled)) {
-      throw new DataError(
-        'DataMalformed',
-        `Column ${shown} of ${file} has text that is not valid UTF-8. Save the file as UTF-8, or set data.dialect.encoding to its ` +
+      return {
+        message:
+          `Column ${this.#shown} of ${file} has text that is not valid UTF-8. Save the file as UTF-8, or set data.dialect.encoding to its ` +
           'encoding, such as windows-1252.',
-      );
+      };
     }
     const damaged = categories.find(hasControlCharacter);
     if (damaged !== undefined) {
-      throw new DataError(
-        'DataMalformed',
-        `Column ${shown} of ${file} has the text "${escapeInvisible(damaged.slice(0, 40))}" with a control character. Remove this character.`,
-      );
+      return {
+        message: `Column ${this.#shown} of ${file} has the text ${quotedCell(damaged)} with a control character. Remove this character.`,
+      };
     }
     const [fill = ''] = categories.toSorted((a, b) => (this.#texts.get(b) ?? 0) - (this.#texts.get(a) ?? 0));
     return { ...named, kind: 'category', categories, ...(isFilled ? { fill } : {}) };
   }
 
-  /** A lower bound on the number of features of the column. */
-  get minFeatures(): number {
-    const hasOnlyOthers = this.#numbers + this.#booleans + this.#dates + this.#withUnit === this.#filled;
-    return hasOnlyOthers ? 0 : this.#texts.size;
-  }
-
-  /** Whether all cells are true or false, which may also be written 1 and 0. */
-  get #isBoolean(): boolean {
-    return this.#booleans > 0 && this.#booleans + this.#bits === this.#filled;
-  }
-
-  #withOneUnit(named: { readonly name?: string }, unit: string): SourceColumn {
+  #withOneUnit(named: Named, unit: string): SourceColumn | Problem {
     if (this.#otherUnit === undefined) return this.#measured({ ...named, kind: 'number', unit });
     const { cell, row } = this.#otherUnit;
-    throw new DataError(
-      'DataMalformed',
-      `Row ${row} of ${this.#options.file} has ${cell.slice(0, 40)} in column ${this.#at + 1}, but other rows have numbers with ${unit}. ` +
+    return {
+      message:
+        `Row ${row} of ${this.#options.file} has ${cell.slice(0, 40)} in column ${this.#at + 1}, but other rows have numbers with ${unit}. ` +
         'Use the same unit in all rows.',
-    );
+    };
   }
 
   #classify(cell: string, row: number): void {
@@ -178,7 +246,7 @@ export class ColumnSurvey {
       this.#sum += truth;
       return;
     }
-    // If the order is unknown, day first is assumed for now. The column has dates only if all of its cells are dates.
+    // If the order is unknown, day first is assumed for now.
     const order = orderOf(cell);
     const date = dateOf(cell, this.#options.dates ?? order ?? 'dayFirst');
     if (Number.isNaN(date)) {
@@ -201,13 +269,13 @@ export class ColumnSurvey {
     this.#accumulate(value);
   }
 
-  #dated(named: { readonly name?: string }, shown: string): SourceColumn {
+  #dated(named: Named): SourceColumn | Problem {
     if (this.#ambiguousDate !== undefined && this.#order === undefined) {
-      throw new DataError(
-        'DataMalformed',
-        `Row ${this.#ambiguousDate.row} of ${this.#options.file} has ${this.#ambiguousDate.cell} in column ${shown}, which is ambiguous: the day or the ` +
+      return {
+        message:
+          `Row ${this.#ambiguousDate.row} of ${this.#options.file} has ${this.#ambiguousDate.cell.slice(0, 40)} in column ${this.#shown}, which is ambiguous: the day or the ` +
           'month can come first. Set data.dialect.dates to dayFirst or monthFirst.',
-      );
+      };
     }
     const dates = this.#order === undefined ? {} : { dates: this.#order };
     return this.#measured({ ...named, kind: 'date', ...dates });
@@ -216,7 +284,7 @@ export class ColumnSurvey {
   #measured(column: SourceColumn): SourceColumn {
     const origin = originOf(this.#min, this.#max);
     const isLarge = column.kind === 'date' || needsOrigin(this.#min, this.#max);
-    const fill = this.#options.isFilled ? { fill: this.#sum / this.#filled } : {};
+    const fill = this.#options.isFilled ? { fill: this.#sum / (this.#filled - this.#markers - this.#nulls) } : {};
     return { ...column, ...fill, ...(isLarge ? { origin } : {}) };
   }
 

@@ -33,13 +33,34 @@ const YEAR_LAST = /^(\d{1,2})([-/.])(\d{1,2})\2(\d{4})(?:[ ,]+(\d.*))?$/;
 const MONTH_SECOND = /^(\d{1,2})[- ]([a-z]{3,9})\.?[- ,]+(\d{4})(?:[ ,]+(\d.*))?$/i;
 const MONTH_FIRST = /^([a-z]{3,9})\.? (\d{1,2}),? (\d{4})(?:[ ,]+(\d.*))?$/i;
 const MONTHS = 'january february march april may june july august september october november december'.split(' ');
-const TIME = /^(\d{1,2}):(\d{2})(?::(\d{2}(?:\.\d{1,9})?))?\s*(?:([ap])\.?m\.?\s*)?(Z|[+-]\d{2}:?\d{2})?$/i;
+/** The zone may be written as by PostgreSQL (+00), BigQuery (UTC), JavaScript (GMT+0100) or Go (+0100 CET). */
+const TIME =
+  /^(\d{1,2}):(\d{2})(?::(\d{2}(?:[.,]\d{1,9})?))?\s*(?:([ap])\.?m\.?\s*)?(?:Z|UTC|GMT|(?:UTC|GMT)?([+-]\d{2}(?::?\d{2})?)(?: [A-Z]{3,4})?)?$/i;
 
 /** Whether a trimmed cell is a missing value. */
 export const isMissing = (cell: string): boolean =>
   cell.length <= MISSING_LENGTH
     ? cell === '' || MISSING.has(cell.toLowerCase())
     : cell.charCodeAt(0) === HASH && SPREADSHEET_ERROR.test(cell);
+
+/** What Python, databases and statistics programs write for a missing number. Among categories, these are ordinary texts. */
+const NULL_WORDS = new Set(['none', 'nil', 'missing', 'undefined', 'nat', '-nan', 'n.a.', '#na', '\\n', '.', '–', '—']);
+const NULL_WORD_LENGTH = 9;
+
+/** Whether a trimmed cell is a missing value in a column of numbers or dates, beside those of `isMissing`. */
+export const isNullWord = (cell: string): boolean =>
+  cell.length <= NULL_WORD_LENGTH && NULL_WORDS.has(cell.toLowerCase());
+
+/** Whether a missing value could also be a name, such as NA for North America, or the sign -. */
+export const mayBeCategory = (cell: string): boolean => /^(na|nan|null|--?)$/i.test(cell);
+
+/** Whether a cell is one of the texts of `data.missingValues`. Numbers are compared by value, so -999 also stands for -999.0. */
+export function isListed(cell: string, texts: readonly string[] | undefined): boolean {
+  if (texts === undefined) return false;
+  if (texts.includes(cell)) return true;
+  const value = plainNumber(cell.replace(',', '.'));
+  return !Number.isNaN(value) && !/,\d{3}$/.test(cell) && texts.some((text) => plainNumber(text) === value);
+}
 
 /** A plain number that is finite as float32, the type in which models compute; NaN for anything else. */
 export function plainNumber(cell: string): number {
@@ -145,7 +166,7 @@ function secondsOf(year: number, month: number, day: number, time: string | unde
   const found = TIME.exec(time);
   if (found === null) return Number.NaN;
   const [, hours, minutes, seconds = '0', half, zone = 'Z'] = found;
-  const within = hoursOf(Number(hours), half) * 3600 + Number(minutes) * 60 + Number(seconds);
+  const within = hoursOf(Number(hours), half) * 3600 + Number(minutes) * 60 + Number(seconds.replace(',', '.'));
   return within > DAY_SECONDS ? Number.NaN : start + within - zoneSeconds(zone);
 }
 
@@ -157,7 +178,7 @@ function hoursOf(shown: number, half: string | undefined): number {
 }
 
 function zoneSeconds(zone: string): number {
-  if (zone.toUpperCase() === 'Z') return 0;
+  if (zone === 'Z') return 0;
   const digits = zone.slice(1).replace(':', '');
   const seconds = Number(digits.slice(0, 2)) * 3600 + Number(digits.slice(2)) * 60;
   return zone.startsWith('-') ? -seconds : seconds;

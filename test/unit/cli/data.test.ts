@@ -35,7 +35,10 @@ describe('murmur data', () => {
         [0, 4.9],
       ],
       labels: [1, 0],
-      warnings: [expect.stringContaining('cat is 0, dog is 1')],
+      warnings: [
+        expect.stringContaining('The last column, kind, is used'),
+        expect.stringContaining('cat is 0, dog is 1'),
+      ],
     });
   });
 
@@ -77,6 +80,25 @@ describe('murmur data', () => {
       split: { testRows: 1 },
     });
     expect(text).toContain('red     5.1     1 (dog)');
+  });
+
+  it('shows the labels of a regression, and prints its task for the Model', async () => {
+    const houses = 'rooms,price\n2,99.9\n4,200.1\n';
+    expect(await json(houses, { task: 'regression' })).toMatchObject({
+      task: 'regression',
+      label: { column: 'price', classes: [], range: { min: 99.9, mean: 150, max: 200.1 } },
+      labels: [99.9, 200.1],
+    });
+    const text = await shown(houses, { task: 'regression', missingValues: [] });
+    expect(text).toContain('price: from 99.9 to 200.1, mean 150');
+    const spec = ModelSpec.parse(parse(text.slice(text.indexOf('  task:'))));
+    expect([spec.task, spec.data.classes, spec.data.missingValues]).toEqual(['regression', undefined, []]);
+    await expect(shown(houses)).rejects.toThrow('set task to regression');
+  });
+
+  it('lists each problem of a file on a line', async () => {
+    const row = (cell: string) => `${`${cell},`.repeat(12)}0\n`;
+    await expect(shown(row('1') + row('2') + row('?'))).rejects.toThrow(/has 12 problems\..*(\n- Row 3 .*){12}$/);
   });
 
   it('ends with status 1 where the file is refused, and 2 where the flags are wrong', async () => {

@@ -51,7 +51,7 @@ it('a missing quote is reported, although a later one seems to close the cell', 
 
 it('a header that is repeated below is reported with its row', async () => {
   const table = 'age,weight,label\n1,2.5,0\n3,4.5,1\n';
-  await expect(read(table + table)).rejects.toThrow('Row 4 of pets.csv has "age" in column 1, which must be a number');
+  await expect(read(table + table)).rejects.toThrow('Row 4 of pets.csv repeats the header');
   // Equal records of a table of texts are no header.
   expect((await read('red,cat\nblue,dog\nred,cat\n')).rows).toBe(3);
 });

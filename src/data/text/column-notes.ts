@@ -1,0 +1,108 @@
+/** Warns of columns that are probably not meant as features: identifiers, unparsed dates, and copies of the label. Pure. */
+import type { Dataset } from '../dataset.ts';
+import { widthOf } from '../features.ts';
+import type { SourceColumn } from '../schema.ts';
+import type { TableRecord } from './cells.ts';
+import { quotedCell } from './control-characters.ts';
+
+/** In fewer rows, values may be unique by chance. */
+const MIN_UNIQUE_ROWS = 10;
+/** id, customer_id, customerID or CustomerId, but not paid. */
+const ID_NAME = /(?:^|[^a-zA-Z])(?:id|Id|ID)$|[a-z](?:Id|ID)$/;
+/** 1/31/24, 31-Jan-24, 2024-01 or Wed, 31 Jan 2024. */
+const DATE_LIKE =
+  /^(?:\d{1,2}([-/])(?:\d{1,2}|[a-z]{3})\1\d{2}|\d{4}[-/](?:0[1-9]|1[0-2])(?:$|[-/])|[a-z]{3},? (?:\d{1,2} [a-z]{3}|[a-z]{3} \d{1,2}) )/i;
+
+const identifierNote = (name: string): string =>
+  `Column ${name} looks like an identifier: nearly every row has another value. To leave it out, add it to data.ignore.`;
+
+export const looksLikeDate = (text: string): boolean => DATE_LIKE.test(text);
+
+/** @param cells number of cells in the column that are not missing */
+export function categoryNotes(name: string, categories: readonly string[], cells: number): readonly string[] {
+  const [first] = categories;
+  if (first !== undefined && categories.every(looksLikeDate)) {
+    return [
+      `Column ${name} has dates such as ${quotedCell(first)}, which are used as categories. To use them as dates, write them like 2024-01-31.`,
+    ];
+  }
+  return categories.length >= MIN_UNIQUE_ROWS && categories.length >= 0.9 * cells ? [identifierNote(name)] : [];
+}
+
+/** For a column of whole numbers. These are often unique without being identifiers, so its name must say so too. */
+export function numericIdNotes(name: string, at: number, first: readonly TableRecord[]): readonly string[] {
+  if (first.length < MIN_UNIQUE_ROWS || !ID_NAME.test(name)) return [];
+  const cells = first.map((record) => record.cells[at] ?? '');
+  return cells.every((cell) => /^\d+$/.test(cell)) && new Set(cells).size >= 0.9 * cells.length
+    ? [identifierNote(name)]
+    : [];
+}
+
+/** Limits of the sample in which leaks are looked for. */
+const MAX_ROWS = 1000;
+const MAX_FEATURES = 1_000_000;
+const MIN_ROWS = 20;
+/** A column whose values are rarer than this determines any label. */
+const ROWS_PER_VALUE = 5;
+const MIN_CORRELATION = 0.999;
+const MAX_LEAKS = 2;
+
+/**
+ * Notes on columns that restate the label (target leakage), judged by rows that are spread evenly over the table.
+ * @param nameOf the name of a column by its index in `columns`
+ */
+export function leakNotes(
+  table: Dataset,
+  columns: readonly SourceColumn[],
+  nameOf: (column: number) => string,
+): readonly string[] {
+  const count = Math.min(table.rows, MAX_ROWS, Math.floor(MAX_FEATURES / table.columns));
+  if (count < MIN_ROWS) return [];
+  const rows = Int32Array.from({ length: count }, (_, i) => Math.floor((i * table.rows) / count));
+  const labels = Array.from(rows, (row) => table.labels[row] ?? 0);
+  const usual = Math.max(...[...Map.groupBy(labels, (label) => label).values()].map(({ length }) => length));
+  if (count - usual < MIN_ROWS / 2) return [];
+  const features = table.read(rows);
+  const restates = table.classes === 0 ? isCorrelated : determines;
+  const notes: string[] = [];
+  let next = 0;
+  for (const [i, column] of columns.entries()) {
+    const [start, width] = [next, widthOf(column)];
+    next += width;
+    const valueAt = (row: number): number => {
+      const at = row * table.columns + start;
+      return column.categories === undefined ? (features[at] ?? 0) : features.subarray(at, at + width).indexOf(1);
+    };
+    if (notes.length === MAX_LEAKS || !restates(valueAt, labels)) continue;
+    notes.push(
+      `Column ${nameOf(i)} gives away the label in all ${count} rows that were checked. If it is not known at prediction time, add it to data.ignore.`,
+    );
+  }
+  return notes;
+}
+
+/** Whether rows with the same value always have the same class. */
+function determines(valueAt: (row: number) => number, labels: readonly number[]): boolean {
+  const classOf = new Map<number, number>();
+  return labels.every((label, row) => {
+    const value = valueAt(row);
+    const known = classOf.get(value) ?? label;
+    classOf.set(value, label);
+    return known === label && classOf.size * ROWS_PER_VALUE <= labels.length;
+  });
+}
+
+/** Whether the labels are a linear function of the values, by Pearson's correlation. */
+function isCorrelated(valueAt: (row: number) => number, labels: readonly number[]): boolean {
+  const [x0, y0, n] = [valueAt(0), labels[0] ?? 0, labels.length];
+  let [sx, sy, sxx, syy, sxy] = [0, 0, 0, 0, 0];
+  labels.forEach((label, row) => {
+    const [x, y] = [valueAt(row) - x0, label - y0];
+    sx += x;
+    sy += y;
+    sxx += x * x;
+    syy += y * y;
+    sxy += x * y;
+  });
+  return Math.abs(n * sxy - sx * sy) > MIN_CORRELATION * Math.sqrt((n * sxx - sx * sx) * (n * syy - sy * sy));
+}

@@ -1,0 +1,49 @@
+/** Counts the missing cells that were filled or dropped, and writes notes on them. Pure. */
+import { nameOfColumn } from './column-names.ts';
+import { quotedCell } from './control-characters.ts';
+import { keepAdvice } from './row-problems.ts';
+import { mayBeCategory } from './values.ts';
+
+/** Columns that a note names. */
+const SHOWN_COLUMNS = 4;
+
+export class MissingCells {
+  readonly #names: readonly string[] | undefined;
+  /** Number of missing cells by the index of their column. */
+  readonly #counts = new Map<number, number>();
+  /** The first cell that may also be a category or class. */
+  #doubtful: { readonly cell: string; readonly at: number } | undefined;
+
+  constructor(names: readonly string[] | undefined) {
+    this.#names = names;
+  }
+
+  /** @param isText whether the cell could be one of the column's categories or classes */
+  add(cell: string, at: number, isText: boolean): void {
+    this.#counts.set(at, (this.#counts.get(at) ?? 0) + 1);
+    if (isText && mayBeCategory(cell)) this.#doubtful ??= { cell, at };
+  }
+
+  /** @param rows number of rows that were kept */
+  notes(rows: number, dropped: number): readonly string[] {
+    const counts = [...this.#counts].sort(([a, some], [b, more]) => more - some || a - b);
+    const [[worst, most] = [0, 0]] = counts;
+    if (most === 0) return [];
+    const name = (at: number): string => (at < 0 ? 'the labels' : `column ${nameOfColumn(this.#names, at)}`);
+    const all = rows + dropped;
+    const each = counts.slice(0, SHOWN_COLUMNS).map(([at, count]) => `${count} of ${all} in ${name(at)}`);
+    const list = each.join(', ') + (counts.length > SHOWN_COLUMNS ? `, ... (${counts.length} columns)` : '');
+    const doubtful = this.#doubtful;
+    return [
+      ...(doubtful === undefined
+        ? []
+        : [`${quotedCell(doubtful.cell)} in ${name(doubtful.at)} is read as missing. ${keepAdvice(doubtful.cell)}`]),
+      ...(dropped === 0
+        ? [`Missing cells are filled: ${list}.`]
+        : [`Rows with missing cells are left out: ${dropped}.`, `Missing cells: ${list}.`]),
+      ...(worst >= 0 && 2 * most > all
+        ? [`Most cells of ${name(worst)} are missing. If it is a feature, consider adding it to data.ignore.`]
+        : []),
+    ];
+  }
+}

@@ -1,0 +1,65 @@
+/** Describes what is wrong with a row of a table, and how to fix it. Pure. */
+import { expectedValue } from '../features.ts';
+import type { Problem } from '../problems.ts';
+import type { SourceColumn } from '../schema.ts';
+import type { TableRecord } from './cells.ts';
+import { nameOfColumn } from './column-names.ts';
+import { quotedCell } from './control-characters.ts';
+import type { Layout } from './layout.ts';
+import { mayBeCategory } from './values.ts';
+
+/** A cell of a file. */
+export interface CellPlace {
+  readonly file: string;
+  readonly layout: Layout;
+  readonly record: TableRecord;
+  /** Index of the column in the file. */
+  readonly at: number;
+}
+
+function statement({ file, layout, record, at }: CellPlace, expected: string): string {
+  const cell = record.cells[at] ?? '';
+  const name = layout.names?.[at] ? ` (${nameOfColumn(layout.names, at)})` : '';
+  const shown = cell === '' ? 'an empty cell' : quotedCell(cell);
+  return `Row ${record.row} of ${file} has ${shown} in column ${at + 1}${name}, which must be ${expected}.`;
+}
+
+/** @param isText whether the column has categories or classes, of which the cell could be one */
+export function missingCell(
+  place: CellPlace,
+  expected: string,
+  missing: NonNullable<Problem['missing']>,
+  isText: boolean,
+): Problem {
+  const cell = place.record.cells[place.at] ?? '';
+  const kept = isText && mayBeCategory(cell) ? ` ${keepAdvice(cell)}` : '';
+  return {
+    message: `${statement(place, expected)} Fix or remove the row, or set data.missing to ${missing}.${kept}`,
+    missing,
+  };
+}
+
+/** How to keep a text such as NA, which can also mean North America. */
+export const keepAdvice = (cell: string): string =>
+  `If ${quotedCell(cell)} is a value, set data.missingValues to a list without it, such as [].`;
+
+/** @param isInferred whether the kind of the column comes from this table, not from the model's */
+export function invalidCell(place: CellPlace, column: SourceColumn, isInferred: boolean): Problem {
+  const { layout, record, at } = place;
+  const start = `${statement(place, expectedValue(column))} Fix or remove the row`;
+  if (column.kind === 'number' && /^[+-]?\d[\d.,]*$/.test(record.cells[at] ?? '')) {
+    return { message: `${start}, or set data.dialect.decimal to the decimal mark of the file.` };
+  }
+  const categories = isInferred
+    ? ` If the column has categories, add "${nameOfColumn(layout.names, at)}" to data.categories.`
+    : '';
+  return { message: `${start}. If the text means a missing value, add it to data.missingValues.${categories}` };
+}
+
+export const wrongWidth = (file: string, { width, standard }: Layout, { cells, row }: TableRecord): Problem => ({
+  message: `Row ${row} of ${file} has ${cells.length} columns, but ${standard} has ${width}. Fix or remove the row.`,
+});
+
+export const repeatedHeader = (file: string, { row }: TableRecord): Problem => ({
+  message: `Row ${row} of ${file} repeats the header, as in files that were appended to each other. Remove the row.`,
+});
