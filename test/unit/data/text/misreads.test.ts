@@ -62,7 +62,7 @@ describe('missing cells', () => {
   );
 
   it('can be stated, for training and for predictions', async () => {
-    const spec = { missing: 'fill', missingValues: ['-999', 'unknown'] } as const;
+    const spec: Partial<TableSpec> = { missing: 'fill', missingValues: ['-999', 'unknown'] };
     const table = await read(column([-999, 1, '-999.0', 3, 'unknown']), spec);
     expect([...featuresOf(table)]).toEqual([2, 1, 2, 3, 2]);
     const shape = { model: 'm', columns: 1, vocabulary: undefined, schema: tableSchema.parse(table.schema) };
