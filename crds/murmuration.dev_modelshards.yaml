@@ -220,6 +220,11 @@ spec:
                   type: integer
                   minimum: 0
                   format: int64
+                retainedChunks:
+                  description: Number of chunks of the best and the pinned version that holders keep in addition. Absent if there are none.
+                  type: integer
+                  minimum: 0
+                  format: int64
                 bytes:
                   description: Size of one copy, in bytes.
                   type: integer
@@ -246,7 +251,7 @@ spec:
                           - Draining
                           - Lost
                           - Corrupt
-                        description: "Assigned: no chunk yet. Fetching: some chunks. Verified: every chunk. Stale: not reporting. Draining, Lost, Corrupt: this copy no longer counts."
+                        description: "Assigned: no chunk yet. Fetching: some chunks. Verified: every chunk, also the retained ones. Stale: not reporting. Draining, Lost, Corrupt: this copy no longer counts."
                       chunks:
                         type: integer
                         minimum: 0

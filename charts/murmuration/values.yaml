@@ -166,6 +166,7 @@ networkPolicy:
     # Additional peers that may connect to validators, as a list of NetworkPolicyPeer.
     overlayFrom: []
     # Who may request predictions, metrics and model weights, as a list of NetworkPolicyPeer. Default: everyone.
+    # This applies to requests through the Services of Models too.
     httpFrom: []
     # Additional rules, as a list of NetworkPolicyIngressRule.
     extraIngress: []

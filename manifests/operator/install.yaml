@@ -1271,6 +1271,10 @@ spec:
                           accuracy:
                             type: string
                             maxLength: 32
+                          r2:
+                            description: R² of a regression model, which has no accuracy.
+                            type: string
+                            maxLength: 32
                           divergence:
                             type: string
                             maxLength: 32
@@ -1381,6 +1385,21 @@ spec:
           type: string
           jsonPath: .status.target.summary
           description: time taken to reach the target, or the estimated time left
+          priority: 1
+        - name: Served
+          type: string
+          jsonPath: .status.servedVersion.short
+          description: certified version that answers requests for predictions
+          priority: 1
+        - name: RMSE
+          type: string
+          jsonPath: .status.metrics.rmse
+          description: of a regression model on the test rows; the highest of all validators
+          priority: 1
+        - name: R2
+          type: string
+          jsonPath: .status.metrics.r2
+          description: of a regression model on the test rows; the lowest of all validators
           priority: 1
       subresources:
         status: {}
@@ -2494,6 +2513,61 @@ spec:
                     - short
                     - age
                     - updates
+                bestVersion:
+                  description: The certified version with the lowest loss on the validation rows. Absent if versions are not compared.
+                  type: object
+                  properties:
+                    cid:
+                      type: string
+                      maxLength: 128
+                      description: CID of the version.
+                    short:
+                      type: string
+                      maxLength: 16
+                      description: The CID, shortened.
+                    age:
+                      type: integer
+                      minimum: 0
+                      description: "Its number, as in /versions/<number>: the age at which it was certified."
+                      format: int64
+                    updates:
+                      type: integer
+                      minimum: 0
+                      description: Number of training updates in its weights. Less than age if earlier weights were better.
+                      format: int64
+                    metrics:
+                      description: Its metrics on the test rows.
+                      type: object
+                      properties:
+                        accuracy:
+                          type: string
+                          maxLength: 32
+                        loss:
+                          type: string
+                          maxLength: 32
+                        balancedAccuracy:
+                          type: string
+                          maxLength: 32
+                        f1:
+                          type: string
+                          maxLength: 32
+                        auc:
+                          type: string
+                          maxLength: 32
+                        rmse:
+                          type: string
+                          maxLength: 32
+                        mae:
+                          type: string
+                          maxLength: 32
+                        r2:
+                          type: string
+                          maxLength: 32
+                  required:
+                    - cid
+                    - short
+                    - age
+                    - updates
                 serving:
                   description: How the model is served.
                   type: object
@@ -2636,6 +2710,13 @@ spec:
                       description: What validators assumed where the data left it open, such as which column has the labels.
                   required:
                     - notes
+                warnings:
+                  description: Settings of the spec that are valid, but probably not intended.
+                  maxItems: 8
+                  type: array
+                  items:
+                    type: string
+                    maxLength: 512
                 startedAt:
                   description: When training on the current data began.
                   type: string
@@ -2647,7 +2728,7 @@ spec:
                     metric:
                       type: string
                       maxLength: 16
-                      description: accuracy or loss.
+                      description: Name of the metric.
                     value:
                       type: string
                       maxLength: 32
@@ -2931,6 +3012,11 @@ spec:
                   type: integer
                   minimum: 0
                   format: int64
+                retainedChunks:
+                  description: Number of chunks of the best and the pinned version that holders keep in addition. Absent if there are none.
+                  type: integer
+                  minimum: 0
+                  format: int64
                 bytes:
                   description: Size of one copy, in bytes.
                   type: integer
@@ -2957,7 +3043,7 @@ spec:
                           - Draining
                           - Lost
                           - Corrupt
-                        description: "Assigned: no chunk yet. Fetching: some chunks. Verified: every chunk. Stale: not reporting. Draining, Lost, Corrupt: this copy no longer counts."
+                        description: "Assigned: no chunk yet. Fetching: some chunks. Verified: every chunk, also the retained ones. Stale: not reporting. Draining, Lost, Corrupt: this copy no longer counts."
                       chunks:
                         type: integer
                         minimum: 0

@@ -59,6 +59,9 @@ export const COLUMNS: Readonly<Record<KindName, readonly Column[]>> = {
     text('Replicated', '.status.shards.summary', 'fully replicated shards / all shards'),
     AGE,
     wide(text('To-Target', '.status.target.summary', 'time taken to reach the target, or the estimated time left')),
+    wide(text('Served', '.status.servedVersion.short', 'certified version that answers requests for predictions')),
+    wide(text('RMSE', '.status.metrics.rmse', 'of a regression model on the test rows; the highest of all validators')),
+    wide(text('R2', '.status.metrics.r2', 'of a regression model on the test rows; the lowest of all validators')),
   ],
   ModelShard: [
     text('Model', '.spec.modelRef.name'),

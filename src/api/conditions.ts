@@ -77,6 +77,10 @@ export const MODEL_CONDITIONS = {
   Converged: 'Converged',
   /** Every shard of the newest certified version is fully replicated. */
   Replicated: 'Replicated',
+  /** The Service of the model exists, and validators answer requests as spec.serving says. */
+  Serving: 'Serving',
+  /** Training still finds better versions. Only models with validation rows have this condition. */
+  Improving: 'Improving',
 } as const;
 export type ModelConditionType = (typeof MODEL_CONDITIONS)[keyof typeof MODEL_CONDITIONS];
 
@@ -183,6 +187,17 @@ export const REASONS = {
   /** The loss or the weights are no longer finite. Usually the learning rate is too high, or the data are not scaled. */
   TrainingDiverged: 'TrainingDiverged',
 
+  /** The Secret that serving.apiKeySecretRef names, or the key in it, is missing. Validators refuse all requests for predictions. */
+  ApiKeyMissing: 'ApiKeyMissing',
+  /** The API key is too short, or cannot be sent in a header. Validators refuse all requests for predictions. */
+  ApiKeyInvalid: 'ApiKeyInvalid',
+  /** The operator cannot read the Secret with the API key. Validators keep the last key. */
+  ApiKeyUnreadable: 'ApiKeyUnreadable',
+  /** No validator has the version in serving.version as a certified version of the model. */
+  VersionNotFound: 'VersionNotFound',
+  /** Validators of an earlier release ignore the API key or the pinned version. */
+  ValidatorsOutdated: 'ValidatorsOutdated',
+
   /** The operator receives no reports from the validator, or from any validator of the model. */
   NoReports: 'NoReports',
   /** The validator is connected to no other validator. */
@@ -195,6 +210,10 @@ export const REASONS = {
   BelowTarget: 'BelowTarget',
   /** Every validator has reached learning.target. */
   TargetReached: 'TargetReached',
+  /** The loss on the validation rows has not fallen for as many updates as the patience of learning.earlyStopping, or its default. */
+  Plateau: 'Plateau',
+  /** Training has stopped at a plateau, since learning.earlyStopping is set. */
+  EarlyStopped: 'EarlyStopped',
   /** The network has fewer validators than versions.minimumVoters, or none. */
   TooFewValidators: 'TooFewValidators',
   /** The validators that are reporting have too little stake to certify a version. */

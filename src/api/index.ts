@@ -12,7 +12,7 @@ export { BUILTIN_DATA, type DataSource, type ModelData } from './model/data.ts';
 export { DEFAULT_PATIENCE, type Learning, type Target } from './model/learning.ts';
 export * from './model/metrics.ts';
 export * from './model/model.ts';
-export { stepSizeOf } from './model/optimizer.ts';
+export { DEFAULT_OPTIMIZER, stepSizeOf } from './model/optimizer.ts';
 export { type ServingPolicy, servingPolicyOf } from './model/serving.ts';
 export { isClearlyShort, judgeTarget, meets, SHORT_FOR_MS, type TargetState } from './model/target.ts';
 export type { ModelUsers } from './model/users.ts';

@@ -75,6 +75,11 @@ const shardStatus = z.object({
   ready,
   versionCid: z.string().max(128).optional().describe('CID of the version that the shard belongs to.'),
   chunks: count.optional().describe('Number of chunks in the shard.'),
+  retainedChunks: count
+    .optional()
+    .describe(
+      'Number of chunks of the best and the pinned version that holders keep in addition. Absent if there are none.',
+    ),
   bytes: count.optional().describe('Size of one copy, in bytes.'),
   holders: z
     .array(
@@ -83,7 +88,7 @@ const shardStatus = z.object({
         state: z
           .enum(HOLDER_STATES)
           .describe(
-            'Assigned: no chunk yet. Fetching: some chunks. Verified: every chunk. Stale: not reporting. ' +
+            'Assigned: no chunk yet. Fetching: some chunks. Verified: every chunk, also the retained ones. Stale: not reporting. ' +
               'Draining, Lost, Corrupt: this copy no longer counts.',
           ),
         chunks: count.describe('Number of chunks of the shard that it holds.'),

@@ -78,6 +78,9 @@ export function ordinalOf(fleet: string, name: string): number | undefined {
 /** Name of a ModelShard: `digits-0`. */
 export const shardName = (model: string, index: number): string => `${model}-${index}`;
 
+/** Name of the Service of a Model: `digits-serving`. The Services of a fleet's validators end with a number instead. */
+export const serviceName = (model: string): string => `${model}-serving`;
+
 /**
  * Name of the StakeKeyReservation of a key: SHA-256 of the public key in lower-case hex (64 characters). Two validators with
  * the same key need the same object, so only one of them gets it.

@@ -125,6 +125,7 @@ const upgrade = z.object({
         model: z.string().max(253),
         generation: count.describe('Generation of the Model. After a change of its spec, the numbers do not count.'),
         accuracy: measured.optional(),
+        r2: measured.optional().describe('R² of a regression model, which has no accuracy.'),
         divergence: measured.optional(),
         uncertified: count.optional().describe('Training updates since the newest certified version.'),
       }),

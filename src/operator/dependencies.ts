@@ -1,5 +1,6 @@
 import type { Leaving } from './fleet/electorate.ts';
 import type { OperatorMetrics } from './metrics.ts';
+import type { ApiKeys } from './model/api-keys.ts';
 import type { AuthorityKeeper } from './network/authority-keeper.ts';
 import type { CharteredPeers } from './network/chartered-peers.ts';
 import type { Overlays } from './network/overlays.ts';
@@ -20,6 +21,7 @@ export interface Dependencies {
   readonly metrics: OperatorMetrics;
   readonly settings: PodSettings;
   readonly keys: KeyGenerator;
+  readonly apiKeys: ApiKeys;
   readonly terminatedPods: TerminatedPods;
   readonly stoppedSigners: StoppedSigners;
   readonly leaving: Leaving;

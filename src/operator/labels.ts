@@ -35,6 +35,9 @@ export const STAKE_KEY = 'murmuration.dev/stake-key';
 /** Annotation on a pod: peer id that it was started with. Pods of release 0.1.0 lack it. */
 export const PEER_ID = 'murmuration.dev/peer-id';
 
+/** Annotation on the Service of a Model: a copy of its `status.serving.defaultVersion`. */
+export const DEFAULT_VERSION = 'murmuration.dev/default-serving-version';
+
 /** Label by which Argo CD finds the objects of an application. It deletes those that have no owner and are not in Git. */
 export const INSTANCE = 'app.kubernetes.io/instance';
 
@@ -51,6 +54,13 @@ export function validatorLabels(node: ValidatorNode): Readonly<Record<string, st
     ...(fleet === undefined ? {} : { [LABELS.fleet]: fleet }),
   };
 }
+
+/** Selects the validator pods of a network, of every release. */
+export const validatorsOf = (network: string): Record<string, string> => ({
+  'app.kubernetes.io/name': 'murmuration-validator',
+  ...managed,
+  [LABELS.network]: network,
+});
 
 /** Labels of the volume and the keys of one validator. These have no owner, so they must not seem to be part of an application. */
 export function retainedLabels(node: ValidatorNode): Readonly<Record<string, string>> {

@@ -18,8 +18,9 @@ import { generateStakeKey } from '../trust/index.ts';
 import type { Dependencies } from './dependencies.ts';
 import { fleetController } from './fleet/controller.ts';
 import { serveHttp } from './http.ts';
-import { StakeKeyReservation, ValidatorNode } from './kinds.ts';
+import { Model, StakeKeyReservation, ValidatorNode } from './kinds.ts';
 import { operatorMetrics } from './metrics.ts';
+import { ApiKeys } from './model/api-keys.ts';
 import { modelController } from './model/controller.ts';
 import { AuthorityKeeper } from './network/authority-keeper.ts';
 import { CharteredPeers } from './network/chartered-peers.ts';
@@ -146,6 +147,7 @@ export async function startOperator(options: OperatorOptions): Promise<RunningOp
       clusterUserIds: options.clusterUserIds ?? false,
     }),
     keys,
+    apiKeys: new ApiKeys(() => clock.monotonic()),
     terminatedPods: new TerminatedPods(() => clock.monotonic(), options.podStopsWithinMs),
     stoppedSigners: new StoppedSigners(),
     leaving: new Set(),
@@ -167,6 +169,9 @@ export async function startOperator(options: OperatorOptions): Promise<RunningOp
   manager.caches.of(Pod).subscribe(deps.terminatedPods.onChange);
   manager.caches.of(Pod).subscribe(deps.stoppedSigners.onChange);
   manager.caches.of(StakeKeyReservation).subscribe(deps.releasedKeys.onChange);
+  manager.caches.of(Model).subscribe((change) => {
+    if (change.type === 'deleted') deps.apiKeys.forget(change.object.metadata.uid);
+  });
   const readyz = (): Health => {
     const { problems } = manager.readyz();
     const all = authority.problem === undefined ? problems : [...problems, authority.problem];
@@ -250,9 +255,10 @@ async function keepAuthority(
 }
 
 /** Leaves every overlay when this process no longer leads. The next leader does not wait for that. */
-async function leaveAtEnd({ overlays, chartered }: Dependencies, term: AbortSignal): Promise<void> {
+async function leaveAtEnd({ overlays, chartered, apiKeys }: Dependencies, term: AbortSignal): Promise<void> {
   if (!term.aborted) await once(term, 'abort');
   chartered.forgetAll();
+  apiKeys.forgetAll();
   void overlays.leaveAll();
 }
 

@@ -95,7 +95,16 @@ export class Cluster {
     return JSON.parse(await this.pod(pod, '/status')) as ValidatorStatus;
   }
 
-  async predict(pod: string, model: string, instances: readonly (readonly number[])[]): Promise<number[][]> {
+  predict(pod: string, model: string, instances: readonly (readonly number[])[]): Promise<number[][]> {
+    return this.#predict(`pods/${pod}:8080`, model, instances);
+  }
+
+  /** Asks the Service of a Model. The API server passes the request to one of its ready endpoints. */
+  predictAtService(model: string, instances: readonly (readonly number[])[]): Promise<number[][]> {
+    return this.#predict(`services/${model}-serving:http`, model, instances);
+  }
+
+  async #predict(target: string, model: string, instances: readonly (readonly number[])[]): Promise<number[][]> {
     const text = await command(
       this.#kubectl,
       [
@@ -103,7 +112,7 @@ export class Cluster {
         this.kubeconfig,
         'create',
         '--raw',
-        `/api/v1/namespaces/${this.namespace}/pods/${pod}:8080/proxy/v1/models/${model}:predict`,
+        `/api/v1/namespaces/${this.namespace}/${target}/proxy/v1/models/${model}:predict`,
         '-f',
         '-',
       ],

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, inject, test } from 'vitest';
 import { Cluster, condition, eventually, OPERATOR } from './cluster.ts';
+import { withoutLostRequests } from './requests.ts';
 
 const AWAY_SECONDS = 120;
 
@@ -30,14 +31,16 @@ export const operatorAway = (): void => {
         let before = await ages();
         const ageWithoutOperator = Math.max(...before);
         const end = performance.now() + AWAY_SECONDS * 1000;
-        while (performance.now() < end) {
-          await sleep(30_000);
-          const now = await ages();
-          for (const [index, age] of now.entries()) expect(age).toBeGreaterThan(before[index]!);
-          before = now;
-          const [prediction] = await cluster.predict('flock-3', 'digits', [new Array<number>(64).fill(0)]);
-          expect(prediction).toHaveLength(10);
-        }
+        await withoutLostRequests(cluster, 3_000, async () => {
+          while (performance.now() < end) {
+            await sleep(30_000);
+            const now = await ages();
+            for (const [index, age] of now.entries()) expect(age).toBeGreaterThan(before[index]!);
+            before = now;
+            const [prediction] = await cluster.predict('flock-3', 'digits', [new Array<number>(64).fill(0)]);
+            expect(prediction).toHaveLength(10);
+          }
+        });
         await untilNewVersion(ageWithoutOperator);
         expect((await cluster.status('flock-0')).peers).toHaveLength(3);
       } finally {

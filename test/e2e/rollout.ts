@@ -1,5 +1,6 @@
 import { describe, expect, inject, test } from 'vitest';
 import { Cluster, condition, eventually } from './cluster.ts';
+import { withoutLostRequests } from './requests.ts';
 
 const FLEET = 'murmuration.dev/fleet=flock';
 
@@ -7,7 +8,7 @@ export const rollout = (): void => {
   describe('a changed template', () => {
     const cluster = new Cluster(inject('kubeconfig'));
 
-    test('is rolled out to one validator at a time, keeping keys and models', async () => {
+    test('is rolled out to one validator at a time, keeping keys and models, and losing no request', async () => {
       const before = new Map((await cluster.list('vn', FLEET)).map((node) => [node.metadata.name, node.status]));
       const uids = async () =>
         new Map((await cluster.list('pod', FLEET)).map(({ metadata }) => [metadata.name, metadata.uid]));
@@ -15,20 +16,22 @@ export const rollout = (): void => {
       const patch = {
         spec: { template: { spec: { podTemplate: { metadata: { annotations: { release: 'two' } } } } } },
       };
-      await cluster.patch('vf', 'flock', patch);
       let fewest = old.size;
-      await eventually(
-        'every pod to be replaced and ready',
-        240,
-        async () => {
-          const pods = await cluster.list('pod', FLEET);
-          const ready = pods.filter((pod) => condition(pod, 'Ready').status === 'True');
-          fewest = Math.min(fewest, ready.length);
-          const isNew = ready.every(({ metadata }) => metadata.annotations?.release === 'two');
-          return isNew && ready.length === old.size;
-        },
-        0.5,
-      );
+      await withoutLostRequests(cluster, 500, async () => {
+        await cluster.patch('vf', 'flock', patch);
+        await eventually(
+          'every pod to be replaced and ready',
+          240,
+          async () => {
+            const pods = await cluster.list('pod', FLEET);
+            const ready = pods.filter((pod) => condition(pod, 'Ready').status === 'True');
+            fewest = Math.min(fewest, ready.length);
+            const isNew = ready.every(({ metadata }) => metadata.annotations?.release === 'two');
+            return isNew && ready.length === old.size;
+          },
+          0.5,
+        );
+      });
       // maxUnavailable is 1.
       expect(fewest).toBe(old.size - 1);
       const now = await uids();

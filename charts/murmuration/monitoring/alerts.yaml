@@ -201,7 +201,7 @@ groups:
     rules:
       - alert: MurmurationModelNotLearning
         expr: >-
-          max by (namespace, network, model) (delta(murmuration_model_updates[15m])) <= 0 unless max by (namespace, network, model) (murmuration_model_converged_bool) == 1 unless on (namespace, network) max_over_time(murmuration_network_scaled_to_zero_bool[5m]) == 1
+          max by (namespace, network, model) (delta(murmuration_model_updates[15m])) <= 0 unless max by (namespace, network, model) (murmuration_model_converged_bool) == 1 unless max by (namespace, network, model) (murmuration_model_early_stopped_bool) == 1 unless on (namespace, network) max_over_time(murmuration_network_scaled_to_zero_bool[5m]) == 1
         for: 15m
         labels:
           severity: warning
@@ -269,6 +269,16 @@ groups:
           runbook: docs/runbooks.md#murmurationcheckpointsfail
   - name: murmuration-serving
     rules:
+      - alert: MurmurationModelNotServed
+        expr: >-
+          max by (namespace, network, model, reason) (murmuration_model_unmet_condition{condition="Serving", reason=~"ApiKey.*|VersionNotFound|ValidatorsOutdated|NameTaken|Forbidden"}) == 1 unless on (namespace, network) max_over_time(murmuration_network_scaled_to_zero_bool[5m]) == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Model {{ $labels.namespace }}/{{ $labels.model }} is not served as its spec says: {{ $labels.reason }}."
+          description: "Its API key, its pinned version or its Service has a problem."
+          runbook: docs/runbooks.md#murmurationmodelnotserved
       - alert: MurmurationPredictionsFail
         expr: >-
           sum by (namespace, model) (rate(murmuration_prediction_seconds_count{code=~"5.."}[5m])) / sum by (namespace, model) (rate(murmuration_prediction_seconds_count[5m])) > 0.05

@@ -28,7 +28,7 @@ rules:
   - apiGroups: [murmuration.dev]
     resources: [validatornodes/finalizers, validatorfleets/finalizers, models/finalizers, modelshards/finalizers]
     verbs: [update]
-  # Pods, Services, volumes and charters of validators.
+  # Pods, Services, volumes and charters of validators, and Services of models.
   - apiGroups: [""]
     resources: [pods, services, persistentvolumeclaims, configmaps]
     verbs: [get, list, watch, create, update, patch, delete]

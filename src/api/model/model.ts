@@ -96,6 +96,15 @@ const metrics = z.object(
   >,
 );
 
+/** A certified version with its metrics. */
+const measuredVersion = z.object({
+  cid: z.string().max(128).describe('CID of the version.'),
+  short: z.string().max(16).describe('The CID, shortened.'),
+  age: count.describe('Its number, as in /versions/<number>: the age at which it was certified.'),
+  updates: count.describe('Number of training updates in its weights. Less than age if earlier weights were better.'),
+  metrics: metrics.optional().describe('Its metrics on the test rows.'),
+});
+
 const modelStatus = z.object({
   ...statusBase,
   ready,
@@ -111,19 +120,15 @@ const modelStatus = z.object({
     })
     .optional()
     .describe('The newest certified version.'),
-  servedVersion: z
-    .object({
-      cid: z.string().max(128).describe('CID of the version.'),
-      short: z.string().max(16).describe('The CID, shortened.'),
-      age: count.describe('Its number, as in /versions/<number>: the age at which it was certified.'),
-      updates: count.describe(
-        'Number of training updates in its weights. Less than age if earlier weights were better.',
-      ),
-      metrics: metrics.optional().describe('Its metrics on the test rows.'),
-    })
+  servedVersion: measuredVersion
     .optional()
     .describe(
       'The certified version that answers requests for predictions. Absent while the weights in training answer.',
+    ),
+  bestVersion: measuredVersion
+    .optional()
+    .describe(
+      'The certified version with the lowest loss on the validation rows. Absent if versions are not compared.',
     ),
   serving: z
     .object({
@@ -192,6 +197,11 @@ const modelStatus = z.object({
     })
     .optional()
     .describe('How the data were read. Absent if nothing had to be assumed.'),
+  warnings: z
+    .array(z.string().max(512))
+    .max(8)
+    .optional()
+    .describe('Settings of the spec that are valid, but probably not intended.'),
   startedAt: z
     .string()
     .max(64)
@@ -200,7 +210,7 @@ const modelStatus = z.object({
     .describe('When training on the current data began.'),
   target: z
     .object({
-      metric: z.string().max(16).describe('accuracy or loss.'),
+      metric: z.string().max(16).describe('Name of the metric.'),
       value: z.string().max(32).describe('Value to reach.'),
       reached: z.boolean().describe('Whether the target is reached; the same as condition Converged.'),
       reachedAt: z

@@ -71,6 +71,7 @@ const node: Readonly<Record<NodeConditionType, ConditionReasons>> = {
       REASONS.Pending,
       REASONS.NoReports,
       REASONS.TargetReached,
+      REASONS.EarlyStopped,
       REASONS.LearnsAlone,
       REASONS.Stuck,
       ...UNTRAINABLE,
@@ -117,13 +118,23 @@ const model: Readonly<Record<ModelConditionType, ConditionReasons>> = {
       REASONS.NoReports,
       REASONS.QuorumLost,
       REASONS.Stuck,
+      REASONS.ApiKeyMissing,
+      REASONS.ApiKeyInvalid,
+      REASONS.VersionNotFound,
       ...REFUSALS,
       ...UNTRAINABLE,
     ],
   },
   ...kstatus,
   Learning: {
-    reasons: [REASONS.Pending, REASONS.NoReports, REASONS.ScaledToZero, REASONS.TargetReached, REASONS.Stuck],
+    reasons: [
+      REASONS.Pending,
+      REASONS.NoReports,
+      REASONS.ScaledToZero,
+      REASONS.TargetReached,
+      REASONS.EarlyStopped,
+      REASONS.Stuck,
+    ],
   },
   Converged: { reasons: [REASONS.Pending, REASONS.BelowTarget, REASONS.TooFewValidators, REASONS.ScaledToZero] },
   Replicated: {
@@ -135,6 +146,21 @@ const model: Readonly<Record<ModelConditionType, ConditionReasons>> = {
       REASONS.CapacityExceeded,
     ],
   },
+  Serving: {
+    reasons: [
+      REASONS.Pending,
+      REASONS.InProgress,
+      REASONS.NoReports,
+      REASONS.ScaledToZero,
+      REASONS.ApiKeyMissing,
+      REASONS.ApiKeyInvalid,
+      REASONS.ApiKeyUnreadable,
+      REASONS.VersionNotFound,
+      REASONS.ValidatorsOutdated,
+      ...REFUSALS,
+    ],
+  },
+  Improving: { reasons: [REASONS.NoVersion, REASONS.Plateau] },
 };
 
 const shard: Readonly<Record<ShardConditionType, ConditionReasons>> = {

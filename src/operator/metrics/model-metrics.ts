@@ -1,5 +1,7 @@
-import { isTrue, type ModelStatus } from '../../api/index.ts';
+import { findCondition, isTrue, METRIC_NAMES, type ModelStatus } from '../../api/index.ts';
 import type { Model } from '../kinds.ts';
+import { isEarlyStopped } from '../model/improving.ts';
+import { worstMetrics } from '../model/measurements.ts';
 import { reportingVotes } from '../model/reporting-votes.ts';
 import { convergence } from '../model/status.ts';
 import { isCurrent, type ModelWorld, recentReports } from '../model/world.ts';
@@ -52,6 +54,28 @@ export function modelMetrics(gauges: Gauges) {
   const versionTime = ofAll(
     'murmuration_version_timestamp_seconds',
     'Unix time at which the newest version was certified.',
+  );
+  const testMetric = gauges.add({
+    name: 'murmuration_model_test_metric',
+    help: 'Metrics of the weights in training on the test rows, by metric: the worst of all validators.',
+    labels: [...ofModel, 'metric'],
+  });
+  const servedMetric = gauges.add({
+    name: 'murmuration_served_version_test_metric',
+    help: 'Metrics of the version that answers requests for predictions on the test rows, by metric.',
+    labels: [...ofModel, 'metric'],
+  });
+  const servedUpdates = ofAll(
+    'murmuration_served_version_updates',
+    'Number of training updates in the version that answers. Absent while the weights in training answer.',
+  );
+  const plateau = ofAll(
+    'murmuration_model_plateau_bool',
+    '1 if training no longer lowers the loss on the validation rows, else 0. Absent while versions are not compared.',
+  );
+  const earlyStopped = ofAll(
+    'murmuration_model_early_stopped_bool',
+    '1 if training is paused by learning.earlyStopping, else 0.',
   );
 
   const unmet = gauges.facts({ name: 'murmuration_model_unmet_condition', help: `Models' ${UNMET_HELP}` }, ofModel, [
@@ -108,7 +132,18 @@ export function modelMetrics(gauges: Gauges) {
       converged.set(labels, isTrue({ status }, 'Converged') ? 1 : 0);
       set(timeToTarget, labels, status.target?.secondsTaken);
       set(timeLeft, labels, status.target?.secondsLeft);
-      const { version } = status;
+      const { version, servedVersion } = status;
+      const worst = worstMetrics(reports.map(({ report }) => report));
+      for (const metric of METRIC_NAMES) {
+        const served = servedVersion?.metrics?.[metric];
+        set(testMetric, { ...labels, metric }, worst[metric]);
+        set(servedMetric, { ...labels, metric }, served === undefined ? undefined : Number(served));
+      }
+      set(servedUpdates, labels, servedVersion?.updates);
+      const improving = findCondition({ status }, 'Improving');
+      const isCompared = improving !== undefined && improving.status !== 'Unknown';
+      set(plateau, labels, isCompared ? Number(improving.status === 'False') : undefined);
+      set(earlyStopped, labels, Number(isEarlyStopped(model, improving)));
       set(versionUpdates, labels, version?.age);
       set(versionTime, labels, version === undefined ? undefined : Date.parse(version.certifiedAt) / 1000);
     },
@@ -116,7 +151,9 @@ export function modelMetrics(gauges: Gauges) {
     forgetModel({ metadata, spec }: Model): void {
       const labels = { namespace: metadata.namespace ?? '', network: spec.network, model: metadata.name };
       const all = [accuracy, loss, divergence, updates, converged, timeToTarget, timeLeft, versionUpdates, versionTime];
-      for (const one of [...all, quorum]) one.remove(labels);
+      for (const one of [...all, quorum, servedUpdates, plateau, earlyStopped]) one.remove(labels);
+      for (const metric of METRIC_NAMES)
+        for (const one of [testMetric, servedMetric]) one.remove({ ...labels, metric });
       for (const state of ['total', 'reporting']) stake.remove({ ...labels, state });
       unmet.set(labels, []);
       setAccuracies(labels, new Map());

@@ -12,25 +12,27 @@ import {
 import type { Refusal } from '../reconcile/refusal.ts';
 import { knownReason, unchangedCondition } from '../reconcile/reported-conditions.ts';
 import { differingData } from './data-status.ts';
+import type { Findings } from './findings.ts';
+import { EARLY_STOPPED, isEarlyStopped } from './improving.ts';
 import { reportingVotes } from './reporting-votes.ts';
-import { isTrainingStopped, reachedOf, type TargetProgress } from './target-progress.ts';
-import type { VersionStatus } from './version-status.ts';
-import { counts, currentReports, isScaledToZero, type ModelWorld, type RecentReport, recentReports } from './world.ts';
-
-/** The world, and the parts of the new status that the conditions follow from. */
-export interface Findings extends ModelWorld {
-  /** The reports that are about the current spec and data. */
-  readonly reports: readonly RecentReport[];
-  readonly goal: TargetProgress;
-  readonly versions: VersionStatus;
-  /** The operator has just started and the last status still applies, so missing reports change nothing. */
-  readonly isWaiting: boolean;
-}
+import { servingCondition, WRONG_SERVING } from './serving-condition.ts';
+import { isTrainingStopped, reachedOf } from './target-progress.ts';
+import { counts, currentReports, isScaledToZero, type ModelWorld, recentReports } from './world.ts';
 
 /** Every condition of a Model, Ready first. */
 export function modelConditions(found: Findings, refused: readonly Refusal[]): readonly DesiredCondition[] {
-  const ready = readyCondition(found, refused);
-  return [ready, learningCondition(found), convergedCondition(found), replicatedCondition(found), ...kstatusOf(ready)];
+  const serving = servingCondition(found);
+  const ready = readyCondition(found, refused, serving);
+  const improving = found.improving === undefined ? [] : [found.improving];
+  return [
+    ready,
+    learningCondition(found),
+    convergedCondition(found),
+    replicatedCondition(found),
+    serving,
+    ...improving,
+    ...kstatusOf(ready),
+  ];
 }
 
 const stopped = (type: string, { model }: ModelWorld): DesiredCondition =>
@@ -40,11 +42,13 @@ const stopped = (type: string, { model }: ModelWorld): DesiredCondition =>
     `The validators of network ${model.spec.network} are scaled to zero. The model is kept on their volumes, and continues when they are scaled up.`,
   );
 
-function readyCondition(found: Findings, [refusal]: readonly Refusal[]): DesiredCondition {
+/** A Model without a Service is ready all the same: it trains, and its validators answer. */
+function readyCondition(found: Findings, [refusal]: readonly Refusal[], serving: DesiredCondition): DesiredCondition {
   const { model, isWaiting } = found;
   if (model.metadata.deletionTimestamp !== undefined)
     return falseCondition('Ready', REASONS.Deleting, 'The Model is being deleted.');
   if (refusal !== undefined) return falseCondition('Ready', refusal.reason, refusal.message);
+  if (WRONG_SERVING.has(serving.reason)) return { ...serving, type: 'Ready' };
   if (isScaledToZero(found)) return stopped('Ready', found);
   const reports = currentReports(found);
   const problem = reports.find(({ report }) => report.problem !== undefined);
@@ -115,6 +119,7 @@ function learningCondition(found: Findings): DesiredCondition {
       REASONS.TargetReached,
       'Training has stopped because the target is reached and learning.stopAtTarget is true.',
     );
+  if (isEarlyStopped(model, found.improving)) return falseCondition('Learning', REASONS.EarlyStopped, EARLY_STOPPED);
   const began = reports.some(({ trainedAt }) => trainedAt !== undefined);
   return began
     ? falseCondition(

@@ -1,24 +1,27 @@
-import type { ModelStatus } from '../../api/index.ts';
+import { type ModelStatus, serviceName } from '../../api/index.ts';
 import {
   Controller,
-  type EventNote,
+  type Existing,
   Namespace,
   type ReconcileContext,
   type ReconcileResult,
+  Service,
 } from '../../kube/index.ts';
 import type { Dependencies } from '../dependencies.ts';
 import { Model, ModelShard, ValidatorNode } from '../kinds.ts';
 import { networkKey } from '../network/network-key.ts';
 import { isStopped } from '../node/stopped.ts';
 import { checkUnchanged } from '../reconcile/check-unchanged.ts';
-import { conditionEvents } from '../reconcile/condition-events.ts';
 import { perform } from '../reconcile/perform.ts';
+import type { Refusal } from '../reconcile/refusal.ts';
 import { requeueAfter } from '../reconcile/requeue.ts';
 import { StatusWriter } from '../reconcile/status-writer.ts';
 import { throttled } from '../reconcile/throttle.ts';
 import { keysOf, lookup, watched } from '../watch/watched.ts';
+import { modelEvents } from './events.ts';
 import { Curves } from './learning-curve.ts';
 import { planModel, takenNames, tooLarge } from './plan.ts';
+import { planService, rememberedDefault, takenService } from './service.ts';
 import { type ModelWorld, modelStatus, worstValue } from './status.ts';
 
 /** A Model is reconciled at most this often. */
@@ -27,21 +30,24 @@ const THROTTLE_MS = 500;
 /** For this long after the loss of a version, each reconcile of the Model also enqueues its network. */
 const NEW_LOSS_MS = 60_000;
 
-/** Reconciles Models: their ModelShards. No other controller writes their status. */
+/** Retry delay after the API server has refused a child, or while a foreign object has its name. */
+const REFUSED_RETRY_MS = 10_000;
+
+/** Reconciles Models: their ModelShards, Services and API keys. No other controller writes their status. */
 export function modelController(deps: Dependencies): Controller<Model> {
   const writer = new StatusWriter<Model, ModelStatus>(
-    ({ version, faultTolerance, shards, startedAt, target, observedData }) => [
+    ({ version, faultTolerance, shards, startedAt, target, observedData, servedVersion, bestVersion, serving }) => [
       version?.cid,
+      servedVersion?.cid,
+      bestVersion?.cid,
+      serving,
       faultTolerance,
       shards,
       startedAt,
       target?.reachedAt,
       observedData,
     ],
-    (_, before, next) => [
-      ...conditionEvents(['Ready', 'Learning', 'Converged', 'Replicated'], before?.conditions, next.conditions),
-      ...certified(before, next),
-    ],
+    (_, before, next) => modelEvents(before, next),
   );
   const curves = new Curves();
   return new Controller(Model, watched.models)
@@ -55,16 +61,10 @@ export function modelController(deps: Dependencies): Controller<Model> {
       ({ metadata, spec }, stores) => keysOf(lookup.modelsOf(stores, metadata.namespace ?? '', spec.network)),
       { ...watched.nodes, on: (node) => [node.metadata.deletionTimestamp, node.spec, isStopped(node)] },
     )
+    .owns(Service, watched.services)
     .reads(Namespace)
     .on(deps.reports.models)
     .run(throttled(THROTTLE_MS, deps.now, (context) => reconcileModel(context, deps, writer, curves)));
-}
-
-function certified(before: ModelStatus | undefined, next: ModelStatus): readonly EventNote[] {
-  const { version } = next;
-  if (version === undefined || before?.version?.cid === version.cid) return [];
-  const note = `Version ${version.short} with ${version.age} updates was certified by ${version.certifiedBy ?? 'a quorum of'} validators.`;
-  return [{ type: 'Normal', reason: 'Certified', action: 'Certify', note }];
 }
 
 async function reconcileModel(
@@ -87,6 +87,9 @@ async function reconcileModel(
     ...takenNames(seen),
     ...tooLarge(model, lookup.modelsOf(stores, namespace, model.spec.network)),
   ];
+  const serving = await reconcileService(context, model, namespaceTerminating);
+  const apiKey = await deps.apiKeys.refresh(context.client, model);
+  if (apiKey?.isChanged) deps.reports.networks.wake(networkKey(namespace, model.spec.network));
   const overlay = `${namespace}/${model.spec.network}`;
   const received = {
     model,
@@ -104,6 +107,8 @@ async function reconcileModel(
   const run = `${model.metadata.uid} ${model.status?.startedAt}`;
   const world: ModelWorld = {
     ...received,
+    ...serving,
+    apiKey: apiKey?.state,
     curve: target === undefined ? [] : curves.record(run, target, worstValue(received)),
     shards: shards().filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => uid === model.metadata.uid)),
     version: deps.reports.version(overlay, model.metadata.uid),
@@ -119,7 +124,22 @@ async function reconcileModel(
   const [refusal] = refused;
   if (refusal !== undefined) {
     context.events.record(model, { type: 'Warning', reason: refusal.reason, action: 'Apply', note: refusal.message });
-    return { requeueAfterMs: 10_000 };
+    return { requeueAfterMs: REFUSED_RETRY_MS };
   }
-  return requeueAfter(afterMs);
+  return requeueAfter(afterMs, apiKey?.againInMs, serving.serviceRefusal && REFUSED_RETRY_MS);
+}
+
+async function reconcileService(
+  context: ReconcileContext,
+  model: Existing<Model>,
+  namespaceTerminating: boolean,
+): Promise<Pick<ModelWorld, 'defaultVersion' | 'serviceRefusal'>> {
+  const key = { namespace: context.key.namespace, name: serviceName(model.metadata.name) };
+  // Foreign Services are not in the cache.
+  const service = context.stores.of(Service).get(key) ?? (await context.client.find(Service, key));
+  const seen = { model, service, namespaceTerminating };
+  const actions = planService(seen);
+  if (actions.length > 0) await checkUnchanged(context, Model, model);
+  const refused: readonly Refusal[] = [...(await perform(context, actions)), ...takenService(seen)];
+  return { defaultVersion: rememberedDefault(seen), serviceRefusal: refused[0] };
 }

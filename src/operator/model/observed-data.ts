@@ -16,8 +16,9 @@ export interface DataInUse {
 /** Data change with `spec.data`, and with the content of a file once validators with more than half of the stake have read it. */
 export function dataInUse(world: Reported): DataInUse {
   const { metadata, spec, status } = world.model;
-  // Who may send rows does not change what is measured.
-  const specDigest = digestOf({ ...spec.data, users: undefined });
+  // Who may send rows does not change what is measured. Regression reads the same labels as quantities.
+  const task = spec.task === 'regression' ? spec.task : undefined;
+  const specDigest = digestOf({ ...spec.data, users: undefined, task });
   const before = status?.observedData;
   // Within one generation only new defaults can change the digest. Earlier releases recorded none.
   const isOtherSpec =

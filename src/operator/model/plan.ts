@@ -1,6 +1,6 @@
 import { API_VERSION, LABELS, ordinalOf, shardName } from '../../api/index.ts';
 import { deepEqual } from '../../base/index.ts';
-import { controllerOf, type Existing, ownerReference } from '../../kube/index.ts';
+import { controllerOf, type Existing, type KubeObject, ownerReference } from '../../kube/index.ts';
 import { type Model, ModelShard } from '../kinds.ts';
 import { isManaged, managed } from '../labels.ts';
 import { fittingModels, MAX_MODELS_BYTES } from '../network/plan.ts';
@@ -42,16 +42,17 @@ export function planModel({ model, shards, namespaceTerminating }: ModelShards):
 }
 
 /**
- * Whether a shard was created for an earlier Model of the same name. After a restore from a backup, the Model has a new uid, and some
- * tools remove the owner references of shards.
+ * Whether a shard or Service was created for an earlier Model of the same name. After a restore from a backup, the Model has a new uid, and some
+ * tools remove the owner references.
  */
-function isRestored(shard: Existing<ModelShard>, model: Existing<Model>): boolean {
-  const owner = controllerOf(shard);
+export function isRestored(child: KubeObject, model: Existing<Model>): boolean {
+  const owner = controllerOf(child);
   if (owner !== undefined) {
     return owner.kind === 'Model' && owner.name === model.metadata.name && owner.uid !== model.metadata.uid;
   }
-  const { labels = {} } = shard.metadata;
-  return isManaged(labels) && labels[LABELS.model] === model.metadata.name && LABELS.shard in labels;
+  const { labels = {} } = child.metadata;
+  const isChild = child.kind === 'Service' || LABELS.shard in labels;
+  return isManaged(labels) && labels[LABELS.model] === model.metadata.name && isChild;
 }
 
 /** Shards that cannot be created because a user has created others with the same names. */

@@ -1,4 +1,11 @@
-import { isHigherBetter, type ModelStatus, metricOf, readyText, servingPolicyOf } from '../../api/index.ts';
+import {
+  isHigherBetter,
+  type ModelStatus,
+  metricOf,
+  readyText,
+  serviceName,
+  servingPolicyOf,
+} from '../../api/index.ts';
 import type { ModelReport } from '../../overlay/index.ts';
 import { faultTolerance } from '../../trust/index.ts';
 import { updateConditions } from '../reconcile/conditions.ts';
@@ -7,10 +14,16 @@ import type { Refusal } from '../reconcile/refusal.ts';
 import { isReplicated, modelConditions } from './conditions.ts';
 import { dataStatus } from './data-status.ts';
 import { defaultVersionOf, effectiveSpec } from './default-version.ts';
+import { improvingCondition } from './improving.ts';
 import type { Point } from './learning-curve.ts';
+import { majorityAmong } from './majority.ts';
+import { formatMetrics, worstMetrics } from './measurements.ts';
 import { dataInUse } from './observed-data.ts';
+import { servedStatus } from './served-version.ts';
+import { predictUrl } from './service.ts';
 import { startedAt, type TargetProgress, targetProgress } from './target-progress.ts';
 import { versionStatus } from './version-status.ts';
+import { specWarnings } from './warnings.ts';
 import { counts, isScaledToZero, type ModelWorld, type RecentReport, type Reported } from './world.ts';
 
 export type { Learner, ModelWorld } from './world.ts';
@@ -27,8 +40,21 @@ export function modelStatus(world: ModelWorld, refused: readonly Refusal[] = [])
   const isSameSpec = (model.status?.observedGeneration ?? generation) === generation;
   const isWaiting = !listening && isSameSpec && !isOutdated;
   const goal = progressOf({ ...world, curve: isOutdated ? [] : world.curve }, reports, before, isWaiting);
-  const desiredConditions = modelConditions({ ...world, reports, goal, versions, isWaiting }, refused);
-  const conditions = updateConditions(model.status?.conditions, desiredConditions, generation, now);
+  const { defaultVersion = defaultVersionOf(model), serviceRefusal } = world;
+  const policy = servingPolicyOf(effectiveSpec(model, defaultVersion));
+  const majority = majorityAmong(world, reports);
+  const served = servedStatus({
+    ...{ policy, majority, newest: versions.version },
+    before: isGone ? undefined : model.status,
+    isDataChanged: isChanged,
+  });
+  const improving = improvingCondition(model, policy, majority, isOutdated);
+  const found = { ...world, reports, goal, versions, isWaiting, policy, served, improving };
+  const recorded = model.status?.conditions?.filter(({ type }) => type !== 'Improving' || improving !== undefined);
+  const conditions = updateConditions(recorded, modelConditions(found, refused), generation, now);
+  const address =
+    serviceRefusal === undefined ? { service: serviceName(model.metadata.name), url: predictUrl(model) } : {};
+  const warnings = specWarnings(model.spec);
   const total = model.spec.shards.count;
   const ready = versions.version === undefined ? 0 : shards.filter((shard) => isReplicated(world, shard)).length;
   return {
@@ -36,7 +62,9 @@ export function modelStatus(world: ModelWorld, refused: readonly Refusal[] = [])
     ready: readyText(conditions.find(({ type }) => type === 'Ready')),
     conditions,
     ...versions,
-    serving: { policy: servingPolicyOf(effectiveSpec(model)).kind, defaultVersion: defaultVersionOf(model) },
+    ...served,
+    serving: { policy: policy.kind, defaultVersion, ...address },
+    ...(warnings.length === 0 ? {} : { warnings: [...warnings] }),
     ...toleranceOf(world),
     observedData,
     ...numbers(reports, before),
@@ -104,11 +132,13 @@ export function convergence(reports: readonly ModelReport[]): {
 }
 
 function numbers(reports: readonly RecentReport[], before: ModelStatus | undefined): Partial<ModelStatus> {
-  const now = convergence(reports.map(({ report }) => report));
+  const all = reports.map(({ report }) => report);
+  const now = convergence(all);
   const kept = {
     updates: now.updates ?? before?.updates,
     accuracy: formatMeasurement(now.accuracy) ?? before?.accuracy,
     loss: formatMeasurement(now.loss) ?? before?.loss,
+    metrics: formatMetrics(worstMetrics(all)) ?? before?.metrics,
     divergence: formatMeasurement(now.divergence) ?? before?.divergence,
   };
   return Object.fromEntries(Object.entries(kept).filter(([, value]) => value !== undefined));

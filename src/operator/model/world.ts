@@ -3,6 +3,9 @@ import type { VotingMember } from '../../trust/index.ts';
 import type { Model, ModelShard } from '../kinds.ts';
 import type { CertifiedVersion } from '../network/certified-versions.ts';
 import { isDistrusted, isFresh, modelReport, type ReceivedReport } from '../network/received-report.ts';
+import type { Refusal } from '../reconcile/refusal.ts';
+import type { ApiKeyState } from './api-keys.ts';
+import type { DefaultVersion } from './default-version.ts';
 import type { Point } from './learning-curve.ts';
 
 /** One validator of the model's network. */
@@ -31,6 +34,12 @@ export interface ModelWorld {
   readonly listening: boolean;
   /** How the value of the worst validator has changed. */
   readonly curve: readonly Point[];
+  /** What an unset `serving.version` means. Default: what the Model itself says. */
+  readonly defaultVersion?: DefaultVersion;
+  /** Absent if the spec names no API key. */
+  readonly apiKey?: ApiKeyState | undefined;
+  /** Why the Model has no Service. */
+  readonly serviceRefusal?: Refusal | undefined;
 }
 
 /** The part of the world that says what validators report. */

@@ -86,6 +86,7 @@ async function reconcileNetwork(context: ReconcileContext, deps: Dependencies): 
       hasOwnKey: isOwnKey(node, 'stake', stores.of(Secret).get({ namespace, name: keySecretName(node, 'stake') })),
     })),
     models,
+    apiKeyDigests: deps.apiKeys.digests(models, record.charter?.models ?? []),
     shards: models.flatMap(({ metadata }) => lookup.shardsOf(stores, namespace, metadata.name)),
     users: lookup.usersOf(stores, namespace, name),
     nowSeconds: Math.floor(deps.now() / 1000),

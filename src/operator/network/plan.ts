@@ -41,6 +41,8 @@ export interface NetworkWorld {
   readonly network: string;
   readonly nodes: readonly NetworkNode[];
   readonly models: readonly Model[];
+  /** Digests of the API keys that are known, by uid of the Model. */
+  readonly apiKeyDigests?: ReadonlyMap<string, string>;
   readonly shards: readonly ModelShard[];
   /** ConfigMaps by which users join the network. */
   readonly users: readonly ConfigMap[];
@@ -121,7 +123,7 @@ export function charterContent(world: NetworkWorld): CharterContent {
   const models = fittingModels(world.models).toSorted(byName);
   return {
     members,
-    models: models.map((model) => charterModel(model, members)),
+    models: models.map((model) => charterModel(model, members, world.apiKeyDigests?.get(model.metadata.uid ?? ''))),
     placements: placementsOf({ ...world, models }, peers),
   };
 }
@@ -204,7 +206,7 @@ function memberOf(node: ValidatorNode, peerId: string, stakeKey: string, hasOwnK
   };
 }
 
-function charterModel(model: Model, members: readonly Member[]): CharterModel {
+function charterModel(model: Model, members: readonly Member[], apiKeyDigest: string | undefined): CharterModel {
   const { uid = '', name, generation = 0 } = model.metadata;
   const labels = labelsOf(model);
   const certified = certifiedOf(model, members);
@@ -216,6 +218,7 @@ function charterModel(model: Model, members: readonly Member[]): CharterModel {
     probeSeed: probeSeed(uid),
     ...(Object.keys(labels).length === 0 ? {} : { labels }),
     ...(certified === undefined ? {} : { certified }),
+    ...(apiKeyDigest === undefined ? {} : { apiKeyDigest }),
   };
 }
 

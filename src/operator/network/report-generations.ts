@@ -56,7 +56,7 @@ export class ReportGenerations {
       seen.set(sent.uid, { sent, runs, stale });
       const isRunning = spec.generation <= 1 || (runs !== undefined && now >= runs.from);
       const generation = sent.generation ?? sent.data?.generation ?? spec.generation - (isRunning ? 0 : 1);
-      return { ...sent, generation, ...(stale === undefined ? {} : { loss: null, accuracy: null }) };
+      return { ...sent, generation, ...(stale === undefined ? {} : { loss: null, accuracy: null, metrics: {} }) };
     });
     this.#seen = seen;
     return { ...report, models };

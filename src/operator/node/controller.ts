@@ -16,7 +16,7 @@ import {
 } from '../../kube/index.ts';
 import type { Dependencies } from '../dependencies.ts';
 import { Model, ModelShard, StakeKeyReservation, ValidatorNode } from '../kinds.ts';
-import { isTrainingStopped } from '../model/target-progress.ts';
+import { whyPaused } from '../model/improving.ts';
 import { sourcesOf } from '../model-sources.ts';
 import type { Action } from '../reconcile/action.ts';
 import { checkUnchanged } from '../reconcile/check-unchanged.ts';
@@ -265,6 +265,6 @@ function statusOf({ stores, key }: ReconcileContext, world: NodeWorld): Validato
   return nodeStatus(
     world,
     new Map(models.map(({ metadata }) => [metadata.uid, metadata.name])),
-    new Set(models.filter((model) => isTrainingStopped(model, model.status ?? {})).map(({ metadata }) => metadata.uid)),
+    new Map(models.map((model) => [model.metadata.uid, whyPaused(model)])),
   );
 }

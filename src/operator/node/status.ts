@@ -8,6 +8,7 @@ import {
 } from '../../api/index.ts';
 import { shardRange } from '../../chunks/index.ts';
 import type { ModelShard } from '../kinds.ts';
+import { EARLY_STOPPED } from '../model/improving.ts';
 import { isFresh, type ReceivedReport, STUCK_MS } from '../network/received-report.ts';
 import {
   type DesiredCondition,
@@ -42,14 +43,17 @@ const FETCH_GRACE_MS = 20_000;
 /** Names of models by uid: reports contain uids. */
 export type ModelNames = ReadonlyMap<string, string>;
 
+/** Why the training of models is paused, by uid. */
+export type PausedModels = ReadonlyMap<string, 'TargetReached' | 'EarlyStopped' | undefined>;
+
 /**
  * The status of a ValidatorNode. A recorded peer id and public key are never removed.
- * @param stoppedAtTarget uids of models whose training has stopped at the target
+ * @param paused the models whose training is paused on purpose
  */
 export function nodeStatus(
   world: NodeWorld,
   models: ModelNames,
-  stoppedAtTarget: ReadonlySet<string> = new Set(),
+  paused: PausedModels = new Map(),
 ): ValidatorNodeStatus {
   const { node, pod, received, now } = world;
   const before = node.status;
@@ -59,7 +63,7 @@ export function nodeStatus(
   const publicKey = stake.is === 'ready' ? stake.name : before?.stake?.publicKey;
   const evidence = evidenceOf(world, publicKey);
   const desiredConditions = [
-    ...nodeConditions(world, stoppedAtTarget),
+    ...nodeConditions(world, paused),
     trustedCondition(evidence, node.metadata.name, node.spec.stake.keySecretRef !== undefined),
   ];
   const conditions = updateConditions(before?.conditions, desiredConditions, node.metadata.generation, now);
@@ -170,7 +174,7 @@ function chunksOf({ node, holding, received }: NodeWorld): ValidatorNodeStatus['
 }
 
 /** Every condition of a ValidatorNode, Ready first. */
-export function nodeConditions(observed: NodeWorld, stoppedAtTarget: ReadonlySet<string>): readonly DesiredCondition[] {
+export function nodeConditions(observed: NodeWorld, paused: PausedModels): readonly DesiredCondition[] {
   const world = isReporterGone(observed) ? { ...observed, received: undefined, listening: true } : observed;
   const keys = keysCondition(world);
   const pod =
@@ -185,7 +189,7 @@ export function nodeConditions(observed: NodeWorld, stoppedAtTarget: ReadonlySet
     pod,
     connected,
     shardsHeldCondition(world),
-    learningCondition(world, stoppedAtTarget),
+    learningCondition(world, paused),
     checkpointedCondition(world),
     volumeCondition(world),
     backendCondition(world),
@@ -284,7 +288,7 @@ function shardsHeldCondition(world: NodeWorld): DesiredCondition {
   );
 }
 
-function learningCondition(world: NodeWorld, stoppedAtTarget: ReadonlySet<string>): DesiredCondition {
+function learningCondition(world: NodeWorld, paused: PausedModels): DesiredCondition {
   const { received, now } = world;
   if (!isFresh(received, now)) return withoutReports(world, 'Learning', 'The validator is not reporting.');
   const problem = received.report.models.map((model) => model.problem).find((one) => one !== undefined);
@@ -303,7 +307,10 @@ function learningCondition(world: NodeWorld, stoppedAtTarget: ReadonlySet<string
   if (now - trainedAt < STUCK_MS) {
     return trueCondition('Learning', REASONS.Reconciled, 'The validator is training.');
   }
-  if (received.report.models.every(({ uid }) => stoppedAtTarget.has(uid)))
+  const pauses = received.report.models.map(({ uid }) => paused.get(uid));
+  if (pauses.every((why) => why !== undefined) && pauses.includes(REASONS.EarlyStopped))
+    return falseCondition('Learning', REASONS.EarlyStopped, EARLY_STOPPED);
+  if (pauses.every((why) => why === REASONS.TargetReached))
     return falseCondition(
       'Learning',
       REASONS.TargetReached,

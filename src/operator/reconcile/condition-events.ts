@@ -13,7 +13,7 @@ const NO_EVENT: ReadonlySet<string> = new Set<Reason>([
 /** Reasons with which every new object begins: an event only if the condition was True or False before. */
 const FIRST: ReadonlySet<string> = new Set<Reason>(['Reconciled', 'BelowTarget', 'UnderReplicated']);
 
-/** Reasons that are not a problem: a user requested the state. Their events are Normal. */
+/** Reasons that are not a problem: a user requested the state, or training has come to its end. Their events are Normal. */
 const ASKED_FOR: ReadonlySet<string> = new Set<Reason>([
   'Reconciled',
   'Deleting',
@@ -21,6 +21,8 @@ const ASKED_FOR: ReadonlySet<string> = new Set<Reason>([
   'Paused',
   'ScaledToZero',
   'TargetReached',
+  'Plateau',
+  'EarlyStopped',
 ]);
 
 /** Reasons that a normal start passes through: a Warning only if the condition was True before. */

@@ -44,6 +44,7 @@ function fixFor({ message }: Error): string {
     );
     return `Set ${fields.join(' and ')}, since a quota of the namespace asks for it.`;
   }
+  if (message.includes('exceeded quota') && /requested: (count\/)?services=/.test(message)) return 'Raise the quota.';
   if (/exceeded quota/.test(message)) return 'Raise the quota, or lower spec.resources.';
   return 'Allow the operator to do this, or change the spec so that it is not needed.';
 }

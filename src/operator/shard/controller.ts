@@ -22,6 +22,7 @@ import { shardEvents } from './events.ts';
 import { isWanted } from './holders.ts';
 import { type KubeNodeInfo, type Outcome, shardStatuses } from './observe.ts';
 import { planShards } from './plan.ts';
+import { retainedCids } from './retained.ts';
 
 /** The shards of a network are reconciled at most this often. */
 const THROTTLE_MS = 250;
@@ -35,7 +36,12 @@ const MAX_CONCURRENT_WRITES = 16;
 export function shardController(deps: Dependencies): Controller<ConfigMap> {
   const writer = new StatusWriter<ModelShard, ModelShardStatus>(
     // The charter names the holders, so they are written at once. Numbers of chunks change with every version.
-    ({ versionCid, holders, repair }) => [versionCid, holders?.map((one) => [one.node, isWanted(one)]), repair],
+    ({ versionCid, holders, repair, retainedChunks }) => [
+      versionCid,
+      retainedChunks,
+      holders?.map((one) => [one.node, isWanted(one)]),
+      repair,
+    ],
     (shard, before, next) => {
       deps.metrics.observeRepair(shard, before?.repair, next.repair, deps.now());
       return shardEvents(before, next);
@@ -53,7 +59,7 @@ export function shardController(deps: Dependencies): Controller<ConfigMap> {
         networkKey(metadata.namespace, spec.network),
         networkKey(metadata.namespace, NO_NETWORK),
       ],
-      { ...watched.models, on: (model) => [relevant.version(model), model.status?.lostVersion] },
+      { ...watched.models, on: (model) => [relevant.version(model), model.status?.lostVersion, retainedCids(model)] },
     )
     .watches(ValidatorNode, ({ metadata, spec }) => [networkKey(metadata.namespace, spec.network)], {
       ...watched.nodes,

@@ -7,6 +7,8 @@ export type Holder = NonNullable<ModelShardStatus['holders']>[number];
 export interface Copy {
   /** Number of chunks that it reports. */
   readonly chunks: number;
+  /** Number of chunks of the best and the pinned version that others have, and it has not. Default: 0. */
+  readonly lacking?: number;
   /** Its last report is recent, so others can fetch the copy now. */
   readonly live: boolean;
   /** It does not fail storage challenges, so its reports about chunks are trusted. */
@@ -37,6 +39,8 @@ export interface HoldersInput {
   readonly failed: ReadonlyMap<string, 'Lost' | 'Corrupt'>;
   /** The operator has listened for long enough to call a validator silent. */
   readonly listening: boolean;
+  /** A holder that has not reported yet may have the last copies of chunks of the best or the pinned version. */
+  readonly isRetainedUnknown?: boolean;
   readonly locations: ReadonlyMap<string, Location>;
 }
 
@@ -48,8 +52,8 @@ export function nextHolders(input: HoldersInput): readonly Holder[] {
   // Validators keep the chunks of a shard without holders, and fetch no more of them.
   if (!input.isPlaced) return [];
   const wanted = input.wanted.map((node) => wantedHolder(node, input));
-  const isSafe =
-    input.chunks === undefined || wanted.filter((holder) => isWhole(holder, input)).length >= input.replicas;
+  const complete = wanted.filter((holder) => isWhole(holder, input) && hasRetained(holder.node, input));
+  const isSafe = input.chunks === undefined || (complete.length >= input.replicas && input.isRetainedUnknown !== true);
   if (isSafe) return sorted(wanted);
   const waiting = input.before
     .filter(({ node }) => !input.wanted.includes(node) && input.existing.has(node))
@@ -82,7 +86,7 @@ export function progressOf(
 
 /** Whether the shard has chunks, which it gets with the first certified version. */
 export const isCertified = ({ status }: ModelShard): boolean =>
-  status?.versionCid !== undefined && (status.chunks ?? 0) > 0;
+  status?.versionCid !== undefined && (status.chunks ?? 0) + (status.retainedChunks ?? 0) > 0;
 
 const WAITING: ReadonlySet<HolderState> = new Set(['Draining', 'Lost', 'Corrupt']);
 
@@ -93,6 +97,8 @@ function isWhole({ node, chunks }: Holder, input: HoldersInput): boolean {
   const copy = input.copies.get(node);
   return input.chunks !== undefined && chunks >= input.chunks && copy?.live === true && copy.trusted;
 }
+
+const hasRetained = (node: string, { copies }: HoldersInput): boolean => (copies.get(node)?.lacking ?? 0) === 0;
 
 function wantedHolder(node: string, input: HoldersInput): Holder {
   const before = input.before.find((holder) => holder.node === node);
@@ -107,7 +113,10 @@ function stateOf(node: string, before: Holder | undefined, chunks: number, input
   if (silent) return 'Stale';
   // It has not reported since the operator started, so its last known state stays.
   if (copy === undefined && before?.state === 'Stale') return 'Stale';
-  if (chunks >= input.chunks) return 'Verified';
+  // Drains wait for Verified, so what is not known yet must not turn Fetching into that.
+  const isUnsure = input.isRetainedUnknown === true && before?.state !== 'Verified';
+  const isLacking = isUnsure || !hasRetained(node, input);
+  if (chunks >= input.chunks) return isLacking ? 'Fetching' : 'Verified';
   return chunks > 0 ? 'Fetching' : 'Assigned';
 }
 

@@ -1,5 +1,6 @@
 import { findCondition, type ModelShardStatus, REASONS } from '../../api/index.ts';
 import { parseQuantity } from '../../base/index.ts';
+import type { Report } from '../../overlay/index.ts';
 import type { Model, ModelShard, ValidatorNode } from '../kinds.ts';
 import { isFresh, type ReceivedReport } from '../network/received-report.ts';
 import { areAllStopped } from '../node/stopped.ts';
@@ -7,6 +8,7 @@ import { type Eligibility, eligibilityOf, type Reception } from './candidates.ts
 import { heldOf } from './held-chunks.ts';
 import { type Copy, isWanted, type Location } from './holders.ts';
 import type { Demand, Place, planShards, ShardAssignment } from './plan.ts';
+import { type Retained, retainedOf } from './retained.ts';
 import { bytesOf, chunksOfShard, placementKey, type ShardVersion, type ShardWorld, shardStatus } from './status.ts';
 
 const GIB = 2 ** 30;
@@ -72,9 +74,12 @@ export function shardStatuses<S extends ModelShard>(network: NetworkShards<S>, p
   );
   const locations = locate(network);
   const ofModel = new Map(models.map((model) => [model.metadata.name, model]));
+  const sources = [...eligibilities].flatMap(([node, { trusted, lostAt }]) =>
+    trusted && (lostAt === undefined || now < lostAt) ? (network.received(node)?.report ?? []) : [],
+  );
   const contexts = shards
     .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
-    .map((shard) => contextOf(network, shard, ofModel.get(shard.spec.modelRef.name), eligibilities))
+    .map((shard) => contextOf(network, shard, ofModel.get(shard.spec.modelRef.name), eligibilities, sources))
     .sort(byAge);
   const reserve = Math.max(0, ...models.map(({ status }) => status?.version?.bytes ?? 0));
   const places = nodes.flatMap((node) => placeOf(network, node, eligibilities, locations, reserve));
@@ -89,16 +94,19 @@ export function shardStatuses<S extends ModelShard>(network: NetworkShards<S>, p
     if (is === 'corrupt') failed.set(node, 'Corrupt');
   }
   const isScaledToZero = areAllStopped(nodes);
-  const judged = contexts.map(({ shard, model, version, live }) => {
+  const judged = contexts.map(({ shard, model, version, live, retained }) => {
     const assignment = assignments.get(shard.metadata.name) ?? UNASSIGNED;
     const copies = new Map<string, Copy>();
     for (const node of new Set([...assignment.wanted, ...(shard.status?.holders ?? []).map((holder) => holder.node)])) {
       const copy = copyOf(network, node, shard, version, eligibilities);
-      if (copy !== undefined) copies.set(node, copy);
+      const report = network.received(node)?.report;
+      if (copy !== undefined && report !== undefined)
+        copies.set(node, { ...copy, lacking: retained?.lackedBy(report) ?? 0 });
     }
     const listening = reception.since !== undefined;
     const world: ShardWorld = {
       ...{ shard, now, model, version, assignment, failed, copies, locations, listening, isScaledToZero },
+      retainedChunks: retained?.chunks ?? 0,
       isLost: version === undefined && isLost(network, shard, model),
       existing: model === undefined ? new Set() : existing,
     };
@@ -115,6 +123,7 @@ interface ShardContext<S extends ModelShard = ModelShard> {
   readonly version: ShardVersion | undefined;
   readonly live: number;
   readonly demand: Demand | undefined;
+  readonly retained?: Retained;
 }
 
 /** Order in which shards get their places: older models first, then by index, then shards that users created. */
@@ -136,6 +145,7 @@ function contextOf<S extends ModelShard>(
   shard: S,
   model: Model | undefined,
   eligibilities: ReadonlyMap<string, Eligibility>,
+  sources: readonly Report[],
 ): ShardContext<S> {
   if (model === undefined) return { shard, model, version: undefined, live: 0, demand: undefined };
   const version = versionOf(network, shard, model);
@@ -144,7 +154,8 @@ function contextOf<S extends ModelShard>(
     const copy = copyOf(network, node, shard, version, eligibilities);
     return copy?.live && copy.trusted && version !== undefined && copy.chunks >= sizeOf(shard, version);
   }).length;
-  const keep = shard.spec.versionCid === undefined ? model.spec.versions.keep : 1;
+  const retained = retainedOf(shard, model, sources);
+  const keep = shard.spec.versionCid === undefined ? model.spec.versions.keep + retained.versions : 1;
   const bytes = version === undefined ? (shard.status?.bytes ?? 0) : bytesOf(version, sizeOf(shard, version));
   const { replicas, placement } = shard.spec;
   const demand: Demand = {
@@ -161,7 +172,7 @@ function contextOf<S extends ModelShard>(
     // A lost holder gets its place back if it returns while its copy is being repaired.
     holders: holders.map((holder) => ({ node: holder.node, stays: isWanted(holder) || holder.state === 'Lost' })),
   };
-  return { shard, model, version, live, demand };
+  return { shard, model, version, live, demand, retained };
 }
 
 function sizeOf(shard: ModelShard, version: ShardVersion): number {

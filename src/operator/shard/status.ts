@@ -44,6 +44,8 @@ export interface ShardWorld {
   readonly locations: ReadonlyMap<string, Location>;
   /** The operator has listened for long enough to call a validator silent. */
   readonly listening: boolean;
+  /** Number of chunks of the best and the pinned version that holders keep in addition. */
+  readonly retainedChunks?: number;
   /** No validator has the shard's version any more. */
   readonly isLost?: boolean;
   /** All validators of the network are stopped, and keep their volumes. */
@@ -90,6 +92,10 @@ export function shardStatus(world: ShardWorld): ModelShardStatus {
     existing: world.existing,
     failed: world.failed,
   });
+  const retainedChunks = Math.max(
+    world.retainedChunks ?? 0,
+    input.isRetainedUnknown ? (before?.retainedChunks ?? 0) : 0,
+  );
   const { held, wanted } = progressOf(holders, input);
   const desiredConditions = shardConditions({
     ...world,
@@ -106,6 +112,7 @@ export function shardStatus(world: ShardWorld): ModelShardStatus {
     ...(version === undefined || chunks === undefined
       ? {}
       : { versionCid: version.cid, chunks, bytes: bytesOf(version, chunks), copied: `${held}/${wanted}` }),
+    ...(retainedChunks === 0 ? {} : { retainedChunks }),
     holders: [...holders],
     availableReplicas: available,
     ...(replicatedCid === undefined ? {} : { replicatedCid }),
@@ -116,8 +123,11 @@ export function shardStatus(world: ShardWorld): ModelShardStatus {
 function holdersInput(world: ShardWorld): HoldersInput {
   const { shard, version, assignment, copies, existing, failed, listening, locations } = world;
   const [from, to] = version === undefined ? [0, 0] : chunksOfShard(shard, version);
+  const { holders = [], retainedChunks = 0 } = shard.status ?? {};
   return {
-    before: shard.status?.holders ?? [],
+    before: holders,
+    isRetainedUnknown:
+      !listening && retainedChunks > 0 && holders.some(({ node }) => existing.has(node) && !copies.has(node)),
     wanted: assignment.wanted,
     isPlaced: assignment.isPlaced,
     replicas: shard.spec.replicas,

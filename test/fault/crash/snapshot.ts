@@ -66,8 +66,13 @@ async function charterIn(object: ConfigMap, namespace: string, record: ConfigMap
   };
 }
 
-/** Fields of Pods and PersistentVolumeClaims. Other tests may create a default StorageClass. */
-const CHOSEN_BY_CLUSTER = { nodeName: undefined, storageClassName: undefined };
+/** Fields of Pods, Services and PersistentVolumeClaims. Other tests may create a default StorageClass. */
+const CHOSEN_BY_CLUSTER = {
+  nodeName: undefined,
+  clusterIP: undefined,
+  clusterIPs: undefined,
+  storageClassName: undefined,
+};
 
 function normalised({ kind, metadata, ...rest }: Existing<KubeObject>): unknown {
   const { labels, annotations = {}, finalizers, ownerReferences = [], deletionTimestamp } = metadata;
@@ -110,6 +115,8 @@ const MOVING = [
     'podUid',
     'nodeName',
     'version',
+    'servedVersion',
+    'metrics',
     'loss',
     'accuracy',
     'divergence',

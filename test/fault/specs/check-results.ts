@@ -1,4 +1,4 @@
-import { REASONS, ValidatorFleetSpec } from '../../../src/api/index.ts';
+import { REASONS, serviceName, ValidatorFleetSpec } from '../../../src/api/index.ts';
 import { parseQuantity, sameQuantity } from '../../../src/base/index.ts';
 import type { Any } from './cluster.ts';
 import type { Snapshot } from './snapshot.ts';
@@ -149,6 +149,8 @@ function modelProblems(snapshot: Snapshot, model: Any): readonly string[] {
   const mine = snapshot.of('modelshards').filter((shard) => isOwnedBy(shard, model));
   const is = mine.map(({ spec }) => `${spec.index}/${spec.of}x${spec.replicas}`).toSorted();
   const should = Array.from({ length: count }, (_, index) => `${index}/${count}x${replicas}`).toSorted();
+  const service = snapshot.get('services', serviceName(name));
+  if (isReady(model) && (service === undefined || !isOwnedBy(service, model))) return [`model ${name} has no Service`];
   // A name conflict is reported by the model's condition.
   if (is.join() === should.join() || !isReady(model)) return [];
   return [`model ${name} has shards ${is.join(' ')} and should have ${should.join(' ')}`];

@@ -318,6 +318,13 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
   'Model.learning.stopAtTarget': { valid: [true], alongside: { 'learning.target': { value: '0.5' } } },
   'Model.learning.target.metric': { valid: ['loss'], alongside: { 'learning.target.value': '0.5' } },
   'Model.learning.target.value': { valid: ['0.5', '1'], nonsense: ['1.5', 'all', '', '95%'] },
+  'Model.serving.version': { valid: ['best', 'latest', CID], nonsense: ['newest', '500', 'Best'] },
+  'Model.serving.apiKeySecretRef.name': objectName,
+  'Model.serving.apiKeySecretRef.key': {
+    valid: ['token'],
+    nonsense: ['a/b', 'a b'],
+    alongside: { 'serving.apiKeySecretRef.name': BROUGHT.shapeless },
+  },
   'Model.versions.quorum': { valid: ['3/4', '1/1'], nonsense: ['1/2', '4/3', '2', '0/1', 'most', '2/0'] },
   'ModelShard.modelRef.name': objectName,
   'ModelShard.index': { valid: [1] },

@@ -64,9 +64,12 @@ export class Snapshot {
 const nameOf = (plural: Plural, { metadata, spec }: Any): string =>
   `${plural}/${plural === 'stakekeyreservations' ? spec.nodeRef.name : metadata.name}`;
 
+/** Fields of specs that differ between equal objects. */
+const VARYING = ['nodeName', 'volumeName', 'publicKey', 'nodeRef', 'clusterIP', 'clusterIPs'];
+
 function normalised(plural: Plural, object: Any, nodes: ReadonlyMap<string, Any>): unknown {
   const { labels, annotations, ownerReferences = [] } = object.metadata;
-  const { nodeName: _, volumeName: __, publicKey: ___, nodeRef: ____, ...spec } = object.spec ?? {};
+  const spec = Object.fromEntries(Object.entries(object.spec ?? {}).filter(([field]) => !VARYING.includes(field)));
   return {
     labels,
     owners: ownerReferences.map(({ kind, name }: Any) => `${kind}/${name}`),

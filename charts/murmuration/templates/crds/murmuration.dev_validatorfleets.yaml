@@ -645,6 +645,10 @@ spec:
                           accuracy:
                             type: string
                             maxLength: 32
+                          r2:
+                            description: R² of a regression model, which has no accuracy.
+                            type: string
+                            maxLength: 32
                           divergence:
                             type: string
                             maxLength: 32

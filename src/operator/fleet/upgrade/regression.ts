@@ -1,4 +1,4 @@
-import { findCondition, NODE_CONDITIONS, REASONS, type ValidatorFleetStatus } from '../../../api/index.ts';
+import { findCondition, metricOf, NODE_CONDITIONS, REASONS, type ValidatorFleetStatus } from '../../../api/index.ts';
 import type { Model } from '../../kinds.ts';
 import { isFresh, modelReport } from '../../network/received-report.ts';
 import { formatMeasurement, mean } from '../../reconcile/numbers.ts';
@@ -26,7 +26,7 @@ export const REGRESSION_GRACE_MS: Readonly<Record<Regression['reason'], number>>
 export const UNREADY_MS = 300_000;
 /** What a validator measures does not count until its pod is this old. */
 const SETTLING_MS = 60_000;
-/** Accuracy may fall by this much: a restart loses a little training, and measurements vary. */
+/** Accuracy, or the R² of a regression model, may fall by this much: a restart loses a little training, and measurements vary. */
 const ACCURACY_MARGIN = 0.05;
 /** Divergence may grow by this factor, and in any case by this much. */
 const DIVERGENCE_FACTOR = 3;
@@ -50,12 +50,13 @@ export function measurementsOf(models: readonly Model[]): ModelMeasurements {
     .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
     .slice(0, 64)
     .map(({ metadata, status }) => {
-      const { accuracy, divergence } = status ?? {};
+      const { accuracy, divergence, metrics: { r2 } = {} } = status ?? {};
       const uncertified = uncertifiedOf({ status });
       return {
         model: metadata.name,
         generation: metadata.generation ?? 0,
         ...(accuracy === undefined ? {} : { accuracy }),
+        ...(r2 === undefined ? {} : { r2 }),
         ...(divergence === undefined ? {} : { divergence }),
         ...(uncertified === undefined ? {} : { uncertified }),
       };
@@ -145,18 +146,24 @@ function reportsOf(
 function accuracyFall(
   world: Pick<FleetWorld, 'received' | 'now'>,
   model: Model,
-  { accuracy }: Earlier,
+  earlier: Earlier,
   updated: readonly FleetMember[],
 ): Finding | undefined {
-  if (accuracy === undefined) return undefined;
+  const [metric, title] =
+    earlier.accuracy === undefined ? (['r2', 'R²'] as const) : (['accuracy', 'accuracy'] as const);
+  const before = earlier[metric];
+  if (before === undefined) return undefined;
   const [worst] = reportsOf(world, model, updated)
-    .flatMap(({ name, report }) => (report.accuracy === null ? [] : [{ name, accuracy: report.accuracy }]))
-    .toSorted((a, b) => a.accuracy - b.accuracy);
-  if (worst === undefined || worst.accuracy >= Number(accuracy) - ACCURACY_MARGIN) return undefined;
-  const now = formatMeasurement(worst.accuracy) ?? '0';
+    .flatMap(({ name, report }) => {
+      const value = metricOf(report, metric);
+      return value === undefined ? [] : [{ name, value }];
+    })
+    .toSorted((a, b) => a.value - b.value);
+  if (worst === undefined || worst.value >= Number(before) - ACCURACY_MARGIN) return undefined;
+  const now = formatMeasurement(worst.value) ?? '0';
   return {
     reason: 'AccuracyFell',
-    message: `The accuracy of model ${model.metadata.name} is ${now} on ${worst.name}. Before the update it was at least ${accuracy}.`,
+    message: `The ${title} of model ${model.metadata.name} is ${now} on ${worst.name}. Before the update it was at least ${before}.`,
   };
 }
 

@@ -1,10 +1,11 @@
-import { CHARTER_FILE } from '../../../../src/api/index.ts';
-import type { Existing, KubeObject, Pod } from '../../../../src/kube/index.ts';
+import { CHARTER_FILE, serviceName } from '../../../../src/api/index.ts';
+import type { Existing, KubeObject, Pod, Service } from '../../../../src/kube/index.ts';
 import { controllerOf } from '../../../../src/kube/index.ts';
 import { planFleet } from '../../../../src/operator/fleet/plan.ts';
 import { fleetStatus } from '../../../../src/operator/fleet/status.ts';
 import type { Model, ModelShard, StakeKeyReservation, ValidatorNode } from '../../../../src/operator/kinds.ts';
 import { planModel } from '../../../../src/operator/model/plan.ts';
+import { planService } from '../../../../src/operator/model/service.ts';
 import { modelStatus } from '../../../../src/operator/model/status.ts';
 import { CHARTER_CONTENT, CHARTER_SEQ, charterLabels } from '../../../../src/operator/network/charter-record.ts';
 import { contentDigest, planCharter } from '../../../../src/operator/network/plan.ts';
@@ -184,6 +185,8 @@ export class CrashOperator {
     if (model === undefined) return;
     const shards = seen.list<ModelShard>('ModelShard');
     this.#perform(planModel({ model, shards, namespaceTerminating: false }), pass);
+    const service = seen.get<Service>('Service', serviceName(name));
+    this.#perform(planService({ model, service, namespaceTerminating: false }), pass);
     const all = this.#heardAll(seen);
     const learners = seen.list<ValidatorNode>('ValidatorNode').map(({ metadata, spec }) => ({
       node: metadata.name,
@@ -191,10 +194,11 @@ export class CrashOperator {
       leaving: metadata.deletionTimestamp !== undefined,
       received: all.get(metadata.name),
     }));
+    const voters = learners.filter(({ leaving }) => !leaving).map(({ node, weight }) => ({ stakeKey: node, weight }));
     const version = all.size === 0 ? undefined : { ...VERSION, voters: 4, at: NOW };
     this.#setStatus(
       model,
-      modelStatus({ model, now: seen.now, learners, shards, version, listening: true, curve: [] }),
+      modelStatus({ model, now: seen.now, learners, shards, version, voters, listening: true, curve: [] }),
     );
   }
 

@@ -16,7 +16,7 @@ const ROUND_MS = 500;
 const WOKEN_BY: Readonly<Record<string, readonly string[]>> = {
   ValidatorFleet: ['ValidatorFleet', 'ValidatorNode', 'ModelShard', 'Pod', 'PodDisruptionBudget'],
   ValidatorNode: ['Model', 'ModelShard', 'ConfigMap'],
-  Model: ['Model', 'ModelShard', 'ValidatorNode', 'Pod'],
+  Model: ['Model', 'ModelShard', 'ValidatorNode', 'Pod', 'Service'],
   shards: ['Model', 'ModelShard', 'ValidatorNode', 'Pod'],
   StakeKeyReservation: ['StakeKeyReservation', 'ValidatorNode'],
   network: ['Model', 'ModelShard', 'ValidatorNode', 'Pod', 'ConfigMap'],

@@ -57,3 +57,15 @@ it('finds validators that do not become ready, unless the update cannot be the r
   const alone = { type: 'Learning', status: 'False', reason: 'LearnsAlone', message: 'Nobody takes its model.' };
   expect(found({ validator: member([{ type: 'Ready', status: 'True' }, alone]) })).toBe('ModelsDiverge');
 });
+
+it('judges a regression model by its R²', () => {
+  const before = measurementsOf([model({ metrics: { r2: '0.8' } })]);
+  const after = (r2: number) => {
+    const last = receivedReport('flock-3', NOW);
+    const models = [{ uid: 'm', age: 1_000, loss: 0.1, accuracy: null, divergence: null, metrics: { r2 } }];
+    const world = { models: [model({})], received: () => ({ ...last, report: { ...last.report, models } }), now: NOW };
+    return findRegression(world, [member()], before)?.message;
+  };
+  expect(after(0.78)).toBeUndefined();
+  expect(after(0.5)).toBe('The R² of model digits is 0.5 on flock-3. Before the update it was at least 0.8.');
+});

@@ -1,0 +1,137 @@
+import { REASONS } from '../../api/index.ts';
+import { errorMessage } from '../../base/index.ts';
+import { type Client, KubeError, Secret } from '../../kube/index.ts';
+import { apiKeyDigestOf, type CharterModel } from '../../membership/index.ts';
+import type { Model } from '../kinds.ts';
+
+/** Shorter keys could be guessed from their digest, which all members of the network know. */
+const MIN_KEY_LENGTH = 16;
+/** How often a Secret is read. The operator watches only its own Secrets. */
+const READ_EVERY_MS = 30_000;
+/** How often while it has no usable key. */
+const RETRY_MS = 5_000;
+
+/** The result of reading a model's API key. It never contains the key. */
+export type ApiKeyState =
+  | { readonly is: 'valid'; readonly digest: string }
+  | { readonly is: 'wrong'; readonly reason: 'ApiKeyMissing' | 'ApiKeyInvalid'; readonly message: string }
+  /** The API server did not say what the Secret contains. */
+  | { readonly is: 'unknown'; readonly message: string };
+
+type SecretRef = NonNullable<NonNullable<Model['spec']['serving']>['apiKeySecretRef']>;
+
+interface Reading {
+  readonly ref: SecretRef;
+  readonly state: ApiKeyState;
+  /** Monotonic ms. */
+  readonly dueAt: number;
+}
+
+const isSameRef = (a: SecretRef | undefined, b: SecretRef): boolean => a?.name === b.name && a.key === b.key;
+
+/** The digests of the API keys of all Models. The controller of Models reads them, and that of networks writes them into charters. */
+export class ApiKeys {
+  /** By uid of the Model. */
+  readonly #readings = new Map<string, Reading>();
+  readonly #monotonic: () => number;
+
+  constructor(monotonic: () => number) {
+    this.#monotonic = monotonic;
+  }
+
+  /**
+   * Reads the model's Secret if that is due.
+   * @returns undefined if the spec names no key. `againInMs` says when to call this again
+   */
+  async refresh(
+    client: Pick<Client, 'find'>,
+    model: Model,
+  ): Promise<{ readonly state: ApiKeyState; readonly isChanged: boolean; readonly againInMs: number } | undefined> {
+    const { uid = '', namespace = '' } = model.metadata;
+    const ref = model.spec.serving?.apiKeySecretRef;
+    if (ref === undefined) {
+      this.forget(uid);
+      return undefined;
+    }
+    const last = this.#readingOf(uid, ref);
+    const left = (last?.dueAt ?? 0) - this.#monotonic();
+    if (last !== undefined && left > 0) return { state: last.state, isChanged: false, againInMs: Math.ceil(left) };
+    const state = await client.find(Secret, { namespace, name: ref.name }).then(
+      (secret) => checkKey(uid, ref, secret),
+      (error: unknown) => unreadable(ref, error),
+    );
+    const againInMs = state.is === 'valid' ? READ_EVERY_MS : RETRY_MS;
+    this.#readings.set(uid, { ref, state, dueAt: this.#monotonic() + againInMs });
+    return { state, isChanged: JSON.stringify(state) !== JSON.stringify(last?.state), againInMs };
+  }
+
+  /**
+   * The digests for a charter, by uid. Without one, validators refuse all requests for a model that needs a key.
+   * @param recorded the models of the last charter. Their digests stay until their Secrets have been read
+   */
+  digests(models: readonly Model[], recorded: readonly CharterModel[]): ReadonlyMap<string, string> {
+    return new Map(
+      models.flatMap(({ metadata: { uid = '' }, spec }) => {
+        const ref = spec.serving?.apiKeySecretRef;
+        const state = ref && this.#readingOf(uid, ref)?.state;
+        if (ref === undefined || state?.is === 'wrong') return [];
+        const last = recorded.find((one) => one.uid === uid && isSameRef(one.spec.serving?.apiKeySecretRef, ref));
+        const digest = state?.is === 'valid' ? state.digest : last?.apiKeyDigest;
+        return digest === undefined ? [] : [[uid, digest] as const];
+      }),
+    );
+  }
+
+  forget(uid: string): void {
+    this.#readings.delete(uid);
+  }
+
+  /** For an operator that no longer leads: keys can be rotated before it leads again. */
+  forgetAll(): void {
+    this.#readings.clear();
+  }
+
+  #readingOf(uid: string, ref: SecretRef): Reading | undefined {
+    const reading = this.#readings.get(uid);
+    return isSameRef(reading?.ref, ref) ? reading : undefined;
+  }
+}
+
+const CLOSED = 'Until then, validators refuse all requests for predictions.';
+
+function checkKey(uid: string, { name, key }: SecretRef, secret: Secret | undefined): ApiKeyState {
+  const wrong = (reason: 'ApiKeyMissing' | 'ApiKeyInvalid', message: string): ApiKeyState => ({
+    is: 'wrong',
+    reason,
+    message: `${message} ${CLOSED}`,
+  });
+  if (secret === undefined) {
+    const create = `kubectl create secret generic ${name} --from-file=${key}=FILE`;
+    return wrong(REASONS.ApiKeyMissing, `Secret ${name} with the API key does not exist. Create it: ${create}.`);
+  }
+  const { data = {} } = secret;
+  if (!Object.hasOwn(data, key))
+    return wrong(
+      REASONS.ApiKeyMissing,
+      `Secret ${name} has no key ${key}. Add it, or correct serving.apiKeySecretRef.key.`,
+    );
+  const apiKey = Buffer.from(data[key] ?? '', 'base64')
+    .toString()
+    .trim();
+  if (apiKey.length >= MIN_KEY_LENGTH && /^[\x20-\x7e]+$/.test(apiKey))
+    return { is: 'valid', digest: apiKeyDigestOf(uid, apiKey) };
+  return wrong(
+    REASONS.ApiKeyInvalid,
+    `The API key in Secret ${name} must be one line of at least ${MIN_KEY_LENGTH} printable ASCII characters. ` +
+      'Replace it, for example with the output of openssl rand -hex 32.',
+  );
+}
+
+function unreadable({ name }: SecretRef, error: unknown): ApiKeyState {
+  if (!(error instanceof KubeError)) throw error;
+  const why = errorMessage(error).slice(0, 1_000);
+  return {
+    is: 'unknown',
+    message: `Secret ${name} cannot be read, so validators keep the last API key, if they have one: ${why}`,
+  };
+}

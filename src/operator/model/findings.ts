@@ -1,0 +1,20 @@
+import type { ServingPolicy } from '../../api/index.ts';
+import type { DesiredCondition } from '../reconcile/conditions.ts';
+import type { ServedStatus } from './served-version.ts';
+import type { TargetProgress } from './target-progress.ts';
+import type { VersionStatus } from './version-status.ts';
+import type { ModelWorld, RecentReport } from './world.ts';
+
+/** The world, and the parts of the new status that the conditions follow from. */
+export interface Findings extends ModelWorld {
+  /** The reports that are about the current spec and data. */
+  readonly reports: readonly RecentReport[];
+  readonly goal: TargetProgress;
+  readonly versions: VersionStatus;
+  readonly policy: ServingPolicy;
+  readonly served: ServedStatus;
+  /** Absent for a model without validation rows. */
+  readonly improving: DesiredCondition | undefined;
+  /** The operator has just started and the last status still applies, so missing reports change nothing. */
+  readonly isWaiting: boolean;
+}

@@ -1,0 +1,63 @@
+import { type Condition, DEFAULT_PATIENCE, findCondition, REASONS, type ServingPolicy } from '../../api/index.ts';
+import { median } from '../../trust/index.ts';
+import type { Model } from '../kinds.ts';
+import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
+import { unchangedCondition } from '../reconcile/reported-conditions.ts';
+import type { FindMajority } from './majority.ts';
+import { isTrainingStopped } from './target-progress.ts';
+
+/** Message of condition Learning while `learning.earlyStopping` pauses the training. */
+export const EARLY_STOPPED =
+  'Training has stopped because it no longer improves the model and learning.earlyStopping is set. ' +
+  'To continue, raise its patience or remove it.';
+
+const NOT_COMPARED = unknownCondition(
+  'Improving',
+  REASONS.NoVersion,
+  'No certified version has been measured on the validation rows yet.',
+);
+
+/**
+ * Whether training still finds better versions; undefined for a model without validation rows.
+ * @param isOutdated the recorded condition is about other data, or about weights that are gone
+ */
+export function improvingCondition(
+  model: Model,
+  policy: ServingPolicy,
+  majority: FindMajority,
+  isOutdated: boolean,
+): DesiredCondition | undefined {
+  const { data, learning } = model.spec;
+  const { earlyStopping } = learning;
+  if (policy.kind === 'latest' && earlyStopping === undefined && data.split.validationRows === undefined)
+    return undefined;
+  const patience = earlyStopping?.patience ?? DEFAULT_PATIENCE;
+  const found = majority(({ certified, best }) => {
+    if (certified === undefined) return undefined;
+    return best === undefined ? 'unknown' : certified.age - best.updates >= patience ? 'plateau' : 'improving';
+  });
+  if (found === undefined && !isOutdated && findCondition(model, 'Improving') !== undefined)
+    return unchangedCondition(model, 'Improving');
+  if (found === undefined || found.claim === 'unknown') return NOT_COMPARED;
+  const updates = median(found.reports.map(({ report, weight }) => ({ value: report.best?.updates ?? 0, weight })));
+  const best = `The best version so far has ${Math.round(updates)} updates.`;
+  if (found.claim === 'improving') return trueCondition('Improving', REASONS.Reconciled, best);
+  const advice = earlyStopping === undefined ? ' To stop training at this point, set learning.earlyStopping: {}.' : '';
+  return falseCondition(
+    'Improving',
+    REASONS.Plateau,
+    `Training has stopped helping: the loss on the validation rows has not fallen for ${patience} updates or more. ${best}${advice}`,
+  );
+}
+
+/** Whether validators have paused the training because it no longer improves the model. */
+export const isEarlyStopped = (
+  { spec }: Pick<Model, 'spec'>,
+  improving: Pick<Condition, 'reason'> | undefined,
+): boolean => spec.learning.earlyStopping !== undefined && improving?.reason === REASONS.Plateau;
+
+/** Why validators have paused the training of a Model, according to its status; undefined if they have not. */
+export function whyPaused(model: Model): 'TargetReached' | 'EarlyStopped' | undefined {
+  if (isTrainingStopped(model, model.status ?? {})) return REASONS.TargetReached;
+  return isEarlyStopped(model, findCondition(model, 'Improving')) ? REASONS.EarlyStopped : undefined;
+}

@@ -1,0 +1,22 @@
+import { METRIC_NAMES, type Metrics, type ModelStatus, metricOf, worstOf } from '../../api/index.ts';
+import type { ModelReport } from '../../overlay/index.ts';
+import { formatMeasurement } from '../reconcile/numbers.ts';
+
+/** For each metric that a validator reports, the worst value of all. */
+export function worstMetrics(reports: readonly ModelReport[]): Metrics {
+  return Object.fromEntries(
+    METRIC_NAMES.flatMap((name) => {
+      const values = reports.flatMap((report) => metricOf(report, name) ?? []);
+      return values.length === 0 ? [] : [[name, worstOf(name, values)]];
+    }),
+  );
+}
+
+/** Metrics as text for a status; undefined if there are none. */
+export function formatMetrics(metrics: Metrics): ModelStatus['metrics'] {
+  const entries = METRIC_NAMES.flatMap((name) => {
+    const text = formatMeasurement(metrics[name]);
+    return text === undefined ? [] : [[name, text] as const];
+  });
+  return entries.length === 0 ? undefined : Object.fromEntries(entries);
+}

@@ -1,0 +1,71 @@
+import { LABELS, PORTS, REASONS, serviceName } from '../../api/index.ts';
+import { controllerOf, difference, type Existing, ownerReference, Service } from '../../kube/index.ts';
+import type { Model } from '../kinds.ts';
+import { DEFAULT_VERSION, managed, validatorsOf } from '../labels.ts';
+import { type Action, adoption } from '../reconcile/action.ts';
+import type { Refusal } from '../reconcile/refusal.ts';
+import { type DefaultVersion, defaultVersionOf } from './default-version.ts';
+import { isRestored } from './plan.ts';
+
+/** A Model and the Service with its name at one moment. */
+export interface ModelService {
+  readonly model: Existing<Model>;
+  readonly service: Existing<Service> | undefined;
+  readonly namespaceTerminating: boolean;
+}
+
+const isOwn = (service: Service, model: Model): boolean => controllerOf(service)?.uid === model.metadata.uid;
+
+/** What an unset `serving.version` means, with the copy on the Service taken into account. */
+export function rememberedDefault({ model, service }: ModelService): DefaultVersion {
+  const own = service !== undefined && isOwn(service, model) ? service : undefined;
+  return defaultVersionOf(model, own?.metadata.annotations?.[DEFAULT_VERSION]);
+}
+
+/** Creates the Service of a Model, and reverts changes of the fields that the operator sets. A foreign Service is not touched. */
+export function planService(world: ModelService): readonly Action[] {
+  const { model, service, namespaceTerminating } = world;
+  if (model.metadata.deletionTimestamp !== undefined || namespaceTerminating) return [];
+  const object = buildService(model, rememberedDefault(world));
+  if (service === undefined) return [{ do: 'create', kind: Service, object }];
+  if (service.metadata.deletionTimestamp !== undefined) return [];
+  if (isRestored(service, model)) return [adoption(Service, service, model)];
+  return isOwn(service, model) && difference(object, service) !== undefined
+    ? [{ do: 'apply', kind: Service, object }]
+    : [];
+}
+
+/** The error if a foreign Service has the name. */
+export function takenService({ model, service }: ModelService): readonly Refusal[] {
+  if (service === undefined || isOwn(service, model) || isRestored(service, model)) return [];
+  const message = `Service ${service.metadata.name} exists, but does not belong to this Model. Delete it, or create the Model with another name.`;
+  return [{ reason: REASONS.NameTaken, message }];
+}
+
+/** The URL for predictions inside the cluster. */
+export const predictUrl = ({ metadata: { name, namespace } }: Model): string =>
+  `http://${serviceName(name)}.${namespace}.svc:${PORTS.http}/v1/models/${name}:predict`;
+
+/**
+ * The Service selects all ready validators of the network. One that cannot answer forwards the request, so the endpoints are right
+ * without the operator. The type is not set, so that users can change it.
+ */
+function buildService(model: Model, defaultVersion: DefaultVersion): Service {
+  const { name, namespace } = model.metadata;
+  const { network } = model.spec;
+  return {
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: {
+      name: serviceName(name),
+      ...(namespace === undefined ? {} : { namespace }),
+      labels: { ...managed, [LABELS.model]: name, [LABELS.network]: network },
+      annotations: { [DEFAULT_VERSION]: defaultVersion },
+      ownerReferences: [ownerReference(model)],
+    },
+    spec: {
+      selector: validatorsOf(network),
+      ports: [{ name: 'http', port: PORTS.http, targetPort: 'http', protocol: 'TCP' }],
+    },
+  };
+}

@@ -1,0 +1,83 @@
+import { findCondition, REASONS, type Reason } from '../../api/index.ts';
+import { isFresh } from '../network/received-report.ts';
+import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
+import { unchangedCondition } from '../reconcile/reported-conditions.ts';
+import type { Findings } from './findings.ts';
+import { counts, isScaledToZero } from './world.ts';
+
+/** Time that validators get to find a pinned version among their own and those of their neighbours. */
+const FIND_VERSION_MS = 30_000;
+
+/** Reasons of Serving that are errors in the spec or in its Secret. They are reasons of Ready too. */
+export const WRONG_SERVING: ReadonlySet<Reason> = new Set([
+  REASONS.ApiKeyMissing,
+  REASONS.ApiKeyInvalid,
+  REASONS.VersionNotFound,
+]);
+
+/** Whether requests to the Service of a Model are answered as its spec says. */
+export function servingCondition(found: Findings): DesiredCondition {
+  const { model, apiKey, serviceRefusal, reports, isWaiting } = found;
+  if (apiKey?.is === 'wrong') return falseCondition('Serving', apiKey.reason, apiKey.message);
+  const outdated = outdatedValidators(found);
+  if (outdated !== undefined) return outdated;
+  const pin = unknownPin(found);
+  if (pin?.status === 'False') return pin;
+  if (serviceRefusal !== undefined) return falseCondition('Serving', serviceRefusal.reason, serviceRefusal.message);
+  if (isScaledToZero(found))
+    return falseCondition(
+      'Serving',
+      REASONS.ScaledToZero,
+      `The validators of network ${model.spec.network} are scaled to zero.`,
+    );
+  if (reports.length === 0) {
+    if (isWaiting) return unchangedCondition(model, 'Serving');
+    return unknownCondition(
+      'Serving',
+      REASONS.NoReports,
+      'No validator is reporting on the current spec of this model.',
+    );
+  }
+  if (pin !== undefined) return pin;
+  if (apiKey?.is === 'unknown') return unknownCondition('Serving', REASONS.ApiKeyUnreadable, apiKey.message);
+  // Validators up to release 0.2.0 do not say what they serve. They answer once they have measured their weights.
+  return reports.some(({ report }) => report.serves !== undefined || report.loss !== null)
+    ? trueCondition('Serving', REASONS.Reconciled, 'Validators answer requests for predictions.')
+    : falseCondition('Serving', REASONS.Pending, 'No validator has loaded the model yet.');
+}
+
+/** Validators up to release 0.2.0 know neither API keys nor pinned versions. Their reports name no format of manifests. */
+function outdatedValidators({ model, policy, learners, now }: Findings): DesiredCondition | undefined {
+  const hasKey = model.spec.serving?.apiKeySecretRef !== undefined;
+  if (!hasKey && policy.kind !== 'pinned') return undefined;
+  const old = learners
+    .filter(counts)
+    .filter(({ received }) => isFresh(received, now) && received.report.manifests === undefined);
+  if (old.length === 0) return undefined;
+  const effect = hasKey ? 'answer requests without the API key' : 'do not answer with the pinned version';
+  return falseCondition(
+    'Serving',
+    REASONS.ValidatorsOutdated,
+    `${old.length} validators, such as ${old[0]?.node}, run release 0.2.0 or earlier and ${effect}. Upgrade them.`,
+  );
+}
+
+/** The condition while no validator knows the pinned version as certified: Unknown at first, then False. */
+function unknownPin({ model, policy, reports, versions, served, now }: Findings): DesiredCondition | undefined {
+  if (policy.kind !== 'pinned' || reports.length === 0) return undefined;
+  const { cid } = policy;
+  if (cid === versions.version?.cid || reports.some(({ report }) => report.pinned?.cid === cid)) return undefined;
+  const before = findCondition(model, 'Serving');
+  const isCurrent = before !== undefined && before.observedGeneration === model.metadata.generation;
+  const isLooking = before?.status === 'Unknown' && before.reason === REASONS.InProgress;
+  const isOver = isLooking && now - Date.parse(before.lastTransitionTime) >= FIND_VERSION_MS;
+  if (!isCurrent || !(isOver || before.reason === REASONS.VersionNotFound))
+    return unknownCondition('Serving', REASONS.InProgress, `Validators are looking for version ${cid}.`);
+  const known = (served.bestVersion ?? versions.version)?.cid;
+  return falseCondition(
+    'Serving',
+    REASONS.VersionNotFound,
+    `No validator has ${cid} as a certified version of this model. Only the last versions.keep versions and the best one are kept. ` +
+      `Set serving.version to best${known === undefined ? '' : `, or to a version that is stored, such as ${known}`}.`,
+  );
+}

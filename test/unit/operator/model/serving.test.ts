@@ -1,0 +1,186 @@
+import { describe, expect, it } from 'vitest';
+import { DEFAULT_PATIENCE, findCondition, Model, type ModelStatus } from '../../../../src/api/index.ts';
+import { modelEvents } from '../../../../src/operator/model/events.ts';
+import { whyPaused } from '../../../../src/operator/model/improving.ts';
+import { type Learner, type ModelWorld, modelStatus } from '../../../../src/operator/model/status.ts';
+import { nodeStatus } from '../../../../src/operator/node/status.ts';
+import type { ModelReport } from '../../../../src/overlay/index.ts';
+import { Cluster, NOW, nodeOf, receivedReport } from '../cluster.ts';
+
+const UID = 'uid-model';
+const cid = (letter: string): string => `bafy${letter.repeat(55)}`;
+const NEWEST = { cid: cid('n'), age: 1000, chunks: 6, bytes: 60, at: NOW, voters: 4 };
+const BEST = { cid: cid('b'), age: 500, updates: 200, metrics: { accuracy: 0.8 } };
+const PINNED = { cid: cid('p'), age: 700, updates: 700 };
+
+function model(spec: object = {}, status?: ModelStatus): Model {
+  const parsed = Model.parse({
+    apiVersion: 'murmuration.dev/v1alpha1',
+    kind: 'Model',
+    metadata: { name: 'churn', namespace: 'garden', uid: UID, generation: 1 },
+    spec: { data: { source: { builtin: 'digits' } }, ...spec },
+  });
+  return { ...parsed, ...(status === undefined ? {} : { status }) };
+}
+
+/** A validator that last trained two minutes ago. */
+function learner(node: string, more: Partial<ModelReport>, ofRelease: object = { manifests: 2 }): Learner {
+  const one = {
+    uid: UID,
+    generation: 1,
+    age: 1000,
+    loss: 0.5,
+    accuracy: 0.7,
+    divergence: 0,
+    certified: NEWEST,
+    ...more,
+  };
+  const base = receivedReport(node, NOW);
+  const report = { ...base.report, ...ofRelease, models: [one] };
+  return { node, weight: 1, leaving: false, received: { ...base, report, trainedAt: new Map([[UID, NOW - 120_000]]) } };
+}
+/** Three validators that agree, and a fourth. */
+const four = (most: Partial<ModelReport>, last = most): readonly Learner[] => [
+  learner('d', last),
+  ...['a', 'b', 'c'].map((node) => learner(node, most)),
+];
+
+const judge = (of: Model, learners: readonly Learner[], more: Partial<ModelWorld> = {}): ModelStatus =>
+  modelStatus({ model: of, now: NOW, learners, shards: [], version: NEWEST, listening: true, curve: [], ...more });
+const is = (status: Pick<ModelStatus, 'conditions'>, type: string): string => {
+  const condition = findCondition({ status }, type);
+  return `${condition?.status} ${condition?.reason}`;
+};
+const servingBest = { best: BEST, serves: BEST.cid };
+
+describe('the served version', () => {
+  it('is the best one with its metrics, while status.version stays the newest', () => {
+    const status = judge(model(), four(servingBest));
+    expect(status.servedVersion).toEqual({ ...BEST, short: 'bafy…bbb', metrics: { accuracy: '0.8' } });
+    expect(status.version?.cid).toBe(NEWEST.cid);
+    expect(status.serving).toMatchObject({
+      policy: 'best',
+      service: 'churn-serving',
+      url: 'http://churn-serving.garden.svc:8080/v1/models/churn:predict',
+    });
+    expect(is(status, 'Serving')).toBe('True Reconciled');
+  });
+
+  it.each([
+    ['another version', { best: PINNED, serves: PINNED.cid }],
+    ['other numbers', { best: { ...BEST, updates: 1, metrics: { accuracy: 1, r2: 1 } }, serves: BEST.cid }],
+  ])('is not changed by one validator that reports %s, whatever its stake', (_, lie) => {
+    const learners = four(servingBest, lie).map((one) => (one.node === 'd' ? { ...one, weight: 1000 } : one));
+    expect(judge(model(), learners).servedVersion).toEqual(judge(model(), four(servingBest)).servedVersion);
+  });
+
+  it('stays while most validators are silent', () => {
+    const before = judge(model(), four(servingBest));
+    const learners = four({}, { best: PINNED }).map((one) =>
+      one.node === 'd' ? one : { ...one, received: undefined },
+    );
+    expect(judge(model({}, before), learners).servedVersion).toEqual(before.servedVersion);
+  });
+
+  it('is the newest one while manifests name no best version', () => {
+    const status = judge(model(), four({}));
+    expect(status.servedVersion).toMatchObject({ cid: NEWEST.cid, age: 1000, updates: 1000 });
+    expect(status.bestVersion).toBeUndefined();
+  });
+
+  it('is absent while the weights in training answer', () => {
+    expect(judge(model(), four({ serves: 'training' })).servedVersion).toBeUndefined();
+    expect(judge(model({ serving: { version: 'latest' } }), four(servingBest)).servedVersion).toBeUndefined();
+  });
+
+  it('is the pinned one, with an event, and the best one is still named', () => {
+    const before = judge(model(), four(servingBest));
+    const pinned = model({ serving: { version: PINNED.cid } }, before);
+    const status = judge(pinned, four({ best: BEST, pinned: PINNED, serves: PINNED.cid }));
+    expect([status.servedVersion?.cid, status.bestVersion?.cid]).toEqual([PINNED.cid, BEST.cid]);
+    expect(modelEvents(before, status)).toMatchObject([
+      { reason: 'ServedVersionChanged', note: expect.stringContaining(PINNED.cid) },
+    ]);
+  });
+});
+
+describe('condition Serving', () => {
+  it('reports a pinned version that no validator finds, after they have had time to look', () => {
+    const spec = { serving: { version: PINNED.cid } };
+    const at = (now: number, before?: ModelStatus) => {
+      const learners = four(servingBest).map((one) => ({ ...one, received: { ...one.received!, at: now } }));
+      return judge(model(spec, before), learners, { now });
+    };
+    const looking = at(NOW + 20_000, at(NOW));
+    expect([is(looking, 'Serving'), is(looking, 'Ready')]).toEqual(['Unknown InProgress', 'True Reconciled']);
+    const status = at(NOW + 40_000, at(NOW + 31_000, looking));
+    expect([is(status, 'Ready'), is(status, 'Stalled')]).toEqual(['False VersionNotFound', 'True VersionNotFound']);
+    expect(findCondition({ status }, 'Serving')?.message).toContain(`such as ${BEST.cid}`);
+  });
+
+  it('says that validators of an earlier release ignore the API key', () => {
+    const learners = [learner('old', {}, {}), learner('new', {})];
+    const status = judge(model({ serving: { apiKeySecretRef: { name: 'key' } } }), learners);
+    expect(is(status, 'Serving')).toBe('False ValidatorsOutdated');
+  });
+
+  it('reports a missing Service, which leaves the Model ready and without an address', () => {
+    const status = judge(model(), four({}), { serviceRefusal: { reason: 'NameTaken', message: 'Delete it.' } });
+    expect([is(status, 'Serving'), is(status, 'Ready')]).toEqual(['False NameTaken', 'True Reconciled']);
+    expect(status.serving).toEqual({ policy: 'best', defaultVersion: 'best' });
+  });
+});
+
+describe('condition Improving', () => {
+  const idleFor = (updates: number) => ({ best: BEST, certified: { ...NEWEST, age: BEST.updates + updates } });
+  const stopping = { learning: { earlyStopping: { patience: 800 } } };
+
+  it('becomes False exactly when the patience is used up', () => {
+    expect(is(judge(model(), four(idleFor(DEFAULT_PATIENCE - 1))), 'Improving')).toBe('True Reconciled');
+    expect(is(judge(model(), four(idleFor(DEFAULT_PATIENCE))), 'Improving')).toBe('False Plateau');
+    expect(is(judge(model(stopping), four(idleFor(799), idleFor(9000))), 'Improving')).toBe('True Reconciled');
+  });
+
+  it('is removed when the model has no validation rows any more', () => {
+    const latest = model({ serving: { version: 'latest' } }, judge(model(), four(servingBest)));
+    expect(findCondition({ status: judge(latest, four({})) }, 'Improving')).toBeUndefined();
+  });
+
+  it('explains a pause of the Model and its validators only with early stopping', () => {
+    expect(is(judge(model(), four(idleFor(DEFAULT_PATIENCE))), 'Learning')).toBe('False Stuck');
+    const status = judge(model(stopping), four(idleFor(800)));
+    expect(is(status, 'Learning')).toBe('False EarlyStopped');
+    expect(modelEvents(undefined, status).filter(({ type }) => type === 'Warning')).toEqual([]);
+    const cluster = new Cluster();
+    cluster.put(nodeOf('a') as never);
+    const world = cluster.nodeWorld('a', { received: learner('a', {}).received })!;
+    const paused = new Map([[UID, whyPaused(model(stopping, status))]]);
+    expect(is(nodeStatus(world, new Map(), paused), 'Learning')).toBe('False EarlyStopped');
+  });
+});
+
+describe('a regression model', () => {
+  const measured = (rmse: number, r2: number) => ({ accuracy: null, metrics: { rmse, r2 } });
+
+  it('has the worst value of each metric, and no accuracy, also if it had one before', () => {
+    const before = { ...judge(model(), four({})), observedGeneration: 0 };
+    const status = judge(model({ task: 'regression' }, before), four(measured(3, -0.2), measured(4, 0.9)));
+    expect(status.metrics).toEqual({ loss: '0.5', rmse: '4', r2: '-0.2' });
+    expect(status.accuracy).toBeUndefined();
+  });
+});
+
+describe('the warning about the learning rate', () => {
+  const warnings = (optimizer?: object) => judge(model({ learning: { optimizer } }), []).warnings;
+
+  it.each([[{ momentum: '0.9' }], [{ name: 'adam' }]])('is given for %j', (optimizer) => {
+    expect(warnings(optimizer)).toEqual([expect.stringContaining('learningRate is "0.3"')]);
+  });
+
+  it.each([[undefined], [{ decaySteps: 10 }], [{ momentum: '0.9', learningRate: '0.30' }]])(
+    'is not given for %j',
+    (optimizer) => {
+      expect(warnings(optimizer)).toBeUndefined();
+    },
+  );
+});
