@@ -4,6 +4,7 @@ import { encodeLearn, LEARN_PROTOCOL } from '../member-protocols.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import type { UserRows } from '../users/index.ts';
 import type { Versions } from '../versions/versions.ts';
+import { stopsEarly } from './early-stopping.ts';
 import { LearningCurves } from './learning-curves.ts';
 import { loadFiles, watchFiles } from './load-files.ts';
 import { ModelTask, type ModelTaskOptions } from './model-task.ts';
@@ -21,20 +22,26 @@ export interface Learning {
 }
 
 export interface LearningLinks {
-  readonly versions: () => Pick<Versions, 'catchUp' | 'advance' | 'latest'>;
+  readonly versions: () => Pick<Versions, 'catchUp' | 'advance' | 'latest' | 'stored' | 'reports'>;
   readonly userRows: Pick<UserRows, 'of' | 'dropInvalid'>;
 }
 
 export function buildLearning(context: ValidatorContext, links: LearningLinks): Learning {
   const { state, overlay, roster, neighbours, world, log } = context;
-  const options = modelTaskOptions(context, links, (uid) => pause.isPaused(uid));
-  const tasks = new ModelTasks((model, slot) => new ModelTask(model, slot, options), log);
+  const hasStopped = (uid: string): boolean => {
+    const task = tasks.get(uid);
+    if (task?.model.spec.learning.earlyStopping === undefined) return false;
+    return stopsEarly(task.model.spec, task.run, links.versions().stored.newest(uid)?.manifest);
+  };
+  const options = modelTaskOptions(context, links, (uid) => pause.isPaused(uid) || hasStopped(uid));
+  const tasks: ModelTasks = new ModelTasks((model, slot) => new ModelTask(model, slot, options), log);
   const pause: TrainingPause = new TrainingPause({
     self: overlay.peerId,
     members: roster.ids,
     report: (peer) => neighbours.report(peer),
     tasks: () => tasks.list(),
     certifiedAge: (uid) => links.versions().latest(uid)?.age,
+    best: (model) => links.versions().reports.of(model).best,
     monotonic: world.monotonic,
     log,
   });

@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import { judgeTarget, type MetricName, metricOf, type TargetState } from '../../api/index.ts';
+import { judgeTarget, type MetricName, meets, metricOf, type TargetState } from '../../api/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import type { ModelReport, Report } from '../../overlay/index.ts';
 import type { ModelTask } from './model-task.ts';
@@ -17,6 +17,8 @@ export interface TrainingPauseOptions {
   })[];
   /** Age of the newest certified version of a model. */
   readonly certifiedAge: (uid: string) => number | undefined;
+  /** The best version of a model; undefined if versions are not compared. */
+  readonly best?: (model: CharterModel) => ModelReport['best'];
   /** Milliseconds, never going back. */
   readonly monotonic: () => number;
   readonly log: Logger;
@@ -36,8 +38,8 @@ interface Judged {
  * Decides which models are not trained for now (`learning.stopAtTarget`). Training is paused while
  *
  * - every validator has reached the target, by its reports and by this validator's own measurement, and
- * - a version is certified that is at most `everyAge` updates older than the youngest model, or was trained since the target was
- *   reached. Otherwise a validator would go on alone, and drift away from what the others know.
+ * - a version was certified since the target was reached, or the best version reaches it. Where versions are not compared, one that
+ *   is at most `everyAge` updates older than the youngest model will do. Otherwise users would get a worse model than was measured.
  *
  * Each validator decides for itself. A member that reports a wrong accuracy can keep the others training, but cannot pause one
  * that has not reached the target.
@@ -80,8 +82,12 @@ export class TrainingPause {
       const certified = certifiedAge(model.uid);
       const youngest = Math.min(progress.age, ...this.#ages(model));
       const reachedAge = standing.reached ? (before?.reachedAge ?? progress.age) : undefined;
-      const isFetchable = (since: number): boolean =>
-        certified !== undefined && (youngest < certified + model.spec.versions.everyAge || certified >= since);
+      const best = this.#options.best?.(model);
+      const isGoodEnough =
+        best === undefined
+          ? youngest < (certified ?? 0) + model.spec.versions.everyAge
+          : meets(target, best.metrics?.[target.metric]);
+      const isFetchable = (since: number): boolean => certified !== undefined && (isGoodEnough || certified >= since);
       const isPaused = reachedAge !== undefined && (onSameData?.isPaused === true || isFetchable(reachedAge));
       this.#standings.set(model.uid, { data, target: named, standing, reachedAge, isPaused });
       if (isPaused === (last?.isPaused ?? false)) continue;

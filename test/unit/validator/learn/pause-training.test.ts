@@ -22,6 +22,8 @@ function resting(learning: object = { target, stopAtTarget: true }) {
     behind: 0,
     /** Of the content of the data. */
     digest: 'a',
+    /** Accuracy of the best version. */
+    best: undefined as number | undefined,
   };
   const pause = new TrainingPause({
     self: 'me',
@@ -36,6 +38,8 @@ function resting(learning: object = { target, stopAtTarget: true }) {
           },
     tasks: () => [{ model, progress: { age: world.age, accuracy: world.own }, sameData: { digest: world.digest } }],
     certifiedAge: () => world.certified,
+    best: () =>
+      world.best === undefined ? undefined : { cid: '', age: 500, updates: 500, metrics: { accuracy: world.best } },
     monotonic: () => world.now,
     log: silent,
   });
@@ -99,4 +103,11 @@ it('pauses with a version that was trained after the target was reached, whateve
 
 it.each([{}, { target }, { target, stopAtTarget: false }])('never pauses with %o', (learning) => {
   expect(resting({ target: undefined, ...learning }).look()).toBe(false);
+});
+
+it('goes on until the best version reaches the target too, or another version is certified', () => {
+  expect(resting().look({ best: 0.95 })).toBe(true);
+  const { look } = resting();
+  expect(look({ best: 0.8 })).toBe(false);
+  expect(look({ certified: 800, age: 810 })).toBe(true);
 });

@@ -149,8 +149,8 @@ describe('a proposal with a manifest of format 2', () => {
   });
 
   it('is followed by format 1 only while a member needs that', async () => {
-    const after = (needsFormat1: boolean) =>
+    const verdictOf = (needsFormat1: boolean) =>
       judged(ours, { context: async () => ({ ...context, hasFormat2: true, needsFormat1 }) }).verdict;
-    expect([await after(true), await after(false)]).toEqual(['accept', 'reject']);
+    expect([await verdictOf(true), await verdictOf(false)]).toEqual(['accept', 'reject']);
   });
 });

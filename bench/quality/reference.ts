@@ -1,0 +1,23 @@
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import type { ModelSpec } from '../../src/api/index.ts';
+import { applyScaling, type Dataset, scalingOf, splitRows } from '../../src/data/index.ts';
+
+const SCIKIT_LEARN = ['scikit-learn', '1.7.2', 'sklearn'];
+
+/** Installs scikit-learn if needed, and returns the path of its Python. */
+export const installScikitLearn = (): string =>
+  execFileSync(join(import.meta.dirname, '../learning/install-python.sh'), SCIKIT_LEARN, {
+    encoding: 'utf8',
+    stdio: ['ignore', 'pipe', 'inherit'],
+  }).trim();
+
+/** Accuracy or R² of scikit-learn on the same test rows. It gets standardised features, and also trains on the validation rows. */
+export function referenceScore(python: string, table: Dataset, { task, data: { split } }: ModelSpec): number {
+  const { train, test } = splitRows(table.rows, split);
+  const features = table.read(Int32Array.from({ length: table.rows }, (_, row) => row));
+  applyScaling(features, scalingOf(table, train, undefined));
+  const rows = { features: [...features], labels: [...table.labels], train: [...train], test: [...test] };
+  const input = JSON.stringify({ task: task ?? 'classification', seed: split.seed, ...rows });
+  return Number(execFileSync(python, [join(import.meta.dirname, 'reference.py')], { input, encoding: 'utf8' }));
+}
