@@ -7,6 +7,9 @@ export type LearnableModelSpec = Pick<ModelSpec, 'task' | 'architecture' | 'lear
   readonly data: DataSpec;
 };
 
-/** The loss margin of a model's task. The task itself is not exported: its type would make programs that use the library load TensorFlow.js's types. */
-export const lossMarginOf = ({ task, architecture, data }: LearnableModelSpec): number =>
-  taskOf({ task, architecture, classes: data.classes ?? 2 }).lossMargin;
+/**
+ * The loss margin of a model's task, which is the same for any number of classes. The task itself is not exported: its type would make
+ * programs that use the library load TensorFlow.js's types.
+ */
+export const lossMarginOf = ({ task, architecture }: LearnableModelSpec): number =>
+  taskOf({ task, architecture, classes: 2 }).lossMargin;

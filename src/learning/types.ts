@@ -95,6 +95,7 @@ export interface ModelInput {
 export interface LentRows {
   /** Row-major, with the model's number of columns. */
   readonly features: Float32Array;
+  /** An Int32Array of classes or, for regression, a Float32Array of quantities. */
   readonly labels: Labels;
 }
 
@@ -142,6 +143,8 @@ export interface LearnerInit {
   readonly start?: StartModel | undefined;
   /** How features are scaled, if not computed from `data`: for a model that others train on other rows. */
   readonly scaling?: ModelInput['scaling'] | undefined;
+  /** The same for the labels of a regression. */
+  readonly targetScaling?: TargetScaling | undefined;
   /** Columns and classes of the model's table, if `data` is a different table. */
   readonly schema?: TableSchema | undefined;
   /** Folder for tables that are too large for memory. Default: the system's temporary folder. */
@@ -203,7 +206,10 @@ export interface Learner {
   load(snapshot: Snapshot): Promise<void>;
   /** Loss and accuracy of other weights, or of the local ones, on the reference set. The local model does not change. */
   score(snapshot?: Snapshot): Promise<Evaluation>;
-  /** Class probabilities for rows as in the data file; rejects with BadInputError, or with TrainingDivergedError if the model is at fault. */
+  /**
+   * Class probabilities, or one quantity, for each row as in the data file. Rejects with BadInputError, or with TrainingDivergedError if the
+   * model is at fault.
+   */
   predict(instances: readonly Instance[]): Promise<number[][]>;
   /** Trains on another part of the rows, for example after the fleet has grown. Weights and age do not change. */
   repartition(partition: PartitionSlot): Promise<void>;

@@ -42,11 +42,26 @@ export async function agreedSchema(
       }
     }),
   );
-  const said = answers.flat();
-  const votes = said.map((one) => said.filter((other) => isDeepStrictEqual(one, other)).length);
-  const chosen = said[votes.indexOf(Math.max(...votes))];
+  const chosen = mostFrequent(answers.flat());
   if (chosen !== undefined || canSayNone) return chosen?.schema;
   throw new UserError('no-validator', `No validator says which columns model ${name} has: ${refusals.join('; ')}.`);
+}
+
+/**
+ * The model with the number of classes that most validators have counted in its data; undefined if the spec states it or needs none. A
+ * user's table may lack some classes, so they cannot be counted in it.
+ */
+export function withAgreedClasses(model: CharterModel, found: readonly FoundValidator[]): CharterModel | undefined {
+  const { task, data } = model.spec;
+  if (task === 'regression' || data.classes !== undefined) return undefined;
+  const classes = mostFrequent(found.map(({ offer }) => offer.classes).filter((count) => count > 0));
+  return classes === undefined ? undefined : { ...model, spec: { ...model.spec, data: { ...data, classes } } };
+}
+
+/** The first of the values that occur most often. */
+function mostFrequent<T>(values: readonly T[]): T | undefined {
+  const votes = values.map((one) => values.filter((other) => isDeepStrictEqual(one, other)).length);
+  return values[votes.indexOf(Math.max(...votes))];
 }
 
 /** @throws Error if a schema does not match the offer of the same validator */

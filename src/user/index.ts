@@ -3,13 +3,14 @@
 // Import it through this file, or as `murmuration/user`.
 
 // Types that the signatures below name, for programs that use the library from outside.
-export type { ModelSpec } from '../api/index.ts';
+export type { ModelSpec, TaskName } from '../api/index.ts';
 export {
   type DataBytes,
   DataError,
   type DataFile,
   type DataProgress,
   type DataReason,
+  type Labels,
   type PartitionSlot,
   type SourceColumn,
   type TableSchema,
@@ -29,6 +30,7 @@ export type {
   Sender,
   Snapshot,
   StartModel,
+  TargetScaling,
 } from '../learning/index.ts';
 export type {
   Charter,

@@ -35,19 +35,24 @@ export type ByPosition =
  */
 export async function readByPosition(own: LocalFile, model: CharterModel): Promise<ByPosition> {
   try {
-    const rows = await readRows(own, specOf(own, model, model.spec.data.label), undefined);
+    const rows = await readRows(own, model, model.spec.data.label, undefined);
     if (isOfNumbers(rows.table)) return { rows };
     rows.table.close();
     const problem = new UserError(
       'data',
-      `${own.file} has classes or columns that are no plain numbers, which validators could take for others. Write labels as 0 to ` +
-        `${(model.spec.data.classes ?? 0) - 1} and columns as numbers, in the order that model ${model.name} has them.`,
+      `${own.file} has classes or columns that are no plain numbers, which validators could take for others. Write ` +
+        `${labelsWanted(model)} and columns as numbers, in the order that model ${model.name} has them.`,
     );
     return { problem };
   } catch (error) {
     if (error instanceof DataError || error instanceof UserError) return { problem: error };
     throw error;
   }
+}
+
+function labelsWanted({ spec: { task, data } }: CharterModel): string {
+  if (task === 'regression') return 'labels';
+  return data.classes === undefined ? 'labels as class numbers from 0 on' : `labels as 0 to ${data.classes - 1}`;
 }
 
 /**
@@ -71,7 +76,7 @@ export async function readBySchema(
   // A position is that in the model's table: where its columns have names, the schema says where the labels are.
   const label = schema.label === undefined ? model.spec.data.label : undefined;
   try {
-    const bySchema = await readRows(own, specOf(own, model, label), schema);
+    const bySchema = await readRows(own, model, label, schema);
     rows?.table.close();
     return bySchema;
   } catch (error) {
@@ -82,11 +87,14 @@ export async function readBySchema(
 }
 
 async function readRows(
-  { data, file, share }: LocalFile,
-  spec: DataSpec,
+  own: LocalFile,
+  model: CharterModel,
+  label: string | undefined,
   schema: TableSchema | undefined,
 ): Promise<LocalRows> {
-  const table = await readTable(data, file, { ...spec, schema });
+  const { data, file, share } = own;
+  const spec = specOf(own, model, label);
+  const table = await readTable(data, file, { ...spec, task: model.spec.task, schema });
   if (share === 'data' || table.rows >= 2) return { table, spec, schema };
   table.close();
   throw new UserError('data', `${file} has one row: a model needs at least two, one to learn and one to test.`);

@@ -62,7 +62,10 @@ const offer = z.strictObject({
   shape: z.array(columns).max(4).optional(),
   /** The layers, if the Model's architecture is `from`. */
   layers: Layers.optional(),
-  classes: z.int().min(2).max(65_536),
+  /** 0 for regression. */
+  classes: z.union([z.literal(0), z.int().min(2).max(65_536)]),
+  /** For regression: the model learns `(label - offset) * factor`. */
+  targetScaling: z.strictObject({ offset: finite, factor: finite.positive() }).optional(),
   scaling: z.union([
     z.strictObject({ factor: finite }),
     z.strictObject({ factor: z.array(finite).max(1_000_000), offset: z.array(finite).max(1_000_000) }),

@@ -1,70 +1,94 @@
 import { z } from 'zod';
+import type { TaskName } from '../api/index.ts';
 import { bytesUpTo, decodeChecked, encode, MalformedError } from '../codec/index.ts';
 import type { LentRows } from '../learning/index.ts';
 import { MAX_USER_PAYLOAD_BYTES } from './protocol.ts';
 
+const bytes = bytesUpTo(MAX_USER_PAYLOAD_BYTES);
+const common = { v: z.literal(1), columns: z.int().min(1).max(1_000_000), features: bytes };
 /** Content of a sealed box: rows as little-endian float32, and their labels as unsigned 16-bit numbers. */
-const rowsSchema = z.strictObject({
-  v: z.literal(1),
-  columns: z.int().min(1).max(1_000_000),
-  features: bytesUpTo(MAX_USER_PAYLOAD_BYTES),
-  labels: bytesUpTo(MAX_USER_PAYLOAD_BYTES),
-});
+const classRows = z.strictObject({ ...common, labels: bytes });
+/** The same for regression, with labels as float32. */
+const quantityRows = z.strictObject({ ...common, quantities: bytes });
+const LIMIT = { what: 'a table of rows', maxBytes: MAX_USER_PAYLOAD_BYTES };
 
-const LABEL_BYTES = 2;
-const FEATURE_BYTES = 4;
+const CLASS_BYTES = 2;
+const FLOAT_BYTES = 4;
 /** Keys, lengths and the seal's tag. */
 const OVERHEAD_BYTES = 256;
 
 /** Rows that fit into one sealed box; at least one. A row that is too long for a box fails when it is sealed. */
-export const rowsPerBox = (columns: number): number =>
-  Math.max(1, Math.floor((MAX_USER_PAYLOAD_BYTES - OVERHEAD_BYTES) / (columns * FEATURE_BYTES + LABEL_BYTES)));
+export function rowsPerBox(columns: number, task: TaskName = 'classification'): number {
+  const rowBytes = columns * FLOAT_BYTES + (task === 'regression' ? FLOAT_BYTES : CLASS_BYTES);
+  return Math.max(1, Math.floor((MAX_USER_PAYLOAD_BYTES - OVERHEAD_BYTES) / rowBytes));
+}
 
 /** Encodes rows: at least one, and at most {@link rowsPerBox}. */
 export function encodeRows({ features, labels }: LentRows): Uint8Array {
-  const packed = {
-    features: new Uint8Array(features.length * FEATURE_BYTES),
-    labels: new Uint8Array(labels.length * LABEL_BYTES),
-  };
-  const view = { features: new DataView(packed.features.buffer), labels: new DataView(packed.labels.buffer) };
-  for (const [i, value] of features.entries()) view.features.setFloat32(i * FEATURE_BYTES, value, true);
-  for (const [row, label] of labels.entries()) view.labels.setUint16(row * LABEL_BYTES, label, true);
-  return encode({ v: 1, columns: features.length / labels.length, ...packed });
+  const packed = { v: 1, columns: features.length / labels.length, features: floatBytes(features) };
+  if (labels instanceof Float32Array) return encode({ ...packed, quantities: floatBytes(labels) });
+  const view = new DataView(new ArrayBuffer(labels.length * CLASS_BYTES));
+  for (const [row, label] of labels.entries()) view.setUint16(row * CLASS_BYTES, label, true);
+  return encode({ ...packed, labels: new Uint8Array(view.buffer) });
 }
 
 /**
- * Decodes rows of an untrusted sender. Checks lengths, number of columns, finite numbers and the range of labels.
+ * Decodes rows with classes from an untrusted sender. Checks lengths, number of columns, finite numbers and the range of labels.
  * @throws MalformedError
  */
 export function decodeRows(
-  bytes: Uint8Array,
+  encoded: Uint8Array,
   expected: { readonly columns: number; readonly classes: number },
-): LentRows {
-  const what = { what: 'a table of rows', maxBytes: MAX_USER_PAYLOAD_BYTES };
-  const packed = decodeChecked(bytes, rowsSchema, what);
-  const { columns } = packed;
-  const refuse = (why: string) => new MalformedError(what.what, why);
-  if (columns !== expected.columns) throw refuse(`it has ${columns} columns, the model takes ${expected.columns}`);
-  const rows = packed.labels.byteLength / LABEL_BYTES;
-  if (!Number.isInteger(rows) || rows === 0 || packed.features.byteLength !== rows * columns * FEATURE_BYTES)
-    throw refuse('it has no rows, or features and labels of different numbers of rows');
+): LentRows & { readonly labels: Int32Array } {
+  const packed = decodeChecked(encoded, classRows, LIMIT);
+  const rows = packed.labels.byteLength / CLASS_BYTES;
+  checkSizes(packed, rows, expected.columns);
+  const view = viewOf(packed.labels);
   const labels = new Int32Array(rows);
-  const labelAt = viewOf(packed.labels);
   for (let row = 0; row < rows; row++) {
-    const label = labelAt.getUint16(row * LABEL_BYTES, true);
+    const label = view.getUint16(row * CLASS_BYTES, true);
     if (label >= expected.classes)
       throw refuse(`row ${row + 1} has label ${label}, the model has classes 0 to ${expected.classes - 1}`);
     labels[row] = label;
   }
-  const features = new Float32Array(rows * columns);
-  const featureAt = viewOf(packed.features);
-  for (let i = 0; i < features.length; i++) {
-    const value = featureAt.getFloat32(i * FEATURE_BYTES, true);
-    if (!Number.isFinite(value)) throw refuse(`row ${Math.floor(i / columns) + 1} holds a number that is not finite`);
-    features[i] = value;
-  }
-  return { features, labels };
+  return { features: finiteFloats(packed.features, packed.columns), labels };
 }
+
+/** The same for the rows of a regression. @throws MalformedError */
+export function decodeRegressionRows(encoded: Uint8Array, expected: { readonly columns: number }): LentRows {
+  const packed = decodeChecked(encoded, quantityRows, LIMIT);
+  checkSizes(packed, packed.quantities.byteLength / FLOAT_BYTES, expected.columns);
+  return { features: finiteFloats(packed.features, packed.columns), labels: finiteFloats(packed.quantities, 1) };
+}
+
+function checkSizes(
+  { columns, features }: { readonly columns: number; readonly features: Uint8Array },
+  rows: number,
+  expectedColumns: number,
+): void {
+  if (columns !== expectedColumns) throw refuse(`it has ${columns} columns, the model takes ${expectedColumns}`);
+  if (!Number.isInteger(rows) || rows === 0 || features.byteLength !== rows * columns * FLOAT_BYTES)
+    throw refuse('it has no rows, or features and labels of different numbers of rows');
+}
+
+function floatBytes(values: Float32Array): Uint8Array {
+  const view = new DataView(new ArrayBuffer(values.length * FLOAT_BYTES));
+  for (const [i, value] of values.entries()) view.setFloat32(i * FLOAT_BYTES, value, true);
+  return new Uint8Array(view.buffer);
+}
+
+function finiteFloats(packed: Uint8Array, perRow: number): Float32Array {
+  const values = new Float32Array(packed.byteLength / FLOAT_BYTES);
+  const view = viewOf(packed);
+  for (let i = 0; i < values.length; i++) {
+    const value = view.getFloat32(i * FLOAT_BYTES, true);
+    if (!Number.isFinite(value)) throw refuse(`row ${Math.floor(i / perRow) + 1} holds a number that is not finite`);
+    values[i] = value;
+  }
+  return values;
+}
+
+const refuse = (why: string): MalformedError => new MalformedError(LIMIT.what, why);
 
 const viewOf = ({ buffer, byteOffset, byteLength }: Uint8Array): DataView =>
   new DataView(buffer, byteOffset, byteLength);

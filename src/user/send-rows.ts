@@ -1,4 +1,4 @@
-import type { Dataset } from '../data/index.ts';
+import { type Dataset, labelsAt } from '../data/index.ts';
 import type { Overlay } from '../overlay/index.ts';
 import { askValidator, type Dialer } from './ask-validator.ts';
 import { type DataTaken, type UserOffer, userAnswer } from './protocol.ts';
@@ -36,12 +36,12 @@ export class RowSender {
     if (kept !== undefined && offer.rowsHeld > 0) return kept;
     this.#kept.delete(peerId);
     const chosen = evenly(table.rows, Math.min(table.rows, offer.rowsFree + offer.rowsHeld));
-    const perBox = rowsPerBox(table.columns);
+    const perBox = rowsPerBox(table.columns, table.labels instanceof Float32Array ? 'regression' : 'classification');
     const box = { network: this.#network, model, validator: peerId, user: this.#overlay.peerId };
     let taken: RowsKept = { rows: 0, until: 0 };
     for (let from = 0; from < chosen.length; from += perBox) {
       const rows = chosen.subarray(from, from + perBox);
-      const labels = rows.map((row) => table.labels[row] as number);
+      const labels = labelsAt(table.labels, rows);
       const sealed = await seal(encodeRows({ features: table.read(rows), labels }), offer, box);
       const answer = await askValidator(this.#overlay, peerId, { v: 1, k: 'data', model, sealed }, signal);
       const { v: _, ...now } = userAnswer.data.decode(answer);

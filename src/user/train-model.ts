@@ -106,7 +106,8 @@ export class OwnModel {
             ...spec,
             ...(offer.shape === undefined ? {} : { shape: offer.shape }),
             partition: 'iid',
-            split: { ...spec.split, testRows },
+            // Only validators choose the best weights.
+            split: { ...spec.split, testRows, validationRows: 0 },
           },
         },
       },
@@ -114,6 +115,7 @@ export class OwnModel {
       data,
       dataName: file,
       scaling: offer.scaling,
+      targetScaling: offer.targetScaling,
       schema,
       backend,
       log,

@@ -2,7 +2,7 @@ import { DataError, type DataFile } from '../data/index.ts';
 import type { BackendName, Learner, LearnerInit, LearnerLog } from '../learning/index.ts';
 import type { CharterModel, Member } from '../membership/index.ts';
 import type { Overlay } from '../overlay/index.ts';
-import { agreedSchema } from './agree-schema.ts';
+import { agreedSchema, withAgreedClasses } from './agree-schema.ts';
 import { askValidator, connectTo, failureText, validatorsOf } from './ask-validator.ts';
 import { rankValidators } from './choose.ts';
 import { UserError } from './errors.ts';
@@ -79,7 +79,7 @@ export interface Round {
 export class User {
   readonly #init: UserInit;
   /** The file as read without the model's schema, which is fetched from validators later. */
-  readonly #byPosition: ByPosition;
+  #byPosition: ByPosition;
   readonly #finder: ValidatorFinder;
   readonly #rows: RowSender;
   readonly #ownModel: OwnModel;
@@ -160,7 +160,13 @@ export class User {
   async #read(model: CharterModel, found: readonly FoundValidator[], signal: AbortSignal): Promise<LocalRows> {
     if (this.#own !== undefined) return this.#own;
     const schema = await agreedSchema(this.#init.overlay, model, rankValidators(found, false), signal);
-    this.#own = await readBySchema(this.#init, model, this.#byPosition, schema);
+    const counted = withAgreedClasses(model, found);
+    if (counted !== undefined) {
+      const byPosition = await readByPosition(this.#init, counted);
+      this.#byPosition.rows?.table.close();
+      this.#byPosition = byPosition;
+    }
+    this.#own = await readBySchema(this.#init, counted ?? model, this.#byPosition, schema);
     return this.#own;
   }
 

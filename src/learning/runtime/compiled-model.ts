@@ -1,5 +1,5 @@
 import { stepSizeOf } from '../../api/index.ts';
-import type { Labels } from '../../data/index.ts';
+import { type Labels, ModelError } from '../../data/index.ts';
 import { type Layout, layoutOf } from '../model/weight-layout.ts';
 import type { LearnableModelSpec } from '../spec.ts';
 import type { Task } from '../task/task.ts';
@@ -41,6 +41,15 @@ export class CompiledModel implements Omit<Trainer, 'follow'> {
     this.isConvolutional = model.layers.some((layer) => layer.getClassName().includes('Conv'));
     this.task = task;
     const { learningRate, momentum, maxVelocity, weightDecay } = stepSizeOf(learning.optimizer);
+    if (
+      weightDecay > 0 &&
+      !model.trainableWeights.some(({ originalName }) => /(kernel|embeddings)$/.test(originalName))
+    ) {
+      model.dispose();
+      throw new ModelError(
+        'learning.optimizer.weightDecay has no effect, because the model has no trainable kernel or embedding. Remove it.',
+      );
+    }
     const { runtime, trainer } = createTrainer({
       backend,
       architecture,

@@ -1,5 +1,6 @@
 import type { Runtime } from './runtime.ts';
 import { layersOf } from './simd/layers.ts';
+import { simdLossOf } from './simd/losses.ts';
 import { SimdTrainer } from './simd/simd-trainer.ts';
 import { TensorFlowTrainer } from './tensorflow/tensorflow-trainer.ts';
 
@@ -10,10 +11,12 @@ import { TensorFlowTrainer } from './tensorflow/tensorflow-trainer.ts';
 export const simdRuntime: Runtime = {
   name: 'simd',
   createTrainer(options) {
-    const { backend, model, layout, task, optimizer, momentum, maxVelocity, rate, batchSize } = options;
-    if (task.lossName !== 'crossEntropy' || backend.name.startsWith('tensorflow')) return undefined;
+    const { backend, model, layout, task, optimizer, momentum, maxVelocity, weightDecay, rate, batchSize } = options;
+    const loss = simdLossOf(task);
+    if (loss === undefined || backend.name.startsWith('tensorflow')) return undefined;
     const layers = layersOf(model);
-    const trainer = layers && SimdTrainer.create(layers, { optimizer, momentum, maxVelocity, rate, batchSize });
+    const trainer =
+      layers && SimdTrainer.create(layers, { loss, optimizer, momentum, maxVelocity, weightDecay, rate, batchSize });
     if (trainer === undefined) return undefined;
     // TensorFlow.js has initialized the weights, so they are the same in every runtime.
     const initial = new TensorFlowTrainer(options);

@@ -15,7 +15,7 @@ export interface Trainer {
   read(into: Float32Array): boolean;
   /** Trains one step on rows of scaled features; `age` is the model's age after it. @returns the mean loss before the step */
   step(features: Float32Array, labels: Labels, age: number): number;
-  /** The logits for rows of scaled features, one for each class and row. */
+  /** The outputs of the last layer for rows of scaled features, without the task's activation and scaling. */
   logits(features: Float32Array): Float32Array;
   dispose(): void;
 }

@@ -1,5 +1,7 @@
 import type * as Core from '@tensorflow/tfjs-core';
-import type { Task } from './task.ts';
+import type { Labels } from '../../data/index.ts';
+import type { TargetScaling } from '../types.ts';
+import type { Meter, Task } from './task.ts';
 import type { TaskOptions } from './task-options.ts';
 
 /** The mean squared error of a model that always predicts the mean of standardised targets. */
@@ -24,11 +26,40 @@ export function regression({ targetScaling = { offset: 0, factor: 1 } }: TaskOpt
     lossName: 'meanSquaredError',
     baselineLoss: BASELINE_LOSS,
     lossMargin: 0.25 * BASELINE_LOSS,
+    weight: () => 1,
     targets: (labels) => Float32Array.from(labels, targetOf),
     batchLoss: meanSquaredError,
     loss: (outputs, label) => ((outputs[0] as number) - targetOf(label)) ** 2,
     accuracy: () => Number.NaN,
     predict: (outputs) => [quantityOf(outputs)],
+    createMeter: () => errorMeter(quantityOf),
+  };
+}
+
+/** The scaling that gives these labels mean 0 and standard deviation 1. Labels that are all equal are only shifted. */
+export function targetScalingOf(labels: Labels): TargetScaling {
+  let [sum, squares] = [0, 0];
+  for (const label of labels) sum += label;
+  const offset = sum / labels.length;
+  for (const label of labels) squares += (label - offset) ** 2;
+  const isConstant = labels.every((label) => label === labels[0]);
+  return { offset, factor: isConstant ? 1 : Math.sqrt(labels.length / squares) };
+}
+
+/** RMSE and MAE in the unit of the labels, and R². */
+function errorMeter(quantityOf: (outputs: Float32Array) => number): Meter {
+  let [rows, absolute, squared, mean, spread] = [0, 0, 0, 0, 0];
+  return {
+    add(outputs, label) {
+      const error = quantityOf(outputs) - label;
+      absolute += Math.abs(error);
+      squared += error ** 2;
+      // Welford's algorithm for the sum of squared deviations from the mean.
+      const deviation = label - mean;
+      mean += deviation / ++rows;
+      spread += deviation * (label - mean);
+    },
+    result: () => ({ rmse: Math.sqrt(squared / rows), mae: absolute / rows, r2: 1 - squared / spread }),
   };
 }
 

@@ -10,4 +10,6 @@ export interface TaskOptions {
   readonly classes: number;
   /** For regression. Default: the labels are learned as they are. */
   readonly targetScaling?: TargetScaling | undefined;
+  /** For classification: how much a row of each class counts in the loss. Default: 1. */
+  readonly classWeights?: readonly number[] | undefined;
 }

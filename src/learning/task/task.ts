@@ -1,8 +1,9 @@
 import type * as Core from '@tensorflow/tfjs-core';
+import type { Metrics } from '../../api/index.ts';
 import type { Labels } from '../../data/index.ts';
 import type { TargetScaling } from '../types.ts';
 
-/** What a model learns: its output, targets, loss and metric. To add a task, implement this and list it in tasks.ts. */
+/** What a model learns: its output, targets, loss and metrics. To add a task, implement this and list it in tasks.ts. */
 export interface Task {
   readonly output: TaskOutput;
   /** Name of the loss function. A runtime with built-in loss functions checks it. */
@@ -11,16 +12,26 @@ export interface Task {
   readonly baselineLoss: number;
   /** Difference in loss that is too small to reject a proposed version for. */
   readonly lossMargin: number;
+  /** How much a record with this label counts in a mean loss. */
+  weight(label: number): number;
   /** The targets of a mini-batch: `output.units` numbers for each label. */
   targets(labels: Labels): Float32Array;
-  /** Mean loss of a mini-batch, as a differentiable tensor. */
+  /** Mean of the weighted losses of a mini-batch, as a differentiable tensor. */
   batchLoss(core: typeof Core, outputs: Core.Tensor, targets: Core.Tensor): Core.Scalar;
-  /** Loss of one record. */
+  /** Loss of one record, without its weight. */
   loss(outputs: Float32Array, label: number): number;
   /** Accuracy on one record, 0..1; NaN for regression. */
   accuracy(outputs: Float32Array, label: number): number;
   /** The prediction for one record: its outputs after `output.activation` and `output.scaling`. */
   predict(outputs: Float32Array): number[];
+  createMeter(): Meter;
+}
+
+/** Computes the metrics of a task besides loss and accuracy, from one record after another. */
+export interface Meter {
+  add(outputs: Float32Array, label: number): void;
+  /** A metric that is not defined for these records is not finite. */
+  result(): Metrics;
 }
 
 /** The last layer that a task needs. */

@@ -1,6 +1,6 @@
 import { tmpdir } from 'node:os';
 import { seeded, seedOf } from '../../base/index.ts';
-import type { DataFile, Dataset, OnDataProgress, PartitionSlot, TableSchema } from '../../data/index.ts';
+import type { Dataset, PartitionSlot } from '../../data/index.ts';
 import {
   applyScaling,
   BadInputError,
@@ -35,38 +35,44 @@ import { allFinite, fromTensors, toTensors } from '../model/weight-layout.ts';
 import { CompiledModel } from '../runtime/compiled-model.ts';
 import type { Backend } from '../runtime/tensorflow/backend.ts';
 import { buildModel } from '../runtime/tensorflow/build-model.ts';
-import { taskOf } from '../task/tasks.ts';
 import type {
   BlendTerms,
   Evaluation,
+  LearnerInit,
   LentRows,
   MergeOutcome,
   ModelInit,
   ModelInput,
   Sender,
   Snapshot,
-  StartModel,
   ValidatedSnapshot,
 } from '../types.ts';
 import { BestWeights } from './best-weights.ts';
 import { divergedMessage } from './diverged-message.ts';
 import { Evaluator } from './evaluator.ts';
+import { fitTask } from './fit-task.ts';
 import { heldOutRows } from './held-out-rows.ts';
+import { modelInputOf } from './model-input.ts';
 import { TrainingRows } from './training-rows.ts';
 
-export interface EngineOptions {
-  readonly model: ModelInit;
-  readonly partition: PartitionSlot;
-  readonly data: DataFile;
-  readonly dataName?: string | undefined;
-  readonly ownData?: DataFile | undefined;
-  readonly start?: StartModel | undefined;
-  readonly scaling?: ModelInput['scaling'] | undefined;
-  readonly schema?: TableSchema | undefined;
-  readonly scratch?: string | undefined;
+/** See LearnerInit. */
+export interface EngineOptions
+  extends Pick<
+    LearnerInit,
+    | 'model'
+    | 'partition'
+    | 'data'
+    | 'dataName'
+    | 'ownData'
+    | 'start'
+    | 'scaling'
+    | 'targetScaling'
+    | 'schema'
+    | 'scratch'
+    | 'resume'
+    | 'onProgress'
+  > {
   readonly limits?: DataLimits | undefined;
-  readonly resume?: Snapshot | undefined;
-  readonly onProgress?: OnDataProgress | undefined;
 }
 
 /**
@@ -89,7 +95,12 @@ export class Engine {
   /** Evaluation of the present weights; undefined once they have changed. */
   #evaluation: Evaluation | undefined;
 
-  private constructor(compiled: CompiledModel, options: EngineOptions, tables: Tables) {
+  private constructor(
+    compiled: CompiledModel,
+    options: EngineOptions,
+    tables: Tables,
+    split: ReturnType<typeof splitRows>,
+  ) {
     const { shared, own, scale } = tables;
     const { spec, uid, probeSeed } = options.model;
     this.#tables = tables;
@@ -99,7 +110,6 @@ export class Engine {
     const evaluator = new Evaluator(compiled);
     this.#evaluator = evaluator;
 
-    const split = splitRows(shared.rows, spec.data.split);
     this.#scaling =
       options.scaling === undefined
         ? scalingOf(withProgress(shared, options), split.train, this.#vocabulary === undefined ? scale : 1)
@@ -124,6 +134,7 @@ export class Engine {
       table: own ?? shared,
       rows: own === undefined ? train : Int32Array.from({ length: own.rows }, (_, row) => row),
       scaling: this.#scaling,
+      targetScaling: compiled.task.output.scaling,
       vocabulary: this.#vocabulary,
       // Validators of one model draw different mini-batches.
       random: seeded(seedOf(`${uid}/${options.partition.index}/${options.resume?.age ?? 0}`)),
@@ -166,11 +177,12 @@ export class Engine {
       checkTokens({ ...tables, shared: withProgress(shared, init) }, spec);
       // An existing model defines the shape of its records itself.
       const record = start === undefined ? shared : { columns: shared.columns };
-      const task = taskOf({ task: spec.task, architecture: spec.architecture, classes: shared.classes });
+      const split = splitRows(shared.rows, spec.data.split);
+      const task = fitTask(spec, shared, split.train, init.targetScaling);
       const model = await buildModel(backend, spec.architecture, record, task, seedOf(uid));
       compiled = new CompiledModel(backend, model, spec, shared.columns, task);
       if (start !== undefined) compiled.write(start.flat(compiled.layout));
-      return new Engine(compiled, init, tables);
+      return new Engine(compiled, init, tables, split);
     } catch (error) {
       compiled?.dispose();
       tables.shared.close();
@@ -193,24 +205,7 @@ export class Engine {
   }
 
   get input(): ModelInput {
-    const { shape, schema, notes = [] } = this.#tables.shared;
-    const { factor } = this.#scaling;
-    const offset = offsetsOf(this.#scaling, schema);
-    const [one = 1] = factor;
-    const isUniform = offset.every((value) => value === 0) && factor.every((value) => value === one);
-    const scaling = isUniform ? { factor: one } : { factor: [...factor], offset };
-    const ownNotes = this.#tables.own?.notes ?? [];
-    const { from, layers } = this.#model.spec.architecture;
-    const arranged = from === undefined ? (shape.length > 1 ? { shape } : {}) : { layers };
-    return {
-      columns: offset.length,
-      classes: this.#tables.shared.classes,
-      ...arranged,
-      scaling,
-      ...(hasMeaning(schema) ? { schema } : {}),
-      ...(notes.length === 0 ? {} : { notes }),
-      ...(ownNotes.length === 0 ? {} : { ownNotes }),
-    };
+    return modelInputOf(this.#tables, this.#model.spec.architecture, this.#scaling, this.#compiled.task.output.scaling);
   }
 
   /** See Learner.update. @throws TrainingDivergedError; weights and age are then as before the call */
@@ -244,8 +239,8 @@ export class Engine {
   }
 
   evaluate(snapshot?: Snapshot): Evaluation {
-    if (snapshot !== undefined) return this.#evaluator.evaluate(this.#flat(snapshot), this.#test);
-    this.#evaluation ??= this.#evaluator.evaluate(this.#participant.average, this.#test);
+    if (snapshot !== undefined) return this.#evaluator.evaluateFully(this.#flat(snapshot), this.#test);
+    this.#evaluation ??= this.#evaluator.evaluateFully(this.#participant.average, this.#test);
     return this.#evaluation;
   }
 
@@ -285,11 +280,11 @@ export class Engine {
     const shape = { model: this.#model.name, columns, vocabulary: this.#vocabulary, schema };
     const features = featuresOf(instances, shape);
     applyScaling(features, this.#scaling);
-    return this.#evaluator.predict(this.#participant.average, features, instances.length).map((probabilities, i) => {
+    return this.#evaluator.predict(this.#participant.average, features, instances.length).map((prediction, i) => {
       // The features are checked too, since an activation can turn infinity into a finite number.
       if (!allFinite(features.subarray(i * columns, (i + 1) * columns)))
         throw new BadInputError(overflowMessage(i, shape));
-      if (probabilities !== undefined) return probabilities;
+      if (prediction !== undefined) return prediction;
       if (Number.isFinite(this.score().loss)) throw new BadInputError(overflowMessage(i, shape));
       throw new TrainingDivergedError(divergedMessage(this.#model, this.age));
     });
@@ -355,18 +350,3 @@ function withStart(init: EngineOptions, columns: number): { readonly init: Engin
   const architecture = { ...start.architecture, from };
   return { init: { ...init, model: { ...init.model, spec: { ...init.model.spec, architecture } } }, start };
 }
-
-/** What is subtracted from numbers as the file has them: what the table has subtracted already counts too. */
-function offsetsOf({ offset }: Scaling, schema: TableSchema | undefined): readonly number[] {
-  const origins = originsOf(schema);
-  return [...offset].map((value, i) => value + (origins?.[i] ?? 0));
-}
-
-/** Whether a schema says more than that there are numbers. */
-const hasMeaning = (schema: TableSchema | undefined): boolean =>
-  schema !== undefined &&
-  (schema.classes !== undefined ||
-    schema.columns.some(
-      ({ name, kind, origin, fill }) =>
-        name !== undefined || kind !== 'number' || origin !== undefined || fill !== undefined,
-    ));

@@ -1,6 +1,7 @@
 import type { Sample } from '../../data/index.ts';
 import { allFinite } from '../model/weight-layout.ts';
 import type { CompiledModel } from '../runtime/compiled-model.ts';
+import type { Meter } from '../task/task.ts';
 import type { Evaluation } from '../types.ts';
 
 /** Rows that are evaluated at once. */
@@ -19,7 +20,16 @@ export class Evaluator {
     return this.#measure(sample);
   }
 
-  /** The same for what `mergeInto` would make of the weights; needs no memory for it. */
+  /** The same with all metrics of the task, which takes longer. Metrics that are not defined for these rows are left out. */
+  evaluateFully(weights: Float32Array, sample: Sample): Evaluation {
+    this.#compiled.write(weights);
+    const meter = this.#compiled.task.createMeter();
+    const evaluation = this.#measure(sample, meter);
+    const all = Object.entries({ ...evaluation, ...meter.result() });
+    return { ...evaluation, metrics: Object.fromEntries(all.filter(([, value]) => Number.isFinite(value))) };
+  }
+
+  /** Evaluates what `mergeInto` would make of the weights; needs no memory for it. */
   evaluateMerged(weights: Float32Array, received: Float32Array, share: number, sample: Sample): Evaluation {
     this.#compiled.write(weights);
     this.#compiled.blend(received, share);
@@ -31,20 +41,24 @@ export class Evaluator {
     return this.evaluate(weights, sample).loss;
   }
 
-  #measure(sample: Sample): Evaluation {
+  #measure(sample: Sample, meter?: Meter): Evaluation {
     const { task } = this.#compiled;
     let loss = 0;
+    let weights = 0;
     let accuracy = 0;
     for (let start = 0; start < sample.size; start += BATCH) {
       const { features, labels } = sample.cachedSlice(start, start + BATCH);
       const logits = this.#compiled.logits(features);
       labels.forEach((label, i) => {
         const row = this.#row(logits, i);
-        loss += task.loss(row, label);
+        const weight = task.weight(label);
+        loss += weight * task.loss(row, label);
+        weights += weight;
+        meter?.add(row, label);
         accuracy += task.accuracy(row, label);
       });
     }
-    return { loss: loss / sample.size, accuracy: accuracy / sample.size };
+    return { loss: loss / weights, accuracy: accuracy / sample.size };
   }
 
   /** Predictions for `rows` rows of scaled features; undefined for a row whose logits are not finite. */

@@ -1,7 +1,7 @@
 import type { Random } from '../../base/index.ts';
 import type { Dataset, PartitionSlot } from '../../data/index.ts';
 import { Batches, concatTables, type Examples, partitionRows, type Rows, type Scaling } from '../../data/index.ts';
-import type { LentRows, ModelInit } from '../types.ts';
+import type { LentRows, ModelInit, TargetScaling } from '../types.ts';
 import { UserRowsChecker } from './user-rows.ts';
 
 export interface TrainingRowsOptions {
@@ -10,6 +10,8 @@ export interface TrainingRowsOptions {
   /** The rows of the table that may be trained on. */
   readonly rows: Rows;
   readonly scaling: Scaling;
+  /** For regression. */
+  readonly targetScaling: TargetScaling | undefined;
   /** Number of tokens, where features are token ids. */
   readonly vocabulary: number | undefined;
   readonly random: Random;
@@ -25,9 +27,9 @@ export class TrainingRows {
 
   /** @throws DataError if the part has no rows */
   constructor(options: TrainingRowsOptions, partition: PartitionSlot) {
-    const { model, table, scaling, vocabulary } = options;
+    const { model, table, scaling, targetScaling, vocabulary } = options;
     this.#options = options;
-    this.#checker = new UserRowsChecker({ model: model.name, table, scaling, vocabulary });
+    this.#checker = new UserRowsChecker({ model: model.name, table, scaling, targetScaling, vocabulary });
     this.#partition = partition;
     this.#batches = this.#batchesOf(partition);
   }

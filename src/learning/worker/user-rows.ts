@@ -1,8 +1,8 @@
-import type { Dataset } from '../../data/index.ts';
+import type { Dataset, Labels } from '../../data/index.ts';
 import { applyScaling, BadInputError, isToken, memoryTable, type Scaling } from '../../data/index.ts';
-import type { LentRows } from '../types.ts';
+import type { LentRows, TargetScaling } from '../types.ts';
 
-/** Scaled features of users may be at most this multiple of the largest one in the model's data. */
+/** Scaled features and quantities of users may be at most this multiple of the largest one in the model's data. */
 const RANGE = 2;
 /** Rows that are read at once. */
 const ROWS = 256;
@@ -14,6 +14,8 @@ export interface UserRowsCheckerOptions {
   /** The model's data, which determine the shape of records and the range of features. */
   readonly table: Dataset;
   readonly scaling: Scaling;
+  /** For regression. */
+  readonly targetScaling: TargetScaling | undefined;
   /** Number of tokens, if features are token ids. */
   readonly vocabulary: number | undefined;
 }
@@ -34,19 +36,31 @@ export class UserRowsChecker {
    */
   tableOf(rows: LentRows): Dataset {
     const { model, table } = this.#options;
-    const { columns, classes } = table;
+    const { columns } = table;
     const { features, labels } = rows;
     if (features.length !== labels.length * columns) {
       throw new BadInputError(
         `${labels.length} rows have ${features.length} numbers in all, but model ${model} takes ${columns} numbers per row.`,
       );
     }
-    labels.forEach((label, row) => {
-      if (label >= 0 && label < classes) return;
-      throw new BadInputError(`Row ${row + 1} has label ${label}; labels of model ${model} are 0 to ${classes - 1}.`);
-    });
+    this.#checkLabels(labels);
     this.#checkFeatures(features);
     return memoryTable(rows, table);
+  }
+
+  #checkLabels(labels: Labels): void {
+    const { model, table, targetScaling } = this.#options;
+    const [given, wanted] = [kindOf(labels), kindOf(table.labels)];
+    if (given !== wanted) throw new BadInputError(`The labels are ${given}, but model ${model} predicts ${wanted}.`);
+    const [least, most] = targetScaling === undefined ? [0, table.classes - 1] : rangeOf(table.labels, targetScaling);
+    labels.forEach((label, row) => {
+      if (label >= least && label <= most) return;
+      throw new BadInputError(
+        targetScaling === undefined
+          ? `Row ${row + 1} has label ${label}; labels of model ${model} are 0 to ${most}.`
+          : `Row ${row + 1} has label ${label}, far outside the range of the data of model ${model}.`,
+      );
+    });
   }
 
   #checkFeatures(features: Float32Array): void {
@@ -67,6 +81,15 @@ export class UserRowsChecker {
       throw new BadInputError(`Row ${row} has ${given} in feature ${column}, ${why}.`);
     }
   }
+}
+
+const kindOf = (labels: Labels): string => (labels instanceof Float32Array ? 'quantities' : 'classes');
+
+/** The least and the greatest quantity that users may send. */
+function rangeOf(labels: Labels, { offset, factor }: TargetScaling): readonly [number, number] {
+  let largest = 1 / factor;
+  for (const label of labels) largest = Math.max(largest, Math.abs(label - offset));
+  return [offset - RANGE * largest, offset + RANGE * largest];
 }
 
 /** The largest absolute value among the scaled features of a table. */

@@ -128,6 +128,7 @@ export class UserRequests {
           model,
           terms,
           columns: input.columns,
+          classes: classesOf(context),
           sealed: question.sealed,
           setUserRows: (all) => learner.lend(all),
         });
@@ -168,7 +169,7 @@ export class UserRequests {
 
   #offer({ member, model, terms, input, task }: RequestContext): Uint8Array {
     const { opener, rows } = this.#options;
-    const { columns, shape, layers, scaling } = input;
+    const { columns, shape, layers, scaling, targetScaling } = input;
     const { factor, offset } = scaling;
     const { accuracy, age } = task.progress;
     return userAnswer.offer.encode({
@@ -180,7 +181,8 @@ export class UserRequests {
       columns,
       ...(shape === undefined ? {} : { shape: [...shape] }),
       ...(layers === undefined ? {} : { layers }),
-      classes: model.spec.data.classes ?? 0,
+      classes: classesOf({ model, input }),
+      ...(targetScaling === undefined ? {} : { targetScaling }),
       scaling: offset === undefined ? { factor } : { factor: [...factor], offset: [...offset] },
       rowsFree: rows.capacity(model.uid, terms, member.peerId, columns),
       rowsHeld: rows.count(model.uid, member.peerId),
@@ -213,6 +215,9 @@ export class UserRequests {
     return userAnswer.forget.encode({ v: 1, rows: forgotten });
   }
 }
+
+const classesOf = ({ model, input }: Pick<RequestContext, 'model' | 'input'>): number =>
+  input.classes ?? model.spec.data.classes ?? 0;
 
 /** What the columns and classes of the model's table mean, so that users encode their rows the same way. */
 function schemaAnswer({ model, input }: RequestContext): Uint8Array {

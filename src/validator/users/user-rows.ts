@@ -5,13 +5,14 @@ import { z } from 'zod';
 import type { ModelUsers } from '../../api/index.ts';
 import { oneAtATime } from '../../base/index.ts';
 import { decodeChecked, encode } from '../../codec/index.ts';
-import { BadInputError } from '../../data/index.ts';
+import { BadInputError, concatLabels } from '../../data/index.ts';
 import { type Disk, isVolumeFull, namesIn, removeIfThere, replaceFile } from '../../disk/index.ts';
 import type { LentRows } from '../../learning/index.ts';
 import { type Charter, type CharterModel, count, currentMembers, peerIdText, uidText } from '../../membership/index.ts';
 import { Refusal } from '../../overlay/index.ts';
 import {
   type DataTaken,
+  decodeRegressionRows,
   decodeRows,
   MAX_USER_REQUEST_BYTES,
   type Opener,
@@ -33,7 +34,8 @@ const storedSchema = z.strictObject({
   since: count,
   until: count,
   columns: z.int().min(1),
-  classes: z.int().min(2),
+  /** 0 for regression. */
+  classes: z.int().min(0),
   sealed: sealedShape,
 });
 const limit = { what: 'a stored box', maxBytes: MAX_USER_REQUEST_BYTES };
@@ -56,6 +58,8 @@ export interface Delivery {
   readonly model: CharterModel;
   readonly terms: ModelUsers;
   readonly columns: number;
+  /** 0 for regression. */
+  readonly classes: number;
   readonly sealed: Sealed;
   /** Trains the model on these rows from now on. @throws BadInputError if they do not fit; the rows before stay */
   readonly setUserRows: (rows: LentRows | undefined) => Promise<void>;
@@ -159,15 +163,14 @@ export class UserRows {
     return fewer;
   }
 
-  async #take({ user, notAfter, model, terms, columns, sealed, setUserRows }: Delivery): Promise<DataTaken> {
+  async #take({ user, notAfter, model, terms, columns, classes, sealed, setUserRows }: Delivery): Promise<DataTaken> {
     const { opener, network, self, now, disk } = this.#options;
     const { uid } = model;
-    const { classes } = model.spec.data;
     const opened = await opener.open(sealed, { network, model: uid, validator: self, user }).catch((error: unknown) => {
       if (error instanceof UserError) throw new Refusal('malformed', error.message);
       throw error;
     });
-    const rows = decodeRows(opened, { columns, classes: classes ?? 0 });
+    const rows = rowsOf(opened, columns, classes);
     const name = createHash('sha256').update(`${user}\0${uid}\0`).update(opened).digest('hex');
     const known = this.#boxes.get(name);
     if (known !== undefined) return { v: 1, rows: this.count(uid, user), until: known.until };
@@ -244,7 +247,7 @@ export class UserRows {
         limit,
       );
       const opened = await opener.open(sealed, { network, model, validator: self, user });
-      const rows = decodeRows(opened, { columns, classes });
+      const rows = rowsOf(opened, columns, classes);
       this.#boxes.set(name.slice(0, -SUFFIX.length), { user, model, since, until, rows });
     } catch (error) {
       log.warn({ file, err: error }, 'rows of a user cannot be read and are deleted');
@@ -269,16 +272,16 @@ export class UserRows {
 
 const bytesOf = (rows: number, columns: number): number => rows * (columns + 1) * Float32Array.BYTES_PER_ELEMENT;
 
+const rowsOf = (opened: Uint8Array, columns: number, classes: number): LentRows =>
+  classes === 0 ? decodeRegressionRows(opened, { columns }) : decodeRows(opened, { columns, classes });
+
 function joined(parts: readonly LentRows[]): LentRows | undefined {
   if (parts.length === 0) return undefined;
   const features = new Float32Array(parts.reduce((sum, part) => sum + part.features.length, 0));
-  const labels = new Int32Array(parts.reduce((sum, part) => sum + part.labels.length, 0));
-  let [feature, label] = [0, 0];
+  let at = 0;
   for (const part of parts) {
-    features.set(part.features, feature);
-    labels.set(part.labels, label);
-    feature += part.features.length;
-    label += part.labels.length;
+    features.set(part.features, at);
+    at += part.features.length;
   }
-  return { features, labels };
+  return { features, labels: concatLabels(parts.map(({ labels }) => labels)) };
 }

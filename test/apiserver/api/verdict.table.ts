@@ -550,7 +550,7 @@ const MODELS: readonly Case[] = [
   withData('of an empty shape', { shape: [28, 0] }, 'data.shape[1] in body should be greater than or equal to 1'),
   withData('of five dimensions', { shape: [1, 2, 3, 4, 5] }, 'data.shape: Too many: 5: must have at most 4 items'),
   withData('with a digest too short', { sha256: 'abc' }, 'data.sha256 must be 64 lower-case hex digits'),
-  withData('without classes', { classes: undefined }, 'spec.data.classes: Required value'),
+  withData('without classes', { classes: undefined }),
   withData('of one class', { classes: 1 }, 'data.classes in body should be greater than or equal to 2'),
   withData('with features divided by zero', { scale: '0.0' }, 'data.scale must be more than zero'),
   withData(

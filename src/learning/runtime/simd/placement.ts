@@ -72,6 +72,8 @@ export interface Placement {
   /** Positions of the optimizer's buffers; see OptimizerMemory. */
   readonly state: number;
   readonly scalars: number;
+  /** Position of the two scalars of weight decay. */
+  readonly decay: number;
   /** Number of records that are computed at once. */
   readonly records: number;
   readonly size: number;
@@ -101,6 +103,7 @@ export function placementOf(layers: readonly Layer[], batchSize: number, slots: 
   const weighted = layers.map((layer) => (layer.kind === 'pooling' ? layer : withWeights(layer, records, allocate)));
   const weights = size;
   const [state, scalars, ones] = [allocate(slots * weights), allocate(MAX_SCALARS), allocate(ROWS)];
+  const decay = allocate(2);
   const own = weighted.filter((layer) => layer.kind === 'weighted');
   const block = allocate(largest(own.map((layer) => layer.block * layer.width)));
   const rows = ({ lines, window }: (typeof own)[0]): number => lines * window.outputShape.width;
@@ -129,7 +132,7 @@ export function placementOf(layers: readonly Layer[], batchSize: number, slots: 
     input = output;
     return found;
   });
-  return { layers: placed, weights, block, patches, strip, ones, state, scalars, records, size };
+  return { layers: placed, weights, block, patches, strip, ones, state, scalars, decay, records, size };
 }
 
 function withWeights(

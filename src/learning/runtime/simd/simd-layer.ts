@@ -16,7 +16,12 @@ export interface Workspace {
 }
 
 /** Updates `count` weights. @param addGradients accumulates their gradients at a position */
-export type UpdateWeights = (weights: number, count: number, addGradients: (into: number) => void) => void;
+export type UpdateWeights = (
+  kind: 'kernel' | 'bias',
+  weights: number,
+  count: number,
+  addGradients: (into: number) => void,
+) => void;
 
 /** A layer that has been allocated in WebAssembly memory. */
 export interface SimdLayer {

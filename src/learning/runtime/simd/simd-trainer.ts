@@ -3,8 +3,8 @@ import { allFinite, mergeInto } from '../../model/weight-layout.ts';
 import type { MomentumOptions } from '../momentum.ts';
 import type { Trainer } from '../trainer.ts';
 import { Adam } from './adam.ts';
-import { softmaxCrossEntropy } from './cross-entropy.ts';
 import type { Layer } from './layers.ts';
+import type { SimdLoss } from './losses.ts';
 import { Momentum } from './momentum.ts';
 import { loadMultiplyAdd, ROWS } from './multiply.ts';
 import type { Optimizer } from './optimizer.ts';
@@ -13,14 +13,18 @@ import { eachRange, type PlacedLayer, type Placement, placementOf } from './plac
 import { SimdPooling } from './pooling-layer.ts';
 import { loadRelu } from './relu.ts';
 import type { SimdLayer, Workspace } from './simd-layer.ts';
-import { createMemory } from './wasm-engine.ts';
+import { createMemory, type WasmMemory } from './wasm-engine.ts';
+import { WeightDecay } from './weight-decay.ts';
 import { SimdWeighted } from './weighted-layer.ts';
 
 const FLOAT_BYTES = Float32Array.BYTES_PER_ELEMENT;
 
 /** The hyperparameters of a SimdTrainer. */
 export interface SimdOptions extends MomentumOptions {
+  readonly loss: SimdLoss;
   readonly optimizer: 'sgd' | 'adam';
+  /** Each step multiplies kernels by 1 - rate * weightDecay. */
+  readonly weightDecay: number;
   /** Learning rate of the step that leads to this age. */
   readonly rate: (age: number) => number;
   /** Maximum number of rows in a step. */
@@ -28,7 +32,7 @@ export interface SimdOptions extends MomentumOptions {
 }
 
 /**
- * Trains dense layers, convolutions and max pooling on the mean cross-entropy, with WebAssembly SIMD. The steps are the same as in
+ * Trains dense layers, convolutions and max pooling with WebAssembly SIMD. The steps are the same as in
  * TensorFlow.js, but much faster for small models, because no operation allocates tensors or records a gradient function. See ADR
  * 23.
  */
@@ -42,8 +46,15 @@ export class SimdTrainer implements Trainer {
   readonly #block: number;
   /** Undefined for plain SGD. */
   readonly #optimizer: Optimizer | undefined;
+  readonly #decay: WeightDecay | undefined;
 
-  private constructor(placement: Placement, options: SimdOptions, space: Workspace, optimizer: Optimizer | undefined) {
+  private constructor(
+    memory: WasmMemory,
+    placement: Placement,
+    options: SimdOptions,
+    space: Workspace,
+    optimizer: Optimizer | undefined,
+  ) {
     this.#options = options;
     this.#placement = placement;
     this.#first = placement.layers[0] as PlacedLayer;
@@ -54,6 +65,7 @@ export class SimdTrainer implements Trainer {
     this.#heap = space.heap;
     this.#block = space.block;
     this.#optimizer = optimizer;
+    if (options.weightDecay > 0) this.#decay = new WeightDecay(memory, placement.decay, options.weightDecay);
   }
 
   /** Undefined if the processor lacks WebAssembly SIMD, or the model is too large for its memory. */
@@ -68,9 +80,9 @@ export class SimdTrainer implements Trainer {
     const heap = new Float32Array(memory.buffer);
     heap.fill(1, placement.ones, placement.ones + ROWS);
     const space = { ...placement, heap, multiplyAdd, pixels: loadPixelKernels(memory), relu: loadRelu(memory) };
-    if (isAdam) return new SimdTrainer(placement, options, space, new Adam(memory, space));
+    if (isAdam) return new SimdTrainer(memory, placement, options, space, new Adam(memory, space));
     const momentum = hasMomentum ? new Momentum(memory, space, options) : undefined;
-    return new SimdTrainer(placement, options, space, momentum);
+    return new SimdTrainer(memory, placement, options, space, momentum);
   }
 
   write(flat: Float32Array): void {
@@ -105,10 +117,13 @@ export class SimdTrainer implements Trainer {
     this.#forward(features, rows);
     // Plain SGD accumulates gradients directly into the weights, so they are scaled by the learning rate from the start.
     const scale = this.#optimizer === undefined ? -rate / rows : 1 / rows;
-    const loss = softmaxCrossEntropy(this.#heap, this.#last.output, labels, scale);
+    const loss = this.#options.loss(this.#heap, this.#last.output, labels, scale);
     this.#optimizer?.begin(rate);
     for (const layer of this.#layers.toReversed()) {
-      layer.backward(rows, (weights, count, addGradients) => this.#update(weights, count, addGradients));
+      layer.backward(rows, (kind, weights, count, addGradients) => {
+        if (kind === 'kernel') this.#decay?.apply(weights, count, rate);
+        this.#update(weights, count, addGradients);
+      });
     }
     this.#optimizer?.end?.(rate);
     return loss / rows;

@@ -49,7 +49,7 @@ export class SimdWeighted implements SimdLayer {
     if (input.gradient !== undefined) this.#inputGradient(records, input.gradient);
     for (let start = 0; start < inputs; start += block) {
       const rows = Math.min(block, padded(inputs - start, ROWS));
-      update(kernel + start * width, rows * width, (into) =>
+      update('kernel', kernel + start * width, rows * width, (into) =>
         this.#eachPart(records, (part) => {
           const patches = this.#patches(part);
           multiplyAdd(
@@ -64,7 +64,7 @@ export class SimdWeighted implements SimdLayer {
     if (!hasBias) return;
     // The bias gradient is the sum of all rows, computed as a product with ones. A row stride of 0 stores the equal result rows
     // once.
-    update(bias, width, (into) =>
+    update('bias', bias, width, (into) =>
       this.#eachPart(records, (part) => {
         const gradient = { at: output.gradient + part.at, row: width };
         const size = { rows: ROWS, inner: part.rows, columns: width };

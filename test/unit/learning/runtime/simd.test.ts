@@ -4,6 +4,7 @@ import { seeded } from '../../../../src/base/random.ts';
 import { mergeInto } from '../../../../src/learning/model/weight-layout.ts';
 import { CompiledModel } from '../../../../src/learning/runtime/compiled-model.ts';
 import { buildModel } from '../../../../src/learning/runtime/tensorflow/build-model.ts';
+import type { TaskOptions } from '../../../../src/learning/task/task-options.ts';
 import { taskOf } from '../../../../src/learning/task/tasks.ts';
 import { digitsSpec, wasm } from '../fleet.ts';
 
@@ -23,26 +24,22 @@ const SAME = { padding: 'same' };
 const ADAM = { optimizer: { name: 'adam', learningRate: '0.01', decaySteps: 50 } };
 const MOMENTUM = { optimizer: { learningRate: '0.1', decaySteps: 50, momentum: '0.9' } };
 const LIMITED = { optimizer: { ...MOMENTUM.optimizer, maxVelocity: '0.3' } };
+const decayed = ({ optimizer }: { readonly optimizer: object }) => ({
+  optimizer: { ...optimizer, weightDecay: '0.2' },
+});
 /** Does nothing, but models with it are computed by TensorFlow.js. */
 const DROPOUT = layer('Dropout', { rate: 0 });
 
-async function networkOf(layers: readonly object[], learning: object): Promise<CompiledModel> {
+async function networkOf(
+  layers: readonly object[],
+  learning: object,
+  options: Partial<TaskOptions> = {},
+): Promise<CompiledModel> {
   const backend = await wasm();
   const architecture = { layers } as Architecture;
-  const model = await buildModel(
-    backend,
-    architecture,
-    { columns: COLUMNS },
-    taskOf({ architecture, classes: CLASSES }),
-    1,
-  );
-  return new CompiledModel(
-    backend,
-    model,
-    { ...digitsSpec({ learning }), architecture },
-    COLUMNS,
-    taskOf({ architecture, classes: CLASSES }),
-  );
+  const task = taskOf({ architecture, classes: CLASSES, ...options });
+  const model = await buildModel(backend, architecture, { columns: COLUMNS }, task, 1);
+  return new CompiledModel(backend, model, { ...digitsSpec({ learning }), architecture }, COLUMNS, task);
 }
 
 function weightsOf(network: CompiledModel): Float32Array {
@@ -57,7 +54,7 @@ function expectClose(found: Float32Array, wanted: Float32Array): void {
 }
 
 describe('a model learns as in TensorFlow.js', () => {
-  it.each<[string, readonly object[], object]>([
+  it.each<[string, readonly object[], object, Partial<TaskOptions>?]>([
     ['the preset', [dense(32, RELU), dense(10)], {}],
     ['one layer', [dense(10)], {}],
     ['widths and batches that fill no vector', [dense(13, RELU), dense(5), dense(10)], { batchSize: 7 }],
@@ -72,6 +69,20 @@ describe('a model learns as in TensorFlow.js', () => {
     ['momentum', [dense(70, RELU), dense(10)], MOMENTUM],
     ['a clipped velocity, with padding', [dense(70, RELU), dense(13), dense(10)], LIMITED],
     ['a clipped velocity, with convolutions', [image(6, 6, 1), convolution(8, 3), flat, dense(10)], LIMITED],
+    [
+      'regression',
+      [dense(32, RELU), dense(1)],
+      {},
+      { task: 'regression', targetScaling: { offset: 4.5, factor: 0.35 } },
+    ],
+    ['class weights', [dense(13, RELU), dense(10)], {}, { classWeights: [3, 0.2, 1, 1, 0.5, 2, 1, 0.1, 1, 0.2] }],
+    ['weight decay', [dense(70, RELU), dense(13), dense(10)], decayed({ optimizer: { decaySteps: 5 } })],
+    ['weight decay with adam', [dense(70, RELU), dense(10)], decayed(ADAM)],
+    [
+      'weight decay with convolutions and momentum',
+      [image(6, 6, 1), convolution(6, 3), flat, dense(10)],
+      decayed(MOMENTUM),
+    ],
     ['adam', [dense(70, RELU), dense(10)], ADAM],
     [
       'convolutions and pooling',
@@ -110,8 +121,12 @@ describe('a model learns as in TensorFlow.js', () => {
       ],
       {},
     ],
-  ])('%s', async (_, layers, learning) => {
-    const [fast, slow] = [await networkOf(layers, learning), await networkOf([DROPOUT, ...layers], learning)];
+  ])('%s', async (_, layers, learning, task = {}) => {
+    const [fast, slow] = [
+      await networkOf(layers, learning, task),
+      await networkOf([DROPOUT, ...layers], learning, task),
+    ];
+    expect([fast.runtime, slow.runtime]).toEqual(['simd', 'tensorflow']);
     expect(weightsOf(fast)).toEqual(weightsOf(slow));
     const random = seeded(1);
     const rows = digitsSpec({ learning }).learning.batchSize;

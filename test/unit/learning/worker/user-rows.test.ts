@@ -130,6 +130,6 @@ it("a user's learner uses the scaling that it is given", async () => {
   });
   const scaling = { factor: Array(64).fill(0.5), offset: Array(64).fill(1) };
   const few = { spec, data: csv((label) => label === 9) };
-  expect((await engine({ ...few, scaling })).input).toEqual({ columns: 64, scaling });
+  expect((await engine({ ...few, scaling })).input).toEqual({ columns: 64, classes: 10, scaling });
   await expect(engine({ ...few, scaling: { factor: [1], offset: [1] } })).rejects.toThrow(ModelError);
 });
