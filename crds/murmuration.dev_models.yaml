@@ -328,7 +328,7 @@ spec:
                               x-kubernetes-validations:
                                 - rule: self.matches(r'^[A-Za-z0-9_-][A-Za-z0-9._-]*(\/[A-Za-z0-9_-][A-Za-z0-9._-]*)*$')
                                   message: data.source.claim.path must be the path of a file within the volume, such as "train.csv".
-                              description: Path of the file in the volume, or of a folder that has a folder of PNG or JPEG images for each class.
+                              description: Path of the file in the volume, or of a folder with PNG or JPEG images.
                           required:
                             - claimName
                             - path
@@ -345,7 +345,7 @@ spec:
                           message: data.sha256 must be 64 lower-case hex digits, as sha256sum prints them.
                     format:
                       default: auto
-                      description: "csv: a table with a label column. npz: NumPy arrays x and y. idx: the format of MNIST, requires data.labels. images: a zip, tar or folder that has a folder of PNG or JPEG images for each class. auto: detected from the content."
+                      description: "csv, parquet, jsonl (JSON Lines, or an array of records), xlsx: a table with a label column. npz: NumPy arrays x and y. idx: the format of MNIST, requires data.labels. images: a zip, tar or folder that has a folder of PNG or JPEG images for each class, or a table of labels. auto: detected from the content."
                       type: string
                       enum:
                         - auto
@@ -353,8 +353,11 @@ spec:
                         - npz
                         - idx
                         - images
+                        - parquet
+                        - jsonl
+                        - xlsx
                     shape:
-                      description: "Shape of a record: [28, 28, 1] is height, width, channels. Default: the shape in the file."
+                      description: "Shape of a record: [28, 28, 1] is height, width, channels. Images are resized to it. Default: the shape in the file, or 64 x 64 for images that are large or of different sizes."
                       minItems: 1
                       maxItems: 4
                       type: array
@@ -364,7 +367,7 @@ spec:
                         maximum: 65536
                         format: int32
                     labels:
-                      description: A separate file with the labels, for format idx, or for a table without a label column (format auto).
+                      description: "A separate file with the labels, for format idx, or for a table without a label column. For images: a table with their file names and labels."
                       type: object
                       properties:
                         file:
@@ -456,6 +459,11 @@ spec:
                           type: string
                           minLength: 1
                           maxLength: 32
+                        sheet:
+                          description: "The sheet of an Excel workbook. Default: the one with train in its name, else the first that has a table."
+                          type: string
+                          minLength: 1
+                          maxLength: 253
                     classes:
                       description: "Number of classes. Labels are names, or numbers from 0 to classes - 1. Default: counted in the data."
                       type: integer
@@ -542,8 +550,8 @@ spec:
                     - rule: "!has(self.source.url) || !has(self.labels) || has(self.labels.sha256)"
                       message: "data.labels.sha256 is required with data.source.url: run sha256sum on the file with the labels and set it."
                       fieldPath: .labels
-                    - rule: "!has(self.labels) || !has(self.format) || self.format in ['auto', 'idx']"
-                      message: "data.labels can only be used with data.format auto or idx: remove data.labels, or change data.format."
+                    - rule: "!has(self.labels) || !has(self.format) || self.format != 'npz'"
+                      message: "data.labels cannot be used with data.format npz: remove data.labels, or change data.format."
                       fieldPath: .labels
                     - rule: "!has(self.format) || self.format != 'idx' || has(self.labels)"
                       message: "data.labels is required with data.format idx: set data.labels.file to the name of the file with the labels."

@@ -8,13 +8,15 @@ import { DataError } from './errors.ts';
 import { readArchivedTable } from './files/archived-table.ts';
 import { type ByteSource, diskSource, memorySource, watchedSource } from './files/byte-source.ts';
 import type { DataBytes, DataFile } from './files/data-file.ts';
-import { formatOf } from './files/file-format.ts';
+import { formatOf, type TableFormat, tableFormatOf } from './files/file-format.ts';
 import { DEFAULT_DATA_LIMITS } from './files/limits.ts';
 import { redactedUrl } from './files/shown-address.ts';
 import { readImages } from './images/images.ts';
 import type { TableSchema } from './schema.ts';
-import { type CsvOptions, readCsv } from './text/csv.ts';
+import { type CsvOptions, readCells } from './text/csv.ts';
 import { readSeparateLabels } from './text/separate-labels.ts';
+import { openTable } from './typed/open-table.ts';
+import { ignoring } from './typed/typed-table.ts';
 
 /** The tables of a model: the shared one and, for partition `own`, the validator's own to train on. */
 export interface Tables {
@@ -126,6 +128,7 @@ export async function readTable(
   context: ReadContext = DEFAULT_CONTEXT,
 ): Promise<Dataset> {
   const { records, labels } = 'records' in file ? file : { records: file, labels: undefined };
+  const labelFile = labels === undefined || 'folder' in labels ? undefined : labelsSource(labels, spec);
   if ('folder' in records) {
     if (spec.format !== 'auto' && spec.format !== 'images') {
       throw new DataError(
@@ -133,17 +136,24 @@ export async function readTable(
         `${name} is a folder, but data.format is ${spec.format}. Give the path of a file in it.`,
       );
     }
-    return readImages({ folder: records.folder, name }, spec, context);
+    return readImages({ folder: records.folder, name }, labelFile, spec, context);
   }
   const source = watchedSource(sourceOf(records, name), context.onProgress);
   const format = await formatOf(source, spec.format, context);
+  const read = async (table: ByteSource, as: TableFormat, wanted: CsvOptions): Promise<Dataset> => {
+    const options = { dialect: spec.dialect, isIgnored: ignoring(spec.ignore) };
+    return readCells(await openTable(table, as, options, context), wanted, context);
+  };
   switch (format) {
     case 'csv':
-      return readCsv(source, await tableSpec(spec, labels, context), context);
-    case 'archivedCsv': {
-      const own = await tableSpec(spec, labels, context);
-      return readArchivedTable(source, context, (table, companions) =>
-        readCsv(table, { ...companions, ...own }, context),
+    case 'parquet':
+    case 'jsonl':
+    case 'xlsx':
+      return read(source, format, await tableSpec(spec, labelFile, context));
+    case 'archivedTable': {
+      const own = await tableSpec(spec, labelFile, context);
+      return readArchivedTable(source, context, async (table, companions) =>
+        read(table, await tableFormatOf(table, context, spec.format), { ...companions, ...own }),
       );
     }
     case 'npy':
@@ -151,27 +161,27 @@ export async function readTable(
     case 'npz':
       return readNpz(source, spec, context);
     case 'images':
-      return readImages(source, spec, context);
+      return readImages(source, labelFile, spec, context);
     case 'idx':
-      if (labels === undefined || 'folder' in labels) {
+      if (labelFile === undefined) {
         throw new DataError(
           'DataMalformed',
           `${name} is an IDX file, which has no labels. Set data.labels.file to the file with the labels.`,
         );
       }
-      return readIdx(source, labelsSource(labels, spec), spec, context);
+      return readIdx(source, labelFile, spec, context);
   }
 }
 
-/** The spec for the CSV reader, with the labels if they are in a separate file. */
-async function tableSpec(spec: TableSpec, labels: DataBytes | undefined, context: ReadContext): Promise<CsvOptions> {
-  if (labels === undefined || 'folder' in labels) return spec;
-  return { ...spec, beside: await readSeparateLabels(labelsSource(labels, spec), context, spec) };
+/** The spec for a table, with the labels if they are in a separate file. */
+async function tableSpec(spec: TableSpec, labels: ByteSource | undefined, context: ReadContext): Promise<CsvOptions> {
+  if (labels === undefined) return spec;
+  return { ...spec, beside: await readSeparateLabels(labels, context, spec) };
 }
 
 const labelsSource = (labels: Exclude<DataBytes, { readonly folder: string }>, spec: TableSpec): ByteSource =>
   sourceOf(labels, spec.labels?.file ?? 'the labels');
 
-function sourceOf(bytes: Exclude<DataBytes, { readonly folder: string }>, name: string): ByteSource {
+export function sourceOf(bytes: Exclude<DataBytes, { readonly folder: string }>, name: string): ByteSource {
   return bytes instanceof Uint8Array ? memorySource(name, bytes) : diskSource(name, bytes.descriptor, bytes.size);
 }

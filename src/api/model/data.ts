@@ -24,7 +24,7 @@ const source = withRules(
       .object({
         claimName: objectName('data.source.claim.claimName').describe('The PersistentVolumeClaim.'),
         path: filePath('data.source.claim.path', 'train.csv').describe(
-          'Path of the file in the volume, or of a folder that has a folder of PNG or JPEG images for each class.',
+          'Path of the file in the volume, or of a folder with PNG or JPEG images.',
         ),
       })
       .optional()
@@ -39,7 +39,7 @@ const source = withRules(
 );
 
 /** Formats of data files. */
-export const DATA_FORMATS = ['auto', 'csv', 'npz', 'idx', 'images'] as const;
+export const DATA_FORMATS = ['auto', 'csv', 'npz', 'idx', 'images', 'parquet', 'jsonl', 'xlsx'] as const;
 
 /** Ways to handle rows with missing cells. */
 export const MISSING_CELLS = ['refuse', 'drop', 'fill'] as const;
@@ -66,6 +66,14 @@ const dialect = z.object({
     .describe(
       'Character encoding, such as windows-1251. Default: Unicode if the file is valid Unicode, else windows-1252.',
     ),
+  sheet: z
+    .string()
+    .min(1)
+    .max(253)
+    .optional()
+    .describe(
+      'The sheet of an Excel workbook. Default: the one with train in its name, else the first that has a table.',
+    ),
 });
 
 /** Labelled records, and which validator trains on which of them. */
@@ -79,15 +87,17 @@ export const data = withRules(
       .enum(DATA_FORMATS)
       .default('auto')
       .describe(
-        'csv: a table with a label column. npz: NumPy arrays x and y. idx: the format of MNIST, requires data.labels. ' +
-          'images: a zip, tar or folder that has a folder of PNG or JPEG images for each class. auto: detected from the content.',
+        'csv, parquet, jsonl (JSON Lines, or an array of records), xlsx: a table with a label column. npz: NumPy arrays x and y. idx: the format of MNIST, requires data.labels. ' +
+          'images: a zip, tar or folder that has a folder of PNG or JPEG images for each class, or a table of labels. auto: detected from the content.',
       ),
     shape: z
       .array(integer(1, 65_536))
       .min(1)
       .max(4)
       .optional()
-      .describe('Shape of a record: [28, 28, 1] is height, width, channels. Default: the shape in the file.'),
+      .describe(
+        'Shape of a record: [28, 28, 1] is height, width, channels. Images are resized to it. Default: the shape in the file, or 64 x 64 for images that are large or of different sizes.',
+      ),
     labels: z
       .object({
         file: filePath('data.labels.file', 'train-labels-idx1-ubyte.gz').describe(
@@ -97,7 +107,7 @@ export const data = withRules(
       })
       .optional()
       .describe(
-        'A separate file with the labels, for format idx, or for a table without a label column (format auto).',
+        'A separate file with the labels, for format idx, or for a table without a label column. For images: a table with their file names and labels.',
       ),
     label: z
       .string()
@@ -185,10 +195,10 @@ export const data = withRules(
       holds: (self) => self.source.url === undefined || self.labels === undefined || self.labels.sha256 !== undefined,
     },
     {
-      cel: `!has(self.labels) || !has(self.format) || self.format in ['auto', 'idx']`,
-      says: 'data.labels can only be used with data.format auto or idx: remove data.labels, or change data.format.',
+      cel: `!has(self.labels) || !has(self.format) || self.format != 'npz'`,
+      says: 'data.labels cannot be used with data.format npz: remove data.labels, or change data.format.',
       at: '.labels',
-      holds: (self) => self.labels === undefined || self.format === 'auto' || self.format === 'idx',
+      holds: (self) => self.labels === undefined || self.format !== 'npz',
     },
     {
       cel: `!has(self.format) || self.format != 'idx' || has(self.labels)`,

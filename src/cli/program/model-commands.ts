@@ -37,7 +37,7 @@ export function addData(program: Command, io: Io): void {
     )
     .addOption(
       new Option('--format <format>', 'format of the file')
-        .choices(['auto', 'csv', 'npz', 'idx', 'images'])
+        .choices(['auto', 'csv', 'npz', 'idx', 'images', 'parquet', 'jsonl', 'xlsx'])
         .default('auto'),
     )
     .option('--labels <file>', 'file with the labels, if they are not in the first one')

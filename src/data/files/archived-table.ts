@@ -9,7 +9,11 @@ import { unpackedFile } from './unpacked-file.ts';
 import { type ArchivedFile, isContent } from './zip.ts';
 
 /** File names of tables, the most certain first. */
-const TABLES = [/\.(csv|tsv|tab|psv)(\.gz)?$/i, /\.(data|dat|txt)(\.gz)?$/i] as const;
+const TABLES = [
+  /\.(csv|tsv|tab|psv)(\.gz)?$/i,
+  /\.(data|dat|txt)(\.gz)?$/i,
+  /\.(parquet|xlsx|(jsonl|ndjson)(\.gz)?)$/i,
+] as const;
 /** Files that describe a table. */
 const TEXTS = /(^|\/)(readme|licen[cs]e|about|notes?|changelog|citation|index)[^/]*$/i;
 const TRAINING = /(^|[^a-z])train(ing)?([^a-z]|$)/i;

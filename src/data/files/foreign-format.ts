@@ -2,21 +2,26 @@
 
 /** A format that is not supported. */
 export interface ForeignFormat {
-  /** With its article: "a Parquet file". */
+  /** With its article: "a Feather file". */
   readonly name: string;
   /** What to do, as a sentence. */
   readonly fix: string;
 }
 
-const SAVE = 'Save it as CSV.';
+const SAVE = 'Save it as XLSX or CSV.';
 const UNPACK = 'Unpack it, or pack it with gzip or zip.';
 const withPandas = (reader: string): string =>
-  `Convert it to CSV, for example with pandas: ${reader}(...).to_csv(...).`;
+  `Convert it to Parquet or CSV, for example with pandas: ${reader}(...).to_parquet(...).`;
 
 /** Magic bytes of binary formats, as latin1. */
 const BINARY: readonly (readonly [string | RegExp, string, string])[] = [
-  ['\xd0\xcf\x11\xe0', 'an Excel workbook (XLS)', SAVE],
-  ['PAR1', 'a Parquet file', withPandas('read_parquet')],
+  [
+    '\xd0\xcf\x11\xe0',
+    'an Excel workbook in the old format (XLS) or with a password',
+    'Save it as XLSX without a password, or as CSV.',
+  ],
+  ['PAR1', 'a gzipped Parquet file', 'Unpack it: Parquet is compressed already.'],
+  ['PARE', 'an encrypted Parquet file', 'Save it without encryption.'],
   [/^(ARROW1|FEA1)/, 'a Feather file', withPandas('read_feather')],
   ['ORC', 'an ORC file', withPandas('read_orc')],
   ['\x89HDF\r\n\x1a\n', 'an HDF5 file', withPandas('read_hdf')],
@@ -39,8 +44,7 @@ const TEXT: readonly (readonly [RegExp, string, string])[] = [
   [/^%PDF-/, 'a PDF file', 'Save its table as CSV.'],
   [/^version https:\/\/git-lfs\./, 'only a pointer to a file in Git LFS', 'Get the file itself with git lfs pull.'],
   [/^<(!doctype html|html)/i, 'a web page', 'Download the file itself: the address may need a login.'],
-  [/^<\?xml/, 'an XML file', SAVE],
-  [/^(\{\s*"|\[\s*[{[])/, 'a JSON file', withPandas('read_json')],
+  [/^<\?xml/, 'an XML file', withPandas('read_xml')],
   [
     /^(%[^\r\n]*[\r\n]\s*)*@relation\s/i,
     'an ARFF file',
@@ -82,9 +86,9 @@ function isSparse(start: string): boolean {
   );
 }
 
-/** Entries that identify a zip as a spreadsheet. They come early, before any embedded images could be mistaken for data. */
+/** Entries that identify a zip as a spreadsheet. */
 const ZIPPED: readonly (readonly [RegExp, string])[] = [
-  [/^xl\/(workbook\.(xml|bin)$|media\/)/, 'an Excel workbook (XLSX)'],
+  [/^xl\/workbook\.bin$/, 'a binary Excel workbook (XLSB)'],
   [/^Index\/Document\.iwa$/, 'a Numbers spreadsheet'],
   [/^mimetype$/, 'an OpenDocument file'],
 ];

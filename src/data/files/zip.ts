@@ -3,7 +3,7 @@ import yauzl, { type Entry, type ZipFile } from 'yauzl';
 import { errorMessage } from '../../base/index.ts';
 import { DataError } from '../errors.ts';
 import { linkedPath } from './archive-links.ts';
-import { type ByteSource, readAll, unpackedTooLarge } from './byte-source.ts';
+import { type ByteSource, readAll, storedSize, unpackedTooLarge } from './byte-source.ts';
 import { type DataLimits, unpackedLimit } from './limits.ts';
 
 const MAX_TARGET_BYTES = 4096;
@@ -36,7 +36,7 @@ export const isZip = (head: Buffer): boolean =>
  * @throws DataError
  */
 export async function* zipEntries(source: ByteSource, limits: DataLimits): AsyncGenerator<ArchivedFile> {
-  const limit = unpackedLimit(source.size, limits);
+  const limit = unpackedLimit(storedSize(source), limits);
   let total = 0;
   const zip = await opened(source);
   try {

@@ -9,6 +9,7 @@ import { unpackedLimit } from '../files/limits.ts';
 import type { ArchivedFile } from '../files/zip.ts';
 
 const MAX_DEPTH = 8;
+const PART_BYTES = 1024 * 1024;
 
 /** An archive of images, or a folder on disk. */
 export type ImageSource = ByteSource | { readonly folder: string; readonly name: string };
@@ -117,7 +118,8 @@ async function* nothing(): AsyncGenerator<Buffer> {}
 async function* bytesOf(file: string, size: number): AsyncGenerator<Buffer> {
   const descriptor = openSync(file, 'r');
   try {
-    yield diskSource(file, descriptor, size).read(0, size);
+    const source = diskSource(file, descriptor, size);
+    for (let at = 0; at < size; at += PART_BYTES) yield source.read(at, PART_BYTES);
   } finally {
     closeSync(descriptor);
   }

@@ -1,10 +1,10 @@
 import type { ArrayOptions } from '../arrays/read-records.ts';
 import { type Dataset, type ReadContext, TableBuilder } from '../dataset.ts';
 import { DataError } from '../errors.ts';
-import { ClassFolders, type Folder } from './class-folders.ts';
+import { labelSchema, type ReadLabels } from '../label-reader.ts';
 import { copyPixels } from './copy-pixels.ts';
-import { decodeImage, headerOf } from './decode.ts';
-import type { ImageHeader, Picture } from './picture.ts';
+import { type DecodedImage, maxRecordPixels } from './image-decoder.ts';
+import { resized } from './resize.ts';
 
 /** The pixel format of a table, if the spec does not set it. It depends on the images read so far. */
 export interface PixelFormat {
@@ -12,10 +12,14 @@ export interface PixelFormat {
   readonly channels?: number | undefined;
   /** Whether pixels can have fractions, as in images with 16 bits. */
   readonly hasFractions: boolean;
+  /** Whether images get the default size. Otherwise all have that of the first. */
+  readonly hasDefaultSize?: boolean;
 }
 
 /** The value of white, and the default divisor of pixels. */
 const WHITE = 255;
+/** Height and width for images that are large or of different sizes. Small enough to train on a CPU. */
+const DEFAULT_SIDE = 64;
 
 interface ImageSize {
   readonly height: number;
@@ -23,20 +27,17 @@ interface ImageSize {
   readonly channels: number;
 }
 
-/** Builds a table of images that all have the same size. */
+/** Builds a table of images, which are resized to one size. */
 export class ImageTable {
-  readonly folders: ClassFolders;
   readonly #archive: string;
   readonly #wanted: ArrayOptions;
   readonly #context: ReadContext;
   readonly #form: PixelFormat;
   #size: ImageSize | undefined;
-  /** The image that determined the size. */
-  #first = '';
   #builder: TableBuilder | undefined;
+  #resized = 0;
 
   constructor(archive: string, wanted: ArrayOptions, form: PixelFormat, context: ReadContext) {
-    this.folders = new ClassFolders(archive, wanted);
     this.#archive = archive;
     this.#wanted = wanted;
     this.#context = context;
@@ -46,26 +47,28 @@ export class ImageTable {
   /**
    * Adds an image.
    * @returns undefined if it was added, else the pixel format that the table needs for it
-   * @throws DataError if it is damaged, or of another size
+   * @throws DataError if the table is too large
    */
-  async add({ name: folder }: Folder, file: string, bytes: Buffer): Promise<PixelFormat | undefined> {
-    const name = `${file.slice(0, 200)} in ${this.#archive}`;
-    const header = headerOf(bytes, name);
-    checkPixels(header, name, this.#context);
-    const picture = await decodeImage(bytes, name);
-    this.#size ??= this.#sizeFrom(header, picture);
+  add(image: DecodedImage, label: number): PixelFormat | undefined {
+    this.#size ??= this.#sizeFrom(image);
+    const { height, width, channels } = this.#size;
+    const isOther = image.height !== height || image.width !== width;
+    if (!this.#isGiven) {
+      const isLarge = height * width > maxRecordPixels(this.#context.limits);
+      if ((isOther || isLarge) && this.#form.hasDefaultSize !== true) return { ...this.#form, hasDefaultSize: true };
+      if (!image.isGrey && channels === 1) return { ...this.#form, channels: 3 };
+    }
     this.#builder ??= this.#begin(this.#size);
-    this.#first ||= file.slice(0, 200);
-    this.#checkSize(picture, this.#size, name);
-    const { channels } = this.#size;
-    if (!header.isGrey && channels === 1 && !this.#isGiven) return { ...this.#form, channels: 3 };
-    if (!copyPixels(picture, channels, header.isGrey, this.#builder.next)) return { channels, hasFractions: true };
-    this.#builder.add(this.folders.use(folder));
+    if (!copyPixels(resized(image, height, width), channels, image.isGrey, this.#builder.next)) {
+      return { ...this.#form, channels, hasFractions: true };
+    }
+    if (isOther) this.#resized++;
+    this.#builder.add(label);
     return undefined;
   }
 
   /** @param left notes on files that were skipped */
-  finish(left: readonly string[]): Dataset {
+  finish(labelsOf: () => ReadLabels, left: readonly string[]): Dataset {
     if (this.#builder === undefined || this.#size === undefined) {
       throw new DataError(
         'DataMalformed',
@@ -76,12 +79,16 @@ export class ImageTable {
         ].join(' '),
       );
     }
-    const { names, ...classes } = this.folders.finish();
+    const labels = labelsOf();
     const { height, width, channels } = this.#size;
+    const shape = [height, width, channels];
+    const resizing = `Images are resized to a height of ${height} and a width of ${width}: ${this.#resized} of ${this.#builder.rows}.`;
+    const advice = this.#isGiven ? '' : ` For another size, set data.shape, such as [128, 128, ${channels}].`;
     return this.#builder.finish({
-      ...classes,
-      schema: { columns: [], image: [height, width, channels], ...(names === undefined ? {} : { classes: names }) },
-      notes: left,
+      classes: labels.classes,
+      relabelled: labels.relabelled,
+      schema: { columns: [], image: shape, ...labelSchema(labels) },
+      notes: [...left, ...labels.notes, ...(this.#resized === 0 ? [] : [resizing + advice])],
     });
   }
 
@@ -89,36 +96,25 @@ export class ImageTable {
     this.#builder?.discard();
   }
 
-  /** Whether the number of channels is set by the spec or the model. */
+  /** Whether size and channels are set by the spec or the model. */
   get #isGiven(): boolean {
     return this.#wanted.shape !== undefined || this.#wanted.schema?.image !== undefined;
   }
 
   #begin({ height, width, channels }: ImageSize): TableBuilder {
-    const { classes = 0 } = this.#wanted;
-    const { hasFractions } = this.#form;
+    const { classes = 0, task } = this.#wanted;
     const shape = [height, width, channels];
-    const kind = hasFractions ? 'float32' : 'uint8';
-    return new TableBuilder({ file: this.#archive, shape, classes, kind, scale: WHITE }, this.#context);
+    const kind = this.#form.hasFractions ? 'float32' : 'uint8';
+    return new TableBuilder({ file: this.#archive, shape, classes, task, kind, scale: WHITE }, this.#context);
   }
 
-  #checkSize(picture: Picture, { height, width }: ImageSize, name: string): void {
-    if (picture.height === height && picture.width === width) return;
-    const { shape, schema } = this.#wanted;
-    const reference =
-      shape !== undefined ? 'data.shape' : schema?.image !== undefined ? 'the size for this model' : this.#first;
-    throw new DataError(
-      'DataShapeMismatch',
-      `${name} is ${picture.width} x ${picture.height}, but ${reference} is ${width} x ${height}. Make all images the same size.`,
-    );
-  }
-
-  #sizeFrom(header: ImageHeader, picture: Picture): ImageSize {
+  #sizeFrom(image: DecodedImage): ImageSize {
     const shape = this.#wanted.shape ?? this.#wanted.schema?.image;
-    const size = { height: picture.height, width: picture.width, channels: header.isGrey ? 1 : 3 };
+    const sides = this.#form.hasDefaultSize === true ? { height: DEFAULT_SIDE, width: DEFAULT_SIDE } : image;
+    const size = { height: sides.height, width: sides.width, channels: image.isGrey ? 1 : 3 };
     if (shape === undefined) return { ...size, channels: this.#form.channels ?? size.channels };
     const [height = 0, width = 0, channels = 1] = shape;
-    if (shape.length < 2 || shape.length > 3 || ![1, 3, 4].includes(channels)) {
+    if (!isImageShape(shape)) {
       throw new DataError(
         'DataShapeMismatch',
         `data.shape is [${shape.join(', ')}], but for images it must be [height, width, channels] with 1 (grey), 3 (colour) or ` +
@@ -129,17 +125,6 @@ export class ImageTable {
   }
 }
 
-/** Checks the size in the header before an image is decoded, since that could need any amount of memory. */
-function checkPixels({ width, height }: ImageHeader, name: string, { limits }: ReadContext): void {
-  const maxPixels = Math.floor(limits.columns / 4);
-  if (width > 0 && height > 0 && width * height <= maxPixels) return;
-  throw width * height > maxPixels
-    ? new DataError(
-        'DataTooLarge',
-        `${name} is ${width} x ${height}, but the limit is ${maxPixels} pixels. Make all images smaller, for example 64 x 64.`,
-      )
-    : new DataError(
-        'DataShapeMismatch',
-        `${name} has no pixels: it is ${width} x ${height}. Save it again, or remove it.`,
-      );
-}
+/** Whether a shape is height and width, with 1, 3 or 4 channels. */
+export const isImageShape = (shape: readonly number[]): boolean =>
+  shape.length === 2 || (shape.length === 3 && [1, 3, 4].includes(shape[2] ?? 0));

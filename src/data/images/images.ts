@@ -1,36 +1,38 @@
-import type { ArrayOptions } from '../arrays/read-records.ts';
 import type { Dataset, ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
-import { readAll } from '../files/byte-source.ts';
-import { sizeText } from '../files/limits.ts';
-import { type ArchivedFile, isContent } from '../files/zip.ts';
-import type { Folder } from './class-folders.ts';
+import type { ByteSource } from '../files/byte-source.ts';
+import { isContent } from '../files/zip.ts';
+import type { CsvOptions } from '../text/csv.ts';
+import { ClassFolders } from './class-folders.ts';
+import { ImageDecoder } from './image-decoder.ts';
 import { filesIn, type ImageSource } from './image-files.ts';
+import { checkImageFormat, IMAGES, isImage } from './image-index.ts';
+import { folderOf, type ImageLayout, imageLayout, SPLITS, TABLE_ADVICE } from './image-layout.ts';
 import { ImageTable, type PixelFormat } from './image-table.ts';
 
-const MAX_IMAGE_BYTES = 16 * 1024 * 1024;
-const IMAGES = /\.(png|jpe?g|jfif)$/i;
-const OTHER_IMAGES = /\.(gif|webp|bmp|tiff?|avif|heic)$/i;
-
-/** Folders of a dataset that is already split. */
-const SPLITS = /^(train(ing)?|test(ing)?|val(id(ation)?)?|dev)$/i;
-
-/** Whether a path is that of a PNG or JPEG image. */
-export const isImage = (path: string): boolean => IMAGES.test(path) && isContent(path);
-
 /**
- * Reads PNG and JPEG images from a zip, a tar (also gzipped) or a folder on disk. The folder of an image is its class.
+ * Reads PNG and JPEG images from a zip, a tar (also gzipped) or a folder on disk. The folder of an image is its class, unless a table has
+ * the labels.
+ * @param labels the table that `data.labels` names
  * @throws DataError
  */
-export async function readImages(source: ImageSource, wanted: ArrayOptions, context: ReadContext): Promise<Dataset> {
-  // Starts with bytes, and starts again if an image needs a wider pixel format.
+export async function readImages(
+  source: ImageSource,
+  labels: ByteSource | undefined,
+  wanted: CsvOptions,
+  context: ReadContext,
+): Promise<Dataset> {
+  const layout = await imageLayout(source, labels, wanted, context);
+  // Starts with bytes and the size of the first image, and starts again if an image does not fit.
   let form: PixelFormat = { hasFractions: false };
   for (;;) {
     const table = new ImageTable(source.name, wanted, form, context);
+    const folders = new ClassFolders(source.name, wanted);
     try {
-      const read = await fill(table, source, context);
-      if (read.wider === undefined) return table.finish(read.left);
-      form = read.wider;
+      const { wider, left } = await fill(table, folders, layout, source, context);
+      if (wider === undefined)
+        return table.finish(() => layout.table?.labels ?? { ...folders.finish(), notes: [] }, left);
+      form = wider;
       table.discard();
     } catch (error) {
       table.discard();
@@ -47,30 +49,67 @@ interface Reading {
   readonly left: readonly string[];
 }
 
-async function fill(table: ImageTable, source: ImageSource, context: ReadContext): Promise<Reading> {
-  const left: string[] = [];
-  const splits = new Set<string>();
-  let count = 0;
-  for await (const entry of filesIn(source, (path) => IMAGES.test(path), context)) {
-    if (!isContent(entry.path)) continue;
-    if (entry.linkTo === '') {
-      if (isImage(entry.path) && count++ === 0) left.push(entry.path.slice(0, 200));
-      continue;
-    }
-    const folder = folderOf(entry.path, source.name);
-    if (folder === undefined) continue;
-    table.folders.add(folder);
-    if (entry.isFolder) continue;
-    if (SPLITS.test(folder.parent ?? '')) splits.add(folder.parent ?? '');
-    const wider = await table.add(folder, entry.path, await wholeOf(entry, source.name));
-    if (wider !== undefined) return { wider, left: [] };
+/** Files that are left out for one reason. */
+class LeftOut {
+  #first = '';
+  #count = 0;
+
+  add(path: string): void {
+    if (this.#count++ === 0) this.#first = path.slice(0, 200);
   }
-  const more = count > 1 ? ` and ${count - 1} more` : '';
+
+  notes(what: string): readonly string[] {
+    const more = this.#count > 1 ? ` and ${this.#count - 1} more` : '';
+    return this.#count === 0 ? [] : [`${what} are left out: ${this.#first}${more}.`];
+  }
+}
+
+async function fill(
+  table: ImageTable,
+  folders: ClassFolders,
+  layout: ImageLayout,
+  source: ImageSource,
+  context: ReadContext,
+): Promise<Reading> {
+  const [links, unlabelled] = [new LeftOut(), new LeftOut()];
+  const splits = new Set<string>();
+  const decoder = new ImageDecoder(source, context);
+  const classOf = (path: string): number | undefined => {
+    const folder = folderOf(path);
+    if (folder === undefined) {
+      throw new DataError(
+        'DataMalformed',
+        `${path.slice(0, 200)} in ${source.name} is not in a folder. Put each image into the folder of its class, or ${TABLE_ADVICE}.`,
+      );
+    }
+    const { name, parent = '' } = folder;
+    // test/1.png and test/test/1.png have no label, but train/train/1.png can show a train.
+    const isSplit = SPLITS.test(name) && (!SPLITS.test(parent) || (name === parent && /^test/i.test(name)));
+    if (layout.hasSplits && isSplit) return undefined;
+    if (SPLITS.test(parent)) splits.add(parent);
+    folders.add(folder);
+    return folders.use(name);
+  };
+  for await (const entry of filesIn(source, (path) => IMAGES.test(path), context)) {
+    const { path } = entry;
+    if (!isContent(path)) continue;
+    if (entry.linkTo === '') {
+      if (isImage(path)) links.add(path);
+    } else if (path.endsWith('/')) {
+      folders.add(folderOf(`${path}file`) ?? { name: '', parent: undefined });
+    } else if (!IMAGES.test(path)) {
+      checkImageFormat(path, source.name);
+    } else if (!entry.isFolder) {
+      const label = layout.table === undefined ? classOf(path) : layout.table.byPath.get(path);
+      if (label === undefined) unlabelled.add(path);
+      const wider = label === undefined ? undefined : table.add(await decoder.decode(entry), label);
+      if (wider !== undefined) return { wider, left: [] };
+    }
+  }
   return {
     left: [
-      ...(count === 0
-        ? []
-        : [`Links to files that are missing or outside of ${source.name} are left out: ${left[0]}${more}.`]),
+      ...links.notes(`Links to files that are missing or outside of ${source.name}`),
+      ...unlabelled.notes('Images without a label'),
       ...(splits.size < 2
         ? []
         : [
@@ -79,34 +118,4 @@ async function fill(table: ImageTable, source: ImageSource, context: ReadContext
           ]),
     ],
   };
-}
-
-/** The folder of an image, which is its class; undefined for other files. */
-function folderOf(file: string, archive: string): Folder | undefined {
-  const steps = file.split('/').filter((step) => step !== '' && step !== '.');
-  if (file.endsWith('/')) return { name: steps.at(-1) ?? '', parent: steps.at(-2) };
-  const shown = file.slice(0, 200);
-  if (OTHER_IMAGES.test(file)) {
-    throw new DataError(
-      'DataFormatUnknown',
-      `${shown} in ${archive} is neither PNG nor JPEG. Other formats cannot be read. Convert the images to PNG.`,
-    );
-  }
-  if (!IMAGES.test(file)) return undefined;
-  const name = steps.at(-2);
-  if (name !== undefined) return { name, parent: steps.at(-3) };
-  throw new DataError(
-    'DataMalformed',
-    `${shown} in ${archive} is not in a folder. Put each image into the folder of its class.`,
-  );
-}
-
-async function wholeOf(entry: ArchivedFile, archive: string): Promise<Buffer> {
-  if (entry.size > MAX_IMAGE_BYTES) {
-    throw new DataError(
-      'DataTooLarge',
-      `${entry.path.slice(0, 200)} in ${archive} is larger than ${sizeText(MAX_IMAGE_BYTES)}. Use smaller images.`,
-    );
-  }
-  return readAll(entry.bytes());
 }

@@ -509,8 +509,8 @@ const MODELS: readonly Case[] = [
   withData('of arrays', { source: { configMap: { name: 'a', key: 'a.npz' } }, format: 'npz', label: 'y' }),
   withData(
     'of an unknown format',
-    { source: { configMap: { name: 'a' } }, format: 'parquet' },
-    'supported values: "auto", "csv", "npz", "idx", "images"',
+    { source: { configMap: { name: 'a' } }, format: 'feather' },
+    'supported values: "auto", "csv", "npz", "idx", "images", "parquet", "jsonl", "xlsx"',
   ),
   withData(
     'of MNIST without labels',
@@ -520,8 +520,14 @@ const MODELS: readonly Case[] = [
   withData(
     'of arrays with labels elsewhere',
     { source: { configMap: { name: 'a' } }, format: 'npz', labels: { file: 'b' } },
-    'data.labels can only be used with data.format auto or idx: remove data.labels',
+    'data.labels cannot be used with data.format npz: remove data.labels',
   ),
+  withData('of images with a table of labels', {
+    source: { configMap: { name: 'a', key: 'a.zip' } },
+    format: 'images',
+    labels: { file: 'b.xlsx' },
+    dialect: { sheet: 'Labels' },
+  }),
   withData('with labels beside what may be MNIST', {
     source: { configMap: { name: 'a', key: 'a' } },
     labels: { file: 'b' },

@@ -290,6 +290,7 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
   'Model.data.label': { valid: ['class', 'ümlaut "quoted"'], nonsense: ['\n', '\u0000'] },
   'Model.data.ignore': { valid: [['id'], ['first', '3']], nonsense: [[], [''], ['\n']] },
   'Model.data.categories': { valid: [['code'], ['2']], nonsense: [[], ['']] },
+  'Model.data.dialect.sheet': { valid: ['Sheet1'], nonsense: ['', 'x'.repeat(254)] },
   'Model.data.dialect.encoding': { valid: ['windows-1251'], nonsense: ['', 'x'.repeat(33)] },
   'Model.data.scale': decimalText,
   'Model.data.users.maxRows': { valid: [2000], alongside: { 'data.users.maxRowsPerUser': 1 } },

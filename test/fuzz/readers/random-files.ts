@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
 import { idx, npy, npyOfTexts, png, rarePng, tar, zip } from '../../unit/data/data-files.ts';
 import { jpeg } from '../../unit/data/images/jpeg-files.ts';
+import { CALCULATED, fixture, workbookParts } from '../../unit/data/typed/fixtures.ts';
 import { type Draw, mutated, mutatedPng, mutatedTar, oneOf } from './mutations.ts';
 import type { Input } from './timed-reader.ts';
 
@@ -37,6 +38,14 @@ const ARCHIVED = [
   { 'set/train.csv': NUMBERS, 'set/test.csv.gz': gzipSync(NUMBERS) },
   { 'x.npy': npy([2, 3], SIX), 'y.npy': npy([2], [0, 1]) },
 ];
+const PARQUET = ['snappy', 'gzip', 'zstd', 'brotli', 'encodings', 'types', 'lists'].map((name) =>
+  fixture(`${name}.parquet`),
+);
+const JSONS = [
+  fixture('birds.jsonl'),
+  Buffer.from('[{"a": [1, NaN], "2": "x\\"", "y": 0},\n{"a": null, "2": "]", "y": 1}]'),
+  Buffer.from('[1, 2, 0]\n[3, 4, 1]\n'),
+];
 const LINKED = { 'a/1.png': GREY, 'b/1.png': '../a/1.png', c: 'a' };
 
 const images = (image: Buffer): Input => ({ file: zip({ 'a/1.png': image, 'b/1.png': image }) });
@@ -45,6 +54,18 @@ const images = (image: Buffer): Input => ({ file: zip({ 'a/1.png': image, 'b/1.p
 function oneMutated<Name extends string>(files: Record<Name, Buffer>, draw: Draw): Record<Name, Buffer> {
   const name = oneOf(Object.keys(files) as Name[], draw);
   return { ...files, [name]: mutated(files[name], draw) };
+}
+
+/** The bytes with a few of them replaced, so that offsets stay valid. */
+function overwritten(bytes: Buffer, draw: Draw): Buffer {
+  const changed = Buffer.from(bytes);
+  for (let left = 1 + draw(3); left > 0; left--) {
+    changed.set(
+      oneOf([[draw(256)], [0], [0xff, 0xff, 0xff, oneOf([0x0f, 0x7f], draw)], [0xfe, 0xff, 0xff, 0xff, 0x0f]], draw),
+      draw(bytes.length - 5),
+    );
+  }
+  return changed;
 }
 
 const MAKERS = {
@@ -75,6 +96,20 @@ const MAKERS = {
   }),
   png: (draw) => images(oneOf([mutated, mutatedPng, mutatedPng], draw)(oneOf(PNGS, draw), draw)),
   jpeg: (draw) => images(mutated(oneOf(JPEGS, draw), draw)),
+  parquet: (draw) => ({
+    file: oneOf([mutated, overwritten, overwritten], draw)(oneOf(PARQUET, draw), draw),
+    spec: { missing: 'fill', ignore: oneOf([undefined, undefined, ['place', 'tags']], draw) },
+  }),
+  jsonl: (draw) => ({ file: mutated(oneOf(JSONS, draw), draw), spec: { missing: oneOf(['fill', 'drop'], draw) } }),
+  xlsx: (draw) => ({ file: zip(oneMutated(workbookParts(...CALCULATED), draw)) }),
+  'images with labels': (draw) => ({
+    file: zip({
+      'a/1.png': GREY,
+      'b/2.jpg': jpeg('grey'),
+      'labels.csv': mutated(Buffer.from('file,label\n1.png,x\nb/2,y\n'), draw),
+    }),
+    spec: { label: '2', shape: [1 + draw(5), 1 + draw(5), 3] },
+  }),
 } satisfies Record<string, (draw: Draw) => Input>;
 
 export type Format = keyof typeof MAKERS;

@@ -39,7 +39,7 @@ describe('the format', () => {
     ['a program', Buffer.from('\x7fELF\x02\x01\x01\x00\x00\x00', 'latin1')],
     ['a zip of other files', zip({ 'readme.txt': Buffer.from('x') })],
   ])('of %s is unknown, and the message says what can be read', async (_, file) => {
-    expect(await problemOf(file)).toMatch(/^DataFormatUnknown: .*Use a CSV file, a file from numpy\.savez, IDX files/);
+    expect(await problemOf(file)).toMatch(/^DataFormatUnknown: .*Use a table .*, a file from numpy\.savez, IDX files/);
   });
 });
 

@@ -1,3 +1,4 @@
+import { gzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
 import { zip } from '../data-files.ts';
 import { problemOf } from '../read-data.ts';
@@ -8,18 +9,16 @@ const binary = (mark: string): Buffer =>
 
 it.each<[string, Buffer, string, string]>([
   [
-    'an XLSX file',
-    zip({ 'xl/media/image1.png': '', 'xl/workbook.xml': '' }),
-    'an Excel workbook (XLSX)',
-    'Save it as CSV',
+    'an XLSB file',
+    zip({ 'xl/media/image1.png': '', 'xl/workbook.bin': '' }),
+    'Excel workbook (XLSB)',
+    'Save it as XLSX',
   ],
-  ['an XLS file', binary('\xd0\xcf\x11\xe0'), 'an Excel workbook (XLS)', 'Save it as CSV'],
-  ['a Parquet file', binary('PAR1'), 'a Parquet file', 'read_parquet'],
+  ['an XLS file', binary('\xd0\xcf\x11\xe0'), 'in the old format (XLS)', 'Save it as XLSX'],
+  ['a gzipped Parquet file', gzipSync(binary('PAR1')), 'a gzipped Parquet file', 'Unpack it'],
   ['an HDF5 file', binary('\x89HDF\r\n\x1a\n'), 'an HDF5 file', 'read_hdf'],
   ['an xz file', binary('\xfd7zXZ\0'), 'an xz file', 'Unpack it'],
   ['a PNG', binary('\x89PNG\r\n\x1a\n'), 'a single image', 'a folder of images for each class'],
-  ['JSON', Buffer.from('\n[\n  {"a": 1, "label": 0}\n]'), 'a JSON file', 'read_json'],
-  ['JSON lines', Buffer.from('{"a": 1, "label": 0}\n{"a": 2, "label": 1}\n'), 'a JSON file', 'read_json'],
   ['a web page', Buffer.from('\ufeff<!DOCTYPE html>\n<html>'), 'a web page', 'login'],
   ['a Git LFS pointer', Buffer.from('version https://git-lfs.github.com/spec/v1\nsize 5\n'), 'Git LFS', 'git lfs pull'],
   ['ARFF', Buffer.from('% Iris\n%\n@RELATION iris\n\n@DATA\n1,2,x\n'), 'an ARFF file', '@data'],

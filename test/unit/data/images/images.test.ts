@@ -145,17 +145,6 @@ describe('images', () => {
 
   it.each<[string, Buffer, RegExp, Given?]>([
     [
-      'images of two sizes',
-      zip({ '0/a.png': dark, '0/b.png': red }),
-      /^DataShapeMismatch: 0\/b\.png .* is 1 x 1, but 0\/a\.png is 2 x 2/,
-    ],
-    [
-      'images of another size than the spec',
-      zip({ '0/a.png': dark }),
-      /data\.shape is 3 x 3/,
-      { data: { shape: [3, 3] } },
-    ],
-    [
       'a shape that is not that of an image',
       zip({ '0/a.png': dark }),
       /Set it to \[2, 2, 1\]/,
@@ -287,7 +276,7 @@ describe('JPEG images', () => {
     const vast = Buffer.from(jpeg('baseline'));
     vast.fill(0xff, vast.indexOf(Buffer.from([0xff, 0xc0])) + 5, vast.indexOf(Buffer.from([0xff, 0xc0])) + 9);
     expect(await problemOf(zip({ '0/a.jpg': vast }))).toMatch(
-      /^DataTooLarge: .* is 65535 x 65535, but the limit is 262144 pixels/,
+      /^DataTooLarge: .* is 65535 x 65535, but the limit is 25000000 pixels/,
     );
   });
 

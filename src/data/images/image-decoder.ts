@@ -1,0 +1,77 @@
+import type { ReadContext } from '../dataset.ts';
+import { DataError } from '../errors.ts';
+import { readAll } from '../files/byte-source.ts';
+import { type DataLimits, sizeText, unpackedLimit } from '../files/limits.ts';
+import type { ArchivedFile } from '../files/zip.ts';
+import { decodeImage, headerOf } from './decode.ts';
+import type { ImageSource } from './image-files.ts';
+import type { ImageHeader, Picture } from './picture.ts';
+import { isPng } from './png.ts';
+
+const MAX_IMAGE_BYTES = 32 * 1024 * 1024;
+/** Photos of 6000 x 4000 as JPEG, or of 4032 x 3024 as PNG. Decoding them takes about 300 MiB. */
+const MAX_PIXELS = { jpeg: 25_000_000, png: 13_000_000, png16: 5_000_000 } as const;
+/** The largest side of a JPEG. The time for resizing a thin image depends on its length. */
+const MAX_SIDE = 65_535;
+
+/** The number of pixels up to which an image can be a record without being resized. */
+export const maxRecordPixels = ({ columns }: DataLimits): number => Math.floor(columns / 4);
+
+export type DecodedImage = Picture & Pick<ImageHeader, 'isGrey'>;
+
+/** Decodes the images of an archive or folder, within the limits for each and for all of them. */
+export class ImageDecoder {
+  readonly #source: ImageSource;
+  readonly #limits: DataLimits;
+  #bytes = 0;
+  #pixels = 0;
+
+  constructor(source: ImageSource, { limits }: ReadContext) {
+    this.#source = source;
+    this.#limits = limits;
+  }
+
+  /** @throws DataError if the image is damaged or too large */
+  async decode(entry: ArchivedFile): Promise<DecodedImage> {
+    const { name: archive } = this.#source;
+    const name = entry.path === archive ? archive : `${entry.path.slice(0, 200)} in ${archive}`;
+    if (entry.size > MAX_IMAGE_BYTES) {
+      throw new DataError('DataTooLarge', `${name} is larger than ${sizeText(MAX_IMAGE_BYTES)}. Use smaller images.`);
+    }
+    const bytes = await readAll(entry.bytes());
+    const header = headerOf(bytes, name);
+    const kind = !isPng(bytes) ? 'jpeg' : bytes[24] === 16 ? 'png16' : 'png';
+    this.#check(header, MAX_PIXELS[kind], name);
+    this.#count(header, bytes.length);
+    return { ...(await decodeImage(bytes, name)), isGrey: header.isGrey };
+  }
+
+  /** Checks the size in the header before an image is decoded, since that could need any amount of memory. */
+  #check({ width, height }: ImageHeader, maxPixels: number, name: string): void {
+    if (width === 0 || height === 0) {
+      throw new DataError(
+        'DataShapeMismatch',
+        `${name} has no pixels: it is ${width} x ${height}. Save it again, or remove it.`,
+      );
+    }
+    const isSmall = width * height <= maxRecordPixels(this.#limits);
+    if (isSmall || (width * height <= maxPixels && Math.max(width, height) <= MAX_SIDE)) return;
+    throw new DataError(
+      'DataTooLarge',
+      `${name} is ${width} x ${height}, but the limit is ${maxPixels} pixels, and ${MAX_SIDE} on a side. Make it smaller.`,
+    );
+  }
+
+  /** A few bytes can hold a large image of one colour, which takes long to decode. So its pixels count as unpacked bytes. */
+  #count({ width, height }: ImageHeader, bytes: number): void {
+    this.#bytes += bytes;
+    if (width * height <= maxRecordPixels(this.#limits)) return;
+    this.#pixels += width * height;
+    const limit = unpackedLimit('folder' in this.#source ? this.#bytes : this.#source.size, this.#limits);
+    if (this.#pixels <= limit) return;
+    throw new DataError(
+      'DataTooLarge',
+      `The images of ${this.#source.name} have more than ${limit} pixels in all, the limit for their size in bytes. Make them smaller.`,
+    );
+  }
+}
