@@ -7,6 +7,7 @@
 export {
   BackendUnavailableError,
   CheckpointsUnusableError,
+  InferenceUnavailableError,
   LearnerStoppedError,
   TrainingDivergedError,
 } from './errors.ts';
@@ -14,6 +15,7 @@ export type { Routing, RoutingOptions, View } from './exchange/routing.ts';
 export { type SendPolicy, STEADY, TokenAccount } from './exchange/send-policy.ts';
 export { createRouting } from './exchange/strategies.ts';
 export type { Way } from './exchange/strategy.ts';
+export { ModelCache, type Predictor } from './inference/model-cache.ts';
 export { describeModel, descriptionOf, type ModelDescription } from './model/description.ts';
 export { GRAPH_INPUT, type Graph, type GraphLayer, graphOf } from './model/graph.ts';
 export { type LayersModelParts, layersModelOf } from './model/layers-model.ts';

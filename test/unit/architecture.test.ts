@@ -11,14 +11,14 @@ const layers = [
   ['api', 'codec', 'disk', 'metrics'],
   ['chunks', 'data', 'kube', 'membership', 'trust'],
   ['learning', 'overlay'],
-  ['user'],
+  ['serving', 'user'],
   ['operator', 'validator', 'embedded', 'ui'],
   ['cli'],
 ] as const;
 /** Folders of modules that have some: each may import those before it, and files beside them. */
 const folders: Readonly<Record<string, readonly string[]>> = {
   kube: ['objects', 'client', 'cache', 'manager'],
-  learning: ['task', 'model', 'runtime', 'exchange', 'worker'],
+  learning: ['task', 'model', 'runtime', 'exchange', 'worker', 'inference'],
 };
 /** Modules that may import fewer modules than their layer allows, besides `base`. */
 const allowedImports: Readonly<Record<string, readonly string[]>> = {

@@ -9,8 +9,8 @@ import type { ValidatorContext } from '../start/context.ts';
 import type { UserRows } from '../users/index.ts';
 import type { Versions } from '../versions/versions.ts';
 import { createGateway } from './block-gateway.ts';
+import type { Serving } from './build-serving.ts';
 import { Catalog } from './catalog.ts';
-import { served } from './served-model.ts';
 import { createHttp } from './server.ts';
 
 /** The components whose state the servers show. */
@@ -19,13 +19,21 @@ export interface Served {
   readonly learning: Learning;
   readonly versions: Versions;
   readonly reporting: Reporting;
+  readonly serving: Serving;
   readonly userRows: UserRows;
 }
 
 /** Two servers that do not listen yet: one for health, metrics, status and predictions, one for blocks of models. */
 export function buildServers(
   { options, state, overlay, roster, neighbours, votingSets, metrics }: ValidatorContext,
-  { chunks: { holdings, replicas, swarm }, learning: { tasks, curves }, versions, reporting, userRows }: Served,
+  {
+    chunks: { holdings, replicas, swarm },
+    learning: { tasks, curves },
+    versions,
+    reporting,
+    serving,
+    userRows,
+  }: Served,
 ): { readonly http: FastifyInstance; readonly gateway: FastifyInstance } {
   const { chunks: store, certificates } = state;
   const facts = { ...reporting.facts, userRows };
@@ -36,6 +44,7 @@ export function buildServers(
     task: (uid) => tasks.get(uid),
     latest: (uid) => versions.latest(uid),
     votingSet: (digest) => votingSets.get(digest),
+    served: (model) => serving.stored.served(model),
     kept: (uid) => certificates.list(uid),
     certifiedAt: (version) => versions.certifiedAt(version),
     holdings,
@@ -44,14 +53,13 @@ export function buildServers(
   const http = createHttp({
     metrics: metrics.registry,
     refresh: () => refreshMetrics(metrics, facts, replicas, { store, swarm }, roster.others()),
-    notReady: () => (overlay.charter === undefined ? 'no charter yet; waiting for the operator' : undefined),
-    status: () => describeStatus(options.name, overlay, facts, replicas),
-    model: (name) => {
-      const task = tasks.list().find(({ model }) => model.name === name);
-      return task && served(task);
+    notReady: () => {
+      if (serving.drain.isDraining) return 'stopping';
+      return overlay.charter === undefined ? 'no charter yet; waiting for the operator' : undefined;
     },
+    status: () => describeStatus(options.name, overlay, facts, replicas),
+    serving: serving.routes,
     catalog,
-    predicted: (model, code, seconds) => metrics.predictionSeconds.observe({ model, code }, seconds),
     evidence: () => state.evidence.list().map(showEvidence),
     history: (name) => curves.of(name),
   });

@@ -2,6 +2,7 @@ import type { BufferMap, Holding, Holdings } from '../../chunks/index.ts';
 import type { ModelInput } from '../../learning/index.ts';
 import type { Charter, CharterModel, Member } from '../../membership/index.ts';
 import type { CertifiedReport } from '../../overlay/index.ts';
+import type { VersionId } from '../../serving/index.ts';
 import { type Certificate, type CertificateJson, showCertificate, type VotingSet } from '../../trust/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import type { Neighbours } from '../neighbours.ts';
@@ -13,7 +14,7 @@ const MAX_RANGES = 64;
 export interface IndexedModel {
   readonly name: string;
   readonly uid: string;
-  /** Such as `classification of digits into 10 classes`. */
+  /** Such as `classification of digits into 10 classes`, or `regression of prices.csv`. */
   readonly task: string;
   /** Name of the preset, or `layers`. */
   readonly architecture: string;
@@ -32,6 +33,8 @@ export interface IndexedModel {
     readonly bytes?: number;
     readonly chunks?: number;
   };
+  /** The certified version that the model's policy selects; absent while the weights in training answer. */
+  readonly served?: VersionId;
   readonly holders: {
     /** Validators that hold at least one chunk of that version. */
     readonly validators: number;
@@ -56,6 +59,8 @@ export interface Holder {
 export interface CertificateAnswer {
   readonly model: { readonly name: string; readonly uid: string };
   readonly certificate: CertificateJson;
+  /** The certified version that the model's policy selects; absent while the weights in training answer. */
+  readonly served?: VersionId;
   /** The stake keys whose signatures count, and their weights, for a certificate of version 2; absent while this validator does not have them. */
   readonly votingSet?: Pick<VotingSet, 'digest' | 'voters'>;
   readonly rules: { readonly quorum: string; readonly minimumVoters: number };
@@ -81,6 +86,8 @@ export interface CatalogOptions {
   readonly task: (uid: string) => Pick<ModelTask, 'progress' | 'learner'> | undefined;
   /** The newest certificate of a model. */
   readonly latest: (uid: string) => Certificate | undefined;
+  /** The version that the model's policy selects. */
+  readonly served: (model: CharterModel) => VersionId | undefined;
   /** The voting set with this digest; undefined while it is not here. */
   readonly votingSet: (digest: string) => VotingSet | undefined;
   /** Certificates of a model that are kept. */
@@ -107,7 +114,7 @@ export class Catalog {
       .filter((word) => word !== '');
     return (this.#options.charter()?.models ?? [])
       .filter((model) => {
-        const text = searchText(model);
+        const text = searchText(model, this.#taskOf(model));
         return words.every((word) => text.includes(word));
       })
       .map((model) => this.#indexed(model));
@@ -130,6 +137,7 @@ export class Catalog {
     return {
       model: { name, uid: model.uid },
       certificate: showCertificate(certificate, set),
+      ...this.#served(model),
       ...(set === undefined ? {} : { votingSet: { digest: set.digest, voters: set.voters } }),
       rules: { quorum, minimumVoters },
       charterSeq: charter()?.seq ?? 0,
@@ -161,18 +169,28 @@ export class Catalog {
     return {
       name: model.name,
       uid: model.uid,
-      task: taskOf(model),
+      task: this.#taskOf(model),
       architecture: architectureOf(model),
       labels: model.labels ?? {},
       age: Math.max(own?.age ?? 0, ...reports.map(({ age }) => age)),
       ...(accuracies.length === 0 ? {} : { accuracy: Math.min(...accuracies) }),
       ...(certified === undefined ? {} : { certified }),
+      ...this.#served(model),
       holders: {
         validators: holders.length,
         everyChunk: leastCopies(holders.map(({ map }) => map)),
         names: holders.map(({ member }) => member.name),
       },
     };
+  }
+
+  #served(model: CharterModel): { readonly served?: VersionId } {
+    const version = this.#options.served(model);
+    return version === undefined ? {} : { served: { cid: version.cid, age: version.age } };
+  }
+
+  #taskOf(model: CharterModel): string {
+    return taskOf(model, model.spec.data.classes ?? this.#options.task(model.uid)?.learner?.input?.classes);
   }
 
   /** The newest certified version that this validator knows, else the newest that others report. */
@@ -223,25 +241,27 @@ export class Catalog {
 /** The maximum value of a Date. */
 const MAX_DATE_MS = 8.64e15;
 
-const searchText = (model: CharterModel): string =>
+const searchText = (model: CharterModel, task: string): string =>
   [
     model.name,
-    taskOf(model),
+    task,
     architectureOf(model),
     ...Object.entries(model.labels ?? {}).map(([name, value]) => `${name}=${value}`),
   ]
     .join('\n')
     .toLowerCase();
 
-/** What the model does, as far as its spec says. */
-function taskOf({ spec }: CharterModel): string {
-  const { source, classes } = spec.data;
+/** What the model does. @param classes undefined until they are counted in the data */
+function taskOf({ spec }: CharterModel, classes: number | undefined): string {
+  const { source } = spec.data;
   // Of a URL the last part of its path only: user name, password and query may be secret.
   const file = URL.parse(source.url ?? '')
     ?.pathname.split('/')
     .at(-1);
   const of = source.builtin ?? source.configMap?.name ?? source.claim?.path ?? file;
-  return `classification${of === undefined || of === '' ? '' : ` of ${of}`} into ${classes} classes`;
+  const { task = 'classification' } = spec;
+  const into = task === 'classification' && classes !== undefined ? ` into ${classes} classes` : '';
+  return `${task}${of === undefined || of === '' ? '' : ` of ${of}`}${into}`;
 }
 
 const architectureOf = ({ spec: { architecture } }: CharterModel): string =>

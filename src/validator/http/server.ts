@@ -1,11 +1,11 @@
 import type { FastifyInstance } from 'fastify';
 import type { Registry } from 'prom-client';
 import { z } from 'zod';
+import { noSuchModel, type RoutesOptions, servePredictions } from '../../serving/index.ts';
 import type { EvidenceJson } from '../../trust/index.ts';
 import type { LearningCurves } from '../learn/learning-curves.ts';
 import type { Catalog } from './catalog.ts';
 import { createServer, refuse } from './json-server.ts';
-import { noSuchModel, type ServedModel, servePredictions } from './predictions.ts';
 
 export interface HttpOptions {
   readonly metrics: Registry;
@@ -14,10 +14,8 @@ export interface HttpOptions {
   /** Why the validator is not ready; undefined: it is. */
   readonly notReady: () => string | undefined;
   readonly status: () => unknown;
-  readonly model: (name: string) => ServedModel | undefined;
+  readonly serving: RoutesOptions;
   readonly catalog: Pick<Catalog, 'find' | 'certificate'>;
-  /** Called after each answer to a request for predictions. `model` is empty if there is no such model. */
-  readonly predicted?: (model: string, code: number, seconds: number) => void;
   /** Evidence against stake keys that this validator has. */
   readonly evidence: () => readonly EvidenceJson[];
   /** Learning curve of a model, a bounded number of points; undefined where the model is not trained here. */
@@ -35,25 +33,11 @@ const CertificateQuery = z.object({ version: z.string().max(128).optional() });
  */
 export function createHttp(options: HttpOptions): FastifyInstance {
   const http = createServer();
-  // Every body is read as JSON, as TensorFlow Serving does: `curl -d` declares it as a form.
-  http.removeAllContentTypeParsers();
-  http.addContentTypeParser('*', { parseAs: 'string' }, http.getDefaultJsonParser('error', 'error'));
   serveState(http, options);
   serveCatalog(http, options.catalog);
   serveHistory(http, options.history);
-  timePredictions(http, options);
-  servePredictions(http, options.model);
+  servePredictions(http, options.serving);
   return http;
-}
-
-function timePredictions(http: FastifyInstance, { model, predicted }: HttpOptions): void {
-  http.addHook<{ Params: { name?: string; call?: string } }>('onResponse', async (request, reply) => {
-    const { name, call } = request.params;
-    if (request.method !== 'POST' || call === undefined) return;
-    const asked = name ?? call.replace(/:[a-z]*$/, '');
-    // Model names from clients must not create new time series.
-    predicted?.(model(asked) === undefined ? '' : asked, reply.statusCode, reply.elapsedTime / 1000);
-  });
 }
 
 function serveState(http: FastifyInstance, options: HttpOptions): void {

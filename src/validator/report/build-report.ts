@@ -22,6 +22,7 @@ export function buildReporting(
   { holdings }: Chunks,
   versions: Versions,
   tasks: ModelTasks,
+  serves: (uid: string) => string | undefined,
 ): Reporting {
   const { peers, others } = roster;
   const evidence = new EvidenceExchange({
@@ -46,6 +47,7 @@ export function buildReporting(
     latest: (uid) => versions.latest(uid),
     selected: (model) => versions.reports.of(model),
     certifiedAt: (version) => versions.certifiedAt(version),
+    serves,
     holdings,
     usedBytes: () => state.chunks.usedBytes,
     reputation: state.reputation,

@@ -24,6 +24,8 @@ export interface ReportOptions {
   readonly selected: (model: CharterModel) => Pick<ModelReport, 'best' | 'pinned'>;
   /** When this validator learned that a version is certified, in unix milliseconds; 0 if that is not known. */
   readonly certifiedAt: (version: string) => number;
+  /** See ModelReport.serves. */
+  readonly serves?: (uid: string) => string | undefined;
   readonly holdings: Holdings;
   readonly usedBytes: () => number;
   readonly reputation: ReputationBook;
@@ -61,7 +63,10 @@ export async function composeReport(
     peers: options.peers().length,
     backend: tasks.find(({ progress }) => progress.backend !== undefined)?.progress.backend ?? 'none',
     disk: { usedBytes: options.usedBytes(), freeBytes },
-    models: fitting(tasks).map((task) => modelReport(task, options)),
+    models: fitting(tasks).map((task) => {
+      const serves = options.serves?.(task.model.uid);
+      return { ...modelReport(task, options), ...(serves === undefined ? {} : { serves }) };
+    }),
     reputation: reputationReport(options),
     held: byImportance(options)
       .map(({ cid, manifest, map }) => ({

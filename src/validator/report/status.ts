@@ -25,6 +25,7 @@ export function describeStatus(
         ...progress,
         partition,
         userRows: parts.userRows.count(model.uid),
+        serves: parts.serves?.(model.uid),
         startedFrom: origin?.from,
         startedAtAge: origin?.age,
         certified: certificate && {

@@ -1,6 +1,7 @@
 import { type ListenAddress, parseListenAddress } from '../../api/index.ts';
 import { ChallengeResponder } from '../../chunks/index.ts';
 import { buildServers } from '../http/build-servers.ts';
+import { buildServing } from '../http/build-serving.ts';
 import { buildLearning, type Learning } from '../learn/build-learning.ts';
 import { buildChunks } from '../replicas/build-chunks.ts';
 import { DhtAnnouncer } from '../replicas/dht-announcer.ts';
@@ -28,7 +29,7 @@ export interface Endpoints {
 
 /**
  * Builds the components of one validator, connects them and starts it. Stopping is left to `opened`, which closes in the reverse
- * order: first periodic work and training, then the network, then the disk.
+ * order: first the clients move to other validators, then periodic work and training stop, then the network, then the disk.
  * @throws StartError
  */
 export async function assemble(
@@ -46,7 +47,8 @@ export async function assemble(
   const learning = buildLearning(context, { versions: () => versions, userRows: users.rows });
   const { tasks, curves } = learning;
   const versions: Versions = buildVersions(context, chunks, { task: (uid) => tasks.get(uid), onCertified: onNews });
-  const reporting: Reporting = buildReporting(context, chunks, versions, tasks);
+  const serving = buildServing(context, versions.stored, tasks);
+  const reporting: Reporting = buildReporting(context, chunks, versions, tasks, serving.serves);
 
   const responder = new ChallengeResponder(state.chunks, overlay.peerId);
   const { isValidator, validators } = context.roster;
@@ -68,10 +70,18 @@ export async function assemble(
     holdings: chunks.holdings,
     store: state.chunks,
   });
-  const { http, gateway } = buildServers(context, { chunks, learning, versions, reporting, userRows: users.rows });
+  const { http, gateway } = buildServers(context, {
+    chunks,
+    learning,
+    versions,
+    reporting,
+    serving,
+    userRows: users.rows,
+  });
 
   // Start the components. What is deferred last is stopped first.
   opened.defer(() => overlay.stop());
+  opened.defer(() => serving.close());
   opened.defer(() => http.close());
   opened.defer(() => gateway.close());
   const save = {
@@ -94,11 +104,13 @@ export async function assemble(
   const { reporter } = reporting;
   const loops = runLoops(
     context,
-    { chunks, learning, versions, reporter, announcer, userRequests, save },
+    { chunks, learning, versions, reporter, announcer, userRequests, serving, save },
     running.signal,
   );
   opened.defer(() => loops);
   opened.defer(() => running.abort());
+  opened.defer(() => http.close());
+  opened.defer(() => serving.drain.run(() => http.server.close()));
   return { peerId: overlay.peerId, url, blocksUrl, addresses: overlay.addresses };
 }
 

@@ -1,4 +1,5 @@
 import { decodeSignedCharter } from '../../membership/index.ts';
+import type { Serving } from '../http/build-serving.ts';
 import type { Learning } from '../learn/build-learning.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
 import type { DhtAnnouncer } from '../replicas/dht-announcer.ts';
@@ -17,6 +18,7 @@ const REPLICAS_MS = 1 * second;
 const CHALLENGE_MS = 5 * second;
 const ANNOUNCE_MS = 5 * second;
 const USERS_MS = 1 * second;
+const SERVING_MS = 1 * second;
 const REPUTATION_MS = 30 * second;
 /** As often as models are evaluated. */
 const CURVES_MS = 2 * second;
@@ -29,13 +31,14 @@ export interface LoopsOptions {
   readonly reporter: Reporter;
   readonly announcer: DhtAnnouncer;
   readonly userRequests: UserRequests;
+  readonly serving: Pick<Serving, 'refresh'>;
   readonly save: { readonly reputation: () => Promise<unknown>; readonly curves: () => Promise<unknown> };
 }
 
 /** Runs a validator's periodic work, besides training, until aborted. Resolves when all of it has ended. */
 export async function runLoops(context: ValidatorContext, parts: LoopsOptions, until: AbortSignal): Promise<void> {
   const { options, overlay, roster, neighbours, state, world, log } = context;
-  const { chunks, learning, versions, reporter, announcer, userRequests, save } = parts;
+  const { chunks, learning, versions, reporter, announcer, userRequests, serving, save } = parts;
   const { replicas, holdings } = chunks;
   const { curves, pause } = learning;
   const { sleep, random, nonce } = world;
@@ -57,6 +60,7 @@ export async function runLoops(context: ValidatorContext, parts: LoopsOptions, u
     again(VERSIONS_MS, 'continue votes on versions', () => versions.tick()),
     again(VERSIONS_MS, 'measure versions', () => versions.reports.measure(overlay.charter?.models ?? [], until)),
     again(REPLICAS_MS, 'fetch or delete chunks as the charter places them', () => replicas.sync(until)),
+    again(SERVING_MS, 'load the served versions', () => serving.refresh()),
     again(ANNOUNCE_MS, 'announce in the DHT what is here', () => announcer.sync()),
     again(USERS_MS, 'delete expired rows of users', () => userRequests.sweep()),
     again(CHALLENGE_MS, 'challenge the storage of a neighbour', () => challengeRandomPeer(challenged, until)),

@@ -5,10 +5,10 @@ import type { ValidatorNode } from '../../../src/operator/kinds.ts';
 import { operatorMetrics } from '../../../src/operator/metrics.ts';
 import type { SignerRefusal, Vote } from '../../../src/trust/index.ts';
 import { signerServer } from '../../../src/trust/index.ts';
-import { createHttp } from '../../../src/validator/http/server.ts';
 import { MeteredSigner } from '../../../src/validator/report/metered-signer.ts';
 import { createValidatorMetrics } from '../../../src/validator/report/metrics.ts';
 import { nodeOf } from '../operator/cluster.ts';
+import { Stand } from '../serving/fixtures.ts';
 
 /** Lines of one metric, without its name and the labels of its object. */
 const linesOf = (text: string, name: string): readonly string[] =>
@@ -95,19 +95,9 @@ describe('the metrics of a validator say', () => {
 
   it('how many predictions fail, without a series for each name that clients make up', async () => {
     const { registry, predictionSeconds } = createValidatorMetrics();
-    const predict = async (rows: readonly unknown[]) => rows.map(() => [1]);
-    const http = createHttp({
-      metrics: registry,
-      refresh: () => undefined,
-      notReady: () => undefined,
-      status: () => ({}),
-      model: (name) => (name === 'digits' ? { name, age: 1, predict } : undefined),
-      catalog: { find: () => [], certificate: () => undefined },
-      evidence: () => [],
-      history: () => undefined,
+    const { http } = new Stand().http({
       predicted: (model, code, seconds) => predictionSeconds.observe({ model, code }, seconds),
     });
-    onTestFinished(() => http.close());
     const ask = (url: string, payload: object) => http.inject({ method: 'POST', url, payload });
     await ask('/v1/models/digits:predict', { instances: [[1]] });
     await ask('/v1/models/digits/versions/1:predict', { instances: [[1]] });

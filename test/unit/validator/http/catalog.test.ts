@@ -40,6 +40,7 @@ function catalog(
     readonly latest?: Certificate;
     readonly votingSet?: VotingSet;
     readonly models?: readonly CharterModel[];
+    readonly served?: { readonly cid: string; readonly age: number };
     readonly kept?: readonly Certificate[];
     readonly own?: { readonly age: number; readonly accuracy?: number };
   } = {},
@@ -58,6 +59,7 @@ function catalog(
         : undefined,
     latest: (uid) => (change.latest?.model === uid ? change.latest : undefined),
     votingSet: () => change.votingSet,
+    served: () => change.served,
     kept: () => change.kept ?? [],
     certifiedAt: () => Date.parse('2026-11-21T12:00:00Z'),
     holdings: {
@@ -73,6 +75,14 @@ function catalog(
 }
 
 describe('the search index', () => {
+  it('names the task of a model without a number of classes, and the served version', () => {
+    const data = { source: { builtin: 'digits' } };
+    const served = { cid: 'bafy', age: 200 };
+    const found = catalog({ models: [digits({ data }), digits({ data, task: 'regression' })], served }).find('');
+    expect(found.map(({ task }) => task)).toEqual(['classification of digits', 'regression of digits']);
+    expect(found[0]?.served).toEqual(served);
+  });
+
   it.each([
     ['', ['digits', 'spam']],
     ['  ', ['digits', 'spam']],

@@ -1,0 +1,29 @@
+import type { ModelDescription } from '../model/description.ts';
+import type { BackendName, NamedTensor } from '../types.ts';
+import type { WireError } from '../worker/protocol.ts';
+
+/** `workerData` of the inference worker. */
+export interface InferenceWorkerOptions {
+  readonly backend: BackendName | undefined;
+}
+
+/** Weights, and what they mean. */
+export interface Weights {
+  /** Name of the Model, for messages. */
+  readonly name: string;
+  readonly description: ModelDescription;
+  /** They are moved to the worker, and cannot be used afterwards. */
+  readonly tensors: readonly NamedTensor[];
+}
+
+/** The worker gets a list of requests, and answers with one result for each, in the same order. `id` names loaded weights. */
+export type InferenceRequest =
+  | ({ readonly kind: 'load'; readonly id: number } & Weights)
+  | { readonly kind: 'unload'; readonly id: number }
+  | { readonly kind: 'predict'; readonly id: number; readonly features: Float32Array };
+
+export interface InferenceResult {
+  /** For `predict`. Undefined for a row that overflows. */
+  readonly predictions?: readonly (number[] | undefined)[];
+  readonly error?: WireError;
+}

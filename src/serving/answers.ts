@@ -1,0 +1,71 @@
+import type { ModelDescription } from '../learning/index.ts';
+import { instancesIn } from './request-body.ts';
+import type { Answer, Servable, VersionName } from './types.ts';
+
+/** The bodies of responses, in the formats of TensorFlow Serving's REST API. */
+
+export const errorAnswer = (status: number, error: string): Answer => ({ status, body: JSON.stringify({ error }) });
+
+/** A version as reports and the response header name it. */
+export const labelOf = (version: VersionName): string => ('cid' in version ? version.cid : 'training');
+
+const versionedAnswer = (version: VersionName, fields: object): Answer => ({
+  status: 200,
+  body: JSON.stringify({ ...fields, model_version: String(version.age), version }),
+  served: labelOf(version),
+});
+
+/** @throws BadInputError, and what `predict` throws */
+export async function predictAnswer({ version, description, predict }: Servable, body: string): Promise<Answer> {
+  const { instances, resultField } = instancesIn(body, description);
+  const predictions = await predict(instances);
+  return versionedAnswer(version, { [resultField]: predictions, classes: description.schema?.classes });
+}
+
+/** @param unavailable why the model cannot answer */
+export function statusAnswer(age: number, served: string | undefined, unavailable?: string): Answer {
+  const entry = {
+    version: String(age),
+    state: unavailable === undefined ? 'AVAILABLE' : 'LOADING',
+    status: { error_code: unavailable === undefined ? 'OK' : 'UNAVAILABLE', error_message: unavailable ?? '' },
+  };
+  return { status: 200, body: JSON.stringify({ model_version_status: [entry] }), served };
+}
+
+/** The signature of a version, and what a client needs to read a file for it. */
+export function metadataAnswer(name: string, { version, description }: Servable): Answer {
+  const { task, columns, shape, schema, classes } = description;
+  const signature = {
+    inputs: inputsOf(description),
+    outputs: { outputs: tensorInfo('outputs', 'DT_FLOAT', [Math.max(1, classes)]) },
+    method_name: 'tensorflow/serving/predict',
+  };
+  return versionedAnswer(version, {
+    model_spec: { name, signature_name: '', version: String(version.age) },
+    metadata: { signature_def: { signature_def: { serving_default: signature } } },
+    task,
+    columns,
+    shape,
+    schema,
+    classes: schema?.classes,
+  });
+}
+
+const DTYPES = { number: 'DT_FLOAT', boolean: 'DT_BOOL', date: 'DT_STRING', category: 'DT_STRING' } as const;
+
+/** One input for each column if the columns have names, else one tensor. */
+function inputsOf({ columns, shape, schema }: ModelDescription): object {
+  const source = schema?.columns ?? [];
+  const named = source.flatMap(({ name, kind }) =>
+    name === undefined ? [] : [[name, tensorInfo(name, DTYPES[kind], [])]],
+  );
+  if (named.length > 0) return Object.fromEntries(named);
+  return { inputs: tensorInfo('inputs', 'DT_FLOAT', shape ?? [source.length > 0 ? source.length : columns]) };
+}
+
+/** The first dimension is the batch. Sizes are strings, as the JSON form of protobuf writes 64-bit integers. */
+const tensorInfo = (name: string, dtype: string, shape: readonly number[]): object => ({
+  dtype,
+  tensor_shape: { dim: [-1, ...shape].map((size) => ({ size: String(size), name: '' })), unknown_rank: false },
+  name: `${name}:0`,
+});

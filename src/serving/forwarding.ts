@@ -1,0 +1,157 @@
+import { z } from 'zod';
+import { type Clock, deadline, errorMessage, isRecord, type Log, type Random } from '../base/index.ts';
+import { decodeChecked, encodeChecked, MalformedError } from '../codec/index.ts';
+import { type CharterModel, cidText, uidText } from '../membership/index.ts';
+import { type Overlay, Refusal, RequestError } from '../overlay/index.ts';
+import type { Answer, Call } from './types.ts';
+
+/** A client's call that the sender cannot answer: `{v, model, verb, version?, cid?, body}` in, `{v, answer?: {status, body, served?}}` back. */
+export const PREDICT_PROTOCOL = '/murmuration/predict/1.0.0';
+
+const mib = 1024 * 1024;
+/** Bodies of requests have at most 4 MiB. Answers can be larger. */
+const MAX_MESSAGE_BYTES = 16 * mib;
+/** After this time the next neighbour is asked. It includes the time to load a version there. */
+const ATTEMPT_MS = 5_000;
+/** The overlay's deadline counts against the reputation of a peer. It is longer, so that clients cannot cause that with large requests. */
+const PROTOCOL_TIMEOUT_MS = 60_000;
+/** Neighbours that are asked for one call, one after another. */
+const MAX_ATTEMPTS = 3;
+const MAX_CALLS_PER_PEER = 64;
+
+const callSchema = z.object({
+  v: z.literal(1),
+  model: uidText,
+  verb: z.enum(['predict', 'metadata', 'status']),
+  version: z.string().max(128).optional(),
+  // Any text, since a spec can pin something that is not a CID.
+  cid: z.string().max(128).optional(),
+  body: z.string(),
+});
+const replySchema = z.object({
+  v: z.literal(1),
+  answer: z
+    .object({
+      status: z.literal([200, 400]),
+      body: z.string().refine(isJsonObject, 'is not a JSON object'),
+      served: z.union([cidText, z.literal('training')]),
+    })
+    .optional(),
+});
+const CALL = { what: 'a forwarded request', maxBytes: MAX_MESSAGE_BYTES };
+const REPLY = { what: 'the answer to a forwarded request', maxBytes: MAX_MESSAGE_BYTES };
+
+export interface ForwarderOptions {
+  readonly overlay: Pick<Overlay, 'request'>;
+  /** The connected validators. */
+  readonly peers: () => readonly string[];
+  /** What a peer has last reported about a model; undefined if no report of it has arrived yet. */
+  readonly reportOf: (peer: string, uid: string) => { readonly serves?: string | undefined } | undefined;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Log;
+}
+
+/** Sends calls to neighbours that can answer them. */
+export class Forwarder {
+  readonly #options: ForwarderOptions;
+  /** Open calls by peer. */
+  readonly #open = new Map<string, number>();
+
+  constructor(options: ForwarderOptions) {
+    this.#options = options;
+  }
+
+  /** The first answer of a neighbour; undefined if none gives one. */
+  async forward({ uid }: Pick<CharterModel, 'uid'>, call: Call): Promise<Answer | undefined> {
+    const peers = this.#candidates(uid, call.cid);
+    if (peers.length === 0) return undefined;
+    const { verb, version, cid, body } = call;
+    const fields = { ...(version === undefined ? {} : { version: version.slice(0, 128) }), ...(cid && { cid }) };
+    const bytes = encodeChecked({ v: 1, model: uid, verb, body, ...fields }, callSchema, CALL);
+    for (const peer of peers) {
+      const answer = await this.#ask(peer, bytes);
+      if (answer !== undefined && (cid === undefined || answer.served === cid)) return answer;
+    }
+    return undefined;
+  }
+
+  /** Peers that serve the version come first, then those that serve the model. A validator that has just started has no reports yet. */
+  #candidates(uid: string, cid: string | undefined): readonly string[] {
+    const { peers, reportOf, random } = this.#options;
+    return peers()
+      .flatMap((peer) => {
+        const report = reportOf(peer, uid);
+        if (report === undefined) return [{ peer, rank: 2 + random() }];
+        return report.serves === undefined ? [] : [{ peer, rank: (report.serves === cid ? 0 : 1) + random() }];
+      })
+      .sort((a, b) => a.rank - b.rank)
+      .slice(0, MAX_ATTEMPTS)
+      .map(({ peer }) => peer);
+  }
+
+  async #ask(peer: string, bytes: Uint8Array): Promise<Answer | undefined> {
+    const { overlay, clock, log } = this.#options;
+    const open = this.#open.get(peer) ?? 0;
+    if (open >= MAX_CALLS_PER_PEER) return undefined;
+    this.#open.set(peer, open + 1);
+    const limit = deadline(clock, [], ATTEMPT_MS);
+    try {
+      const options = { timeoutMs: PROTOCOL_TIMEOUT_MS, maxReplyBytes: MAX_MESSAGE_BYTES, signal: limit.signal };
+      return decodeChecked(await overlay.request(peer, PREDICT_PROTOCOL, bytes, options), replySchema, REPLY).answer;
+    } catch (error) {
+      if (!(error instanceof RequestError || error instanceof MalformedError)) throw error;
+      log.debug({ peer, reason: errorMessage(error) }, 'a neighbour did not answer a forwarded request');
+      return undefined;
+    } finally {
+      limit.done();
+      const left = (this.#open.get(peer) ?? 1) - 1;
+      if (left > 0) this.#open.set(peer, left);
+      else this.#open.delete(peer);
+    }
+  }
+}
+
+export interface AnswerForwardedOptions {
+  readonly isValidator: (peer: string) => boolean;
+  /** Undefined if this validator cannot answer. */
+  readonly answer: (uid: string, call: Call) => Promise<Answer | undefined>;
+}
+
+/** Answers the calls that other validators forward. They have checked the API key. Users are members too, and are refused. */
+export function answerForwarded(
+  overlay: Pick<Overlay, 'handle'>,
+  { isValidator, answer }: AnswerForwardedOptions,
+): void {
+  const options = {
+    maxRequestBytes: MAX_MESSAGE_BYTES,
+    timeoutMs: PROTOCOL_TIMEOUT_MS,
+    // A call that the sender has given up on may still be open here.
+    maxConcurrentPerPeer: 2 * MAX_CALLS_PER_PEER,
+    isFrequent: true,
+  };
+  overlay.handle(PREDICT_PROTOCOL, options, async (request, from) => {
+    if (!isValidator(from)) throw new Refusal('not-allowed', 'only validators may forward requests');
+    const { model, ...call } = decodeCall(request);
+    const given = await answer(model, call);
+    const fits = given !== undefined && Buffer.byteLength(given.body) < MAX_MESSAGE_BYTES - 1024;
+    // No refusal, which would count against the reputation of a validator that is only loading.
+    return encodeChecked(fits ? { v: 1, answer: given } : { v: 1 }, replySchema, REPLY);
+  });
+}
+
+function decodeCall(request: Uint8Array): z.output<typeof callSchema> {
+  try {
+    return decodeChecked(request, callSchema, CALL);
+  } catch (error) {
+    throw new Refusal('malformed', errorMessage(error));
+  }
+}
+
+function isJsonObject(text: string): boolean {
+  try {
+    return isRecord(JSON.parse(text));
+  } catch {
+    return false;
+  }
+}

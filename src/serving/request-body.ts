@@ -1,0 +1,101 @@
+import { z } from 'zod';
+import { errorMessage, isRecord } from '../base/index.ts';
+import { BadInputError, type Instance } from '../data/index.ts';
+import type { ModelDescription } from '../learning/index.ts';
+import { flattened } from './tensors.ts';
+
+const MAX_INSTANCES = 4096;
+
+const Request = z.object({
+  signature_name: z.string().max(128).optional(),
+  instances: z.unknown().optional(),
+  inputs: z.unknown().optional(),
+});
+const Batch = z.array(z.unknown()).min(1).max(MAX_INSTANCES);
+/** JSON such as 1e999 is read as Infinity. The model refuses it, with a message that names the instance and the column. */
+const number = z.custom<number>((value) => typeof value === 'number', 'Invalid input: expected number');
+const Numbers = z.array(number);
+const cell = z.union([number, z.string().max(10_000), z.boolean(), z.null()]);
+/** For tables with more than numbers: values in their order, or by the names of columns. */
+const Values = z.union([z.array(cell), z.record(z.string().max(10_000), cell)]);
+
+/** The content of a request for predictions. */
+export interface PredictRequest {
+  readonly instances: readonly Instance[];
+  /** The field of the response that has the predictions. */
+  readonly resultField: 'predictions' | 'outputs';
+}
+
+/**
+ * Reads TensorFlow Serving's row format, `{"instances": [...]}`, or its columnar format, `{"inputs": ...}`.
+ * @throws BadInputError
+ */
+export function instancesIn(
+  body: string,
+  { shape, schema }: Pick<ModelDescription, 'shape' | 'schema'>,
+): PredictRequest {
+  const { instances, inputs } = checked(Request, parseJson(body), 'the body');
+  const columns = schema?.columns ?? [];
+  const isColumnar = instances === undefined && inputs !== undefined;
+  const batch = isColumnar
+    ? checked(
+        Batch,
+        rowsOf(inputs, (name) => columns.some((column) => column.name === name)),
+        'inputs',
+      )
+    : checked(Batch, instances, 'instances');
+  return {
+    resultField: isColumnar ? 'outputs' : 'predictions',
+    instances: batch.map((instance, i) => {
+      const row = flattened(typeof instance === 'object' && instance !== null ? instance : [instance], i, shape);
+      // The usual case needs no schema, which would take longer than the prediction.
+      if (Array.isArray(row) && row.every((value) => typeof value === 'number')) return row;
+      return checked<Instance>(columns.length > 0 ? Values : Numbers, row, `instance ${i}`);
+    }),
+  };
+}
+
+/** Converts `inputs` to instances. It is one tensor, with or without a name, or a list of values for each column. */
+function rowsOf(inputs: unknown, isColumn: (name: string) => boolean): readonly unknown[] {
+  if (!isRecord(inputs)) return listOf(inputs);
+  const columns = Object.entries(inputs).map(([name, values]) => ({ name, values: listOf(values) }));
+  const [first] = columns;
+  if (first === undefined) return [];
+  if (columns.length === 1 && !isColumn(first.name)) return first.values;
+  const other = columns.find(({ values }) => values.length !== first.values.length);
+  if (other !== undefined) {
+    const [one, two] = [first, other].map(({ name, values }) => `"${name.slice(0, 80)}" has ${values.length}`);
+    throw new BadInputError(`All inputs must have the same number of values, but ${one} and ${two}.`);
+  }
+  // One more than is allowed is enough to refuse them.
+  return first.values
+    .slice(0, MAX_INSTANCES + 1)
+    .map((_, row) => Object.fromEntries(columns.map(({ name, values }) => [name, unwrapped(values[row])])));
+}
+
+const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : [value]);
+
+/** Keras gives a column the shape (batch, 1). */
+const unwrapped = (value: unknown): unknown => (Array.isArray(value) && value.length === 1 ? value[0] : value);
+
+function parseJson(body: string): unknown {
+  try {
+    return JSON.parse(body.startsWith('\uFEFF') ? body.slice(1) : body);
+  } catch (error) {
+    throw malformed(`it is not valid JSON (${errorMessage(error)})`);
+  }
+}
+
+function checked<T>(schema: z.ZodType<T>, value: unknown, what: string): T {
+  const parsed = schema.safeParse(value);
+  if (parsed.success) return parsed.data;
+  const [issue] = parsed.error.issues;
+  const where =
+    issue === undefined || issue.path.length === 0 ? '' : ` at ${issue.path.map(String).join('.').slice(0, 80)}`;
+  throw malformed(`${what}${where}: ${issue?.message}`);
+}
+
+const malformed = (why: string): BadInputError =>
+  new BadInputError(
+    `The body must be {"instances": [[number, ...], ...]} or {"inputs": ...} with 1 to ${MAX_INSTANCES} rows: ${why}.`,
+  );

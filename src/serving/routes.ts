@@ -1,0 +1,101 @@
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import type { CharterModel } from '../membership/index.ts';
+import { errorAnswer } from './answers.ts';
+import { checkApiKey } from './api-key.ts';
+import type { Drain } from './drain.ts';
+import type { Answer, Call } from './types.ts';
+
+/** Has the CID of the version that answered, or `training`. */
+const VERSION_HEADER = 'murmuration-version';
+
+export interface RoutesOptions {
+  readonly model: (name: string) => CharterModel | undefined;
+  readonly answer: (model: CharterModel, call: Call) => Promise<Answer>;
+  readonly drain: Pick<Drain, 'begin' | 'isDraining'>;
+  /** Called after each answer to a request for predictions. `model` is empty if there is no such model. */
+  readonly predicted?: ((model: string, code: number, seconds: number) => void) | undefined;
+}
+
+/** `call` is the last part of the path of a POST: `digits:predict` or `1200:predict`. */
+type Request = FastifyRequest<{ Params: { name?: string; version?: string; call?: string } }>;
+
+export const noSuchModel = (name: string): string =>
+  `This validator has no model "${name}". GET /status lists its models.`;
+
+/**
+ * `GET /v1/models/<name>`, `GET /v1/models/<name>/metadata` and `POST /v1/models/<name>:predict`, all also with `/versions/<number>`
+ * after the name.
+ */
+export function servePredictions(server: FastifyInstance, options: RoutesOptions): void {
+  const { model: find, answer, drain, predicted } = options;
+
+  const send = (reply: FastifyReply, { status, body, served }: Answer): FastifyReply => {
+    if (served !== undefined) reply.header(VERSION_HEADER, served);
+    if (status === 401) reply.header('www-authenticate', 'Bearer');
+    if (drain.isDraining) reply.header('connection', 'close');
+    return reply.code(status).type('application/json; charset=utf-8').send(body);
+  };
+
+  /** The model that a POST is for, or its refusal. */
+  const admit = (request: Request): CharterModel | Answer => {
+    const { name, verb } = targetOf(request);
+    if (verb !== 'predict') return errorAnswer(404, `Only POST /v1/models/${name}:predict is served.`);
+    const model = find(name);
+    if (model === undefined) return errorAnswer(404, noSuchModel(name));
+    return checkApiKey(model, request.headers) ?? model;
+  };
+
+  const post = {
+    // Before the body is read.
+    onRequest: (request: Request, reply: FastifyReply, done: () => void): void => {
+      const admitted = admit(request);
+      if ('status' in admitted) send(reply, admitted);
+      else done();
+    },
+    handler: async (request: Request, reply: FastifyReply) => {
+      // Again, since the charter may have changed while the body was read.
+      const admitted = admit(request);
+      if ('status' in admitted) return send(reply, admitted);
+      const body = typeof request.body === 'string' ? request.body : '';
+      return send(reply, await answer(admitted, { verb: 'predict', version: targetOf(request).version, body }));
+    },
+    onResponse: (request: Request, reply: FastifyReply, done: () => void): void => {
+      // Model names from clients must not create new time series.
+      predicted?.(find(targetOf(request).name)?.name ?? '', reply.statusCode, reply.elapsedTime / 1000);
+      done();
+    },
+  };
+
+  const get = (verb: Call['verb']) => async (request: Request, reply: FastifyReply) => {
+    const { name = '', version } = request.params;
+    const model = find(name);
+    if (model === undefined) return send(reply, errorAnswer(404, noSuchModel(name)));
+    return send(reply, await answer(model, { verb, version, body: '' }));
+  };
+
+  server.register(async (http) => {
+    // Every body is JSON, as for TensorFlow Serving: `curl -d` declares it as a form. It stays text, so that it can be forwarded.
+    http.removeAllContentTypeParsers();
+    http.addContentTypeParser('*', { parseAs: 'string' }, (_request, body, done) => done(null, body));
+    http.addHook('onRequest', (_request, reply, done) => {
+      reply.raw.once('close', drain.begin());
+      done();
+    });
+    for (const path of ['/v1/models/:name', '/v1/models/:name/versions/:version']) {
+      http.get(path, get('status'));
+      http.get(`${path}/metadata`, get('metadata'));
+    }
+    http.post('/v1/models/:call', post);
+    http.post('/v1/models/:name/versions/:call', post);
+  });
+}
+
+function targetOf({ params: { name, call = '' } }: Request): {
+  readonly name: string;
+  readonly version?: string;
+  readonly verb: string | undefined;
+} {
+  const colon = call.lastIndexOf(':');
+  const [what, verb] = colon === -1 ? [call] : [call.slice(0, colon), call.slice(colon + 1)];
+  return name === undefined ? { name: what, verb } : { name, version: what, verb };
+}

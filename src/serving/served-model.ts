@@ -1,0 +1,186 @@
+import { servingPolicyOf } from '../api/index.ts';
+import type { Clock, Log } from '../base/index.ts';
+import type { ModelCache } from '../learning/index.ts';
+import type { CharterModel } from '../membership/index.ts';
+import { LoadedVersions } from './loaded-versions.ts';
+import { TrainingWeights } from './training-weights.ts';
+import type { Call, Servable, Training, VersionId, VersionStore } from './types.ts';
+
+/** Weights that have not answered for this time are unloaded. */
+const IDLE_MS = 5 * 60_000;
+/** Requests for other versions than the served one wait while this many versions of the model are being loaded. */
+const MAX_LOADING = 2;
+/** For this time after a learner begins to load, it or a neighbour is expected to answer soon. Later, requests are refused at once. */
+const STARTING_MS = 20_000;
+
+export interface ServedModelOptions {
+  readonly store: VersionStore;
+  readonly training: (uid: string) => Training | undefined;
+  readonly cache: Pick<ModelCache, 'load'>;
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
+/** This validator cannot answer now. */
+export interface Unavailable {
+  readonly kind: 'unavailable';
+  readonly status: 404 | 503;
+  readonly message: string;
+  /** Whether waiting for a few seconds may help. */
+  readonly isTransient: boolean;
+  /** Set if no other version may answer. */
+  readonly cid?: string | undefined;
+  /** What answers if no validator has the selected version. */
+  readonly fallback?: Servable | undefined;
+}
+
+/** What answers a call. */
+export type Selection =
+  | { readonly kind: 'ready'; readonly servable: Servable }
+  | {
+      readonly kind: 'unloaded';
+      readonly version: VersionId;
+      /** Resolves when the attempt is over; undefined if other versions are loaded first. */
+      readonly load: () => Promise<void> | undefined;
+      readonly meanwhile: Unavailable;
+    }
+  | Unavailable;
+
+/** Decides which weights of one model answer. Nothing is loaded before the first request. */
+export class ServedModel {
+  readonly #options: ServedModelOptions;
+  readonly #versions: LoadedVersions;
+  readonly #training: TrainingWeights;
+  /** CID of the version that has last answered requests without a version. It answers until the next one is loaded. */
+  #current: string | undefined;
+  #askedAt = Number.NEGATIVE_INFINITY;
+  /** When the learner was last seen loaded, or else when the model was first seen. */
+  #learnerSeenAt: number;
+
+  constructor({ name, uid }: CharterModel, options: ServedModelOptions) {
+    const log = options.log.child({ model: name });
+    this.#options = options;
+    this.#learnerSeenAt = options.clock.monotonic();
+    this.#training = new TrainingWeights(name, options.cache, log);
+    const presentDescription = () => this.#training.servable(options.training(uid))?.description;
+    this.#versions = new LoadedVersions({ ...options, name, presentDescription, log });
+  }
+
+  get isIdle(): boolean {
+    return this.#options.clock.monotonic() - this.#askedAt > IDLE_MS;
+  }
+
+  /** Keeps the served weights loaded and up to date for a while. */
+  markAsked(): void {
+    this.#askedAt = this.#options.clock.monotonic();
+  }
+
+  select(model: CharterModel, { version, cid }: Pick<Call, 'version' | 'cid'> = {}): Selection {
+    if (version === undefined && cid === undefined) return this.#byPolicy(model);
+    const stored = this.#options.store.list(model.uid);
+    if (cid !== undefined) {
+      const exact = stored.find((one) => one.cid === cid);
+      return exact === undefined ? this.#unknown(model, cid) : this.#exactly(model, exact);
+    }
+    const age = /^\d{1,15}$/.test(version ?? '') ? Number(version) : Number.NaN;
+    const exact = stored.find((one) => one.age === age);
+    if (exact !== undefined) return this.#exactly(model, exact);
+    const training = this.#options.training(model.uid);
+    const newest = Math.max(training?.age ?? 0, ...stored.map((one) => one.age));
+    if (age <= newest) return this.#byPolicy(model);
+    const message = `Model "${model.name}" has no version "${version?.slice(0, 40)}": the newest is ${newest}, its number of training updates.`;
+    return { kind: 'unavailable', status: 404, message, isTransient: age >= 0 && this.#isStarting(model) };
+  }
+
+  /** Loads what the policy selects now, and unloads what is no longer used. Call it about once a second. */
+  refresh(model: CharterModel): void {
+    const { store, training, clock } = this.#options;
+    if (training(model.uid)?.learner !== undefined) this.#learnerSeenAt = clock.monotonic();
+    if (this.isIdle) {
+      this.unload();
+      return;
+    }
+    const wanted = store.served(model);
+    // An evicted version is loaded again only by a request: models that do not fit into the cache together would evict each other.
+    const isNew = wanted !== undefined && wanted.cid !== this.#current;
+    if (isNew && this.#versions.loading < MAX_LOADING) void this.#versions.load(wanted);
+    const selection = this.#byPolicy(model);
+    const servable = selection.kind === 'ready' ? selection.servable : undefined;
+    if (servable !== undefined && 'training' in servable.version) void this.#training.refresh(training(model.uid));
+    else this.#training.unload();
+    this.#versions.drop((_cid, idleMs) => idleMs > IDLE_MS);
+  }
+
+  unload(): void {
+    this.#current = undefined;
+    this.#versions.drop(() => true);
+    this.#training.unload();
+  }
+
+  #byPolicy(model: CharterModel): Selection {
+    const policy = servingPolicyOf(model.spec);
+    const wanted = this.#options.store.served(model);
+    if (policy.kind === 'latest') {
+      this.#switchTo(undefined);
+      return this.#inTraining(model);
+    }
+    if (wanted !== undefined && this.#versions.get(wanted.cid) !== undefined) this.#switchTo(wanted.cid);
+    // A pinned version is a rollback: the version that it replaces must not answer any longer.
+    if (policy.kind === 'pinned') {
+      return wanted === undefined ? this.#unknown(model, policy.cid) : this.#exactly(model, wanted);
+    }
+    const current = this.#current === undefined ? undefined : this.#versions.get(this.#current);
+    if (current !== undefined) return { kind: 'ready', servable: current };
+    const fallback = this.#training.servable(this.#options.training(model.uid));
+    if (wanted !== undefined) return this.#notLoaded(model, wanted, { fallback });
+    if (fallback === undefined || this.#options.store.list(model.uid).length === 0) return this.#inTraining(model);
+    const message = `The manifest of the newest version of model "${model.name}" has not arrived yet. Try again later.`;
+    return { kind: 'unavailable', status: 503, message, isTransient: false, fallback };
+  }
+
+  #switchTo(cid: string | undefined): void {
+    const previous = this.#current;
+    this.#current = cid;
+    if (previous !== cid) this.#versions.drop((one) => one === previous);
+  }
+
+  #exactly(model: CharterModel, version: VersionId): Selection {
+    const servable = this.#versions.get(version.cid);
+    return servable === undefined ? this.#notLoaded(model, version, { cid: version.cid }) : { kind: 'ready', servable };
+  }
+
+  #notLoaded(model: CharterModel, version: VersionId, more: Pick<Unavailable, 'cid' | 'fallback'>): Selection {
+    const versions = this.#versions;
+    const load = () =>
+      versions.loading < MAX_LOADING || versions.isLoading(version.cid) ? versions.load(version) : undefined;
+    const failure = versions.failure(version.cid);
+    const message = failure ?? `Version ${version.age} of model "${model.name}" is being loaded. Try again later.`;
+    const isTransient = failure === undefined || more.fallback === undefined;
+    const meanwhile = { kind: 'unavailable', status: 503, message, isTransient, ...more } as const;
+    if (failure === undefined) return { kind: 'unloaded', version, load, meanwhile };
+    // Requests do not wait for an attempt that may fail again.
+    if (!this.isIdle) void load();
+    return meanwhile;
+  }
+
+  #inTraining(model: CharterModel): Selection {
+    const training = this.#options.training(model.uid);
+    const servable = this.#training.servable(training);
+    if (servable !== undefined) return { kind: 'ready', servable };
+    const { problem, progress } = training ?? {};
+    const message =
+      problem ?? `The model is being loaded${progress === undefined ? '' : `: ${progress}`}. Try again later.`;
+    return { kind: 'unavailable', status: 503, message, isTransient: this.#isStarting(model) };
+  }
+
+  #unknown(model: CharterModel, cid: string): Unavailable {
+    const message = `This validator knows no certified version ${cid} of model "${model.name}". Set serving.version to the CID of a stored version, or to best.`;
+    return { kind: 'unavailable', status: 503, message, isTransient: this.#isStarting(model), cid };
+  }
+
+  #isStarting({ uid }: CharterModel): boolean {
+    const { learner, problem } = this.#options.training(uid) ?? {};
+    const isLoading = learner === undefined && problem === undefined;
+    return isLoading && this.#options.clock.monotonic() - this.#learnerSeenAt < STARTING_MS;
+  }
+}

@@ -1,0 +1,78 @@
+import { errorMessage, type Log } from '../base/index.ts';
+import { BadInputError } from '../data/index.ts';
+import { describeModel, type ModelCache, type ModelDescription, type Predictor } from '../learning/index.ts';
+import type { Servable, Training } from './types.ts';
+
+/** Larger weights are not copied every second: that would cost too much time and memory. The training worker answers with them. */
+const MAX_COPIED_BYTES = 8 * 1024 * 1024;
+
+type Learner = NonNullable<Training['learner']>;
+
+/** Answers with the weights in training. A recent copy in the inference worker answers if there is one, so that a training step does not block. */
+export class TrainingWeights {
+  readonly #name: string;
+  readonly #cache: Pick<ModelCache, 'load'>;
+  readonly #log: Log;
+  readonly #descriptions = new WeakMap<Learner, ModelDescription>();
+  #copy: { readonly learner: Learner; readonly age: number; readonly predictor: Predictor } | undefined;
+  /** The learner whose weights are being copied. */
+  #copying: Learner | undefined;
+
+  constructor(name: string, cache: Pick<ModelCache, 'load'>, log: Log) {
+    this.#name = name;
+    this.#cache = cache;
+    this.#log = log;
+  }
+
+  /** Undefined while the model is not loaded. */
+  servable(training: Training | undefined): Servable | undefined {
+    const learner = training?.learner;
+    if (training === undefined || learner?.input === undefined) return undefined;
+    const description = this.#descriptions.get(learner) ?? describeModel(training.spec, learner.input);
+    this.#descriptions.set(learner, description);
+    const copy = this.#copy;
+    if (copy?.learner !== learner || !copy.predictor.isLoaded) {
+      return { version: { training: true, age: training.age }, description, predict: (rows) => learner.predict(rows) };
+    }
+    return {
+      version: { training: true, age: copy.age },
+      description,
+      // Only the learner can tell whether an overflow comes from the instance or from diverged training.
+      predict: (rows) =>
+        copy.predictor.predict(rows).catch((error: unknown) => {
+          if (error instanceof BadInputError) return learner.predict(rows);
+          throw error;
+        }),
+    };
+  }
+
+  /** Replaces the copy. Never rejects. */
+  async refresh(training: Training | undefined): Promise<void> {
+    const learner = training?.learner;
+    const description = this.servable(training)?.description;
+    if (learner === undefined || description === undefined || learner.maxMessageBytes > MAX_COPIED_BYTES) {
+      return this.unload();
+    }
+    if (this.#copying === learner) return;
+    this.#copying = learner;
+    try {
+      const { age, tensors } = await learner.snapshot();
+      const predictor = await this.#cache.load({ name: this.#name, description, tensors });
+      if (this.#copying !== learner) return predictor.unload();
+      this.unload();
+      this.#copy = { learner, age, predictor };
+    } catch (error) {
+      this.#log.debug(
+        { reason: errorMessage(error) },
+        'could not copy the weights in training; the training worker answers',
+      );
+      if (this.#copying === learner) this.unload();
+    }
+  }
+
+  unload(): void {
+    this.#copy?.predictor.unload();
+    this.#copy = undefined;
+    this.#copying = undefined;
+  }
+}

@@ -1,0 +1,99 @@
+import { describe, expect, it } from 'vitest';
+import { silent } from '../../../src/base/index.ts';
+import { encode } from '../../../src/codec/index.ts';
+import { RequestError, type RequestHandler } from '../../../src/overlay/index.ts';
+import { answerForwarded, Forwarder } from '../../../src/serving/index.ts';
+import type { Answer, Call } from '../../../src/serving/types.ts';
+import { ManualClock } from '../chunks/manual-clock.ts';
+import { cidOf } from './fixtures.ts';
+
+const call: Call = { verb: 'predict', version: '7', body: '{"instances": [[1]]}' };
+const answerOf = (served: string): Answer => ({ status: 200, body: '{"predictions": [[1]]}', served });
+
+function handlerOf(answer: (uid: string, call: Call) => Answer | undefined): RequestHandler {
+  const handlers: RequestHandler[] = [];
+  answerForwarded(
+    { handle: (_protocol, _options, given) => void handlers.push(given) },
+    { isValidator: (peer) => peer === 'validator', answer: async (...asked) => answer(...asked) },
+  );
+  return handlers[0]!;
+}
+
+/** Neighbours are asked in the order of their keys, where their reports make no difference. */
+function setUp(neighbours: Record<string, { report?: { serves?: string }; handler: RequestHandler }>) {
+  const clock = new ManualClock();
+  const asked: string[] = [];
+  const forwarder = new Forwarder({
+    overlay: {
+      request: (peer, _protocol, bytes, { signal }) => {
+        asked.push(peer);
+        return neighbours[peer]!.handler(bytes, 'validator', signal!);
+      },
+    },
+    peers: () => Object.keys(neighbours),
+    reportOf: (peer) => neighbours[peer]!.report,
+    clock,
+    random: () => 0,
+    log: silent,
+  });
+  return {
+    clock,
+    asked,
+    forward: (more: Partial<Call> = {}) => forwarder.forward({ uid: 'uid' }, { ...call, ...more }),
+  };
+}
+
+describe('forwarding', () => {
+  const report = { serves: 'training' };
+  const good = { report, handler: handlerOf(() => answerOf('training')) };
+
+  it('passes the call and its answer on unchanged', async () => {
+    const seen: unknown[] = [];
+    const handler = handlerOf((...asked) => (seen.push(...asked) ? answerOf('training') : undefined));
+    expect(await setUp({ one: { report, handler } }).forward()).toEqual(answerOf('training'));
+    expect(seen).toMatchObject(['uid', call]);
+  });
+
+  it('asks those that serve the model, then those without a report, and no others', async () => {
+    const handler = handlerOf(() => undefined);
+    const { forward, asked } = setUp({
+      loading: { report: {}, handler },
+      silent: { handler },
+      serving: { report, handler },
+    });
+    expect([await forward(), asked]).toEqual([undefined, ['serving', 'silent']]);
+  });
+
+  it('accepts no other version than the required one', async () => {
+    const { forward } = setUp({ good, pinned: { report, handler: handlerOf(() => answerOf(cidOf(2))) } });
+    expect(await forward({ cid: cidOf(2) })).toEqual(answerOf(cidOf(2)));
+    expect(await forward({ cid: cidOf(3) })).toBeUndefined();
+    expect(await forward({ cid: 'bafy-mistyped' })).toBeUndefined();
+  });
+
+  it.each([
+    ['is not CBOR', Uint8Array.of(0xff)],
+    ['is not JSON', encode({ v: 1, answer: { ...answerOf('training'), body: '<html>' } })],
+    ['redirects', encode({ v: 1, answer: { ...answerOf('training'), status: 302 } })],
+    ['has a line break for a header', encode({ v: 1, answer: answerOf('a\r\nb: c') })],
+  ])('asks the next neighbour if an answer %s', async (_what, bytes) => {
+    expect(await setUp({ bad: { report, handler: async () => bytes }, good }).forward()).toEqual(answerOf('training'));
+  });
+
+  it('asks the next neighbour if one does not answer in time', async () => {
+    const timeout = new RequestError('timeout', { peer: 'gone', protocol: '' }, '');
+    const handler: RequestHandler = (_bytes, _from, signal) =>
+      new Promise((_resolve, reject) => signal.addEventListener('abort', () => reject(timeout)));
+    const { forward, clock } = setUp({ gone: { report, handler }, good });
+    const answer = forward();
+    await clock.pass(5_000);
+    expect(await answer).toEqual(answerOf('training'));
+  });
+
+  it.each([
+    ['user', encode({ v: 1, model: 'uid', ...call }), 'not-allowed'],
+    ['validator', encode({ v: 1 }), 'malformed'],
+  ])('refuses a %s (%#)', async (peer, bytes, code) => {
+    await expect(good.handler(bytes, peer, new AbortController().signal)).rejects.toMatchObject({ code });
+  });
+});
