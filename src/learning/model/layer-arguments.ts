@@ -70,7 +70,9 @@ const convolution = (rank: number): Arguments => ({
   activation: activation(),
   ...BIAS,
 });
-const DEPTHWISE: Arguments = { ...convolution(2), depth_multiplier: count(1), ...kernel('depthwise') };
+const DEPTHWISE: Arguments = { ...convolution(2), depth_multiplier: count(1), ...kernel('depthwise'),
+ // Keras 2 writes it, but does not use it.
+ kernel_initializer: INERT };
 
 const pooling = (rank: number): Arguments => ({
   pool_size: sizes(rank, 2),
@@ -143,7 +145,8 @@ const ARGUMENTS: Readonly<Record<(typeof LAYERS)[number], Arguments>> = {
   Dense: { units: count(), activation: activation(), ...kernel(), ...BIAS, ...UNQUANTIZED, input_dim: INERT },
   Activation: { activation: activation() },
   ReLU: { max_value: notNegative(null), negative_slope: notNegative(0), threshold: notNegative(0) },
-  LeakyReLU: { negative_slope: notNegative(0.3) },
+  // Keras 2 and TensorFlow.js call the slope `alpha`.
+  LeakyReLU: { negative_slope: notNegative(null), alpha: notNegative(0.3) },
   Softmax: { axis: only(-1) },
   Dropout: { ...DROPOUT, noise_shape: { ...listOf(noiseSide, 'a list of sizes and nulls'), fallback: null } },
   SpatialDropout1D: { ...DROPOUT, noise_shape: only(null) },
@@ -208,6 +211,8 @@ export function configOf(layer: SourceLayer, objections: Objections): JsonObject
     const value = readArgument(layer, name, argument, objections);
     if (argument.isInert !== true) config[name] = value;
   }
+  if (config.negative_slope === null) config.negative_slope = config.alpha ?? null;
+  delete config.alpha;
   if (config.strides === null) config.strides = config.pool_size ?? null;
   if (config.trainable === true && [config.dilation_rate ?? 1].flat().some((one) => one !== 1)) {
     throw cannotBuild(`dilation_rate of ${layer.label} must be 1, since dilated convolutions are not supported`);

@@ -18,7 +18,10 @@ export function withMasks(layers: readonly GraphLayer[], objections: Objections)
     if (UNSUPPORTED.includes(className)) {
       throw cannotBuild(`${label} does not support the mask of an Embedding`, 'Set mask_zero to false.');
     }
-    if (PASSING.includes(className) || config.return_sequences === true) masks.set(name, mask);
+    if (PASSING.includes(className)) masks.set(name, mask);
+    if (config.return_sequences === true) {
+      objections.notes.push(`As in Keras 3.16, the layers after ${label} do not get the mask of the Embedding.`);
+    }
     return SKIPPING.includes(className) ? { ...layer, mask } : layer;
   });
 }

@@ -3,13 +3,28 @@ import type { GraphLayer } from '../../model/graph-layer.ts';
 import type { Forward } from './forward-pass.ts';
 import { gru, lstm } from './recurrent.ts';
 
+type Pair = [number, number];
+
 /** The function of a layer that TensorFlow.js lacks, or computes differently from Keras 3; undefined for the others. */
-export function forwardOf({ className, mask }: GraphLayer): Forward | undefined {
+export function forwardOf({ className, config, mask }: GraphLayer): Forward | undefined {
+  const isPadded = config.padding === 'same' && config.data_format === 'channels_last';
+  if (className.startsWith('AveragePooling') && isPadded) return paddedAverage;
   return className === 'GlobalAveragePooling1D' && mask !== undefined ? maskedMean : FORWARD[className];
 }
 
 const maskedMean: Forward = (x, { core, mask = core.scalar(1) }) =>
   core.div(core.sum(core.mul(x, mask), 1), core.maximum(core.sum(mask, 1), 1));
+
+/** The mean of each window without its padding. The gradient of TensorFlow.js counts the padding too. */
+const paddedAverage: Forward = (x, { core, config }) => {
+  const images = (x.rank === 3 ? core.expandDims(x, 2) : x) as Tensor4D;
+  const [window, strides] = [config.pool_size, config.strides].map((sides) => [...(sides as number[]), 1].slice(0, 2)) as [Pair, Pair];
+  const { top, bottom, left, right } = core.backend_util.computePool2DInfo(images.shape, window, strides, 1, 'same').padInfo;
+  const pool = (values: Tensor4D) =>
+    core.avgPool(core.pad(values, [[0, 0], [top, bottom], [left, right], [0, 0]]), window, strides, 'valid');
+  const means = core.div(pool(images), pool(core.ones([1, images.shape[1], images.shape[2], 1])));
+  return x.rank === 3 ? core.squeeze(means, [2]) : means;
+};
 
 const dropout: Forward = (x, { core, config, isTraining, dropoutMask }) => {
   const sides = (config.noise_shape as (number | null)[] | null) ?? x.shape;
@@ -27,7 +42,7 @@ const relu: Forward = (x, { core, config }) => {
 /** DepthwiseConv2D, and SeparableConv2D, which has a pointwise kernel too. */
 const depthwise: Forward = (x, { core, config, weights, activate }) => {
   const { depthwise_kernel, pointwise_kernel, bias } = weights as Readonly<Record<string, Tensor4D>>;
-  const [strides, padding] = [config.strides as [number, number], config.padding as 'valid' | 'same'];
+  const [strides, padding] = [config.strides as Pair, config.padding as 'valid' | 'same'];
   const spread = core.depthwiseConv2d(x as Tensor4D, depthwise_kernel as Tensor4D, strides, padding);
   const mixed = pointwise_kernel === undefined ? spread : core.conv2d(spread, pointwise_kernel, 1, 'valid');
   return activate(bias === undefined ? mixed : core.add(mixed, bias));
