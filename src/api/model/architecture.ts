@@ -101,7 +101,7 @@ export const architecture = withRules(
           'for images. text: the mean of token embeddings. pegasos: a linear support vector machine. Default: mlp.',
       ),
     layers: Layers.optional().describe('Layers from first to last, as in the JSON of a Keras model.'),
-    // Text, because kubectl and Helm drop the nulls of an object in some requests, which would change an immutable field.
+    // Text, because a null in an object means removal in a merge patch, and so would change this immutable field.
     keras: z
       .string()
       .min(1)

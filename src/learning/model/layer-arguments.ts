@@ -58,7 +58,7 @@ const convolution = (rank: number): Arguments => ({
   kernel_size: sizes(rank),
   strides: sizes(rank, 1),
   padding: PADDING,
-  data_format: FORMAT,
+  data_format: rank === 1 ? FORMAT_1D : FORMAT,
   // TensorFlow.js has no gradient for dilated convolutions, so release 0.2.0 could run them only in frozen layers.
   dilation_rate: {
     ...sizes(rank, 1),
@@ -70,14 +70,18 @@ const convolution = (rank: number): Arguments => ({
   activation: activation(),
   ...BIAS,
 });
-const DEPTHWISE: Arguments = { ...convolution(2), depth_multiplier: count(1), ...kernel('depthwise'),
- // Keras 2 writes it, but does not use it.
- kernel_initializer: INERT };
+const DEPTHWISE: Arguments = {
+  ...convolution(2),
+  depth_multiplier: count(1),
+  ...kernel('depthwise'),
+  // Keras 2 writes it, but does not use it.
+  kernel_initializer: INERT,
+};
 
 const pooling = (rank: number): Arguments => ({
   pool_size: sizes(rank, 2),
   strides: sizes(rank, null),
-  padding: PADDING,
+  padding: { ...PADDING, earlier: 'ignored' },
   data_format: rank === 1 ? FORMAT_1D : FORMAT,
 });
 const globalPooling = (rank: number): Arguments => ({
@@ -155,7 +159,7 @@ const ARGUMENTS: Readonly<Record<(typeof LAYERS)[number], Arguments>> = {
     data_format: { ...FORMAT, earlier: (value) => choice('channels_first').read(value, false) ?? 'channels_last' },
   },
   Reshape: { target_shape: listOf(side, 'a list of whole numbers above zero, of which one may be -1') },
-  Rescaling: { scale: oneOrList(anyNumber()), offset: oneOrList(anyNumber(0)) },
+  Rescaling: { scale: oneOrList(anyNumber()), offset: { ...oneOrList(anyNumber(0)), earlier: 'ignored' } },
   Embedding: {
     input_dim: count(),
     output_dim: count(),

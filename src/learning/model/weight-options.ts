@@ -108,7 +108,7 @@ export const initializer = (fallback: string): Argument => ({
     return found;
   },
   expected: 'a built-in initializer of Keras with valid arguments',
-  earlier: (value) => optionOf(INITIALIZERS, value, true),
+  earlier: (value) => optionOf(INITIALIZERS, value || fallback, true),
 });
 
 export const REGULARIZER: Argument = {

@@ -19,6 +19,8 @@ export class CompiledModel implements Omit<Trainer, 'follow'> {
   readonly runtime: string;
   /** Whether the model has convolutions. */
   readonly isConvolutional: boolean;
+  /** Sentences for the user about parts of the architecture that have no effect. */
+  readonly notes: readonly string[];
   readonly #trainer: Trainer;
   readonly #followed: number;
 
@@ -40,6 +42,7 @@ export class CompiledModel implements Omit<Trainer, 'follow'> {
     );
     this.isConvolutional = model.layers.some((layer) => layer.getClassName().includes('Conv'));
     this.task = task;
+    this.notes = model.graph.notes;
     const { learningRate, momentum, maxVelocity, weightDecay } = stepSizeOf(learning.optimizer);
     if (
       weightDecay > 0 &&

@@ -205,7 +205,9 @@ export class Engine {
   }
 
   get input(): ModelInput {
-    return modelInputOf(this.#tables, this.#model.spec.architecture, this.#scaling, this.#compiled.task.output.scaling);
+    const { task, notes } = this.#compiled;
+    const input = modelInputOf(this.#tables, this.#model.spec.architecture, this.#scaling, task.output.scaling);
+    return notes.length === 0 ? input : { ...input, notes: [...notes, ...(input.notes ?? [])] };
   }
 
   /** See Learner.update. @throws TrainingDivergedError; weights and age are then as before the call */

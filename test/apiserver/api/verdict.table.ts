@@ -368,6 +368,27 @@ const MODELS: readonly Case[] = [
   withData('from a volume', { source: { claim: { claimName: 'rows', path: 'a/train.csv' } } }),
   model('with a preset', { architecture: { preset: 'logistic' } }),
   model('without data', { data: undefined }, 'spec.data: Required value'),
+  model('with a Keras model', { architecture: { keras: '{"class_name": "Sequential"}' } }),
+  model('with layers as Keras 3 writes them', {
+    architecture: {
+      layers: [
+        {
+          module: 'keras.layers',
+          class_name: 'GRU',
+          config: { units: 10, seed: null },
+          registered_name: null,
+          build_config: { input_shape: [null, 8, 8] },
+          name: 'gru',
+          inbound_nodes: [{ args: [], kwargs: {} }],
+        },
+      ],
+    },
+  }),
+  model(
+    'with a Keras model and a preset',
+    { architecture: { preset: 'mlp', keras: '{}' } },
+    'architecture.keras cannot be used with preset, layers or from',
+  ),
   model(
     'with two architectures',
     { architecture: { preset: 'mlp', layers: [{ class_name: 'Dense' }] } },

@@ -18,10 +18,28 @@ const maskedMean: Forward = (x, { core, mask = core.scalar(1) }) =>
 /** The mean of each window without its padding. The gradient of TensorFlow.js counts the padding too. */
 const paddedAverage: Forward = (x, { core, config }) => {
   const images = (x.rank === 3 ? core.expandDims(x, 2) : x) as Tensor4D;
-  const [window, strides] = [config.pool_size, config.strides].map((sides) => [...(sides as number[]), 1].slice(0, 2)) as [Pair, Pair];
-  const { top, bottom, left, right } = core.backend_util.computePool2DInfo(images.shape, window, strides, 1, 'same').padInfo;
+  const [window, strides] = [config.pool_size, config.strides].map((sides) =>
+    [...(sides as number[]), 1].slice(0, 2),
+  ) as [Pair, Pair];
+  const { top, bottom, left, right } = core.backend_util.computePool2DInfo(
+    images.shape,
+    window,
+    strides,
+    1,
+    'same',
+  ).padInfo;
   const pool = (values: Tensor4D) =>
-    core.avgPool(core.pad(values, [[0, 0], [top, bottom], [left, right], [0, 0]]), window, strides, 'valid');
+    core.avgPool(
+      core.pad(values, [
+        [0, 0],
+        [top, bottom],
+        [left, right],
+        [0, 0],
+      ]),
+      window,
+      strides,
+      'valid',
+    );
   const means = core.div(pool(images), pool(core.ones([1, images.shape[1], images.shape[2], 1])));
   return x.rank === 3 ? core.squeeze(means, [2]) : means;
 };

@@ -126,7 +126,12 @@ describe.each(REFERENCES)('the Keras 3 model $name', (reference) => {
   it('gives the same graph as its list of layers', () => {
     const graph = graphOf(describing(keras));
     expect(graphOf(describing({ layers: Layers.parse(model.config.layers) }))).toEqual(graph);
-    expect(graph.notes).toEqual(reference.name === 'stacked lstm' ? [expect.stringContaining('do not get the mask')] : []);
+    // kubectl apply removes the fields that are null.
+    const applied = JSON.parse(JSON.stringify(model.config.layers, (_, value) => value ?? undefined));
+    expect(graphOf(describing({ layers: Layers.parse(applied) }))).toEqual(graph);
+    expect(graph.notes).toEqual(
+      reference.name === 'stacked lstm' ? [expect.stringContaining('do not get the mask')] : [],
+    );
   });
 
   it('leaves no tensors behind', async () => {
@@ -156,7 +161,11 @@ describe.each(REFERENCES)('the Keras 3 model $name', (reference) => {
     const flat = new Float32Array(network.layout.size);
     network.read(flat);
     network.dispose();
-    const tensors = toTensors(flat, network.layout).map(({ name, shape, data }) => ({ name, shape, values: [...data] }));
+    const tensors = toTensors(flat, network.layout).map(({ name, shape, data }) => ({
+      name,
+      shape,
+      values: [...data],
+    }));
     const { topology } = layersModelOf(describing(keras));
     const loaded = await layers.loadLayersModel(
       core.io.fromMemory({
@@ -167,7 +176,9 @@ describe.each(REFERENCES)('the Keras 3 model $name', (reference) => {
     );
     // The wasm backend of TensorFlow.js normalizes the wrong axis if it is not the last one.
     if (reference.name !== 'frozen layers') {
-      core.tidy(() => expectClose((loaded.predict(core.tensor2d([...inputs])) as Tensor).dataSync(), answers, 'TensorFlow.js'));
+      core.tidy(() =>
+        expectClose((loaded.predict(core.tensor2d([...inputs])) as Tensor).dataSync(), answers, 'TensorFlow.js'),
+      );
     }
     loaded.dispose();
     const next = await continued(topology, tensors);

@@ -46,7 +46,12 @@ describe('preset cnn', () => {
       data: { source, scale: undefined, labels: { file: 'digits-idx1-ubyte' } },
     });
     const learner = await engine({ spec, data, partition: alone });
-    expect(learner.input).toEqual({ columns: 64, shape: [8, 8], scaling: { factor: Math.fround(1 / 255) } });
+    expect(learner.input).toEqual({
+      columns: 64,
+      classes: 10,
+      shape: [8, 8],
+      scaling: { factor: Math.fround(1 / 255) },
+    });
     expect(trained(learner, 25).evaluate().accuracy).toBeGreaterThan(0.9);
     learner.dispose();
   });
@@ -85,7 +90,7 @@ describe('preset text', () => {
 
   it('learns the topic of sentences from token ids, on the wasm backend', async () => {
     const learner = await engine({ spec, data: sentences(1800), partition: alone });
-    expect(learner.input).toEqual({ columns: 12, scaling: { factor: 1 } });
+    expect(learner.input).toEqual({ columns: 12, classes: 3, scaling: { factor: 1 } });
     expect(trained(learner, 40).evaluate().accuracy).toBeGreaterThan(0.9);
     const [topics] = learner.predict([[130, 5, 131, 7, 140, 9, 10, 145, 12, 0, 0, 0]]);
     expect(topics?.[1]).toBeGreaterThan(0.9);
