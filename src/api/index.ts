@@ -14,6 +14,7 @@ export * from './model/metrics.ts';
 export * from './model/model.ts';
 export { DEFAULT_OPTIMIZER, stepSizeOf } from './model/optimizer.ts';
 export { type ServingPolicy, servingPolicyOf } from './model/serving.ts';
+export { mainMetricOf, parseMetrics, trainingMetricsOf } from './model/status-metrics.ts';
 export { isClearlyShort, judgeTarget, meets, SHORT_FOR_MS, type TargetState } from './model/target.ts';
 export type { ModelUsers } from './model/users.ts';
 export * from './model-shard.ts';

@@ -1,5 +1,6 @@
 /** Reads learning curves periodically while the page has viewers. */
-import type { Model } from '../api/index.ts';
+import { isDeepStrictEqual } from 'node:util';
+import { type Model, trainingMetricsOf } from '../api/index.ts';
 import { type Clock, sleep } from '../base/index.ts';
 import type { Broadcast } from './broadcast.ts';
 import type { CurvePoint, ModelCurves } from './page-state.ts';
@@ -59,21 +60,17 @@ export class CurveReader {
     to.send(name, JSON.stringify(curves));
   }
 
-  #recordStatus({ metadata, status }: Model): void {
+  #recordStatus(model: Model): void {
+    const { metadata } = model;
     const points = this.#statusPoints.get(metadata.name) ?? [];
-    const [accuracy, loss] = [measured(status?.accuracy), measured(status?.loss)];
-    const last = points.at(-1);
-    if ((accuracy === null && loss === null) || (last?.[1] === accuracy && last[2] === loss)) return;
-    points.push([this.#options.clock.now(), accuracy, loss]);
+    const { accuracy = null, loss = null, ...others } = trainingMetricsOf(model);
+    const point: CurvePoint = [this.#options.clock.now(), accuracy, loss, others];
+    if ((accuracy === null && loss === null) || isDeepStrictEqual(points.at(-1)?.slice(1), point.slice(1))) return;
+    points.push(point);
     if (points.length > MAX_STATUS_POINTS) points.splice(1, 1);
     this.#statusPoints.set(metadata.name, points);
   }
 }
-
-const measured = (text: string | undefined): number | null => {
-  const value = Number(text ?? Number.NaN);
-  return Number.isFinite(value) ? value : null;
-};
 
 /** Reduces a curve to `MAX_POINTS`, keeping the first and the last point. */
 function downsample(points: readonly CurvePoint[]): readonly CurvePoint[] {

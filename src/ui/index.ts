@@ -21,7 +21,7 @@ import { Watches } from './watches.ts';
 export type { ReadCurves } from './curve-reader.ts';
 export type { FeedOptions } from './feed.ts';
 export type { RunningPage } from './local-page.ts';
-export { linearScale, linePath, px, roundUp, timeTicks } from './page/geometry.ts';
+export { linearScale, linePath, px, roundUp, scoreAxisStart, timeTicks } from './page/geometry.ts';
 export type { CurvePoint, ModelCurves } from './page-state.ts';
 export type { Listed, Problem } from './view.ts';
 

@@ -1,5 +1,7 @@
 /** What the page shows, as JSON between server and browser. Types only, so that the page can import them. */
-import type { MetricName } from '../api/index.ts';
+import type { MetricName, Metrics, TaskName } from '../api/index.ts';
+
+export type { MetricName, Metrics };
 
 /** ready: works. waiting: starts, is paused or leaves. troubled: needs attention. */
 export type Health = 'ready' | 'waiting' | 'troubled';
@@ -56,10 +58,25 @@ export interface ShownModel {
   readonly name: string;
   readonly health: Health;
   readonly isConverged: boolean;
-  /** Lowest of all validators. */
-  readonly accuracy?: number;
-  /** Mean of all validators. */
-  readonly loss?: number;
+  readonly task: TaskName;
+  /** The metric that is shown first. */
+  readonly mainMetric: MetricName;
+  /** Of the weights in training: the mean loss, and the worst value of all validators for the others. */
+  readonly metrics: Metrics;
+  /** Set if training no longer finds better versions. */
+  readonly plateau?: { readonly isStopped: boolean; readonly message: string };
+  /** Which weights answer: best, latest or pinned. */
+  readonly policy?: string;
+  /** Absent while the weights in training answer. */
+  readonly served?: {
+    readonly short: string;
+    readonly cid: string;
+    readonly updates: number;
+    readonly metrics: Metrics;
+  };
+  /** URL for predictions inside the cluster. */
+  readonly url?: string;
+  readonly warnings: readonly string[];
   readonly updates: number;
   readonly target?: { readonly metric: MetricName; readonly value: number };
   /** Time that the target took, or will probably take from now. ms */
@@ -157,8 +174,8 @@ export interface PageState {
   readonly eventsTrouble?: string;
 }
 
-/** Time in unix ms, accuracy, loss. null: not measured. */
-export type CurvePoint = readonly [at: number, accuracy: number | null, loss: number | null];
+/** Time in unix ms, accuracy, loss, and the other metrics. null: not measured. */
+export type CurvePoint = readonly [at: number, accuracy: number | null, loss: number | null, others?: Metrics];
 
 /** How a model learned, sent apart from the state since it is large and changes slowly. */
 export interface ModelCurves {

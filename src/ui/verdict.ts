@@ -1,5 +1,6 @@
 /** Summarizes the status of a namespace in two sentences. Pure. */
-import { duration, measure, plural, share } from './page/format.ts';
+import { duration, plural } from './page/format.ts';
+import { metricTitle, metricValue } from './page/metrics.ts';
 import type { ShownModel, ShownNetwork, ShownProblem, Verdict } from './page-state.ts';
 
 export function verdictOf(networks: readonly ShownNetwork[], problems: readonly ShownProblem[]): Verdict {
@@ -42,16 +43,21 @@ export function verdictOf(networks: readonly ShownNetwork[], problems: readonly 
   const learning = models.filter(({ updates, isConverged }) => updates > 0 && !isConverged);
   const [first] = learning;
   if (first === undefined) return { mood: 'busy', title: 'The validators are starting.', text };
-  const title = learning.length === 1 ? `${first.name} is learning.` : `${learning.length} models are learning.`;
+  const improving = learning.filter(({ plateau }) => plateau === undefined);
+  const [next] = improving;
+  if (next === undefined) {
+    const title = `${learning.length === 1 ? `${first.name} has` : `${learning.length} models have`} stopped improving.`;
+    return { mood: learning.some(({ target }) => target !== undefined) ? 'busy' : 'good', title, text };
+  }
+  const title = improving.length === 1 ? `${next.name} is learning.` : `${improving.length} models are learning.`;
   return { mood: 'busy', title, text };
 }
 
 /** `Accuracy 0.874 of 0.95, about 40 s left.` Empty if nothing was measured. */
-function progressOf({ accuracy, loss, target, taken, left, isConverged }: ShownModel): string {
-  const isLoss = target?.metric === 'loss';
-  const value = isLoss ? loss : accuracy;
+function progressOf({ mainMetric, metrics, target, taken, left, isConverged }: ShownModel): string {
+  const value = metrics[mainMetric];
   if (value === undefined) return '';
-  const figure = isLoss ? `Loss ${measure(value)}` : `Accuracy ${share(value)}`;
+  const figure = `${metricTitle(mainMetric)} ${metricValue(mainMetric, value)}`;
   if (isConverged) return taken === undefined ? `${figure}.` : `${figure}, after ${duration(taken)}.`;
   const of = target === undefined ? '' : ` of ${target.value}`;
   return `${figure}${of}${left === undefined ? '' : `, about ${duration(left)} left`}.`;

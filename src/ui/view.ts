@@ -1,9 +1,13 @@
 /** Turns the listed objects into what the page shows. Pure. */
 import {
   findCondition,
+  MODEL_CONDITIONS,
   type Model,
   type ModelShard,
+  mainMetricOf,
   NODE_CONDITIONS,
+  parseMetrics,
+  trainingMetricsOf,
   type ValidatorFleet,
   type ValidatorNode,
 } from '../api/index.ts';
@@ -116,15 +120,30 @@ function validatorOf(node: ValidatorNode, troubled: ReadonlyMap<string, Problem>
 
 function modelOf(model: Model, shards: readonly ModelShard[], troubled: ReadonlyMap<string, Problem>): ShownModel {
   const { metadata, spec, status } = model;
-  const { version, target: standing } = status ?? {};
+  const { version, servedVersion: served, target: standing } = status ?? {};
   const isReady = findCondition(model, 'Ready')?.status === 'True';
-  const { target } = spec.learning;
+  const { target, earlyStopping } = spec.learning;
+  const improving = findCondition(model, MODEL_CONDITIONS.Improving);
   return defined({
     name: metadata.name,
     health: healthOf(isReady, troubled.get(`Model/${metadata.name}`)),
     isConverged: findCondition(model, 'Converged')?.status === 'True',
-    accuracy: number(status?.accuracy),
-    loss: number(status?.loss),
+    task: spec.task ?? 'classification',
+    mainMetric: mainMetricOf(spec),
+    metrics: trainingMetricsOf(model),
+    plateau:
+      improving?.status === 'False'
+        ? { isStopped: earlyStopping !== undefined, message: improving.message }
+        : undefined,
+    policy: status?.serving?.policy,
+    served: served && {
+      short: served.short,
+      cid: served.cid,
+      updates: served.updates,
+      metrics: parseMetrics(served.metrics),
+    },
+    url: status?.serving?.url,
+    warnings: status?.warnings ?? [],
     updates: status?.updates ?? 0,
     target: target && { metric: target.metric, value: Number(target.value) },
     taken: standing?.secondsTaken === undefined ? undefined : standing.secondsTaken * 1000,

@@ -5,6 +5,7 @@ import { failed, fileReason, usageError } from '../errors.ts';
 import type { ClusterFlags } from '../flags.ts';
 import { listFleets } from '../fleet/read.ts';
 import type { Io } from '../io.ts';
+import { chooseMetrics, valueAt } from '../plot/choose-metrics.ts';
 import { askCurves, MAX_VALIDATORS } from '../plot/fetch-curves.ts';
 import { plotFormats } from '../plot/formats.ts';
 import { plot as draw } from '../plot/svg.ts';
@@ -20,6 +21,8 @@ export interface PlotFlags extends ClusterFlags {
   readonly output?: (typeof plotFormats)[number];
   /** `-` for standard output. */
   readonly file?: string;
+  /** Names of the metrics to draw, separated by commas. */
+  readonly metric?: string;
   /** Pixels. */
   readonly width: number;
   readonly height: number;
@@ -38,10 +41,11 @@ export async function plot(flags: PlotFlags, io: Io): Promise<void> {
       `Set --width and --height to values from ${SIZE_LIMITS.min} to ${SIZE_LIMITS.max}.`,
     );
   }
-  const { curves, target, namespace, network } = await withConnection(flags, io, async (connection) => {
+  const { curves, metrics, target, namespace, network } = await withConnection(flags, io, async (connection) => {
     const { client, transport, namespace, where } = connection;
     const listed = await listFleets(client, namespace, io.signal);
     const found = chooseModel(listed, model, connection);
+    const metrics = chooseMetrics(found, flags.metric);
     const running = runningFor(found, listed, connection);
     const made = Date.parse(found.metadata.creationTimestamp ?? '');
     const between = { from: Number.isFinite(made) ? made : 0, to: io.now() };
@@ -53,12 +57,22 @@ export async function plot(flags: PlotFlags, io: Io): Promise<void> {
         `Try again after a few seconds of training, or check the fleet: murmur status ${where}`,
       );
     }
+    const missing = metrics.filter((metric) =>
+      curves.every(({ points }) => points.every((point) => valueAt(point, metric) === undefined)),
+    );
+    if (flags.metric !== undefined && missing.length > 0) {
+      throw failed(
+        `No validator has measured ${missing.join(' or ')} of model ${model}.`,
+        'Choose another --metric. auc needs two classes, divergence needs two validators, and validators up to release 0.2.0 measure only accuracy, loss and divergence.',
+      );
+    }
     for (const refusal of refusals) io.err.write(`One curve is missing: ${refusal}.\n`);
     if (running.length > asked.length)
       io.err.write(`The plot shows ${asked.length} of ${running.length} validators.\n`);
     const { target } = found.spec.learning;
     return {
       curves: curves.toSorted((a, b) => compareNames(a.validator, b.validator)),
+      metrics,
       target: target && { metric: target.metric, value: Number(target.value) },
       namespace,
       network: found.spec.network,
@@ -67,7 +81,7 @@ export async function plot(flags: PlotFlags, io: Io): Promise<void> {
   let written: string | Uint8Array =
     output === 'json'
       ? jsonText('LearningCurves', { namespace, network, model, target, curves })
-      : draw(curves, { model, target, width, height });
+      : draw(curves, { model, metrics, target, width, height });
   if (output === 'png') written = await (await import('../plot/png.ts')).toPng(written);
   const file = flags.file ?? (output !== 'json' && io.out.isTTY === true ? `${model}.${output}` : '-');
   if (file === '-') {

@@ -1,3 +1,4 @@
+import { type Model, trainingMetricsOf } from '../../api/index.ts';
 import { withConnection } from '../cluster/connection.ts';
 import { failed, usageError } from '../errors.ts';
 import type { ClusterFlags } from '../flags.ts';
@@ -6,7 +7,7 @@ import type { Io } from '../io.ts';
 import { type Location, runningIn } from '../predict/choose.ts';
 import { printJson } from '../render/json.ts';
 import { modelsText } from '../render/models.ts';
-import { type Found, searchNetwork } from '../search/search-network.ts';
+import { type Found, type FoundModel, searchNetwork } from '../search/search-network.ts';
 
 /** Flags of `murmur search`. */
 export interface SearchFlags extends ClusterFlags {
@@ -23,7 +24,7 @@ export async function search(flags: SearchFlags, io: Io): Promise<void> {
   if (words.join(' ').length > MAX_LENGTH) {
     throw usageError(`The search is too long: at most ${MAX_LENGTH} characters are allowed.`, 'Use fewer words.');
   }
-  const { found, there } = await withConnection(flags, io, async (there) => {
+  const { found, listed, there } = await withConnection(flags, io, async (there) => {
     const { client, transport, namespace } = there;
     const listed = await listFleets(client, namespace, io.signal);
     const networks = [...new Set(listed.nodes.map(({ spec }) => spec.network))].sort();
@@ -41,9 +42,11 @@ export async function search(flags: SearchFlags, io: Io): Promise<void> {
         `Network ${network} could not be searched: ${refusals.join('; ') || 'none of its validators is running'}.\n`,
       );
     }
-    return { found, there };
+    return { found, listed, there };
   });
-  const models = found.flatMap((answer) => answer.models).sort((a, b) => a.name.localeCompare(b.name, 'en'));
+  const models = found
+    .flatMap((answer) => answer.models.map((model) => withMetrics(model, listed.models)))
+    .sort((a, b) => a.name.localeCompare(b.name, 'en'));
   if (output === 'json') {
     const asked = found.map(({ network, validator }: Found & { readonly network: string }) => ({ network, validator }));
     printJson(io.out, 'ModelList', { words, models, asked });
@@ -52,6 +55,12 @@ export async function search(flags: SearchFlags, io: Io): Promise<void> {
   } else {
     io.out.write(`${noMatchText(words, there)}\n`);
   }
+}
+
+function withMetrics(found: FoundModel, models: readonly Model[]): FoundModel {
+  const model = models.find(({ metadata }) => metadata.name === found.name);
+  const metrics = model === undefined ? {} : trainingMetricsOf(model);
+  return Object.keys(metrics).length === 0 ? found : { ...found, metrics };
 }
 
 function noMatchText(words: readonly string[], { namespace, where }: Location): string {

@@ -7,12 +7,17 @@ import {
   type Conditioned,
   findCondition,
   type MetricName,
+  type Metrics,
   MODEL_CONDITIONS,
   type Model,
   type ModelShard,
+  mainMetricOf,
   NODE_CONDITIONS,
+  parseMetrics,
   REASONS,
   readyText,
+  type TaskName,
+  trainingMetricsOf,
   type ValidatorFleet,
   type ValidatorNode,
 } from '../../api/index.ts';
@@ -38,6 +43,28 @@ export interface ModelLine {
   readonly network: string;
   readonly ready: boolean;
   readonly converged: boolean;
+  readonly task: TaskName;
+  /** Name of the built-in data set, if it is trained on one. */
+  readonly builtinData?: string;
+  /** The metric that is shown first. */
+  readonly mainMetric: MetricName;
+  /** Of the weights in training: the mean loss, and the worst value of all validators for the others. */
+  readonly metrics: Metrics;
+  /** Whether training still finds better versions. Absent while versions are not compared. */
+  readonly improving?: boolean;
+  /** Set while `learning.earlyStopping` pauses the training. */
+  readonly earlyStopped?: true;
+  /** The certified version that answers requests for predictions. */
+  readonly servedVersion?: {
+    readonly cid: string;
+    readonly short: string;
+    readonly updates: number;
+    readonly metrics: Metrics;
+  };
+  /** `policy` is best, latest or pinned. `url` is that of the Model's Service. */
+  readonly serving?: { readonly policy: string; readonly url?: string };
+  /** Settings of the spec that are probably not intended. */
+  readonly warnings?: readonly string[];
   /** Set while its validators are scaled to zero. */
   readonly scaledToZero?: true;
   /** From the creation of the Model until it converged, milliseconds. */
@@ -140,11 +167,31 @@ function modelLine(model: Model, shards: readonly ModelShard[]): ModelLine {
   const { status } = model;
   const target = model.spec.learning.target;
   const converged = isCurrent ? findCondition(model, MODEL_CONDITIONS.Converged) : undefined;
+  const improving = findCondition(model, MODEL_CONDITIONS.Improving)?.status ?? 'Unknown';
+  const isStopped = isCurrent && improving === 'False' && model.spec.learning.earlyStopping !== undefined;
+  const { servedVersion: served, serving } = status ?? {};
   return {
     ...objectKeyOf(model),
     network: model.spec.network,
     ready: isCurrent && isReady(model),
     converged: converged?.status === 'True',
+    task: model.spec.task ?? 'classification',
+    ...optionalField('builtinData', model.spec.data.source.builtin),
+    mainMetric: mainMetricOf(model.spec),
+    metrics: trainingMetricsOf(model),
+    ...optionalField('improving', improving === 'Unknown' ? undefined : improving === 'True'),
+    ...optionalField('earlyStopped', isStopped || undefined),
+    ...optionalField(
+      'servedVersion',
+      served && {
+        cid: served.cid,
+        short: served.short,
+        updates: served.updates,
+        metrics: parseMetrics(served.metrics),
+      },
+    ),
+    ...optionalField('serving', serving && { policy: serving.policy, ...optionalField('url', serving.url) }),
+    ...optionalField('warnings', status?.warnings),
     ...optionalField(
       'scaledToZero',
       findCondition(model, MODEL_CONDITIONS.Ready)?.reason === REASONS.ScaledToZero || undefined,

@@ -18,6 +18,6 @@ export const curvesFor =
     const { curves } = await askCurves({ transport, namespace }, name, running, between, signal);
     return curves.map(({ validator, points }: Curve) => ({
       validator,
-      points: points.map(({ at, accuracy, loss }): CurvePoint => [at, accuracy, loss]),
+      points: points.map(({ at, accuracy, loss, metrics = {} }): CurvePoint => [at, accuracy, loss, metrics]),
     }));
   };

@@ -1,5 +1,6 @@
 /** Fetches learning curves from the validators of a model. */
 import { z } from 'zod';
+import { METRIC_NAMES, type Metrics } from '../../api/index.ts';
 import { withSource } from '../errors.ts';
 import { fetchJson, type Pod } from '../pod/exchange.ts';
 import { count } from '../pod/shapes.ts';
@@ -15,6 +16,8 @@ export interface Sample {
   /** 0..1 */
   readonly accuracy: number | null;
   readonly divergence: number | null;
+  /** The other metrics of the task. Validators up to release 0.2.0 have none. */
+  readonly metrics?: Metrics | undefined;
 }
 
 /** The curve of one validator, oldest point first. */
@@ -31,6 +34,7 @@ const MAX_CONCURRENT_REQUESTS = 8;
 const MAX_CLOCK_SKEW_MS = 10 * 60_000;
 
 const measure = z.number().min(0).max(1e9).nullable();
+const metrics = z.object(Object.fromEntries(METRIC_NAMES.map((name) => [name, z.number().exactOptional()])));
 const historySchema = z.object({
   points: z
     .array(
@@ -40,6 +44,7 @@ const historySchema = z.object({
         loss: measure,
         accuracy: z.number().min(0).max(1).nullable(),
         divergence: measure,
+        metrics: metrics.optional(),
       }),
     )
     .max(1024),

@@ -1,20 +1,23 @@
 /** Draws learning curves as SVG. Pure. */
-import type { MetricName } from '../../api/index.ts';
-import { linearScale, linePath, px, roundUp, timeTicks } from '../../ui/index.ts';
+import { isHigherBetter, type MetricName } from '../../api/index.ts';
+import { linearScale, linePath, px, roundUp, scoreAxisStart, timeTicks } from '../../ui/index.ts';
 import { duration } from '../render/duration.ts';
+import { METRIC_LABELS } from '../render/metrics.ts';
 import { plural } from '../render/numbers.ts';
+import { DEFAULT_METRICS, type PlotMetric, valueAt } from './choose-metrics.ts';
 import type { Curve, Sample } from './fetch-curves.ts';
 
 /** Title, target line and size of the picture. */
 export interface PlotOptions {
   readonly model: string;
   readonly target?: { readonly metric: MetricName; readonly value: number } | undefined;
+  /** One panel for each. Default: those of classification. */
+  readonly metrics?: readonly PlotMetric[];
   /** Pixels. */
   readonly width: number;
   readonly height: number;
 }
 
-type Metric = 'accuracy' | 'loss' | 'divergence';
 interface Point {
   /** ms since the first point of all. */
   readonly t: number;
@@ -25,9 +28,10 @@ interface Line {
   readonly spots: readonly Point[];
 }
 interface Panel {
-  readonly metric: Metric;
+  readonly metric: PlotMetric;
   readonly lines: readonly Line[];
-  /** Upper end of the axis; the lower one is 0. */
+  /** The ends of the axis. */
+  readonly bottom: number;
   readonly top: number;
 }
 interface Box {
@@ -44,16 +48,18 @@ const MEAN_STEPS = 200;
 const margin = { left: 56, right: 16, top: 44, between: 26, bottom: 40, legend: 18 };
 const colours = ['#4477aa', '#ee6677', '#228833', '#ccbb44', '#66ccee', '#aa3377', '#997700', '#44bb99'];
 
-/** Returns an SVG document with a panel each for accuracy, loss and divergence, leaving out those without data. */
+/** Returns an SVG document with a panel for each metric, leaving out those without data. */
 export function plot(curves: readonly Curve[], options: PlotOptions): string {
-  const { model, width, height, target } = options;
+  const { model, width, height, target, metrics = DEFAULT_METRICS.classification } = options;
   const start = Math.min(...curves.flatMap(({ points }) => points.map(({ at }) => at)));
   const end = Math.max(...curves.flatMap(({ points }) => points.map(({ at }) => at)));
   const span = Math.max(1000, end - start) || 1000;
-  const panels = (['accuracy', 'loss', 'divergence'] as const).flatMap((metric) =>
-    panelOf(metric, curves, start, target),
+  const panels = metrics.flatMap((metric) => panelOf(metric, curves, start, target));
+  const legend = legendOf(
+    curves,
+    panels.some(({ metric }) => metric === target?.metric),
+    width,
   );
-  const legend = legendOf(curves, target !== undefined, width);
   const free = height - margin.top - margin.bottom - legend.rows * margin.legend - margin.between * (panels.length - 1);
   const each = Math.max(20, free / Math.max(1, panels.length));
   const boxes = panels.map((_, index): Box => {
@@ -85,47 +91,50 @@ const style =
   '@media(prefers-color-scheme:dark){.paper{fill:#16181d}text{fill:#ddd}.mean{stroke:#fff}.target{stroke:#f77}}';
 
 function panelOf(
-  metric: Metric,
+  metric: PlotMetric,
   curves: readonly Curve[],
   start: number,
   target: PlotOptions['target'],
 ): readonly Panel[] {
   const lines = curves.flatMap(({ validator, points }): Line[] => {
     const spots = points.flatMap((point: Sample) => {
-      const y = point[metric];
-      return y === null || !Number.isFinite(y) ? [] : [{ t: point.at - start, y }];
+      const y = valueAt(point, metric);
+      return y === undefined || !Number.isFinite(y) ? [] : [{ t: point.at - start, y }];
     });
     return spots.length === 0 ? [] : [{ validator, spots }];
   });
   if (lines.length === 0) return [];
-  if (metric === 'accuracy') return [{ metric, lines, top: 1 }];
+  if (metric !== 'divergence' && isHigherBetter(metric))
+    return [{ metric, lines, bottom: scoreAxisStart(lines.map(({ spots }) => spots.at(-1)?.y ?? 0)), top: 1 }];
   // The axis is limited by the median, so that one outlier does not flatten all other curves.
   const highest = lines.map(({ spots }) => Math.max(...spots.map(({ y }) => y)));
   const usual = highest.toSorted((a, b) => a - b)[highest.length >> 1] ?? 1;
   const wanted = target?.metric === metric ? target.value : 0;
-  return [{ metric, lines, top: roundUp(Math.max(Math.min(Math.max(...highest), 2 * usual), wanted * 1.1), 2) }];
+  return [
+    { metric, lines, bottom: 0, top: roundUp(Math.max(Math.min(Math.max(...highest), 2 * usual), wanted * 1.1), 2) },
+  ];
 }
 
 function drawPanel(
-  { metric, lines, top }: Panel,
+  { metric, lines, bottom, top }: Panel,
   box: Box,
   span: number,
   index: number,
   target: PlotOptions['target'],
 ): readonly string[] {
   const x = linearScale([0, span], [box.left, box.right]);
-  const y = linearScale([0, top], [box.bottom, box.top]);
+  const y = linearScale([bottom, top], [box.bottom, box.top]);
   const path = (spots: readonly Point[]): string => {
     const points = spots.map((spot) => [spot.t, spot.y] as const);
     return linePath(points, x, y);
   };
-  const ticks = [0, 0.25, 0.5, 0.75, 1].map((share) => share * top);
+  const ticks = [0, 0.25, 0.5, 0.75, 1].map((share) => bottom + share * (top - bottom));
   const clip = `clip${index}`;
   const targetValue = target?.metric === metric ? target.value : undefined;
   return [
     `<clipPath id="${clip}"><rect x="${box.left}" y="${px(box.top - 2)}" width="${px(box.right - box.left)}" height="${px(box.bottom - box.top + 4)}"/></clipPath>`,
-    `<g aria-label="${metric}">`,
-    `<text x="${box.left}" y="${px(box.top - 7)}">${metric}</text>`,
+    `<g aria-label="${labelOf(metric)}">`,
+    `<text x="${box.left}" y="${px(box.top - 7)}">${labelOf(metric)}</text>`,
     ...ticks.flatMap((tick) => [
       `<path class="grid" d="M${box.left} ${px(y(tick))}H${box.right}"/>`,
       `<text x="${box.left - 6}" y="${px(y(tick) + 4)}" text-anchor="end">${tickText(tick)}</text>`,
@@ -204,14 +213,17 @@ function describe(curves: readonly Curve[], panels: readonly Panel[], span: numb
   const ends = panels.map(({ metric, lines }) => {
     const values = lines.map(({ spots }) => spots.at(-1)?.y ?? 0);
     const [least, most] = [Math.min(...values), Math.max(...values)];
-    return `${metric} ends between ${tickText(least)} and ${tickText(most)}`;
+    return `${labelOf(metric)} ends between ${tickText(least)} and ${tickText(most)}`;
   });
-  const targetText = target === undefined ? '' : ` The target is ${target.metric} ${target.value}.`;
+  const targetText = target === undefined ? '' : ` The target is ${labelOf(target.metric)} ${target.value}.`;
   return `${plural(curves.length, 'validator')} over ${duration(span)}: ${ends.join(', ')}.${targetText}`;
 }
 
 const colourOf = (nth: number): string => colours[nth % colours.length] as string;
-const tickText = (value: number): string => String(Number(value.toPrecision(3)));
+const labelOf = (metric: PlotMetric): string => (metric === 'divergence' ? metric : METRIC_LABELS[metric]);
+const compact = new Intl.NumberFormat('en', { notation: 'compact', maximumSignificantDigits: 3 });
+const tickText = (value: number): string =>
+  Math.abs(value) >= 1e5 ? compact.format(value) : String(Number(value.toPrecision(3)));
 
 /** Escapes text for XML. Characters that XML does not allow become spaces. */
 export const escaped = (text: string): string =>

@@ -68,7 +68,7 @@ export function addData(program: Command, io: Io): void {
 export function addPlot(program: Command, io: Io): void {
   const plot = program
     .command('plot')
-    .description('Draw learning curves: accuracy, loss and divergence of each validator, with mean and target.')
+    .description('Draw learning curves: the metrics of each validator, with mean and target.')
     .argument('<model>', 'name of the Model')
     .addOption(
       new Option(
@@ -80,11 +80,16 @@ export function addPlot(program: Command, io: Io): void {
       '--file <file>',
       'file to write; - for standard output (default: <model>.svg or .png on a terminal, else -)',
     )
+    .option(
+      '--metric <names>',
+      'metrics to draw, separated by commas: accuracy, balancedAccuracy, f1, auc, rmse, mae, r2, loss, divergence (default: by the task and the target)',
+    )
     .addOption(new Option('--width <pixels>', 'width of the picture').argParser(readCount).default(960))
     .addOption(new Option('--height <pixels>', 'height of the picture').argParser(readCount).default(640));
   withExamples(withCluster(plot), [
     ['murmur plot digits', 'writes digits.svg'],
     ['murmur plot digits --file digits.png', 'the same as PNG'],
+    ['murmur plot digits --metric f1,loss', 'only these metrics'],
     ['murmur plot digits -o json', 'the data points as JSON'],
   ]).action(async (model, flags) => (await import('../commands/plot.ts')).plot({ ...flags, model }, io));
 }

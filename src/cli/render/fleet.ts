@@ -1,8 +1,10 @@
 /** Formats the state of fleets as text. Pure. */
+import { isHigherBetter } from '../../api/index.ts';
 import type { Problem } from '../fleet/problems.ts';
 import type { FleetState, ModelLine, ValidatorLine } from '../fleet/state.ts';
 import { bar } from './bar.ts';
 import { duration } from './duration.ts';
+import { metricsText, metricText } from './metrics.ts';
 import { count, measure, part, plural, share } from './numbers.ts';
 import { type Column, cut, table } from './table.ts';
 
@@ -22,7 +24,7 @@ const columns: readonly Column<ValidatorLine>[] = [
   { head: 'NODE', cell: (line) => line.nodeName ?? '-' },
 ];
 
-/** Lines for a terminal of `width` characters: one per model, the table of validators, then the problems. */
+/** Lines for a terminal of `width` characters: a few per model, the table of validators, then the problems. */
 export function fleetText(state: FleetState, width: number): readonly string[] {
   if (state.verdict === 'empty') {
     return [
@@ -31,12 +33,43 @@ export function fleetText(state: FleetState, width: number): readonly string[] {
     ];
   }
   return [
-    ...state.models.map((model) => cut(modelText(model), width)),
-    ...table(columns, state.validators, width),
+    ...state.models.flatMap((model) => [cut(modelText(model), width), ...detailsText(model, width)]),
+    ...table(columnsFor(state), state.validators, width),
     ...toleranceText(state.models).map((line) => cut(line, width)),
+    ...warningsText(state.models),
     ...problemsText(state.problems),
   ];
 }
+
+/** Regression has no accuracy, so the column is left out unless a validator can have one. */
+function columnsFor({ models, validators }: FleetState): readonly Column<ValidatorLine>[] {
+  const isRegression =
+    models.some(({ task }) => task === 'regression') && validators.every(({ accuracy }) => accuracy === undefined);
+  return columns.filter(({ head }) => !(isRegression && head === 'ACCURACY'));
+}
+
+/** The lines below a model: all metrics of its weights in training and of its served version, and its URL. */
+function detailsText({ metrics, servedVersion, serving, updates = 0 }: ModelLine, width: number): readonly string[] {
+  const lines: string[] = [];
+  const hasMore = Object.keys(metrics).some((name) => name !== 'accuracy' && name !== 'loss');
+  if (hasMore) lines.push(`  training  ${metricsText(metrics)}`);
+  if (servedVersion !== undefined) {
+    const version = `${serving?.policy ?? 'certified'} version ${servedVersion.short}, ${plural(servedVersion.updates, 'update')}`;
+    const measured = metricsText(servedVersion.metrics);
+    lines.push(`  serving   ${measured === '' ? version : `${measured}  (${version})`}`);
+  } else if (serving !== undefined && updates > 0) {
+    lines.push('  serving   the weights in training');
+  }
+  // A URL that is cut cannot be copied.
+  return [
+    ...lines.map((line) => cut(line, width)),
+    ...(serving?.url === undefined ? [] : [`  URL       ${serving.url}`]),
+  ];
+}
+
+/** `! Model digits: ...`, one line per warning. */
+const warningsText = (models: readonly ModelLine[]): readonly string[] =>
+  models.flatMap(({ name, warnings = [] }) => warnings.map((warning) => `! Model ${name}: ${warning}`));
 
 /** `digits   accuracy 0.957 of 0.95  ▕████▏  version bafy…q3e certified by 4 of 4   converged after 58 s` */
 function modelText(model: ModelLine): string {
@@ -85,17 +118,17 @@ export function problemsText(problems: readonly Problem[]): readonly string[] {
 
 /** Progress of a model towards its target, 0..1; 1 if it has no target. */
 export function progress(model: ModelLine): number {
-  const { target, accuracy, loss } = model;
+  const { target, metrics } = model;
   if (target === undefined || model.converged) return 1;
-  if (target.metric === 'loss') return loss === undefined || loss <= 0 ? 0 : Math.min(1, target.value / loss);
-  return accuracy === undefined || target.value <= 0 ? 0 : Math.min(1, accuracy / target.value);
+  const value = metrics[target.metric];
+  if (value === undefined || value <= 0) return 0;
+  if (!isHigherBetter(target.metric)) return Math.min(1, target.value / value);
+  return target.value <= 0 ? 0 : Math.min(1, value / target.value);
 }
 
-function targetText(model: ModelLine): string {
-  const { target } = model;
-  if (target?.metric === 'loss') return `loss ${measure(model.loss)} of ${target.value}`;
-  const of = target === undefined ? '' : ` of ${target.value}`;
-  return `accuracy ${share(model.accuracy)}${of}`;
+/** `accuracy 0.874 of 0.95`, or without a target `R² 0.871`. */
+export function targetText({ mainMetric, metrics, target }: ModelLine): string {
+  return `${metricText(mainMetric, metrics)}${target === undefined ? '' : ` of ${target.value}`}`;
 }
 
 function versionText({ version }: ModelLine): string {
@@ -111,5 +144,7 @@ function progressText(model: ModelLine): string {
   }
   if (model.scaledToZero) return 'scaled to zero';
   if ((model.updates ?? 0) === 0) return 'starting';
+  if (model.earlyStopped) return 'stopped early';
+  if (model.improving === false) return 'no longer improving';
   return model.timeLeft === undefined ? 'learning' : `learning, about ${duration(model.timeLeft)} left`;
 }

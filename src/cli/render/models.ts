@@ -1,6 +1,8 @@
 /** Formats the results of `murmur search` as a table. Pure. */
+import type { MetricName } from '../../api/index.ts';
 import type { FoundModel } from '../search/search-network.ts';
-import { bytes, count, share } from './numbers.ts';
+import { METRIC_LABELS, metricValue } from './metrics.ts';
+import { bytes, count } from './numbers.ts';
 import { type Column, table } from './table.ts';
 
 const labelsText = ({ labels }: FoundModel): string =>
@@ -8,24 +10,26 @@ const labelsText = ({ labels }: FoundModel): string =>
     .map(([name, value]) => (value === '' ? name : `${name}=${value}`))
     .join(',') || '-';
 
-const columns: readonly Column<FoundModel>[] = [
+type Columns = readonly Column<FoundModel>[];
+
+const columns = (metrics: Columns): Columns => [
   { head: 'MODEL', cell: (model) => model.name },
   { head: 'TASK', cell: (model) => model.task },
   { head: 'LABELS', cell: labelsText },
-  { head: 'ACCURACY', cell: (model) => share(model.accuracy) },
+  ...metrics,
   { head: 'UPDATES', cell: (model) => count(model.updates) },
   { head: 'VERSION', cell: ({ version }) => version?.short ?? '-' },
   { head: 'SIZE', cell: ({ version }) => bytes(version?.bytes) },
   { head: 'HOLDERS', cell: ({ holders }) => count(holders.validators) },
 ];
 
-const wideColumns: readonly Column<FoundModel>[] = [
+const wideColumns = (metrics: Columns): Columns => [
   { head: 'MODEL', cell: (model) => model.name },
   { head: 'NETWORK', cell: (model) => model.network },
   { head: 'TASK', cell: (model) => model.task },
   { head: 'ARCHITECTURE', cell: (model) => model.architecture },
   { head: 'LABELS', cell: labelsText },
-  { head: 'ACCURACY', cell: (model) => share(model.accuracy) },
+  ...metrics,
   { head: 'UPDATES', cell: (model) => count(model.updates) },
   { head: 'SIZE', cell: ({ version }) => bytes(version?.bytes) },
   { head: 'CHUNKS', cell: ({ version }) => count(version?.chunks) },
@@ -36,7 +40,26 @@ const wideColumns: readonly Column<FoundModel>[] = [
   { head: 'VERSION', cell: ({ version }) => version?.cid ?? '-' },
 ];
 
-/** One line per model. `wide` adds holders, networks and full CIDs. */
+const SHOWN: readonly MetricName[] = ['accuracy', 'rmse', 'r2'];
+const SHOWN_WIDE: readonly MetricName[] = ['accuracy', 'balancedAccuracy', 'f1', 'auc', 'rmse', 'mae', 'r2'];
+
+const measured = (model: FoundModel, metric: MetricName): number | undefined =>
+  metric === 'accuracy' ? model.accuracy : model.metrics?.[metric];
+
+/** A column for each metric that some model has. Classifiers always have the column of accuracy. */
+function metricColumns(models: readonly FoundModel[], names: readonly MetricName[]): Columns {
+  const applies = (model: FoundModel, metric: MetricName): boolean =>
+    measured(model, metric) !== undefined || (metric === 'accuracy' && model.task.startsWith('classification'));
+  return names
+    .filter((metric) => models.some((model) => applies(model, metric)))
+    .map((metric) => ({
+      head: METRIC_LABELS[metric].toUpperCase().replace(' ', '-'),
+      cell: (model) => metricValue(metric, measured(model, metric)),
+    }));
+}
+
+/** One line per model. `wide` adds holders, networks, further metrics and full CIDs. */
 export function modelsText(models: readonly FoundModel[], wide: boolean, width: number): readonly string[] {
-  return table(wide ? wideColumns : columns, models, wide ? Number.POSITIVE_INFINITY : width);
+  if (wide) return table(wideColumns(metricColumns(models, SHOWN_WIDE)), models);
+  return table(columns(metricColumns(models, SHOWN)), models, width);
 }

@@ -1,6 +1,6 @@
 /** Searches the models of one network by asking one of its validators. */
 import { z } from 'zod';
-import { shortCid } from '../../api/index.ts';
+import { type Metrics, shortCid } from '../../api/index.ts';
 import { withSource } from '../errors.ts';
 import { fetchJson, type Pod } from '../pod/exchange.ts';
 import { count, printableText } from '../pod/shapes.ts';
@@ -44,6 +44,8 @@ export interface FoundModel {
   readonly updates: number;
   /** Lowest accuracy of any validator, 0..1. */
   readonly accuracy?: number | undefined;
+  /** From the Model's status. Absent if it has none. */
+  readonly metrics?: Metrics;
   readonly version?: {
     readonly cid: string;
     readonly short: string;

@@ -49,7 +49,10 @@ export function nextText(options: NextOptions): readonly string[] {
       ],
     kubectl !== undefined && [`${kubectl} get vn,mdl,ms${where}`, 'list validators, models and shards'],
     [`${murmur} top${where}`, 'watch the validators learn'],
-    model !== undefined && [`${murmur} predict ${model.name} --file samples/seven.json${where}`, 'use the model'],
+    model !== undefined &&
+      (model.builtinData === 'digits'
+        ? [`${murmur} predict ${model.name} --file samples/seven.json${where}`, 'use the model']
+        : [`${murmur} predict ${model.name} --file FILE${where}`, 'use the model on rows like those of its data']),
     kubectl !== undefined &&
       pod !== undefined && [
         `${kubectl} get --raw /api/v1/namespaces/${namespace}/pods/${pod}:${PORTS.http}/proxy/metrics`,

@@ -1,6 +1,7 @@
 /** Lists which objects of a manifest are not ready yet, and why. Pure. */
 import type { FleetState } from '../fleet/state.ts';
-import { count, measure, plural, share } from '../render/numbers.ts';
+import { targetText } from '../render/fleet.ts';
+import { count, plural } from '../render/numbers.ts';
 
 /** Names of the objects in a manifest. */
 export interface ObjectNames {
@@ -28,10 +29,9 @@ function missingOfModel(state: FleetState, name: string): string | undefined {
       ? undefined
       : `model ${name} has ${count(replicated)} of ${plural(total, 'shard')} replicated`;
   }
-  const { metric, value } = model.target;
-  const present = metric === 'accuracy' ? share(model.accuracy) : measure(model.loss);
   const after = (model.updates ?? 0) === 0 ? 'no updates yet' : `after ${plural(model.updates ?? 0, 'update')}`;
-  return `model ${name} has ${metric} ${present} of ${value} (${after})`;
+  const plateau = model.earlyStopped ? ', stopped early' : model.improving === false ? ', no longer improving' : '';
+  return `model ${name} has ${targetText(model)} (${after}${plateau})`;
 }
 
 function missingOfFleet(state: FleetState, name: string): string | undefined {

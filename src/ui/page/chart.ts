@@ -1,8 +1,9 @@
 /** The learning curves of a model: thin lines for validators, a bold one for their mean, a dashed one for the target. */
-import type { ModelCurves } from '../page-state.ts';
-import { drawingOf, type Metric } from './curve-lines.ts';
+import type { MetricName, ModelCurves } from '../page-state.ts';
+import { drawingOf, valueAt } from './curve-lines.ts';
 import { el, set, svg, whenChanged } from './dom.ts';
-import { duration, measure, share } from './format.ts';
+import { duration } from './format.ts';
+import { metricLabel, metricNames, metricTitle, metricValue } from './metrics.ts';
 
 export interface Chart {
   readonly element: HTMLElement;
@@ -14,7 +15,7 @@ const noHistory =
   'The validators could not be asked how they learned: that takes the permission to get pods/proxy. The curve begins with the next change.';
 const fromStatus = 'Since this page was started. The validators could not be asked for more.';
 
-export function makeChart(model: string, first: Metric): Chart {
+export function makeChart(model: string, first: MetricName): Chart {
   let metric = first;
   let curves: ModelCurves | undefined;
   let width = 0;
@@ -22,20 +23,20 @@ export function makeChart(model: string, first: Metric): Chart {
   const note = el('p', { class: 'hint' });
   const frame = el('div', { class: 'frame' }, picture);
   const element = el('div', { class: 'chart empty' });
-  const options = (['accuracy', 'loss'] as const).map((option) => {
+  const options = metricNames.map((option) => {
     const input = el('input', { type: 'radio', name: `metric of ${model}`, value: option });
     input.checked = option === metric;
     input.addEventListener('change', () => {
       metric = option;
       draw();
     });
-    return el('label', {}, input, el('span', {}, option === 'accuracy' ? 'Accuracy' : 'Loss'));
+    return { option, label: el('label', { hidden: option !== first }, input, el('span', {}, metricTitle(option))) };
   });
   const choice = el(
     'fieldset',
     { class: 'choice' },
     el('legend', { class: 'unseen' }, `Learning curve of ${model}`),
-    ...options,
+    ...options.map(({ label }) => label),
   );
 
   const draw = (): void => {
@@ -81,8 +82,8 @@ export function makeChart(model: string, first: Metric): Chart {
           ]),
       ...(end === undefined ? [] : [svg('circle', { class: 'end', cx: end.x, cy: end.y, r: 4 })]),
     );
-    const value = metric === 'accuracy' ? share(end?.value) : measure(end?.value);
-    set(picture, { 'aria-label': `${metric} of ${model} over ${duration(span)}, now ${value}` });
+    const value = metricValue(metric, end?.value);
+    set(picture, { 'aria-label': `${metricLabel(metric)} of ${model} over ${duration(span)}, now ${value}` });
     const thin = `Thin lines: ${curves.lines.length} validators. Bold line: their mean.`;
     note.textContent = curves.isFromStatus ? fromStatus : single.length > 0 ? thin : '';
   };
@@ -94,6 +95,10 @@ export function makeChart(model: string, first: Metric): Chart {
   }).observe(frame);
   const show = whenChanged((next: ModelCurves) => {
     curves = next;
+    for (const { option, label } of options) {
+      const isMeasured = next.lines.some(({ points }) => points.some((point) => valueAt(point, option) !== undefined));
+      label.hidden = !isMeasured && option !== first && option !== metric;
+    }
     draw();
   });
   element.append(choice, frame, note);

@@ -1,9 +1,8 @@
 /** What the chart of a model draws: lines in pixels, their mean, and the ticks. Pure. */
-import type { ModelCurves } from '../page-state.ts';
+import type { CurvePoint, MetricName, ModelCurves } from '../page-state.ts';
 import { duration } from './format.ts';
-import { linearScale, linePath, roundUp, timeTicks } from './geometry.ts';
-
-export type Metric = 'accuracy' | 'loss';
+import { linearScale, linePath, roundUp, scoreAxisStart, timeTicks } from './geometry.ts';
+import { isScore } from './metrics.ts';
 
 export interface Size {
   readonly width: number;
@@ -27,29 +26,38 @@ const margin = { left: 34, right: 12, top: 12, bottom: 24 };
 /** Minimum distance between two ticks of the time axis, in pixels. */
 const TICK_WIDTH = 90;
 
+/** The value of a metric at one point; undefined if it was not measured. */
+export const valueAt = ([, accuracy, loss, others]: CurvePoint, metric: MetricName): number | undefined =>
+  (metric === 'accuracy' ? accuracy : metric === 'loss' ? loss : others?.[metric]) ?? undefined;
+
+/** Errors have the unit of the labels, so they can be large: `250K`. */
+const compact = new Intl.NumberFormat('en', { notation: 'compact', maximumSignificantDigits: 2 });
+
 /** Undefined if there are not two points yet. */
 export function drawingOf(
   { lines, target }: ModelCurves,
-  metric: Metric,
+  metric: MetricName,
   { width, height }: Size,
 ): Drawing | undefined {
-  const column = metric === 'accuracy' ? 1 : 2;
-  const known = lines
-    .map(({ points }) => points.filter((point) => point[column] !== null))
+  const series = lines
+    .map(({ points }) =>
+      points.flatMap((point) => {
+        const value = valueAt(point, metric);
+        return value === undefined ? [] : [[point[0], value] as const];
+      }),
+    )
     .filter((points) => points.length > 0);
-  const times = known.flatMap((points) => points.map(([at]) => at));
+  const times = series.flatMap((points) => points.map(([at]) => at));
   const [from, to] = [smallest(times), -smallest(times.map((at) => -at))];
   if (!(to > from)) return undefined;
   const targetValue = target?.metric === metric ? target.value : undefined;
-  const values = known.flatMap((points) => points.map((point) => point[column] ?? 0));
-  const top =
-    metric === 'accuracy' ? 1 : roundUp(Math.max(targetValue ?? 0, -smallest(values.map((value) => -value))), 1);
+  const values = series.flatMap((points) => points.map(([, value]) => value));
+  const top = isScore(metric) ? 1 : roundUp(Math.max(targetValue ?? 0, -smallest(values.map((value) => -value))), 1);
+  const bottom = scoreAxisStart(series.map((points) => points.at(-1)?.[1] ?? 0));
   const x = linearScale([from, to], [margin.left, width - margin.right]);
-  const y = linearScale([0, top], [height - margin.bottom, margin.top]);
+  const scale = linearScale([bottom, top], [height - margin.bottom, margin.top]);
+  const y = (value: number): number => scale(Math.max(bottom, value));
   const ticks = timeTicks(to - from, Math.max(2, Math.floor(width / TICK_WIDTH)));
-  const series = known.map((points) =>
-    points.map((point): readonly [number, number] => [point[0], point[column] ?? 0]),
-  );
   const mean = meanOf(series, from, to);
   const last = mean.at(-1);
   return {
@@ -57,7 +65,7 @@ export function drawingOf(
     mean: linePath(mean, x, y),
     ...(targetValue === undefined ? {} : { target: { y: y(targetValue), text: `target ${targetValue}` } }),
     ...(last === undefined ? {} : { end: { x: x(last[0]), y: y(last[1]), value: last[1] } }),
-    rows: [0, top / 2, top].map((value) => ({ y: y(value), text: String(Number(value.toPrecision(2))) })),
+    rows: [bottom, (bottom + top) / 2, top].map((value) => ({ y: y(value), text: compact.format(value) })),
     columns: ticks.map((after) => ({ x: x(from + after), text: duration(after) })),
     span: to - from,
   };

@@ -1,10 +1,15 @@
 /** Describes a validator in one line. Pure. */
 import type { Progress, ShownNetwork, ShownValidator } from '../page-state.ts';
 import { share } from './format.ts';
+import { metricLabel, metricValue } from './metrics.ts';
 
-/** Progress with the first model of the network: the one whose accuracy picture and table show. */
+/** Progress with the first model of the network: the one that picture and table show. */
 export const progressIn = ({ models }: ShownValidator, network: ShownNetwork): Progress | undefined =>
   models.find(({ name }) => name === network.models[0]?.name);
+
+/** The metric that the picture shows for each validator. Regression has no accuracy. */
+export const validatorMetric = ({ models }: ShownNetwork): 'accuracy' | 'loss' =>
+  models[0]?.task === 'regression' ? 'loss' : 'accuracy';
 
 /** `ready`, `waiting: PodNotReady` or `problem: VolumeFull` */
 export function stateText({ health, reason }: ShownValidator): string {
@@ -14,10 +19,11 @@ export function stateText({ health, reason }: ShownValidator): string {
 
 /** `flock-0: ready, accuracy 0.957, reputation 0.980` */
 export function describe(validator: ShownValidator, network: ShownNetwork): string {
-  const accuracy = progressIn(validator, network)?.accuracy;
+  const metric = validatorMetric(network);
+  const value = progressIn(validator, network)?.[metric];
   return [
     `${validator.name}: ${stateText(validator)}`,
-    ...(accuracy === undefined ? [] : [`accuracy ${share(accuracy)}`]),
+    ...(value === undefined ? [] : [`${metricLabel(metric)} ${metricValue(metric, value)}`]),
     ...(validator.reputation === undefined ? [] : [`reputation ${share(validator.reputation)}`]),
   ].join(', ');
 }

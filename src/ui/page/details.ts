@@ -3,7 +3,8 @@ import type { ShownNetwork, ShownValidator } from '../page-state.ts';
 import { connectionsText } from './connections.ts';
 import { stateText } from './describe.ts';
 import { type Child, el } from './dom.ts';
-import { bytes, count, measure, plural, share } from './format.ts';
+import { bytes, count, plural, share } from './format.ts';
+import { metricsText } from './metrics.ts';
 
 export interface Details {
   readonly element: HTMLElement;
@@ -83,7 +84,7 @@ function ofValidator(chosen: ShownValidator, network: ShownNetwork, close: () =>
       ...chosen.models.map((model) =>
         fact(
           model.name,
-          `accuracy ${share(model.accuracy)}, loss ${measure(model.loss)}, ${plural(model.updates, 'update')}`,
+          [metricsText(model), plural(model.updates, 'update')].filter((text) => text !== '').join(', '),
         ),
       ),
       peers === undefined

@@ -1,25 +1,32 @@
 /** One validator in the picture. */
 import type { ShownNetwork, ShownValidator } from '../page-state.ts';
-import { progressIn } from './describe.ts';
+import { progressIn, validatorMetric } from './describe.ts';
 import { set, setText, svg } from './dom.ts';
-import { share } from './format.ts';
 import type { Layout } from './layout.ts';
+import { metricValue } from './metrics.ts';
 
-/** Size: reputation. Tone: accuracy. Shape: health. */
+/** Size: reputation. Tone: accuracy, or the loss of a regression. Shape: health. */
 export function drawDot(dot: SVGGElement, validator: ShownValidator, network: ShownNetwork, layout: Layout): void {
   const { health, reputation = 0.5, name } = validator;
   const size = health === 'ready' ? 0.6 + 0.4 * reputation : layout.hasNames ? 0.9 : 1.15;
-  const accuracy = progressIn(validator, network)?.accuracy;
+  const metric = validatorMetric(network);
+  const value = progressIn(validator, network)?.[metric];
   const [circle] = dot.children;
   if (circle === undefined) return;
   set(circle, { r: (layout.radius * size).toFixed(1) });
-  const tone = Math.round((accuracy ?? 0) * 20) * 5;
+  // Labels are standardised, so always predicting their mean has a loss of 1.
+  const quality = metric === 'loss' ? Math.max(0, 1 - (value ?? 1)) : (value ?? 0);
+  const tone = Math.round(quality * 20) * 5;
   if (circle instanceof SVGElement && circle.dataset.tone !== String(tone)) {
     circle.dataset.tone = String(tone);
     circle.style.setProperty('--tone', `${tone}%`);
   }
   const texts = layout.hasNames
-    ? [health === 'troubled' ? '!' : '', shortened(name), health === 'ready' ? share(accuracy) : wordFor[health]]
+    ? [
+        health === 'troubled' ? '!' : '',
+        shortened(name),
+        health === 'ready' ? metricValue(metric, value) : wordFor[health],
+      ]
     : [];
   while (dot.children.length - 1 > texts.length) dot.lastElementChild?.remove();
   for (const [index, text] of texts.entries()) {

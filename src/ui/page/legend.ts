@@ -1,11 +1,13 @@
 /** What the dots in the picture mean. */
 import type { ShownNetwork } from '../page-state.ts';
 import { certainPairs, sharers } from './connections.ts';
+import { validatorMetric } from './describe.ts';
 import { el, svg, whenChanged } from './dom.ts';
 import { MAX_IN_RING } from './layout.ts';
 
 interface Shown {
   readonly model: string | undefined;
+  readonly metric: 'accuracy' | 'loss';
   readonly states: readonly string[];
   readonly hasLinks: boolean;
   readonly isSharing: boolean;
@@ -16,9 +18,11 @@ export function makeLegend(): {
   readonly show: (network: ShownNetwork, chosen: string | undefined) => void;
 } {
   const element = el('ul', { class: 'legend', 'aria-label': 'What the dots mean' });
-  const redraw = whenChanged(({ model, states, hasLinks, isSharing }: Shown) => {
+  const redraw = whenChanged(({ model, metric, states, hasLinks, isSharing }: Shown) => {
     element.replaceChildren(
-      ...(model === undefined ? [] : [el('li', {}, scale(), `accuracy of ${model}, from 0 to 1`)]),
+      ...(model === undefined
+        ? []
+        : [el('li', {}, scale(), `${metric} of ${model}, from ${metric === 'loss' ? '1 to 0' : '0 to 1'}`)]),
       el('li', {}, sizes(), 'reputation'),
       ...(hasLinks ? [el('li', {}, line(), 'exchange models')] : []),
       ...(isSharing ? [el('li', {}, line('sharing'), 'hold the same shards')] : []),
@@ -26,13 +30,16 @@ export function makeLegend(): {
       ...(states.includes('troubled') ? [el('li', {}, sample('troubled'), 'has a problem')] : []),
     );
   });
-  const show = ({ models, validators }: ShownNetwork, chosen: string | undefined): void =>
+  const show = (network: ShownNetwork, chosen: string | undefined): void => {
+    const { models, validators } = network;
     redraw({
       model: models[0]?.name,
+      metric: validatorMetric(network),
       states: [...new Set(validators.map(({ health }) => health))].sort(),
       hasLinks: validators.length <= MAX_IN_RING && certainPairs(validators).length > 0,
       isSharing: chosen !== undefined && sharers(chosen, models).size > 0,
     });
+  };
   return { element, show };
 }
 

@@ -1,6 +1,6 @@
 /** The table of validators: the same facts as the picture, to read, search and choose from. */
 import type { ShownNetwork, ShownValidator } from '../page-state.ts';
-import { progressIn, stateText } from './describe.ts';
+import { progressIn, stateText, validatorMetric } from './describe.ts';
 import { el, set, setText, syncChildren } from './dom.ts';
 import { count, measure, plural, share } from './format.ts';
 
@@ -24,12 +24,25 @@ interface Column {
   /** Left out on narrow screens. */
   readonly isMinor?: true;
   readonly isText?: true;
+  /** Hidden if the table shows regression only. */
+  readonly isAccuracy?: true;
+  /** Takes the place of the accuracy then. */
+  readonly isLoss?: true;
 }
 
 const columns: readonly Column[] = [
   { title: 'State', cell: ({ validator }) => stateText(validator), isText: true },
-  { title: 'Accuracy', cell: ({ validator, network }) => share(progressIn(validator, network)?.accuracy) },
-  { title: 'Loss', cell: ({ validator, network }) => measure(progressIn(validator, network)?.loss), isMinor: true },
+  {
+    title: 'Accuracy',
+    cell: ({ validator, network }) => share(progressIn(validator, network)?.accuracy),
+    isAccuracy: true,
+  },
+  {
+    title: 'Loss',
+    cell: ({ validator, network }) => measure(progressIn(validator, network)?.loss),
+    isMinor: true,
+    isLoss: true,
+  },
   { title: 'Updates', cell: ({ validator, network }) => count(progressIn(validator, network)?.updates), isMinor: true },
   { title: 'Reputation', cell: ({ validator }) => share(validator.reputation) },
   { title: 'Exchanges with', cell: ({ validator }) => count(validator.peers), isMinor: true },
@@ -61,8 +74,9 @@ export function makeList(choose: (name: string) => void): List {
   });
   const found = el('p', { class: 'hint', role: 'status' });
   const body = el('tbody');
-  const classOf = ({ isMinor, isText }: Column): string | undefined =>
-    [isMinor ? 'minor' : '', isText ? 'text' : ''].join(' ').trim() || undefined;
+  const classOf = ({ isMinor, isText, isAccuracy, isLoss }: Column): string | undefined =>
+    [isMinor && 'minor', isText && 'text', isAccuracy && 'accuracy', isLoss && 'loss'].filter(Boolean).join(' ') ||
+    undefined;
   const head = el(
     'tr',
     {},
@@ -132,6 +146,10 @@ export function makeList(choose: (name: string) => void): List {
       chosen = name;
       if (networks !== last) rows = sorted(networks);
       last = networks;
+      element.classList.toggle(
+        'regression',
+        networks.every((network) => validatorMetric(network) === 'loss'),
+      );
       element.hidden = rows.length === 0;
       draw();
     },

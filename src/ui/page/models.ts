@@ -1,8 +1,9 @@
-/** A card for each model: its metrics, its learning curves, its newest version and where that is stored. */
+/** A card for each model: its metrics, its learning curves, its served and its newest version, and where that is stored. */
 import type { ModelCurves, ShownModel } from '../page-state.ts';
 import { type Chart, makeChart } from './chart.ts';
-import { el, setText, syncChildren } from './dom.ts';
-import { ago, bytes, count, duration, measure, share } from './format.ts';
+import { el, set, setText, syncChildren } from './dom.ts';
+import { ago, bytes, count, duration, plural } from './format.ts';
+import { metricLabel, metricNames, metricsText, metricTitle, metricValue } from './metrics.ts';
 import { makeShards, type Shards } from './shards.ts';
 
 interface Card {
@@ -27,7 +28,7 @@ export function makeModels(): Models {
       syncChildren(
         element,
         models,
-        ({ name }) => name,
+        ({ name, mainMetric }) => `${name} ${mainMetric}`,
         (model) => {
           const card = makeCard(model);
           cards.set(model.name, card);
@@ -45,59 +46,83 @@ export function makeModels(): Models {
   };
 }
 
-function makeCard({ name, target }: ShownModel): Card {
+/** One row of a card's list. `title` is its tooltip. */
+interface Fact {
+  readonly name: string;
+  readonly text: string;
+  readonly title?: string | undefined;
+}
+
+function makeCard({ name, mainMetric }: ShownModel): Card {
   const value = el('strong');
   const aim = el('span', { class: 'aim' });
   const standing = el('p', { class: 'standing' });
-  const updates = el('dd');
-  const other = el('dd');
-  const otherName = el('dt');
-  const version = el('dd');
-  const chart = makeChart(name, target?.metric === 'loss' ? 'loss' : 'accuracy');
+  const facts = el('dl');
+  const notes = el('ul', { class: 'notes', 'aria-label': 'Warnings' });
+  const [factRows, noteRows] = [new Map<string, HTMLElement>(), new Map<string, HTMLElement>()];
+  const chart = makeChart(name, mainMetric);
   const shards = makeShards();
   const element = el(
     'article',
     { class: 'card model', 'aria-label': `Model ${name}` },
-    el(
-      'div',
-      { class: 'figures' },
-      el('h3', {}, name),
-      el('p', { class: 'score' }, value, ' ', aim),
-      standing,
-      el(
-        'dl',
-        {},
-        el('div', {}, otherName, other),
-        el('div', {}, el('dt', {}, 'Updates'), updates),
-        el('div', {}, el('dt', {}, 'Version'), version),
-      ),
-    ),
+    el('div', { class: 'figures' }, el('h3', {}, name), el('p', { class: 'score' }, value, ' ', aim), standing, facts),
     chart.element,
     shards.element,
+    notes,
   );
   const update = (model: ShownModel): void => {
-    const isLoss = model.target?.metric === 'loss';
     const aimed = model.target === undefined ? '' : `, target ${model.target.value}`;
-    const score = isLoss ? model.loss : model.accuracy;
-    setText(value, isLoss ? measure(score) : share(score));
+    const score = model.metrics[mainMetric];
+    setText(value, metricValue(mainMetric, score));
     value.className = score === undefined ? 'none' : '';
-    setText(aim, `${isLoss ? 'loss' : 'accuracy'}${aimed}`);
+    setText(aim, `${metricLabel(mainMetric)}${aimed}`);
     setText(standing, standingOf(model));
     standing.className = `standing ${model.health === 'troubled' ? 'troubled' : model.isConverged ? 'done' : ''}`;
-    setText(otherName, isLoss ? 'Accuracy' : 'Loss');
-    setText(other, isLoss ? share(model.accuracy) : measure(model.loss));
-    setText(updates, count(model.updates));
-    setText(version, versionText(model));
-    version.title = model.version?.cid ?? '';
+    syncChildren(facts, factsOf(model), (fact) => fact.name, makeFact, updateFact, factRows);
+    const texts = [
+      ...model.warnings,
+      ...(model.plateau === undefined || model.isConverged ? [] : [model.plateau.message]),
+    ];
+    syncChildren(notes, texts, String, () => el('li'), setText, noteRows);
+    notes.hidden = texts.length === 0;
   };
   return { element, chart, shards, update };
 }
 
-function standingOf({ health, isConverged, taken, left, updates }: ShownModel): string {
+const makeFact = ({ name }: Fact): HTMLElement => el('div', {}, el('dt', {}, name), el('dd'));
+
+function updateFact({ lastElementChild: cell }: HTMLElement, { text, title }: Fact): void {
+  if (cell === null) return;
+  setText(cell, text);
+  set(cell, { title });
+}
+
+function factsOf(model: ShownModel): readonly Fact[] {
+  const { metrics, mainMetric, updates, version, served, policy, url } = model;
+  return [
+    ...metricNames
+      .filter((metric) => metric !== mainMetric && metrics[metric] !== undefined)
+      .map((metric) => ({ name: metricTitle(metric), text: metricValue(metric, metrics[metric]) })),
+    { name: 'Updates', text: count(updates) },
+    { name: 'Version', text: versionText(model), title: version?.cid },
+    ...(policy === undefined ? [] : [{ name: 'Serving', text: servedText(model), title: served?.cid }]),
+    ...(url === undefined ? [] : [{ name: 'URL', text: url }]),
+  ];
+}
+
+/** `bafy…q3e (best, 800 updates): accuracy 0.961, loss 0.130` */
+function servedText({ served, policy }: ShownModel): string {
+  if (served === undefined) return 'the weights in training';
+  const measured = metricsText(served.metrics);
+  return `${served.short} (${policy}, ${plural(served.updates, 'update')})${measured === '' ? '' : `: ${measured}`}`;
+}
+
+function standingOf({ health, isConverged, taken, left, updates, plateau }: ShownModel): string {
   if (health === 'troubled') return 'has a problem, see above';
   if (isConverged)
     return taken === undefined ? 'has reached its target' : `reached its target after ${unbroken(duration(taken))}`;
   if (updates === 0) return 'has not begun to learn';
+  if (plateau !== undefined) return plateau.isStopped ? 'has stopped early' : 'is no longer improving';
   return left === undefined ? 'is learning' : `is learning, about ${unbroken(duration(left))} left`;
 }
 

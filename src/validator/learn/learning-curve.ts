@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { METRIC_NAMES, type Metrics } from '../../api/index.ts';
 
 /** The measurements of a model at one moment; null: not known. */
 export interface CurvePoint {
@@ -9,6 +10,8 @@ export interface CurvePoint {
   readonly loss: number | null;
   readonly accuracy: number | null;
   readonly divergence: number | null;
+  /** The other metrics of the task. Absent if there are none. */
+  readonly metrics?: Metrics;
 }
 
 /** Maximum number of points that are kept. */
@@ -22,6 +25,19 @@ const curveSchema = z.strictObject({
   step: z.int().min(FIRST_STEP_MS),
   /** [at, updates, loss, accuracy, divergence] */
   points: z.array(z.tuple([z.int().min(0), z.int().min(0), measured, measured, measured])).max(CURVE_POINTS + 1),
+});
+const metricsSchema = z.object({
+  v: z.literal(1),
+  /** [at, updates, metrics] */
+  points: z
+    .array(
+      z.tuple([
+        z.int(),
+        z.int(),
+        z.object(Object.fromEntries(METRIC_NAMES.map((name) => [name, z.number().exactOptional()]))),
+      ]),
+    )
+    .max(CURVE_POINTS + 1),
 });
 
 /**
@@ -55,11 +71,34 @@ export class LearningCurve {
     return this.#newest === undefined ? this.#points : [...this.#points, this.#newest];
   }
 
+  /** Everything but `metrics`, in the format of release 0.2.0, which refuses further fields. */
   encode(): Uint8Array {
     const points = this.points.map(({ at, updates, loss, accuracy, divergence }) => {
       return [at, updates, loss, accuracy, divergence] as const;
     });
     return Buffer.from(JSON.stringify({ v: 1, step: this.#step, points }));
+  }
+
+  /** The `metrics` of the points, for a second file. */
+  encodeMetrics(): Uint8Array {
+    const points = this.points.flatMap(({ at, updates, metrics }) =>
+      metrics === undefined ? [] : [[at, updates, metrics]],
+    );
+    return Buffer.from(JSON.stringify({ v: 1, points }));
+  }
+
+  /**
+   * Adds the result of {@link encodeMetrics} to the points that it belongs to. The two files may have different points after a crash or
+   * a rollback.
+   * @throws ZodError or SyntaxError if the bytes are invalid
+   */
+  restoreMetrics(bytes: Uint8Array): void {
+    const { points } = metricsSchema.parse(JSON.parse(Buffer.from(bytes).toString()));
+    const saved = new Map(points.map(([at, updates, metrics]) => [`${at} ${updates}`, metrics]));
+    this.#points = this.#points.map((point) => {
+      const metrics = saved.get(`${point.at} ${point.updates}`);
+      return metrics === undefined ? point : { ...point, metrics };
+    });
   }
 
   /** @throws ZodError or SyntaxError if the bytes are no curve */

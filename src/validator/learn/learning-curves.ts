@@ -1,3 +1,5 @@
+import { isDeepStrictEqual } from 'node:util';
+import { METRIC_NAMES, type Measurements, metricOf } from '../../api/index.ts';
 import { type Disk, readIfThere, realDisk, replaceFile } from '../../disk/index.ts';
 import { type CurvePoint, LearningCurve } from './learning-curve.ts';
 import type { ModelTask } from './model-task.ts';
@@ -11,7 +13,7 @@ interface Kept {
 }
 
 export interface LearningCurvesOptions {
-  /** File of a model's curve, beside its checkpoints. */
+  /** File of a model's curve, beside its checkpoints. It ends in `.json`. */
   readonly file: (uid: string) => string;
   readonly tasks: () => readonly Pick<ModelTask, 'model' | 'progress' | 'learner'>[];
   /** Unix ms. */
@@ -55,6 +57,7 @@ export class LearningCurves {
         loss: known(progress.loss),
         accuracy: known(progress.accuracy),
         divergence: known(progress.divergence),
+        ...otherMetrics(progress),
       };
       if (isSame(kept.curve.points.at(-1), point)) continue;
       kept.curve.add(point);
@@ -68,7 +71,10 @@ export class LearningCurves {
       if (kept.isSaved) continue;
       kept.isSaved = true;
       try {
-        await replaceFile(this.#disk, this.#options.file(uid), kept.curve.encode());
+        const file = this.#options.file(uid);
+        const [curve, metrics] = [kept.curve.encode(), kept.curve.encodeMetrics()];
+        await replaceFile(this.#disk, file, curve);
+        await replaceFile(this.#disk, metricsFile(file), metrics);
       } catch (error) {
         kept.isSaved = false;
         throw error;
@@ -78,24 +84,38 @@ export class LearningCurves {
 
   async #open(uid: string): Promise<Kept> {
     const file = this.#options.file(uid);
+    const saved = await this.#read(file, LearningCurve.decode);
+    if (saved === undefined) return { curve: new LearningCurve(), isSaved: false };
+    await this.#read(metricsFile(file), (bytes) => saved.restoreMetrics(bytes));
+    return { curve: saved, isSaved: true };
+  }
+
+  /** Undefined if the file is missing or cannot be read. */
+  async #read<T>(file: string, decode: (bytes: Uint8Array) => T): Promise<T | undefined> {
     try {
       const bytes = await readIfThere(this.#disk, file);
-      if (bytes === undefined) return { curve: new LearningCurve(), isSaved: false };
+      if (bytes === undefined) return undefined;
       if (bytes.byteLength > MAX_BYTES) throw new Error(`it has ${bytes.byteLength} bytes, the limit is ${MAX_BYTES}`);
-      return { curve: LearningCurve.decode(bytes), isSaved: true };
+      return decode(bytes);
     } catch (error) {
       this.#options.onUnreadable(file, error);
-      return { curve: new LearningCurve(), isSaved: false };
+      return undefined;
     }
   }
+}
+
+const metricsFile = (curveFile: string): string => `${curveFile.replace(/\.json$/, '')}-metrics.json`;
+
+/** The metrics that have no field of their own in a point. */
+function otherMetrics(measured: Measurements): Pick<CurvePoint, 'metrics'> {
+  const entries = METRIC_NAMES.flatMap((name) => {
+    const value = metricOf(measured, name);
+    return value === undefined || name === 'accuracy' || name === 'loss' ? [] : [[name, value] as const];
+  });
+  return entries.length === 0 ? {} : { metrics: Object.fromEntries(entries) };
 }
 
 const known = (value: number | undefined): number | null =>
   value !== undefined && Number.isFinite(value) ? value : null;
 
-const isSame = (a: CurvePoint | undefined, b: CurvePoint): boolean =>
-  a !== undefined &&
-  a.updates === b.updates &&
-  a.loss === b.loss &&
-  a.accuracy === b.accuracy &&
-  a.divergence === b.divergence;
+const isSame = (a: CurvePoint | undefined, b: CurvePoint): boolean => isDeepStrictEqual({ ...a, at: b.at }, b);

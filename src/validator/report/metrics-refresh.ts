@@ -1,3 +1,4 @@
+import { METRIC_NAMES, metricOf } from '../../api/index.ts';
 import type { ChunkStore, Swarm } from '../../chunks/index.ts';
 import type { Member } from '../../membership/index.ts';
 import type { Replicas } from '../replicas/replicas.ts';
@@ -34,14 +35,20 @@ export function refreshMetrics(
   metrics.swarmBytes.inc({ kind: 'wrong' }, wrongBytes);
   if (sinceRoundMs === undefined) metrics.scrubAgeSeconds.remove();
   else metrics.scrubAgeSeconds.set(sinceRoundMs / 1000);
-  const { updates, loss, accuracy, divergence, certifiedUpdates, userRows, backend } = metrics;
-  for (const gauge of [updates, loss, accuracy, divergence, certifiedUpdates, userRows, backend]) gauge.reset(); // removes the lines of models that are no longer trained here
+  const { updates, loss, accuracy, testMetric, divergence, certifiedUpdates, userRows, backend } = metrics;
+  for (const gauge of [updates, loss, accuracy, testMetric, divergence, certifiedUpdates, userRows, backend])
+    gauge.reset(); // removes the lines of models that are no longer trained here
   for (const { model, progress } of parts.tasks()) {
     const label = { model: model.name };
     metrics.updates.set(label, progress.age);
     if (progress.backend !== undefined) backend.set({ ...label, backend: progress.backend }, 1);
     if (progress.loss !== undefined) metrics.loss.set(label, progress.loss);
-    if (progress.accuracy !== undefined) metrics.accuracy.set(label, progress.accuracy);
+    for (const metric of METRIC_NAMES) {
+      const value = metricOf(progress, metric);
+      if (value === undefined) continue;
+      testMetric.set({ ...label, metric }, value);
+      if (metric === 'accuracy') accuracy.set(label, value);
+    }
     if (progress.divergence !== undefined) metrics.divergence.set(label, progress.divergence);
     if (model.spec.data.users !== undefined) userRows.set(label, parts.userRows.count(model.uid));
     metrics.certifiedUpdates.set(label, parts.latest(model.uid)?.age ?? 0);

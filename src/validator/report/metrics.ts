@@ -64,14 +64,19 @@ export function createValidatorMetrics(release?: string) {
     loss: gauge(registry, {
       name: 'murmuration_local_loss',
       formerly: 'murmuration_model_loss_ratio',
-      help: 'Mean cross-entropy on the held-out rows, in nats.',
+      help: 'Mean loss on the test rows: the cross-entropy in nats, or for regression the squared error of the standardised labels.',
       labels: model,
     }),
     accuracy: gauge(registry, {
       name: 'murmuration_local_accuracy_ratio',
       formerly: 'murmuration_model_accuracy_ratio',
-      help: 'Share of the held-out rows that are classified right, 0..1.',
+      help: 'Share of the test rows that are classified right, 0..1. Absent for regression.',
       labels: model,
+    }),
+    testMetric: gauge(registry, {
+      name: 'murmuration_local_test_metric',
+      help: 'Metrics of the weights in training on the test rows, by metric: accuracy, balancedAccuracy, f1, auc, rmse, mae, r2 or loss.',
+      labels: ['model', 'metric'],
     }),
     divergence: gauge(registry, {
       name: 'murmuration_local_divergence_ratio',

@@ -1,0 +1,36 @@
+/** Names and formats of metrics. Pure; the server uses it too. */
+import type { MetricName, Metrics } from '../page-state.ts';
+import { measure, share } from './format.ts';
+
+/** All metrics in the order in which they are shown. A score is at most 1, and higher is better. */
+const METRICS: Readonly<Record<MetricName, { readonly label: string; readonly isScore: boolean }>> = {
+  accuracy: { label: 'accuracy', isScore: true },
+  balancedAccuracy: { label: 'balanced accuracy', isScore: true },
+  f1: { label: 'F1', isScore: true },
+  auc: { label: 'AUC', isScore: true },
+  r2: { label: 'R²', isScore: true },
+  rmse: { label: 'RMSE', isScore: false },
+  mae: { label: 'MAE', isScore: false },
+  loss: { label: 'loss', isScore: false },
+};
+
+export const metricNames = Object.keys(METRICS) as readonly MetricName[];
+
+export const isScore = (metric: MetricName): boolean => METRICS[metric].isScore;
+
+/** The name within a sentence. */
+export const metricLabel = (metric: MetricName): string => METRICS[metric].label;
+
+/** The name as a heading. */
+export const metricTitle = (metric: MetricName): string =>
+  metricLabel(metric).replace(/^./, (first) => first.toUpperCase());
+
+export const metricValue = (metric: MetricName, value: number | undefined): string =>
+  isScore(metric) ? share(value) : measure(value);
+
+/** The known metrics: `R² 0.871, RMSE 3.21`. */
+export const metricsText = (metrics: Metrics): string =>
+  metricNames
+    .filter((metric) => metrics[metric] !== undefined)
+    .map((metric) => `${metricLabel(metric)} ${metricValue(metric, metrics[metric])}`)
+    .join(', ');
