@@ -9,6 +9,8 @@ export interface MadeUp {
   /** Put into every text that the API server takes as it is: messages, nodes, releases, notes. */
   readonly text?: string;
   readonly isConverged?: boolean;
+  /** Whether the model is a regression that has stopped improving. */
+  readonly isRegression?: boolean;
 }
 
 const start = Date.now() - 600_000;
@@ -23,9 +25,28 @@ const condition = (type: string, isTrue: boolean, reason: string, message = '') 
   lastTransitionTime: at(60),
 });
 
+const regressionStatus = (text: string) => ({
+  conditions: [
+    condition('Ready', true, 'Reconciled'),
+    condition('Improving', false, 'Plateau', 'Training has stopped helping.'),
+  ],
+  accuracy: undefined,
+  target: undefined,
+  metrics: { loss: '0.150', rmse: '52340', mae: '36100', r2: '0.851' },
+  servedVersion: {
+    cid,
+    short: 'bafy…aae',
+    age: 3000,
+    updates: 2800,
+    metrics: { rmse: '48200', mae: '33900', r2: '0.874' },
+  },
+  serving: { policy: 'best', url: 'http://digits.default.svc/v1/models/digits:predict' },
+  warnings: [`The learning rate is 0.3. ${text}`],
+});
+
 /** Creates the objects with their statuses in a namespace. */
 export async function makeUp(api: TestApi, namespace: string, wish: MadeUp): Promise<void> {
-  const { validators, broken = [], text = '', isConverged = true } = wish;
+  const { validators, broken = [], text = '', isConverged = true, isRegression = false } = wish;
   const names = Array.from({ length: validators }, (_, index) => `flock-${index}`);
   const put = async (plural: string, name: string, kind: string, spec: object, status: object): Promise<void> => {
     const path = `/apis/${API_VERSION}/namespaces/${namespace}/${plural}`;
@@ -56,10 +77,12 @@ export async function makeUp(api: TestApi, namespace: string, wish: MadeUp): Pro
     'models',
     'digits',
     'Model',
-    {
-      data: { source: { builtin: 'digits' }, classes: 10 },
-      learning: { target: { metric: 'accuracy', value: '0.95' } },
-    },
+    isRegression
+      ? { task: 'regression', data: { source: { configMap: { name: 'digits', key: 'digits.csv' } } } }
+      : {
+          data: { source: { builtin: 'digits' }, classes: 10 },
+          learning: { target: { metric: 'accuracy', value: '0.95' } },
+        },
     {
       conditions: [
         condition('Ready', true, 'Reconciled'),
@@ -83,6 +106,7 @@ export async function makeUp(api: TestApi, namespace: string, wish: MadeUp): Pro
         reached: isConverged,
         ...(isConverged ? { secondsTaken: 58 } : { secondsLeft: 40 }),
       },
+      ...(isRegression ? regressionStatus(text) : {}),
     },
   );
   await inTurns(names, async (name, index) => {
@@ -108,7 +132,9 @@ export async function makeUp(api: TestApi, namespace: string, wish: MadeUp): Pro
             name: 'digits',
             age: 8000 + ((index * 37) % 420),
             loss: (0.13 + 0.02 * Math.abs(Math.sin(index))).toFixed(3),
-            accuracy: ((isConverged ? 0.957 : 0.87) + 0.012 * Math.abs(Math.cos(index))).toFixed(3),
+            accuracy: isRegression
+              ? undefined
+              : ((isConverged ? 0.957 : 0.87) + 0.012 * Math.abs(Math.cos(index))).toFixed(3),
           },
         ],
         reputation: { score: rated, storage: '1.000', learning: rated, interactions: '0.990' },

@@ -22,10 +22,13 @@ let browser: Browser;
 let large: RunningPage;
 
 /** Serves the page for a namespace, as `murmur ui` does, with curves that no validator has to be asked for. */
-async function serve(namespace: string): Promise<RunningPage> {
+async function serve(
+  namespace: string,
+  pointAt = (part: number): CurvePoint => [part * 100_000, part, 1 - part],
+): Promise<RunningPage> {
   const config = await loadKubeConfig({ kubeconfig: api.kubeconfig }, { env: {}, folder: '/' });
   const { client, close } = connectTo(config, namespace, stop.signal);
-  const points = Array.from({ length: 100 }, (_, index): CurvePoint => [index * 1000, index / 100, 1 - index / 100]);
+  const points = Array.from({ length: 100 }, (_, index) => pointAt(index / 100));
   const page = await startPage({
     client,
     cluster: markup,
@@ -131,6 +134,39 @@ it('follows what happens in the cluster', async () => {
   await makeUp(api, namespace, { validators: 4 });
   await browser.until("document.querySelector('h1').textContent === 'digits has reached its target.'");
   await browser.until("document.querySelectorAll('.flock .dot.ready').length === 4");
+});
+
+it('shows a regression with its served version, and no accuracy', async () => {
+  const namespace = await api.namespace('page');
+  await makeUp(api, namespace, { validators: 4, isRegression: true, text: markup });
+  const page = await serve(namespace, (part) => {
+    const loss = 0.14 + 2 * Math.exp(-20 * part);
+    return [
+      part * 100_000,
+      null,
+      loss,
+      { r2: 1 - loss, rmse: 135_000 * Math.sqrt(loss), mae: 93_000 * Math.sqrt(loss) },
+    ];
+  });
+  await browser.open(page.url, desk);
+  await browser.until("document.querySelector('h1').textContent === 'digits has stopped improving.'");
+  await browser.until("document.querySelector('.chart .mean')");
+  const text = await browser.value<string>("document.querySelector('main').innerText");
+  expect(text).not.toMatch(/accuracy|NaN/i);
+  expect(text).toContain('R² 0.874, RMSE 48\u202f200');
+  expect(text).toContain(`The learning rate is 0.3. ${markup}`);
+  expect(await browser.value("document.querySelector('.choice').innerText.match(/R²|RMSE|MAE|Loss|F1/g)")).toEqual([
+    'R²',
+    'RMSE',
+    'MAE',
+    'Loss',
+  ]);
+  await browser.value("document.querySelector('.choice [value=rmse]').click()");
+  expect(await browser.value("document.querySelector('.chart svg').getAttribute('aria-label')")).toMatch(
+    /^RMSE of digits/,
+  );
+  await browser.resize(phone);
+  await browser.until('document.documentElement.scrollWidth === 360');
 });
 
 it('lets people sign in where it is served by the operator', async () => {

@@ -71,7 +71,9 @@ interface Resource extends Conditioned {
 export function problemsOf(listed: Listed, now: number): readonly Problem[] {
   const objects: readonly Resource[] = [...listed.models, ...listed.fleets, ...listed.nodes, ...listed.shards];
   const all = objects.flatMap((object) =>
-    [problemOf(object, now), evidenceProblemOf(object), lostVersionOf(object)].filter((one) => one !== undefined),
+    [problemOf(object, now), evidenceProblemOf(object), lostVersionOf(object), servingProblemOf(object)].filter(
+      (one) => one !== undefined,
+    ),
   );
   return all.filter((problem) => {
     const origin = modelReasons.has(problem.reason) ? 'Model' : 'ValidatorNode';
@@ -106,6 +108,15 @@ function evidenceProblemOf(object: Resource): Problem | undefined {
 function lostVersionOf(object: Resource): Problem | undefined {
   const replicated = findCondition(object, MODEL_CONDITIONS.Replicated);
   return replicated?.reason === REASONS.VersionLost ? toProblem(object, replicated) : undefined;
+}
+
+/** Why a model is not served as its spec says. Missing validators are left to the other conditions. */
+function servingProblemOf(object: Resource): Problem | undefined {
+  const serving = findCondition(object, MODEL_CONDITIONS.Serving);
+  if (serving?.status !== 'False' || normalReasons.has(serving.reason) || transientReasons.has(serving.reason))
+    return undefined;
+  const isListed = serving.reason === findCondition(object, COMMON_CONDITIONS.Ready)?.reason;
+  return isListed ? undefined : toProblem(object, serving);
 }
 
 const toProblem = ({ kind, metadata }: Resource, { reason, message, lastTransitionTime }: Condition): Problem => ({

@@ -92,6 +92,16 @@ describe('learning curves', () => {
     expect(drawing?.columns.map(({ text }) => text)).toEqual(['0 s', '15 s', '30 s', '45 s', '1 min']);
   });
 
+  it('keep a negative R² inside the chart, and shorten large errors', () => {
+    const points = [
+      [0, null, 41, { r2: -40, rmse: 480_000 }],
+      [60_000, null, 0.2, { r2: 0.8, rmse: 50_000 }],
+    ] as const;
+    const regression = { ...curves, lines: [{ validator: 'a', points }] };
+    expect(drawingOf(regression, 'r2', size)?.mean).toBe('M34 176L388 44.8');
+    expect(drawingOf(regression, 'rmse', size)?.rows.map(({ text }) => text)).toEqual(['0', '250K', '500K']);
+  });
+
   it('are not drawn from a single point', () => {
     expect(drawingOf(curves, 'loss', size)).toBeUndefined();
   });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { problemsOf } from '../../../src/cli/fleet/problems.ts';
 import { type CoreEvent, type Listed, viewOf } from '../../../src/ui/view.ts';
-import { condition, fleet, model, node, now, readyNode, shard } from '../cli/fleet/objects.ts';
+import { condition, fleet, model, node, now, readyNode, regressionModel, shard } from '../cli/fleet/objects.ts';
 
 const nothing: Listed = { fleets: [], nodes: [], models: [], shards: [] };
 const view = (listed: Partial<Listed>, events: readonly CoreEvent[] = []) => {
@@ -31,7 +31,7 @@ describe('the view of a namespace', () => {
     const { networks } = view({ fleets: [fleet(2, 2)], nodes, models: [model(converged)], shards: [shard(0, 3)] });
     expect(networks).toHaveLength(1);
     expect(networks[0]?.validators.map(({ name }) => name)).toEqual(['flock-2', 'flock-10']);
-    expect(networks[0]?.models[0]).toMatchObject({ name: 'digits', accuracy: 0.957, isConverged: true });
+    expect(networks[0]?.models[0]).toMatchObject({ name: 'digits', metrics: { accuracy: 0.957 }, isConverged: true });
     expect(networks[0]?.models[0]?.shards).toHaveLength(1);
   });
 
@@ -46,6 +46,15 @@ describe('the view of a namespace', () => {
       mood: 'good',
       title: 'digits has reached its target.',
       text: 'Accuracy 0.957. 1 of 1 validator is ready.',
+    });
+  });
+
+  it('sums up a regression by its R², and says when it has stopped improving', () => {
+    const models = [regressionModel({ conditions: [condition('Improving', 'False', 'Plateau')] })];
+    expect(view({ nodes: [readyNode('flock-0')], models }).verdict).toEqual({
+      mood: 'good',
+      title: 'prices has stopped improving.',
+      text: 'R² 0.801. 1 of 1 validator is ready.',
     });
   });
 

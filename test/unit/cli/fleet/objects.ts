@@ -91,3 +91,26 @@ export const shard = (index: number, available: number): ModelShard =>
     spec: { modelRef: { name: 'digits' }, index, of: 2, replicas: 3 },
     status: { availableReplicas: available },
   });
+
+/** A regression model whose served version is better than its weights in training. */
+export const regressionModel = (status: object = {}, learning: object = {}): Model =>
+  Model.parse({
+    apiVersion: 'murmuration.dev/v1alpha1',
+    kind: 'Model',
+    metadata: metadata('prices'),
+    spec: { task: 'regression', data: { source: { configMap: { name: 'prices', key: 'prices.csv' } } }, learning },
+    status: {
+      updates: 3000,
+      loss: '0.190',
+      metrics: { loss: '0.200', rmse: '52340', mae: '36100', r2: '0.801' },
+      servedVersion: {
+        cid: 'bafyreibest',
+        short: 'bafy…est',
+        age: 1000,
+        updates: 800,
+        metrics: { rmse: '48200', r2: '0.832' },
+      },
+      serving: { policy: 'best', url: 'http://prices.default.svc/v1/models/prices:predict' },
+      ...status,
+    },
+  });

@@ -45,6 +45,11 @@ describe('learning curves, asked of validators', () => {
     expect(paths[0]).toBe('/api/v1/namespaces/test/pods/a:8080/proxy/v1/models/digits/history');
   });
 
+  it('have the metrics that this release knows', async () => {
+    const { curves } = await ask({ a: [200, { points: [point(1_000_000_500, { metrics: { r2: -0.5, bleu: 1 } })] }] });
+    expect(curves[0]?.points[0]?.metrics).toEqual({ r2: -0.5 });
+  });
+
   it('leave out points of a clock that was wrong', async () => {
     const { curves } = await ask({ a: [200, { points: [point(5), point(1_000_000_500), point(2 ** 50)] }] });
     expect(curves[0]?.points.map(({ at }) => at)).toEqual([1_000_000_500]);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { fleetState } from '../../../../src/cli/fleet/state.ts';
 import { type NextOptions, nextText, resumeText } from '../../../../src/cli/up/next-commands.ts';
-import { convergedModel, fleet, now, readyNode } from '../fleet/objects.ts';
+import { convergedModel, fleet, now, readyNode, regressionModel } from '../fleet/objects.ts';
 
 const listed = { fleets: [fleet(1, 1)], nodes: [readyNode('flock-0')], models: [convergedModel()], shards: [] };
 const situation: NextOptions = {
@@ -27,6 +27,12 @@ describe('what comes next', () => {
   it('names the kubectl that was built where none is on PATH, and the namespace where it is not the default', () => {
     const text = nextText({ ...situation, kubectl: '/cache/kubectl', namespace: 'vision' }).join('\n');
     expect(text).toContain('  /cache/kubectl get vn,mdl,ms -n vision');
+  });
+
+  it('suggests the sample of a digit only for the digits', () => {
+    const state = fleetState({ ...listed, models: [regressionModel()] }, now);
+    expect(nextText(situation).join('\n')).toContain('predict digits --file samples/seven.json');
+    expect(nextText({ ...situation, state }).join('\n')).toContain('predict prices --file FILE');
   });
 
   it('leaves out what is set or not there', () => {

@@ -4,6 +4,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { CURVE_POINTS, type CurvePoint, LearningCurve } from '../../../../src/validator/learn/learning-curve.ts';
 import { LearningCurves } from '../../../../src/validator/learn/learning-curves.ts';
+import type { ModelProgress } from '../../../../src/validator/learn/model-task.ts';
 import { folder } from '../fixtures.ts';
 import { digits } from '../flock.ts';
 
@@ -59,7 +60,7 @@ describe('the curves of a validator', () => {
     const model = digits();
     const task = {
       model,
-      progress: { age: 10, loss: 0.5, accuracy: 0.8, divergence: Number.NaN },
+      progress: { age: 10, loss: 0.5, accuracy: 0.8, divergence: Number.NaN } as ModelProgress,
       learner: {} as never,
     };
     const tasks = [task];
@@ -98,6 +99,40 @@ describe('the curves of a validator', () => {
     await after.curves.look();
     expect(after.curves.of(after.model.name)?.points.map(({ updates }) => updates)).toEqual([10, 30]);
     expect(after.unreadable).toEqual([]);
+  });
+
+  it('keep further metrics over a rollback to release 0.2.0, whose format is unchanged', async () => {
+    const before = await watched();
+    const metrics = { rmse: 3, mae: 2, r2: -0.5 };
+    before.task.progress = { age: 10, loss: 1.5, accuracy: Number.NaN, metrics: { ...metrics, loss: 1.5 } };
+    await before.curves.look();
+    await before.curves.save();
+    const file = JSON.parse(await readFile(before.at, 'utf8'));
+    expect(file).toEqual({ v: 1, step: 2000, points: [[1_000, 10, 1.5, null, null]] });
+    // The earlier release adds a point, and does not know the second file.
+    await writeFile(before.at, JSON.stringify({ ...file, points: [...file.points, [5_000, 20, 1, null, null]] }));
+    const after = await watched(before.at);
+    after.now.is = 9_000;
+    await after.curves.look();
+    expect(after.curves.of(after.model.name)?.points.map((one) => one.metrics)).toEqual([
+      metrics,
+      undefined,
+      undefined,
+    ]);
+    expect(after.unreadable).toEqual([]);
+  });
+
+  it('keep their points if only the file of metrics is damaged', async () => {
+    const before = await watched();
+    await before.curves.look();
+    await before.curves.save();
+    const damaged = path.join(path.dirname(before.at), 'curve-metrics.json');
+    await writeFile(damaged, '{');
+    const after = await watched(before.at);
+    after.now.is = 9_000;
+    await after.curves.look();
+    expect(after.curves.of(after.model.name)?.points.map(({ at }) => at)).toEqual([1_000]);
+    expect(after.unreadable).toEqual([damaged]);
   });
 
   it('start empty where the file is damaged, which is reported', async () => {

@@ -1,0 +1,86 @@
+import { describe, expect, it } from 'vitest';
+import type { Model } from '../../../../src/api/index.ts';
+import { fleetState } from '../../../../src/cli/fleet/state.ts';
+import { fleetLineText, fleetText, progress } from '../../../../src/cli/render/fleet.ts';
+import { modelsText } from '../../../../src/cli/render/models.ts';
+import type { FoundModel } from '../../../../src/cli/search/search-network.ts';
+import { missingOf } from '../../../../src/cli/up/not-ready.ts';
+import { condition, model, now, readyNode, regressionModel } from '../fleet/objects.ts';
+
+const nodes = [readyNode('flock-0', { models: [{ name: 'prices', age: 3000, loss: '0.190' }] })];
+const stateOf = (one: Model) => fleetState({ fleets: [], nodes, models: [one], shards: [] }, now);
+const plateau = { conditions: [condition('Improving', 'False', 'Plateau')] };
+
+describe('the status of a model', () => {
+  it('has the metrics of a regression, the served version and the URL, and no accuracy', () => {
+    expect(fleetText(stateOf(regressionModel()), 200)).toEqual([
+      'prices   R² 0.801  no version yet   learning',
+      '  training  RMSE 52 300, MAE 36 100, R² 0.801, loss 0.190',
+      '  serving   RMSE 48 200, R² 0.832  (best version bafy…est, 800 updates)',
+      '  URL       http://prices.default.svc/v1/models/prices:predict',
+      'VALIDATOR  READY  PEERS  CHUNKS          UPDATES  LOSS   REPUTATION  NODE',
+      'flock-0    yes    3      ▕████████▏ 6/6  1 204    0.190  0.930       murmuration-worker',
+    ]);
+  });
+
+  it('has all metrics of a classifier, and says that the weights in training answer', () => {
+    const metrics = { accuracy: '0.801', balancedAccuracy: '0.715', f1: '0.590', auc: '0.845' };
+    const one = model(
+      { updates: 9, metrics, serving: { policy: 'latest' } },
+      { target: { metric: 'f1', value: '0.6' } },
+    );
+    expect(fleetText(stateOf(one), 200).slice(0, 3)).toEqual([
+      expect.stringMatching(/^digits {3}F1 0\.590 of 0\.6 /),
+      '  training  accuracy 0.801, balanced accuracy 0.715, F1 0.590, AUC 0.845',
+      '  serving   the weights in training',
+    ]);
+  });
+
+  it.each([
+    ['rmse', '26170', {}, 0.5],
+    ['r2', '0.9', {}, 0.89],
+    ['r2', '0.9', { metrics: { r2: '-0.3' } }, 0],
+  ])('has the progress towards %s %s with %j', (metric, value, status, expected) => {
+    const [line] = stateOf(regressionModel(status, { target: { metric, value } })).models;
+    expect(line && progress(line)).toBeCloseTo(expected);
+  });
+
+  it('says that training has stopped helping, which is not a problem', () => {
+    const state = stateOf(regressionModel(plateau));
+    expect(fleetText(state, 200)[0]).toMatch(/no longer improving$/);
+    expect(state.problems).toEqual([]);
+  });
+
+  it('says why a target is not reached after early stopping', () => {
+    const state = stateOf(regressionModel(plateau, { earlyStopping: {}, target: { metric: 'mae', value: '30000' } }));
+    expect(fleetLineText(state)).toContain('prices: MAE 36 100 of 30000, 3 000 updates');
+    expect(missingOf(state, { models: ['prices'], fleets: [], nodes: [] })).toEqual([
+      'model prices has MAE 36 100 of 30000 (after 3 000 updates, stopped early)',
+    ]);
+  });
+
+  it('lists warnings, and a failure to serve as a problem', () => {
+    const conditions = [condition('Serving', 'False', 'ApiKeyMissing', 1, 'Create the Secret.')];
+    expect(
+      fleetText(stateOf(regressionModel({ conditions, warnings: ['Set a learning rate.'] })), 200).slice(-2),
+    ).toEqual(['! Model prices: Set a learning rate.', '✖ Model prices: ApiKeyMissing: Create the Secret.']);
+    expect(stateOf(regressionModel({ conditions: [condition('Serving', 'False', 'Pending')] })).problems).toEqual([]);
+  });
+});
+
+it('search results have columns for the metrics of their tasks', () => {
+  const found = (task: string, measured: Partial<FoundModel>): FoundModel => ({
+    ...{ namespace: 'default', network: 'default', name: 'one', architecture: 'mlp', labels: {}, updates: 9 },
+    holders: { validators: 0, everyChunk: 0, names: [] },
+    task,
+    ...measured,
+  });
+  const regression = found('regression', { metrics: { rmse: 3.21, mae: 2.4, r2: 0.871 } });
+  const cells = (models: readonly FoundModel[]) =>
+    modelsText(models, false, 200).map((line) => line.split(/ +/).slice(3, -4));
+  expect(cells([regression])).toEqual([
+    ['RMSE', 'R²'],
+    ['3.21', '0.871'],
+  ]);
+  expect(cells([found('classification', {})])).toEqual([['ACCURACY'], ['-']]);
+});
