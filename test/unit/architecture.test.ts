@@ -18,7 +18,7 @@ const layers = [
 /** Folders of modules that have some: each may import those before it, and files beside them. */
 const folders: Readonly<Record<string, readonly string[]>> = {
   kube: ['objects', 'client', 'cache', 'manager'],
-  learning: ['task', 'model', 'runtime', 'exchange', 'worker', 'inference'],
+  learning: ['task', 'model', 'export', 'runtime', 'exchange', 'worker', 'inference'],
 };
 /** Modules that may import fewer modules than their layer allows, besides `base`. */
 const allowedImports: Readonly<Record<string, readonly string[]>> = {

@@ -1,0 +1,127 @@
+/** Encodes a graph of ONNX operators as a ModelProto. Field numbers are those of onnx.proto. It knows nothing of layers. */
+import { littleEndian } from './little-endian.ts';
+
+/** Values of TensorProto.DataType. */
+export const ONNX_TYPES = { float32: 1, int64: 7 } as const;
+
+/** An attribute of a node. Plain numbers are integers. */
+export type OnnxAttribute =
+  | number
+  | string
+  | { readonly ints: readonly number[] }
+  | { readonly float: number }
+  | { readonly graph: OnnxGraph };
+
+export interface OnnxNode {
+  readonly op: string;
+  /** Names of values. An empty name leaves out an optional input or output. */
+  readonly inputs: readonly string[];
+  readonly outputs: readonly string[];
+  readonly attributes: Readonly<Record<string, OnnxAttribute>>;
+}
+
+export interface OnnxTensor {
+  readonly name: string;
+  readonly shape: readonly number[];
+  readonly data: Float32Array | BigInt64Array;
+}
+
+/** An input or output of the graph. A side that is given as a name may have any size. */
+export interface OnnxValue {
+  readonly name: string;
+  readonly type: keyof typeof ONNX_TYPES;
+  readonly shape: readonly (number | string)[];
+}
+
+export interface OnnxGraph {
+  readonly name: string;
+  /** In topological order. */
+  readonly nodes: readonly OnnxNode[];
+  readonly initializers: readonly OnnxTensor[];
+  readonly inputs: readonly OnnxValue[];
+  readonly outputs: readonly OnnxValue[];
+}
+
+export interface OnnxModel {
+  readonly irVersion: number;
+  /** Version of the standard operators. */
+  readonly opset: number;
+  readonly producer: { readonly name: string; readonly version: string };
+  readonly metadata: Readonly<Record<string, string>>;
+  readonly graph: OnnxGraph;
+}
+
+/** Encoded fields. They are joined once, at the end, so that weights are not copied for each level of nesting. */
+type Fields = readonly Uint8Array[];
+
+/** The bytes of an .onnx file. */
+export function encodeOnnx(model: OnnxModel): Uint8Array {
+  return Buffer.concat([
+    ...integer(1, model.irVersion),
+    ...text(2, model.producer.name),
+    ...text(3, model.producer.version),
+    ...nested(7, graphFields(model.graph)),
+    ...nested(8, integer(2, model.opset)),
+    ...Object.entries(model.metadata).flatMap(([key, value]) => nested(14, [...text(1, key), ...text(2, value)])),
+  ]);
+}
+
+const graphFields = (graph: OnnxGraph): Fields => [
+  ...graph.nodes.flatMap((node) => nested(1, nodeFields(node))),
+  ...text(2, graph.name),
+  ...graph.initializers.flatMap((tensor) => nested(5, tensorFields(tensor))),
+  ...graph.inputs.flatMap((value) => nested(11, valueFields(value))),
+  ...graph.outputs.flatMap((value) => nested(12, valueFields(value))),
+];
+
+const nodeFields = ({ op, inputs, outputs, attributes }: OnnxNode): Fields => [
+  ...inputs.flatMap((name) => text(1, name)),
+  ...outputs.flatMap((name) => text(2, name)),
+  ...text(3, outputs.find((name) => name !== '') ?? op),
+  ...text(4, op),
+  ...Object.entries(attributes).flatMap(([name, value]) => nested(5, [...text(1, name), ...attributeFields(value)])),
+];
+
+/** The value, and its AttributeType in field 20. */
+function attributeFields(value: OnnxAttribute): Fields {
+  if (typeof value === 'number') return [...integer(3, value), ...integer(20, 2)];
+  if (typeof value === 'string') return [...text(4, value), ...integer(20, 3)];
+  if ('float' in value) return [...float(2, value.float), ...integer(20, 1)];
+  if ('ints' in value) return [...value.ints.flatMap((one) => integer(8, one)), ...integer(20, 7)];
+  return [...nested(6, graphFields(value.graph)), ...integer(20, 5)];
+}
+
+const tensorFields = ({ name, shape, data }: OnnxTensor): Fields => [
+  ...shape.flatMap((side) => integer(1, side)),
+  ...integer(2, data instanceof Float32Array ? ONNX_TYPES.float32 : ONNX_TYPES.int64),
+  ...text(8, name),
+  ...nested(9, [littleEndian(data)]),
+];
+
+function valueFields({ name, type, shape }: OnnxValue): Fields {
+  const sides = shape.flatMap((side) => nested(1, typeof side === 'string' ? text(2, side) : integer(1, side)));
+  return [...text(1, name), ...nested(2, nested(1, [...integer(1, ONNX_TYPES[type]), ...nested(2, sides)]))];
+}
+
+const WIRE = { varint: 0, bytes: 2, fixed32: 5 } as const;
+const tag = (field: number, wire: number): Uint8Array => varint(field * 8 + wire);
+
+const integer = (field: number, value: number): Fields => [tag(field, WIRE.varint), varint(value)];
+const float = (field: number, value: number): Fields => [
+  tag(field, WIRE.fixed32),
+  littleEndian(Float32Array.of(value)),
+];
+const text = (field: number, value: string): Fields => nested(field, [Buffer.from(value)]);
+const nested = (field: number, fields: Fields): Fields => [
+  tag(field, WIRE.bytes),
+  varint(fields.reduce((sum, { length }) => sum + length, 0)),
+  ...fields,
+];
+
+/** Negative numbers are written as their two's complement of 64 bits. */
+function varint(value: number): Uint8Array {
+  const bytes: number[] = [];
+  let rest = BigInt.asUintN(64, BigInt(value));
+  for (; rest > 0x7fn; rest >>= 7n) bytes.push(Number(rest & 0x7fn) | 0x80);
+  return Uint8Array.of(...bytes, Number(rest));
+}
