@@ -114,13 +114,19 @@ export function addSearch(program: Command, io: Io): void {
 export function addPull(program: Command, io: Io): void {
   const pull = program
     .command('pull')
-    .description('Download a certified model, verify its signatures and contents, and save it for TensorFlow.js.')
+    .description(
+      'Download a certified model, verify its signatures and contents, and save it for TensorFlow.js, Keras or ONNX.',
+    )
     .argument('<model>', 'name of the Model')
     .option('--out <folder>', 'folder to create (default: the name of the model)')
-    .option('--version <cid>', 'version to download (default: the newest certified one)')
+    .option('--version <version>', 'best, latest, a CID or a number (default: the version that answers predictions)')
+    .addOption(
+      new Option('--format <format>', 'format of the model file').choices(['tfjs', 'keras', 'onnx']).default('tfjs'),
+    )
     .option('--authority <peer id>', 'expected signer of the charter (default: the authority recorded in the cluster)');
   withExamples(withOutput(withCluster(pull)), [
-    ['murmur pull digits', 'save the newest certified version in ./digits'],
+    ['murmur pull digits', 'save the version that answers predictions in ./digits'],
+    ['murmur pull digits --format onnx', 'the same version as ./digits/model.onnx'],
     ['murmur pull digits --out model-7 --version bafyrei...', 'save a version listed by murmur search -o wide'],
   ]).action(async (model, flags) =>
     (await import('../commands/pull.ts')).pull({ ...flags, model, release: releaseVersion() }, io),

@@ -1,7 +1,8 @@
-/** Determines a model's input by a majority of validators, because it is not part of the signed version. Pure. */
+/** Determines a model's input by a majority of validators, for versions whose manifest does not describe it. Pure. */
 import { z } from 'zod';
 import { Layers } from '../../api/index.ts';
 import { type TableSchema, tableSchema } from '../../data/index.ts';
+import type { ModelInput } from '../../learning/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 
 const finite = z.number();
@@ -17,6 +18,8 @@ export const inputSchema = z.object({
     z.object({ factor: finite, offset: z.undefined().optional() }),
     z.object({ factor: z.array(finite), offset: z.array(finite) }),
   ]),
+  classes: z.int().min(0).max(65_536).optional(),
+  targetScaling: z.object({ offset: finite, factor: finite }).optional(),
   // A later release may describe tables in another way. Weights and scaling are usable without it.
   schema: tableSchema.optional().catch(undefined),
 });
@@ -24,7 +27,7 @@ export type InputClaim = z.output<typeof inputSchema>;
 
 /** How input rows are scaled, what their columns mean, and where that was read. */
 export interface Input {
-  readonly input: Omit<InputClaim, 'schema'>;
+  readonly input: ModelInput;
   /** Names of columns and classes; absent if the data have none, or if validators disagree. Always from the validators. */
   readonly schema?: TableSchema;
   /** `charter`: from the signed spec of the model. `validators`: from the answers of validators, which are not signed. */
@@ -41,7 +44,10 @@ export function inputOf(claims: readonly InputClaim[], { spec }: CharterModel): 
   if (claims.length === 0) {
     return { refusal: 'no validator has loaded the model, so the scaling of its input is unknown' };
   }
-  const inputs = claims.filter(isConsistent).map(({ schema: _, ...input }) => input);
+  // Validators of release 0.2.0 do not name the number of classes. They train only models whose spec has it.
+  const inputs = claims
+    .filter(isConsistent)
+    .map(({ schema: _, classes, ...input }) => (spec.data.classes === undefined ? { ...input, classes } : input));
   const agreeing = majorityOf(inputs, claims.length);
   const [input] = agreeing;
   if (input === undefined) return { refusal: 'validators disagree on how the input of the model is scaled' };

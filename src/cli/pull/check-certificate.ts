@@ -80,17 +80,18 @@ export interface Signer {
   readonly signed: boolean;
 }
 
-export type Checked =
-  | {
-      readonly certificate: Certificate;
-      /** The voters of a certificate of version 2. */
-      readonly votingSet?: VotingSet;
-      readonly signers: readonly Signer[];
-      /** Too few of the signers are still members, but the charter confirms that the version was certified. */
-      readonly isVouchedFor: boolean;
-    }
-  /** Why the certificate was rejected. */
-  | { readonly refusal: string };
+/** A certificate that passed the check. */
+export interface Certified {
+  readonly certificate: Certificate;
+  /** The voters of a certificate of version 2. */
+  readonly votingSet?: VotingSet;
+  readonly signers: readonly Signer[];
+  /** Too few of the signers are still members, but the charter confirms the version. */
+  readonly isVouchedFor: boolean;
+}
+
+/** The certificate, or why it was rejected. */
+export type Checked = Certified | { readonly refusal: string };
 
 /** Checks a certificate of either version. @param votingSet the voters of a certificate of version 2, as the validator claims */
 export function check(shown: Certificate, expected: Expected, votingSet?: VotingSet): Checked {

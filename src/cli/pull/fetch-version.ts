@@ -11,8 +11,7 @@ import { readBytes, refusalOf } from '../pod/exchange.ts';
 import { bar } from '../render/bar.ts';
 import { duration } from '../render/duration.ts';
 import { bytes as bytesText, count, plural } from '../render/numbers.ts';
-import { BlockMissing, type BlockOptions, fetchBlocks, type WantedBlock } from './fetch-blocks.ts';
-import type { Certified } from './find-certificate.ts';
+import { BlockMissing, type BlockOptions, fetchBlocks, type Source, type WantedBlock } from './fetch-blocks.ts';
 import { type FolderState, missingIn, PulledFolder } from './folder.ts';
 
 const second = 1000;
@@ -44,6 +43,13 @@ export interface FetchedManifest {
   readonly manifestBlock: Uint8Array;
 }
 
+/** A version, and the validators that may have its chunks. */
+interface LocatedVersion {
+  readonly version: string;
+  readonly manifest: Manifest;
+  readonly sources: readonly Source[];
+}
+
 /** The result of downloading all chunks. */
 export interface FetchedChunks {
   /** Undefined if the folder was already complete. */
@@ -53,13 +59,13 @@ export interface FetchedChunks {
   readonly alreadyHere: number;
 }
 
-/** Downloads the manifest that the certificate names. @throws CommandError */
+/** Downloads the manifest of a version, and checks its model and, if that is known, its age. @throws CommandError */
 export async function readManifest(
-  { certificate, sources }: Certified,
+  { version, age }: { readonly version: string; readonly age?: number },
+  sources: readonly Source[],
   { model, charter }: { readonly model: CharterModel; readonly charter: Charter },
   context: PullContext,
 ): Promise<FetchedManifest> {
-  const { version, age } = certificate;
   let manifestBlock = new Uint8Array();
   await fetchBlocks([{ cid: cidOf(version) }], sources, {
     ...optionsOf(context),
@@ -71,7 +77,11 @@ export async function readManifest(
   });
   try {
     const manifest = decodeManifest(manifestBlock);
-    if (manifest.model === model.uid && manifest.network === charter.network && manifest.age === age) {
+    if (
+      manifest.model === model.uid &&
+      manifest.network === charter.network &&
+      manifest.age === (age ?? manifest.age)
+    ) {
       return { manifest, manifestBlock };
     }
   } catch (error) {
@@ -86,17 +96,17 @@ export async function readManifest(
 /** Downloads the missing chunks into the folder and reports progress. @throws CommandError */
 export async function fetchChunks(
   target: Target,
-  version: Certified & FetchedManifest,
+  located: LocatedVersion,
   context: PullContext,
   say: (line: string) => void,
 ): Promise<FetchedChunks> {
-  const { manifest, certificate, sources } = version;
+  const { manifest, version, sources } = located;
   const { model, out, shown, present } = target;
   if (present.is === 'pulled') {
-    await checkPulled(present.version, target, version);
+    await checkPulled(present.version, target, located);
     return { folder: undefined, fetched: new Map(), alreadyHere: manifest.chunks.length };
   }
-  const folder = await PulledFolder.open(out, certificate.version, manifest).catch((error: unknown) => {
+  const folder = await PulledFolder.open(out, version, manifest).catch((error: unknown) => {
     throw unwritable(shown, error);
   });
   const places = Map.groupBy(folder.missing, (chunk) => String(manifest.chunks[chunk]));
@@ -129,7 +139,7 @@ export async function fetchChunks(
 async function checkPulled(
   found: string,
   { out, shown }: Target,
-  { manifest, certificate: { version } }: Certified & FetchedManifest,
+  { manifest, version }: LocatedVersion,
 ): Promise<void> {
   if (found !== version) {
     throw usageError(
@@ -207,7 +217,7 @@ function missing(error: unknown, model: string, { connection }: PullContext): un
   if (!(error instanceof BlockMissing)) return error;
   return failed(
     error.message,
-    `Validators keep only the newest few versions. Pull the newest one: murmur pull ${model} ${connection.where}`,
+    `Validators keep only the best and the newest few versions. Pull the newest one: murmur pull ${model} --version latest ${connection.where}`,
   );
 }
 
@@ -220,7 +230,8 @@ export function unwritable(shown: string, error: unknown): unknown {
   );
 }
 
-function cidOf(text: string): CID {
+/** The CID of a block that is known to be well-formed. */
+export function cidOf(text: string): CID {
   const cid = parseBlockCid(text);
   if (cid === undefined) throw new Error(`${text.slice(0, 128)} is not the CID of a block`);
   return cid;

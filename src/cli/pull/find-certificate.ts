@@ -1,85 +1,100 @@
-/** Finds the newest certified version of a model by asking validators. */
+/** Asks validators for the certificate of a version, and for the version that has a number. */
+import { z } from 'zod';
 import type { Charter, CharterModel } from '../../membership/index.ts';
-import type { Certificate, VotingSet } from '../../trust/index.ts';
-import { failed, withSource } from '../errors.ts';
+import { withSource } from '../errors.ts';
 import { fetchJson, type Pod } from '../pod/exchange.ts';
-import { type Input, inputOf } from './agree-input.ts';
-import { check, responseSchema, type Signer } from './check-certificate.ts';
+import { count, printableText } from '../pod/shapes.ts';
+import type { InputClaim } from './agree-input.ts';
+import { type Certified, check, responseSchema } from './check-certificate.ts';
 import type { Source } from './fetch-blocks.ts';
 
 /** Maximum number of validators to ask, ready ones first. Certificates reach all of them within seconds. */
 const MAX_ASKED = 32;
 
-/** The validators to ask, and the version to find. */
-export interface FindCertifiedOptions extends Omit<Pod, 'pod'> {
+/** The validators to ask, and the charter to check their answers against. */
+export interface AskOptions extends Omit<Pod, 'pod'> {
   /** Pods of the network by the names of their ValidatorNodes, ready ones first. */
   readonly pods: ReadonlyMap<string, string>;
   readonly charter: Charter;
   readonly model: CharterModel;
-  /** CID of the version; undefined for the newest. */
-  readonly version: string | undefined;
   /** Unix seconds. */
   readonly now: number;
   readonly signal: AbortSignal;
 }
 
-/** A certified version and the validators that may have its blocks. */
-export interface Certified {
-  readonly certificate: Certificate;
-  readonly signers: readonly Signer[];
-  readonly isVouchedFor: boolean;
-  /** The voters of a certificate of version 2. */
-  readonly votingSet?: VotingSet;
-  readonly input: Input;
+/** What validators answered when they were asked for a certificate. */
+export interface Answers {
+  /** The newest valid certificate, if there is one. */
+  readonly certified: Certified | undefined;
+  /** Some validator has a certificate, valid or not. */
+  readonly isKnown: boolean;
+  /** Why other answers were of no use, each with the name of its pod. */
+  readonly refusals: readonly string[];
+  /** What validators say about the present input of the model. */
+  readonly claims: readonly InputClaim[];
   /** All running validators, with the chunks they are reported to hold. */
   readonly sources: readonly Source[];
 }
 
-/** Asks the network's validators for certificates and returns the newest valid one. @throws CommandError */
-export async function findCertified(from: FindCertifiedOptions): Promise<Certified> {
-  const { transport, namespace, pods, model, version, signal } = from;
+/** Asks the network's validators for certificates and checks them. @param version a CID; undefined for the newest version */
+export async function findCertificate(from: AskOptions, version?: string): Promise<Answers> {
   const query = version === undefined ? '' : `?version=${encodeURIComponent(version)}`;
-  const path = `/v1/models/${encodeURIComponent(model.name)}/certificate${query}`;
-  const answers = await Promise.all(
-    [...pods.values()].slice(0, MAX_ASKED).map(async (pod) => ({
-      pod,
-      response: await fetchJson({ transport, namespace, pod }, path, responseSchema, signal),
-    })),
-  );
+  const path = `/v1/models/${encodeURIComponent(from.model.name)}/certificate${query}`;
+  const answers = await askAll(from, path, responseSchema);
   const refusals: string[] = [];
   const proven = answers.flatMap(({ pod, response }) => {
-    const checked =
-      'refusal' in response
-        ? response
-        : check(response.value.certificate, from, 'votingSet' in response.value ? response.value.votingSet : undefined);
-    if ('refusal' in checked) {
-      refusals.push(withSource(pod, checked.refusal));
-      return [];
-    }
-    return [checked];
+    const set = 'value' in response && 'votingSet' in response.value ? response.value.votingSet : undefined;
+    const checked = 'refusal' in response ? response : check(response.value.certificate, { ...from, version }, set);
+    if (!('refusal' in checked)) return [checked];
+    refusals.push(withSource(pod, checked.refusal));
+    return [];
   });
-  const [newest] = proven.sort((a, b) => b.certificate.age - a.certificate.age);
-  if (newest === undefined) {
-    throw failed(
-      `No valid certificate of model ${model.name} was found. ${refusals.slice(0, 4).join('; ')}.`,
-      version === undefined
-        ? 'A fleet that was just created or scaled up certifies its next version soon. Try again in a minute.'
-        : 'Validators keep only the newest few versions. Leave out --version to get the newest.',
-    );
-  }
+  const [certified] = proven.sort((a, b) => b.certificate.age - a.certificate.age);
   const values = answers.flatMap(({ response }) => ('value' in response ? [response.value] : []));
-  const input = inputOf(
-    values.flatMap((value) => value.input ?? []),
-    model,
-  );
-  if ('refusal' in input) {
-    throw failed(`Model ${model.name} cannot be pulled: ${input.refusal}.`, 'Try again in a few seconds.');
-  }
   const holders = new Map(
     values
-      .filter(({ certificate }) => certificate.version === newest.certificate.version)
+      .filter(({ certificate }) => certificate.version === (version ?? certified?.certificate.version))
       .flatMap((value) => value.holders.map((holder) => [holder.name, holder] as const)),
   );
-  const sources = [...pods].map(([node, pod]) => ({ name: pod, ranges: holders.get(node)?.ranges }));
-  return { ...newest, input, sources };
+  return {
+    certified,
+    isKnown: values.length > 0,
+    refusals,
+    claims: values.flatMap((value) => value.input ?? []),
+    sources: [...from.pods].map(([node, pod]) => ({ name: pod, ranges: holders.get(node)?.ranges })),
+  };
+}
+
+/** The used part of a validator's `GET /status`. */
+const heldSchema = z.object({
+  held: z.array(z.object({ cid: printableText(128), model: printableText(128), age: count })).max(4096),
+});
+
+/** A version that validators say they store. It may be a proposal that was not certified. */
+export interface StoredVersion {
+  readonly cid: string;
+  readonly age: number;
+}
+
+/** The stored versions of the model, those that most validators name first. */
+export async function findStored(from: AskOptions): Promise<readonly StoredVersion[]> {
+  const named = (await askAll(from, '/status', heldSchema)).flatMap(({ response }) => {
+    const held = 'value' in response ? response.value.held.filter(({ model }) => model === from.model.uid) : [];
+    // Each validator counts once for a number, so that one of them cannot crowd out the others.
+    return [...Map.groupBy(held, ({ age }) => age).values()].flatMap((same) => [
+      ...new Map(same.slice(0, MAX_ASKED).map((one) => [one.cid, one])).values(),
+    ]);
+  });
+  return [...Map.groupBy(named, ({ cid, age }) => `${age} ${cid}`).values()]
+    .sort((a, b) => b.length - a.length)
+    .flatMap((same) => same.slice(0, 1));
+}
+
+function askAll<S extends z.ZodType>({ transport, namespace, pods, signal }: AskOptions, path: string, schema: S) {
+  return Promise.all(
+    [...pods.values()].slice(0, MAX_ASKED).map(async (pod) => ({
+      pod,
+      response: await fetchJson({ transport, namespace, pod }, path, schema, signal),
+    })),
+  );
 }

@@ -128,11 +128,30 @@ export async function missingIn(folder: string, manifest: Manifest): Promise<rea
   const shards = new Shards(manifest);
   const missing: number[] = [];
   for (const [chunk, cid] of manifest.chunks.entries()) {
-    const { file, offset, bytes } = shards.locate(chunk);
-    const found = await readAt(join(folder, file), offset, bytes);
+    const found = await readChunk(folder, manifest, chunk, shards);
     if (found === undefined || !matches(cid, found)) missing.push(chunk);
   }
   return missing;
+}
+
+/** The bytes of a chunk in a folder, unchecked; undefined if its file is missing or too short. */
+export function readChunk(
+  folder: string,
+  manifest: Manifest,
+  chunk: number,
+  shards = new Shards(manifest),
+): Promise<Uint8Array | undefined> {
+  const { file, offset, bytes } = shards.locate(chunk);
+  return readAt(join(folder, file), offset, bytes);
+}
+
+/** Adds files to a complete folder, in order. Each appears under its name only when it is whole. */
+export async function addFiles(folder: string, files: readonly PulledFile[]): Promise<void> {
+  for (const { name, content } of files) {
+    await writeFile(join(folder, `${name}.part`), content, { flush: true });
+    await rename(join(folder, `${name}.part`), join(folder, name));
+  }
+  await syncFolder(realDisk, folder);
 }
 
 async function readAt(path: string, offset: number, bytes: number): Promise<Uint8Array | undefined> {

@@ -1,10 +1,10 @@
-/** The files beside a version's weights: model.json for TensorFlow.js, and a record of what was verified. Pure. */
-import type { Manifest } from '../../chunks/index.ts';
-import { describeModel, layersModelOf } from '../../learning/index.ts';
+/** The files that every pulled folder has beside the weights: their meaning, and a record of what was verified. Pure. */
+import { type Manifest, manifestCid, updatesOf } from '../../chunks/index.ts';
+import type { ModelDescription } from '../../learning/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
-import { type Certificate, showCertificate, type VotingSet } from '../../trust/index.ts';
-import type { Input } from './agree-input.ts';
-import type { Signer } from './check-certificate.ts';
+import { showCertificate } from '../../trust/index.ts';
+import type { VerifiedVersion } from './choose-version.ts';
+import type { Described } from './describe-version.ts';
 import type { PulledFile } from './folder.ts';
 import type { Authority } from './read-charter.ts';
 
@@ -12,22 +12,15 @@ import type { Authority } from './read-charter.ts';
 export const METADATA_FILE = 'murmuration.json';
 /** The manifest, which lists the chunks. The version's CID has its sha2-256. */
 const manifestName = 'manifest.cbor';
-const scalingName = 'group2-shard1of1.bin';
+/** The manifest of the certified version that names the pulled one as the best. */
+const linkName = 'certified-manifest.cbor';
 /** Describes rows and classes. */
 const schemaName = 'schema.json';
 
 /** A verified version and everything it was verified with. */
-export interface PulledVersion {
+export interface PulledVersion extends Omit<VerifiedVersion, 'claims' | 'sources'>, Described {
   readonly namespace: string;
   readonly model: CharterModel;
-  readonly version: string;
-  readonly manifest: Manifest;
-  readonly manifestBlock: Uint8Array;
-  readonly certificate: Certificate;
-  /** The voters of a certificate of version 2. */
-  readonly votingSet?: VotingSet;
-  readonly signers: readonly Signer[];
-  readonly input: Input;
   readonly authority: Authority;
   readonly charterSeq: number;
   /** Release of this program. */
@@ -36,63 +29,68 @@ export interface PulledVersion {
   readonly now: number;
 }
 
-/**
- * Returns model.json and the other files beside the weights. @param shards files with the weights, in order
- * @throws ModelError when the current spec has no layers
- */
-export function modelFiles(pulled: PulledVersion, shards: readonly string[]): readonly PulledFile[] {
-  const { manifest, model, input, manifestBlock, release } = pulled;
-  const { topology, scaling } = layersModelOf(describeModel(model.spec, input.input));
-  const weights = (tensors: readonly { readonly name: string; readonly shape: readonly number[] }[]) =>
-    tensors.map(({ name, shape }) => ({ name, shape, dtype: 'float32' }));
-  const modelJson = {
-    format: 'layers-model',
-    generatedBy: `murmuration ${release}`,
-    convertedBy: null,
-    modelTopology: topology,
-    weightsManifest: [
-      { paths: shards, weights: weights(manifest.tensors) },
-      ...(scaling.length === 0 ? [] : [{ paths: [scalingName], weights: weights(scaling) }]),
-    ],
-  };
+/** Returns the files that do not depend on the format. */
+export function modelFiles(pulled: PulledVersion): readonly PulledFile[] {
+  const { description, manifestBlock, namedBy } = pulled;
   return [
-    { name: 'model.json', content: json(modelJson) },
-    ...(scaling.length === 0 ? [] : [{ name: scalingName, content: littleEndian(scaling) }]),
-    { name: schemaName, content: json(schemaOf(input, model.spec.data.classes ?? 0)) },
+    { name: schemaName, content: json(schemaOf(description)) },
     { name: manifestName, content: manifestBlock },
+    ...(namedBy === undefined ? [] : [{ name: linkName, content: namedBy }]),
     { name: METADATA_FILE, content: json(metadataOf(pulled)) },
   ];
 }
 
 /** What a row consists of, and what the outputs mean. The names are left out if the data have none. */
-function schemaOf({ input, schema }: Input, classes: number): object {
-  const { columns = [], label, classes: names } = schema ?? {};
+function schemaOf(description: ModelDescription): object {
+  const { task, columns: features, shape, scaling, schema, targetScaling } = description;
+  const { columns = [], label } = schema ?? {};
   return {
     apiVersion: 'murmuration.dev/schema/v1',
+    task,
     ...(columns.length === 0 ? {} : { columns }),
-    features: input.columns,
-    ...(input.shape === undefined ? {} : { shape: input.shape }),
-    scaling: input.scaling,
-    ...(label === undefined ? {} : { label }),
-    classes: names ?? Array.from({ length: classes }, (_, index) => String(index)),
+    features,
+    shape,
+    scaling,
+    label,
+    classes: classNamesOf(description),
+    targetScaling,
   };
 }
+
+/** The names of the classes in the order of the probabilities; their numbers if the data have no names. None for regression. */
+export const classNamesOf = ({ schema, classes }: ModelDescription): readonly string[] =>
+  schema?.classes ?? Array.from({ length: classes }, (_, index) => String(index));
+
+/** The CID of the certified version that names this one as the best, if this one was verified through it. */
+export const verifiedThrough = ({ namedBy }: Pick<VerifiedVersion, 'namedBy'>): string | undefined =>
+  namedBy === undefined ? undefined : manifestCid(namedBy).toString();
+
+/** What the manifest says about the training of the weights. */
+const provenanceOf = (manifest: Manifest): object =>
+  manifest.v === 1 ? {} : { sha256: manifest.sha256, validationLoss: manifest.validationLoss };
 
 /** Describes the version and how it was verified, in enough detail to verify it again without the cluster. */
 function metadataOf(pulled: PulledVersion): object {
   const { namespace, model, version, manifest, certificate, votingSet, signers, input, authority, charterSeq, now } =
     pulled;
+  const through = verifiedThrough(pulled);
   return {
     apiVersion: 'murmuration.dev/pulled/v1',
     model: { namespace, network: certificate.network, name: model.name, uid: model.uid, labels: model.labels ?? {} },
+    task: pulled.description.task,
     version: {
       cid: version,
-      updates: certificate.age,
+      updates: manifest.age,
+      trainedUpdates: updatesOf(manifest),
+      manifestFormat: manifest.v,
+      ...provenanceOf(manifest),
       bytes: manifest.bytes,
       chunkBytes: manifest.chunkBytes,
       chunks: manifest.chunks.map(String),
     },
     certificate: showCertificate(certificate, votingSet),
+    ...(through === undefined ? {} : { verifiedThrough: { version: through, manifest: linkName, link: 'best' } }),
+    vouchedFor: pulled.isVouchedFor,
     checkedAgainst: {
       authority: authority.peerId,
       authorityFrom: authority.from,
@@ -106,11 +104,5 @@ function metadataOf(pulled: PulledVersion): object {
   };
 }
 
-const json = (value: unknown): string => `${JSON.stringify(value, null, 2)}\n`;
-
-function littleEndian(tensors: readonly { readonly data: Float32Array }[]): Uint8Array {
-  const bytes = Buffer.alloc(tensors.reduce((sum, { data }) => sum + data.byteLength, 0));
-  let offset = 0;
-  for (const { data } of tensors) for (const value of data) offset = bytes.writeFloatLE(value, offset);
-  return bytes;
-}
+/** The content of a JSON file. */
+export const json = (value: unknown): string => `${JSON.stringify(value, null, 2)}\n`;

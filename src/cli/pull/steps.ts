@@ -2,8 +2,8 @@
  * The steps of `murmur pull`: check the charter, check signatures, download chunks, write the folder. Each waits for
  * the one before.
  */
-import { shortCid } from '../../api/index.ts';
-import type { Manifest } from '../../chunks/index.ts';
+import { shortCid, type TaskName } from '../../api/index.ts';
+import { type Manifest, updatesOf } from '../../chunks/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import type { Connection } from '../cluster/connection.ts';
 import { failed } from '../errors.ts';
@@ -13,25 +13,21 @@ import { chooseModel, runningFor } from '../predict/choose.ts';
 import { bytes as bytesText, count, plural } from '../render/numbers.ts';
 import type { Step } from '../up/show-steps.ts';
 import { signedText } from './check-certificate.ts';
-import {
-  type FetchedChunks,
-  type FetchedManifest,
-  fetchChunks,
-  readManifest,
-  type Target,
-  unwritable,
-} from './fetch-version.ts';
-import { type Certified, findCertified } from './find-certificate.ts';
-import { Shards } from './folder.ts';
-import { modelFiles } from './model-files.ts';
+import { chooseVersion, type VerifiedVersion, type WantedVersion } from './choose-version.ts';
+import { type Described, describeVersion, UNDESCRIBED_WARNING } from './describe-version.ts';
+import { type FetchedChunks, fetchChunks, type Target, unwritable } from './fetch-version.ts';
+import { addFiles } from './folder.ts';
+import { checkFormat, type Format, formatFiles, hasFormat } from './formats.ts';
+import { modelFiles, verifiedThrough } from './model-files.ts';
 import { readVerifiedCharter, type VerifiedCharter } from './read-charter.ts';
 
 const second = 1000;
 
 /** What to pull, where to write it, and which authority to trust. */
 export interface PullOptions extends Target {
-  /** CID of the version; undefined for the newest. */
-  readonly version: string | undefined;
+  /** Undefined for the version that answers predictions. */
+  readonly version: WantedVersion | undefined;
+  readonly format: Format;
   /** Peer id of the authority, if given with --authority. */
   readonly authority: string | undefined;
   /** Release of this program. */
@@ -44,10 +40,15 @@ export interface Pulled {
   readonly network: string;
   readonly model: string;
   readonly folder: string;
+  readonly format: Format;
+  readonly task: TaskName;
   readonly version: {
     readonly cid: string;
     readonly short: string;
+    /** The number of the version: the age of the model when it was proposed. */
     readonly updates: number;
+    /** Training updates in the weights. Below `updates` if earlier weights were better. */
+    readonly trainedUpdates: number;
     readonly bytes: number;
     readonly chunks: number;
   };
@@ -55,16 +56,19 @@ export interface Pulled {
   readonly signedBy: readonly string[];
   /** Too few of the signers are still validators, but the charter confirms the version. */
   readonly vouchedFor: boolean;
+  /** CID of the version that was signed, if that is a later one that names this one as the best. */
+  readonly verifiedThrough: string | undefined;
   readonly checkedAgainst: { readonly authority: string; readonly authorityFrom: string; readonly charterSeq: number };
   /**
-   * Where the scaling of the input was read: the signed charter, or the answers of validators, of which `agreed` of
-   * `asked` agree.
+   * Where the scaling of the input was read: the signed manifest, the signed charter, or the answers of validators, of
+   * which `agreed` of `asked` agree.
    */
-  readonly input: { readonly from: 'charter' | 'validators'; readonly agreed: number; readonly asked: number };
+  readonly input: { readonly from: Described['input']['from']; readonly agreed: number; readonly asked: number };
   /** Number of downloaded chunks by pod. */
   readonly fetched: Readonly<Record<string, number>>;
   /** Number of chunks kept from an earlier pull. */
   readonly alreadyHere: number;
+  readonly warnings: readonly string[];
 }
 
 interface Chosen extends VerifiedCharter {
@@ -91,9 +95,11 @@ export function pullSteps(
   const known = once(async () => {
     const from = await chosen();
     const now = Math.floor(io.now() / second);
-    const found = await findCertified({ ...connection, ...from, version: pullOptions.version, now, signal });
-    version = found.certificate.version;
-    return { ...found, ...(await readManifest(found, from, context)) };
+    const found = await chooseVersion(pullOptions.version, { ...connection, ...from, now, signal }, context);
+    version = found.version;
+    const described = describeVersion(found, from.model);
+    checkFormat(pullOptions.format, described.description);
+    return { ...found, ...described };
   });
   const bytes = Promise.withResolvers<FetchedChunks>();
   bytes.promise.catch(() => undefined); // The step reports the failure.
@@ -114,10 +120,11 @@ export function pullSteps(
       run: async (report) => {
         const { model } = await chosen();
         report.begin();
-        const { certificate, signers, isVouchedFor } = await known();
+        const { version: cid, manifest, certificate, signers, isVouchedFor, namedBy } = await known();
         const { quorum } = model.spec.versions;
         const votes = `${signedText(signers, quorum)}${isVouchedFor ? '; confirmed by the charter' : ''}`;
-        return `${shortCid(certificate.version)} at ${plural(certificate.age, 'update')}: ${votes}`;
+        const link = namedBy === undefined ? '' : `, the best according to ${shortCid(certificate.version)}`;
+        return `${shortCid(cid)} at ${plural(manifest.age, 'update')}${link}: ${votes}`;
       },
     },
     {
@@ -140,47 +147,55 @@ export function pullSteps(
       run: async (report) => {
         const { folder } = await bytes.promise;
         report.begin();
+        const isUnchanged = folder === undefined && (await hasFormat(pullOptions.out, pullOptions.format));
         await outcome();
-        return folder === undefined ? `${shown}, unchanged` : `${shown}, checked and complete`;
+        return isUnchanged ? `${shown}, unchanged` : `${shown}, checked and complete`;
       },
     },
   ];
   return { steps, outcome, version: () => version };
 }
 
-/** Writes the files beside the weights and renames the folder to its final name. @throws CommandError */
+/** Writes the files beside the weights and renames the folder to its final name, or adds a format to it. @throws CommandError */
 async function finish(
   pullOptions: PullOptions,
   namespace: string,
-  all: Chosen & Certified & FetchedManifest & FetchedChunks,
+  all: Chosen & VerifiedVersion & Described & FetchedChunks,
   now: number,
 ): Promise<Pulled> {
-  const { charter, authority, model, certificate, signers, input, manifest, folder } = all;
-  const { version, age } = certificate;
-  if (folder !== undefined) {
-    const about = { ...all, namespace, version, charterSeq: charter.seq, release: pullOptions.release, now };
-    await folder.finish(modelFiles(about, new Shards(manifest).names)).catch((error: unknown) => {
-      throw unwritable(pullOptions.shown, error);
-    });
+  const { charter, authority, model, version, signers, input, manifest, folder } = all;
+  const { format, out, release } = pullOptions;
+  const about = { ...all, namespace, charterSeq: charter.seq, release, now };
+  try {
+    if (folder !== undefined)
+      await folder.finish([...(await formatFiles(format, about, folder.part)), ...modelFiles(about)]);
+    else if (!(await hasFormat(out, format))) await addFiles(out, await formatFiles(format, about, out));
+  } catch (error) {
+    throw unwritable(pullOptions.shown, error);
   }
   return {
     namespace,
     network: model.spec.network,
     model: pullOptions.model,
     folder: pullOptions.out,
+    format,
+    task: all.description.task,
     version: {
       cid: version,
       short: shortCid(version),
-      updates: age,
+      updates: manifest.age,
+      trainedUpdates: updatesOf(manifest),
       bytes: manifest.bytes,
       chunks: manifest.chunks.length,
     },
     signedBy: signers.filter(({ signed }) => signed).map(({ name }) => name),
     vouchedFor: all.isVouchedFor,
+    verifiedThrough: verifiedThrough(all),
     checkedAgainst: { authority: authority.peerId, authorityFrom: authority.from, charterSeq: charter.seq },
     input: { from: input.from, agreed: input.agreed, asked: input.asked },
     fetched: Object.fromEntries([...all.fetched].sort()),
     alreadyHere: all.alreadyHere,
+    warnings: manifest.v === 1 ? [UNDESCRIBED_WARNING] : [],
   };
 }
 

@@ -153,7 +153,7 @@ describe('misuse ends with code 2 and a way out', () => {
     ['a search in a format that is none', ['search', '-o', 'xml'], 'Allowed choices are json, wide'],
     ['a search for a novel', ['search', 'word '.repeat(60)], 'at most 256'],
     ['a pull of nothing', ['pull'], "'model'"],
-    ['a pull of a version that is none', ['pull', 'digits', '--version', '7'], '"7" is not the CID of a version'],
+    ['a pull of a version that is none', ['pull', 'digits', '--version', 'v7'], '"v7" is not the CID of a version'],
     ['a pull over something else', ['pull', 'digits', '--out', '/'], '/ exists and is not a pulled model'],
     ['a user with a name that no entry may have', join('--name', 'Jane Doe'), '"Jane Doe" is not a valid user name'],
     ['a key without a place', ['key', 'export'], "'--out <file>'"],

@@ -375,7 +375,7 @@ describe('murmur pull', () => {
     const other = version.replace(/.$/, (last) => (last === 'a' ? 'e' : 'a'));
     const older = await cluster.murmur('pull', 'digits', '--out', 'older', '--version', other);
     expect(older).toMatchObject({ code: 1, out: '' });
-    expect(older.err).toContain('Leave out --version to get the newest');
+    expect(older.err).toContain('Use --version latest to get the newest');
   });
 });
 

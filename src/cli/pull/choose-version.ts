@@ -1,0 +1,147 @@
+/** Finds the version that was asked for, or the one that answers predictions, and the proof that it is certified. */
+import { servingPolicyOf } from '../../api/index.ts';
+import { bestVersionOf, parseBlockCid } from '../../chunks/index.ts';
+import { type CommandError, failed, usageError } from '../errors.ts';
+import type { Certified } from './check-certificate.ts';
+import { cidOf, type FetchedManifest, type PullContext, readManifest } from './fetch-version.ts';
+import { type Answers, type AskOptions, findCertificate, findStored } from './find-certificate.ts';
+
+/** Maximum number of versions with the same number whose certificates are asked for. */
+const MAX_CANDIDATES = 8;
+
+/** The value of --version. */
+export type WantedVersion =
+  | { readonly kind: 'best' | 'latest' }
+  | { readonly kind: 'cid'; readonly cid: string }
+  | { readonly kind: 'number'; readonly age: number };
+
+/** @throws CommandError */
+export function parseVersion(text: string): WantedVersion {
+  if (text === 'best' || text === 'latest') return { kind: text };
+  if (/^[0-9]{1,15}$/.test(text)) return { kind: 'number', age: Number(text) };
+  const cid = parseBlockCid(text);
+  if (cid !== undefined) return { kind: 'cid', cid: cid.toString() };
+  throw usageError(
+    `"${text}" is not the CID of a version, its number, best or latest.`,
+    'Get the CID of a version with: murmur search -o wide',
+  );
+}
+
+/** A version that is known to be certified. */
+export interface VerifiedVersion extends FetchedManifest, Certified, Pick<Answers, 'claims' | 'sources'> {
+  /** Its CID. */
+  readonly version: string;
+  /** Present if the certificate is that of a later version: the manifest of that version, which names this one as the best. */
+  readonly namedBy?: Uint8Array;
+}
+
+/** @param wanted undefined: the version that the Model's `serving.version` chooses @throws CommandError */
+export async function chooseVersion(
+  wanted: WantedVersion | undefined,
+  from: AskOptions,
+  context: PullContext,
+): Promise<VerifiedVersion> {
+  const choice = wanted ?? servingPolicyOf(from.model.spec);
+  if (choice.kind === 'number') return byNumber(choice.age, from, context);
+  if ('cid' in choice) return byCid(choice.cid, from, context);
+  const answers = await findCertificate(from);
+  const newest = await verified(answers, from, context);
+  if (newest === undefined) {
+    throw noCertificate(
+      answers,
+      from,
+      'A fleet that was just created or scaled up certifies its next version soon. Try again in a minute.',
+    );
+  }
+  const best = choice.kind === 'best' ? earlierBest(newest) : undefined;
+  if (best === undefined) return newest;
+  const own = await findCertificate(from, best.version);
+  return (await verified(own, from, context)) ?? throughLink(best, newest, own, from, context);
+}
+
+async function byCid(cid: string, from: AskOptions, context: PullContext): Promise<VerifiedVersion> {
+  const answers = await findCertificate(from, cid);
+  const found = await prove(cid, answers, from, context);
+  if (found !== undefined) return found;
+  throw noCertificate(
+    answers,
+    from,
+    isPinned(cid, from)
+      ? 'serving.version of the Model names this version. Set it to one that validators store, or use --version best.'
+      : 'Validators keep only the best and the newest few versions. Use --version latest to get the newest.',
+  );
+}
+
+async function byNumber(age: number, from: AskOptions, context: PullContext): Promise<VerifiedVersion> {
+  const stored = await findStored(from);
+  for (const { cid } of stored.filter((one) => one.age === age).slice(0, MAX_CANDIDATES)) {
+    const found = await prove(cid, await findCertificate(from, cid), from, context);
+    if (found?.manifest.age === age) return found;
+  }
+  const others = [...new Set(stored.map((one) => one.age))].filter((one) => one !== age).sort((a, b) => a - b);
+  throw failed(
+    `No validator stores a certified version ${age} of model ${from.model.name}.`,
+    `Use --version best or --version latest${others.length === 0 ? '' : `, or one of: ${others.slice(-16).join(', ')}`}.`,
+  );
+}
+
+/** Verifies a version by its own certificate, else through the newest version, else through the charter that pins it. */
+async function prove(
+  cid: string,
+  answers: Answers,
+  from: AskOptions,
+  context: PullContext,
+): Promise<VerifiedVersion | undefined> {
+  const own = await verified(answers, from, context);
+  if (own !== undefined) return own;
+  const newest = await verified(await findCertificate(from), from, context);
+  const best = newest && earlierBest(newest);
+  if (newest !== undefined && best?.version === cid) return throughLink(best, newest, answers, from, context);
+  if (!isPinned(cid, from) || !answers.isKnown) return undefined;
+  // Its signers have left. Validators still serve it, and the signed charter names it.
+  const { manifest } = await readManifest({ version: cid }, answers.sources, from, context);
+  const model = { ...from.model, certified: { version: cid, age: manifest.age } };
+  return verified(await findCertificate({ ...from, model }, cid), from, context);
+}
+
+async function verified(
+  { certified, claims, sources }: Answers,
+  from: AskOptions,
+  context: PullContext,
+): Promise<VerifiedVersion | undefined> {
+  if (certified === undefined) return undefined;
+  const { certificate } = certified;
+  const manifest = await readManifest(certificate, sources, from, context);
+  return { ...certified, ...manifest, version: certificate.version, claims, sources };
+}
+
+interface Link {
+  readonly version: string;
+  readonly age: number;
+}
+
+/** The best version according to a manifest, unless that is the version itself. */
+function earlierBest({ version, manifest }: VerifiedVersion): Link | undefined {
+  const best = bestVersionOf(cidOf(version), manifest);
+  return best === undefined || String(best.cid) === version ? undefined : { version: String(best.cid), age: best.age };
+}
+
+/** The voters of the newest version have signed its link to the best one. */
+async function throughLink(
+  best: Link,
+  newest: VerifiedVersion,
+  { sources }: Answers,
+  from: AskOptions,
+  context: PullContext,
+): Promise<VerifiedVersion> {
+  const manifest = await readManifest(best, sources, from, context);
+  return { ...newest, ...manifest, version: best.version, sources, namedBy: newest.manifestBlock };
+}
+
+function isPinned(cid: string, { model }: AskOptions): boolean {
+  const policy = servingPolicyOf(model.spec);
+  return policy.kind === 'pinned' && policy.cid === cid;
+}
+
+const noCertificate = ({ refusals }: Answers, { model }: AskOptions, fix: string): CommandError =>
+  failed(`No valid certificate of model ${model.name} was found. ${refusals.slice(0, 4).join('; ')}.`, fix);

@@ -1,0 +1,69 @@
+/** Determines what the weights of a version mean: from its manifest or, for manifests of format 1, from the present model. Pure. */
+import { shortCid } from '../../api/index.ts';
+import { MalformedError } from '../../codec/index.ts';
+import { ModelError } from '../../data/index.ts';
+import { checkTensors, describeModel, descriptionOf, type ModelDescription } from '../../learning/index.ts';
+import type { CharterModel } from '../../membership/index.ts';
+import { failed } from '../errors.ts';
+import { type Input, inputOf } from './agree-input.ts';
+import type { VerifiedVersion } from './choose-version.ts';
+
+/** The meaning of a version's weights, and where it was read. */
+export interface Described {
+  readonly description: ModelDescription;
+  /** `manifest`: the description is part of the signed version, so no validator was asked. */
+  readonly input: Omit<Input, 'from' | 'schema'> & { readonly from: Input['from'] | 'manifest' };
+}
+
+/** Shown when a version of format 1 is pulled. */
+export const UNDESCRIBED_WARNING =
+  'This version has the manifest format of release 0.2.0, which does not say what its weights mean. Columns, scaling and class ' +
+  'names are those of the present data. They are wrong if the data have changed since the version was certified.';
+
+type Version = Pick<VerifiedVersion, 'version' | 'manifest' | 'claims'>;
+
+/** @throws CommandError if the meaning is unknown, or if the tensors do not fit it */
+export function describeVersion(verified: Version, model: CharterModel): Described {
+  const { version, manifest, claims } = verified;
+  try {
+    const own = descriptionOf(manifest);
+    const described = own === undefined ? fromPresent(claims, model) : fromManifest(own);
+    if ((manifest.v === 2 && manifest.base !== undefined) || manifest.tensors.some(({ dtype }) => dtype !== 'float32'))
+      throw new ModelError('It has a base model or tensors that are not float32.');
+    checkTensors(described.description, manifest.tensors);
+    return described;
+  } catch (error) {
+    if (!(error instanceof ModelError || error instanceof MalformedError)) throw error;
+    if (manifest.v === 1) {
+      throw failed(
+        `Version ${shortCid(version)} does not fit the present spec and data of model ${model.name}, and its manifest does not ` +
+          `describe the earlier ones. ${error.message}`,
+        'Wait for the next version, or restore the spec and data that this version was trained with.',
+      );
+    }
+    throw failed(
+      `Version ${shortCid(version)} of model ${model.name} cannot be read by this release of murmur. ${error.message}`,
+      'Use the release of murmur that the validators run.',
+    );
+  }
+}
+
+function fromManifest(description: ModelDescription): Described {
+  const { columns, shape, scaling, architecture } = description;
+  const input = {
+    columns,
+    scaling,
+    ...(shape && { shape }),
+    ...(architecture.layers && { layers: architecture.layers }),
+  };
+  return { description, input: { input, from: 'manifest', agreed: 0, asked: 0 } };
+}
+
+function fromPresent(claims: Version['claims'], model: CharterModel): Described {
+  const agreed = inputOf(claims, model);
+  if ('refusal' in agreed) {
+    throw failed(`Model ${model.name} cannot be pulled: ${agreed.refusal}.`, 'Try again in a few seconds.');
+  }
+  const { schema, ...input } = agreed;
+  return { description: describeModel(model.spec, { ...input.input, schema }), input };
+}

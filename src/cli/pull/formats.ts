@@ -1,0 +1,78 @@
+/** The formats in which a pulled model is written. */
+import { access } from 'node:fs/promises';
+import { join } from 'node:path';
+import { assemble } from '../../chunks/index.ts';
+import { ModelError } from '../../data/index.ts';
+import { kerasFile, layersModelOf, littleEndian, type ModelDescription, onnxFile } from '../../learning/index.ts';
+import { failed } from '../errors.ts';
+import { type PulledFile, readChunk, Shards } from './folder.ts';
+import { classNamesOf, json, type PulledVersion } from './model-files.ts';
+
+/** For each format, the file that a library opens, and how. */
+export const FORMATS = {
+  tfjs: {
+    file: 'model.json',
+    usage: (path: string) =>
+      `await tf.loadLayersModel('file://${path}')   in TensorFlow.js, with @tensorflow/tfjs-node`,
+  },
+  keras: { file: 'model.keras', usage: (path: string) => `keras.models.load_model('${path}')   in Keras 3` },
+  onnx: { file: 'model.onnx', usage: (path: string) => `onnxruntime.InferenceSession('${path}')   in ONNX Runtime` },
+} as const;
+export type Format = keyof typeof FORMATS;
+
+const scalingName = 'group2-shard1of1.bin';
+
+/** Refuses a model that TensorFlow.js cannot compute, before it is downloaded. @throws CommandError */
+export function checkFormat(format: Format, description: ModelDescription): void {
+  try {
+    if (format === 'tfjs') layersModelOf(description);
+  } catch (error) {
+    throw error instanceof ModelError ? failed(error.message) : error;
+  }
+}
+
+/** Whether a folder has the model in this format. */
+export const hasFormat = (folder: string, format: Format): Promise<boolean> =>
+  access(join(folder, FORMATS[format].file)).then(
+    () => true,
+    () => false,
+  );
+
+/** The files of a format; the last one is the one to open. @param folder has the weights @throws CommandError */
+export async function formatFiles(
+  format: Format,
+  pulled: PulledVersion,
+  folder: string,
+): Promise<readonly PulledFile[]> {
+  if (format === 'tfjs') return tfjsFiles(pulled);
+  const { manifest, description, model, version, release } = pulled;
+  const tensors = await assemble(manifest, (_, chunk) => readChunk(folder, manifest, chunk));
+  const metadata = { version, task: description.task, classes: JSON.stringify(classNamesOf(description)) };
+  const exported = { name: model.name, description, tensors, metadata, release };
+  try {
+    return [
+      { name: FORMATS[format].file, content: format === 'keras' ? await kerasFile(exported) : onnxFile(exported) },
+    ];
+  } catch (error) {
+    throw error instanceof ModelError ? failed(error.message) : error;
+  }
+}
+
+/** TensorFlow.js reads the weights from the files that the chunks were written to. */
+function tfjsFiles({ manifest, description, release }: PulledVersion): readonly PulledFile[] {
+  const { topology, scaling } = layersModelOf(description);
+  const weights = (tensors: readonly { readonly name: string; readonly shape: readonly number[] }[]) =>
+    tensors.map(({ name, shape }) => ({ name, shape, dtype: 'float32' }));
+  const modelJson = {
+    format: 'layers-model',
+    generatedBy: `murmuration ${release}`,
+    convertedBy: null,
+    modelTopology: topology,
+    weightsManifest: [
+      { paths: new Shards(manifest).names, weights: weights(manifest.tensors) },
+      ...(scaling.length === 0 ? [] : [{ paths: [scalingName], weights: weights(scaling) }]),
+    ],
+  };
+  const scalingFile = { name: scalingName, content: Buffer.concat(scaling.map(({ data }) => littleEndian(data))) };
+  return [...(scaling.length === 0 ? [] : [scalingFile]), { name: FORMATS.tfjs.file, content: json(modelJson) }];
+}
