@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { ModelSpec } from '../../src/api/index.ts';
 import { applyScaling, type Dataset, scalingOf, splitRows } from '../../src/data/index.ts';
 
-const SCIKIT_LEARN = ['scikit-learn', '1.7.2', 'sklearn'];
+const SCIKIT_LEARN = ['scikit-learn', '1.9.1', 'sklearn'];
 
 /** Installs scikit-learn if needed, and returns the path of its Python. */
 export const installScikitLearn = (): string =>

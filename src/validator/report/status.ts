@@ -23,6 +23,7 @@ export function describeStatus(
         name: model.name,
         uid: model.uid,
         ...progress,
+        ...parts.selected(model),
         partition,
         userRows: parts.userRows.count(model.uid),
         serves: parts.serves?.(model.uid),

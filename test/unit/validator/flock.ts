@@ -77,8 +77,12 @@ export class Flock implements AsyncDisposable {
     return { name, folder, identity: key, member };
   }
 
-  /** Starts a validator, or starts it again where it was stopped. */
-  async start(bird: Omit<Bird, 'running' | 'signer' | 'stop'>, world: Partial<World> = {}): Promise<Bird> {
+  /** Starts a validator, or starts it again where it was stopped. @param release the code that it runs */
+  async start(
+    bird: Omit<Bird, 'running' | 'signer' | 'stop'>,
+    world: Partial<World> = {},
+    release = startValidator,
+  ): Promise<Bird> {
     const stop = new AbortController();
     const log = pino({ level: process.env.LOG_LEVEL ?? 'silent' }).child({ node: bird.name });
     const socket = path.join(bird.folder, 'signer.sock');
@@ -91,7 +95,7 @@ export class Flock implements AsyncDisposable {
       log: log as any,
       signal: stop.signal,
     });
-    const running = await startValidator({
+    const running = await release({
       name: bird.name,
       network: NETWORK,
       authority: this.#authority.peerId,

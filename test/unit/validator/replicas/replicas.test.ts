@@ -25,6 +25,7 @@ async function replicas(options: {
   readonly kept: readonly BuiltVersion[];
   readonly here?: readonly (readonly [BuiltVersion, readonly number[]])[];
   readonly there?: Readonly<Record<string, readonly (readonly [BuiltVersion, readonly number[]])[]>>;
+  readonly selected?: readonly BuiltVersion[];
   readonly maxBytes?: number;
   readonly inUse?: () => ReadonlySet<string>;
 }) {
@@ -49,7 +50,7 @@ async function replicas(options: {
     charter: () => world.charter,
     peers: () => others.map(([name]) => name),
     kept: () => world.kept.map(({ cid, manifest }) => ({ cid, model: manifest.model, age: manifest.age })),
-    selected: () => [],
+    selected: () => (options.selected ?? []).map(({ cid, manifest }) => ({ cid, model: manifest.model })),
     inUse: options.inUse ?? (() => new Set()),
     problems,
     log,
@@ -222,4 +223,17 @@ describe('a chunk that is not placed here', () => {
     await one.replicas.sync(never);
     expect(one.held(built)).toEqual([0, 1]);
   });
+});
+
+it('fetches the placed chunks of the best version too, but not those of other older versions', async () => {
+  const [newest, older, best] = [version(4, 300), version(4, 200), version(4, 100)];
+  const all = [newest, older, best];
+  const one = await replicas({
+    placements: [shard(0, 2, [self]), shard(1, 2, [anna])],
+    kept: all,
+    selected: [best],
+    there: { [anna]: all.map((built) => [built, [0, 1, 2, 3]] as const) },
+  });
+  await one.replicas.sync(never);
+  expect(all.map(one.held)).toEqual([[0, 1], [], [0, 1]]);
 });
