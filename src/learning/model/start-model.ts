@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { Architecture } from '../../api/index.ts';
 import { ModelError } from '../../data/index.ts';
-import type { NamedTensor, StartModel } from '../types.ts';
+import type { NamedTensor, StartModel, TargetScaling } from '../types.ts';
 import { product } from './graph-layer.ts';
 import { inSnakeCase, type JsonObject } from './layer-json.ts';
 import { jsonOf } from './start-files.ts';
@@ -43,9 +43,10 @@ export interface Start {
 /**
  * Reads a layers model of TensorFlow.js: a sequential or functional one, from Keras 2, Keras 3 or TensorFlow.js itself.
  * @param columns how many numbers a record has
+ * @param target for regression: how labels are scaled for training
  * @throws ModelError that says what is wrong with the files
  */
-export function startOf({ json, weights }: StartModel, columns: number): Start {
+export function startOf({ json, weights }: StartModel, columns: number, target?: TargetScaling): Start {
   const parsed = fileSchema.safeParse(jsonOf(json));
   if (!parsed.success) {
     const [issue] = parsed.error.issues;
@@ -63,7 +64,9 @@ export function startOf({ json, weights }: StartModel, columns: number): Start {
   );
   return {
     // The layers are checked when the model is built.
-    architecture: { layers } as unknown as Architecture,
+    architecture: {
+      layers: target === undefined ? layers : [...layers, scalingAfter(layers.at(-1), target)],
+    } as unknown as Architecture,
     flat(layout) {
       const held = layout.slots.map(({ name }) => {
         const own = name.replace(/^([0-9]+)_[^/]*/, '$1');
@@ -110,6 +113,14 @@ function layersOf(
   if (!isSequential && !isPlainChain(own)) return { layers: own.map(withKeras3Calls), names };
   const chain = kept.map((layer) => ({ class_name: layer.class_name, config: configOf(layer) }));
   return { layers: [...reshapes, ...chain], names };
+}
+
+/** An existing model predicts in the unit of the labels, but training compares its output with scaled labels. */
+function scalingAfter(last: GivenLayer | undefined, { offset, factor }: TargetScaling): GivenLayer {
+  const layer = { class_name: 'Rescaling', config: { scale: factor, offset: -offset * factor } };
+  if (last?.inbound_nodes === undefined) return layer;
+  const from = String(last.name ?? configOf(last).name);
+  return withKeras3Calls({ ...layer, name: 'target/scaling', inbound_nodes: [[[from, 0, 0]]] });
 }
 
 /** A spec takes `inbound_nodes` only as Keras 3 writes them. */

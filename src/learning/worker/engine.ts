@@ -172,13 +172,13 @@ export class Engine {
     let compiled: CompiledModel | undefined;
     try {
       const { shared } = tables;
-      const { init, start } = withStart(given, shared.columns);
+      const split = splitRows(shared.rows, given.model.spec.data.split);
+      const task = fitTask(given.model.spec, shared, split.train, given.targetScaling);
+      const { init, start } = withStart(given, shared.columns, task.output.scaling);
       const { spec, uid } = init.model;
       checkTokens({ ...tables, shared: withProgress(shared, init) }, spec);
       // An existing model defines the shape of its records itself.
       const record = start === undefined ? shared : { columns: shared.columns };
-      const split = splitRows(shared.rows, spec.data.split);
-      const task = fitTask(spec, shared, split.train, init.targetScaling);
       const model = await buildModel(backend, spec.architecture, record, task, seedOf(uid));
       compiled = new CompiledModel(backend, model, spec, shared.columns, task);
       if (start !== undefined) compiled.write(start.flat(compiled.layout));
@@ -344,11 +344,15 @@ function withProgress(table: Dataset, { model, dataName, onProgress }: EngineOpt
 }
 
 /** Where the architecture is `from`: the spec with the layers of that model, and its weights. */
-function withStart(init: EngineOptions, columns: number): { readonly init: EngineOptions; readonly start?: Start } {
+function withStart(
+  init: EngineOptions,
+  columns: number,
+  target: ModelInput['targetScaling'],
+): { readonly init: EngineOptions; readonly start?: Start } {
   const { from } = init.model.spec.architecture;
   if (from === undefined) return { init };
   if (init.start === undefined) throw new ModelError('The model of architecture.from was not loaded. Restart the pod.');
-  const start = startOf(init.start, columns);
+  const start = startOf(init.start, columns, target);
   const architecture = { ...start.architecture, from };
   return { init: { ...init, model: { ...init.model, spec: { ...init.model.spec, architecture } } }, start };
 }

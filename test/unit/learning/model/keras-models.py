@@ -38,6 +38,11 @@ def wide_and_deep():
     return keras.Model(row, layers.Dense(1, activation="sigmoid")(layers.Concatenate()([row, deep, other])))
 
 
+def functional_gru():
+    series = keras.Input((4, 2))
+    return keras.Model(series, layers.Dense(1)(layers.GRU(3, reset_after=False)(series)))
+
+
 MODELS = {
     "perceptron": sequential((5,), layers.Flatten(), layers.Dense(4, activation="relu"), softmax()),
     "regularizers": sequential(
@@ -89,7 +94,7 @@ MODELS = {
         softmax(),
     ),
     "gru": sequential((4, 2), layers.GRU(3, return_sequences=True), layers.GRU(2, use_bias=False), softmax()),
-    "gru of keras 1": sequential((4, 2), layers.GRU(3, reset_after=False), layers.Dense(1)),
+    "functional gru": functional_gru(),
     "masked mean": sequential(
         (5,), layers.Embedding(TOKENS, 3, mask_zero=True), layers.GlobalAveragePooling1D(), softmax()
     ),

@@ -10,6 +10,7 @@ import { toTensors } from '../../../../src/learning/model/weight-layout.ts';
 import { CompiledModel } from '../../../../src/learning/runtime/compiled-model.ts';
 import { buildModel } from '../../../../src/learning/runtime/tensorflow/build-model.ts';
 import { taskOf } from '../../../../src/learning/task/tasks.ts';
+import type { TargetScaling } from '../../../../src/learning/types.ts';
 import { digitsSpec, wasm } from '../fleet.ts';
 
 interface Weight {
@@ -77,9 +78,9 @@ describe.each(REFERENCES)('the Keras 3 model $name', (reference) => {
   // Keras gives only the probability of the second of two classes.
   const answers = classes === 2 ? outputs.flatMap((p) => [1 - p, p]) : outputs;
 
-  async function compiled(architecture: Architecture): Promise<CompiledModel> {
+  async function compiled(architecture: Architecture, targetScaling?: TargetScaling): Promise<CompiledModel> {
     const backend = await wasm();
-    const task = taskOf(describing(architecture));
+    const task = taskOf({ ...describing(architecture), targetScaling });
     const optimizer = { learningRate: String(reference.learningRate), weightDecay: String(reference.weightDecay) };
     const { learning } = digitsSpec({ learning: { optimizer } });
     const built = await buildModel(backend, architecture, { columns }, task, 1);
@@ -92,10 +93,14 @@ describe.each(REFERENCES)('the Keras 3 model $name', (reference) => {
     return inputs.flatMap((_, row) => network.task.predict(logits.subarray(row * units, (row + 1) * units)));
   }
 
-  async function continued(topology: unknown, tensors: readonly Weight[]): Promise<CompiledModel> {
-    const start = startOf(filesOf(topology, tensors), columns);
+  async function continued(
+    topology: unknown,
+    tensors: readonly Weight[],
+    target?: TargetScaling,
+  ): Promise<CompiledModel> {
+    const start = startOf(filesOf(topology, tensors), columns, target);
     // Users and versions get the layers through this schema.
-    const network = await compiled({ layers: Layers.parse(start.architecture.layers) });
+    const network = await compiled({ layers: Layers.parse(start.architecture.layers) }, target);
     network.write(start.flat(network.layout));
     return network;
   }
@@ -146,6 +151,14 @@ describe.each(REFERENCES)('the Keras 3 model $name', (reference) => {
     network.dispose();
     expect(core.memory().numTensors).toBe(before);
   });
+
+  if (classes === 0) {
+    it('keeps its predictions when its training continues with standardised labels', async () => {
+      const network = await continued(model, weights, { offset: 3, factor: 0.5 });
+      expectClose(predictions(network), answers, 'predictions');
+      network.dispose();
+    });
+  }
 
   const lacking = NOT_IN_TFJS[reference.name];
   if (lacking !== undefined) {
