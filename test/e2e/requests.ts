@@ -2,7 +2,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
 import type { Cluster } from './cluster.ts';
 
-const DIGIT = new Array<number>(64).fill(0);
+/** An instance for the Model `digits`. */
+export const DIGIT = new Array<number>(64).fill(0);
 
 /**
  * Sends requests to the Service of the Model `digits` for as long as `action` runs, and expects an answer to each. None is retried.

@@ -1,6 +1,6 @@
 import { describe, expect, inject, test } from 'vitest';
 import { Cluster, condition, eventually } from './cluster.ts';
-import { withoutLostRequests } from './requests.ts';
+import { DIGIT, withoutLostRequests } from './requests.ts';
 
 const FLEET = 'murmuration.dev/fleet=flock';
 
@@ -17,6 +17,8 @@ export const rollout = (): void => {
         spec: { template: { spec: { podTemplate: { metadata: { annotations: { release: 'two' } } } } } },
       };
       let fewest = old.size;
+      // A validator that has had no requests lately does not wait for more when it is stopped.
+      for (const pod of old.keys()) await cluster.predict(pod, 'digits', [DIGIT]);
       await withoutLostRequests(cluster, 500, async () => {
         await cluster.patch('vf', 'flock', patch);
         await eventually(

@@ -56,7 +56,9 @@ function claimOf(report: ModelReport, policy: ServingPolicy): Identity | 'newest
   if (policy.kind === 'best' && report.best === undefined) return report.certified && 'newest';
   const wanted = policy.kind === 'pinned' ? policy.cid : report.best?.cid;
   const served = roleOf(report, report.serves ?? wanted);
-  return served && identityOf(served);
+  if (served !== undefined) return identityOf(served);
+  // The newest version answers if the best one is lost.
+  return report.serves !== undefined && report.serves === report.certified?.cid ? 'newest' : undefined;
 }
 
 /** Each metric is the median by stake, once most validators have measured the version. */

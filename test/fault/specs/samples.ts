@@ -326,6 +326,18 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
     nonsense: ['a/b', 'a b'],
     alongside: { 'serving.apiKeySecretRef.name': BROUGHT.shapeless },
   },
+  'Model.data.missingValues': { valid: [['-999'], []], nonsense: [['x'.repeat(65)], [-999]] },
+  'Model.learning.optimizer.weightDecay': { valid: ['0', '0.001'], nonsense: ['-1', '1e', ''] },
+  'Model.learning.classWeights.byClass': {
+    valid: [{ '3': '2' }],
+    nonsense: [{ '3': '0' }, { '3': 'much' }],
+    alongside: { 'learning.classWeights.balanced': undefined },
+  },
+  'Model.learning.classWeights.balanced': {
+    valid: [true],
+    nonsense: [false],
+    alongside: { 'learning.classWeights.byClass': undefined },
+  },
   'Model.versions.quorum': { valid: ['3/4', '1/1'], nonsense: ['1/2', '4/3', '2', '0/1', 'most', '2/0'] },
   'ModelShard.modelRef.name': objectName,
   'ModelShard.index': { valid: [1] },

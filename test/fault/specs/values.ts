@@ -24,7 +24,7 @@ export function valuesOf(field: Field, quality: Quality): readonly unknown[] {
     case 'nonsense':
       return sample?.nonsense ?? (field.type === 'enum' ? ['NoSuchChoice'] : []);
     case 'wrongType':
-      return WRONG[field.type];
+      return WRONG[field.type].filter((value) => !validByType(field).includes(value));
   }
 }
 

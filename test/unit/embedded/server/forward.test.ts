@@ -62,6 +62,19 @@ describe('a proxied request', () => {
     expect([answer.code, answer.json.message]).toEqual([code, expect.stringMatching(says)]);
   });
 
+  test.each([
+    ['is terminating', { deletionTimestamp: '2026-01-01T00:00:00Z' }, 'True'],
+    ['is not ready', {}, 'False'],
+  ])('to a Service does not reach a pod that %s', async (_, metadata, status) => {
+    await echo();
+    const get = async () => (await served.call('GET', `${ROOT}/services/web:8080/proxy/`)).code;
+    expect(await get()).toBe(201);
+    const spec = { containers: [{ name: 'c', ports: [{ name: 'http', containerPort: 80 }] }] };
+    const conditions = [{ type: 'Ready', status }];
+    served.objects.put(KINDS.pods, { metadata: { name: 'web', ...metadata }, spec, status: { conditions } }, 'default');
+    expect(await get()).toBe(503);
+  });
+
   test('to a pod that does not speak HTTP is answered by the server', async () => {
     await served.pods.serve(80, (socket) => socket.end('what?'));
     expect((await served.call('GET', `${ROOT}/pods/web:80/proxy/`)).json.message).toMatch(

@@ -1,5 +1,7 @@
+import { Registry } from 'prom-client';
 import { describe, expect, it } from 'vitest';
 import { DEFAULT_PATIENCE, findCondition, Model, type ModelStatus } from '../../../../src/api/index.ts';
+import { operatorMetrics } from '../../../../src/operator/metrics.ts';
 import { modelEvents } from '../../../../src/operator/model/events.ts';
 import { whyPaused } from '../../../../src/operator/model/improving.ts';
 import { type Learner, type ModelWorld, modelStatus } from '../../../../src/operator/model/status.ts';
@@ -88,6 +90,10 @@ describe('the served version', () => {
     expect(status.bestVersion).toBeUndefined();
   });
 
+  it('is the newest one if validators answer with it because the best one is lost', () => {
+    expect(judge(model(), four({ best: BEST, serves: NEWEST.cid })).servedVersion?.cid).toBe(NEWEST.cid);
+  });
+
   it('is absent while the weights in training answer', () => {
     expect(judge(model(), four({ serves: 'training' })).servedVersion).toBeUndefined();
     expect(judge(model({ serving: { version: 'latest' } }), four(servingBest)).servedVersion).toBeUndefined();
@@ -157,6 +163,30 @@ describe('condition Improving', () => {
     const paused = new Map([[UID, whyPaused(model(stopping, status))]]);
     expect(is(nodeStatus(world, new Map(), paused), 'Learning')).toBe('False EarlyStopped');
   });
+});
+
+it('Prometheus gets the test metrics, the served version and the plateau, until the Model is deleted', async () => {
+  const metrics = operatorMetrics(new Registry());
+  const series = async () =>
+    [
+      ...(await metrics.registry.metrics()).matchAll(
+        /^murmuration_(\w*(?:test_metric|served_version|plateau|stopped)\w*){.*"(\w+)"} (\S+)$/gm,
+      ),
+    ].map((found) => found.slice(1).join(' '));
+  const stopping = model({ learning: { earlyStopping: { patience: 800 } } });
+  const learners = four({ ...servingBest, metrics: { f1: 0.6 } });
+  metrics.observeModel({ model: stopping, learners, now: NOW } as ModelWorld, judge(stopping, learners));
+  expect(await series()).toEqual([
+    'model_test_metric accuracy 0.7',
+    'model_test_metric loss 0.5',
+    'model_test_metric f1 0.6',
+    'served_version_test_metric accuracy 0.8',
+    'served_version_updates churn 200',
+    'model_plateau_bool churn 1',
+    'model_early_stopped_bool churn 1',
+  ]);
+  metrics.forgetModel(stopping);
+  expect(await series()).toEqual([]);
 });
 
 describe('a regression model', () => {
