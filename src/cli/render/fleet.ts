@@ -137,14 +137,21 @@ function versionText({ version }: ModelLine): string {
   return `version ${version.short}${by}`;
 }
 
+/** Undefined unless training has stopped helping. */
+export function plateauText({ improving, earlyStopped }: ModelLine): string | undefined {
+  if (improving !== false) return undefined;
+  return earlyStopped ? 'stopped early' : 'no longer improving';
+}
+
 function progressText(model: ModelLine): string {
+  const plateau = plateauText(model);
   if (model.converged) {
     const after = model.timeToTarget ?? model.convergedAfter;
-    return after === undefined ? 'converged' : `converged after ${duration(after)}`;
+    const converged = after === undefined ? 'converged' : `converged after ${duration(after)}`;
+    return plateau === undefined ? converged : `${converged}, ${plateau}`;
   }
   if (model.scaledToZero) return 'scaled to zero';
   if ((model.updates ?? 0) === 0) return 'starting';
-  if (model.earlyStopped) return 'stopped early';
-  if (model.improving === false) return 'no longer improving';
+  if (plateau !== undefined) return plateau;
   return model.timeLeft === undefined ? 'learning' : `learning, about ${duration(model.timeLeft)} left`;
 }

@@ -1,6 +1,6 @@
 /** Lists which objects of a manifest are not ready yet, and why. Pure. */
 import type { FleetState } from '../fleet/state.ts';
-import { targetText } from '../render/fleet.ts';
+import { plateauText, targetText } from '../render/fleet.ts';
 import { count, plural } from '../render/numbers.ts';
 
 /** Names of the objects in a manifest. */
@@ -30,8 +30,8 @@ function missingOfModel(state: FleetState, name: string): string | undefined {
       : `model ${name} has ${count(replicated)} of ${plural(total, 'shard')} replicated`;
   }
   const after = (model.updates ?? 0) === 0 ? 'no updates yet' : `after ${plural(model.updates ?? 0, 'update')}`;
-  const plateau = model.earlyStopped ? ', stopped early' : model.improving === false ? ', no longer improving' : '';
-  return `model ${name} has ${targetText(model)} (${after}${plateau})`;
+  const plateau = plateauText(model);
+  return `model ${name} has ${targetText(model)} (${plateau === undefined ? after : `${after}, ${plateau}`})`;
 }
 
 function missingOfFleet(state: FleetState, name: string): string | undefined {

@@ -1,6 +1,6 @@
 /** The learning curves of a model: thin lines for validators, a bold one for their mean, a dashed one for the target. */
 import type { MetricName, ModelCurves } from '../page-state.ts';
-import { drawingOf, valueAt } from './curve-lines.ts';
+import { drawingOf, margin, valueAt } from './curve-lines.ts';
 import { el, set, svg, whenChanged } from './dom.ts';
 import { duration } from './format.ts';
 import { metricLabel, metricNames, metricTitle, metricValue } from './metrics.ts';
@@ -55,8 +55,8 @@ export function makeChart(model: string, first: MetricName): Chart {
     const isBelow = target !== undefined && end !== undefined && end.y > target.y;
     picture.replaceChildren(
       ...rows.flatMap(({ y, text }) => [
-        svg('line', { class: 'grid', x1: 34, x2: width - 12, y1: y, y2: y }),
-        svg('text', { x: 28, y: y + 4, 'text-anchor': 'end' }, text),
+        svg('line', { class: 'grid', x1: margin.left, x2: width - 12, y1: y, y2: y }),
+        svg('text', { x: margin.left - 6, y: y + 4, 'text-anchor': 'end' }, text),
       ]),
       ...columns.map(({ x, text }, index) =>
         svg(
@@ -68,7 +68,7 @@ export function makeChart(model: string, first: MetricName): Chart {
       svg('path', { class: 'single', d: single.join('') }),
       ...(target === undefined
         ? []
-        : [svg('line', { class: 'target', x1: 34, x2: width - 12, y1: target.y, y2: target.y })]),
+        : [svg('line', { class: 'target', x1: margin.left, x2: width - 12, y1: target.y, y2: target.y })]),
       svg('path', { class: 'mean', d: mean }),
       // On the side of the target line where the curves are not.
       ...(target === undefined

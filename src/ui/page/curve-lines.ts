@@ -22,7 +22,7 @@ export interface Drawing {
 }
 
 /** Room for the numbers at the left, the times below, and the end of the lines. */
-const margin = { left: 34, right: 12, top: 12, bottom: 24 };
+export const margin = { left: 44, right: 12, top: 12, bottom: 24 };
 /** Minimum distance between two ticks of the time axis, in pixels. */
 const TICK_WIDTH = 90;
 

@@ -57,9 +57,10 @@ function makeCard({ name, mainMetric }: ShownModel): Card {
   const value = el('strong');
   const aim = el('span', { class: 'aim' });
   const standing = el('p', { class: 'standing' });
-  const facts = el('dl');
+  const [facts, versions] = [el('dl'), el('dl', { class: 'versions' })];
   const notes = el('ul', { class: 'notes', 'aria-label': 'Warnings' });
-  const [factRows, noteRows] = [new Map<string, HTMLElement>(), new Map<string, HTMLElement>()];
+  const rows = (): Map<string, HTMLElement> => new Map();
+  const [factRows, versionRows, noteRows] = [rows(), rows(), rows()];
   const chart = makeChart(name, mainMetric);
   const shards = makeShards();
   const element = el(
@@ -68,6 +69,7 @@ function makeCard({ name, mainMetric }: ShownModel): Card {
     el('div', { class: 'figures' }, el('h3', {}, name), el('p', { class: 'score' }, value, ' ', aim), standing, facts),
     chart.element,
     shards.element,
+    versions,
     notes,
   );
   const update = (model: ShownModel): void => {
@@ -79,10 +81,8 @@ function makeCard({ name, mainMetric }: ShownModel): Card {
     setText(standing, standingOf(model));
     standing.className = `standing ${model.health === 'troubled' ? 'troubled' : model.isConverged ? 'done' : ''}`;
     syncChildren(facts, factsOf(model), (fact) => fact.name, makeFact, updateFact, factRows);
-    const texts = [
-      ...model.warnings,
-      ...(model.plateau === undefined || model.isConverged ? [] : [model.plateau.message]),
-    ];
+    syncChildren(versions, versionsOf(model), (fact) => fact.name, makeFact, updateFact, versionRows);
+    const texts = [...model.warnings, ...(model.plateau === undefined ? [] : [model.plateau.message])];
     syncChildren(notes, texts, String, () => el('li'), setText, noteRows);
     notes.hidden = texts.length === 0;
   };
@@ -97,14 +97,19 @@ function updateFact({ lastElementChild: cell }: HTMLElement, { text, title }: Fa
   set(cell, { title });
 }
 
-function factsOf(model: ShownModel): readonly Fact[] {
-  const { metrics, mainMetric, updates, version, served, policy, url } = model;
+function factsOf({ metrics, mainMetric, updates }: ShownModel): readonly Fact[] {
   return [
     ...metricNames
       .filter((metric) => metric !== mainMetric && metrics[metric] !== undefined)
       .map((metric) => ({ name: metricTitle(metric), text: metricValue(metric, metrics[metric]) })),
     { name: 'Updates', text: count(updates) },
-    { name: 'Version', text: versionText(model), title: version?.cid },
+  ];
+}
+
+function versionsOf(model: ShownModel): readonly Fact[] {
+  const { version, served, policy, url } = model;
+  return [
+    { name: 'Newest', text: versionText(model), title: version?.cid },
     ...(policy === undefined ? [] : [{ name: 'Serving', text: servedText(model), title: served?.cid }]),
     ...(url === undefined ? [] : [{ name: 'URL', text: url }]),
   ];

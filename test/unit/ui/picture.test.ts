@@ -98,7 +98,7 @@ describe('learning curves', () => {
       [60_000, null, 0.2, { r2: 0.8, rmse: 50_000 }],
     ] as const;
     const regression = { ...curves, lines: [{ validator: 'a', points }] };
-    expect(drawingOf(regression, 'r2', size)?.mean).toBe('M34 176L388 44.8');
+    expect(drawingOf(regression, 'r2', size)?.mean).toBe('M44 176L388 44.8');
     expect(drawingOf(regression, 'rmse', size)?.rows.map(({ text }) => text)).toEqual(['0', '250K', '500K']);
   });
 

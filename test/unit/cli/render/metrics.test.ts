@@ -49,6 +49,10 @@ describe('the status of a model', () => {
     const state = stateOf(regressionModel(plateau));
     expect(fleetText(state, 200)[0]).toMatch(/no longer improving$/);
     expect(state.problems).toEqual([]);
+    const conditions = [...plateau.conditions, condition('Converged', 'True', 'TargetReached', 62)];
+    expect(fleetText(stateOf(regressionModel({ conditions })), 200)[0]).toMatch(
+      /converged after 58 s, no longer improving$/,
+    );
   });
 
   it('says why a target is not reached after early stopping', () => {
