@@ -63,3 +63,12 @@ export const wrongWidth = (file: string, { width, standard }: Layout, { cells, r
 export const repeatedHeader = (file: string, { row }: TableRecord): Problem => ({
   message: `Row ${row} of ${file} repeats the header, as in files that were appended to each other. Remove the row.`,
 });
+
+/** A warning if the last record is the total that spreadsheets have below a table. Its label would be an outlier. */
+export function totalNotes(last: TableRecord | undefined): readonly string[] {
+  const first = last?.cells.find((cell) => cell !== '') ?? '';
+  if (!/^(grand )?(totals?|sum|summe|average|mean):?$/i.test(first)) return [];
+  return [
+    `Row ${last?.row} starts with ${quotedCell(first)}, but is used as a record. If it sums up the table, remove it.`,
+  ];
+}

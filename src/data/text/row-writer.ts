@@ -8,7 +8,7 @@ import type { SourceColumn, TableSchema } from '../schema.ts';
 import type { TableRecord } from './cells.ts';
 import type { Layout } from './layout.ts';
 import { MissingCells } from './missing-cells.ts';
-import { invalidCell, missingCell, repeatedHeader, wrongWidth } from './row-problems.ts';
+import { invalidCell, missingCell, repeatedHeader, totalNotes, wrongWidth } from './row-problems.ts';
 import type { SeparateLabels } from './separate-labels.ts';
 import { type Decimal, isListed, isMissing, isNullWord, plainNumber } from './values.ts';
 
@@ -46,6 +46,8 @@ export class RowWriter {
   /** Number of labels that were read. */
   #labelled = 0;
   #hasWrongLabel = false;
+  /** The last record that became a row. */
+  #last: TableRecord | undefined;
 
   constructor(options: RowOptions) {
     this.#options = options;
@@ -129,7 +131,12 @@ export class RowWriter {
         classes: read.classes,
         relabelled: read.relabelled,
         schema: { ...schema, ...labelSchema(read) },
-        notes: [...notes, ...read.notes, ...this.#missing.notes(builder.rows, this.#dropped)],
+        notes: [
+          ...totalNotes(this.#last),
+          ...notes,
+          ...read.notes,
+          ...this.#missing.notes(builder.rows, this.#dropped),
+        ],
       });
     } catch (error) {
       this.discard();
@@ -204,6 +211,7 @@ export class RowWriter {
       return;
     }
     this.#labelled++;
+    this.#last = record;
     if (problems.isEmpty) builder.add(value);
   }
 

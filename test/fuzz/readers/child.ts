@@ -17,8 +17,8 @@ async function outcomeOf({ file, labels, spec, limits }: Input): Promise<Outcome
     const features = table.read(Int32Array.of(0, rows - 1));
     table.close();
     if (!features.every(Number.isFinite)) return { kind: 'failed', text: 'a feature is not finite' };
-    if (!table.labels.every((label) => label >= 0 && label < classes)) {
-      return { kind: 'failed', text: 'a label is not a class' };
+    if (!table.labels.every((label) => (classes === 0 ? Number.isFinite(label) : label >= 0 && label < classes))) {
+      return { kind: 'failed', text: 'a label is neither a class nor a quantity' };
     }
     return { kind: 'read', text: `${rows} rows` };
   } catch (error) {

@@ -71,7 +71,17 @@ function overwritten(bytes: Buffer, draw: Draw): Buffer {
 const MAKERS = {
   csv: (draw) => ({
     file: mutated(oneOf(TABLES, draw), draw),
-    spec: oneOf([{}, { missing: 'fill' }, { missing: 'drop' }, { label: 'first', classes: 2 }], draw),
+    spec: oneOf(
+      [
+        {},
+        { missing: 'fill' },
+        { missing: 'drop' },
+        { label: 'first', classes: 2 },
+        { task: 'regression', missing: 'drop' },
+        { missing: 'fill', missingValues: ['1'] },
+      ],
+      draw,
+    ),
   }),
   'csv with labels': (draw) => {
     const texts = {

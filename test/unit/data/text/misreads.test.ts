@@ -140,6 +140,11 @@ describe('a note says that', () => {
     ]);
   });
 
+  it('the last row is a total', async () => {
+    const file = 'town,area,target\nBern,40,100\nZug,50,200\nTotal,90,300\n';
+    expect(await notesOf(file, { task: 'regression' })).toEqual([expect.stringMatching(/^Row 4 starts with "Total"/)]);
+  });
+
   it('the last column is the labels by default', async () => {
     const rows = 'ant,8.2,0\nbee,1.1,1\nant,2.6,1\n';
     expect(await notesOf(`species,length,legs\n${rows}`)).toEqual([
