@@ -63,14 +63,14 @@ export class Forwarder {
   }
 
   /** The first answer of a neighbour; undefined if none gives one. */
-  async forward({ uid }: Pick<CharterModel, 'uid'>, call: Call): Promise<Answer | undefined> {
+  async forward({ uid }: Pick<CharterModel, 'uid'>, call: Call, signal: AbortSignal): Promise<Answer | undefined> {
     const peers = this.#candidates(uid, call.cid);
     if (peers.length === 0) return undefined;
     const { verb, version, cid, body } = call;
     const fields = { ...(version === undefined ? {} : { version: version.slice(0, 128) }), ...(cid && { cid }) };
     const bytes = encodeChecked({ v: 1, model: uid, verb, body, ...fields }, callSchema, CALL);
     for (const peer of peers) {
-      const answer = await this.#ask(peer, bytes);
+      const answer = signal.aborted ? undefined : await this.#ask(peer, bytes, signal);
       if (answer !== undefined && (cid === undefined || answer.served === cid)) return answer;
     }
     return undefined;
@@ -90,12 +90,12 @@ export class Forwarder {
       .map(({ peer }) => peer);
   }
 
-  async #ask(peer: string, bytes: Uint8Array): Promise<Answer | undefined> {
+  async #ask(peer: string, bytes: Uint8Array, signal: AbortSignal): Promise<Answer | undefined> {
     const { overlay, clock, log } = this.#options;
     const open = this.#open.get(peer) ?? 0;
     if (open >= MAX_CALLS_PER_PEER) return undefined;
     this.#open.set(peer, open + 1);
-    const limit = deadline(clock, [], ATTEMPT_MS);
+    const limit = deadline(clock, [signal], ATTEMPT_MS);
     try {
       const options = { timeoutMs: PROTOCOL_TIMEOUT_MS, maxReplyBytes: MAX_MESSAGE_BYTES, signal: limit.signal };
       return decodeChecked(await overlay.request(peer, PREDICT_PROTOCOL, bytes, options), replySchema, REPLY).answer;

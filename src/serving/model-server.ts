@@ -1,4 +1,4 @@
-import { type Clock, sleep } from '../base/index.ts';
+import { type Clock, deadline, sleep } from '../base/index.ts';
 import { BadInputError } from '../data/index.ts';
 import { InferenceUnavailableError, LearnerStoppedError, TrainingDivergedError } from '../learning/index.ts';
 import type { CharterModel } from '../membership/index.ts';
@@ -21,7 +21,7 @@ export interface ModelServerOptions extends ServedModelOptions {
   /** The models of the active charter. */
   readonly models: () => readonly CharterModel[];
   /** The answer of a neighbour; undefined if none can answer. */
-  readonly forward: (model: CharterModel, call: Call) => Promise<Answer | undefined>;
+  readonly forward: (model: CharterModel, call: Call, signal: AbortSignal) => Promise<Answer | undefined>;
 }
 
 /** Answers calls about the models of a network: locally if it can, else through a neighbour. */
@@ -88,19 +88,27 @@ export class ModelServer {
   }
 
   async #answerSomewhere(asked: CharterModel, call: Call): Promise<Answer> {
-    const { clock, forward, models, training } = this.#options;
+    const { clock, models } = this.#options;
     const end = clock.monotonic() + RETRY_FOR_MS;
     for (let model = asked; ; model = models().find(({ uid }) => uid === asked.uid) ?? model) {
       const here = await this.#answerHere(model, call);
       if (!('kind' in here)) return here;
-      // A validator that is training knows the newest age. One that is not may be far behind.
-      const isCertain = here.status === 404 && training(model.uid)?.learner !== undefined;
-      const forwarded = isCertain ? undefined : await forward(model, { ...call, cid: here.cid });
+      if (clock.monotonic() >= end) return this.#giveUp(model, call, here);
+      const forwarded = await this.#forward(model, call, here, end - clock.monotonic());
       if (forwarded !== undefined) return forwarded;
-      if (call.verb === 'status' || !here.isTransient || clock.monotonic() >= end)
-        return this.#giveUp(model, call, here);
+      if (call.verb === 'status' || !here.isTransient) return this.#giveUp(model, call, here);
       await sleep(clock, RETRY_MS, NEVER);
     }
+  }
+
+  /** Asks neighbours, for at most `ms`, and only until the version is loaded here. */
+  async #forward(model: CharterModel, call: Call, here: Unavailable, ms: number): Promise<Answer | undefined> {
+    const { clock, forward, training } = this.#options;
+    // A validator that is training knows the newest age. One that is not may be far behind.
+    if (here.status === 404 && training(model.uid)?.learner !== undefined) return undefined;
+    const limit = deadline(clock, [], ms);
+    void here.loading?.then(() => limit.abort(new Error('the version is loaded here')));
+    return forward(model, { ...call, cid: here.cid }, limit.signal).finally(limit.done);
   }
 
   async #giveUp(model: CharterModel, call: Call, { status, message, fallback }: Unavailable): Promise<Answer> {
@@ -114,13 +122,15 @@ export class ModelServer {
     const served = this.#served(model);
     if (call.verb !== 'status') served.markAsked();
     let selection = served.select(model, call);
+    let loading: Promise<void> | undefined;
     if (selection.kind === 'unloaded') {
       if (call.verb === 'status') return statusAnswer(selection.version.age, selection.version.cid);
-      await waitAtMost(selection.load(), LOAD_WAIT_MS, this.#options.clock);
+      loading = selection.load();
+      await waitAtMost(loading, LOAD_WAIT_MS, this.#options.clock);
       selection = served.select(model, call);
     }
     if (selection.kind === 'ready') return answerWith(selection.servable, model, call);
-    return selection.kind === 'unloaded' ? selection.meanwhile : selection;
+    return selection.kind === 'unloaded' ? { ...selection.meanwhile, loading } : selection;
   }
 
   #served(model: CharterModel): ServedModel {

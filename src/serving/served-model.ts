@@ -30,6 +30,8 @@ export interface Unavailable {
   readonly isTransient: boolean;
   /** Set if no other version may answer. */
   readonly cid?: string | undefined;
+  /** Resolves when the attempt to load the version is over. */
+  readonly loading?: Promise<void> | undefined;
   /** What answers if no validator has the selected version. */
   readonly fallback?: Servable | undefined;
 }

@@ -49,7 +49,7 @@ export function buildServing(
     models,
     store: stored,
     training: (uid) => trainingOf(tasks.get(uid)),
-    forward: (model, call) => forwarder.forward(model, call),
+    forward: (...call) => forwarder.forward(...call),
     cache,
     clock,
     log,

@@ -41,7 +41,7 @@ export class Stand {
   /** Called before a version is read. */
   fetch: (age: number) => Promise<void> = async () => undefined;
   format: 1 | 2 = 2;
-  neighbour: (call: Call) => Answer | undefined = () => undefined;
+  neighbour: (call: Call, signal: AbortSignal) => Promise<undefined> | Answer | undefined = () => undefined;
   /** Ages of the loaded weights. */
   readonly loaded = new Set<number>();
   readonly server: ModelServer;
@@ -57,7 +57,7 @@ export class Stand {
         read: (cid) => this.#read(this.stored.find((age) => cidOf(age) === cid)!),
       },
       training: () => this.training,
-      forward: async (_model, call) => this.neighbour(call),
+      forward: async (_model, call, signal) => this.neighbour(call, signal),
       cache: { load: async (weights) => this.#load(weights) },
       clock,
       log: silent,

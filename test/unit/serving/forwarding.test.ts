@@ -39,7 +39,8 @@ function setUp(neighbours: Record<string, { report?: { serves?: string }; handle
   return {
     clock,
     asked,
-    forward: (more: Partial<Call> = {}) => forwarder.forward({ uid: 'uid' }, { ...call, ...more }),
+    forward: (more: Partial<Call> = {}) =>
+      forwarder.forward({ uid: 'uid' }, { ...call, ...more }, new AbortController().signal),
   };
 }
 

@@ -150,6 +150,16 @@ describe('a validator that cannot answer', () => {
     expect((await answer).from).toBe('neighbour');
   });
 
+  it('stops waiting for a neighbour when the version is loaded', async () => {
+    const { stand, clock } = setUp('best', [200], 200);
+    stand.fetch = () => new Promise((resolve) => clock.after(4_000, resolve));
+    stand.neighbour = (_call, signal) =>
+      new Promise((resolve) => signal.addEventListener('abort', () => resolve(undefined)));
+    const answer = stand.ask();
+    await clock.pass(4_200);
+    expect(await answer).toEqual(from(200));
+  });
+
   it('asks a neighbour if its training worker has stopped', async () => {
     const { stand } = setUp('latest', []);
     const predict = () => Promise.reject(new LearnerStoppedError('ended'));

@@ -1,0 +1,91 @@
+import { fork } from 'node:child_process';
+import { once } from 'node:events';
+import { parseArgs } from 'node:util';
+import { judged, measured, quantile, type Row, row, table, writeFigures } from '../figures.ts';
+import { wholeNumber } from '../parts.ts';
+import { IMAGE_ENV, IMAGE_FLAGS } from '../process.ts';
+import { type Measurement, sendLoad } from './load.ts';
+
+const HELP = `Measures the predictions of a validator that is training, compared with a plain fastify handler with the same model.
+
+    npm run bench:serving -- [--json FILE] [--seconds N] [--connections N] [--rows N] [--wait MS]
+
+  --json FILE       also write the figures to a file, as a JSON array
+  --seconds N       duration of each measurement, after a warm-up of half that time (default 10)
+  --connections N   number of concurrent requests (default 32)
+  --rows N          number of instances in each request (default 1)
+  --wait MS         learning.waitMilliseconds of the model (default: that of a Model)
+  --help            show this help
+
+All requests go to 127.0.0.1.`;
+
+const { values } = parseArgs({
+  options: {
+    json: { type: 'string' },
+    seconds: { type: 'string', default: '10' },
+    connections: { type: 'string', default: '32' },
+    rows: { type: 'string', default: '1' },
+    wait: { type: 'string' },
+    help: { type: 'boolean', default: false },
+  },
+});
+if (values.help) {
+  console.log(HELP);
+  process.exit(0);
+}
+const load = {
+  seconds: wholeNumber('seconds', values.seconds),
+  connections: wholeNumber('connections', values.connections),
+  rows: wholeNumber('rows', values.rows),
+};
+
+/** The age of the weights in training. */
+async function ageAt(port: number): Promise<number> {
+  const status = (await (await fetch(`http://127.0.0.1:${port}/status`)).json()) as { models: { age: number }[] };
+  return status.models[0]?.age ?? 0;
+}
+
+/** Only one server runs at a time. `updates` is the number of training updates during the measurement. */
+async function measure(kind: 'plain' | 'best' | 'latest'): Promise<Measurement & { readonly updates: number }> {
+  console.error(`measuring ${kind}`);
+  const server = fork(new URL('./server.ts', import.meta.url), [kind, ...(values.wait ? [values.wait] : [])], {
+    execArgv: [...IMAGE_FLAGS],
+    env: { ...process.env, ...IMAGE_ENV },
+  });
+  const exited = once(server, 'exit');
+  try {
+    const failed = exited.then(() => Promise.reject(new Error(`The server "${kind}" ended before it listened.`)));
+    const [port] = (await Promise.race([once(server, 'message'), failed])) as [number];
+    const age = async () => (kind === 'plain' ? 0 : ageAt(port));
+    await sendLoad(port, { ...load, seconds: load.seconds / 2 });
+    const before = await age();
+    return { ...(await sendLoad(port, load)), updates: (await age()) - before };
+  } finally {
+    if (server.connected) server.disconnect();
+    await exited;
+  }
+}
+
+const plain = await measure('plain');
+const p99 = ({ latencies }: Measurement): number => quantile(latencies, 0.99);
+const rows: Row<string>[] = [];
+for (const policy of ['best', 'latest'] as const) {
+  const validator = await measure(policy);
+  const detail = `${validator.updates} training updates meanwhile`;
+  rows.push(
+    row(`${policy}_answers_s`, validator.perSecond, '/s', detail, { name: 'fastify', value: plain.perSecond }),
+    row(`${policy}_p99_ms`, p99(validator), 'ms', '', { name: 'fastify', value: p99(plain) }),
+  );
+}
+
+const goals = { best_answers_s: { least: 0.5 }, latest_answers_s: { least: 0.5 } };
+console.log(
+  table(rows, {
+    ...measured,
+    fastify: ({ peerValue, unit }) => `${peerValue} ${unit}`,
+    ratio: ({ ratio }) => String(ratio),
+    ...judged<string>(goals, ({ ratio }) => ratio ?? 0),
+    detail: ({ detail }) => detail,
+  }),
+);
+if (values.json !== undefined) await writeFigures(values.json, rows);
