@@ -11,6 +11,9 @@ const mib = 1024 * 1024;
 /** Limits of the cache. Weights that are larger than this are loaded alone. */
 const MAX_LOADED = 32;
 const MAX_LOADED_BYTES = 96 * mib;
+/** Measured: the memory of the thread, and what building a model needs for a moment, in multiples of its weights. */
+const THREAD_BYTES = 56 * mib;
+const BUILD_FACTOR = 4;
 /** Limits for the numbers of one request, and of all that wait for the worker. */
 const MAX_FEATURES = 16 * mib;
 const MAX_OUTPUTS = 4 * mib;
@@ -32,6 +35,8 @@ export interface ModelCacheOptions {
   readonly clock: Clock;
   readonly log: Log;
   readonly maxBytes?: number;
+  /** Bytes that the process can still use. Default: up to the memory limit of its container. */
+  readonly freeBytes?: () => number;
   readonly startWorker?: (options: InferenceWorkerOptions) => InferenceWorker;
 }
 
@@ -64,6 +69,7 @@ export class ModelCache {
       schema: description.schema,
     };
     this.#evictFor(bytes);
+    this.#checkMemory(bytes);
     const id = this.#nextId++;
     const entries = this.#entries.set(id, bytes);
     this.#thread ??= this.#start();
@@ -130,6 +136,16 @@ export class ModelCache {
     }
   }
 
+  /** A request must not get the pod killed, which would stop its training and its votes too. */
+  #checkMemory(bytes: number): void {
+    const free = (this.#options.freeBytes ?? freeInContainer)();
+    const needed = BUILD_FACTOR * bytes + (this.#thread === undefined ? THREAD_BYTES : 0);
+    if (needed <= free) return;
+    throw new InferenceUnavailableError(
+      `Loading the weights needs ${Math.ceil(needed / mib)} MiB of memory, more than is free. Raise resources.limits.memory of the fleet.`,
+    );
+  }
+
   #evictFor(bytes: number): void {
     const { maxBytes = MAX_LOADED_BYTES } = this.#options;
     let total = [...this.#entries.values()].reduce((sum, size) => sum + size, bytes);
@@ -161,3 +177,7 @@ export class ModelCache {
     await thread?.close();
   }
 }
+
+/** Not `process.availableMemory`, which counts the page cache as used. */
+const freeInContainer = (): number =>
+  (process.constrainedMemory() || Number.POSITIVE_INFINITY) - process.memoryUsage.rss();

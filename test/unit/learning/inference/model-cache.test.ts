@@ -126,6 +126,12 @@ describe('the cache of models', () => {
     await expect(second.predict([image(1)])).rejects.toThrow(InferenceUnavailableError);
   });
 
+  it('loads nothing that would exceed the memory limit', async () => {
+    const { cache, workers } = setUp({ freeBytes: () => 50_000_000 });
+    await expect(cache.load((await trained()).weights())).rejects.toThrow(/needs 57 MiB .* resources.limits.memory/);
+    expect(workers).toEqual([]);
+  });
+
   it('has a thread only while weights are loaded', async () => {
     const { cache, workers } = setUp();
     expect(workers).toEqual([]);
