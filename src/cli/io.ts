@@ -21,6 +21,8 @@ export interface Io {
   readonly err: Output;
   /** All of standard input as text. */
   readonly readInput: () => Promise<string>;
+  /** All of standard input as it is. */
+  readonly readBytes?: () => Promise<Uint8Array>;
   /** Asks for a password without showing it. Missing if there is no terminal. */
   readonly askHidden?: ((question: string) => Promise<string>) | undefined;
   readonly env: Readonly<Record<string, string | undefined>>;
@@ -40,6 +42,7 @@ export function processIo(source: SignalSource = process): Io {
     out: process.stdout,
     err: process.stderr,
     readInput: async () => decodeText(await buffer(process.stdin)),
+    readBytes: () => buffer(process.stdin),
     // Only commands that ask open the standard input.
     get askHidden() {
       return process.stdin.isTTY ? hiddenPrompt(process.stdin, process.stderr) : undefined;

@@ -33,4 +33,11 @@ export {
   splitRows,
 } from './split.ts';
 export { type DataSpec, fileNameOf, prepareData, readTable, type TableSpec, type Tables } from './tables.ts';
+export {
+  type ModelInputs,
+  type UnlabelledOptions,
+  type UnlabelledRecord,
+  valuesIn,
+} from './unlabelled/model-inputs.ts';
+export { unlabelledRecords } from './unlabelled/unlabelled-records.ts';
 export { defaultValidationRows, holdOut } from './validation-rows.ts';

@@ -1,5 +1,6 @@
-import { readdir, readFile } from 'node:fs/promises';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Pod } from '../../src/kube/index.ts';
 import { ModelShard, ValidatorNode } from '../../src/operator/kinds.ts';
@@ -49,6 +50,25 @@ describe('a fleet on the embedded cluster', () => {
     const { out } = await home.done('predict', 'digits', '--file', 'samples/seven.json', '-o', 'json');
     const [row = []] = (JSON.parse(out) as { predictions: number[][] }).predictions;
     expect(row.indexOf(Math.max(...row))).toBe(7);
+  });
+
+  test('predicts a table with labels in several batches, as CSV', async () => {
+    const lines = gunzipSync(await readFile(new URL('../../data/digits.csv.gz', import.meta.url)))
+      .toString()
+      .trim()
+      .split('\n');
+    const file = join(home.folder, 'digits.csv');
+    await writeFile(file, lines.join('\n'));
+    const { out, err } = await home.done('predict', 'digits', '--file', file, '-o', 'csv');
+    const classes = out
+      .trim()
+      .split('\n')
+      .slice(1)
+      .map((line) => line.split(',')[1]);
+    expect(classes).toHaveLength(lines.length);
+    const right = lines.filter((line, i) => line.trim().split(',').at(-1) === classes[i]);
+    expect(right.length / lines.length).toBeGreaterThan(0.7);
+    expect(err).toContain('answered');
   });
 
   test('is not changed by a second `up`', async () => {

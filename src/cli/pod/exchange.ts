@@ -23,6 +23,8 @@ export interface PodRequest {
   readonly accept: string;
   /** JSON to POST. Without it the request is a GET. */
   readonly body?: string;
+  /** Further headers of a POST. */
+  readonly headers?: Readonly<Record<string, string>>;
   /** Largest answer that is accepted. */
   readonly maxBytes: number;
   /** Milliseconds. Default: 15 s. */
@@ -52,7 +54,7 @@ export async function exchange(
     path: proxied(pod, path),
     ...(sent === undefined
       ? { method: 'GET', headers: { accept } }
-      : { method: 'POST', headers: { 'content-type': 'application/json', accept }, body: sent }),
+      : { method: 'POST', headers: { 'content-type': 'application/json', accept, ...options.headers }, body: sent }),
     signal: AbortSignal.any([signal, AbortSignal.timeout(options.timeoutMs ?? DEFAULT_TIMEOUT_MS)]),
     streaming: false,
   });

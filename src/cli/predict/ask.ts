@@ -2,25 +2,31 @@
 import type { Instance } from '../../data/index.ts';
 import { reasonOf } from '../errors.ts';
 import { errorIn, exchange, MAX_JSON_BYTES, type Pod, parseJson, printable } from '../pod/exchange.ts';
-import { type Answer, overflowIn, readPredictions } from './instances.ts';
+import { modelPath } from './describe.ts';
+import { overflowIn, type Predictions, readPredictions } from './instances.ts';
 
 /** A prediction request and the pod to send it to. */
 export interface PredictRequest extends Pod {
   readonly model: string;
+  /** The number of the version to ask. Default: what the Model serves. */
+  readonly age?: number | undefined;
+  readonly apiKey?: string | undefined;
   readonly instances: readonly Instance[];
   readonly signal: AbortSignal;
 }
 
 /** Predictions, or why there are none: the request is wrong, or this validator cannot answer and another one may. */
-export type Reply = Omit<Answer, 'validator'> | { readonly refusal: string; readonly blames: 'request' | 'validator' };
+export type Reply = Predictions | { readonly refusal: string; readonly blames: 'request' | 'validator' };
 
 /** Asks one pod. Throws only when `signal` is aborted. */
 export async function askValidator(request: PredictRequest): Promise<Reply> {
-  const { model, instances, signal } = request;
+  const { model, age, apiKey, instances, signal } = request;
   try {
     const { status, bytes } = await exchange(request, {
-      path: `/v1/models/${encodeURIComponent(model)}:predict`,
+      path: `${modelPath(model, age)}:predict`,
       accept: 'application/json',
+      // The API server drops Authorization. Headers are written as Latin-1.
+      headers: apiKey === undefined ? {} : { 'x-api-key': Buffer.from(apiKey).toString('latin1') },
       body: JSON.stringify({ instances }),
       maxBytes: MAX_JSON_BYTES,
       signal,
@@ -36,8 +42,8 @@ export async function askValidator(request: PredictRequest): Promise<Reply> {
       };
     }
     const text = errorIn(bytes) ?? printable(bytes.toString('utf8').slice(0, 200));
-    // 404: the pod, or the model in it, is not there (yet).
-    const wrong = status >= 400 && status < 500 && status !== 404;
+    // 404: the pod, or the model in it, is not there (yet). 429: it is busy.
+    const wrong = status >= 400 && status < 500 && status !== 404 && status !== 429;
     return wrong ? { refusal: text, blames: 'request' } : { refusal: `${status} ${text}`.trim(), blames: 'validator' };
   } catch (error) {
     if (signal.aborted) throw signal.reason;

@@ -1,6 +1,6 @@
 /** Parses instances and predictions in TensorFlow Serving's REST format. Pure. */
 import { z } from 'zod';
-import type { Cell, Instance } from '../../data/index.ts';
+import type { Cell, Instance, UnlabelledRecord } from '../../data/index.ts';
 import { reasonOf, usageError } from '../errors.ts';
 import { printable } from '../pod/exchange.ts';
 
@@ -11,16 +11,40 @@ const list = z.array(cell).min(1);
 const row = z.union([list, z.record(z.string(), cell)]);
 const body = z.union([
   z.object({ instances: z.array(row).min(1) }).transform((given) => given.instances),
+  z.object({ instances: list }).transform((given) => [given.instances]),
   z.array(row).min(1),
   list.transform((one) => [one]),
 ]);
 
-/** What a validator answered: for each row the probability of each class (or the outputs of the last layer). */
-export interface Answer {
-  readonly validator: string;
+/** The field `version` of a validator's answers. */
+export const answeringVersion = z.union([
+  z.object({ cid: z.string().regex(/^\w{1,200}$/), age: z.int().min(0), updates: z.number().optional() }),
+  z.object({ training: z.literal(true), age: z.number() }),
+]);
+export type AnsweringVersion = z.output<typeof answeringVersion>;
+
+/** What a validator answered to one request. */
+export interface Predictions {
+  /** For each row the probability of each class, or its value. */
   readonly predictions: readonly (readonly number[])[];
   /** Names of the classes, if they have some. */
   readonly classes?: readonly string[];
+  /** Absent for validators of release 0.2.0. */
+  readonly version?: AnsweringVersion;
+}
+
+/** The predictions for a file. */
+export interface Answer extends Omit<Predictions, 'predictions'> {
+  readonly validator: string;
+  /** Null for rows that `data.missing` drops. */
+  readonly predictions: readonly (readonly number[] | null)[];
+  /** The numbers of the rows in the file. Default: from 1 on. */
+  readonly rows?: readonly number[];
+  /** For images: their paths. */
+  readonly files?: readonly string[];
+  /** What was inferred about the file. */
+  readonly notes?: readonly string[];
+  readonly isRegression?: boolean;
 }
 
 /**
@@ -78,11 +102,11 @@ function checkRange(one: Instance, where: string): void {
 
 const columnName = (one: Instance, key: string): string => (isList(one) ? String(Number(key) + 1) : `"${key}"`);
 
-/** What to correct after a refusal. Validators count instances from 0, and this command counts rows from 1. */
-export function correctionOf(refusal: string, file: string): string {
-  const instance = /^Instance (\d{1,9}) /.exec(refusal)?.[1];
-  if (instance === undefined) return `Correct ${file === '-' ? 'the rows' : file}.`;
-  return `Correct row ${Number(instance) + 1}${file === '-' ? '' : ` of ${file}`}.`;
+/** What to correct after a refusal, which may name a record. */
+export function correctionOf(record: Pick<UnlabelledRecord, 'row' | 'file'> | undefined, file: string): string {
+  if (record === undefined) return `Correct ${file === '-' ? 'the rows' : file}.`;
+  if (record.file !== undefined) return `Correct ${printable(record.file)}.`;
+  return `Correct row ${record.row}${file === '-' ? '' : ` of ${file}`}.`;
 }
 
 const answerWithNulls = z.object({ predictions: z.array(z.array(z.number().nullable())) });
@@ -96,12 +120,17 @@ export function overflowIn(value: unknown): number | undefined {
 const answer = z.object({
   predictions: z.array(z.union([z.array(z.number()), z.number().transform((one) => [one])])),
   classes: z.array(z.string()).max(65_536).optional(),
+  version: answeringVersion.optional(),
 });
 
 /** The predictions in an answer, or undefined if it is not one. */
-export function readPredictions(value: unknown): Omit<Answer, 'validator'> | undefined {
+export function readPredictions(value: unknown): Predictions | undefined {
   const parsed = answer.safeParse(value);
   if (!parsed.success) return undefined;
-  const { predictions, classes } = parsed.data;
-  return { predictions, ...(classes === undefined ? {} : { classes: classes.map((name) => printable(name)) }) };
+  const { predictions, classes, version } = parsed.data;
+  return {
+    predictions,
+    ...(version && { version }),
+    ...(classes === undefined ? {} : { classes: classes.map((name) => printable(name)) }),
+  };
 }

@@ -8,14 +8,24 @@ import { releaseVersion } from '../project.ts';
 export function addPredict(program: Command, io: Io): void {
   const predict = program
     .command('predict')
-    .description('Predict classes for rows of data with a model of the fleet.')
+    .description('Predict classes or values for rows or images with a model of the fleet.')
     .argument('<model>', 'name of the Model')
     .requiredOption(
       '--file <file>',
-      'JSON: {"instances": [[..], ..]}, a list of rows, or one row; - reads standard input',
+      'a table, an array, an image, a folder or archive of images, or JSON such as {"instances": [[..], ..]}; - reads standard input',
+    )
+    .option('--version <version>', 'CID or number of a certified version (default: the one that the Model serves)')
+    .option('--sheet <name>', 'sheet of an Excel workbook')
+    .option('--api-key-file <file>', "file with the Model's API key (default: $MURMURATION_API_KEY, else its Secret)")
+    .addOption(
+      new Option('-o, --output <format>', 'json: machine-readable, with stable fields; csv: one line per row').choices([
+        'json',
+        'csv',
+      ]),
     );
-  withExamples(withOutput(withCluster(predict)), [
+  withExamples(withCluster(predict), [
     ['murmur predict digits --file samples/seven.json', 'class and probability for each row'],
+    ['murmur predict churn --file customers.xlsx -o csv', 'columns are found by their names; as CSV'],
     ['murmur predict digits --file - -o json < rows.json', "the validator's answer as JSON"],
   ]).action(async (model, flags) => (await import('../commands/predict.ts')).predict({ ...flags, model }, io));
 }

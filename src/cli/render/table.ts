@@ -13,7 +13,9 @@ export function table<Row>(
   width: number = Number.POSITIVE_INFINITY,
 ): readonly string[] {
   const cells = [columns.map((column) => column.head), ...rows.map((row) => columns.map((column) => column.cell(row)))];
-  const widths = columns.map((_, index) => Math.max(...cells.map((line) => [...(line[index] ?? '')].length)));
+  const widths = columns.map((_, index) =>
+    cells.reduce((most, line) => Math.max(most, [...(line[index] ?? '')].length), 0),
+  );
   return cells.map((line) =>
     cut(
       line

@@ -65,6 +65,17 @@ export function pairOf(names: readonly string[], wanted: string, file: string): 
   );
 }
 
+/** The array of records in a file to predict. Those for testing are preferred. @throws DataError if the names are unusual */
+export function recordsName(names: readonly string[], file: string): string {
+  const others = names.filter((name) => name !== UNNAMED[1] && !MORE_LABELS.has(partsOf(name).base));
+  const found = featuresFor('y_test', others.length === 0 ? names : others);
+  if (found !== undefined) return found;
+  throw new DataError(
+    'DataMalformed',
+    `${file} has no array with a usual name for records, such as x. Save it with numpy.savez(file, x=...).`,
+  );
+}
+
 function usualLabel(names: readonly string[]): string | undefined {
   const usual = LABELS.find((name) => names.includes(name));
   if (usual !== undefined) return usual;

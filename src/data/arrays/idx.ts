@@ -33,7 +33,7 @@ export async function readIdx(
   return readRecords(arrayIn(records, context), found, wanted, context);
 }
 
-const arrayIn =
+export const arrayIn =
   (source: ByteSource, context: ReadContext): OpenArray =>
   async (use) => {
     const { name } = source;

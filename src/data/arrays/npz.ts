@@ -65,7 +65,7 @@ async function readSingle(open: OpenArray, name: string, wanted: NpzOptions, con
   return readRecords(open, { column }, wanted, context);
 }
 
-async function namesIn(source: ByteSource, context: ReadContext): Promise<string[]> {
+export async function namesIn(source: ByteSource, context: ReadContext): Promise<string[]> {
   const names: string[] = [];
   for await (const { path } of zipEntries(source, context.limits)) {
     if (path.endsWith('.npy') && isContent(path)) names.push(path.slice(0, -'.npy'.length));
@@ -79,7 +79,7 @@ async function namesIn(source: ByteSource, context: ReadContext): Promise<string
   return names;
 }
 
-const arrayIn =
+export const arrayIn =
   (source: ByteSource, wanted: string, context: ReadContext): OpenArray =>
   async (use) => {
     for await (const entry of zipEntries(source, context.limits)) {

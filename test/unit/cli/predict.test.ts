@@ -18,6 +18,7 @@ describe('rows to ask about', () => {
       ],
     ],
     ['as a list', '[[1, 2]]', [[1, 2]]],
+    ['as one flat instance', '{"instances": [4, 5, 6]}', [[4, 5, 6]]],
     ['as one row', '[1, 2]', [[1, 2]]],
     [
       'with texts',
@@ -43,11 +44,11 @@ describe('rows to ask about', () => {
 });
 
 it.each([
-  ['Instance 0 has 2 numbers', 'rows.json', 'Correct row 1 of rows.json.'],
-  ['Instance 4 has 2 numbers', '-', 'Correct row 5.'],
-  ['5000 instances are too many', 'rows.json', 'Correct rows.json.'],
-])('names the row to correct after the refusal "%s"', (refusal, file, fix) =>
-  expect(correctionOf(refusal, file)).toBe(fix),
+  [{ row: 1 }, 'rows.json', 'Correct row 1 of rows.json.'],
+  [{ row: 5 }, '-', 'Correct row 5.'],
+  [undefined, 'rows.json', 'Correct rows.json.'],
+])('names the row to correct after a refusal of %j', (record, file, fix) =>
+  expect(correctionOf(record, file)).toBe(fix),
 );
 
 describe('whom to ask', () => {

@@ -1,0 +1,188 @@
+/** Converts the rows of a table to instances. Columns are found by their names, or else by their places. */
+import { DataError } from '../errors.ts';
+import { cellValue, expectedValue, widthOf, writeCell } from '../features.ts';
+import type { Cell } from '../instances.ts';
+import { folded, listed } from '../names.ts';
+import type { SourceColumn } from '../schema.ts';
+import type { CellTable } from '../text/cell-table.ts';
+import { columnFor, distinctNames, UnusedColumns } from '../text/column-names.ts';
+import { usualWidth, withoutComments } from '../text/dialect.ts';
+import { type HeaderSplit, splitHeader } from '../text/header.ts';
+import { type DateOrder, type Decimal, dateOf, needsOrder, orderOf, plainNumber } from '../text/values.ts';
+import { type IsIgnored, ignoring, shownName } from '../typed/typed-table.ts';
+import { type UnlabelledOptions, type UnlabelledRecord, valuesIn } from './model-inputs.ts';
+
+const NUMBER: SourceColumn = { kind: 'number' };
+
+const namesOf = ({ schema }: UnlabelledOptions): readonly string[] =>
+  schema?.columns.flatMap(({ name }) => name ?? []) ?? [];
+
+/** Columns that the model does not take need not be readable. */
+export function unusedColumns(options: UnlabelledOptions): IsIgnored {
+  const names = namesOf(options);
+  if (names.length === 0) return ignoring(options.ignore);
+  const isUsed = ignoring(names.flatMap((name) => [name, name.replace(/\[\d+\]$|\.\d+$/, '')]));
+  return (name) => !isUsed(name);
+}
+
+/** @throws DataError that names the row and the fix */
+export async function* tableRecords(table: CellTable, options: UnlabelledOptions): AsyncGenerator<UnlabelledRecord> {
+  const { name: file, dialect } = table;
+  const header = headerOf(table, options);
+  const width = header.names?.length ?? usualWidth(header.below);
+  const places = byName(header.names, file, options) ?? byPlace(header.names, width, file, options);
+  const columns = places.map((_, i) => options.schema?.columns[i] ?? NUMBER);
+  const buffer = new Float32Array(columns.reduce((most, column) => Math.max(most, widthOf(column)), 1));
+  const needed = places.reduce((most, at) => Math.max(most, at + 1), 0);
+  for (const note of header.notes) options.onNote(note);
+  for await (const records of table.records()) {
+    for (const { cells, row } of records) {
+      if (row <= Math.max(header.above, table.above) || (!table.hasNames && cells.every((cell) => cell === '')))
+        continue;
+      const wrong = (what: string) => new DataError('DataMalformed', `Row ${row} of ${file} ${what}`);
+      // Only cells that the model does not take, such as the label, may be left out at the end.
+      if (cells.length < needed || cells.length < width - 1 || cells.slice(width).some(Boolean)) {
+        throw wrong(`has ${cells.length} columns, but the table has ${width}. Fix or remove the row.`);
+      }
+      let isDropped = false;
+      const instance = columns.map((column, i): Cell => {
+        const at = places[i] ?? 0;
+        const cell = spelledAsCategory(cells[at] ?? '', column);
+        const dates = options.dialect?.dates ?? column.dates;
+        const problem = writeCell(
+          cell,
+          dates === column.dates ? column : { ...column, ...(dates && { dates }) },
+          dialect.decimal,
+          buffer,
+          0,
+        );
+        const found = (): string =>
+          `has ${cell === '' ? 'an empty cell' : `"${shownName(cell)}"`} in column ${shownName(header.names?.[at] || String(at + 1))}`;
+        if (problem === undefined) {
+          if (column.kind !== 'date' || dates !== undefined || !needsOrder(cell) || orderOf(cell) !== undefined) {
+            return plainValue(cell, column, dialect.decimal, dates);
+          }
+          throw wrong(`${found()}, in which the day or the month can come first. Write dates such as 2024-01-31.`);
+        }
+        // As in training, an unknown category is a missing value.
+        const isAbsent = problem === 'missing' || column.kind === 'category';
+        if (isAbsent && column.fill !== undefined) return '';
+        if (!isAbsent || options.missing !== 'drop') {
+          throw wrong(`${found()}, which must be ${expectedValue(column)}. Fix or remove the row.`);
+        }
+        isDropped = true;
+        return '';
+      });
+      yield { row, instance: isDropped ? undefined : instance };
+    }
+  }
+  for (const note of table.notes) options.onNote(note.replace('set data.dialect.sheet', 'add --sheet'));
+}
+
+function headerOf({ head, hasNames, dialect }: CellTable, options: UnlabelledOptions): HeaderSplit {
+  if (hasNames) return { names: head[0]?.cells ?? [], below: head.slice(1), above: 0, notes: [] };
+  const filled = head.filter(({ cells }) => cells.some((cell) => cell !== ''));
+  const width = usualWidth(withoutComments(filled, ({ cells }) => cells[0] ?? ''));
+  const names = namesOf(options);
+  const split = splitHeader(filled, width, {
+    dialect,
+    header: options.dialect?.header,
+    names: names.length === 0 ? undefined : names,
+  });
+  const given = split.names;
+  if (given === undefined) return split;
+  // R writes no name for the column of row names.
+  const hasRowNames =
+    split.below.every(({ cells }) => cells.length === given.length + 1) &&
+    split.below.some(({ cells }) => cells.at(-1) !== '');
+  if (hasRowNames) return { ...split, names: ['', ...given] };
+  // One record of texts has nothing below it to be compared with.
+  const known = new Set(names.map(folded));
+  const isRecord =
+    split.below.length === 0 && options.dialect?.header === undefined && !given.some((name) => known.has(folded(name)));
+  return isRecord && filled.length === 1 ? { below: filled, above: 0, notes: [] } : split;
+}
+
+/** The places of the model's columns; undefined if the table or the model has no names. */
+function byName(
+  given: readonly string[] | undefined,
+  file: string,
+  options: UnlabelledOptions,
+): readonly number[] | undefined {
+  if (given === undefined || namesOf(options).length === 0) return undefined;
+  const names = distinctNames(given);
+  const unused = new UnusedColumns(names, [...names.keys()]);
+  const wanted = options.schema?.columns.map(({ name = '' }) => name) ?? [];
+  const places = wanted.map((name) => unused.take(name) ?? -1);
+  const lacking = wanted.filter((_, i) => places[i] === -1);
+  if (lacking.length > 0) {
+    throw new DataError(
+      'DataShapeMismatch',
+      `${file} lacks columns that the model needs: ${listed(lacking.map(shownName))}. Its columns are ${listed(names.map(shownName))}. Add or rename them.`,
+    );
+  }
+  const taken = new Set(places);
+  const isExpected = ignoring(['', options.schema?.label ?? '', ...(options.ignore ?? [])]);
+  const others = names.filter((name, at) => !taken.has(at) && !isExpected(name));
+  if (others.length > 0)
+    options.onNote(`Columns that the model does not take are left out: ${listed(others.map(shownName))}.`);
+  return places;
+}
+
+/** The table has the features only; or the columns of the training data, with or without the label and the ignored ones. */
+function byPlace(
+  names: readonly string[] | undefined,
+  width: number,
+  file: string,
+  options: UnlabelledOptions,
+): readonly number[] {
+  const count = valuesIn(options);
+  // An index from pandas has no name.
+  const start = names?.[0] === '' && width > count ? 1 : 0;
+  const ignored = ignoredIn(options, { file, names: undefined, width: count + 1 + (options.ignore?.length ?? 0) });
+  const layoutsWith = (others: readonly number[]) => {
+    const all = Array.from({ length: count + 1 + others.length }, (_, at) => at);
+    const used = all.filter((at) => !others.includes(at));
+    const label = used[options.schema?.labelAt ?? (options.label === 'first' ? 0 : count)];
+    return [all.filter((at) => at !== label), all].map((present) => ({
+      width: present.length,
+      places: present.flatMap((at, place) => (at === label || others.includes(at) ? [] : [start + place])),
+    }));
+  };
+  // If ignored columns are known by name only, any further column could be one of them.
+  const layouts = ignored === undefined ? layoutsWith([]).slice(0, 1) : [...layoutsWith([]), ...layoutsWith(ignored)];
+  const [layout, other] = layouts.filter((one) => one.width === width - start);
+  if (layout !== undefined && (other === undefined || other.places.join() === layout.places.join()))
+    return layout.places;
+  throw new DataError(
+    'DataShapeMismatch',
+    layout === undefined
+      ? `${file} has ${width} columns, but the model takes ${count}. Use the columns of the training data, with their header if they have one.`
+      : `${file} has one column more than the model takes, which can be the label or the ignored column. Remove it, or give both.`,
+  );
+}
+
+/** The places of the ignored columns in the training data; undefined if they are known by name only. */
+function ignoredIn(
+  { ignore = [] }: UnlabelledOptions,
+  columns: Parameters<typeof columnFor>[2],
+): readonly number[] | undefined {
+  const arePlaces = ignore.every(
+    (name) => /^(first|last)$/i.test(name) || (/^[1-9]\d*$/.test(name) && Number(name) <= columns.width),
+  );
+  return arePlaces ? ignore.map((name) => columnFor(name, 'data.ignore', columns)) : undefined;
+}
+
+/** The category 1.0 of a CSV file is 1 in other formats. */
+function spelledAsCategory(cell: string, { categories }: SourceColumn): string {
+  const value = categories === undefined || categories.includes(cell) ? Number.NaN : plainNumber(cell);
+  return Number.isNaN(value) ? cell : (categories?.find((name) => plainNumber(name) === value) ?? cell);
+}
+
+/** A valid cell in a form that does not depend on the dialect of its file. */
+function plainValue(cell: string, column: SourceColumn, decimal: Decimal, dates: DateOrder | undefined): Cell {
+  if (column.kind === 'category') return cell;
+  if (column.kind === 'date') return new Date(Math.round(dateOf(cell, dates) * 1000)).toISOString();
+  const value = cellValue(cell, column, decimal);
+  return column.kind === 'boolean' ? value === 1 : value;
+}
