@@ -46,6 +46,8 @@ test('validators agree on the best version, keep it, stop early, and compare aga
       const agrees = ({ models: [model], held }: (typeof all)[number]): boolean =>
         model?.best?.cid === best.cid &&
         model.certified.cid === certified.cid &&
+        // Otherwise the next version is still to come.
+        model.age < certified.age + 300 &&
         held.some(({ cid, have, chunks }: Record<string, unknown>) => cid === best.cid && have === chunks);
       return all.every(agrees) ? all[0].models[0] : undefined;
     });
