@@ -6,6 +6,8 @@ import type { LayerJson } from './layer-json.ts';
 
 /** Units of the hidden layer of preset mlp. */
 const MLP_UNITS = 32;
+/** The same for regression, which has to follow a curve and not only to find a boundary. */
+const REGRESSION_UNITS = 128;
 /** Filters of the two convolutions of preset cnn. */
 const CNN_FILTERS = [8, 16] as const;
 /** Size of the embedding in preset text, and units of its hidden layer. */
@@ -29,8 +31,10 @@ export function presetLayers(architecture: Architecture, record: RecordShape, ou
         { class_name: 'Dense', config: { units: TEXT_UNITS, activation: 'relu' } },
         last,
       ];
-    default:
-      return [{ class_name: 'Dense', config: { units: MLP_UNITS, activation: 'relu' } }, last];
+    default: {
+      const units = output.activation === 'linear' ? REGRESSION_UNITS : MLP_UNITS;
+      return [{ class_name: 'Dense', config: { units, activation: 'relu' } }, last];
+    }
   }
 }
 

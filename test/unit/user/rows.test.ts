@@ -1,7 +1,13 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { encode, MalformedError } from '../../../src/codec/index.ts';
-import { decodeRows, encodeRows, MAX_USER_PAYLOAD_BYTES, rowsPerBox } from '../../../src/user/index.ts';
+import {
+  decodeRegressionRows,
+  decodeRows,
+  encodeRows,
+  MAX_USER_PAYLOAD_BYTES,
+  rowsPerBox,
+} from '../../../src/user/index.ts';
 
 const expected = { columns: 3, classes: 10 };
 const rows = { features: Float32Array.of(1, 2, 3, 4, 5, 6, 7, 8, 9), labels: Int32Array.of(0, 9, 4) };
@@ -51,5 +57,27 @@ describe('rows as bytes', () => {
     const bytes = encodeRows({ features: new Float32Array(rows * 64), labels: new Int32Array(rows) }).byteLength;
     expect(bytes).toBeLessThan(MAX_USER_PAYLOAD_BYTES);
     expect(bytes).toBeGreaterThan(MAX_USER_PAYLOAD_BYTES - 1024);
+  });
+});
+
+describe('rows of a regression', () => {
+  const quantities = { ...rows, labels: Float32Array.of(-0.5, 70_000.25, 4) };
+
+  it('keep their quantities', () => {
+    expect(decodeRegressionRows(encodeRows(quantities), { columns: 3 })).toEqual(quantities);
+  });
+
+  it('are not confused with rows that have classes', () => {
+    expect(() => decodeRows(encodeRows(quantities), { columns: 3, classes: 10 })).toThrow(/labels/);
+    expect(() => decodeRegressionRows(encodeRows(rows), { columns: 3 })).toThrow(/quantities/);
+  });
+
+  it('are refused if a quantity is not finite', () => {
+    const bytes = encodeRows({ ...rows, labels: Float32Array.of(1, Number.POSITIVE_INFINITY, 2) });
+    expect(() => decodeRegressionRows(bytes, { columns: 3 })).toThrow('row 2 holds a number that is not finite');
+  });
+
+  it('take two bytes more each in a box', () => {
+    expect(rowsPerBox(1, 'regression') / rowsPerBox(1)).toBeCloseTo(6 / 8, 4);
   });
 });

@@ -291,6 +291,43 @@ it('a user of a table with names writes its columns in any order, and knows some
   await expect(stage.user(overlay, 'both', { data: unknown })).rejects.toThrow(/column "size" in mine\.csv/);
 });
 
+it('a user of a regression sends quantities, and trains with the scaling of the validators', async () => {
+  const ann = await generateIdentity();
+  const houses = (from: number, rows: number): string =>
+    ['area,price', ...Array.from({ length: rows }, (_, i) => `${from + i},${(from + i) * 2000.5}`)].join('\n');
+  const source = { claim: { claimName: 'files', path: 'houses.csv' } };
+  await using stage = await Stage.set(undefined, [person(ann)], {
+    size: 1,
+    spec: { task: 'regression', data: { source, split: { testRows: 20 }, users: {} } },
+    claimed: { 'houses.csv': houses(20, 200) },
+  });
+  const { name } = stage.birds[0]!;
+  await eventually('the prices to be learned', 60, async () =>
+    (await stage.status(name)).age >= 200 ? true : undefined,
+  );
+  const { overlay } = await stage.enter(ann);
+  const { sent, own, accuracy } = await (
+    await stage.user(overlay, 'both', { data: Buffer.from(houses(200, 10)) })
+  ).round(signal);
+  expect(sent).toMatchObject([{ data: { rows: 10 }, model: { age: expect.any(Number) } }]);
+  // Scaled by the user's few, similar rows, the loss would be above 1.
+  expect([own!.loss < 0.5, accuracy]).toEqual([true, undefined]);
+  await stage.flock.stop(name);
+  await stage.flock.start(stage.birds[0]!);
+  await eventually('the rows to be there again', 60, async () =>
+    (await stage.status(name)).userRows === 10 ? true : undefined,
+  );
+});
+
+it('a user who has only nines gets the number of classes from validators, if the spec leaves it out', async () => {
+  const ann = await generateIdentity();
+  const spec = { data: { source: { builtin: 'digits' }, users: {} } };
+  await using stage = await Stage.set(undefined, [person(ann)], { size: 1, spec });
+  const { overlay } = await stage.enter(ann);
+  const { sent } = await (await stage.user(overlay, 'both')).round(signal);
+  expect(sent).toMatchObject([{ data: { rows: 120 }, model: { age: expect.any(Number) } }]);
+});
+
 describe('validators with little room for users', () => {
   let stage: Stage;
   let ann: Person;
