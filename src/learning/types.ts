@@ -11,8 +11,9 @@ import type {
 } from '../data/index.ts';
 import type { Relation, Way } from './exchange/strategy.ts';
 import type { LearnableModelSpec } from './spec.ts';
+import type { TargetScaling } from './task/task-options.ts';
 
-export type { NamedTensor };
+export type { NamedTensor, TargetScaling };
 
 /** A model's weights and their age. All learners of one model have tensors of the same names, shapes and order. */
 export interface Snapshot {
@@ -32,12 +33,6 @@ export interface Evaluation {
 /** Weights and their loss on the validation rows. */
 export interface ValidatedSnapshot extends Snapshot {
   readonly validationLoss: number;
-}
-
-/** Regression: a model learns `(label - offset) * factor`. */
-export interface TargetScaling {
-  readonly offset: number;
-  readonly factor: number;
 }
 
 /** An evaluation, and how long it took the worker. */

@@ -97,7 +97,7 @@ export const architecture = withRules(
       .enum(PRESETS)
       .optional()
       .describe(
-        'mlp: one hidden layer of 32 units with relu, then softmax. logistic: softmax only. cnn: two convolutional layers, ' +
+        'mlp: one hidden layer of 32 units with relu, or 128 for regression. logistic: no hidden layer. cnn: two convolutional layers, ' +
           'for images. text: the mean of token embeddings. pegasos: a linear support vector machine. Default: mlp.',
       ),
     layers: Layers.optional().describe('Layers from first to last, as in the JSON of a Keras model.'),

@@ -20,7 +20,7 @@ export const classWeights = withRules(
   [
     exactlyOne(
       ['balanced', 'byClass'],
-      'learning.classWeights takes either balanced: true or byClass, such as byClass: {fraud: "3"}.',
+      'learning.classWeights must have either balanced: true or byClass, such as byClass: {fraud: "3"}.',
     ),
   ],
 );

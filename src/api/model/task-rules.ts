@@ -18,7 +18,7 @@ const metricIsOneOf = (names: readonly MetricName[]): string =>
 
 const metricFits = (task: TaskName, isTask: string, otherwise: string): Rule<TaskFields> => ({
   cel: `!${HAS_TARGET} || !(${isTask}) || ${metricIsOneOf(TASK_METRICS[task])}`,
-  says: `learning.target.metric does not fit task: ${task}: use one of ${TASK_METRICS[task].join(', ')}${otherwise}`,
+  says: `learning.target.metric does not fit task: ${task}: set it to one of ${TASK_METRICS[task].join(', ')}${otherwise}`,
   at: '.learning.target.metric',
   holds: ({ task: given = 'classification', learning: { target } }) =>
     target === undefined || given !== task || TASK_METRICS[task].includes(target.metric),
@@ -30,7 +30,7 @@ export const taskRules: readonly Rule<TaskFields>[] = [
   metricFits('regression', IS_REGRESSION, '. The default is accuracy.'),
   {
     cel: `!${HAS_TARGET} || !${metricIsOneOf(['auc'])} || !has(self.data.classes) || self.data.classes == 2`,
-    says: 'learning.target.metric auc needs two classes: use balancedAccuracy or f1.',
+    says: 'learning.target.metric auc needs two classes: set it to balancedAccuracy or f1.',
     at: '.learning.target.metric',
     holds: ({ learning, data: { classes = 2 } }) => learning.target?.metric !== 'auc' || classes === 2,
   },

@@ -1,8 +1,7 @@
 import type * as Core from '@tensorflow/tfjs-core';
 import type { Labels } from '../../data/index.ts';
-import type { TargetScaling } from '../types.ts';
 import type { Meter, Task } from './task.ts';
-import type { TaskOptions } from './task-options.ts';
+import type { TargetScaling, TaskOptions } from './task-options.ts';
 
 /** The mean squared error of a model that always predicts the mean of standardised targets. */
 const BASELINE_LOSS = 1;

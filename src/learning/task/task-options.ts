@@ -1,5 +1,10 @@
 import type { Architecture, TaskName } from '../../api/index.ts';
-import type { TargetScaling } from '../types.ts';
+
+/** Regression: a model learns `(label - offset) * factor`. */
+export interface TargetScaling {
+  readonly offset: number;
+  readonly factor: number;
+}
 
 /** What selects and configures the task of a model. A ModelDescription has all that predictions need. */
 export interface TaskOptions {

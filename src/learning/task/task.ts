@@ -1,7 +1,7 @@
 import type * as Core from '@tensorflow/tfjs-core';
 import type { Metrics } from '../../api/index.ts';
 import type { Labels } from '../../data/index.ts';
-import type { TargetScaling } from '../types.ts';
+import type { TargetScaling } from './task-options.ts';
 
 /** What a model learns: its output, targets, loss and metrics. To add a task, implement this and list it in tasks.ts. */
 export interface Task {

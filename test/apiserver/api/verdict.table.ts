@@ -754,7 +754,7 @@ const MODELS: readonly Case[] = [
   learning('with balanced class weights', { classWeights: { balanced: true } }),
   learning('with class weights by name', { classWeights: { byClass: { 'not paid': '2.5' } } }),
   learning('with a class weight of zero', { classWeights: { byClass: { a: '0' } } }, 'byClass must be more than zero'),
-  learning('with empty class weights', { classWeights: {} }, 'takes either balanced: true or byClass'),
+  learning('with empty class weights', { classWeights: {} }, 'must have either balanced: true or byClass'),
   learning('with weight decay', { optimizer: { weightDecay: '0.01' } }),
   learning(
     'with weight decay that erases the weights',

@@ -13,9 +13,9 @@ it('the worst value is the lowest score or the highest error', () => {
 });
 
 it.each([
-  [{ metric: 'r2', value: '0.8' }, 0.81, 0.795, 0.78],
-  [{ metric: 'rmse', value: '2000' }, 1900, 2090, 2110],
-] as const)('the target %o has the direction and the slack of its metric', (target, ...values) => {
+  [{ metric: 'r2', value: '0.8' }, [0.81, 0.795, 0.78]],
+  [{ metric: 'rmse', value: '2000' }, [1900, 2090, 2110]],
+] as const)('the target %o has the direction and the slack of its metric', (target, values) => {
   expect(values.map((value) => meets(target, value))).toEqual([true, false, false]);
   expect(values.map((value) => isClearlyShort(target, value))).toEqual([false, false, true]);
 });

@@ -111,7 +111,7 @@ spec:
                   type: object
                   properties:
                     preset:
-                      description: "mlp: one hidden layer of 32 units with relu, then softmax. logistic: softmax only. cnn: two convolutional layers, for images. text: the mean of token embeddings. pegasos: a linear support vector machine. Default: mlp."
+                      description: "mlp: one hidden layer of 32 units with relu, or 128 for regression. logistic: no hidden layer. cnn: two convolutional layers, for images. text: the mean of token embeddings. pegasos: a linear support vector machine. Default: mlp."
                       type: string
                       enum:
                         - mlp
@@ -685,7 +685,7 @@ spec:
                           maxProperties: 256
                       x-kubernetes-validations:
                         - rule: "(has(self.balanced) ? 1 : 0) + (has(self.byClass) ? 1 : 0) == 1"
-                          message: 'learning.classWeights takes either balanced: true or byClass, such as byClass: {fraud: "3"}.'
+                          message: 'learning.classWeights must have either balanced: true or byClass, such as byClass: {fraud: "3"}.'
                     merge:
                       default: ageWeighted
                       description: "For strategy: gossip. How a received model is merged with the local model. ageWeighted: weighted by the number of updates in each. mean: unweighted. limited: as ageWeighted, but if the numbers differ by more than mergeLimit, the model with more updates is used as it is."
@@ -1021,13 +1021,13 @@ spec:
                   message: "data.classes cannot be used with task: regression: remove it."
                   fieldPath: .data.classes
                 - rule: "!(has(self.learning) && has(self.learning.target)) || !(!(has(self.task) && self.task == 'regression')) || (self.learning.target.metric == 'accuracy' || self.learning.target.metric == 'loss' || self.learning.target.metric == 'balancedAccuracy' || self.learning.target.metric == 'f1' || self.learning.target.metric == 'auc')"
-                  message: "learning.target.metric does not fit task: classification: use one of accuracy, loss, balancedAccuracy, f1, auc, or set task: regression."
+                  message: "learning.target.metric does not fit task: classification: set it to one of accuracy, loss, balancedAccuracy, f1, auc, or set task: regression."
                   fieldPath: .learning.target.metric
                 - rule: "!(has(self.learning) && has(self.learning.target)) || !((has(self.task) && self.task == 'regression')) || (self.learning.target.metric == 'loss' || self.learning.target.metric == 'rmse' || self.learning.target.metric == 'mae' || self.learning.target.metric == 'r2')"
-                  message: "learning.target.metric does not fit task: regression: use one of loss, rmse, mae, r2. The default is accuracy."
+                  message: "learning.target.metric does not fit task: regression: set it to one of loss, rmse, mae, r2. The default is accuracy."
                   fieldPath: .learning.target.metric
                 - rule: "!(has(self.learning) && has(self.learning.target)) || !(self.learning.target.metric == 'auc') || !has(self.data.classes) || self.data.classes == 2"
-                  message: "learning.target.metric auc needs two classes: use balancedAccuracy or f1."
+                  message: "learning.target.metric auc needs two classes: set it to balancedAccuracy or f1."
                   fieldPath: .learning.target.metric
                 - rule: "!(has(self.task) && self.task == 'regression') || !has(self.learning) || !has(self.learning.classWeights)"
                   message: "learning.classWeights cannot be used with task: regression: remove it."
