@@ -70,6 +70,12 @@ describe('a predictor', () => {
       [{ born: 1_700_000_020, colour: 'red' }, ['blue', 1_700_000_070]],
     ],
     [
+      'a sigmoid output',
+      { architecture: { layers: [{ class_name: 'Dense', config: { units: 1, activation: 'sigmoid' } }] }, data: table },
+      tableOf('size,kind', (i) => `${i},${i < 40 ? 'cat' : 'dog'}`),
+      [[3], [70]],
+    ],
+    [
       'a regression',
       { task: 'regression', data: table },
       tableOf('rooms,price', (i) => `${i},${1000 + 2.5 * i}`),

@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest';
+import { InferenceModel } from '../../../../src/learning/inference/inference-model.ts';
 import { describeModel } from '../../../../src/learning/model/description.ts';
 import { layersModelOf } from '../../../../src/learning/model/layers-model.ts';
-import { digitsSpec, engine } from '../fleet.ts';
+import { digitsSpec, engine, wasm } from '../fleet.ts';
 
 it('the files of `murmur pull` can be trained further with data.scale: "1", since they scale the input themselves', async () => {
   const before = digitsSpec();
@@ -16,15 +17,19 @@ it('the files of `murmur pull` can be trained further with data.scale: "1", sinc
     weights: Buffer.concat(tensors.map(({ data }) => Buffer.from(data.buffer, data.byteOffset, data.byteLength))),
   };
   const from = { url: 'https://example.test/model.json', sha256: 'a'.repeat(64) };
-  const next = await engine({
-    spec: digitsSpec({ architecture: { preset: undefined, from }, data: { scale: '1' } }),
-    start,
-  });
+  const spec = digitsSpec({ architecture: { preset: undefined, from }, data: { scale: '1' } });
+  const next = await engine({ spec, start });
   const rows = [Array.from({ length: 64 }, (_, i) => i % 17)];
   next.predict(rows)[0]?.forEach((probability, i) => {
     expect(probability).toBeCloseTo(learner.predict(rows)[0]?.[i] ?? Number.NaN, 5);
   });
   for (let i = 0; i < 20; i++) next.update();
   expect(next.evaluate().accuracy).toBeGreaterThanOrEqual(learner.evaluate().accuracy - 0.05);
-  for (const one of [learner, next]) one.dispose();
+  // Its versions answer without the files that it started from.
+  const served = await InferenceModel.create(await wasm(), 'digits', describeModel(spec, next.input));
+  served.write(next.snapshot().tensors);
+  expect(served.predict(Float32Array.from(rows.flat()))).toEqual([
+    next.predict(rows)[0]?.map((p) => expect.closeTo(p, 5)),
+  ]);
+  for (const one of [learner, next, served]) one.dispose();
 });
