@@ -45,13 +45,14 @@ function servedOf(
   { cid, age }: Omit<Identity, 'updates'>,
 ): Identity | undefined {
   const claim = majority((report) => claimOf(report, policy))?.claim;
-  if (claim === 'training') return undefined;
+  if (claim === 'none') return undefined;
   return claim === 'newest' ? { cid, age, updates: age } : (claim ?? before?.servedVersion);
 }
 
-/** What answers on one validator; undefined while it changes to another version, or does not know the pinned one. */
-function claimOf(report: ModelReport, policy: ServingPolicy): Identity | 'newest' | 'training' | undefined {
-  if (report.serves === 'training') return 'training';
+/** The certified version that answers on one validator; undefined while it changes to another one. */
+function claimOf(report: ModelReport, policy: ServingPolicy): Identity | 'newest' | 'none' | undefined {
+  if (report.serves === 'training') return 'none';
+  if (policy.kind === 'pinned' && report.pinned === undefined && report.serves === undefined) return 'none';
   // Manifests of format 1 name no best version.
   if (policy.kind === 'best' && report.best === undefined) return report.certified && 'newest';
   const wanted = policy.kind === 'pinned' ? policy.cid : report.best?.cid;

@@ -99,6 +99,11 @@ describe('the served version', () => {
     expect(judge(model({ serving: { version: 'latest' } }), four(servingBest)).servedVersion).toBeUndefined();
   });
 
+  it('is absent while validators do not find the pinned version, and so cannot answer', () => {
+    const pinned = model({ serving: { version: PINNED.cid } }, judge(model(), four(servingBest)));
+    expect(judge(pinned, four({ best: BEST })).servedVersion).toBeUndefined();
+  });
+
   it('is the pinned one, with an event, and the best one is still named', () => {
     const before = judge(model(), four(servingBest));
     const pinned = model({ serving: { version: PINNED.cid } }, before);
