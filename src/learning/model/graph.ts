@@ -1,6 +1,6 @@
 import type { Architecture } from '../../api/index.ts';
-import type { TaskOutput } from '../task/task.ts';
 import type { TaskOptions } from '../task/task-options.ts';
+import type { TaskOutput } from '../task/task-output.ts';
 import { taskOf } from '../task/tasks.ts';
 import { cannotBuild, GRAPH_INPUT, type Graph, type GraphLayer, Objections, type Shape } from './graph-layer.ts';
 import { inputShapeOf, type RecordShape } from './input-shape.ts';

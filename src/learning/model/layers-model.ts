@@ -1,5 +1,5 @@
 import { ModelError } from '../../data/index.ts';
-import type { TaskOutput } from '../task/task.ts';
+import type { TaskOutput } from '../task/task-output.ts';
 import { taskOf } from '../task/tasks.ts';
 import type { ModelInput, NamedTensor } from '../types.ts';
 import type { ModelDescription } from './description.ts';

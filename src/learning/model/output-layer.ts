@@ -1,5 +1,5 @@
 import { ModelError } from '../../data/index.ts';
-import type { TaskOutput } from '../task/task.ts';
+import type { TaskOutput } from '../task/task-output.ts';
 import { cannotBuild, type GraphLayer, type Objections } from './graph-layer.ts';
 
 /** Activations that give probabilities. The loss applies them itself, which is more accurate. */

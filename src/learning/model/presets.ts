@@ -1,6 +1,6 @@
 import type { Architecture } from '../../api/index.ts';
 import { ModelError } from '../../data/index.ts';
-import type { TaskOutput } from '../task/task.ts';
+import type { TaskOutput } from '../task/task-output.ts';
 import type { RecordShape } from './input-shape.ts';
 import type { LayerJson } from './layer-json.ts';
 

@@ -1,7 +1,7 @@
 import type * as Core from '@tensorflow/tfjs-core';
 import type { Metrics } from '../../api/index.ts';
 import type { Labels } from '../../data/index.ts';
-import type { TargetScaling } from './task-options.ts';
+import type { TaskOutput } from './task-output.ts';
 
 /** What a model learns: its output, targets, loss and metrics. To add a task, implement this and list it in tasks.ts. */
 export interface Task {
@@ -32,17 +32,4 @@ export interface Meter {
   add(outputs: Float32Array, label: number): void;
   /** A metric that is not defined for these records is not finite. */
   result(): Metrics;
-}
-
-/** The last layer that a task needs. */
-export interface TaskOutput {
-  readonly units: number;
-  /** Keras name of the final activation. It is removed from the model and applied in the loss and in `predict`, which is more accurate. */
-  readonly activation: string;
-  /** For regression: the prediction is `output / factor + offset`. */
-  readonly scaling?: TargetScaling;
-  /** Completes "The output must be ..." in error messages. */
-  readonly description: string;
-  /** Completes "Models must ..." in error messages. */
-  readonly purpose: string;
 }
