@@ -10,6 +10,8 @@ export interface DataLimits {
   readonly rows: number;
   /** Maximum number of columns. */
   readonly columns: number;
+  /** Pixels of an image before it is resized. Decoding takes up to 18 bytes for each. */
+  readonly pixels: number;
   /** Maximum size of the features in memory. Larger tables are written to the scratch volume. */
   readonly memoryBytes: number;
   /** Maximum size of the features on the scratch volume. */
@@ -30,6 +32,8 @@ export const DEFAULT_DATA_LIMITS: DataLimits = {
   freelyUnpackedBytes: 256 * mebibyte,
   rows: 8 * mebibyte,
   columns: mebibyte,
+  // A photo of 4032 x 3024.
+  pixels: 13_000_000,
   memoryBytes: 64 * mebibyte,
   scratchBytes: 16 * gibibyte,
 };

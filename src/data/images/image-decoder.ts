@@ -9,8 +9,6 @@ import type { ImageHeader, Picture } from './picture.ts';
 import { isPng } from './png.ts';
 
 const MAX_IMAGE_BYTES = 32 * 1024 * 1024;
-/** Photos of 6000 x 4000 as JPEG, or of 4032 x 3024 as PNG. Decoding them takes about 300 MiB. */
-const MAX_PIXELS = { jpeg: 25_000_000, png: 13_000_000, png16: 5_000_000 } as const;
 /** The largest side of a JPEG. The time for resizing a thin image depends on its length. */
 const MAX_SIDE = 65_535;
 
@@ -40,8 +38,8 @@ export class ImageDecoder {
     }
     const bytes = await readAll(entry.bytes());
     const header = headerOf(bytes, name);
-    const kind = !isPng(bytes) ? 'jpeg' : bytes[24] === 16 ? 'png16' : 'png';
-    this.#check(header, MAX_PIXELS[kind], name);
+    const is16Bit = isPng(bytes) && bytes[24] === 16;
+    this.#check(header, this.#limits.pixels / (is16Bit ? 2 : 1), name);
     this.#count(header, bytes.length);
     return { ...(await decodeImage(bytes, name)), isGrey: header.isGrey };
   }

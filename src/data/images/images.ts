@@ -9,6 +9,7 @@ import { filesIn, type ImageSource } from './image-files.ts';
 import { checkImageFormat, IMAGES, isImage } from './image-index.ts';
 import { folderOf, type ImageLayout, imageLayout, SPLITS, TABLE_ADVICE } from './image-layout.ts';
 import { ImageTable, type PixelFormat } from './image-table.ts';
+import { releaseJpegDecoder } from './jpeg.ts';
 
 /**
  * Reads PNG and JPEG images from a zip, a tar (also gzipped) or a folder on disk. The folder of an image is its class, unless a table has
@@ -37,6 +38,8 @@ export async function readImages(
     } catch (error) {
       table.discard();
       throw error;
+    } finally {
+      releaseJpegDecoder();
     }
   }
 }

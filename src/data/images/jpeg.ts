@@ -62,7 +62,15 @@ const unsupported = (name: string, what: string): DataError =>
 
 /** Warnings of the decoder that are treated as errors: it would replace missing parts by grey. */
 const FATAL_WARNINGS = /premature end|bad huffman/i;
+const MAX_KEPT_BYTES = 4 * 1024 * 1024;
 let codec: Promise<Codec> | undefined;
+let hasGrown = false;
+
+/** Frees the decoder if it has decoded a large image, because its memory never shrinks. */
+export function releaseJpegDecoder(): void {
+  if (hasGrown) codec = undefined;
+  hasGrown = false;
+}
 
 /** The decoder and its warnings. It is loaded when the first JPEG is read. */
 interface Codec {
@@ -98,6 +106,7 @@ export async function decodeJpeg(bytes: Buffer, name: string): Promise<Picture> 
     codec = undefined;
     throw damaged(name, warnings[0] ?? String(error), error);
   }
+  hasGrown ||= (picture?.data.length ?? 0) > MAX_KEPT_BYTES;
   const fatal = warnings.find((line) => FATAL_WARNINGS.test(line));
   if (picture === null || fatal !== undefined) throw damaged(name, fatal ?? 'no pixels');
   return { width: picture.width, height: picture.height, data: picture.data, maxValue: 255 };

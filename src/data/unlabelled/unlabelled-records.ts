@@ -31,6 +31,9 @@ import { arrayRecords } from './array-records.ts';
 import type { UnlabelledOptions, UnlabelledRecord } from './model-inputs.ts';
 import { tableRecords, unusedColumns } from './table-records.ts';
 
+/** A user's machine has more memory than a validator, enough for photos of 50 megapixels. */
+const LIMITS = { ...DEFAULT_DATA_LIMITS, pixels: 52_000_000 };
+
 type Records = AsyncGenerator<UnlabelledRecord>;
 
 /**
@@ -41,7 +44,7 @@ export async function* unlabelledRecords(
   file: DataBytes,
   name: string,
   options: UnlabelledOptions,
-  context: ReadContext = { limits: DEFAULT_DATA_LIMITS, scratch: tmpdir() },
+  context: ReadContext = { limits: LIMITS, scratch: tmpdir() },
 ): Records {
   if ('folder' in file) return yield* imagesIn({ folder: file.folder, name }, options, context);
   const source = sourceOf(file, name);

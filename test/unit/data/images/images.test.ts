@@ -276,7 +276,7 @@ describe('JPEG images', () => {
     const vast = Buffer.from(jpeg('baseline'));
     vast.fill(0xff, vast.indexOf(Buffer.from([0xff, 0xc0])) + 5, vast.indexOf(Buffer.from([0xff, 0xc0])) + 9);
     expect(await problemOf(zip({ '0/a.jpg': vast }))).toMatch(
-      /^DataTooLarge: .* is 65535 x 65535, but the limit is 25000000 pixels/,
+      /^DataTooLarge: .* is 65535 x 65535, but the limit is 13000000 pixels/,
     );
   });
 
