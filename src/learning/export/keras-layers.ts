@@ -9,7 +9,7 @@ const SLOPE_RATIO = 1.2;
 /** Layers that compute the same in Keras 3. The last one has the name of the given one. @throws ModelError */
 export function forKeras(layer: WeightedLayer): readonly WeightedLayer[] {
   const { name, className, config, shape } = layer;
-  if (className === 'LSTM' || className === 'GRU') return [withNewHardSigmoid(layer)];
+  if (className === 'LSTM' || className === 'GRU') return withEndOfMask(withNewHardSigmoid(layer));
   if (className === 'LayerNormalization') {
     // Keras sorts the axes.
     const axes = [config.axis as number | number[]].flat().map((axis) => (axis < 0 ? shape.length + axis : axis - 1));
@@ -21,8 +21,19 @@ export function forKeras(layer: WeightedLayer): readonly WeightedLayer[] {
   const plain = { shape, weights: [] };
   return [
     { ...layer, name: linear, config: { ...config, activation: 'linear' } },
-    { ...plain, name: steeper, className: 'Rescaling', config: { scale: SLOPE_RATIO }, inputs: [linear] },
+    { ...plain, name: steeper, className: 'Rescaling', config: { scale: SLOPE_RATIO, offset: 0 }, inputs: [linear] },
     { ...plain, name, className: 'Activation', config: { activation: 'hard_sigmoid' }, inputs: [steeper] },
+  ];
+}
+
+/** Recurrent layers do not pass a mask on. In earlier releases of Keras 3 they do, but a Reshape drops it in all of them. */
+function withEndOfMask(layer: WeightedLayer): readonly WeightedLayer[] {
+  const { name, config, shape, mask } = layer;
+  if (mask === undefined || config.return_sequences !== true) return [layer];
+  const masked = `${name}_masked`;
+  return [
+    { ...layer, name: masked },
+    { name, className: 'Reshape', config: { target_shape: [...shape] }, inputs: [masked], shape, weights: [] },
   ];
 }
 

@@ -37,7 +37,8 @@ function modelConfig(name: string, columns: number, layers: readonly WeightedLay
     dtype: 'float32',
   });
   if (layers.every(({ inputs }, i) => inputs.join() === (layers[i - 1]?.name ?? FEATURES))) {
-    return serialized('keras', 'Sequential', { name, layers: [input, ...layers.map(layerConfig)] });
+    const sequential = serialized('keras', 'Sequential', { name, layers: [input, ...layers.map(layerConfig)] });
+    return { ...sequential, build_config: { input_shape: [null, columns] } };
   }
   const shapes = new Map<string, Shape>([
     [FEATURES, [columns]],
