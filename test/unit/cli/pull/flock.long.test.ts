@@ -287,7 +287,7 @@ describe('murmur pull', () => {
     });
     const schema = JSON.parse(await readFile(join(folder, 'schema.json'), 'utf8'));
     expect(schema).toMatchObject({ features: 64, scaling: { factor: 1 / 16 }, classes: [...'0123456789'] });
-    expect(note.input).toEqual({ columns: 64, scaling: { factor: 1 / 16 }, from: 'charter', agreed: 4, asked: 4 });
+    expect(note.input).toEqual({ columns: 64, scaling: { factor: 1 / 16 }, from: 'manifest', agreed: 0, asked: 0 });
   });
 
   it('fetches nothing again where it is there already', async () => {
