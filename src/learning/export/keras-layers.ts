@@ -1,5 +1,6 @@
 /** Rewrites the few layers of a graph that Keras 3 does not take as they are. */
 import { ModelError } from '../../data/index.ts';
+import { product } from '../model/graph-layer.ts';
 import type { WeightedLayer } from './complete-graph.ts';
 
 /** The hard sigmoid of Keras 2 at x is that of Keras 3 at 1.2 x. */
@@ -26,14 +27,15 @@ export function forKeras(layer: WeightedLayer): readonly WeightedLayer[] {
   ];
 }
 
-/** Recurrent layers do not pass a mask on. In earlier releases of Keras 3 they do, but a Reshape drops it in all of them. */
+/** Recurrent layers do not pass a mask on. In earlier releases of Keras 3 they do, but a change of shape drops it there too. */
 function withEndOfMask(layer: WeightedLayer): readonly WeightedLayer[] {
   const { name, config, shape, mask } = layer;
   if (mask === undefined || config.return_sequences !== true) return [layer];
-  const masked = `${name}_masked`;
+  const [masked, flat] = [`${name}_masked`, `${name}_flat`];
   return [
     { ...layer, name: masked },
-    { name, className: 'Reshape', config: { target_shape: [...shape] }, inputs: [masked], shape, weights: [] },
+    { name: flat, className: 'Flatten', config: {}, inputs: [masked], shape: [product(shape)], weights: [] },
+    { name, className: 'Reshape', config: { target_shape: [...shape] }, inputs: [flat], shape, weights: [] },
   ];
 }
 
