@@ -43,7 +43,8 @@ export function featuresOf(instances: readonly Instance[], shape: InstanceShape)
   const source = shape.schema?.columns ?? [];
   // Plain numbers need no schema.
   const isPlain = source.every(
-    ({ kind, origin, fill }) => kind === 'number' && origin === undefined && fill === undefined,
+    ({ kind, origin, fill, missingValues }) =>
+      kind === 'number' && origin === undefined && fill === undefined && missingValues === undefined,
   );
   instances.forEach((instance: unknown, i) => {
     const into = features.subarray(i * columns, (i + 1) * columns);

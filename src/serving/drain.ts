@@ -3,7 +3,7 @@ import { type Clock, sleep } from '../base/index.ts';
 /** A validator that had no request for this time stops at once. */
 const RECENT_MS = 60_000;
 /** After this time without a request, the endpoints of the Service and clients with open connections are taken to have moved. */
-const QUIET_MS = 2_000;
+const QUIET_MS = 4_000;
 /** When the server stops listening, and when open requests are cut off. A pod has 20 s to stop, and must still save its checkpoints. */
 const MAX_LISTEN_MS = 9_000;
 const MAX_DRAIN_MS = 13_000;

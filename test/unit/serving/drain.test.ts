@@ -26,17 +26,17 @@ describe('a validator that is stopped', () => {
     expect(times).toEqual({ done: 0 });
   });
 
-  it('answers until no request has come for two seconds', async () => {
+  it('answers until no request has come for four seconds', async () => {
     const times = await drained((drain, clock) => {
       drain.begin()();
       clock.after(1_490, () => drain.begin()());
     });
-    expect(times).toEqual({ done: 3_500 });
+    expect(times).toEqual({ done: 5_500 });
   });
 
   it('waits for open requests', async () => {
     expect(await drained((drain, clock) => clock.after(4_990, drain.begin()))).toEqual({
-      listening: 2_000,
+      listening: 4_000,
       done: 5_000,
     });
   });
