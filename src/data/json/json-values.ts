@@ -16,7 +16,8 @@ const MAX_RECORD_BYTES = 4 * 1024 * 1024;
 const [NEWLINE, QUOTE, COMMA, BACKSLASH] = [0x0a, 0x22, 0x2c, 0x5c];
 const [OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] = [0x5b, 0x5d, 0x7b, 0x7d];
 const ARRAY = /^\s*\[\s*[{[]/;
-const LINES = /^\s*(\{\s*"|\[[^[\]\n]*\]\r?\n\[)/;
+/** Also after a comment or a Markdown fence, which is then refused. Read as CSV, such a file would give nonsense. */
+const LINES = /^\s*(?:(?:#|\/\/|```)[^\n]*\n\s*)*(\{\s*"|\[[^[\]\n]*\]\r?\n\[)/;
 
 /** The start of a text in any Unicode encoding, as far as it is ASCII. */
 const startOf = (head: Buffer): string =>
@@ -76,7 +77,7 @@ export async function* jsonTexts(source: ByteSource, context: ReadContext): Asyn
   // What comes before the first bracket of an array is not a row.
   let row = isArray ? -1 : 0;
   let rest: Buffer = Buffer.alloc(0);
-  for await (const part of asUtf8(unpacked(source, context.limits), { ...formOf(head), hasReturnsOnly: false })) {
+  for await (const part of asUtf8(unpacked(source, context.limits), formOf(head))) {
     const texts: JsonText[] = [];
     let from = 0;
     for (let at = splitter.end(part, 0); at >= 0; at = splitter.end(part, from)) {

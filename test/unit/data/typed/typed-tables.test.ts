@@ -126,6 +126,7 @@ describe('JSON Lines', () => {
     ['keys that objects inherit', '{"a":1,"y":0}\n{"a":2,"constructor":3,"y":1}', 'a,constructor,y\n1,,0\n2,3,1'],
     ['NaN, as Python writes it', '{"a":NaN,"y":"a NaN"}\n{"a":2,"y":"b"}', 'a,y\n,a NaN\n2,b'],
     ['lists', '{"v":[1,2],"y":0}\n{"v":null,"y":1}', 'v[0],v[1],y\n1,2,0\n,,1'],
+    ['carriage returns as line ends', '{"a":1,"y":0}\r{"a":2,"y":1}', 'a,y\n1,0\n2,1'],
     ['rows that are lists', '[1.5,2,0]\n[3.5,4,1]\n', '1.5,2,0\n3.5,4,1'],
   ])('can have %s', async (_, json, csv) => {
     expect(await read(json, { missing: 'fill' })).toEqual(await read(csv, { missing: 'fill' }));
@@ -146,6 +147,7 @@ describe('JSON Lines', () => {
 
   it.each<[string, string, RegExp]>([
     ['a broken line', '{"a":1,"y":0}\n\n{"a":2,"y"', /Row 3 of train.bin is not valid JSON/],
+    ['a comment', '// birds\n{"a":1,"y":0}\n{"a":2,"y":1}', /Row 1 of train.bin is not valid JSON/],
     ['a line that is no record', '{"a":1,"y":0}\n7', /Row 2 of train.bin is not a record/],
     ['an object for each column', '{"a":{"0":1},"y":{"0":0}}', /Column "a" .* nested .*orient="records"/],
     ['uneven lists', '{"v":[1],"y":0}\n{"v":[1,2],"y":1}', /Row 2 of train.bin has 2 values in column "v"/],
