@@ -1,14 +1,16 @@
 import { DEFAULT_OPTIMIZER, type ModelSpec } from '../../api/index.ts';
 
-/** The learning rate that the API server fills in if `optimizer` has other fields. It suits plain SGD only. */
+/** The learning rate that the API server fills in if `optimizer` has other fields. It suits only plain SGD on classes. */
 const FILLED_IN_RATE = '0.3';
 
 /** Settings that are valid, but probably not what the user meant. */
-export function specWarnings({ architecture, learning }: ModelSpec): readonly string[] {
+export function specWarnings({ task, architecture, learning }: ModelSpec): readonly string[] {
   const { name, learningRate, momentum = '0' } = learning.optimizer;
   const isPlain = name === 'sgd' && Number(momentum) === 0;
-  if (learningRate !== FILLED_IN_RATE || isPlain || architecture.preset === 'pegasos') return [];
-  const [method, usual] = name === 'adam' ? ['Adam', '0.001'] : ['momentum', DEFAULT_OPTIMIZER.learningRate];
+  const isSuitable = isPlain && task !== 'regression';
+  if (learningRate !== FILLED_IN_RATE || isSuitable || architecture.preset === 'pegasos') return [];
+  const [method, usual] =
+    name === 'adam' ? ['Adam', '0.001'] : [isPlain ? 'regression' : 'momentum', DEFAULT_OPTIMIZER.learningRate];
   return [
     `learning.optimizer.learningRate is "${FILLED_IN_RATE}", its default if other fields of optimizer are set. That is high for ` +
       `${method}: set it to "${usual}", or to "${FILLED_IN_RATE}0" to keep it without this warning.`,
