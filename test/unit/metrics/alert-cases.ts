@@ -159,6 +159,13 @@ export const cases: Readonly<Record<string, AlertCase>> = {
   MurmurationCheckpointsFail: one({ ...pod, model: 'm' }, 'murmuration_checkpoints_total', '0+1x120', '5x120', {
     outcome: 'failed',
   }),
+  MurmurationModelNotServed: one(
+    { ...model, reason: 'ApiKeyMissing' },
+    'murmuration_model_unmet_condition',
+    '1x120',
+    '1x60 stale',
+    { condition: 'Serving' },
+  ),
   MurmurationPredictionsFail: compared(
     one(ofModel, 'murmuration_prediction_seconds_count', '0+10x120', '0+1x120', { code: '503' }),
     'murmuration_prediction_seconds_count',
