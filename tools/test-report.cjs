@@ -17,9 +17,11 @@ const reportOf = (file) => {
   }
 };
 
-/** Files of tests that failed before their first test. */
+/** Files that failed outside of their tests: while they were loaded, or in a hook. */
 const unread = ({ testResults }) =>
-  testResults.filter(({ status, assertionResults }) => status === 'failed' && assertionResults.length === 0);
+  testResults.filter(
+    ({ status, assertionResults }) => status === 'failed' && assertionResults.every((test) => test.status !== 'failed'),
+  );
 
 const read = (folder) => {
   if (!existsSync(folder)) return { checks: [{ passed: false, name: `${basename(folder)} did not run` }], reports: [] };
