@@ -20,10 +20,13 @@ import { digits, eventually, Flock } from '../../validator/flock.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { tensorFlow } from './tensorflow.ts';
 
-/** Learns fast, and then not at all: `calm` waits longer between two updates than any test takes. */
+/**
+ * Learns fast, and then not at all: `calm` waits longer between two updates than any test takes. Its next height is out of reach, since
+ * a vote that is under way at the change may fail, and only training leads to another one.
+ */
 const learning = { ...digits(), labels: { team: 'vision' } };
 const calm = {
-  ...digits({ learning: { waitMilliseconds: 3_600_000 } }),
+  ...digits({ learning: { waitMilliseconds: 3_600_000 }, versions: { everyAge: 1_000_000, minimumVoters: 3 } }),
   labels: { team: 'vision' },
   generation: 2,
 };
@@ -74,12 +77,8 @@ beforeAll(async () => {
   await eventually('all to settle on one version', 60, async () => {
     const models = await Promise.all(three.map(async ({ name }) => (await flock.status(name)).models[0]));
     const cids = new Set(models.map(({ certified }) => certified?.cid ?? ''));
-    // The age is 0 until the model is loaded again. A version whose height one validator has reached is still to be certified.
-    const isLast = models.every(
-      ({ startedFrom, age: reached, certified }) =>
-        startedFrom !== undefined && reached < (certified?.age ?? 0) + calm.spec.versions.everyAge,
-    );
-    const now = cids.size === 1 && isLast ? [...cids].join() : '';
+    const isReloaded = models.every(({ startedFrom }) => startedFrom === 'checkpoint' || startedFrom === 'certified');
+    const now = cids.size === 1 && isReloaded ? [...cids].join() : '';
     if (now !== seen) [seen, since] = [now, performance.now()];
     return now !== '' && performance.now() - since > 5_000 ? true : undefined;
   });
