@@ -100,11 +100,13 @@ spec:
                     - rule: self.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
                       message: network must be lower-case letters, digits and "-", beginning with a letter, such as "default".
                 task:
-                  description: "classification: the labels are classes. regression: they are quantities. Default: classification."
+                  description: "classification: the labels are classes. regression: they are quantities. embedding: a vector for each text or image. generation: a language model. Default: classification."
                   type: string
                   enum:
                     - classification
                     - regression
+                    - embedding
+                    - generation
                 architecture:
                   description: "Architecture of the model. Default: a small multi-layer perceptron."
                   default: {}
@@ -245,6 +247,107 @@ spec:
                       x-kubernetes-validations:
                         - rule: "(has(self.url) ? 1 : 0) + (has(self.claim) ? 1 : 0) == 1"
                           message: architecture.from must set exactly one of url and claim.
+                    pretrained:
+                      description: A pretrained transformer from a hub or a volume.
+                      type: object
+                      properties:
+                        hub:
+                          description: A repository on the hub, such as sentence-transformers/all-MiniLM-L6-v2.
+                          type: string
+                          maxLength: 200
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[A-Za-z0-9][-._A-Za-z0-9]*(\/[A-Za-z0-9][-._A-Za-z0-9]*)?$')
+                              message: architecture.pretrained.hub must be the name of a repository, such as sentence-transformers/all-MiniLM-L6-v2.
+                        claim:
+                          description: A folder that save_pretrained has written, in a PersistentVolumeClaim that all validators can mount.
+                          type: object
+                          properties:
+                            claimName:
+                              type: string
+                              maxLength: 253
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                  message: 'architecture.pretrained.claim.claimName must be the name of an object: lower-case letters, digits, "-" and ".".'
+                              description: The PersistentVolumeClaim.
+                            path:
+                              description: "Path of the folder with config.json in the volume. Default: the root of the volume."
+                              type: string
+                              maxLength: 1024
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[A-Za-z0-9_-][A-Za-z0-9._-]*(\/[A-Za-z0-9_-][A-Za-z0-9._-]*)*$')
+                                  message: architecture.pretrained.claim.path must be the path of a file within the volume, such as "models/minilm".
+                          required:
+                            - claimName
+                        revision:
+                          description: "Branch, tag or commit of the repository. It is resolved once. Default: main."
+                          type: string
+                          minLength: 1
+                          maxLength: 128
+                        endpoint:
+                          description: "URL of the hub, or of a mirror. Default: https://huggingface.co."
+                          type: string
+                          maxLength: 2048
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^https?:\/\/[^\s]+$')
+                              message: architecture.pretrained.endpoint must begin with http:// or https:// and hold no spaces.
+                        tokenSecretRef:
+                          description: An access token of the hub, for gated and private repositories.
+                          type: object
+                          properties:
+                            name:
+                              type: string
+                              maxLength: 253
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                  message: 'architecture.pretrained.tokenSecretRef.name must be the name of an object: lower-case letters, digits, "-" and ".".'
+                              description: The Secret.
+                            key:
+                              default: token
+                              description: Key of the token in the Secret.
+                              type: string
+                              maxLength: 253
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[-._A-Za-z0-9]+$')
+                                  message: architecture.pretrained.tokenSecretRef.key must be a key of the Secret.
+                          required:
+                            - name
+                        quantize:
+                          description: Serves the linear layers with 8-bit weights. Needs onnxruntime.
+                          type: string
+                          enum:
+                            - int8
+                        lora:
+                          description: Trains LoRA adapters. Without it, only a head is trained on frozen embeddings.
+                          type: object
+                          properties:
+                            rank:
+                              type: integer
+                              minimum: 1
+                              maximum: 128
+                              description: Rank of the adapters, r in peft.
+                              format: int32
+                            alpha:
+                              description: "Adapters are scaled by alpha / rank. Default: twice the rank."
+                              type: integer
+                              minimum: 1
+                              maximum: 1024
+                              format: int32
+                            targetModules:
+                              description: "Linear layers that get adapters, by the end of their names, as in peft. Default: as in peft."
+                              minItems: 1
+                              maxItems: 16
+                              type: array
+                              items:
+                                type: string
+                                minLength: 1
+                                maxLength: 64
+                          required:
+                            - rank
+                      x-kubernetes-validations:
+                        - rule: "(has(self.hub) ? 1 : 0) + (has(self.claim) ? 1 : 0) == 1"
+                          message: architecture.pretrained must set exactly one of hub and claim.
+                        - rule: has(self.hub) || !(has(self.revision) || has(self.endpoint) || has(self.tokenSecretRef))
+                          message: "architecture.pretrained takes revision, endpoint and tokenSecretRef only with hub: remove them."
                     vocabulary:
                       description: "For preset: text. Number of tokens. Features are token ids from 0 to vocabulary - 1."
                       type: integer
@@ -266,6 +369,9 @@ spec:
                     - rule: "!has(self.keras) || !(has(self.preset) || has(self.layers) || has(self.from))"
                       message: "architecture.keras cannot be used with preset, layers or from: remove one of them."
                       fieldPath: .keras
+                    - rule: "!has(self.pretrained) || !(has(self.preset) || has(self.layers) || has(self.keras) || has(self.from))"
+                      message: "architecture.pretrained cannot be used with preset, layers, keras or from: remove one of them."
+                      fieldPath: .pretrained
                     - rule: has(self.vocabulary) == (has(self.preset) && self.preset == 'text')
                       message: "architecture.vocabulary is required with preset: text and must not be set otherwise: set it to the number of tokens."
                       fieldPath: .vocabulary
@@ -273,6 +379,7 @@ spec:
                       message: "architecture.lambda can only be used with preset: pegasos: remove it."
                       fieldPath: .lambda
                 data:
+                  description: Data that the model is trained and tested on. Without them, a pretrained model is served as it is.
                   type: object
                   properties:
                     source:
@@ -391,6 +498,15 @@ spec:
                       type: string
                       minLength: 1
                       maxLength: 253
+                    text:
+                      description: Columns of a table with raw text, for architecture.pretrained. They are joined in this order, and other columns are not used.
+                      minItems: 1
+                      maxItems: 16
+                      type: array
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 253
                     ignore:
                       description: 'Columns of a table to leave out: names, "first", "last", or numbers in quotes, from "1" on.'
                       minItems: 1
@@ -559,7 +675,6 @@ spec:
                     - rule: "!has(self.source.builtin) || !has(self.format) || self.format in ['auto', 'csv']"
                       message: "data.format must be auto or csv with data.source.builtin: remove it."
                       fieldPath: .format
-                  description: Data that the model is trained and tested on.
                 learning:
                   description: How validators train the model together.
                   default: {}
@@ -859,6 +974,7 @@ spec:
                             - rmse
                             - mae
                             - r2
+                            - perplexity
                         value:
                           type: string
                           maxLength: 25
@@ -1011,22 +1127,23 @@ spec:
                               message: serving.apiKeySecretRef.key must be a key of the Secret.
                       required:
                         - name
-              required:
-                - data
               x-kubernetes-validations:
-                - rule: "!has(self.architecture) || !has(self.architecture.preset) || self.architecture.preset != 'pegasos' || (has(self.data.classes) && self.data.classes == 2)"
+                - rule: "!has(self.architecture) || !has(self.architecture.preset) || self.architecture.preset != 'pegasos' || (has(self.data) && has(self.data.classes) && self.data.classes == 2)"
                   message: "architecture.preset pegasos supports two classes only: set data.classes to 2, or use preset: logistic."
                   fieldPath: .architecture
-                - rule: "!has(self.task) || self.task != 'regression' || !has(self.data.classes)"
+                - rule: "!has(self.task) || self.task != 'regression' || !has(self.data) || !has(self.data.classes)"
                   message: "data.classes cannot be used with task: regression: remove it."
                   fieldPath: .data.classes
-                - rule: "!(has(self.learning) && has(self.learning.target)) || !(!(has(self.task) && self.task == 'regression')) || (self.learning.target.metric == 'accuracy' || self.learning.target.metric == 'loss' || self.learning.target.metric == 'balancedAccuracy' || self.learning.target.metric == 'f1' || self.learning.target.metric == 'auc')"
+                - rule: "!(has(self.learning) && has(self.learning.target)) || !((!has(self.task) || self.task == 'classification')) || (self.learning.target.metric == 'accuracy' || self.learning.target.metric == 'loss' || self.learning.target.metric == 'balancedAccuracy' || self.learning.target.metric == 'f1' || self.learning.target.metric == 'auc')"
                   message: "learning.target.metric does not fit task: classification: set it to one of accuracy, loss, balancedAccuracy, f1, auc, or set task: regression."
                   fieldPath: .learning.target.metric
                 - rule: "!(has(self.learning) && has(self.learning.target)) || !((has(self.task) && self.task == 'regression')) || (self.learning.target.metric == 'loss' || self.learning.target.metric == 'rmse' || self.learning.target.metric == 'mae' || self.learning.target.metric == 'r2')"
                   message: "learning.target.metric does not fit task: regression: set it to one of loss, rmse, mae, r2. The default is accuracy."
                   fieldPath: .learning.target.metric
-                - rule: "!(has(self.learning) && has(self.learning.target)) || !(self.learning.target.metric == 'auc') || !has(self.data.classes) || self.data.classes == 2"
+                - rule: "!(has(self.learning) && has(self.learning.target)) || !((has(self.task) && self.task == 'generation')) || (self.learning.target.metric == 'loss' || self.learning.target.metric == 'perplexity')"
+                  message: "learning.target.metric does not fit task: generation: set it to one of loss, perplexity. The default is accuracy."
+                  fieldPath: .learning.target.metric
+                - rule: "!(has(self.learning) && has(self.learning.target)) || !(self.learning.target.metric == 'auc') || !has(self.data) || !has(self.data.classes) || self.data.classes == 2"
                   message: "learning.target.metric auc needs two classes: set it to balancedAccuracy or f1."
                   fieldPath: .learning.target.metric
                 - rule: "!(has(self.task) && self.task == 'regression') || !has(self.learning) || !has(self.learning.classWeights)"
@@ -1035,6 +1152,24 @@ spec:
                 - rule: "!has(self.architecture) || !has(self.architecture.preset) || self.architecture.preset != 'pegasos' || !has(self.learning) || !has(self.learning.optimizer) || !has(self.learning.optimizer.weightDecay)"
                   message: "learning.optimizer.weightDecay cannot be used with preset: pegasos: remove it, and set architecture.lambda."
                   fieldPath: .learning.optimizer.weightDecay
+                - rule: has(self.data) || (has(self.architecture) && has(self.architecture.pretrained))
+                  message: "data is required: only a model with architecture.pretrained can be served without training."
+                  fieldPath: .data
+                - rule: (has(self.architecture) && has(self.architecture.pretrained)) || !((has(self.task) && self.task == 'embedding') || (has(self.task) && self.task == 'generation'))
+                  message: "task embedding and task generation need a pretrained model: set architecture.pretrained."
+                  fieldPath: .task
+                - rule: "!(has(self.task) && self.task == 'embedding') || !has(self.data)"
+                  message: "data cannot be used with task: embedding, which is not trained: remove it, or set task: classification."
+                  fieldPath: .data
+                - rule: "!((has(self.architecture) && has(self.architecture.pretrained)) && has(self.architecture.pretrained.lora)) || has(self.data)"
+                  message: "architecture.pretrained.lora needs data to train the adapters on: set data, or remove lora."
+                  fieldPath: .data
+                - rule: "!(has(self.task) && self.task == 'generation') || !has(self.data) || ((has(self.architecture) && has(self.architecture.pretrained)) && has(self.architecture.pretrained.lora))"
+                  message: "task: generation is trained with adapters only: set architecture.pretrained.lora to {rank: 8}, or remove data."
+                  fieldPath: .architecture
+                - rule: "!has(self.data) || !has(self.data.text) || (has(self.architecture) && has(self.architecture.pretrained))"
+                  message: "data.text needs a model that reads text: set architecture.pretrained.hub to sentence-transformers/all-MiniLM-L6-v2, for example."
+                  fieldPath: .data.text
                 - rule: has(self.network) == has(oldSelf.network) && (!has(self.network) || self.network == oldSelf.network)
                   message: network cannot be changed once set. Create a new Model in the other network.
                   fieldPath: .network
@@ -1191,6 +1326,9 @@ spec:
                         r2:
                           type: string
                           maxLength: 32
+                        perplexity:
+                          type: string
+                          maxLength: 32
                   required:
                     - cid
                     - short
@@ -1244,6 +1382,9 @@ spec:
                           type: string
                           maxLength: 32
                         r2:
+                          type: string
+                          maxLength: 32
+                        perplexity:
                           type: string
                           maxLength: 32
                   required:
@@ -1374,6 +1515,9 @@ spec:
                       type: string
                       maxLength: 32
                     r2:
+                      type: string
+                      maxLength: 32
+                    perplexity:
                       type: string
                       maxLength: 32
                 divergence:

@@ -1,4 +1,4 @@
-import { type Learning, ModelSpec } from '../../src/api/index.ts';
+import { type Learning, TrainingSpec } from '../../src/api/index.ts';
 import { oneAtATime } from '../../src/base/index.ts';
 import { type Random, seeded } from '../../src/base/random.ts';
 import { Guard } from '../../src/learning/exchange/guard.ts';
@@ -79,7 +79,7 @@ export interface FleetOptions {
 }
 
 export const learningOf = (learning: object): Learning =>
-  ModelSpec.parse({ data: { source: { builtin: 'digits' }, classes: 10 }, learning }).learning;
+  TrainingSpec.parse({ data: { source: { builtin: 'digits' }, classes: 10 }, learning }).learning;
 
 /**
  * Simulates a fleet in one process: the code of the validators with a simulated clock and network. Equal seeds give

@@ -1,4 +1,4 @@
-import { ModelSpec } from '../../src/api/index.ts';
+import { TrainingSpec } from '../../src/api/index.ts';
 import { seeded } from '../../src/base/index.ts';
 import type { Evaluation } from '../../src/learning/index.ts';
 import type { Backend } from '../../src/learning/runtime/tensorflow/backend.ts';
@@ -28,15 +28,20 @@ export interface FleetRun {
 }
 
 /** The spec of a table with default settings. */
-export const specOf = ({ task, data }: Table, seed: number, testRows: number): ModelSpec =>
-  ModelSpec.parse({
+export const specOf = ({ task, data }: Table, seed: number, testRows: number): TrainingSpec =>
+  TrainingSpec.parse({
     task,
     data: { source: { configMap: { name: 'table' } }, ...data, split: { seed, testRows } },
     serving: { version: 'best' },
   });
 
 /** Four validators in this process. Training, merging and the choice of versions are the product's; messages and votes take no time. */
-export async function runFleet(backend: Backend, table: Table, spec: ModelSpec, exchanges: number): Promise<FleetRun> {
+export async function runFleet(
+  backend: Backend,
+  table: Table,
+  spec: TrainingSpec,
+  exchanges: number,
+): Promise<FleetRun> {
   const { seed } = spec.data.split;
   const model = { uid: `${table.name}-${seed}`, name: table.name, spec, probeSeed: seed };
   const engines: Engine[] = [];

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
-import type { ModelSpec } from '../../src/api/index.ts';
+import type { TrainingSpec } from '../../src/api/index.ts';
 import { applyScaling, type Dataset, scalingOf, splitRows } from '../../src/data/index.ts';
 
 const SCIKIT_LEARN = ['scikit-learn', '1.9.1', 'sklearn'];
@@ -13,7 +13,7 @@ export const installScikitLearn = (): string =>
   }).trim();
 
 /** Accuracy or R² of scikit-learn on the same test rows. It gets standardised features, and also trains on the validation rows. */
-export function referenceScore(python: string, table: Dataset, { task, data: { split } }: ModelSpec): number {
+export function referenceScore(python: string, table: Dataset, { task, data: { split } }: TrainingSpec): number {
   const { train, test } = splitRows(table.rows, split);
   const features = table.read(Int32Array.from({ length: table.rows }, (_, row) => row));
   applyScaling(features, scalingOf(table, train, undefined));

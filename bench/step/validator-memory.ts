@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ModelSpec } from '../../src/api/index.ts';
+import { TrainingSpec } from '../../src/api/index.ts';
 import { CheckpointStore, createLearner, freeSnapshot } from '../../src/learning/index.ts';
 
 /**
@@ -15,7 +15,7 @@ const ROUNDS = 4;
 const TIMEOUT_MS = 3_600_000;
 
 const hidden = { class_name: 'Dense', config: { units, activation: 'relu' } };
-const spec = ModelSpec.parse({
+const spec = TrainingSpec.parse({
   architecture: { layers: [hidden, hidden, { class_name: 'Dense', config: { units: 10, activation: 'softmax' } }] },
   data: { source: { builtin: 'digits' }, classes: 10, scale: '16' },
   learning: { localSteps: 1, optimizer: { learningRate: '0.01', momentum: '0.9' } },

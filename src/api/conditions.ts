@@ -187,6 +187,23 @@ export const REASONS = {
   /** The loss or the weights are no longer finite. Usually the learning rate is too high, or the data are not scaled. */
   TrainingDiverged: 'TrainingDiverged',
 
+  /** The files of a pretrained model are being downloaded, or copied from other validators. */
+  Downloading: 'Downloading',
+  /** The hub does not respond, or answers with an error. */
+  HubUnreachable: 'HubUnreachable',
+  /** The repository is gated or private, and the token is missing or gives no access to it. */
+  HubAccessDenied: 'HubAccessDenied',
+  /** The repository, revision or folder of a pretrained model does not exist. */
+  PretrainedNotFound: 'PretrainedNotFound',
+  /** The pretrained model is of an unknown family, has no safetensors file, or does not fit the task or the spec. */
+  PretrainedUnsupported: 'PretrainedUnsupported',
+  /** A file of the pretrained model is damaged, or its tensors do not match config.json. */
+  PretrainedMalformed: 'PretrainedMalformed',
+  /** A file of the pretrained model does not have the hash that was pinned. */
+  PretrainedDigestMismatch: 'PretrainedDigestMismatch',
+  /** The pretrained model does not fit into the validator's memory. The message has the limit that it needs. */
+  InsufficientMemory: 'InsufficientMemory',
+
   /** The Secret that serving.apiKeySecretRef names, or the key in it, is missing. Validators refuse all requests for predictions. */
   ApiKeyMissing: 'ApiKeyMissing',
   /** The API key is too short, or cannot be sent in a header. Validators refuse all requests for predictions. */
@@ -237,6 +254,18 @@ export const REASONS = {
 } as const;
 export type Reason = (typeof REASONS)[keyof typeof REASONS];
 
+/** Reasons why a pretrained model cannot be stored or loaded. */
+export const PRETRAINED_REASONS = [
+  REASONS.HubUnreachable,
+  REASONS.HubAccessDenied,
+  REASONS.PretrainedNotFound,
+  REASONS.PretrainedUnsupported,
+  REASONS.PretrainedMalformed,
+  REASONS.PretrainedDigestMismatch,
+  REASONS.InsufficientMemory,
+] as const;
+export type PretrainedReason = (typeof PRETRAINED_REASONS)[number];
+
 /** Reasons why a model cannot be trained: its data, architecture or optimizer have to be corrected. */
 export const UNTRAINABLE: readonly Reason[] = [
   REASONS.DataUnreachable,
@@ -250,6 +279,7 @@ export const UNTRAINABLE: readonly Reason[] = [
   REASONS.LabelOutOfRange,
   REASONS.ArchitectureInvalid,
   REASONS.TrainingDiverged,
+  ...PRETRAINED_REASONS,
 ];
 
 /** An object with conditions in its status. */

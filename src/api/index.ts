@@ -13,10 +13,20 @@ export { DEFAULT_PATIENCE, type Learning, type Target } from './model/learning.t
 export * from './model/metrics.ts';
 export * from './model/model.ts';
 export { DEFAULT_OPTIMIZER, stepSizeOf } from './model/optimizer.ts';
+export {
+  BaseVersion,
+  DEFAULT_HUB,
+  type Lora,
+  MAX_PRETRAINED_FILES,
+  type PinnedFile,
+  type Pretrained,
+  PretrainedPin,
+} from './model/pretrained.ts';
 export { type ServingPolicy, servingPolicyOf } from './model/serving.ts';
 export { mainMetricOf, parseMetrics, trainingMetricsOf } from './model/status-metrics.ts';
 export { isClearlyShort, judgeTarget, meets, SHORT_FOR_MS, type TargetState } from './model/target.ts';
 export type { ModelUsers } from './model/users.ts';
+export { hasValidationRows, isPlateau, patienceOf } from './model/validation.ts';
 export * from './model-shard.ts';
 export * from './names.ts';
 export {

@@ -15,7 +15,7 @@ export const MOUNTS = {
   validatorState: '/var/lib/murmuration/validator',
   /** Shared by the signer and the validator. */
   run: '/run/murmuration',
-  /** Data of models, as `configmap/<name>`, `claim/<name>` and `own`. */
+  /** Data of models, as `configmap/<name>`, `claim/<name>` and `own`, and tokens of hubs, as `secret/<name>/<key>`. */
   data: '/data',
 } as const;
 

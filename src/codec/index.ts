@@ -4,6 +4,7 @@
 
 export * from './bitmap.ts';
 export * from './checked.ts';
+export { littleEndian } from './little-endian.ts';
 export { MalformedError } from './malformed.ts';
 export { encodeInParts } from './parts.ts';
 export type { NamedTensor } from './tensor.ts';

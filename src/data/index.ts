@@ -3,6 +3,7 @@
 
 export type { Dataset, Labels } from './dataset.ts';
 export { BadInputError, DataError, type DataReason, ModelError } from './errors.ts';
+export type { RawExamples } from './examples/types.ts';
 export { originsOf } from './features.ts';
 export type { DataBytes, DataFile } from './files/data-file.ts';
 export type { FetchLike } from './files/download.ts';

@@ -17,7 +17,6 @@ export { createRouting } from './exchange/strategies.ts';
 export type { Way } from './exchange/strategy.ts';
 export { checkTensors } from './export/complete-graph.ts';
 export { kerasFile } from './export/keras.ts';
-export { littleEndian } from './export/little-endian.ts';
 export { onnxFile } from './export/onnx.ts';
 export { ModelCache, type Predictor } from './inference/model-cache.ts';
 export { describeModel, descriptionOf, type ModelDescription } from './model/description.ts';
@@ -27,6 +26,7 @@ export { loadStart, type StartContext } from './model/start-files.ts';
 export { type LearnableModelSpec, lossMarginOf } from './spec.ts';
 export type {
   BackendName,
+  BaseModel,
   BlendTerms,
   Evaluation,
   Learner,

@@ -11,5 +11,5 @@ export type LearnableModelSpec = Pick<ModelSpec, 'task' | 'architecture' | 'lear
  * The loss margin of a model's task, which is the same for any number of classes. The task itself is not exported: its type would make
  * programs that use the library load TensorFlow.js's types.
  */
-export const lossMarginOf = ({ task, architecture }: LearnableModelSpec): number =>
+export const lossMarginOf = ({ task, architecture }: Pick<ModelSpec, 'task' | 'architecture'>): number =>
   taskOf({ task, architecture, classes: 2 }).lossMargin;

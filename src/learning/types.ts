@@ -125,6 +125,15 @@ export interface StartModel {
   readonly weights: Uint8Array;
 }
 
+/** The files of a pretrained model on this machine. They were checked against the pinned hashes. */
+export interface BaseModel {
+  /** CID of the version that has them. */
+  readonly cid: string;
+  readonly folder: string;
+  /** Scratch folder for converted weights. */
+  readonly cache: string;
+}
+
 export interface LearnerInit {
   readonly model: ModelInit;
   readonly partition: PartitionSlot;
@@ -136,6 +145,8 @@ export interface LearnerInit {
   readonly ownData?: DataFile | undefined;
   /** If the architecture is `from`: the files of that model, as `loadStart` returns them. */
   readonly start?: StartModel | undefined;
+  /** If the architecture is `pretrained`. */
+  readonly base?: BaseModel | undefined;
   /** How features are scaled, if not computed from `data`: for a model that others train on other rows. */
   readonly scaling?: ModelInput['scaling'] | undefined;
   /** The same for the labels of a regression. */

@@ -1,6 +1,6 @@
 import { CID } from 'multiformats/cid';
 import { z } from 'zod';
-import { ModelSpec } from '../api/index.ts';
+import { BaseVersion, ModelSpec, PretrainedPin } from '../api/index.ts';
 import { type CharterModel, MAX_MODEL_LABELS, type UnreadableModel } from './charter.ts';
 import { addressText, cidText, count, nameText, networkText, peerIdText, uidText } from './schemas.ts';
 import { MAX_VOTING_ENTRIES } from './voting.ts';
@@ -63,6 +63,8 @@ export const modelsSchema = z
       name: nameText,
       generation: count,
       spec: z.record(z.string(), z.unknown()),
+      pin: PretrainedPin.exactOptional(),
+      base: BaseVersion.exactOptional(),
       probeSeed: count,
       // Lengths that Kubernetes allows.
       labels: z

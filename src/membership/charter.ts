@@ -1,4 +1,4 @@
-import type { ModelSpec } from '../api/index.ts';
+import { type BaseVersion, isTraining, type ModelSpec, type PretrainedPin, type TrainingSpec } from '../api/index.ts';
 import type { VotingEntry } from './voting.ts';
 
 /**
@@ -34,6 +34,10 @@ export interface CharterModel {
   readonly name: string;
   readonly generation: number;
   readonly spec: ModelSpec;
+  /** The files of `architecture.pretrained`, once validators with most of the stake have reported the same. */
+  readonly pin?: PretrainedPin;
+  /** The version with those files, once validators with most of the stake have verified it. */
+  readonly base?: BaseVersion;
   /** Seed that selects the reference set: the rows on which validators score updates. */
   readonly probeSeed: number;
   /** Labels of the Model object, to find it by; absent where it has none. */
@@ -54,6 +58,10 @@ export const isVouchedFor = (
   { version, age }: { readonly version: string; readonly age: number },
   { certified }: CharterModel,
 ): boolean => certified?.version === version && certified.age === age;
+
+/** A model that has data. Others are pretrained models that are only stored and served. */
+export type TrainingModel = CharterModel & { readonly spec: TrainingSpec };
+export const hasData = (model: CharterModel): model is TrainingModel => isTraining(model.spec);
 
 /** Maximum number of labels of a model in a charter. */
 export const MAX_MODEL_LABELS = 32;

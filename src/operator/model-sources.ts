@@ -3,5 +3,5 @@ import type { DataSource, Model } from '../api/index.ts';
 /** The files that validators read for a model: its data, and the model that it starts from, if any. */
 export function sourcesOf({ spec }: Pick<Model, 'spec'>): readonly DataSource[] {
   const { claim } = spec.architecture.from ?? {};
-  return claim === undefined ? [spec.data.source] : [spec.data.source, { claim }];
+  return [spec.data?.source, claim && { claim }].filter((source) => source !== undefined);
 }

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { TableSchema } from '../data/index.ts';
-import type { CharterModel } from '../membership/index.ts';
+import type { TrainingModel } from '../membership/index.ts';
 import { RequestError } from '../overlay/index.ts';
 import { askValidator, type Dialer, failureText } from './ask-validator.ts';
 import { UserError } from './errors.ts';
@@ -20,7 +20,7 @@ const NO_SCHEMA_CODES: readonly string[] = ['malformed', 'too-large'];
  */
 export async function agreedSchema(
   overlay: Dialer['overlay'],
-  { uid, name }: CharterModel,
+  { uid, name }: TrainingModel,
   ranked: readonly FoundValidator[],
   signal: AbortSignal,
 ): Promise<TableSchema | undefined> {
@@ -51,7 +51,7 @@ export async function agreedSchema(
  * The model with the number of classes that most validators have counted in its data; undefined if the spec states it or needs none. A
  * user's table may lack some classes, so they cannot be counted in it.
  */
-export function withAgreedClasses(model: CharterModel, found: readonly FoundValidator[]): CharterModel | undefined {
+export function withAgreedClasses(model: TrainingModel, found: readonly FoundValidator[]): TrainingModel | undefined {
   const { task, data } = model.spec;
   if (task === 'regression' || data.classes !== undefined) return undefined;
   const classes = mostFrequent(found.map(({ offer }) => offer.classes).filter((count) => count > 0));

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { DataError, type DataFile, type Dataset, readTable, type TableSchema } from '../data/index.ts';
-import type { CharterModel } from '../membership/index.ts';
+import type { TrainingModel } from '../membership/index.ts';
 import { UserError } from './errors.ts';
 
 /** The user's file, and how it is shared. */
@@ -14,7 +14,7 @@ export interface LocalFile {
   readonly share: 'data' | 'model' | 'both';
 }
 
-type DataSpec = CharterModel['spec']['data'];
+type DataSpec = TrainingModel['spec']['data'];
 
 /** The user's rows as the model takes them. */
 export interface LocalRows {
@@ -33,7 +33,7 @@ export type ByPosition =
  * Reads the file without knowing the model's table: columns in their order, and labels from 0 on.
  * Class names and categories cannot be encoded this way: their indexes depend on all values in a table, and a user has only some.
  */
-export async function readByPosition(own: LocalFile, model: CharterModel): Promise<ByPosition> {
+export async function readByPosition(own: LocalFile, model: TrainingModel): Promise<ByPosition> {
   try {
     const rows = await readRows(own, model, model.spec.data.label, undefined);
     if (isOfNumbers(rows.table)) return { rows };
@@ -50,7 +50,7 @@ export async function readByPosition(own: LocalFile, model: CharterModel): Promi
   }
 }
 
-function labelsWanted({ spec: { task, data } }: CharterModel): string {
+function labelsWanted({ spec: { task, data } }: TrainingModel): string {
   if (task === 'regression') return 'labels';
   return data.classes === undefined ? 'labels as class numbers from 0 on' : `labels as 0 to ${data.classes - 1}`;
 }
@@ -62,7 +62,7 @@ function labelsWanted({ spec: { task, data } }: CharterModel): string {
  */
 export async function readBySchema(
   own: LocalFile,
-  model: CharterModel,
+  model: TrainingModel,
   byPosition: ByPosition,
   schema: TableSchema | undefined,
 ): Promise<LocalRows> {
@@ -88,7 +88,7 @@ export async function readBySchema(
 
 async function readRows(
   own: LocalFile,
-  model: CharterModel,
+  model: TrainingModel,
   label: string | undefined,
   schema: TableSchema | undefined,
 ): Promise<LocalRows> {
@@ -101,7 +101,7 @@ async function readRows(
 }
 
 /** How the user's own file is read: its format and digest are not those of the Model's file. */
-function specOf(own: LocalFile, { spec }: CharterModel, usualLabel: string | undefined): DataSpec {
+function specOf(own: LocalFile, { spec }: TrainingModel, usualLabel: string | undefined): DataSpec {
   const { sha256: _, label: __, ...data } = spec.data;
   const label = own.label ?? usualLabel;
   return { ...data, format: 'auto', ...(label === undefined ? {} : { label }) };

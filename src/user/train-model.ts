@@ -7,7 +7,7 @@ import {
   type LearnerLog,
   TrainingDivergedError,
 } from '../learning/index.ts';
-import type { CharterModel } from '../membership/index.ts';
+import type { TrainingModel } from '../membership/index.ts';
 import { askValidator, type Dialer, failureText } from './ask-validator.ts';
 import { UserError } from './errors.ts';
 import type { LocalRows } from './own-table.ts';
@@ -48,7 +48,7 @@ export class OwnModel {
    * @throws UserError with the reason `data` if training diverges
    */
   async train(
-    model: CharterModel,
+    model: TrainingModel,
     rows: LocalRows,
     validators: readonly { readonly peerId: string; readonly offer: UserOffer }[],
     signal: AbortSignal,
@@ -89,7 +89,7 @@ export class OwnModel {
     await this.#learner?.close();
   }
 
-  async #startLearner(model: CharterModel, { table, spec, schema }: LocalRows, offer: UserOffer): Promise<Learner> {
+  async #startLearner(model: TrainingModel, { table, spec, schema }: LocalRows, offer: UserOffer): Promise<Learner> {
     const { data, file, backend, log = () => undefined, createLearner = createRealLearner } = this.#options;
     const testRows = Math.max(1, Math.floor(table.rows * HELD_OUT));
     const learner = createLearner({

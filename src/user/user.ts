@@ -1,6 +1,6 @@
 import { DataError, type DataFile } from '../data/index.ts';
 import type { BackendName, Learner, LearnerInit, LearnerLog } from '../learning/index.ts';
-import type { CharterModel, Member } from '../membership/index.ts';
+import { hasData, type Member, type TrainingModel } from '../membership/index.ts';
 import type { Overlay } from '../overlay/index.ts';
 import { agreedSchema, withAgreedClasses } from './agree-schema.ts';
 import { askValidator, connectTo, failureText, validatorsOf } from './ask-validator.ts';
@@ -157,7 +157,7 @@ export class User {
   }
 
   /** The table, encoded by the model's schema. The first call fetches the schema. */
-  async #read(model: CharterModel, found: readonly FoundValidator[], signal: AbortSignal): Promise<LocalRows> {
+  async #read(model: TrainingModel, found: readonly FoundValidator[], signal: AbortSignal): Promise<LocalRows> {
     if (this.#own !== undefined) return this.#own;
     const schema = await agreedSchema(this.#init.overlay, model, rankValidators(found, false), signal);
     const counted = withAgreedClasses(model, found);
@@ -171,7 +171,7 @@ export class User {
   }
 
   /** @throws the problem that the table has by itself, if no validator can be asked */
-  async #readByValidators(model: CharterModel, problem: DataError | UserError, signal: AbortSignal): Promise<void> {
+  async #readByValidators(model: TrainingModel, problem: DataError | UserError, signal: AbortSignal): Promise<void> {
     try {
       await this.#read(model, await this.#finder.find(model, [], signal), signal);
     } catch (error) {
@@ -185,7 +185,7 @@ export class User {
 
   /** The validators that take rows of this length. @throws UserError if most expect another length, since the table is then wrong */
   #fitting(
-    { name }: CharterModel,
+    { name }: TrainingModel,
     { table: { columns } }: LocalRows,
     found: readonly FoundValidator[],
   ): readonly FoundValidator[] {
@@ -202,7 +202,7 @@ export class User {
   }
 
   async #send(
-    model: CharterModel,
+    model: TrainingModel,
     { table }: LocalRows,
     to: FoundValidator,
     frame: Uint8Array | undefined,
@@ -223,13 +223,13 @@ export class User {
   }
 }
 
-function modelOf({ overlay, model: name, network }: UserInit): CharterModel {
+function modelOf({ overlay, model: name, network }: UserInit): TrainingModel {
   const model = overlay.charter?.models.find((one) => one.name === name);
   if (model === undefined) {
     const names = overlay.charter?.models.map((one) => one.name).join(', ') || 'none';
     throw new UserError('no-validator', `Network ${network} has no model "${name}"; its models: ${names}.`);
   }
-  if (model.spec.data.users === undefined) {
+  if (!hasData(model) || model.spec.data.users === undefined) {
     throw new UserError(
       'no-validator',
       `Model ${name} takes nothing from users. Set spec.data.users in the Model; {} stands for the default limits.`,

@@ -9,7 +9,8 @@ import { describe, expect, it } from 'vitest';
 const layers = [
   ['base'],
   ['api', 'codec', 'disk', 'metrics'],
-  ['chunks', 'data', 'kube', 'membership', 'trust'],
+  ['chunks', 'data', 'graph', 'kube', 'membership', 'trust'],
+  ['pretrained'],
   ['learning', 'overlay'],
   ['serving', 'user'],
   ['operator', 'validator', 'embedded', 'ui'],
@@ -18,12 +19,14 @@ const layers = [
 /** Folders of modules that have some: each may import those before it, and files beside them. */
 const folders: Readonly<Record<string, readonly string[]>> = {
   kube: ['objects', 'client', 'cache', 'manager'],
-  learning: ['task', 'model', 'export', 'runtime', 'exchange', 'worker', 'inference'],
+  pretrained: ['checkpoint', 'hub', 'encoder', 'decoder', 'lora'],
+  learning: ['task', 'model', 'export', 'runtime', 'head', 'lora', 'exchange', 'worker', 'inference'],
 };
 /** Modules that may import fewer modules than their layer allows, besides `base`. */
 const allowedImports: Readonly<Record<string, readonly string[]>> = {
   kube: [],
   chunks: ['codec', 'disk'],
+  graph: ['codec', 'disk'],
   trust: ['codec', 'disk'],
   embedded: ['api'],
   // A library for programs outside of a cluster.
@@ -130,7 +133,7 @@ describe('the architecture', () => {
   });
 
   it('has each file of the built image that a test or a script names', () => {
-    const built = /['"`/]dist\/([\w./-]+)\.js\b/g;
+    const built = /(?<!onnxruntime-node)['"`/]dist\/([\w./-]+)\.js\b/g;
     const missing = files.flatMap((file) =>
       [...read(file).matchAll(built)]
         .map(([, name = '']) => `src/${name}.ts`)

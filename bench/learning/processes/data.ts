@@ -4,12 +4,12 @@ import { DEFAULT_DATA_LIMITS } from '../../../src/data/files/limits.ts';
 import { applyScaling, partitionRows, scalingOf, splitRows } from '../../../src/data/split.ts';
 import { prepareData } from '../../../src/data/tables.ts';
 import { createLearner, type Evaluation, type Learner, type Snapshot } from '../../../src/learning/index.ts';
-import type { CharterModel } from '../../../src/membership/index.ts';
+import type { TrainingModel } from '../../../src/membership/index.ts';
 import { loadFiles } from '../../../src/validator/learn/load-files.ts';
 
 /** Evaluates weights on the held-out rows. */
 export function evaluate(
-  model: CharterModel,
+  model: TrainingModel,
   snapshots: readonly Snapshot[],
   mounts: string,
   signal: AbortSignal,
@@ -25,12 +25,12 @@ export function evaluate(
 }
 
 /** The weights that validators start from. */
-export const initialWeights = (model: CharterModel, mounts: string, signal: AbortSignal): Promise<Snapshot> =>
+export const initialWeights = (model: TrainingModel, mounts: string, signal: AbortSignal): Promise<Snapshot> =>
   withLearner(model, mounts, signal, (learner) => learner.snapshot());
 
 /** Calls `use` with a learner that has all training rows. */
 export async function withLearner<T>(
-  model: CharterModel,
+  model: TrainingModel,
   mounts: string,
   signal: AbortSignal,
   use: (learner: Learner) => Promise<T>,
@@ -60,7 +60,7 @@ export interface ExportedData {
 
 /** Writes the partitioned data of a model to a folder. */
 export async function exportData(
-  model: CharterModel,
+  model: TrainingModel,
   of: number,
   mounts: string,
   folder: string,

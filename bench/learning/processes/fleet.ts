@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CheckpointStore, type Snapshot } from '../../../src/learning/index.ts';
 import {
-  type CharterModel,
   encodeSignedCharter,
   generateIdentity,
   type Member,
   signCharter,
+  type TrainingModel,
 } from '../../../src/membership/index.ts';
 import { generateStakeKey, publicKeyOf } from '../../../src/trust/index.ts';
 import { samplesOf, sum } from '../../operator/parse-metrics.ts';
@@ -22,7 +22,7 @@ const LAST_SENDS_MS = 250;
 
 export interface FleetOptions {
   readonly validators: number;
-  readonly model: CharterModel;
+  readonly model: TrainingModel;
   /** Whether each validator has its own network, with all the data and without peers. */
   readonly isIsolated?: boolean;
   /** The updates after which the weights of a validator are recorded. */

@@ -4,8 +4,8 @@ import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { parse } from 'yaml';
-import { ModelSpec } from '../../../src/api/index.ts';
-import type { CharterModel } from '../../../src/membership/index.ts';
+import { TrainingSpec } from '../../../src/api/index.ts';
+import type { TrainingModel } from '../../../src/membership/index.ts';
 import { grid } from '../../figures.ts';
 import { refuse } from '../../parts.ts';
 import { evaluate, exportData } from './data.ts';
@@ -53,9 +53,9 @@ export async function ownTable({ data, fields, updates = UPDATES, minutes, log }
   }
 }
 
-function modelOf(path: string, fields: string | undefined): CharterModel {
+function modelOf(path: string, fields: string | undefined): TrainingModel {
   const given: unknown = fields === undefined ? {} : parse(fields);
-  const found = ModelSpec.safeParse({
+  const found = TrainingSpec.safeParse({
     network: 'bench',
     data: { source: { claim: { claimName: CLAIM, path } }, ...(given as object) },
     learning: { waitMilliseconds: MIN_WAIT_MS },
@@ -77,7 +77,7 @@ interface LearnOptions {
 }
 
 /** The accuracy of each validator on the held-out rows. */
-async function learn(model: CharterModel, { updates, ...where }: LearnOptions): Promise<readonly number[]> {
+async function learn(model: TrainingModel, { updates, ...where }: LearnOptions): Promise<readonly number[]> {
   mkdirSync(where.folder);
   await using fleet = await Fleet.start({ validators: VALIDATORS, model, ...where });
   fleet.go(updates);

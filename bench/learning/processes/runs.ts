@@ -1,5 +1,5 @@
-import { ModelSpec } from '../../../src/api/index.ts';
-import type { CharterModel } from '../../../src/membership/index.ts';
+import { TrainingSpec } from '../../../src/api/index.ts';
+import type { TrainingModel } from '../../../src/membership/index.ts';
 import { TASKS, type TaskName } from '../tasks.ts';
 
 /** The shortest allowed time from one exchange to the next, which keeps the CPUs busy. */
@@ -72,7 +72,7 @@ function oneOf<T extends string>(known: readonly T[], word: string | undefined, 
 export const uidOf = (seed: number): string => `b8a7c0de-0000-4000-8000-${String(seed).padStart(12, '0')}`;
 
 /** The Model as in a charter. Certification is off, and what the options do not set has the product's default. */
-export function modelOf(options: ModelOptions): CharterModel {
+export function modelOf(options: ModelOptions): TrainingModel {
   const { task, preset, partition, localSteps, waitMilliseconds, seed = 1, splitSeed } = options;
   const { data, testRows } = TASKS[task];
   return {
@@ -80,7 +80,7 @@ export function modelOf(options: ModelOptions): CharterModel {
     name: task,
     generation: 1,
     probeSeed: 7,
-    spec: ModelSpec.parse({
+    spec: TrainingSpec.parse({
       network: 'bench',
       architecture: { preset },
       data: { ...data, partition, split: { testRows, seed: splitSeed } },

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { fileDigest, filePath, fileUrl, objectName } from '../metadata.ts';
 import { positiveDecimal } from '../quantity.ts';
 import { atMostOne, exactlyOne, integer, withRules } from '../rules.ts';
+import { pretrained } from './pretrained.ts';
 
 /** Predefined architectures. */
 export const PRESETS = ['mlp', 'logistic', 'cnn', 'text', 'pegasos'] as const;
@@ -88,8 +89,8 @@ const from = withRules(
 );
 
 /**
- * The architecture of a model: a preset, a Keras model or its list of layers, or a TensorFlow.js model whose training is continued.
- * The input is the features of one record.
+ * The architecture of a model: a preset, a Keras model or its list of layers, a TensorFlow.js model whose training is continued, or a
+ * pretrained transformer. The input is the features of one record.
  */
 export const architecture = withRules(
   z.object({
@@ -109,6 +110,7 @@ export const architecture = withRules(
       .optional()
       .describe('A sequential or functional model of Keras: the text that model.to_json() returns.'),
     from: from.optional().describe('A TensorFlow.js layers model to start from, with its weights.'),
+    pretrained: pretrained.optional().describe('A pretrained transformer from a hub or a volume.'),
     vocabulary: integer(2, 10_000_000)
       .optional()
       .describe('For preset: text. Number of tokens. Features are token ids from 0 to vocabulary - 1.'),
@@ -126,6 +128,13 @@ export const architecture = withRules(
       says: 'architecture.keras cannot be used with preset, layers or from: remove one of them.',
       at: '.keras',
       holds: (self) => self.keras === undefined || (self.preset ?? self.layers ?? self.from) === undefined,
+    },
+    {
+      cel: '!has(self.pretrained) || !(has(self.preset) || has(self.layers) || has(self.keras) || has(self.from))',
+      says: 'architecture.pretrained cannot be used with preset, layers, keras or from: remove one of them.',
+      at: '.pretrained',
+      holds: (self) =>
+        self.pretrained === undefined || (self.preset ?? self.layers ?? self.keras ?? self.from) === undefined,
     },
     {
       cel: `has(self.vocabulary) == (has(self.preset) && self.preset == 'text')`,

@@ -118,6 +118,14 @@ export const data = withRules(
         'Label column of a table: its name, "first", "last", or its number in quotes, from "1" on. Default: a column named label, ' +
           'class, target or y if its values fit, else the last one. For npz: name of the array of labels.',
       ),
+    text: z
+      .array(z.string().min(1).max(253))
+      .min(1)
+      .max(16)
+      .optional()
+      .describe(
+        'Columns of a table with raw text, for architecture.pretrained. They are joined in this order, and other columns are not used.',
+      ),
     ignore: columnNames
       .optional()
       .describe('Columns of a table to leave out: names, "first", "last", or numbers in quotes, from "1" on.'),

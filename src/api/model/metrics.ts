@@ -1,5 +1,5 @@
-/** Tasks that a model can learn. */
-export const TASK_NAMES = ['classification', 'regression'] as const;
+/** Tasks of models. `embedding` and `generation` need a pretrained model. */
+export const TASK_NAMES = ['classification', 'regression', 'embedding', 'generation'] as const;
 export type TaskName = (typeof TASK_NAMES)[number];
 
 /** The metrics of all tasks, and whether a higher or a lower value is better. */
@@ -12,6 +12,7 @@ export const METRICS = {
   rmse: 'lower',
   mae: 'lower',
   r2: 'higher',
+  perplexity: 'lower',
 } as const;
 export type MetricName = keyof typeof METRICS;
 export const METRIC_NAMES = Object.keys(METRICS) as [MetricName, ...MetricName[]];
@@ -23,9 +24,11 @@ export type Metrics = { readonly [Name in MetricName]?: number };
 export const TASK_METRICS: Readonly<Record<TaskName, readonly MetricName[]>> = {
   classification: ['accuracy', 'loss', 'balancedAccuracy', 'f1', 'auc'],
   regression: ['loss', 'rmse', 'mae', 'r2'],
+  embedding: [],
+  generation: ['loss', 'perplexity'],
 };
 
-/** Whether higher values of a metric are better. The best value of such a metric is 1, and that of the others is 0. */
+/** Whether higher values of a metric are better. The best value of such a metric is 1. */
 export const isHigherBetter = (metric: MetricName): boolean => METRICS[metric] === 'higher';
 
 /** An evaluation or a report. Releases up to 0.2.0 report accuracy and loss only. */

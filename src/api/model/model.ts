@@ -4,9 +4,10 @@ import { label, object, plainName } from '../metadata.ts';
 import { DEFAULT_NETWORK, NAME_MAX } from '../names.ts';
 import { immutable, integer, type Transition, text, withRules } from '../rules.ts';
 import { architecture } from './architecture.ts';
-import { data } from './data.ts';
+import { data, type ModelData } from './data.ts';
 import { learning } from './learning.ts';
 import { METRIC_NAMES, type MetricName, TASK_NAMES } from './metrics.ts';
+import { pretrainedRules } from './pretrained-rules.ts';
 import { serving } from './serving.ts';
 import { taskRules } from './task-rules.ts';
 
@@ -55,11 +56,16 @@ export const ModelSpec = withRules(
     task: z
       .enum(TASK_NAMES)
       .optional()
-      .describe('classification: the labels are classes. regression: they are quantities. Default: classification.'),
+      .describe(
+        'classification: the labels are classes. regression: they are quantities. embedding: a vector for each text or image. ' +
+          'generation: a language model. Default: classification.',
+      ),
     architecture: architecture
       .prefault({})
       .describe('Architecture of the model. Default: a small multi-layer perceptron.'),
-    data: data.describe('Data that the model is trained and tested on.'),
+    data: data
+      .optional()
+      .describe('Data that the model is trained and tested on. Without them, a pretrained model is served as it is.'),
     learning: learning.prefault({}).describe('How validators train the model together.'),
     versions: versions.prefault({}).describe('When versions are proposed and certified.'),
     shards: shards.prefault({}).describe('How versions are stored on validators.'),
@@ -67,22 +73,28 @@ export const ModelSpec = withRules(
   }),
   [
     {
-      cel: `!has(self.architecture) || !has(self.architecture.preset) || self.architecture.preset != 'pegasos' || (has(self.data.classes) && self.data.classes == 2)`,
+      cel: `!has(self.architecture) || !has(self.architecture.preset) || self.architecture.preset != 'pegasos' || (has(self.data) && has(self.data.classes) && self.data.classes == 2)`,
       says: 'architecture.preset pegasos supports two classes only: set data.classes to 2, or use preset: logistic.',
       at: '.architecture',
-      holds: (self) => self.architecture.preset !== 'pegasos' || self.data.classes === 2,
+      holds: (self) => self.architecture.preset !== 'pegasos' || self.data?.classes === 2,
     },
     {
-      cel: `!has(self.task) || self.task != 'regression' || !has(self.data.classes)`,
+      cel: `!has(self.task) || self.task != 'regression' || !has(self.data) || !has(self.data.classes)`,
       says: 'data.classes cannot be used with task: regression: remove it.',
       at: '.data.classes',
-      holds: (self) => self.task !== 'regression' || self.data.classes === undefined,
+      holds: (self) => self.task !== 'regression' || self.data?.classes === undefined,
     },
     ...taskRules,
+    ...pretrainedRules,
   ],
   modelTransitions,
 );
 export type ModelSpec = z.output<typeof ModelSpec>;
+
+/** The spec of a model that is trained. Others are pretrained models that are only stored and served. */
+export type TrainingSpec = ModelSpec & { readonly data: ModelData };
+export const isTraining = (spec: ModelSpec): spec is TrainingSpec => spec.data !== undefined;
+export const TrainingSpec = ModelSpec.refine(isTraining, 'data is required for training.');
 
 const count = z.int().min(0);
 /** A measured number as text, such as "0.957". */

@@ -7,11 +7,13 @@ import { type MetricName, TASK_METRICS, type TaskName } from './metrics.ts';
 interface TaskFields {
   readonly task?: TaskName | undefined;
   readonly architecture: Architecture;
-  readonly data: { readonly classes?: number | undefined };
+  readonly data?: { readonly classes?: number | undefined } | undefined;
   readonly learning: Learning;
 }
 
+const IS_CLASSIFICATION = `(!has(self.task) || self.task == 'classification')`;
 const IS_REGRESSION = `(has(self.task) && self.task == 'regression')`;
+const IS_GENERATION = `(has(self.task) && self.task == 'generation')`;
 const HAS_TARGET = '(has(self.learning) && has(self.learning.target))';
 const metricIsOneOf = (names: readonly MetricName[]): string =>
   `(${names.map((name) => `self.learning.target.metric == '${name}'`).join(' || ')})`;
@@ -26,13 +28,14 @@ const metricFits = (task: TaskName, isTask: string, otherwise: string): Rule<Tas
 
 /** Refuses settings of `learning` that would have no effect with the task or the architecture. */
 export const taskRules: readonly Rule<TaskFields>[] = [
-  metricFits('classification', `!${IS_REGRESSION}`, ', or set task: regression.'),
+  metricFits('classification', IS_CLASSIFICATION, ', or set task: regression.'),
   metricFits('regression', IS_REGRESSION, '. The default is accuracy.'),
+  metricFits('generation', IS_GENERATION, '. The default is accuracy.'),
   {
-    cel: `!${HAS_TARGET} || !${metricIsOneOf(['auc'])} || !has(self.data.classes) || self.data.classes == 2`,
+    cel: `!${HAS_TARGET} || !${metricIsOneOf(['auc'])} || !has(self.data) || !has(self.data.classes) || self.data.classes == 2`,
     says: 'learning.target.metric auc needs two classes: set it to balancedAccuracy or f1.',
     at: '.learning.target.metric',
-    holds: ({ learning, data: { classes = 2 } }) => learning.target?.metric !== 'auc' || classes === 2,
+    holds: ({ learning, data }) => learning.target?.metric !== 'auc' || (data?.classes ?? 2) === 2,
   },
   {
     cel: `!${IS_REGRESSION} || !has(self.learning) || !has(self.learning.classWeights)`,

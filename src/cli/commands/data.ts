@@ -1,7 +1,7 @@
 import { type FileHandle, open, stat } from 'node:fs/promises';
 import { basename, resolve } from 'node:path';
 import { stringify } from 'yaml';
-import { ModelSpec } from '../../api/index.ts';
+import { TrainingSpec } from '../../api/index.ts';
 import { DataError, type DataFile, type Dataset, Refusal, readTable, type TableSpec } from '../../data/index.ts';
 import { type DataSummary, specFor, storedName, summarize } from '../data/describe.ts';
 import { failed, fileReason, usageError } from '../errors.ts';
@@ -86,7 +86,7 @@ function specOf(flags: DataFlags): TableSpec {
   const dialect = flags.dialect && Object.fromEntries(flags.dialect.map((pair) => pair.split(/=(.*)/s, 2)));
   const source = { claim: { claimName: 'data', path: 'data' } };
   const given = { label, format, ignore, categories, missing, missingValues, dialect };
-  const parsed = ModelSpec.safeParse({
+  const parsed = TrainingSpec.safeParse({
     task,
     data: { ...given, source, classes, labels: labels && { file: storedName(basename(labels)) } },
   });

@@ -84,7 +84,7 @@ export async function firstAnswer(pods: readonly string[], question: Question): 
 /** The answer of one validator, or why it has none. */
 async function answerOf(name: string, question: Question): Promise<Answer | string> {
   const { connection, input, apiKey, flags, signal } = question;
-  const { label, ignore, missing, dialect, classes } = question.model.spec.data;
+  const { label, ignore, missing, dialect, classes } = question.model.spec.data ?? {};
   const model = question.model.metadata.name;
   const pod = { transport: connection.transport, namespace: connection.namespace, pod: name };
   for (let attempt = 1; ; attempt++) {

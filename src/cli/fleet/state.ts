@@ -176,7 +176,7 @@ function modelLine(model: Model, shards: readonly ModelShard[]): ModelLine {
     ready: isCurrent && isReady(model),
     converged: converged?.status === 'True',
     task: model.spec.task ?? 'classification',
-    ...optionalField('builtinData', model.spec.data.source.builtin),
+    ...optionalField('builtinData', model.spec.data?.source.builtin),
     mainMetric: mainMetricOf(model.spec),
     metrics: trainingMetricsOf(model),
     ...optionalField('improving', improving === 'Unknown' ? undefined : improving === 'True'),

@@ -8,6 +8,8 @@ export type PlotMetric = MetricName | 'divergence';
 export const DEFAULT_METRICS: Readonly<Record<TaskName, readonly PlotMetric[]>> = {
   classification: ['accuracy', 'loss', 'divergence'],
   regression: ['r2', 'rmse', 'mae', 'divergence'],
+  embedding: [],
+  generation: ['perplexity', 'loss', 'divergence'],
 };
 
 /**

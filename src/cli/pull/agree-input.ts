@@ -47,14 +47,14 @@ export function inputOf(claims: readonly InputClaim[], { spec }: CharterModel): 
   // Validators of release 0.2.0 do not name the number of classes. They train only models whose spec has it.
   const inputs = claims
     .filter(isConsistent)
-    .map(({ schema: _, classes, ...input }) => (spec.data.classes === undefined ? { ...input, classes } : input));
+    .map(({ schema: _, classes, ...input }) => (spec.data?.classes === undefined ? { ...input, classes } : input));
   const agreeing = majorityOf(inputs, claims.length);
   const [input] = agreeing;
   if (input === undefined) return { refusal: 'validators disagree on how the input of the model is scaled' };
   const schemas = claims.flatMap(({ schema }) => (schema !== undefined && fits(schema, input.columns) ? [schema] : []));
   const [schema] = majorityOf(schemas, claims.length);
   const known = { ...(schema === undefined ? {} : { schema }), agreed: agreeing.length, asked: claims.length };
-  const { scale } = spec.data;
+  const { scale } = spec.data ?? {};
   if (scale === undefined) return { input, from: 'validators', ...known };
   return { input: { ...input, scaling: { factor: Math.fround(1 / Number(scale)) } }, from: 'charter', ...known };
 }

@@ -2,8 +2,9 @@
 import { access } from 'node:fs/promises';
 import { join } from 'node:path';
 import { assemble } from '../../chunks/index.ts';
+import { littleEndian } from '../../codec/index.ts';
 import { ModelError } from '../../data/index.ts';
-import { kerasFile, layersModelOf, littleEndian, type ModelDescription, onnxFile } from '../../learning/index.ts';
+import { kerasFile, layersModelOf, type ModelDescription, onnxFile } from '../../learning/index.ts';
 import { failed } from '../errors.ts';
 import { type PulledFile, readChunk, Shards } from './folder.ts';
 import { classNamesOf, json, type PulledVersion } from './model-files.ts';

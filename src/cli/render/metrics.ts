@@ -11,6 +11,7 @@ export const METRIC_LABELS: Readonly<Record<MetricName, string>> = {
   rmse: 'RMSE',
   mae: 'MAE',
   r2: 'R²',
+  perplexity: 'perplexity',
 };
 
 /** A score has three decimals, and an error three significant digits. */

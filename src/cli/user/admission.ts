@@ -37,7 +37,7 @@ export function checkName(name: string): void {
 
 /** @throws CommandError if the Model does not accept data from users */
 export function checkAcceptsUsers({ model, where }: ModelConnection): void {
-  if (model.spec.data.users !== undefined) return;
+  if (model.spec.data?.users !== undefined) return;
   const { name } = model.metadata;
   throw failed(
     `Model ${name} does not accept data from users.`,

@@ -1,5 +1,5 @@
+import type { OnnxNode, OnnxTensor } from '../../graph/index.ts';
 import type { Shape } from '../model/graph-layer.ts';
-import type { OnnxNode, OnnxTensor } from './onnx-protobuf.ts';
 
 /** Collects the nodes and constants of an ONNX graph. Methods take and return the names of values. */
 export class OnnxBuilder {

@@ -1,10 +1,10 @@
 /** What the converters of layers to ONNX share: their arguments, weights, activations and masks. */
 import { ModelError } from '../../data/index.ts';
+import { ONNX_TYPES } from '../../graph/index.ts';
 import type { Shape } from '../model/graph-layer.ts';
 import type { Json } from '../model/layer-json.ts';
 import type { WeightedLayer } from './complete-graph.ts';
 import type { OnnxBuilder } from './onnx-builder.ts';
-import { ONNX_TYPES } from './onnx-protobuf.ts';
 
 /** Adds the nodes of a layer and returns its output. @param x the first input @param input its shape, without the batch dimension */
 export type Converter = (onnx: OnnxBuilder, layer: WeightedLayer, x: string, input: Shape) => string;

@@ -2,10 +2,11 @@
  * LSTM and GRU in ONNX, as a Scan over the steps. The operators LSTM and GRU of ONNX lack most activations, and can skip steps only
  * at the end of a sequence, while a mask may skip any.
  */
+
+import type { OnnxValue } from '../../graph/index.ts';
 import type { WeightedLayer } from './complete-graph.ts';
 import { OnnxBuilder } from './onnx-builder.ts';
 import { activate, type Converter, maskOf, valuesOf, weight } from './onnx-layer.ts';
-import type { OnnxValue } from './onnx-protobuf.ts';
 
 /** Returns the next states, of which the first is the output. @param x the input of the step, times the kernel, plus the bias */
 type Cell = (onnx: OnnxBuilder, layer: WeightedLayer, x: string, states: readonly string[]) => readonly string[];

@@ -1,9 +1,10 @@
 /** Convolutions, pooling and padding in ONNX, whose operators have the channels first. */
+
+import type { OnnxNode } from '../../graph/index.ts';
 import { product, type Shape } from '../model/graph-layer.ts';
 import type { WeightedLayer } from './complete-graph.ts';
 import type { OnnxBuilder } from './onnx-builder.ts';
 import { activate, type Converter, maskOf, valuesOf, weight } from './onnx-layer.ts';
-import type { OnnxNode } from './onnx-protobuf.ts';
 
 const hasChannelsFirst = ({ config }: WeightedLayer): boolean => config.data_format === 'channels_first';
 

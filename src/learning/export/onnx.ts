@@ -1,10 +1,10 @@
 /** Writes a model as an ONNX file with standard operators. */
 import { ModelError } from '../../data/index.ts';
+import { encodeOnnx, ONNX_TYPES, type OnnxValue } from '../../graph/index.ts';
 import type { Shape } from '../model/graph-layer.ts';
 import { completeGraph, type ExportedModel, FEATURES, type WeightedLayer } from './complete-graph.ts';
 import { OnnxBuilder } from './onnx-builder.ts';
 import { activate, type Converter, valuesOf, weight, withWeight } from './onnx-layer.ts';
-import { encodeOnnx, ONNX_TYPES, type OnnxValue } from './onnx-protobuf.ts';
 import { recurrent } from './onnx-recurrent.ts';
 import { convolution, flatten, globalPooling, pooling, zeroPadding } from './onnx-spatial.ts';
 

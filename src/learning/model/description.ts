@@ -1,5 +1,12 @@
 import { z } from 'zod';
-import { type Architecture, type ModelSpec, ModelSpec as Spec, TASK_NAMES, type TaskName } from '../../api/index.ts';
+import {
+  type Architecture,
+  type ModelData,
+  type ModelSpec,
+  ModelSpec as Spec,
+  TASK_NAMES,
+  type TaskName,
+} from '../../api/index.ts';
 import { MalformedError } from '../../codec/index.ts';
 import { type InputScaling, type TableSchema, tableSchema } from '../../data/index.ts';
 import type { ModelInput, TargetScaling } from '../types.ts';
@@ -36,13 +43,13 @@ const descriptionSchema: z.ZodType<ModelDescription> = z.object({
 
 /** Describes the model that a learner trains. The result is plain JSON, and equal on all validators with the same spec and data. */
 export function describeModel(
-  spec: Pick<ModelSpec, 'task' | 'architecture'> & { readonly data: Pick<ModelSpec['data'], 'classes'> },
+  spec: Pick<ModelSpec, 'task' | 'architecture'> & { readonly data?: Pick<ModelData, 'classes'> | undefined },
   { layers, classes, columns, shape, scaling, schema, targetScaling }: ModelInput,
 ): ModelDescription {
   const description = {
     task: spec.task ?? 'classification',
     architecture: layers === undefined ? spec.architecture : { layers },
-    classes: classes ?? spec.data.classes ?? 0,
+    classes: classes ?? spec.data?.classes ?? 0,
     columns,
     shape,
     scaling,

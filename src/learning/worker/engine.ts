@@ -118,7 +118,7 @@ export class Engine {
     const { train, validation } = heldOutRows(withProgress(shared, options), split.train, spec);
     if (validation.length > 0) {
       const sample = new Sample(shared, validation, this.#scaling);
-      const lossOf = (weights: Float32Array): number => evaluator.validationLoss(weights, sample);
+      const lossOf = (weights: Float32Array): number => evaluator.evaluate(weights, sample).loss;
       const weights = new BestWeights({ lossOf, rows: sample.size, batchSize: spec.learning.batchSize });
       this.#validation = { sample, weights };
     }
@@ -248,7 +248,7 @@ export class Engine {
 
   validate(snapshot?: Snapshot): number | undefined {
     const weights = snapshot === undefined ? this.#participant.average : this.#flat(snapshot);
-    return this.#validation && this.#evaluator.validationLoss(weights, this.#validation.sample);
+    return this.#validation && this.#evaluator.evaluate(weights, this.#validation.sample).loss;
   }
 
   best(limit: number): ValidatedSnapshot | undefined {

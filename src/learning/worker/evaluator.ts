@@ -36,11 +36,6 @@ export class Evaluator {
     return this.#measure(sample);
   }
 
-  /** The loss by which the best weights are chosen. */
-  validationLoss(weights: Float32Array, sample: Sample): number {
-    return this.evaluate(weights, sample).loss;
-  }
-
   #measure(sample: Sample, meter?: Meter): Evaluation {
     const { task } = this.#compiled;
     let loss = 0;

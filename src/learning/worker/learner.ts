@@ -3,6 +3,7 @@ import { Worker } from 'node:worker_threads';
 import { toError } from '../../base/index.ts';
 import type { DataProgress } from '../../data/index.ts';
 import { StallTimer } from '../../data/index.ts';
+import { switchOffTelemetry } from '../../graph/index.ts';
 import { LearnerStoppedError } from '../errors.ts';
 import type { BackendName, Learner, LearnerInit, LearnerLog, ModelInput } from '../types.ts';
 import {
@@ -47,6 +48,7 @@ export function createLearner(init: LearnerInit, startThread = startWorker): Lea
 }
 
 function startWorker(name: string, workerData: WorkerOptions): TrainingThread {
+  switchOffTelemetry();
   // The worker has the extension of this file: .ts as source, .js when compiled.
   const extension = import.meta.url.endsWith('.ts') ? 'ts' : 'js';
   return new Worker(new URL(`./worker.${extension}`, import.meta.url), {

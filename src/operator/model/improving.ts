@@ -1,4 +1,12 @@
-import { type Condition, DEFAULT_PATIENCE, findCondition, REASONS, type ServingPolicy } from '../../api/index.ts';
+import {
+  type Condition,
+  findCondition,
+  hasValidationRows,
+  isPlateau,
+  patienceOf,
+  REASONS,
+  type ServingPolicy,
+} from '../../api/index.ts';
 import { median } from '../../trust/index.ts';
 import type { Model } from '../kinds.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
@@ -27,14 +35,11 @@ export function improvingCondition(
   majority: FindMajority,
   isOutdated: boolean,
 ): DesiredCondition | undefined {
-  const { data, learning } = model.spec;
-  const { earlyStopping } = learning;
-  if (policy.kind === 'latest' && earlyStopping === undefined && data.split.validationRows === undefined)
-    return undefined;
-  const patience = earlyStopping?.patience ?? DEFAULT_PATIENCE;
+  const { spec } = model;
+  if (!hasValidationRows(spec, policy)) return undefined;
   const found = majority(({ certified, best }) => {
     if (certified === undefined) return undefined;
-    return best === undefined ? 'unknown' : certified.age - best.updates >= patience ? 'plateau' : 'improving';
+    return best === undefined ? 'unknown' : isPlateau(spec, certified.age, best) ? 'plateau' : 'improving';
   });
   if (found === undefined && !isOutdated && findCondition(model, 'Improving') !== undefined)
     return unchangedCondition(model, 'Improving');
@@ -42,11 +47,12 @@ export function improvingCondition(
   const updates = median(found.reports.map(({ report, weight }) => ({ value: report.best?.updates ?? 0, weight })));
   const best = `The best version so far has ${Math.round(updates)} updates.`;
   if (found.claim === 'improving') return trueCondition('Improving', REASONS.Reconciled, best);
-  const advice = earlyStopping === undefined ? ' To stop training at this point, set learning.earlyStopping: {}.' : '';
+  const advice =
+    spec.learning.earlyStopping === undefined ? ' To stop training at this point, set learning.earlyStopping: {}.' : '';
   return falseCondition(
     'Improving',
     REASONS.Plateau,
-    `Training has stopped helping: the loss on the validation rows has not fallen for ${patience} updates or more. ${best}${advice}`,
+    `Training has stopped helping: the loss on the validation rows has not fallen for ${patienceOf(spec)} updates or more. ${best}${advice}`,
   );
 }
 

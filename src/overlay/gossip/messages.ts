@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { METRIC_NAMES, type Metrics } from '../../api/index.ts';
+import { BaseVersion, METRIC_NAMES, type Metrics, PretrainedPin } from '../../api/index.ts';
 import { bytesUpTo, decodeChecked, encodeChecked } from '../../codec/index.ts';
 import { cidText, count, nameText, peerIdText, uidText } from '../../membership/index.ts';
 import { MAX_GOSSIP_BYTES } from '../limits.ts';
@@ -32,6 +32,16 @@ export interface ProblemReport {
   readonly message: string;
 }
 
+/** How far a validator has got with the pretrained base of a model. */
+export interface PretrainedReport {
+  /** The files that it has found on the hub or in the claim. Sent only while the charter has no pin. */
+  readonly pin?: PretrainedPin;
+  /** Present while it gets the files. */
+  readonly download?: { readonly from: 'hub' | 'claim' | 'peers'; readonly bytes: number; readonly of: number };
+  /** The version with the pinned files, once it has checked all of them against their hashes. */
+  readonly base?: BaseVersion;
+}
+
 /** State of one model on one validator. Numbers that are not known yet are null, because DAG-CBOR has no NaN. */
 export interface ModelReport {
   readonly uid: string;
@@ -52,6 +62,7 @@ export interface ModelReport {
   readonly pinned?: VersionReport;
   /** CID of the version that answers requests here, or `training` for the weights in training. Absent if none can. */
   readonly serves?: string;
+  readonly pretrained?: PretrainedReport;
   readonly problem?: ProblemReport;
   /** How far its data are read, while it is being loaded: `reading train.csv, 40 %`. */
   readonly loading?: string;
@@ -144,6 +155,12 @@ const metrics = z.object(Object.fromEntries(METRIC_NAMES.map((name) => [name, z.
 
 const version = z.object({ cid: cidText, age: count, updates: count, metrics: metrics.exactOptional() });
 
+const pretrained = z.object({
+  pin: PretrainedPin.exactOptional(),
+  download: z.object({ from: z.enum(['hub', 'claim', 'peers']), bytes: count, of: count }).exactOptional(),
+  base: BaseVersion.exactOptional(),
+});
+
 const held = z
   .object({ model: uidText, cid: cidText, chunks: count, bitmap: bytesUpTo(reportLimits.bitmapBytes) })
   .refine((h) => h.bitmap.byteLength === Math.ceil(h.chunks / 8), 'the bitmap does not have one bit for each chunk');
@@ -173,6 +190,7 @@ const report = z.object({
         best: version.exactOptional(),
         pinned: version.exactOptional(),
         serves: z.union([cidText, z.literal('training')]).exactOptional(),
+        pretrained: pretrained.exactOptional(),
         problem: problem.exactOptional(),
         loading: z.string().max(reportLimits.loading).exactOptional(),
         notes: z.array(z.string().max(reportLimits.note)).max(reportLimits.notes).exactOptional(),

@@ -11,6 +11,7 @@ const METRICS: Readonly<Record<MetricName, { readonly label: string; readonly is
   r2: { label: 'R²', isScore: true },
   rmse: { label: 'RMSE', isScore: false },
   mae: { label: 'MAE', isScore: false },
+  perplexity: { label: 'perplexity', isScore: false },
   loss: { label: 'loss', isScore: false },
 };
 

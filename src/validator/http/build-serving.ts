@@ -12,6 +12,7 @@ import {
 } from '../../serving/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import type { ModelTasks } from '../learn/model-tasks.ts';
+import type { BaseSource } from '../pretrained/types.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import type { StoredVersions } from '../versions/stored-versions.ts';
 
@@ -32,6 +33,7 @@ export function buildServing(
   { backend, overlay, roster, neighbours, metrics, world, log }: ValidatorContext,
   versions: Pick<StoredVersions, 'list' | 'served' | 'read'>,
   tasks: Pick<ModelTasks, 'get'>,
+  _bases: BaseSource,
 ): Serving {
   const models = () => overlay.charter?.models ?? [];
   const stored = storeOf(versions);

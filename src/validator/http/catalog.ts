@@ -190,7 +190,7 @@ export class Catalog {
   }
 
   #taskOf(model: CharterModel): string {
-    return taskOf(model, model.spec.data.classes ?? this.#options.task(model.uid)?.learner?.input?.classes);
+    return taskOf(model, model.spec.data?.classes ?? this.#options.task(model.uid)?.learner?.input?.classes);
   }
 
   /** The newest certified version that this validator knows, else the newest that others report. */
@@ -253,7 +253,7 @@ const searchText = (model: CharterModel, task: string): string =>
 
 /** What the model does. @param classes undefined until they are counted in the data */
 function taskOf({ spec }: CharterModel, classes: number | undefined): string {
-  const { source } = spec.data;
+  const { source = {} } = spec.data ?? {};
   // Of a URL the last part of its path only: user name, password and query may be secret.
   const file = URL.parse(source.url ?? '')
     ?.pathname.split('/')

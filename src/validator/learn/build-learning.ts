@@ -1,6 +1,8 @@
 import { CheckpointStore } from '../../learning/index.ts';
 import { trustInModels } from '../../trust/index.ts';
 import { encodeLearn, LEARN_PROTOCOL } from '../member-protocols.ts';
+import type { BaseSource } from '../pretrained/types.ts';
+import type { Chunks } from '../replicas/build-chunks.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import type { UserRows } from '../users/index.ts';
 import type { Versions } from '../versions/versions.ts';
@@ -24,14 +26,15 @@ export interface Learning {
 export interface LearningLinks {
   readonly versions: () => Pick<Versions, 'catchUp' | 'advance' | 'latest' | 'stored' | 'reports'>;
   readonly userRows: Pick<UserRows, 'of' | 'dropInvalid'>;
+  readonly bases: BaseSource;
+  readonly chunks: Chunks;
 }
 
 export function buildLearning(context: ValidatorContext, links: LearningLinks): Learning {
   const { state, overlay, roster, neighbours, world, log } = context;
   const hasStopped = (uid: string): boolean => {
     const task = tasks.get(uid);
-    if (task?.model.spec.learning.earlyStopping === undefined) return false;
-    return stopsEarly(task.model.spec, task.run, links.versions().stored.newest(uid)?.manifest);
+    return task !== undefined && stopsEarly(task.model.spec, task.run, links.versions().stored.newest(uid)?.manifest);
   };
   const options = modelTaskOptions(context, links, (uid) => pause.isPaused(uid) || hasStopped(uid));
   const tasks: ModelTasks = new ModelTasks((model, slot) => new ModelTask(model, slot, options), log);

@@ -1,4 +1,4 @@
-import type { ModelSpec } from '../../api/index.ts';
+import { isPlateau, type ModelSpec } from '../../api/index.ts';
 import { deepEqual } from '../../base/index.ts';
 import type { Manifest } from '../../chunks/index.ts';
 import type { TrainingRun } from './training-run.ts';
@@ -7,12 +7,9 @@ import type { TrainingRun } from './training-run.ts';
  * Whether training stops early: the newest certified version is `patience` updates past the best weights. Only certified facts count,
  * so all validators stop together. After a change of spec or data, training goes on at least until the next version.
  */
-export function stopsEarly(
-  { learning: { earlyStopping } }: ModelSpec,
-  run: TrainingRun | undefined,
-  newest: Manifest | undefined,
-): boolean {
-  if (earlyStopping === undefined || newest?.v !== 2 || !deepEqual(newest.sha256, run?.sha256)) return false;
+export function stopsEarly(spec: ModelSpec, run: TrainingRun | undefined, newest: Manifest | undefined): boolean {
+  if (spec.learning.earlyStopping === undefined || newest?.v !== 2 || !deepEqual(newest.sha256, run?.sha256))
+    return false;
   const best = newest.validationLoss === undefined ? newest.best : newest;
-  return best !== undefined && newest.age - best.updates >= earlyStopping.patience;
+  return best !== undefined && isPlateau(spec, newest.age, best);
 }

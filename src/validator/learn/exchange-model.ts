@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
 import { createRouting, type Learner, type MergeOutcome, STEADY, TokenAccount } from '../../learning/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
+import type { TrainingModel } from '../../membership/index.ts';
 import type { ValidatorMetrics } from '../report/metrics.ts';
 import type { Deliveries } from './deliveries.ts';
 import { ExchangeLoop } from './exchange-loop.ts';
@@ -17,7 +17,7 @@ export interface NeighbourOptions {
   readonly trust: (peer: string) => number;
   /** What the other validators report of a model's age. */
   readonly ages: (uid: string) => readonly number[];
-  readonly send: (peer: string, model: CharterModel, message: Uint8Array, signal: AbortSignal) => Promise<void>;
+  readonly send: (peer: string, model: TrainingModel, message: Uint8Array, signal: AbortSignal) => Promise<void>;
   /** A neighbour's model was scored on the reference set. */
   readonly judged: (peer: string, gain: number) => void;
   /** Whether training of a model is paused. */
@@ -43,7 +43,7 @@ export interface ExchangeEvents {
 
 /** The loop that trains a model and exchanges it with neighbours, as its spec says; counted in the metrics. */
 export function exchangeLoopOf(
-  model: CharterModel,
+  model: TrainingModel,
   learner: Learner,
   options: NeighbourOptions,
   { deliveries, log, merged, updated }: ExchangeEvents,

@@ -10,7 +10,7 @@ import {
   type SourceContext,
 } from '../../data/index.ts';
 import { loadStart } from '../../learning/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
+import type { TrainingModel } from '../../membership/index.ts';
 import type { ValidatorOptions } from '../start/options.ts';
 import { DataWatch } from './data-watch.ts';
 import { type Environment, type FileFetcher, fileFetcher } from './fetch-file.ts';
@@ -26,7 +26,7 @@ export interface LoadFilesOptions extends Pick<ValidatorOptions, 'mounts' | 'own
  * @throws DataError, ModelError
  */
 export async function loadFiles(
-  model: CharterModel,
+  model: TrainingModel,
   options: LoadFilesOptions,
   signal: AbortSignal,
 ): Promise<LoadedData> {
@@ -39,7 +39,7 @@ export async function loadFiles(
 }
 
 /** Notices when the shared data of a model change. */
-export function watchFiles(model: CharterModel, options: LoadFilesOptions, monotonic: () => number): DataWatch {
+export function watchFiles(model: TrainingModel, options: LoadFilesOptions, monotonic: () => number): DataWatch {
   const { data } = model.spec;
   const context = { dataDir: dataDirOf(options), mounts: mountsOf(model, options) };
   return new DataWatch({
@@ -59,7 +59,7 @@ const notFetched: SourceContext['fetch'] = () => Promise.reject(new Error('mount
 const dataDirOf = ({ dataDir }: LoadFilesOptions): string =>
   dataDir ?? fileURLToPath(new URL('../../../data', import.meta.url));
 
-function mountsOf({ spec }: CharterModel, { mounts }: LoadFilesOptions): NonNullable<SourceContext['mounts']> {
+function mountsOf({ spec }: TrainingModel, { mounts }: LoadFilesOptions): NonNullable<SourceContext['mounts']> {
   const { configMap, claim } = spec.data.source;
   return {
     ...(configMap === undefined ? {} : { configMap: path.join(mounts, 'configmap', configMap.name) }),
@@ -77,7 +77,7 @@ function openFetcher(env: Environment | undefined): FileFetcher {
 }
 
 async function load(
-  model: CharterModel,
+  model: TrainingModel,
   options: LoadFilesOptions,
   { fetch, signal }: Pick<SourceContext, 'fetch'> & { readonly signal: AbortSignal },
 ): Promise<LoadedData> {

@@ -11,7 +11,7 @@ import {
   type Snapshot,
   TrainingDivergedError,
 } from '../../learning/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
+import type { TrainingModel } from '../../membership/index.ts';
 import type { ModelReport, ProblemReport } from '../../overlay/index.ts';
 import type { Problems } from '../problems.ts';
 import { type DataWatch, POLL_MS } from './data-watch.ts';
@@ -42,12 +42,12 @@ export interface ModelTaskOptions
   extends Omit<StartLearnerOptions, 'resume' | 'onUnusable' | 'onProgress'>,
     NeighbourOptions {
   /** Where checkpoints of the model are kept; asked for once. */
-  readonly checkpoints: (model: CharterModel) => Pick<CheckpointStore, 'save' | 'load'>;
-  readonly loadData: (model: CharterModel, signal: AbortSignal, onProgress: OnDataProgress) => Promise<LoadedData>;
+  readonly checkpoints: (model: TrainingModel) => Pick<CheckpointStore, 'save' | 'load'>;
+  readonly loadData: (model: TrainingModel, signal: AbortSignal, onProgress: OnDataProgress) => Promise<LoadedData>;
   /** Notices changes of the data; absent: they are read only at the start. */
-  readonly watchData?: (model: CharterModel) => DataWatch;
+  readonly watchData?: (model: TrainingModel) => DataWatch;
   /** The newest certified version that neighbours know, if its age is above `age`. */
-  readonly catchUp: (model: CharterModel, age: number, signal: AbortSignal) => Promise<Snapshot | undefined>;
+  readonly catchUp: (model: TrainingModel, age: number, signal: AbortSignal) => Promise<Snapshot | undefined>;
   /** The age has grown; called after every update. */
   readonly aged: (task: ModelTask) => void;
   /** What the other validators report of a model. */
@@ -76,7 +76,7 @@ export interface ModelProgress {
  * again after a while.
  */
 export class ModelTask {
-  readonly model: CharterModel;
+  readonly model: TrainingModel;
   readonly sameData: SameData;
   readonly #options: ModelTaskOptions;
   readonly #log: Logger;
@@ -97,7 +97,7 @@ export class ModelTask {
   #divergedAt: number | undefined;
   #running: Promise<void> = Promise.resolve();
 
-  constructor(model: CharterModel, partition: PartitionSlot, options: ModelTaskOptions) {
+  constructor(model: TrainingModel, partition: PartitionSlot, options: ModelTaskOptions) {
     const { metrics, problems, monotonic } = options;
     this.model = model;
     this.sameData = new SameData(model, options.reports, options.watchData?.(model));

@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
 import type { PartitionSlot } from '../../data/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
+import type { TrainingModel } from '../../membership/index.ts';
 import type { ModelTask } from './model-task.ts';
 
 /** The part of a task that is used here. */
@@ -11,14 +11,14 @@ type Task = Pick<ModelTask, 'model' | 'start' | 'stop' | 'repartition'>;
  * tasks stop, only the newest is followed.
  */
 export class ModelTasks<T extends Task = ModelTask> {
-  readonly #make: (model: CharterModel, slot: PartitionSlot) => T;
+  readonly #make: (model: TrainingModel, slot: PartitionSlot) => T;
   readonly #log: Logger;
   readonly #tasks = new Map<string, T>();
-  #wanted: { readonly models: readonly CharterModel[]; readonly slot: PartitionSlot } | undefined;
+  #wanted: { readonly models: readonly TrainingModel[]; readonly slot: PartitionSlot } | undefined;
   #queue: Promise<void> = Promise.resolve();
   #stopped = false;
 
-  constructor(make: (model: CharterModel, slot: PartitionSlot) => T, log: Logger) {
+  constructor(make: (model: TrainingModel, slot: PartitionSlot) => T, log: Logger) {
     this.#make = make;
     this.#log = log;
   }
@@ -32,7 +32,7 @@ export class ModelTasks<T extends Task = ModelTask> {
   }
 
   /** Starts, restarts (if the spec changed) and stops tasks until they are those of the charter. */
-  follow(models: readonly CharterModel[], slot: PartitionSlot): Promise<void> {
+  follow(models: readonly TrainingModel[], slot: PartitionSlot): Promise<void> {
     this.#wanted = { models, slot };
     this.#queue = this.#queue
       .then(() => this.#follow())

@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
 import { judgeTarget, type MetricName, meets, metricOf, type TargetState } from '../../api/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
+import type { TrainingModel } from '../../membership/index.ts';
 import type { ModelReport, Report } from '../../overlay/index.ts';
 import type { ModelTask } from './model-task.ts';
 import type { SameData } from './same-data.ts';
@@ -18,7 +18,7 @@ export interface TrainingPauseOptions {
   /** Age of the newest certified version of a model. */
   readonly certifiedAge: (uid: string) => number | undefined;
   /** The best version of a model; undefined if versions are not compared. */
-  readonly best?: (model: CharterModel) => ModelReport['best'];
+  readonly best?: (model: TrainingModel) => ModelReport['best'];
   /** Milliseconds, never going back. */
   readonly monotonic: () => number;
   readonly log: Logger;
@@ -99,7 +99,7 @@ export class TrainingPause {
   }
 
   /** Ages of the model at the others, if they report one. */
-  #ages({ uid }: CharterModel): readonly number[] {
+  #ages({ uid }: TrainingModel): readonly number[] {
     const { self, members, report } = this.#options;
     return members().flatMap((peer) =>
       peer === self ? [] : (report(peer)?.models.find((model) => model.uid === uid)?.age ?? []),
@@ -107,7 +107,7 @@ export class TrainingPause {
   }
 
   #values(
-    { uid, generation }: CharterModel,
+    { uid, generation }: TrainingModel,
     own: number | undefined,
     metric: MetricName,
   ): readonly (number | null | undefined)[] {

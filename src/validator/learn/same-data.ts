@@ -1,6 +1,6 @@
 import { LABELS } from '../../api/index.ts';
 import { DataError } from '../../data/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
+import type { TrainingModel } from '../../membership/index.ts';
 import type { ModelReport } from '../../overlay/index.ts';
 import { type DataWatch, POLL_MS } from './data-watch.ts';
 import type { LoadedData } from './start-learner.ts';
@@ -13,7 +13,7 @@ import type { LoadedData } from './start-learner.ts';
  * wait report what they have read as well, so the new data win as soon as most validators have read them.
  */
 export class SameData {
-  readonly #model: CharterModel;
+  readonly #model: TrainingModel;
   readonly #reports: (uid: string) => readonly ModelReport[];
   readonly #watch: DataWatch | undefined;
   #digest: string | undefined;
@@ -22,7 +22,7 @@ export class SameData {
    * @param reports what the other validators report of a model
    * @param watch notices changes while the model learns; absent: they are noticed after a restart
    */
-  constructor(model: CharterModel, reports: (uid: string) => readonly ModelReport[], watch?: DataWatch) {
+  constructor(model: TrainingModel, reports: (uid: string) => readonly ModelReport[], watch?: DataWatch) {
     this.#model = model;
     this.#reports = reports;
     this.#watch = watch;

@@ -9,7 +9,7 @@ import {
   type Learner,
   type Snapshot,
 } from '../../learning/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
+import type { TrainingModel } from '../../membership/index.ts';
 import type { Problems } from '../problems.ts';
 import type { ValidatorMetrics } from '../report/metrics.ts';
 
@@ -22,14 +22,14 @@ export interface CheckpointSaverOptions {
 
 /** Saves and loads the checkpoints of one model. A disk that fails does not end learning: it is reported as a problem. */
 export class CheckpointSaver {
-  readonly #model: CharterModel;
+  readonly #model: TrainingModel;
   readonly #options: CheckpointSaverOptions;
   /** The key of its problem. */
   readonly #problemKey: string;
   /** Saves that failed in a row. */
   #failed = 0;
 
-  constructor(model: CharterModel, options: CheckpointSaverOptions) {
+  constructor(model: TrainingModel, options: CheckpointSaverOptions) {
     this.#model = model;
     this.#options = options;
     this.#problemKey = `checkpoint/${model.uid}`;

@@ -8,7 +8,7 @@ import {
   type Snapshot,
   type StartModel,
 } from '../../learning/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
+import type { TrainingModel } from '../../membership/index.ts';
 
 /** The data files of a model, as stored. */
 export interface LoadedData {
@@ -48,7 +48,7 @@ export interface StartLearnerOptions {
  * @throws DataError, ModelError when the spec cannot be run, LearnerStoppedError when aborted
  */
 export async function startLearner(
-  model: CharterModel,
+  model: TrainingModel,
   slot: PartitionSlot,
   loaded: LoadedData,
   options: StartLearnerOptions,

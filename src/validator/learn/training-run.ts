@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { ModelSpec } from '../../api/index.ts';
+import type { TrainingSpec } from '../../api/index.ts';
 import { deepEqual } from '../../base/index.ts';
 import type { Provenance } from '../../chunks/index.ts';
 import { encode } from '../../codec/index.ts';
@@ -10,10 +10,10 @@ import type { LoadedData } from './start-learner.ts';
 export type TrainingRun = Pick<Provenance, 'description' | 'sha256'>;
 
 /** @param dataSha256 see {@link dataSha256Of} */
-export function trainingRunOf(spec: ModelSpec, input: ModelInput, dataSha256: string): TrainingRun {
+export function trainingRunOf(spec: TrainingSpec, input: ModelInput, dataSha256: string): TrainingRun {
   const { task, architecture, data, learning } = spec;
   const { source, sha256, users, partition, ...reading } = data;
-  const { classWeights } = learning as { classWeights?: unknown };
+  const { classWeights } = learning;
   return {
     description: { ...describeModel(spec, input) },
     sha256: {
@@ -31,7 +31,7 @@ export const isComparable = (a: TrainingRun, b: TrainingRun): boolean =>
   deepEqual(a.description, b.description);
 
 /** The digest of the shared data. */
-export function dataSha256Of({ data: spec }: ModelSpec, { digest, data }: LoadedData): string {
+export function dataSha256Of({ data: spec }: TrainingSpec, { digest, data }: LoadedData): string {
   // Only a built-in dataset has neither, and it is in memory.
   const known = digest ?? spec.sha256?.toLowerCase();
   if (known !== undefined) return known;

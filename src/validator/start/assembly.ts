@@ -1,8 +1,10 @@
 import { type ListenAddress, parseListenAddress } from '../../api/index.ts';
 import { ChallengeResponder } from '../../chunks/index.ts';
+import { hasData } from '../../membership/index.ts';
 import { buildServers } from '../http/build-servers.ts';
 import { buildServing } from '../http/build-serving.ts';
 import { buildLearning, type Learning } from '../learn/build-learning.ts';
+import { buildBases } from '../pretrained/build-bases.ts';
 import { buildChunks } from '../replicas/build-chunks.ts';
 import { DhtAnnouncer } from '../replicas/dht-announcer.ts';
 import { buildReporting, type Reporting } from '../report/build-report.ts';
@@ -44,10 +46,11 @@ export async function assemble(
   // These depend on each other: what is built later is passed as a function.
   const onNews = (): void => reporting.reporter.reportNow();
   const chunks = buildChunks(context, { versions: () => versions, onHeld: onNews }, opened);
-  const learning = buildLearning(context, { versions: () => versions, userRows: users.rows });
+  const bases = buildBases(context);
+  const learning = buildLearning(context, { versions: () => versions, userRows: users.rows, bases, chunks });
   const { tasks, curves } = learning;
   const versions: Versions = buildVersions(context, chunks, { task: (uid) => tasks.get(uid), onCertified: onNews });
-  const serving = buildServing(context, versions.stored, tasks);
+  const serving = buildServing(context, versions.stored, tasks, bases);
   const reporting: Reporting = buildReporting(context, chunks, versions, tasks, serving.serves);
 
   const responder = new ChallengeResponder(state.chunks, overlay.peerId);
@@ -128,7 +131,7 @@ function follow(
     metrics.charterSeq.set(charter.seq);
     const self = all.find(({ peerId }) => peerId === overlay.peerId);
     state.chunks.maxBytes = quotaOf(self?.storage);
-    void tasks.follow(self !== undefined ? charter.models : [], slotOf(all, overlay.peerId));
+    void tasks.follow(self !== undefined ? charter.models.filter(hasData) : [], slotOf(all, overlay.peerId));
   });
   overlay.subscribe('reports', (report, from) => {
     neighbours.onReport(from, report);

@@ -2,7 +2,7 @@ import type { Logger } from 'pino';
 import type { ModelUsers } from '../../api/index.ts';
 import { MalformedError } from '../../codec/index.ts';
 import type { Learner, ModelInput } from '../../learning/index.ts';
-import { type CharterModel, isCurrent, type Member } from '../../membership/index.ts';
+import { hasData, isCurrent, type Member, type TrainingModel } from '../../membership/index.ts';
 import { type Overlay, Refusal } from '../../overlay/index.ts';
 import {
   MAX_USER_PAYLOAD_BYTES,
@@ -43,7 +43,7 @@ export interface UserRequestsOptions {
 
 interface RequestContext {
   readonly member: Member;
-  readonly model: CharterModel;
+  readonly model: TrainingModel;
   readonly terms: ModelUsers;
   readonly learner: Learner;
   readonly input: ModelInput;
@@ -69,7 +69,7 @@ export class UserRequests {
     const { overlay, rows, task } = this.#options;
     return (overlay.charter?.models ?? []).flatMap(({ uid, spec: { data } }) => {
       const columns = task(uid)?.learner?.input?.columns;
-      const hasRoom = data.users && columns && rows.capacity(uid, data.users, '', columns) > 0;
+      const hasRoom = data?.users && columns && rows.capacity(uid, data.users, '', columns) > 0;
       return hasRoom ? [uid] : [];
     });
   }
@@ -155,7 +155,7 @@ export class UserRequests {
     const { overlay, task: taskOf } = this.#options;
     const model = overlay.charter?.models.find((one) => one.uid === uid);
     const task = taskOf(uid);
-    if (model === undefined || task === undefined)
+    if (model === undefined || !hasData(model) || task === undefined)
       throw new Refusal('not-here', 'this validator does not train the model');
     const terms = model.spec.data.users;
     if (terms === undefined)

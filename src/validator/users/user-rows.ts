@@ -8,7 +8,14 @@ import { decodeChecked, encode } from '../../codec/index.ts';
 import { BadInputError, concatLabels } from '../../data/index.ts';
 import { type Disk, isVolumeFull, namesIn, removeIfThere, replaceFile } from '../../disk/index.ts';
 import type { LentRows } from '../../learning/index.ts';
-import { type Charter, type CharterModel, count, currentMembers, peerIdText, uidText } from '../../membership/index.ts';
+import {
+  type Charter,
+  count,
+  currentMembers,
+  peerIdText,
+  type TrainingModel,
+  uidText,
+} from '../../membership/index.ts';
 import { Refusal } from '../../overlay/index.ts';
 import {
   type DataTaken,
@@ -55,7 +62,7 @@ export interface Delivery {
   readonly user: string;
   /** End of the user's membership, unix seconds; 0: none. */
   readonly notAfter: number;
-  readonly model: CharterModel;
+  readonly model: TrainingModel;
   readonly terms: ModelUsers;
   readonly columns: number;
   /** 0 for regression. */
@@ -148,7 +155,7 @@ export class UserRows {
     for (const file of this.#undeleted) if (await this.#removed(disk, file)) this.#undeleted.delete(file);
     const seconds = now() / second;
     const members = charter && currentMembers(charter, seconds);
-    const terms = charter && new Map(charter.models.map(({ uid, spec }) => [uid, spec.data.users]));
+    const terms = charter && new Map(charter.models.map(({ uid, spec }) => [uid, spec.data?.users]));
     const fewer = new Set<string>();
     await this.#drop(({ user, model, since, until }) => {
       const its = terms?.get(model);

@@ -15,7 +15,7 @@ import { DEFAULT_RUNS, modelOf, nameOf, runOf } from '../../../bench/learning/pr
 import { throttle } from '../../../bench/learning/processes/throttle.ts';
 import { UpdateLimiter } from '../../../bench/learning/processes/update-limiter.ts';
 import { trainingShare, utilisationRow } from '../../../bench/learning/processes/utilisation.ts';
-import { ModelSpec } from '../../../src/api/index.ts';
+import { TrainingSpec } from '../../../src/api/index.ts';
 import { readTable } from '../../../src/data/tables.ts';
 
 describe('an update limiter', () => {
@@ -103,7 +103,9 @@ describe('a run', () => {
   it('is a Model with the default settings and without certification', () => {
     const { spec } = modelOf(runOf('mnist/cnn/byLabel'));
     expect(spec.data).toMatchObject({ format: 'idx', classes: 10, partition: 'byLabel', split: { testRows: 1000 } });
-    expect(spec.learning).toEqual(ModelSpec.parse({ data: { source: { builtin: 'digits' }, classes: 10 } }).learning);
+    expect(spec.learning).toEqual(
+      TrainingSpec.parse({ data: { source: { builtin: 'digits' }, classes: 10 } }).learning,
+    );
     expect(spec.versions.everyAge).toBe(1_000_000_000);
   });
 });

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { ModelSpec } from '../../../src/api/index.ts';
+import { TrainingSpec } from '../../../src/api/index.ts';
 import { type DataFlags, data } from '../../../src/cli/commands/data.ts';
 import { fakeIo } from './fake-io.ts';
 
@@ -71,7 +71,7 @@ describe('murmur data', () => {
   it('prints a section that a Model takes', async () => {
     const text = await shown(PETS, { missing: 'drop', dialect: ['decimal=point'] });
     const section = parse(text.slice(text.indexOf('  data:')));
-    expect(ModelSpec.parse(section).data).toMatchObject({
+    expect(TrainingSpec.parse(section).data).toMatchObject({
       source: { configMap: { name: 'train', key: 'train.csv' } },
       label: 'kind',
       classes: 2,
@@ -91,7 +91,7 @@ describe('murmur data', () => {
     });
     const text = await shown(houses, { task: 'regression', missingValues: [] });
     expect(text).toContain('price: from 99.9 to 200.1, mean 150');
-    const spec = ModelSpec.parse(parse(text.slice(text.indexOf('  task:'))));
+    const spec = TrainingSpec.parse(parse(text.slice(text.indexOf('  task:'))));
     expect([spec.task, spec.data.classes, spec.data.missingValues]).toEqual(['regression', undefined, []]);
     await expect(shown(houses)).rejects.toThrow('set task to regression');
   });

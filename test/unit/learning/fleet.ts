@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { ModelSpec } from '../../../src/api/index.ts';
+import { TrainingSpec } from '../../../src/api/index.ts';
 import { seeded } from '../../../src/base/random.ts';
 import type { Dataset } from '../../../src/data/dataset.ts';
 import { memorySource } from '../../../src/data/files/byte-source.ts';
@@ -32,7 +32,7 @@ export const featuresOf = (table: Dataset): Float32Array =>
 export function digitsSpec(
   changes: { data?: object; learning?: object; architecture?: object } = {},
 ): LearnableModelSpec {
-  return ModelSpec.parse({
+  return TrainingSpec.parse({
     architecture: { preset: 'mlp', ...changes.architecture },
     data: { source: { builtin: 'digits' }, classes: 10, scale: '16', ...changes.data },
     learning: changes.learning ?? {},

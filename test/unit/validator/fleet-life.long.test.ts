@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Disk, realDisk } from '../../../src/disk/index.ts';
-import type { CharterModel, Member } from '../../../src/membership/index.ts';
+import type { Member, TrainingModel } from '../../../src/membership/index.ts';
 import { digits, eventually, Flock } from './flock.ts';
 
 /** A disk that has no room while it is told so. */
@@ -24,12 +24,12 @@ describe('the life of a fleet', () => {
   let flock: Flock;
   let birds: Awaited<ReturnType<Flock['hatch']>>[];
   const volume = fillableDisk();
-  const model = (generation: number, spec: Record<string, unknown>): CharterModel => ({ ...digits(spec), generation });
+  const model = (generation: number, spec: Record<string, unknown>): TrainingModel => ({ ...digits(spec), generation });
   const rarely = { versions: { everyAge: 1_000_000, minimumVoters: 2 } };
   const everyThousand = { versions: { everyAge: 1000, minimumVoters: 2 } };
   const often = { versions: { everyAge: 200, minimumVoters: 2 } };
   const members = (of: number): Member[] => birds.slice(0, of).map(({ member }) => member);
-  const charter = (of: number, learned: CharterModel) =>
+  const charter = (of: number, learned: TrainingModel) =>
     flock.charter(
       members(of),
       [learned],
@@ -151,7 +151,7 @@ it('lets new validators hold a version whose signers have left, if the charter n
   await using flock = await Flock.make();
   const birds = await Promise.all([0, 1, 2, 3, 4].map((n) => flock.hatch(`flock-${n}`)));
   const often = { versions: { everyAge: 100, minimumVoters: 2 } };
-  const charter = (of: typeof birds, model: CharterModel) => {
+  const charter = (of: typeof birds, model: TrainingModel) => {
     const members = of.map(({ member }) => member);
     const holders = members.map(({ peerId }) => peerId);
     return flock.charter(members, [model], [{ model: model.uid, index: 0, of: 1, holders }]);

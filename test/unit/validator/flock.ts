@@ -4,15 +4,15 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { pino } from 'pino';
-import { ModelSpec } from '../../../src/api/index.ts';
+import { TrainingSpec } from '../../../src/api/index.ts';
 import {
   type Charter,
-  type CharterModel,
   encodeSignedCharter,
   generateIdentity,
   type Member,
   type Placement,
   signCharter,
+  type TrainingModel,
 } from '../../../src/membership/index.ts';
 import { generateStakeKey, publicKeyOf, type Signer, startSigner } from '../../../src/trust/index.ts';
 import { type RunningValidator, startValidator } from '../../../src/validator/index.ts';
@@ -128,7 +128,7 @@ export class Flock implements AsyncDisposable {
   /** Signs and mounts the next charter. */
   async charter(
     members: readonly Member[],
-    models: readonly CharterModel[],
+    models: readonly TrainingModel[],
     placements: readonly Placement[] = [],
   ): Promise<void> {
     const charter: Charter = {
@@ -169,13 +169,13 @@ async function isFree(port: number): Promise<boolean> {
 }
 
 /** The bundled digits with small chunks and frequent versions. */
-export function digits(overrides: Record<string, unknown> = {}): CharterModel {
+export function digits(overrides: Record<string, unknown> = {}): TrainingModel {
   return {
     uid: 'b8a7c0de-0000-4000-8000-000000000001',
     name: 'digits',
     generation: 1,
     probeSeed: 7,
-    spec: ModelSpec.parse({
+    spec: TrainingSpec.parse({
       network: 'default',
       data: { source: { builtin: 'digits' }, classes: 10, scale: '16' },
       learning: { waitMilliseconds: 50 },

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import { describe, expect, it } from 'vitest';
-import { ModelSpec } from '../../../../src/api/index.ts';
+import { TrainingSpec } from '../../../../src/api/index.ts';
 import type { Dataset } from '../../../../src/data/dataset.ts';
 import { DEFAULT_DATA_LIMITS } from '../../../../src/data/files/limits.ts';
 import { scalingOf, splitRows } from '../../../../src/data/split.ts';
@@ -42,7 +42,7 @@ describe('tables of numbers give exactly the same result as in release 0.1.0', (
     const source = name === 'one with a header' ? { configMap: { name: 'c' } } : { builtin: name };
     // In release 0.1.0 the API server set `label` to `last` by default.
     for (const label of [undefined, 'last']) {
-      const { data } = ModelSpec.parse({ data: { source, classes, label } });
+      const { data } = TrainingSpec.parse({ data: { source, classes, label } });
       const context = { limits: DEFAULT_DATA_LIMITS, scratch: tmpdir() };
       const { shared } = await prepareData({ model: { spec: { data } }, data: bytes }, context);
       expect(digestOf(shared)).toBe(digest);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { ModelSpec } from '../../../../src/api/index.ts';
+import { TrainingSpec } from '../../../../src/api/index.ts';
 import { seeded } from '../../../../src/base/random.ts';
 import { NEUTRAL, ReputationBook } from '../../../../src/trust/index.ts';
 import { digitsSpec, fleet, gossip, leastAccuracy, messageOf, SPAMBASE } from '../fleet.ts';
@@ -85,7 +85,7 @@ describe('gossip learning on the digits, four validators', () => {
 
 describe('gossip learning on Spambase, four validators, logistic regression', () => {
   const spambase = (partition: string) =>
-    ModelSpec.parse({
+    TrainingSpec.parse({
       architecture: { preset: 'logistic' },
       data: { source: { builtin: 'spambase' }, classes: 2, partition, split: { testRows: 461 } },
       learning: { localSteps: 4, optimizer: { learningRate: '0.1' } },

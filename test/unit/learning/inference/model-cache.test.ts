@@ -1,6 +1,6 @@
 import { EventEmitter } from 'node:events';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { ModelSpec } from '../../../../src/api/index.ts';
+import { TrainingSpec } from '../../../../src/api/index.ts';
 import { silent } from '../../../../src/base/index.ts';
 import { BadInputError, type Instance, ModelError } from '../../../../src/data/index.ts';
 import { describeModel, descriptionOf, InferenceUnavailableError, ModelCache } from '../../../../src/learning/index.ts';
@@ -45,7 +45,7 @@ const image = (value: number): number[] => Array.from({ length: 64 }, (_, i) => 
 
 /** A trained engine, and its weights as a manifest would describe them. */
 async function trained(given: object = digits, data: Buffer = DIGITS) {
-  const spec = ModelSpec.parse(given);
+  const spec = TrainingSpec.parse(given);
   const learner = await engine({ spec, data });
   onTestFinished(() => learner.dispose());
   learner.update();

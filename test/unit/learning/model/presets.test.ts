@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { ModelSpec } from '../../../../src/api/index.ts';
+import { TrainingSpec } from '../../../../src/api/index.ts';
 import { seeded } from '../../../../src/base/random.ts';
 import { BadInputError, DataError, ModelError } from '../../../../src/data/errors.ts';
 import { decodeFrame } from '../../../../src/learning/exchange/frame.ts';
@@ -82,7 +82,7 @@ function sentences(count: number): Buffer {
 }
 
 describe('preset text', () => {
-  const spec: LearnableModelSpec = ModelSpec.parse({
+  const spec: LearnableModelSpec = TrainingSpec.parse({
     architecture: { preset: 'text', vocabulary: 200 },
     data: { source: { claim: { claimName: 'texts', path: 'tokens.csv' } }, classes: 3, split: { testRows: 300 } },
     learning: { optimizer: { name: 'adam', learningRate: '0.01' } },
@@ -119,7 +119,7 @@ describe('preset text', () => {
 
 describe('preset pegasos', () => {
   const spec = (lambda?: string, learning: object = {}): LearnableModelSpec =>
-    ModelSpec.parse({
+    TrainingSpec.parse({
       architecture: { preset: 'pegasos', lambda },
       data: { source: { builtin: 'spambase' }, classes: 2, split: { testRows: 461 } },
       learning,
@@ -142,7 +142,7 @@ describe('preset pegasos', () => {
   it('computes the same steps as the paper', async () => {
     // One record (x, y) for each class, one step for each call: w1 = y x / lambda, limited to 1 / sqrt(lambda).
     const data = Buffer.from('3,4,1\n3,4,1\n-3,-4,0\n-3,-4,0\n');
-    const small = ModelSpec.parse({
+    const small = TrainingSpec.parse({
       architecture: { preset: 'pegasos', lambda: '0.01' },
       data: { source: { claim: { claimName: 'c', path: 'x.csv' } }, classes: 2, scale: '1', split: { testRows: 1 } },
       learning: { localSteps: 1, batchSize: 1, compression: { bits: 32 } },
@@ -167,7 +167,7 @@ describe('preset pegasos', () => {
   });
 
   it('is refused for more than two classes', () => {
-    const parsed = ModelSpec.safeParse({
+    const parsed = TrainingSpec.safeParse({
       architecture: { preset: 'pegasos' },
       data: { source: { builtin: 'digits' }, classes: 10 },
     });

@@ -5,7 +5,7 @@ import path from 'node:path';
 import type * as Core from '@tensorflow/tfjs-core';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ModelSpec } from '../../../../src/api/index.ts';
+import { TrainingSpec } from '../../../../src/api/index.ts';
 import { DataError, ModelError } from '../../../../src/data/errors.ts';
 import type { FetchLike } from '../../../../src/data/files/download.ts';
 import { describeModel } from '../../../../src/learning/model/description.ts';
@@ -25,7 +25,7 @@ interface Saved {
 
 const SHA = 'a'.repeat(64);
 const spec = (): LearnableModelSpec =>
-  ModelSpec.parse({
+  TrainingSpec.parse({
     architecture: { from: { url: 'https://example.test/model/model.json', sha256: SHA } },
     data: { source: { builtin: 'digits' }, classes: 10, scale: '16' },
   });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { ModelSpec } from '../../../../src/api/index.ts';
+import { TrainingSpec } from '../../../../src/api/index.ts';
 import { seeded } from '../../../../src/base/index.ts';
 import { classWeightsOf } from '../../../../src/learning/task/class-weights.ts';
 import { taskOf } from '../../../../src/learning/task/tasks.ts';
@@ -44,7 +44,7 @@ describe('a model of a rare class', () => {
   const learnerOf = (learning: object) => {
     const source = { configMap: { name: 'payments', key: 'payments.csv' } };
     const split = { testRows: 800, validationRows: 400 };
-    const spec = ModelSpec.parse({ architecture: { preset: 'logistic' }, data: { source, split }, learning });
+    const spec = TrainingSpec.parse({ architecture: { preset: 'logistic' }, data: { source, split }, learning });
     return engine({ spec, data, partition: { index: 0, of: 1 } });
   };
   const trained = async (learning: object) => {

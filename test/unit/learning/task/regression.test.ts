@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { ModelSpec } from '../../../../src/api/index.ts';
+import { TrainingSpec } from '../../../../src/api/index.ts';
 import { seeded } from '../../../../src/base/index.ts';
 import { describeModel } from '../../../../src/learning/model/description.ts';
 import { targetScalingOf } from '../../../../src/learning/task/regression.ts';
@@ -16,8 +16,8 @@ function tableOf(curve: Curve, seed = 1): Uint8Array {
   return Buffer.from(['a,b,y', ...rows.map(([a, b]) => `${a},${b},${curve(a, b)}`)].join('\n'));
 }
 
-const specOf = (data: object = {}, more: object = {}): ModelSpec =>
-  ModelSpec.parse({
+const specOf = (data: object = {}, more: object = {}): TrainingSpec =>
+  TrainingSpec.parse({
     task: 'regression',
     data: { source: { configMap: { name: 'prices', key: 'prices.csv' } }, split: { testRows: 200 }, ...data },
     ...more,

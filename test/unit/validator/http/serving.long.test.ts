@@ -3,7 +3,7 @@ import { connect } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createLearner } from '../../../../src/learning/index.ts';
-import { apiKeyDigestOf, type CharterModel } from '../../../../src/membership/index.ts';
+import { apiKeyDigestOf, type TrainingModel } from '../../../../src/membership/index.ts';
 import type { World } from '../../../../src/validator/world.ts';
 import { digits, eventually, Flock } from '../flock.ts';
 
@@ -12,7 +12,7 @@ const BODY = JSON.stringify({ instances: [Array.from({ length: 64 }, (_, i) => i
 const learning = { waitMilliseconds: 200 };
 const versions = { everyAge: 100, minimumVoters: 3, keep: 100 };
 const best = digits({ learning, versions, serving: { version: 'best', apiKeySecretRef: { name: 'keys' } } });
-const models: readonly CharterModel[] = [
+const models: readonly TrainingModel[] = [
   { ...best, apiKeyDigest: apiKeyDigestOf(best.uid, KEY) },
   // It has no versions, so a validator without a learner cannot answer for it.
   { ...digits({ learning, versions: { everyAge: 1_000_000 } }), name: 'fresh', uid: best.uid.replace(/1$/, '2') },

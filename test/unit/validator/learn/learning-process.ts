@@ -3,7 +3,7 @@ import { writeSync } from 'node:fs';
 import { flushCompileCache } from 'node:module';
 import { setTimeout as pause } from 'node:timers/promises';
 import { pino } from 'pino';
-import { ModelSpec } from '../../../../src/api/index.ts';
+import { TrainingSpec } from '../../../../src/api/index.ts';
 import { CheckpointStore, createLearner, type Snapshot } from '../../../../src/learning/index.ts';
 import { loadFiles } from '../../../../src/validator/learn/load-files.ts';
 import { ModelTask } from '../../../../src/validator/learn/model-task.ts';
@@ -40,7 +40,7 @@ const model = {
   name: 'killed',
   generation: 1,
   probeSeed: 7,
-  spec: ModelSpec.parse({
+  spec: TrainingSpec.parse({
     // 38 k numbers: a checkpoint of 154 kB.
     architecture: {
       layers: [

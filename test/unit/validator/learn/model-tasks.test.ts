@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
 import type { PartitionSlot } from '../../../../src/data/index.ts';
-import type { CharterModel } from '../../../../src/membership/index.ts';
+import type { TrainingModel } from '../../../../src/membership/index.ts';
 import { ModelTasks } from '../../../../src/validator/learn/model-tasks.ts';
 import { gate, silent } from '../fixtures.ts';
 import { digits } from '../flock.ts';
 
 const slot: PartitionSlot = { index: 0, of: 4 };
-const named = (name: string, generation = 1): CharterModel => ({ ...digits(), uid: name, name, generation });
+const named = (name: string, generation = 1): TrainingModel => ({ ...digits(), uid: name, name, generation });
 
 /** Tasks that write down what is done with them; stopping waits for `stopping`. */
 function tasks(stopping: Promise<void> = Promise.resolve()) {

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import type { CharterModel } from '../../../../src/membership/index.ts';
+import type { TrainingModel } from '../../../../src/membership/index.ts';
 import { TrainingPause } from '../../../../src/validator/learn/pause-training.ts';
 import { silent } from '../fixtures.ts';
 import { digits } from '../flock.ts';
 
-const wanted = (learning: object): CharterModel => {
+const wanted = (learning: object): TrainingModel => {
   const model = digits();
   return { ...model, spec: { ...model.spec, learning: { ...model.spec.learning, ...learning } } };
 };

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, it, onTestFinished } from 'vitest';
 import { CheckpointStore, createLearner } from '../../../../src/learning/index.ts';
-import type { CharterModel } from '../../../../src/membership/index.ts';
+import type { TrainingModel } from '../../../../src/membership/index.ts';
 import { loadFiles } from '../../../../src/validator/learn/load-files.ts';
 import { ModelTask } from '../../../../src/validator/learn/model-task.ts';
 import { ModelTasks } from '../../../../src/validator/learn/model-tasks.ts';
@@ -18,7 +18,7 @@ it('keeps the weights of a model when its strategy is changed', async () => {
   /** Whether exchanges take place; the weights stand still where not. */
   let goesOn = true;
   const parts = {
-    loadData: (which: CharterModel, signal: AbortSignal) => loadFiles(which, { mounts: '' }, signal),
+    loadData: (which: TrainingModel, signal: AbortSignal) => loadFiles(which, { mounts: '' }, signal),
     createLearner,
     backend: 'wasm' as const,
     checkpoints: () => new CheckpointStore(directory),

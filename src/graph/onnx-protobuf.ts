@@ -1,8 +1,8 @@
 /** Encodes a graph of ONNX operators as a ModelProto. Field numbers are those of onnx.proto. It knows nothing of layers. */
-import { littleEndian } from './little-endian.ts';
+import { littleEndian } from '../codec/index.ts';
 
 /** Values of TensorProto.DataType. */
-export const ONNX_TYPES = { float32: 1, int64: 7 } as const;
+export const ONNX_TYPES = { float32: 1, uint8: 2, int32: 6, int64: 7, float16: 10, bfloat16: 16 } as const;
 
 /** An attribute of a node. Plain numbers are integers. */
 export type OnnxAttribute =
@@ -14,6 +14,8 @@ export type OnnxAttribute =
 
 export interface OnnxNode {
   readonly op: string;
+  /** Default: the standard operators. */
+  readonly domain?: string;
   /** Names of values. An empty name leaves out an optional input or output. */
   readonly inputs: readonly string[];
   readonly outputs: readonly string[];
@@ -26,18 +28,30 @@ export interface OnnxTensor {
   readonly data: Float32Array | BigInt64Array;
 }
 
+/** A tensor whose bytes are in another file. */
+export interface ExternalTensor {
+  readonly name: string;
+  readonly type: keyof typeof ONNX_TYPES;
+  readonly shape: readonly number[];
+  /** Path of the file, relative to the model's folder. */
+  readonly location: string;
+  readonly offset: number;
+  readonly length: number;
+}
+
 /** An input or output of the graph. A side that is given as a name may have any size. */
 export interface OnnxValue {
   readonly name: string;
   readonly type: keyof typeof ONNX_TYPES;
-  readonly shape: readonly (number | string)[];
+  /** Absent: it is inferred. */
+  readonly shape?: readonly (number | string)[];
 }
 
 export interface OnnxGraph {
   readonly name: string;
   /** In topological order. */
   readonly nodes: readonly OnnxNode[];
-  readonly initializers: readonly OnnxTensor[];
+  readonly initializers: readonly (OnnxTensor | ExternalTensor)[];
   readonly inputs: readonly OnnxValue[];
   readonly outputs: readonly OnnxValue[];
 }
@@ -46,6 +60,8 @@ export interface OnnxModel {
   readonly irVersion: number;
   /** Version of the standard operators. */
   readonly opset: number;
+  /** Versions of other sets of operators. */
+  readonly domains?: Readonly<Record<string, number>>;
   readonly producer: { readonly name: string; readonly version: string };
   readonly metadata: Readonly<Record<string, string>>;
   readonly graph: OnnxGraph;
@@ -62,24 +78,30 @@ export function encodeOnnx(model: OnnxModel): Uint8Array {
     ...text(3, model.producer.version),
     ...nested(7, graphFields(model.graph)),
     ...nested(8, integer(2, model.opset)),
-    ...Object.entries(model.metadata).flatMap(([key, value]) => nested(14, [...text(1, key), ...text(2, value)])),
+    ...Object.entries(model.domains ?? {}).flatMap(([name, version]) =>
+      nested(8, [...text(1, name), ...integer(2, version)]),
+    ),
+    ...entries(14, model.metadata),
   ]);
 }
 
 const graphFields = (graph: OnnxGraph): Fields => [
   ...graph.nodes.flatMap((node) => nested(1, nodeFields(node))),
   ...text(2, graph.name),
-  ...graph.initializers.flatMap((tensor) => nested(5, tensorFields(tensor))),
+  ...graph.initializers.flatMap((tensor) =>
+    nested(5, 'data' in tensor ? tensorFields(tensor) : externalFields(tensor)),
+  ),
   ...graph.inputs.flatMap((value) => nested(11, valueFields(value))),
   ...graph.outputs.flatMap((value) => nested(12, valueFields(value))),
 ];
 
-const nodeFields = ({ op, inputs, outputs, attributes }: OnnxNode): Fields => [
+const nodeFields = ({ op, domain, inputs, outputs, attributes }: OnnxNode): Fields => [
   ...inputs.flatMap((name) => text(1, name)),
   ...outputs.flatMap((name) => text(2, name)),
   ...text(3, outputs.find((name) => name !== '') ?? op),
   ...text(4, op),
   ...Object.entries(attributes).flatMap(([name, value]) => nested(5, [...text(1, name), ...attributeFields(value)])),
+  ...(domain === undefined ? [] : text(7, domain)),
 ];
 
 /** The value, and its AttributeType in field 20. */
@@ -98,9 +120,20 @@ const tensorFields = ({ name, shape, data }: OnnxTensor): Fields => [
   ...nested(9, [littleEndian(data)]),
 ];
 
+const externalFields = ({ name, type, shape, location, offset, length }: ExternalTensor): Fields => [
+  ...shape.flatMap((side) => integer(1, side)),
+  ...integer(2, ONNX_TYPES[type]),
+  ...text(8, name),
+  ...entries(13, { location, offset: String(offset), length: String(length) }),
+  ...integer(14, 1),
+];
+
 function valueFields({ name, type, shape }: OnnxValue): Fields {
-  const sides = shape.flatMap((side) => nested(1, typeof side === 'string' ? text(2, side) : integer(1, side)));
-  return [...text(1, name), ...nested(2, nested(1, [...integer(1, ONNX_TYPES[type]), ...nested(2, sides)]))];
+  const sides = shape?.flatMap((side) => nested(1, typeof side === 'string' ? text(2, side) : integer(1, side)));
+  return [
+    ...text(1, name),
+    ...nested(2, nested(1, [...integer(1, ONNX_TYPES[type]), ...(sides ? nested(2, sides) : [])])),
+  ];
 }
 
 const WIRE = { varint: 0, bytes: 2, fixed32: 5 } as const;
@@ -112,6 +145,8 @@ const float = (field: number, value: number): Fields => [
   littleEndian(Float32Array.of(value)),
 ];
 const text = (field: number, value: string): Fields => nested(field, [Buffer.from(value)]);
+const entries = (field: number, values: Readonly<Record<string, string>>): Fields =>
+  Object.entries(values).flatMap(([key, value]) => nested(field, [...text(1, key), ...text(2, value)]));
 const nested = (field: number, fields: Fields): Fields => [
   tag(field, WIRE.bytes),
   varint(fields.reduce((sum, { length }) => sum + length, 0)),

@@ -1,0 +1,102 @@
+import { z } from 'zod';
+import { filePath, fileUrl, objectName } from '../metadata.ts';
+import { exactlyOne, integer, text, withRules } from '../rules.ts';
+
+export const DEFAULT_HUB = 'https://huggingface.co';
+
+const lora = z.object({
+  rank: integer(1, 128).describe('Rank of the adapters, r in peft.'),
+  alpha: integer(1, 1024).optional().describe('Adapters are scaled by alpha / rank. Default: twice the rank.'),
+  targetModules: z
+    .array(z.string().min(1).max(64))
+    .min(1)
+    .max(16)
+    .optional()
+    .describe('Linear layers that get adapters, by the end of their names, as in peft. Default: as in peft.'),
+});
+export type Lora = z.output<typeof lora>;
+
+/** A transformer with its weights, in the format of Hugging Face. */
+export const pretrained = withRules(
+  z.object({
+    hub: text(
+      /^[A-Za-z0-9][-._A-Za-z0-9]*(\/[A-Za-z0-9][-._A-Za-z0-9]*)?$/,
+      200,
+      'architecture.pretrained.hub must be the name of a repository, such as sentence-transformers/all-MiniLM-L6-v2.',
+    )
+      .optional()
+      .describe('A repository on the hub, such as sentence-transformers/all-MiniLM-L6-v2.'),
+    claim: z
+      .object({
+        claimName: objectName('architecture.pretrained.claim.claimName').describe('The PersistentVolumeClaim.'),
+        path: filePath('architecture.pretrained.claim.path', 'models/minilm')
+          .optional()
+          .describe('Path of the folder with config.json in the volume. Default: the root of the volume.'),
+      })
+      .optional()
+      .describe('A folder that save_pretrained has written, in a PersistentVolumeClaim that all validators can mount.'),
+    revision: z
+      .string()
+      .min(1)
+      .max(128)
+      .optional()
+      .describe('Branch, tag or commit of the repository. It is resolved once. Default: main.'),
+    endpoint: fileUrl('architecture.pretrained.endpoint')
+      .optional()
+      .describe(`URL of the hub, or of a mirror. Default: ${DEFAULT_HUB}.`),
+    tokenSecretRef: z
+      .object({
+        name: objectName('architecture.pretrained.tokenSecretRef.name').describe('The Secret.'),
+        key: text(/^[-._A-Za-z0-9]+$/, 253, 'architecture.pretrained.tokenSecretRef.key must be a key of the Secret.')
+          .default('token')
+          .describe('Key of the token in the Secret.'),
+      })
+      .optional()
+      .describe('An access token of the hub, for gated and private repositories.'),
+    quantize: z.enum(['int8']).optional().describe('Serves the linear layers with 8-bit weights. Needs onnxruntime.'),
+    lora: lora.optional().describe('Trains LoRA adapters. Without it, only a head is trained on frozen embeddings.'),
+  }),
+  [
+    exactlyOne(['hub', 'claim'], 'architecture.pretrained must set exactly one of hub and claim.'),
+    {
+      cel: 'has(self.hub) || !(has(self.revision) || has(self.endpoint) || has(self.tokenSecretRef))',
+      says: 'architecture.pretrained takes revision, endpoint and tokenSecretRef only with hub: remove them.',
+      holds: (self) => self.hub !== undefined || (self.revision ?? self.endpoint ?? self.tokenSecretRef) === undefined,
+    },
+  ],
+);
+export type Pretrained = z.output<typeof pretrained>;
+
+/** A pin must fit into a validator's report. */
+export const MAX_PRETRAINED_FILES = 48;
+
+const pinnedFile = z.object({
+  path: z.string().min(1).max(128).describe('Path in the repository.'),
+  bytes: z.int().min(0).describe('Size in bytes.'),
+  digest: z
+    .string()
+    .max(72)
+    .regex(/^(sha256:[0-9a-f]{64}|gitsha1:[0-9a-f]{40})$/)
+    .describe('SHA-256 of the file, or its object name in git if the hub does not list that.'),
+});
+export type PinnedFile = z.output<typeof pinnedFile>;
+
+/** The exact files of a pretrained model. Validators accept no others. */
+export const PretrainedPin = z.object({
+  commit: z.string().max(64).exactOptional().describe('Commit of the repository. Absent for a claim.'),
+  license: z.string().max(64).exactOptional().describe('License that the model card names.'),
+  files: z.array(pinnedFile).min(1).max(MAX_PRETRAINED_FILES).describe('The files that are used, sorted by path.'),
+});
+export type PretrainedPin = z.output<typeof PretrainedPin>;
+
+/** The version that holds the files of a pretrained model. Trained versions name it as their base. */
+export const BaseVersion = z.object({
+  cid: z.string().max(128).describe('CID of the version.'),
+  bytes: z.int().min(0).describe('Size in bytes.'),
+  chunks: z.int().min(0).describe('Number of chunks.'),
+  layerStarts: z
+    .array(z.int().min(0))
+    .max(256)
+    .describe('Index of the first chunk of each layer, in ascending order. Shards are cut there.'),
+});
+export type BaseVersion = z.output<typeof BaseVersion>;

@@ -1,0 +1,18 @@
+import { DEFAULT_PATIENCE, type Learning } from './learning.ts';
+import type { ServingPolicy } from './serving.ts';
+
+interface ValidatedSpec {
+  readonly learning: Pick<Learning, 'earlyStopping'>;
+  readonly data?: { readonly split: { readonly validationRows?: number | undefined } } | undefined;
+}
+
+/** Whether rows are held out for validation. A model that serves its latest weights has none, unless it asks for them or stops early. */
+export const hasValidationRows = ({ data, learning }: ValidatedSpec, policy: ServingPolicy): boolean =>
+  data !== undefined &&
+  (policy.kind !== 'latest' || learning.earlyStopping !== undefined || data.split.validationRows !== undefined);
+
+export const patienceOf = ({ learning }: ValidatedSpec): number => learning.earlyStopping?.patience ?? DEFAULT_PATIENCE;
+
+/** Whether the newest certified version, of this age, is `patience` updates past the best weights. */
+export const isPlateau = (spec: ValidatedSpec, age: number, best: { readonly updates: number }): boolean =>
+  age - best.updates >= patienceOf(spec);

@@ -1,0 +1,16 @@
+import type { Labels } from '../dataset.ts';
+import type { TableSchema } from '../schema.ts';
+
+/** Labelled texts or images as they are in the file, for a pretrained model. */
+export interface RawExamples {
+  readonly rows: number;
+  readonly labels: Labels;
+  /** Number of classes; 0 if the labels are quantities. */
+  readonly classes: number;
+  /** Has the names of the classes. */
+  readonly schema?: TableSchema | undefined;
+  readonly notes?: readonly string[] | undefined;
+  /** The text of a row, or the bytes of its PNG or JPEG file. @throws DataError */
+  read(row: number): Promise<string | Uint8Array>;
+  close(): void;
+}

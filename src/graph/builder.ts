@@ -1,0 +1,203 @@
+import type { Graph, Tensor, Value } from './graph.ts';
+import type { OnnxAttribute, OnnxNode, OnnxTensor, OnnxValue } from './onnx-protobuf.ts';
+import type { StoredTensor } from './stored-tensor.ts';
+
+/** The size of an axis: a number, -1 for the rest, or the result of {@link GraphBuilder.dim}. */
+export type Dim = number | Value;
+
+/** A node with its values, as gradients need it. */
+export interface Step {
+  readonly op: string;
+  readonly inputs: readonly Value[];
+  readonly outputs: readonly [Value, ...Value[]];
+  readonly attributes: Readonly<Record<string, OnnxAttribute>>;
+}
+
+export interface GemmOptions {
+  readonly bias?: Value | undefined;
+  readonly transA?: boolean;
+  readonly transB?: boolean;
+}
+
+type Operand = Value | number;
+
+/** Builds a graph. Methods are named after their ONNX operators. Those without an axis work on the last one. */
+export class GraphBuilder {
+  readonly #steps: Step[] = [];
+  readonly #inputs: OnnxValue[] = [];
+  readonly #constants = new Map<string, OnnxTensor>();
+  readonly #weights = new Map<string, StoredTensor>();
+
+  get steps(): readonly Step[] {
+    return this.#steps;
+  }
+
+  /** @param shape an axis that is given as a name may have any size, but the same in all inputs */
+  input(name: string, type: 'float32' | 'int32', shape: readonly (number | string)[]): Value {
+    this.#inputs.push({ name, type, shape });
+    return { name, rank: shape.length };
+  }
+
+  weight(tensor: StoredTensor): Value {
+    const name = `weight:${tensor.name}`;
+    this.#weights.set(name, tensor);
+    return { name, rank: tensor.shape.length };
+  }
+
+  constant(value: number | Tensor): Value {
+    if (typeof value === 'number') return this.#constant(`float:${value}`, [], Float32Array.of(value));
+    return this.#constant(`constant:${this.#constants.size}`, value.shape, value.data);
+  }
+
+  add = (a: Operand, b: Operand): Value => this.#broadcast('Add', a, b);
+  sub = (a: Operand, b: Operand): Value => this.#broadcast('Sub', a, b);
+  mul = (a: Operand, b: Operand): Value => this.#broadcast('Mul', a, b);
+  div = (a: Operand, b: Operand): Value => this.#broadcast('Div', a, b);
+
+  elementwise(op: 'Exp' | 'Erf' | 'Sqrt' | 'Tanh' | 'Sigmoid' | 'Relu' | 'Sign', x: Value): Value {
+    return this.#op(op, [x], x.rank);
+  }
+
+  gelu(x: Value, approximate: 'none' | 'tanh' = 'none'): Value {
+    return this.#op('Gelu', [x], x.rank, { approximate });
+  }
+
+  softmax(x: Value): Value {
+    return this.#op('Softmax', [x], x.rank);
+  }
+
+  /** The product of two matrices. Executors are fastest if weights are `b`. */
+  gemm(a: Value, b: Value, { bias, transA = false, transB = false }: GemmOptions = {}): Value {
+    return this.#op('Gemm', bias === undefined ? [a, b] : [a, b, bias], 2, { transA: +transA, transB: +transB });
+  }
+
+  /** Products of matrices. All axes but the last two must be equal. */
+  matMul(a: Value, b: Value): Value {
+    return this.#op('MatMul', [a, b], a.rank);
+  }
+
+  /** The size of an axis at run time. */
+  dim(x: Value, axis: number): Value {
+    const start = (axis + x.rank) % x.rank;
+    return this.#op('Shape', [x], 1, { start, end: start + 1 });
+  }
+
+  reshape(x: Value, dims: readonly Dim[]): Value {
+    const shape = dims.every((dim) => typeof dim === 'number')
+      ? this.#ints(...dims)
+      : this.concat(
+          dims.map((dim) => (typeof dim === 'number' ? this.#ints(dim) : dim)),
+          0,
+        );
+    return this.#op('Reshape', [x, shape], dims.length);
+  }
+
+  reshapeLike(x: Value, other: Value): Value {
+    return this.#op('Reshape', [x, this.#op('Shape', [other], 1)], other.rank);
+  }
+
+  transpose(x: Value, perm: readonly number[]): Value {
+    return this.#op('Transpose', [x], x.rank, { perm: { ints: perm } });
+  }
+
+  concat(parts: readonly Value[], axis: number): Value {
+    return this.#op('Concat', parts, parts[0]?.rank ?? 0, { axis });
+  }
+
+  /** Splits into parts of equal size. */
+  split(x: Value, parts: number, axis: number): readonly Value[] {
+    return this.#step('Split', [x], [x.rank, ...Array<number>(parts - 1).fill(x.rank)], { axis, num_outputs: parts });
+  }
+
+  /** `[start, end)` of an axis. Negative numbers count from its end. */
+  slice(x: Value, axis: number, start: number, end = 2 ** 31): Value {
+    return this.#op('Slice', [x, this.#ints(start), this.#ints(end), this.#ints(axis)], x.rank);
+  }
+
+  /** Rows of a matrix, by int32 indexes of any shape. */
+  gather(table: Value, indexes: Value): Value {
+    return this.#op('Gather', [table, indexes], indexes.rank + 1);
+  }
+
+  /** The axis is kept, with size 1. */
+  reduce(op: 'ReduceSum' | 'ReduceMean' | 'ReduceMax', x: Value, axis = -1): Value {
+    return this.#op(op, [x, this.#ints(axis)], x.rank);
+  }
+
+  layerNorm(x: Value, scale: Value, bias: Value, epsilon: number): Value {
+    return this.#op('LayerNormalization', [x, scale, bias], x.rank, { epsilon: { float: epsilon } });
+  }
+
+  rmsNorm(x: Value, scale: Value, epsilon: number): Value {
+    return this.#op('RMSNormalization', [x, scale], x.rank, { epsilon: { float: epsilon } });
+  }
+
+  /** Scales to a Euclidean norm of 1. */
+  normalize(x: Value): Value {
+    return this.#op('LpNormalization', [x], x.rank);
+  }
+
+  /** Rotates the two halves of each head. `x` is [batch, heads, tokens, size]; `cos` and `sin` are [batch, tokens, size / 2]. */
+  rotaryEmbedding(x: Value, cos: Value, sin: Value): Value {
+    return this.#op('RotaryEmbedding', [x, cos, sin], 4);
+  }
+
+  /** The loss of each row of `logits`, [rows, classes], for int32 `labels`, [rows]. */
+  crossEntropy(logits: Value, labels: Value): Value {
+    return this.#step('SoftmaxCrossEntropyLoss', [logits, labels], [1, 2], { reduction: 'none' })[0];
+  }
+
+  oneHot(labels: Value, classes: Value): Value {
+    const offAndOn = this.#constant('float:0,1', [2], Float32Array.of(0, 1));
+    const wide = this.#op('Cast', [labels], labels.rank, { to: 7 });
+    return this.#op('OneHot', [wide, classes, offAndOn], labels.rank + 1);
+  }
+
+  /** The part of the graph that these outputs need. It can be called several times. */
+  build(outputs: Readonly<Record<string, Value>>): Graph {
+    const needed = new Set(Object.values(outputs).map(({ name }) => name));
+    const nodes: OnnxNode[] = [];
+    for (const { op, inputs, outputs: results, attributes } of this.#steps.toReversed()) {
+      if (!results.some(({ name }) => needed.has(name))) continue;
+      for (const { name } of inputs) needed.add(name);
+      nodes.push({ op, inputs: inputs.map(({ name }) => name), outputs: results.map(({ name }) => name), attributes });
+    }
+    return {
+      nodes: nodes.reverse(),
+      inputs: this.#inputs.filter(({ name }) => needed.has(name)),
+      constants: [...this.#constants.values()].filter(({ name }) => needed.has(name)),
+      weights: new Map([...this.#weights].filter(([name]) => needed.has(name))),
+      outputs: new Map(Object.entries(outputs).map(([output, { name }]) => [output, name])),
+    };
+  }
+
+  #broadcast(op: string, ...operands: readonly Operand[]): Value {
+    const values = operands.map((operand) => (typeof operand === 'number' ? this.constant(operand) : operand));
+    return this.#op(op, values, Math.max(...values.map(({ rank }) => rank)));
+  }
+
+  #ints(...values: readonly number[]): Value {
+    return this.#constant(`int:${values.join()}`, [values.length], BigInt64Array.from(values, BigInt));
+  }
+
+  #constant(name: string, shape: readonly number[], data: OnnxTensor['data']): Value {
+    this.#constants.set(name, { name, shape, data });
+    return { name, rank: shape.length };
+  }
+
+  #op(op: string, inputs: readonly Value[], rank: number, attributes: Step['attributes'] = {}): Value {
+    return this.#step(op, inputs, [rank], attributes)[0];
+  }
+
+  #step(
+    op: string,
+    inputs: readonly Value[],
+    [first, ...more]: readonly [number, ...number[]],
+    attributes: Step['attributes'],
+  ): Step['outputs'] {
+    const name = `${op}:${this.#steps.length}`;
+    const outputs = [{ name, rank: first }, ...more.map((rank, at) => ({ name: `${name}.${at + 1}`, rank }))] as const;
+    this.#steps.push({ op, inputs, outputs, attributes });
+    return outputs;
+  }
+}

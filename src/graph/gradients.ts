@@ -1,0 +1,130 @@
+import { GELU_TANH, intsOf, numberOf } from './attributes.ts';
+import type { GraphBuilder, Step } from './builder.ts';
+import type { Value } from './graph.ts';
+
+/**
+ * Adds reverse-mode differentiation to a graph: given `dy`, the gradient of a loss by `y`, it returns the gradients by `parameters`.
+ * An operand that depends on a parameter must not be broadcast, except the bias of Gemm.
+ * @throws TypeError if an operator on the way has no gradient, or if `y` does not depend on a parameter
+ */
+export function gradientsOf(g: GraphBuilder, y: Value, dy: Value, parameters: readonly Value[]): readonly Value[] {
+  const trained = new Set(parameters.map(({ name }) => name));
+  const tape = g.steps.filter(({ op, inputs, outputs }) => {
+    if (op === 'Shape' || !inputs.some(({ name }) => trained.has(name))) return false;
+    for (const { name } of outputs) trained.add(name);
+    return true;
+  });
+  const gradients = new Map([[y.name, dy]]);
+  for (const step of tape.reverse()) {
+    if (!step.outputs.some(({ name }) => gradients.has(name))) continue;
+    const gradientOf = (output: Value): Value => gradients.get(output.name) ?? g.mul(output, 0);
+    const d =
+      step.op === 'Split'
+        ? g.concat(step.outputs.map(gradientOf), numberOf(step, 'axis') ?? 0)
+        : gradientOf(step.outputs[0]);
+    step.inputs.forEach((x, index) => {
+      if (!trained.has(x.name)) return;
+      const input = (at: number): Value => step.inputs[at] ?? x;
+      const dx = RULES[step.op]?.[index]?.(g, { d, x, y: step.outputs[0], input, step });
+      if (dx === undefined || dx.rank !== x.rank) throw new TypeError(`${step.op} has no gradient by input ${index}`);
+      const others = gradients.get(x.name);
+      gradients.set(x.name, others === undefined ? dx : g.add(others, dx));
+    });
+  }
+  return parameters.map(({ name }) => {
+    const gradient = gradients.get(name);
+    if (gradient === undefined) throw new TypeError(`the loss does not depend on ${name}`);
+    return gradient;
+  });
+}
+
+/** One input `x` of a step with the result `y`, and the gradient `d` by that result. */
+interface Edge {
+  readonly d: Value;
+  readonly x: Value;
+  readonly y: Value;
+  readonly input: (index: number) => Value;
+  readonly step: Step;
+}
+type Rule = (g: GraphBuilder, edge: Edge) => Value;
+
+const unchanged: Rule = (_g, { d }) => d;
+const isSet = (step: Step, flag: string): boolean => numberOf(step, flag) === 1;
+
+/** Swaps the last two axes. */
+function swapped(g: GraphBuilder, x: Value): Value {
+  return g.transpose(x, [...Array(x.rank - 2).keys(), x.rank - 1, x.rank - 2]);
+}
+
+function geluSlope(g: GraphBuilder, x: Value, isTanh: boolean): Value {
+  const square = g.mul(x, x);
+  if (!isTanh) {
+    const cdf = g.add(g.mul(g.elementwise('Erf', g.mul(x, Math.SQRT1_2)), 0.5), 0.5);
+    return g.add(cdf, g.mul(g.mul(x, (2 * Math.PI) ** -0.5), g.elementwise('Exp', g.mul(square, -0.5))));
+  }
+  const { scale, cubic } = GELU_TANH;
+  const tanh = g.elementwise('Tanh', g.mul(x, g.add(g.mul(square, scale * cubic), scale)));
+  const inner = g.mul(x, g.add(g.mul(square, 3 * scale * cubic), scale));
+  return g.mul(g.add(g.add(tanh, 1), g.mul(g.sub(1, g.mul(tanh, tanh)), inner)), 0.5);
+}
+
+/** The gradient of `x / sqrt(mean(x²) + epsilon) * scale`. */
+function rmsGradient(g: GraphBuilder, x: Value, { d, input, step }: Edge): Value {
+  const meanSquare = g.add(g.reduce('ReduceMean', g.mul(x, x)), numberOf(step, 'epsilon') ?? 0);
+  const scaled = g.mul(d, input(1));
+  const along = g.div(g.reduce('ReduceMean', g.mul(scaled, x)), meanSquare);
+  return g.div(g.sub(scaled, g.mul(x, along)), g.elementwise('Sqrt', meanSquare));
+}
+
+const centred = (g: GraphBuilder, x: Value): Value => g.sub(x, g.reduce('ReduceMean', x));
+
+/** For each operator, the gradients by its inputs, in their order. */
+const RULES: Readonly<Record<string, readonly Rule[]>> = {
+  Add: [unchanged, unchanged],
+  Sub: [unchanged, (g, { d }) => g.mul(d, -1)],
+  Mul: [(g, { d, input }) => g.mul(d, input(1)), (g, { d, input }) => g.mul(d, input(0))],
+  Div: [(g, { d, input }) => g.div(d, input(1))],
+  Tanh: [(g, { d, y }) => g.mul(d, g.sub(1, g.mul(y, y)))],
+  Sigmoid: [(g, { d, y }) => g.mul(d, g.mul(y, g.sub(1, y)))],
+  Relu: [(g, { d, y }) => g.mul(d, g.elementwise('Sign', y))],
+  Gelu: [(g, { d, x, step }) => g.mul(d, geluSlope(g, x, step.attributes.approximate === 'tanh'))],
+  Softmax: [(g, { d, y }) => g.mul(y, g.sub(d, g.reduce('ReduceSum', g.mul(d, y))))],
+  Gemm: [
+    (g, { d, input, step }) =>
+      isSet(step, 'transA')
+        ? g.gemm(input(1), d, { transA: isSet(step, 'transB'), transB: true })
+        : g.gemm(d, input(1), { transB: !isSet(step, 'transB') }),
+    (g, { d, input, step }) =>
+      isSet(step, 'transB')
+        ? g.gemm(d, input(0), { transA: true, transB: isSet(step, 'transA') })
+        : g.gemm(input(0), d, { transA: !isSet(step, 'transA') }),
+    (g, { d, x }) => g.reshapeLike(g.reduce('ReduceSum', d, 0), x),
+  ],
+  MatMul: [
+    (g, { d, input }) => g.matMul(d, swapped(g, input(1))),
+    (g, { d, input }) => g.matMul(swapped(g, input(0)), d),
+  ],
+  Reshape: [(g, { d, x }) => g.reshapeLike(d, x)],
+  Transpose: [
+    (g, { d, step }) =>
+      g.transpose(
+        d,
+        intsOf(step, 'perm').map((_, axis, perm) => perm.indexOf(axis)),
+      ),
+  ],
+  Split: [unchanged],
+  LayerNormalization: [(g, edge) => centred(g, rmsGradient(g, centred(g, edge.x), edge))],
+  RMSNormalization: [(g, edge) => rmsGradient(g, edge.x, edge)],
+  LpNormalization: [
+    (g, { d, x, y }) =>
+      g.div(g.sub(d, g.mul(y, g.reduce('ReduceSum', g.mul(d, y)))), g.reduce('ReduceSum', g.mul(x, y))),
+  ],
+  RotaryEmbedding: [(g, { d, input }) => g.rotaryEmbedding(d, input(1), g.mul(input(2), -1))],
+  SoftmaxCrossEntropyLoss: [
+    (g, { d, x, input, step }) => {
+      const [, logProbabilities = x] = step.outputs;
+      const error = g.sub(g.elementwise('Exp', logProbabilities), g.oneHot(input(1), g.dim(x, 1)));
+      return g.mul(error, g.reshape(d, [-1, 1]));
+    },
+  ],
+};

@@ -1,0 +1,61 @@
+import type { OnnxNode, OnnxTensor, OnnxValue } from './onnx-protobuf.ts';
+import type { StoredTensor } from './stored-tensor.ts';
+
+/** An input, a weight or the result of an operator, while a graph is being built. */
+export interface Value {
+  readonly name: string;
+  readonly rank: number;
+}
+
+/** Operators of ONNX opset 23. All arithmetic is in float32. */
+export interface Graph {
+  /** In topological order, and only those that the outputs need. */
+  readonly nodes: readonly OnnxNode[];
+  readonly inputs: readonly OnnxValue[];
+  readonly constants: readonly OnnxTensor[];
+  /** By the name of their value. They stay in their files until an executor loads the graph. */
+  readonly weights: ReadonlyMap<string, StoredTensor>;
+  /** Names of values, by the name of the output. */
+  readonly outputs: ReadonlyMap<string, string>;
+}
+
+/** Row-major values. Inputs are float32 or int32, and outputs float32. */
+export interface Tensor<Data = Float32Array> {
+  readonly shape: readonly number[];
+  readonly data: Data;
+}
+
+export interface LoadOptions {
+  /** Folder for weights that have to be converted. Sessions that use the same folder share their memory, also across threads. */
+  readonly cache: string;
+  /** Multiplies by 8-bit copies of the stored matrices. The graph must have no gradients. */
+  readonly quantize?: 'int8' | undefined;
+}
+
+/** A loaded graph. */
+export interface Session {
+  /** Computes all outputs, and blocks the thread meanwhile. Feeds that the graph does not use are ignored. */
+  run(feeds: Readonly<Record<string, Tensor<Float32Array | Int32Array>>>): Readonly<Record<string, Tensor>>;
+  dispose(): void;
+}
+
+/** Runs graphs. */
+export interface Executor {
+  /** `onnxruntime`, or the backend of TensorFlow.js. */
+  readonly name: string;
+  /** Bytes of main memory that the weights of a graph take once it is loaded. */
+  weightBytes(graph: Graph, options: Pick<LoadOptions, 'quantize'>): number;
+  /** @throws ExecutorLimitError, VolumeFullError */
+  load(graph: Graph, options: LoadOptions): Promise<Session>;
+}
+
+/** This executor cannot run a graph, but another one could. The message says what to do. */
+export class ExecutorLimitError extends Error {
+  override readonly name = 'ExecutorLimitError';
+  readonly limit: 'memory' | 'quantize';
+
+  constructor(limit: ExecutorLimitError['limit'], message: string) {
+    super(message);
+    this.limit = limit;
+  }
+}

@@ -1,0 +1,18 @@
+// Computation graphs of standard ONNX operators, their gradients, and two executors: onnxruntime and TensorFlow.js. It knows no model.
+// It imports base, codec and disk. Other modules import only this file. onnxruntime is loaded only when it is asked for.
+
+export { type Dim, GraphBuilder } from './builder.ts';
+export { gradientsOf } from './gradients.ts';
+export {
+  type Executor,
+  ExecutorLimitError,
+  type Graph,
+  type LoadOptions,
+  type Session,
+  type Tensor,
+  type Value,
+} from './graph.ts';
+export { encodeOnnx, ONNX_TYPES, type OnnxNode, type OnnxTensor, type OnnxValue } from './onnx-protobuf.ts';
+export { loadOnnxRuntime, switchOffTelemetry } from './onnxruntime/executor.ts';
+export { elementsOf, FLOAT_BYTES, type FloatType, readFloats, type StoredTensor } from './stored-tensor.ts';
+export { tensorFlowExecutor } from './tensorflow/executor.ts';

@@ -1,0 +1,79 @@
+import { createHash, randomUUID } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { mkdir, open, rename, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { isVolumeFull, VolumeFullError } from '../../disk/index.ts';
+import { elementsOf, readFloats, readTransposed, type StoredTensor } from '../stored-tensor.ts';
+
+/** Number of consecutive 8-bit weights that share one scale. */
+export const BLOCK_SIZE = 32;
+/** Elements that are converted at a time. */
+const PIECE = 8192 * BLOCK_SIZE;
+
+/** The tensor itself if it is aligned float32, else such a copy. @throws VolumeFullError */
+export async function asFloat32(tensor: StoredTensor, cache: string): Promise<StoredTensor> {
+  if (tensor.dtype === 'float32' && tensor.offset % 4 === 0) return tensor;
+  const file = await convertOnce(tensor, cache, 'float32', () => piecesOf(tensor));
+  return { ...tensor, dtype: 'float32', file, offset: 0 };
+}
+
+/**
+ * A file with a matrix of one row for each output, quantized symmetrically in blocks: a byte for each weight, with 128 for zero, and
+ * then a float32 scale for each block.
+ * @param isTransposed whether the stored matrix has one row for each input
+ * @throws VolumeFullError
+ */
+export function asInt8(tensor: StoredTensor, cache: string, isTransposed: boolean): Promise<string> {
+  return convertOnce(tensor, cache, isTransposed ? 'int8-transposed' : 'int8', function* () {
+    const scales = new Float32Array(elementsOf(tensor.shape) / BLOCK_SIZE);
+    let block = 0;
+    for (const piece of isTransposed ? [readTransposed(tensor)] : piecesOf(tensor)) {
+      yield quantize(piece, scales.subarray(block));
+      block += piece.length / BLOCK_SIZE;
+    }
+    yield scales;
+  });
+}
+
+function quantize(values: Float32Array, scales: Float32Array): Uint8Array {
+  const bytes = new Uint8Array(values.length);
+  for (let from = 0; from < values.length; from += BLOCK_SIZE) {
+    let largest = 1e-20;
+    for (let at = from; at < from + BLOCK_SIZE; at++) largest = Math.max(largest, Math.abs(values[at] ?? 0));
+    scales[from / BLOCK_SIZE] = largest / 127;
+    for (let at = from; at < from + BLOCK_SIZE; at++) bytes[at] = ((values[at] ?? 0) * 127) / largest + 128.5;
+  }
+  return bytes;
+}
+
+function* piecesOf(tensor: StoredTensor): Iterable<Float32Array> {
+  const length = elementsOf(tensor.shape);
+  for (let from = 0; from < length; from += PIECE) yield readFloats(tensor, from, Math.min(from + PIECE, length));
+}
+
+/** Several threads may convert a tensor at once, so each writes a file of its own, and renames it. */
+async function convertOnce(
+  { file, offset, shape }: StoredTensor,
+  cache: string,
+  form: string,
+  pieces: () => Iterable<Float32Array | Uint8Array>,
+): Promise<string> {
+  const converted = join(
+    cache,
+    `${createHash('sha256').update(`${offset} ${file}`).digest('hex').slice(0, 32)}.${form}`,
+  );
+  if (existsSync(converted)) return converted;
+  const partial = `${converted}.${randomUUID()}`;
+  try {
+    await mkdir(cache, { recursive: true });
+    await using handle = await open(partial, 'wx');
+    for (const { buffer, byteOffset, byteLength } of pieces())
+      await handle.writeFile(new Uint8Array(buffer, byteOffset, byteLength));
+    await handle.datasync();
+    await rename(partial, converted);
+    return converted;
+  } catch (error) {
+    await rm(partial, { force: true });
+    throw isVolumeFull(error) ? new VolumeFullError(cache, 4 * elementsOf(shape), { cause: error }) : error;
+  }
+}

@@ -1,0 +1,94 @@
+import { createRequire } from 'node:module';
+import { availableParallelism } from 'node:os';
+import type { Executor, Graph, Session } from '../graph.ts';
+import { onnxModelOf, ROOT, weightBytes } from './onnx-model.ts';
+
+interface NativeTensor {
+  readonly type: 'float32' | 'int32';
+  readonly dims: readonly number[];
+  readonly data: Float32Array | Int32Array;
+  readonly location: 'cpu';
+}
+
+interface NativeSession {
+  loadModel(model: ArrayBufferLike, offset: number, length: number, options: object): Promise<void>;
+  run(
+    feeds: Record<string, NativeTensor>,
+    fetches: Record<string, null>,
+    options: object,
+  ): Record<string, { readonly dims: readonly number[]; readonly data: Float32Array }>;
+  dispose(): void;
+}
+
+/** The addon of onnxruntime-node. Its public API wraps the same blocking call in a promise, which synchronous training cannot use. */
+interface Addon {
+  readonly binding: { readonly InferenceSession: new () => NativeSession };
+  initOrt(): void;
+}
+
+/** Beyond this number, threads gain little with the models that run on CPUs. */
+const MAX_THREADS = 8;
+
+/**
+ * Loads onnxruntime, an optional dependency.
+ * @param threads for each operator. Default: one for each core that the container may use
+ * @throws the error of `require` if it is not installed, or has no library for this machine
+ */
+export function loadOnnxRuntime(threads = Math.min(availableParallelism(), MAX_THREADS)): Executor {
+  switchOffTelemetry();
+  const addon = createRequire(import.meta.url)('onnxruntime-node/dist/binding.js') as Addon;
+  addon.initOrt();
+  return {
+    name: 'onnxruntime',
+    weightBytes,
+    async load(graph, options) {
+      const model = await onnxModelOf(graph, options);
+      const native = new addon.binding.InferenceSession();
+      await native.loadModel(model.buffer, model.byteOffset, model.byteLength, {
+        intraOpNumThreads: threads,
+        logSeverityLevel: 4,
+        // Shapes differ from call to call.
+        enableMemPattern: false,
+        extra: {
+          session: {
+            model_external_initializers_file_folder_path: ROOT,
+            intra_op: { allow_spinning: '0' },
+            // Packed float32 weights would be a private copy for each session. 8-bit weights are slow unless they are packed.
+            disable_prepacking: options.quantize === undefined ? '1' : '0',
+          },
+        },
+      });
+      return sessionOf(native, graph);
+    },
+  };
+}
+
+/**
+ * The library reads this variable when it is loaded. A worker thread has only a copy of the environment, unless it was started with
+ * SHARE_ENV, so the main thread must call this before it starts one that loads onnxruntime.
+ */
+export function switchOffTelemetry(): void {
+  process.env.ORT_DISABLE_TELEMETRY = '1';
+}
+
+function sessionOf(native: NativeSession, { inputs, outputs }: Graph): Session {
+  const fetches = Object.fromEntries([...outputs.values()].map((name) => [name, null]));
+  return {
+    run(feeds) {
+      const tensors = inputs.map(({ name }): [string, NativeTensor] => {
+        const feed = feeds[name];
+        if (feed === undefined) throw new TypeError(`the input ${name} is missing`);
+        const { shape: dims, data } = feed;
+        return [name, { type: data instanceof Int32Array ? 'int32' : 'float32', dims, data, location: 'cpu' }];
+      });
+      const results = native.run(Object.fromEntries(tensors), fetches, {});
+      return Object.fromEntries(
+        [...outputs].flatMap(([output, name]) => {
+          const result = results[name];
+          return result === undefined ? [] : [[output, { shape: result.dims, data: result.data }]];
+        }),
+      );
+    },
+    dispose: () => native.dispose(),
+  };
+}

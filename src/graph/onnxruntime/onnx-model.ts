@@ -1,0 +1,104 @@
+import { realpathSync } from 'node:fs';
+import { relative } from 'node:path';
+import { numberOf } from '../attributes.ts';
+import type { Graph, LoadOptions } from '../graph.ts';
+import { type ExternalTensor, encodeOnnx, ONNX_TYPES, type OnnxNode } from '../onnx-protobuf.ts';
+import { elementsOf, FLOAT_BYTES, type StoredTensor } from '../stored-tensor.ts';
+import { asFloat32, asInt8, BLOCK_SIZE } from './converted-weights.ts';
+
+/** Files of weights are named relative to this folder. onnxruntime maps them into memory. */
+export const ROOT = '/';
+const MICROSOFT = 'com.microsoft';
+
+/** How a node reads a weight: only some rows, in 8 bits, or all of it in float32. */
+type Form = 'rows' | 'int8' | 'float32';
+
+function formOf(node: OnnxNode, index: number, { shape }: StoredTensor, quantize: LoadOptions['quantize']): Form {
+  if (node.op === 'Gather' && index === 0) return 'rows';
+  const isProduct = node.op === 'Gemm' && index === 1 && numberOf(node, 'transA') === 0;
+  const inputs = shape[numberOf(node, 'transB') ?? 0] ?? 1;
+  return quantize !== undefined && isProduct && inputs % BLOCK_SIZE === 0 ? 'int8' : 'float32';
+}
+
+/** See Executor.weightBytes. Embedding tables count in full, although only the rows in use are read. */
+export function weightBytes(graph: Graph, { quantize }: Pick<LoadOptions, 'quantize'>): number {
+  const sizes = new Map<string, number>();
+  for (const node of graph.nodes) {
+    node.inputs.forEach((name, index) => {
+      const tensor = graph.weights.get(name);
+      if (tensor === undefined) return;
+      const perElement = { rows: FLOAT_BYTES[tensor.dtype], int8: 1 + 4 / BLOCK_SIZE, float32: 4 };
+      const bytes = elementsOf(tensor.shape) * perElement[formOf(node, index, tensor, quantize)];
+      sizes.set(name, Math.max(bytes, sizes.get(name) ?? 0));
+    });
+  }
+  return [...sizes.values()].reduce((sum, bytes) => sum + bytes, 0);
+}
+
+/** Encodes a graph for onnxruntime. Its weights stay in files, and are converted where that is needed. @throws VolumeFullError */
+export async function onnxModelOf(graph: Graph, { cache, quantize }: LoadOptions): Promise<Uint8Array> {
+  const externals = new Map<string, ExternalTensor>();
+  const declare = (tensor: Omit<ExternalTensor, 'location'>, file: string): string => {
+    externals.set(tensor.name, { ...tensor, location: relative(ROOT, realpathSync(file)) });
+    return tensor.name;
+  };
+  const stored = (name: string, { dtype: type, shape, file, offset }: StoredTensor): string =>
+    declare({ name, type, shape, offset, length: elementsOf(shape) * FLOAT_BYTES[type] }, file);
+
+  /** MatMulNBits is an operator of onnxruntime, since ONNX has none for weights in blocks. */
+  const quantized = async (node: OnnxNode, tensor: StoredTensor): Promise<OnnxNode> => {
+    const [x = '', name = '', bias] = node.inputs;
+    const isTransposed = numberOf(node, 'transB') === 0;
+    const [N = 0, K = 0] = isTransposed ? tensor.shape.toReversed() : tensor.shape;
+    const file = await asInt8(tensor, cache, isTransposed);
+    const shape = [N, K / BLOCK_SIZE];
+    const scaleBytes = 4 * elementsOf(shape);
+    const inputs = [
+      x,
+      declare({ name: `${name}:int8`, type: 'uint8', shape: [...shape, BLOCK_SIZE], offset: 0, length: N * K }, file),
+      declare({ name: `${name}:scales`, type: 'float32', shape, offset: N * K, length: scaleBytes }, file),
+      ...(bias === undefined ? [] : ['', '', bias]),
+    ];
+    // Accuracy level 4 quantizes the activations too, so that integers are multiplied.
+    const attributes = { K, N, bits: 8, block_size: BLOCK_SIZE, accuracy_level: 4 };
+    return { op: 'MatMulNBits', domain: MICROSOFT, inputs, outputs: node.outputs, attributes };
+  };
+
+  /** Converts only the rows that are gathered. */
+  const gathered = (node: OnnxNode, tensor: StoredTensor): readonly OnnxNode[] => {
+    const [name = '', indexes = ''] = node.inputs;
+    const rows = [`${node.outputs[0]}:rows`];
+    return [
+      { ...node, inputs: [stored(`${name}:stored`, tensor), indexes], outputs: rows },
+      { op: 'Cast', inputs: rows, outputs: node.outputs, attributes: { to: ONNX_TYPES.float32 } },
+    ];
+  };
+
+  const nodes: OnnxNode[] = [];
+  for (const node of graph.nodes) {
+    let written: readonly OnnxNode[] = [node];
+    for (const [index, name] of node.inputs.entries()) {
+      const tensor = graph.weights.get(name);
+      if (tensor === undefined) continue;
+      const form = formOf(node, index, tensor, quantize);
+      if (form === 'int8') written = [await quantized(node, tensor)];
+      else if (form === 'rows' && tensor.dtype !== 'float32') written = gathered(node, tensor);
+      else stored(name, await asFloat32(tensor, cache));
+    }
+    nodes.push(...written);
+  }
+  return encodeOnnx({
+    irVersion: 10,
+    opset: 23,
+    domains: { [MICROSOFT]: 1 },
+    producer: { name: 'murmuration', version: '' },
+    metadata: {},
+    graph: {
+      name: 'graph',
+      nodes,
+      initializers: [...graph.constants, ...externals.values()],
+      inputs: graph.inputs,
+      outputs: [...new Set(graph.outputs.values())].map((name) => ({ name, type: 'float32' })),
+    },
+  });
+}

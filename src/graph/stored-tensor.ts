@@ -1,0 +1,74 @@
+import { closeSync, openSync, readSync } from 'node:fs';
+
+/** Bytes per element. */
+export const FLOAT_BYTES = { float32: 4, float16: 2, bfloat16: 2 } as const;
+export type FloatType = keyof typeof FLOAT_BYTES;
+
+/** A tensor in a file: row-major and little-endian. It need not be aligned. */
+export interface StoredTensor {
+  readonly name: string;
+  readonly dtype: FloatType;
+  readonly shape: readonly number[];
+  readonly file: string;
+  /** Position of its first byte. */
+  readonly offset: number;
+}
+
+export const elementsOf = (shape: readonly number[]): number => shape.reduce((product, side) => product * side, 1);
+
+/** Reads the elements `[from, to)`, by default all, as float32. */
+export function readFloats(tensor: StoredTensor, from = 0, to = elementsOf(tensor.shape)): Float32Array {
+  return withFile(tensor, (file) => read(file, tensor, from, to));
+}
+
+/** Reads these rows of a matrix as float32. @throws RangeError for a row that it does not have */
+export function readRows(tensor: StoredTensor, rows: Int32Array): Float32Array {
+  const [count = 0, width = 1] = tensor.shape;
+  const values = new Float32Array(rows.length * width);
+  withFile(tensor, (file) => {
+    rows.forEach((row, at) => {
+      if (row < 0 || row >= count) throw new RangeError(`${tensor.name} has no row ${row}`);
+      values.set(read(file, tensor, row * width, (row + 1) * width), at * width);
+    });
+  });
+  return values;
+}
+
+/** Reads the transpose of a matrix as float32. */
+export function readTransposed(tensor: StoredTensor): Float32Array {
+  const [rows = 0, columns = 1] = tensor.shape;
+  const transposed = new Float32Array(rows * columns);
+  // A few rows at a time fill whole cache lines of the result.
+  for (let first = 0; first < rows; first += 32) {
+    const count = Math.min(32, rows - first);
+    const block = readFloats(tensor, first * columns, (first + count) * columns);
+    for (let column = 0; column < columns; column++)
+      for (let row = 0; row < count; row++)
+        transposed[column * rows + first + row] = block[row * columns + column] ?? 0;
+  }
+  return transposed;
+}
+
+function withFile<T>({ file }: StoredTensor, use: (descriptor: number) => T): T {
+  const descriptor = openSync(file, 'r');
+  try {
+    return use(descriptor);
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
+function read(descriptor: number, { name, dtype, file, offset }: StoredTensor, from: number, to: number): Float32Array {
+  const bytes = new Uint8Array((to - from) * FLOAT_BYTES[dtype]);
+  for (let at = 0; at < bytes.length; ) {
+    const count = readSync(descriptor, bytes, at, bytes.length - at, offset + from * FLOAT_BYTES[dtype] + at);
+    if (count === 0) throw new RangeError(`${file} ends inside the tensor ${name}`);
+    at += count;
+  }
+  if (dtype === 'float32') return new Float32Array(bytes.buffer);
+  if (dtype === 'float16') return new Float32Array(new Float16Array(bytes.buffer));
+  // A bfloat16 is the upper half of a float32.
+  const wide = new Uint32Array(new Uint16Array(bytes.buffer));
+  for (let at = 0; at < wide.length; at++) wide[at] = (wide[at] ?? 0) << 16;
+  return new Float32Array(wide.buffer);
+}

@@ -1,0 +1,159 @@
+import type * as Core from '@tensorflow/tfjs-core';
+import { numberOf } from '../attributes.ts';
+import { type Executor, ExecutorLimitError, type Graph, type Session } from '../graph.ts';
+import type { OnnxNode } from '../onnx-protobuf.ts';
+import { elementsOf, readRows, type StoredTensor } from '../stored-tensor.ts';
+import { type Operand, operatorsOf } from './operators.ts';
+import { SharedWeights, type WeightForm } from './shared-weights.ts';
+
+/** When the 4 GiB of wasm are full, it overwrites tensors without an error. The rest is left for single operators and fragmentation. */
+const MAX_WASM_BYTES = 3 * 2 ** 30;
+/** XNNPACK keeps a packed copy of each matrix. */
+const WASM_COPIES = 2;
+
+/** A graph as TensorFlow.js runs it. */
+interface Plan {
+  readonly nodes: readonly OnnxNode[];
+  /** Weights that are kept in memory, by the name of their value. */
+  readonly resident: ReadonlyMap<string, WeightForm>;
+  /** Embedding tables, by the name of the value that is gathered. Their rows are read from the file when they are needed. */
+  readonly tables: ReadonlyMap<string, StoredTensor>;
+}
+
+/**
+ * Interprets graphs with TensorFlow.js.
+ * @param backend name of the backend that is in use
+ */
+export function tensorFlowExecutor(tf: typeof Core, backend: string, maxWasmBytes = MAX_WASM_BYTES): Executor {
+  const isWasm = backend === 'wasm';
+  const copies = isWasm ? WASM_COPIES : 1;
+  const shared = new SharedWeights(tf);
+  /** Bytes of packed copies, which TensorFlow.js does not count. */
+  let packed = 0;
+  const checkMemory = (more: number): void => {
+    if (!isWasm || tf.memory().numBytes + packed + more <= maxWasmBytes) return;
+    throw new ExecutorLimitError(
+      'memory',
+      'The model and its input need more than the 4 GiB that WebAssembly can address. Use an image with onnxruntime or native TensorFlow.',
+    );
+  };
+  return {
+    name: backend,
+    weightBytes: (graph) => copies * bytesOf([...planOf(graph, isWasm).resident.values()]),
+    async load(graph, { quantize }) {
+      if (quantize !== undefined) {
+        throw new ExecutorLimitError(
+          'quantize',
+          `quantize: ${quantize} needs onnxruntime, but this validator computes with TensorFlow.js (${backend}). Use the default image, or remove quantize.`,
+        );
+      }
+      const plan = planOf(graph, isWasm);
+      const forms = [...plan.resident.values()];
+      const added = bytesOf(forms.filter((form) => !shared.has(form)));
+      checkMemory(copies * added);
+      const fixed = new Map<string, Operand>();
+      const constants: Core.Tensor[] = [];
+      const dispose = (): void => {
+        const before = tf.memory().numBytes;
+        for (const [name, form] of plan.resident) if (fixed.delete(name)) shared.release(form);
+        packed -= (copies - 1) * (before - tf.memory().numBytes);
+        tf.dispose(constants);
+      };
+      try {
+        packed += (copies - 1) * added;
+        for (const [name, form] of plan.resident) fixed.set(name, shared.acquire(form));
+      } catch (error) {
+        dispose();
+        throw error;
+      }
+      for (const { name, shape, data } of graph.constants) {
+        const value = data instanceof Float32Array ? tf.tensor(data, [...shape]) : Array.from(data, Number);
+        if (!Array.isArray(value)) constants.push(value);
+        fixed.set(name, value);
+      }
+      return { run: interpreter(tf, graph, plan, fixed, () => checkMemory(0)), dispose };
+    },
+  };
+}
+
+const bytesOf = (forms: readonly WeightForm[]): number =>
+  forms.reduce((sum, { tensor }) => sum + 4 * elementsOf(tensor.shape), 0);
+
+/** @param isWasm wasm multiplies fast only by a matrix that is not transposed, so weights are transposed once, when they are loaded */
+function planOf(graph: Graph, isWasm: boolean): Plan {
+  const resident = new Map<string, WeightForm>();
+  const tables = new Map<string, StoredTensor>();
+  const nodes = graph.nodes.map((node) => {
+    let { attributes } = node;
+    const inputs = node.inputs.map((name, index) => {
+      const tensor = graph.weights.get(name);
+      if (tensor === undefined) return name;
+      if (node.op === 'Gather') {
+        tables.set(node.outputs[0] ?? '', tensor);
+        return name;
+      }
+      const isTransposed = isWasm && node.op === 'Gemm' && index === 1 && numberOf(node, 'transB') === 1;
+      if (isTransposed) attributes = { ...attributes, transB: 0 };
+      const form = isTransposed ? `${name}:transposed` : name;
+      resident.set(form, { tensor, isTransposed });
+      return form;
+    });
+    return { ...node, inputs, attributes };
+  });
+  return { nodes, resident, tables };
+}
+
+function interpreter(
+  tf: typeof Core,
+  graph: Graph,
+  { nodes, tables }: Plan,
+  fixed: ReadonlyMap<string, Operand>,
+  checkMemory: () => void,
+): Session['run'] {
+  const operators = operatorsOf(tf);
+  const lastUse = new Map(nodes.flatMap((node) => [...node.outputs, ...node.inputs].map((name) => [name, node])));
+  for (const name of graph.outputs.values()) lastUse.delete(name);
+
+  const compute = (node: OnnxNode, all: readonly Operand[]): readonly Operand[] => {
+    const tensor = (index: number) => all[index] as Core.Tensor;
+    const table = tables.get(node.outputs[0] ?? '');
+    if (table !== undefined) {
+      const rows = readRows(table, tensor(1).dataSync() as Int32Array);
+      return [tf.tensor(rows, [...tensor(1).shape, ...table.shape.slice(1)])];
+    }
+    const result = operators[node.op]?.({ all, tensor, ints: (index) => all[index] as number[] }, node);
+    if (result === undefined) throw new TypeError(`the operator ${node.op} is not implemented`);
+    checkMemory();
+    return 'outputs' in result ? result.outputs : [result];
+  };
+
+  return (feeds) => {
+    const values = new Map<string, Operand>();
+    const operandOf = (name: string): Operand => values.get(name) ?? fixed.get(name) ?? [];
+    const free = (name: string): void => {
+      const value = values.get(name);
+      if (value !== undefined && !Array.isArray(value)) value.dispose();
+      values.delete(name);
+    };
+    try {
+      for (const { name } of graph.inputs) {
+        const feed = feeds[name];
+        if (feed === undefined) throw new TypeError(`the input ${name} is missing`);
+        values.set(name, tf.tensor(feed.data, [...feed.shape]));
+      }
+      for (const node of nodes) {
+        const results = tf.tidy(() => [...compute(node, node.inputs.map(operandOf))]);
+        for (const [index, name] of node.outputs.entries()) values.set(name, results[index] ?? []);
+        for (const name of [...node.inputs, ...node.outputs]) if (lastUse.get(name) === node) free(name);
+      }
+      return Object.fromEntries(
+        [...graph.outputs].map(([output, name]) => {
+          const value = operandOf(name) as Core.Tensor;
+          return [output, { shape: value.shape, data: new Float32Array(value.dataSync()) }];
+        }),
+      );
+    } finally {
+      for (const name of [...values.keys()]) free(name);
+    }
+  };
+}

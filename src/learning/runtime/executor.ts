@@ -1,0 +1,33 @@
+import { totalmem } from 'node:os';
+import { errorMessage } from '../../base/index.ts';
+import { type Executor, loadOnnxRuntime, tensorFlowExecutor } from '../../graph/index.ts';
+import type { LoadModelOptions } from '../../pretrained/index.ts';
+import type { BackendName, BaseModel, LearnerLog } from '../types.ts';
+import type { Backend } from './tensorflow/backend.ts';
+
+/**
+ * Chooses what runs pretrained models in this thread: onnxruntime if it is installed, and else TensorFlow.js. The images with native
+ * TensorFlow do not have onnxruntime.
+ * @param wanted a backend that MURMURATION_BACKEND names is used even if onnxruntime is installed
+ * @param backend loads TensorFlow.js, and is called only if that is needed
+ */
+export async function chooseExecutor(
+  wanted: BackendName | undefined,
+  backend: () => Promise<Backend>,
+  log: LearnerLog,
+): Promise<Executor> {
+  if (wanted === undefined) {
+    try {
+      return loadOnnxRuntime();
+    } catch (error) {
+      log('info', 'onnxruntime is not available', { why: errorMessage(error).split('\n')[0] });
+    }
+  }
+  const { core, name } = await backend();
+  return tensorFlowExecutor(core, name);
+}
+
+/** How a base is loaded in this process. */
+export function loadOptionsOf(executor: Executor, { cache }: BaseModel, quantize?: 'int8'): LoadModelOptions {
+  return { executor, cache, quantize, memoryLimit: Math.min(process.constrainedMemory() || totalmem(), totalmem()) };
+}

@@ -1,0 +1,47 @@
+import { type Executor, ExecutorLimitError, type Graph, type LoadOptions, type Session } from '../../graph/index.ts';
+import { PretrainedError } from '../errors.ts';
+
+const MIB = 2 ** 20;
+/** A validator needs this much besides the weights, */
+const PROCESS_BYTES = 250 * MIB;
+/** and this multiple of them, with the activations. */
+const WEIGHTS_FACTOR = 1.3;
+
+export interface LoadModelOptions extends LoadOptions {
+  readonly executor: Executor;
+  /** The memory limit of the container in bytes, or else the size of the machine's memory. */
+  readonly memoryLimit: number;
+}
+
+/**
+ * Loads a graph if it fits into the memory limit. A container that exceeds its limit would be killed again and again.
+ * @param moreBytes what else the caller needs, such as the activations of training
+ * @throws PretrainedError, also from `run`; VolumeFullError
+ */
+export async function loadSession(graph: Graph, options: LoadModelOptions, moreBytes = 0): Promise<Session> {
+  const { executor, memoryLimit } = options;
+  const needed = PROCESS_BYTES + WEIGHTS_FACTOR * executor.weightBytes(graph, options) + moreBytes;
+  if (needed > memoryLimit) {
+    throw new PretrainedError(
+      'InsufficientMemory',
+      `The model does not fit into the memory limit of ${Math.floor(memoryLimit / MIB)}Mi. ` +
+        `Set resources.limits.memory of the validators to at least ${Math.ceil(needed / MIB / 64) * 64}Mi.`,
+    );
+  }
+  const session = await executor.load(graph, options).catch(translate);
+  return {
+    run(feeds) {
+      try {
+        return session.run(feeds);
+      } catch (error) {
+        return translate(error);
+      }
+    },
+    dispose: () => session.dispose(),
+  };
+}
+
+function translate(error: unknown): never {
+  if (!(error instanceof ExecutorLimitError)) throw error;
+  throw new PretrainedError(error.limit === 'memory' ? 'InsufficientMemory' : 'PretrainedUnsupported', error.message);
+}

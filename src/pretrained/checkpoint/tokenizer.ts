@@ -1,0 +1,52 @@
+import { z } from 'zod';
+import { errorMessage } from '../../base/index.ts';
+import { malformed, PretrainedError } from '../errors.ts';
+import type { Checkpoint } from './checkpoint.ts';
+
+/** Converts between text and token ids, as the library tokenizers does. */
+export interface Tokenizer {
+  /** The content of tokenizer_config.json. */
+  readonly config: Readonly<Record<string, unknown>>;
+  /** Does not truncate. */
+  encode(text: string, options: { readonly addSpecialTokens: boolean }): readonly number[];
+  /** Leaves out special tokens. */
+  decode(ids: readonly number[]): string;
+  idOf(token: string): number | undefined;
+}
+
+/** The part of @huggingface/tokenizers that is used. Its own declarations do not resolve under Node's rules. */
+interface Library {
+  readonly Tokenizer: new (
+    definition: object,
+    config: object,
+  ) => {
+    encode(text: string, options: { add_special_tokens: boolean }): { ids: number[] };
+    decode(ids: number[], options: { skip_special_tokens: boolean; clean_up_tokenization_spaces: boolean }): string;
+    token_to_id(token: string): number | undefined;
+  };
+}
+
+/** @throws PretrainedError */
+export async function loadTokenizer(checkpoint: Checkpoint): Promise<Tokenizer> {
+  const definition = await checkpoint.json('tokenizer.json', z.looseObject({}));
+  if (definition === undefined) {
+    throw new PretrainedError(
+      'PretrainedUnsupported',
+      'The model has no tokenizer.json. Save its tokenizer with AutoTokenizer.save_pretrained, and name that folder in architecture.pretrained.claim.',
+    );
+  }
+  const config = (await checkpoint.json('tokenizer_config.json', z.looseObject({}))) ?? {};
+  const library = (await import('@huggingface/tokenizers')) as unknown as Library;
+  try {
+    const tokenizer = new library.Tokenizer(definition, config);
+    const decoding = { skip_special_tokens: true, clean_up_tokenization_spaces: false };
+    return {
+      config,
+      encode: (text, { addSpecialTokens }) => tokenizer.encode(text, { add_special_tokens: addSpecialTokens }).ids,
+      decode: (ids) => (ids.length === 0 ? '' : tokenizer.decode([...ids], decoding)),
+      idOf: (token) => tokenizer.token_to_id(token),
+    };
+  } catch (error) {
+    throw malformed(`tokenizer.json cannot be used (${errorMessage(error).slice(0, 120)})`, error);
+  }
+}

@@ -1,0 +1,10 @@
+// Pretrained transformers in the format of Hugging Face: the hub, checkpoints, model families, embedding, generation and LoRA.
+// Files are fetched by a function that is passed in. It imports base, api, codec, disk, data and graph. Other modules import only this file.
+
+export * from './checkpoint/index.ts';
+export * from './decoder/index.ts';
+export * from './encoder/index.ts';
+export { PretrainedError } from './errors.ts';
+export * from './hub/index.ts';
+export { type CheckpointInfo, inspectCheckpoint } from './inspect.ts';
+export * from './lora/index.ts';

@@ -1,0 +1,196 @@
+import { execFileSync } from 'node:child_process';
+import { readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { seeded } from '../../../src/base/index.ts';
+import {
+  elementsOf,
+  type FloatType,
+  GraphBuilder,
+  gradientsOf,
+  loadOnnxRuntime,
+  type StoredTensor,
+  type Tensor,
+  tensorFlowExecutor,
+  type Value,
+} from '../../../src/graph/index.ts';
+import { wasm } from '../learning/fleet.ts';
+import { EXECUTORS, scratchFolder } from './executors.ts';
+
+const cache = scratchFolder();
+const random = seeded(1);
+const draw = (...shape: number[]): Tensor => ({
+  shape,
+  data: Float32Array.from({ length: elementsOf(shape) }, () => 2 * random() - 1),
+});
+
+let files = 0;
+function store({ shape, data }: Tensor, dtype: FloatType = 'float32', offset = 0): StoredTensor {
+  const name = `tensor-${files++}`;
+  const values = {
+    float32: data,
+    float16: Float16Array.from(data),
+    bfloat16: Uint16Array.from(new Uint32Array(data.buffer), (bits) => bits >>> 16),
+  }[dtype];
+  writeFileSync(join(cache, name), Buffer.concat([Buffer.alloc(offset), new Uint8Array(values.buffer)]));
+  return { name, dtype, shape, file: join(cache, name), offset };
+}
+
+const close = (values: Iterable<number>, digits: number) => [...values].map((value) => expect.closeTo(value, digits));
+const fixed = (g: GraphBuilder, ...shape: number[]): Value => g.constant(draw(...shape));
+
+/** Functions of a [4, 6] matrix. */
+const FUNCTIONS: Record<string, (g: GraphBuilder, x: Value) => Value> = {
+  arithmetic: (g, x) => g.div(g.sub(g.mul(x, x), g.add(x, fixed(g, 6))), 3),
+  activations: (g, x) => g.add(g.elementwise('Tanh', x), g.elementwise('Sigmoid', g.elementwise('Relu', x))),
+  gelu: (g, x) => g.gelu(x),
+  'gelu with tanh': (g, x) => g.gelu(g.mul(x, 2), 'tanh'),
+  softmax: (g, x) => g.softmax(x),
+  'gemm by a stored matrix': (g, x) => g.gemm(x, g.weight(store(draw(5, 6))), { transB: true, bias: fixed(g, 5) }),
+  'gemm by itself': (g, x) => g.gemm(g.gemm(x, x, { transB: true }), g.gemm(x, fixed(g, 6, 4)), { transA: true }),
+  'the bias of gemm': (g, x) => g.gemm(fixed(g, 3, 2), fixed(g, 2, 24), { bias: g.reshape(x, [-1]) }),
+  matMul: (g, x) => {
+    const heads = g.reshape(x, [2, 2, -1, 3]);
+    return g.matMul(heads, g.transpose(g.mul(heads, fixed(g, 3)), [1, 0, 3, 2]));
+  },
+  transpose: (g, x) => g.transpose(g.reshape(x, [g.dim(x, 0), 2, -1]), [2, 0, 1]),
+  split: (g, x) => {
+    const [a, , c] = g.split(x, 3, 1);
+    return g.mul(a!, c!);
+  },
+  layerNorm: (g, x) => g.layerNorm(x, fixed(g, 6), fixed(g, 6), 1e-5),
+  rmsNorm: (g, x) => g.rmsNorm(x, fixed(g, 6), 1e-5),
+  normalize: (g, x) => g.normalize(x),
+  rotaryEmbedding: (g, x) => g.rotaryEmbedding(g.reshape(x, [2, 1, 3, 4]), fixed(g, 2, 3, 2), fixed(g, 2, 3, 2)),
+  crossEntropy: (g, x) => g.crossEntropy(x, g.input('labels', 'int32', [4])),
+};
+
+describe.each(EXECUTORS)('a graph on %s', (_name, executorOf) => {
+  it.each(Object.entries(FUNCTIONS))('has the gradient of %s that finite differences give', async (_, compute) => {
+    const g = new GraphBuilder();
+    const x = g.input('x', 'float32', ['rows', 6]);
+    const y = compute(g, x);
+    // The loss is the sum of exp(y / 2).
+    const terms = g.elementwise('Exp', g.mul(y, 0.5));
+    const [dx] = gradientsOf(g, y, g.mul(terms, 0.5), [x]);
+    const session = await (await executorOf()).load(g.build({ terms, dx: dx! }), { cache });
+    const at = draw(4, 6).data.map((value) => value + Math.sign(value) * 0.02);
+    const labels = { shape: [4], data: Int32Array.of(0, 5, 2, 2) };
+    const run = (data: Float32Array) => session.run({ x: { shape: [4, 6], data }, labels });
+    const loss = (i: number, by: number) => run(at.with(i, at[i]! + by)).terms!.data.reduce((a, b) => a + b, 0);
+    const gradient = run(at).dx!;
+    const largest = Math.max(...gradient.data.map(Math.abs));
+    expect(gradient.shape).toEqual([4, 6]);
+    expect([...gradient.data].map((slope) => slope / largest / 4)).toEqual(
+      close(
+        at.map((_, i) => (loss(i, 0.005) - loss(i, -0.005)) / 0.01 / largest / 4),
+        2,
+      ),
+    );
+    session.dispose();
+  });
+
+  it.each([
+    ['float32', 0],
+    ['float32', 3],
+    ['float16', 2],
+    ['bfloat16', 1],
+  ] as const)('reads weights of %s at offset %i', async (dtype, offset) => {
+    const g = new GraphBuilder();
+    const table = g.weight(store({ shape: [3, 2], data: Float32Array.of(1, 2, -3, 0.5, 5, 6) }, dtype, offset));
+    const rows = g.gather(table, g.input('ids', 'int32', ['n']));
+    const graph = g.build({ products: g.gemm(g.slice(rows, 0, -1), table, { transB: true }), rows });
+    const session = await (await executorOf()).load(graph, { cache });
+    expect(session.run({ ids: { shape: [2], data: Int32Array.of(2, 1) } })).toEqual({
+      rows: { shape: [2, 2], data: Float32Array.of(5, 6, -3, 0.5) },
+      products: { shape: [1, 3], data: Float32Array.of(-2, 9.25, -12) },
+    });
+    session.dispose();
+  });
+
+  it('joins an empty tensor with another', async () => {
+    const g = new GraphBuilder();
+    const joined = g.concat([g.input('a', 'float32', [2, 'n']), g.input('b', 'float32', [2, 1])], 1);
+    const session = await (await executorOf()).load(g.build({ joined, max: g.reduce('ReduceMax', joined, 0) }), {
+      cache,
+    });
+    const b = { shape: [2, 1], data: Float32Array.of(1, 2) };
+    expect(session.run({ a: draw(2, 0), b })).toEqual({ joined: b, max: { shape: [1, 1], data: Float32Array.of(2) } });
+    session.dispose();
+  });
+});
+
+it('refuses a gradient that it does not have', () => {
+  const g = new GraphBuilder();
+  const x = g.input('x', 'float32', [3]);
+  expect(() => gradientsOf(g, g.add(fixed(g, 2, 3), x), fixed(g, 2, 3), [x])).toThrow('Add has no gradient by input 1');
+});
+
+function product(matrix: StoredTensor, transB = true) {
+  const g = new GraphBuilder();
+  const x = g.input('x', 'float32', ['rows', 64]);
+  return g.build({ y: g.gemm(x, g.weight(matrix), { transB, bias: g.weight(store(draw(64))) }) });
+}
+
+describe('onnxruntime', () => {
+  it.each([true, false])('multiplies by 8-bit weights, with transB %s', async (transB) => {
+    const executor = loadOnnxRuntime(1);
+    const graph = product(store(draw(64, 64), 'bfloat16'), transB);
+    const x = draw(2, 64);
+    const [exact, rounded] = [
+      await executor.load(graph, { cache }),
+      await executor.load(graph, { cache, quantize: 'int8' }),
+    ];
+    const errors = exact.run({ x }).y!.data.map((y, i) => Math.abs(y - rounded.run({ x }).y!.data[i]!));
+    expect(Math.max(...errors)).toBeLessThan(0.06);
+    expect(Math.max(...errors)).toBeGreaterThan(1e-3);
+    expect(executor.weightBytes(graph, { quantize: 'int8' })).toBeLessThan(0.3 * executor.weightBytes(graph, {}));
+  });
+
+  it('converts a weight once for all sessions', async () => {
+    const graph = product(store(draw(64, 64), 'float16'));
+    const options = { cache: join(cache, 'once') };
+    await Promise.all([1, 2].map(() => loadOnnxRuntime(1).load(graph, options)));
+    expect(readdirSync(options.cache)).toHaveLength(1);
+  });
+
+  it('has its telemetry switched off before its library is loaded', () => {
+    const script = `
+      process.dlopen = () => (console.log(process.env.ORT_DISABLE_TELEMETRY), process.exit());
+      (await import('./src/graph/index.ts')).loadOnnxRuntime();`;
+    const env = { ...process.env, ORT_DISABLE_TELEMETRY: '0' };
+    expect(execFileSync(process.execPath, ['--input-type=module', '-e', script], { env }).toString()).toBe('1\n');
+  });
+});
+
+describe('TensorFlow.js on wasm', () => {
+  it('keeps one copy of a weight for all sessions, and frees everything', async () => {
+    const { core } = await wasm();
+    const executor = tensorFlowExecutor(core, 'wasm');
+    const graph = product(store(draw(64, 64)));
+    const before = core.memory().numBytes;
+    const sessions = [await executor.load(graph, { cache }), await executor.load(graph, { cache })];
+    for (const session of sessions) session.run({ x: draw(2, 64) });
+    expect(core.memory().numBytes - before).toBe(4 * 65 * 64);
+    for (const session of sessions) session.dispose();
+    expect(core.memory().numBytes).toBe(before);
+  });
+
+  it('refuses weights and inputs that would fill its memory', async () => {
+    const { core } = await wasm();
+    const executor = tensorFlowExecutor(core, 'wasm', core.memory().numBytes + 50_000);
+    const session = await executor.load(product(store(draw(64, 64))), { cache });
+    await expect(executor.load(product(store(draw(64, 64))), { cache })).rejects.toThrow('4 GiB');
+    expect(() => session.run({ x: draw(100, 64) })).toThrow('4 GiB');
+    expect(session.run({ x: draw(1, 64) }).y!.shape).toEqual([1, 64]);
+    session.dispose();
+  });
+
+  it('refuses 8-bit weights by name', async () => {
+    const loading = tensorFlowExecutor((await wasm()).core, 'wasm').load(product(store(draw(64, 64))), {
+      cache,
+      quantize: 'int8',
+    });
+    await expect(loading).rejects.toThrow('quantize: int8 needs onnxruntime');
+  });
+});
