@@ -162,9 +162,27 @@ export function elements(shape: readonly number[]): number {
 
 /**
  * The chunks `[from, to)` of shard `index` of `of`. Shards are contiguous and in order, cover all chunks, and differ by one chunk at most.
+ * @param layerStarts the first chunk of each layer, ascending. Shards are then cut at those nearest to equal parts, and each has at least one
+ * layer. They are ignored if there are fewer layers than shards.
  */
-export function shardRange(chunks: number, index: number, of: number): readonly [from: number, to: number] {
+export function shardRange(
+  chunks: number,
+  index: number,
+  of: number,
+  layerStarts: readonly number[] = [],
+): readonly [from: number, to: number] {
   if (!Number.isInteger(of) || of < 1 || !Number.isInteger(index) || index < 0 || index >= of)
     throw new RangeError(`shard ${index} of ${of} does not exist: indexes go from 0 to ${of - 1}`);
-  return [Math.floor((chunks * index) / of), Math.floor((chunks * (index + 1)) / of)];
+  const equalCut = (part: number): number => Math.floor((chunks * part) / of);
+  const starts = [...new Set(layerStarts)].filter((start) => start > 0 && start < chunks).sort((a, b) => a - b);
+  if (starts.length < of - 1) return [equalCut(index), equalCut(index + 1)];
+  let [from, to] = [0, 0];
+  for (let part = 1; part <= index + 1; part++) {
+    from = to;
+    const distance = (start: number): number => Math.abs(start - equalCut(part));
+    // One start is left over for each later cut.
+    const candidates = starts.slice(0, starts.length - (of - 1 - part)).filter((start) => start > from);
+    to = part === of ? chunks : candidates.reduce((best, start) => (distance(start) < distance(best) ? start : best));
+  }
+  return [from, to];
 }

@@ -120,4 +120,15 @@ describe('shards', () => {
     expect(() => shardRange(10, 2, 2)).toThrow(RangeError);
     expect(() => shardRange(10, 0, 0)).toThrow(RangeError);
   });
+
+  it.each([
+    { of: 2, layerStarts: [0, 30, 45, 60, 90], cuts: [45, 100] },
+    { of: 4, layerStarts: [0, 70, 80, 90, 95], cuts: [70, 80, 90, 100] },
+    { of: 3, layerStarts: [0, 1, 2, 3], cuts: [2, 3, 100] },
+    { of: 4, layerStarts: [0, 70], cuts: [25, 50, 75, 100] },
+    { of: 1, layerStarts: [0, 70], cuts: [100] },
+  ])('cuts $of shards with layers at $layerStarts at $cuts', ({ of, layerStarts, cuts }) => {
+    const ranges = cuts.map((_, index) => shardRange(100, index, of, layerStarts));
+    expect(ranges).toEqual(cuts.map((to, index) => [cuts[index - 1] ?? 0, to]));
+  });
 });
