@@ -1,25 +1,19 @@
-import { tmpdir } from 'node:os';
 import { seeded, seedOf } from '../../base/index.ts';
-import type { Dataset, PartitionSlot } from '../../data/index.ts';
+import type { PartitionSlot } from '../../data/index.ts';
 import {
   applyScaling,
   BadInputError,
-  type DataLimits,
-  DEFAULT_DATA_LIMITS,
   featuresOf,
-  fileNameOf,
   givenScaling,
   type Instance,
   judgedRows,
   ModelError,
   originsOf,
   overflowMessage,
-  prepareData,
   referenceRows,
   Sample,
   type Scaling,
   scalingOf,
-  splitRows,
   type Tables,
 } from '../../data/index.ts';
 import { TrainingDivergedError } from '../errors.ts';
@@ -28,17 +22,13 @@ import { Participant } from '../exchange/participant.ts';
 import { createStrategy, guardOptionsOf, isDrifting, outliersOf, packingOf } from '../exchange/strategies.ts';
 import type { Way } from '../exchange/strategy.ts';
 import type { Trainee } from '../exchange/trainee.ts';
-import { checkTokens } from '../model/check-tokens.ts';
-import { type Start, startOf } from '../model/start-model.ts';
 import { vocabularyOf } from '../model/topology.ts';
 import { allFinite, fromTensors, toTensors } from '../model/weight-layout.ts';
-import { CompiledModel } from '../runtime/compiled-model.ts';
+import type { CompiledModel } from '../runtime/compiled-model.ts';
 import type { Backend } from '../runtime/tensorflow/backend.ts';
-import { buildModel } from '../runtime/tensorflow/build-model.ts';
 import type {
   BlendTerms,
   Evaluation,
-  LearnerInit,
   LentRows,
   MergeOutcome,
   ModelInit,
@@ -50,30 +40,13 @@ import type {
 import { BestWeights } from './best-weights.ts';
 import { divergedMessage } from './diverged-message.ts';
 import { Evaluator } from './evaluator.ts';
-import { fitTask } from './fit-task.ts';
 import { heldOutRows } from './held-out-rows.ts';
 import { modelInputOf } from './model-input.ts';
+import { prepare } from './prepare.ts';
+import { closeTables, type EngineOptions, type Prepared, withProgress } from './prepared.ts';
 import { TrainingRows } from './training-rows.ts';
 
-/** See LearnerInit. */
-export interface EngineOptions
-  extends Pick<
-    LearnerInit,
-    | 'model'
-    | 'partition'
-    | 'data'
-    | 'dataName'
-    | 'ownData'
-    | 'start'
-    | 'scaling'
-    | 'targetScaling'
-    | 'schema'
-    | 'scratch'
-    | 'resume'
-    | 'onProgress'
-  > {
-  readonly limits?: DataLimits | undefined;
-}
+export type { EngineOptions };
 
 /**
  * Trains one model on this thread: reads its data, and connects its CompiledModel with the strategy of the fleet.
@@ -95,12 +68,7 @@ export class Engine {
   /** Evaluation of the present weights; undefined once they have changed. */
   #evaluation: Evaluation | undefined;
 
-  private constructor(
-    compiled: CompiledModel,
-    options: EngineOptions,
-    tables: Tables,
-    split: ReturnType<typeof splitRows>,
-  ) {
+  private constructor({ compiled, options, tables, split }: Prepared) {
     const { shared, own, scale } = tables;
     const { spec, uid, probeSeed } = options.model;
     this.#tables = tables;
@@ -165,28 +133,14 @@ export class Engine {
     if (options.resume !== undefined) this.load(options.resume);
   }
 
-  /** @throws DataError, ModelError */
+  /** @throws DataError, ModelError, PretrainedError */
   static async create(backend: Backend, given: EngineOptions): Promise<Engine> {
-    const { limits = DEFAULT_DATA_LIMITS, scratch = tmpdir(), onProgress } = given;
-    const tables = await prepareData(given, { limits, scratch, onProgress });
-    let compiled: CompiledModel | undefined;
+    const prepared = await prepare(backend, given);
     try {
-      const { shared } = tables;
-      const split = splitRows(shared.rows, given.model.spec.data.split);
-      const task = fitTask(given.model.spec, shared, split.train, given.targetScaling);
-      const { init, start } = withStart(given, shared.columns, task.output.scaling);
-      const { spec, uid } = init.model;
-      checkTokens({ ...tables, shared: withProgress(shared, init) }, spec);
-      // An existing model defines the shape of its records itself.
-      const record = start === undefined ? shared : { columns: shared.columns };
-      const model = await buildModel(backend, spec.architecture, record, task, seedOf(uid));
-      compiled = new CompiledModel(backend, model, spec, shared.columns, task);
-      if (start !== undefined) compiled.write(start.flat(compiled.layout));
-      return new Engine(compiled, init, tables, split);
+      return new Engine(prepared);
     } catch (error) {
-      compiled?.dispose();
-      tables.shared.close();
-      tables.own?.close();
+      prepared.compiled.dispose();
+      closeTables(prepared.tables);
       throw error;
     }
   }
@@ -302,8 +256,7 @@ export class Engine {
 
   dispose(): void {
     this.#compiled.dispose();
-    this.#tables.shared.close();
-    this.#tables.own?.close();
+    closeTables(this.#tables);
   }
 
   /** @throws ModelError if the weights belong to another model */
@@ -324,35 +277,4 @@ export class Engine {
     }
     return { steps: localSteps, loss: sum / localSteps };
   }
-}
-
-/** Wraps a table to report progress while it is read. Scanning a large one takes minutes. */
-function withProgress(table: Dataset, { model, dataName, onProgress }: EngineOptions): Dataset {
-  if (onProgress === undefined) return table;
-  const progress = {
-    file: dataName ?? fileNameOf(model.spec.data.source),
-    step: 'preparing',
-    rows: table.rows,
-  } as const;
-  return {
-    ...table,
-    read(rows) {
-      onProgress(progress);
-      return table.read(rows);
-    },
-  };
-}
-
-/** Where the architecture is `from`: the spec with the layers of that model, and its weights. */
-function withStart(
-  init: EngineOptions,
-  columns: number,
-  target: ModelInput['targetScaling'],
-): { readonly init: EngineOptions; readonly start?: Start } {
-  const { from } = init.model.spec.architecture;
-  if (from === undefined) return { init };
-  if (init.start === undefined) throw new ModelError('The model of architecture.from was not loaded. Restart the pod.');
-  const start = startOf(init.start, columns, target);
-  const architecture = { ...start.architecture, from };
-  return { init: { ...init, model: { ...init.model, spec: { ...init.model.spec, architecture } } }, start };
 }

@@ -1,0 +1,47 @@
+import { seedOf } from '../../base/index.ts';
+import { ModelError, splitRows, type Tables } from '../../data/index.ts';
+import { checkTokens } from '../model/check-tokens.ts';
+import { type Start, startOf } from '../model/start-model.ts';
+import { CompiledModel } from '../runtime/compiled-model.ts';
+import type { Backend } from '../runtime/tensorflow/backend.ts';
+import { buildModel } from '../runtime/tensorflow/build-model.ts';
+import type { ModelInput } from '../types.ts';
+import { fitTask } from './fit-task.ts';
+import { closeTables, type EngineOptions, type Prepared, withProgress } from './prepared.ts';
+
+/** Builds a model of layers for tables of numbers. It closes the tables if it fails. @throws DataError, ModelError */
+export async function prepareLayers(backend: Backend, given: EngineOptions, tables: Tables): Promise<Prepared> {
+  let compiled: CompiledModel | undefined;
+  try {
+    const { shared } = tables;
+    const split = splitRows(shared.rows, given.model.spec.data.split);
+    const task = fitTask(given.model.spec, shared, split.train, given.targetScaling);
+    const { init, start } = withStart(given, shared.columns, task.output.scaling);
+    const { spec, uid } = init.model;
+    checkTokens({ ...tables, shared: withProgress(shared, init) }, spec);
+    // An existing model defines the shape of its records itself.
+    const record = start === undefined ? shared : { columns: shared.columns };
+    const model = await buildModel(backend, spec.architecture, record, task, seedOf(uid));
+    compiled = new CompiledModel(backend, model, spec, shared.columns, task);
+    if (start !== undefined) compiled.write(start.flat(compiled.layout));
+    return { options: init, tables, split, compiled };
+  } catch (error) {
+    compiled?.dispose();
+    closeTables(tables);
+    throw error;
+  }
+}
+
+/** Where the architecture is `from`: the spec with the layers of that model, and its weights. */
+function withStart(
+  init: EngineOptions,
+  columns: number,
+  target: ModelInput['targetScaling'],
+): { readonly init: EngineOptions; readonly start?: Start } {
+  const { from } = init.model.spec.architecture;
+  if (from === undefined) return { init };
+  if (init.start === undefined) throw new ModelError('The model of architecture.from was not loaded. Restart the pod.');
+  const start = startOf(init.start, columns, target);
+  const architecture = { ...start.architecture, from };
+  return { init: { ...init, model: { ...init.model, spec: { ...init.model.spec, architecture } } }, start };
+}

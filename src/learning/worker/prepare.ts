@@ -1,0 +1,29 @@
+import { tmpdir } from 'node:os';
+import { DEFAULT_DATA_LIMITS, ModelError, prepareData } from '../../data/index.ts';
+import { prepareHead } from '../head/prepare-head.ts';
+import { prepareLora } from '../lora/prepare-lora.ts';
+import { chooseExecutor, loadOptionsOf } from '../runtime/executor.ts';
+import type { Backend } from '../runtime/tensorflow/backend.ts';
+import { prepareLayers } from './prepare-layers.ts';
+import type { EngineOptions, Prepared } from './prepared.ts';
+
+/**
+ * Reads the data and builds the model: layers, a head on frozen embeddings, or a LoRA adapter.
+ * @throws DataError, ModelError, PretrainedError
+ */
+export async function prepare(backend: Backend, given: EngineOptions): Promise<Prepared> {
+  const { limits = DEFAULT_DATA_LIMITS, scratch = tmpdir(), onProgress, base, log = () => {} } = given;
+  const reading = { limits, scratch, onProgress };
+  const { model } = given;
+  const { pretrained } = model.spec.architecture;
+  if (pretrained === undefined) return prepareLayers(backend, given, await prepareData(given, reading));
+
+  if (base === undefined) throw new ModelError('The model of architecture.pretrained was not loaded. Restart the pod.');
+  const executor = await chooseExecutor(given.wantedBackend, async () => backend, log);
+  const context = { ...reading, base, load: loadOptionsOf(executor, base, pretrained.quantize) };
+  if (pretrained.lora !== undefined) return prepareLora(given, pretrained.lora, context);
+
+  const tables = await prepareHead(given, context);
+  const spec = { ...model.spec, architecture: { preset: 'logistic' as const } };
+  return prepareLayers(backend, { ...given, model: { ...model, spec } }, tables);
+}

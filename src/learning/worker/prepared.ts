@@ -1,0 +1,73 @@
+import {
+  type DataLimits,
+  type Dataset,
+  fileNameOf,
+  type ReadContext,
+  type splitRows,
+  type Tables,
+} from '../../data/index.ts';
+import type { LoadModelOptions } from '../../pretrained/index.ts';
+import type { CompiledModel } from '../runtime/compiled-model.ts';
+import type { BackendName, BaseModel, LearnerInit, LearnerLog } from '../types.ts';
+
+/** See LearnerInit. */
+export interface EngineOptions
+  extends Pick<
+    LearnerInit,
+    | 'model'
+    | 'partition'
+    | 'data'
+    | 'dataName'
+    | 'ownData'
+    | 'start'
+    | 'base'
+    | 'scaling'
+    | 'targetScaling'
+    | 'schema'
+    | 'scratch'
+    | 'resume'
+    | 'onProgress'
+  > {
+  readonly limits?: DataLimits | undefined;
+  /** LearnerInit.backend. It chooses the executor of a pretrained model. */
+  readonly wantedBackend?: BackendName | undefined;
+  readonly log?: LearnerLog | undefined;
+}
+
+/** What the preparation of a pretrained model needs besides the options. */
+export interface PretrainedContext extends ReadContext {
+  readonly base: BaseModel;
+  /** Has the `quantize` of the spec. */
+  readonly load: LoadModelOptions;
+}
+
+/** The data and the model that an Engine trains. It owns them from then on. */
+export interface Prepared {
+  /** The options with the spec that is in effect. */
+  readonly options: EngineOptions;
+  readonly tables: Tables;
+  readonly split: ReturnType<typeof splitRows>;
+  readonly compiled: CompiledModel;
+}
+
+export function closeTables({ shared, own }: Tables): void {
+  shared.close();
+  own?.close();
+}
+
+/** Wraps a table to report progress while it is read. Scanning a large one takes minutes. */
+export function withProgress(table: Dataset, { model, dataName, onProgress }: EngineOptions): Dataset {
+  if (onProgress === undefined) return table;
+  const progress = {
+    file: dataName ?? fileNameOf(model.spec.data.source),
+    step: 'preparing',
+    rows: table.rows,
+  } as const;
+  return {
+    ...table,
+    read(rows) {
+      onProgress(progress);
+      return table.read(rows);
+    },
+  };
+}
