@@ -1,7 +1,7 @@
 # The images of Murmuration:
-#   murmuration             operator and validator; trains with WebAssembly
-#   murmuration-tensorflow  the same with native TensorFlow on the CPU
-#   murmuration-gpu         the same with native TensorFlow on NVIDIA GPUs
+#   murmuration             operator and validator; WebAssembly, and onnxruntime for pretrained models
+#   murmuration-tensorflow  native TensorFlow on the CPU instead
+#   murmuration-gpu         native TensorFlow on NVIDIA GPUs instead
 # docker build --target murmuration --tag murmuration .
 # Only what every builder knows is used, so that BuildKit is not needed.
 ARG NODE_IMAGE=node:24-bookworm-slim
@@ -11,8 +11,8 @@ ARG NODE_IMAGE=node:24-bookworm-slim
 FROM ${NODE_IMAGE} AS packages
 WORKDIR /app
 COPY package.json package-lock.json .npmrc ./
-COPY tools/image/trim.sh /usr/local/bin/
-RUN npm ci --omit=dev && trim.sh node_modules
+COPY tools/image/trim.sh tools/image/onnxruntime.sh /usr/local/bin/
+RUN npm ci --omit=dev && trim.sh node_modules && onnxruntime.sh node_modules /onnxruntime-node
 
 FROM ${NODE_IMAGE} AS build
 WORKDIR /app
@@ -27,7 +27,8 @@ FROM ${NODE_IMAGE} AS runtime
 COPY tools/image/runtime.sh /usr/local/bin/
 RUN runtime.sh /runtime
 
-FROM scratch AS murmuration
+# What all images have.
+FROM scratch AS program
 COPY --from=runtime /runtime /
 WORKDIR /app
 COPY --from=packages /app/node_modules node_modules
@@ -44,6 +45,10 @@ ENV PATH=/usr/local/bin:/usr/bin NODE_ENV=production HOME=/tmp NODE_OPTIONS=--ma
 USER 65532:65532
 ENTRYPOINT ["murmur"]
 
+FROM program AS murmuration
+COPY --from=packages /onnxruntime-node node_modules/onnxruntime-node
+ENV ORT_DISABLE_TELEMETRY=1
+
 # What the native add-ons are compiled with.
 FROM ${NODE_IMAGE} AS addon-tools
 RUN apt-get update \
@@ -57,20 +62,20 @@ WORKDIR /app
 FROM addon-tools AS tensorflow-addon
 COPY --from=packages /app/package.json ./
 COPY --from=packages /app/node_modules node_modules
-RUN npm pkg delete peerDependencies peerDependenciesMeta \
+RUN npm pkg delete optionalDependencies peerDependencies peerDependenciesMeta \
  && npm install --no-save --omit=dev --ignore-scripts --no-audit --no-fund @tensorflow/tfjs-node@4.22.0 node-api-headers@1.6.0
 RUN tensorflow-addon.sh tfjs-node tensorflow-cpu==2.21.0
 COPY tools/image/trim.sh /usr/local/bin/
 RUN trim.sh node_modules
 
-FROM murmuration AS murmuration-tensorflow
+FROM program AS murmuration-tensorflow
 ENV TF_CPP_MIN_LOG_LEVEL=2
 COPY --from=tensorflow-addon /app/node_modules node_modules
 
 FROM addon-tools AS gpu-addon
 COPY --from=packages /app/package.json ./
 COPY --from=packages /app/node_modules node_modules
-RUN npm pkg delete peerDependencies peerDependenciesMeta \
+RUN npm pkg delete optionalDependencies peerDependencies peerDependenciesMeta \
  && npm install --no-save --omit=dev --ignore-scripts --no-audit --no-fund @tensorflow/tfjs-node-gpu@4.22.0 node-api-headers@1.6.0
 RUN tensorflow-addon.sh tfjs-node-gpu tensorflow==2.21.0
 COPY tools/image/trim.sh /usr/local/bin/
@@ -95,7 +100,7 @@ RUN python3 -m pip download --no-deps --only-binary=:all: --python-version 311 -
  && find /tmp/files/nvidia -name '*.so*' -exec mv {} /cuda/lib/ \; \
  && rm -rf /tmp/wheels /tmp/files
 
-FROM murmuration AS murmuration-gpu
+FROM program AS murmuration-gpu
 COPY --from=cuda /cuda /usr/local/cuda
 COPY --from=gpu-addon /app/node_modules node_modules
 # libcupti needs it, and Node does not.

@@ -2,7 +2,7 @@
 # deps.sh: installs the packages in package-lock.json if node_modules is not up to date.
 # deps.sh run: installs only the packages that the program needs at run time, which takes
 # half as long. Does not remove others.
-# Install scripts are disabled: the only package with one downloads files that we do not use.
+# Install scripts are disabled: those of our packages only download files that we do not use.
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
 cd "$REPO"

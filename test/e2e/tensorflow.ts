@@ -1,3 +1,4 @@
+import { resolve } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { command } from './cluster.ts';
 
@@ -23,16 +24,45 @@ console.log(JSON.stringify({ backend: learner.backend, ...(await learner.evaluat
 await learner.close();
 `;
 
+async function built(): Promise<string> {
+  const tag = (await command('tools/image.sh', ['tag'])).trim().replace(':', '-tensorflow:');
+  await command('tools/image.sh', ['build', 'murmuration-tensorflow', tag]);
+  return tag;
+}
+
 export const tensorflow = (): void => {
   describe('the image with native TensorFlow', () => {
     test('trains with a read-only root file system and without privileges', async () => {
-      const tag = (await command('tools/image.sh', ['tag'])).trim().replace(':', '-tensorflow:');
-      await command('tools/image.sh', ['build', 'murmuration-tensorflow', tag]);
+      const tag = await built();
       const limits = ['--read-only', '--tmpfs', '/tmp', '--cap-drop', 'ALL', '--network', 'none'];
       const node = ['--entrypoint', 'node', tag, '--input-type=module', '-e', TRAIN];
       const said = JSON.parse(await command('docker', ['run', '--rm', ...limits, ...node]));
       expect(said.backend).toBe('tensorflow');
       expect(said.accuracy).toBeGreaterThan(0.85);
+    });
+
+    test('passes the unit tests of graphs and of all model families', async () => {
+      // The image's packages are found first, and Vitest in the folder above them.
+      const mounts = {
+        src: '/app/src',
+        test: '/app/test',
+        'vitest.config.ts': '/app/vitest.config.ts',
+        node_modules: '/node_modules',
+      };
+      const volumes = Object.entries(mounts).flatMap(([from, to]) => ['--volume', `${resolve(from)}:${to}:ro`]);
+      const env = ['--env', 'MURMURATION_TEST_BACKEND=tensorflow', '--env', 'NO_COLOR=1'];
+      const vitest = [
+        '/node_modules/vitest/vitest.mjs',
+        'run',
+        '--configLoader=native',
+        '--no-cache',
+        '--project=unit',
+      ];
+      const tests = ['--reporter=verbose', '-t', 'on tensorflow', 'test/unit/graph', 'test/unit/pretrained'];
+      const container = ['--rm', '--user', '0', '--network', 'none', ...volumes, ...env, '--entrypoint', 'node'];
+      const said = await command('docker', ['run', ...container, await built(), ...vitest, ...tests]);
+      for (const family of ['bert', 'distilbert', 'roberta', 'vit', 'dinov2', 'gpt2', 'llama', 'qwen2'])
+        expect(said).toMatch(new RegExp(`✓.* > .*\\b${family}\\b`));
     });
   });
 };

@@ -1,4 +1,4 @@
-import { readdir, readFile, writeFile } from 'node:fs/promises';
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -47,6 +47,19 @@ describe('the package, installed into an empty folder', () => {
     const pages = new Set(help.join('\n').match(/\b(docs|manifests|samples)\/[\w.-]+\w/g));
     expect(pages.size).toBeGreaterThan(1);
     for (const page of pages) expect(await read(join(installed, page))).not.toBe('');
+  });
+
+  it('runs pretrained models with onnxruntime, and with WebAssembly once that is removed', async () => {
+    const runtime = `./${installed}/dist/learning/runtime`;
+    const script = `
+      const { chooseExecutor } = await import('${runtime}/executor.js');
+      const { loadBackend } = await import('${runtime}/tensorflow/backend.js');
+      console.log((await chooseExecutor(undefined, () => loadBackend(undefined, () => {}), () => {})).name);`;
+    const executor = () => folder.printed(process.execPath, '--input-type=module', '-e', script);
+    expect(await executor()).toBe('onnxruntime\n');
+    // The following tests run without it too.
+    await rm(join(folder.path, 'node_modules', 'onnxruntime-node'), { recursive: true });
+    expect(await executor()).toBe('wasm\n');
   });
 
   it('starts a fleet that learns, and predicts', async () => {

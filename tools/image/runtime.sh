@@ -14,7 +14,7 @@ done
 {
   ldd "$root"/usr/bin/* "$root/usr/local/bin/node"
   # looked up by name at run time: host names, and threads of older add-ons
-  for name in libnss_dns.so.2 libnss_files.so.2 libresolv.so.2 librt.so.1 libgomp.so.1; do
+  for name in libnss_dns.so.2 libnss_files.so.2 libresolv.so.2 libdl.so.2 libpthread.so.0 librt.so.1 libgomp.so.1; do
     find /lib /usr/lib -name "$name" | sed 's/^/ => /; s/$/ /'
   done
 } | sed -n 's/.* => \(\/[^ ]*\).*/\1/p; s/^[[:space:]]*\(\/lib[^ ]*\).*/\1/p' | sort -u | while read -r library; do
