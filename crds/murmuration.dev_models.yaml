@@ -1235,7 +1235,7 @@ spec:
                   type: string
                   maxLength: 128
                 version:
-                  description: The newest certified version.
+                  description: "The newest certified version. For a Model without data: its pretrained model, once that is stored."
                   type: object
                   properties:
                     cid:
@@ -1276,6 +1276,106 @@ spec:
                     - certifiedAt
                     - bytes
                     - chunks
+                pretrained:
+                  description: The files of architecture.pretrained. They are pinned once, by validators with most of the stake.
+                  type: object
+                  properties:
+                    commit:
+                      description: Commit of the repository. Absent for a claim.
+                      type: string
+                      maxLength: 64
+                    license:
+                      description: License that the model card names.
+                      type: string
+                      maxLength: 64
+                    files:
+                      description: The files that are used, sorted by path.
+                      minItems: 1
+                      maxItems: 48
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          path:
+                            type: string
+                            minLength: 1
+                            maxLength: 128
+                            description: Path in the repository.
+                          bytes:
+                            type: integer
+                            minimum: 0
+                            description: Size in bytes.
+                            format: int64
+                          digest:
+                            type: string
+                            maxLength: 72
+                            pattern: ^(sha256:[0-9a-f]{64}|gitsha1:[0-9a-f]{40})$
+                            description: SHA-256 of the file, or its object name in git if the hub does not list that.
+                        required:
+                          - path
+                          - bytes
+                          - digest
+                    base:
+                      description: The version with these files. Absent until most validators have it.
+                      type: object
+                      properties:
+                        cid:
+                          type: string
+                          maxLength: 128
+                          description: CID of the version.
+                        bytes:
+                          type: integer
+                          minimum: 0
+                          description: Size in bytes.
+                          format: int64
+                        chunks:
+                          type: integer
+                          minimum: 0
+                          description: Number of chunks.
+                          format: int64
+                        layerStarts:
+                          maxItems: 256
+                          type: array
+                          items:
+                            type: integer
+                            minimum: 0
+                            format: int64
+                          description: Index of the first chunk of each layer, in ascending order. Shards are cut there.
+                      required:
+                        - cid
+                        - bytes
+                        - chunks
+                        - layerStarts
+                    download:
+                      description: Progress of the download, or else of the slowest copy. Absent while no validator is getting the files.
+                      type: object
+                      properties:
+                        source:
+                          type: string
+                          enum:
+                            - hub
+                            - claim
+                            - peers
+                          description: Where the files come from.
+                        bytes:
+                          type: integer
+                          minimum: 0
+                          description: Bytes that have arrived.
+                          format: int64
+                        total:
+                          type: integer
+                          minimum: 0
+                          description: Bytes of all files.
+                          format: int64
+                        summary:
+                          type: string
+                          maxLength: 64
+                          description: Progress as text, such as "40 % of 90 MB".
+                      required:
+                        - source
+                        - bytes
+                        - total
+                        - summary
                 servedVersion:
                   description: The certified version that answers requests for predictions. Absent while the weights in training answer.
                   type: object

@@ -21,6 +21,8 @@ export {
   type PinnedFile,
   type Pretrained,
   PretrainedPin,
+  type PretrainedStatus,
+  pinOf,
 } from './model/pretrained.ts';
 export { type ServingPolicy, servingPolicyOf } from './model/serving.ts';
 export { mainMetricOf, parseMetrics, trainingMetricsOf } from './model/status-metrics.ts';

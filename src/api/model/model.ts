@@ -7,6 +7,7 @@ import { architecture } from './architecture.ts';
 import { data, type ModelData } from './data.ts';
 import { learning } from './learning.ts';
 import { METRIC_NAMES, type MetricName, TASK_NAMES } from './metrics.ts';
+import { pretrainedStatus } from './pretrained.ts';
 import { pretrainedRules } from './pretrained-rules.ts';
 import { serving } from './serving.ts';
 import { taskRules } from './task-rules.ts';
@@ -131,7 +132,10 @@ const modelStatus = z.object({
       chunks: count.describe('Number of chunks.'),
     })
     .optional()
-    .describe('The newest certified version.'),
+    .describe('The newest certified version. For a Model without data: its pretrained model, once that is stored.'),
+  pretrained: pretrainedStatus
+    .optional()
+    .describe('The files of architecture.pretrained. They are pinned once, by validators with most of the stake.'),
   servedVersion: measuredVersion
     .optional()
     .describe(

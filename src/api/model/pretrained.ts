@@ -100,3 +100,25 @@ export const BaseVersion = z.object({
     .describe('Index of the first chunk of each layer, in ascending order. Shards are cut there.'),
 });
 export type BaseVersion = z.output<typeof BaseVersion>;
+
+/** What a Model's status says of its pretrained model. The fields of the pin are absent until validators agree on them. */
+export const pretrainedStatus = z.object({
+  ...PretrainedPin.shape,
+  files: PretrainedPin.shape.files.exactOptional().describe('The files that are used, sorted by path.'),
+  base: BaseVersion.exactOptional().describe('The version with these files. Absent until most validators have it.'),
+  download: z
+    .object({
+      source: z.enum(['hub', 'claim', 'peers']).describe('Where the files come from.'),
+      bytes: z.int().min(0).describe('Bytes that have arrived.'),
+      total: z.int().min(0).describe('Bytes of all files.'),
+      summary: z.string().max(64).describe('Progress as text, such as "40 % of 90 MB".'),
+    })
+    .exactOptional()
+    .describe('Progress of the download, or else of the slowest copy. Absent while no validator is getting the files.'),
+});
+export type PretrainedStatus = z.output<typeof pretrainedStatus>;
+
+/** The files that a status has pinned. */
+export function pinOf({ commit, license, files }: PretrainedStatus = {}): PretrainedPin | undefined {
+  return files && { ...(commit === undefined ? {} : { commit }), ...(license === undefined ? {} : { license }), files };
+}
