@@ -1,7 +1,7 @@
 // Datasets: sources and file formats, read into rows and a schema, and split for training and testing.
 // It imports base, api and disk. Files are fetched by a function that is passed in. Other modules import only this file.
 
-export type { Dataset, Labels } from './dataset.ts';
+export type { Dataset, Labels, ReadContext } from './dataset.ts';
 export { BadInputError, DataError, type DataReason, ModelError } from './errors.ts';
 export type { RawExamples } from './examples/types.ts';
 export { originsOf } from './features.ts';
