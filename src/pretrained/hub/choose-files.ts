@@ -1,0 +1,131 @@
+import { z } from 'zod';
+import { MAX_PRETRAINED_FILES, type PinnedFile, type PretrainedPin } from '../../api/index.ts';
+import { malformed, PretrainedError } from '../errors.ts';
+
+const MIB = 2 ** 20;
+/** With the padding of its layers, such a model has as many chunks as the bitmap in a report can describe. */
+const MAX_MODEL_BYTES = 31 * 1024 * MIB;
+/** The largest tokenizers have about 35 MB. */
+const MAX_TEXT_BYTES = 64 * MIB;
+/** Of the files that are parsed to choose the others. */
+const MAX_JSON_BYTES = 8 * MIB;
+
+const CONFIG = 'config.json';
+const MODULES = 'modules.json';
+const WEIGHTS = 'model.safetensors';
+const INDEX = 'model.safetensors.index.json';
+const OPTIONAL = [
+  'generation_config.json',
+  'tokenizer.json',
+  'tokenizer_config.json',
+  'special_tokens_map.json',
+  'chat_template.jinja',
+  'preprocessor_config.json',
+  'sentence_bert_config.json',
+  MODULES,
+];
+
+/** A file in the root or one folder below it. No part starts with a dot. */
+const SAFE_PATH = /^(\w[\w.-]{0,63}\/)?\w[\w.-]{0,62}$/;
+
+const config = z.object({ model_type: z.string().max(64) });
+const index = z.object({ weight_map: z.record(z.string(), z.string().regex(/^[\w.-]{1,100}\.safetensors$/)) });
+const modules = z.array(z.object({ path: z.string(), type: z.string() }));
+
+export interface PinOptions {
+  /** Throws PretrainedError for a `model_type` that cannot be run. */
+  readonly checkFamily: (family: string) => void;
+  readonly signal: AbortSignal;
+}
+
+/** Where the files of a pretrained model come from. Methods throw PretrainedError, or the signal's reason. */
+export interface PretrainedSource {
+  /** For messages. It has no password and no token. */
+  readonly name: string;
+  /** Finds the files that are used, and their hashes. Downloads no weights. */
+  pin(options: PinOptions): Promise<PretrainedPin>;
+  /** The unchecked content of a file from a position on. */
+  read(pin: Pick<PretrainedPin, 'commit'>, path: string, from: number, signal: AbortSignal): AsyncIterable<Uint8Array>;
+}
+
+export interface Listing {
+  readonly name: string;
+  /** Size of a file; undefined if it does not exist. */
+  readonly size: (path: string) => Promise<number | undefined>;
+  readonly content: (path: string) => Promise<Uint8Array>;
+}
+
+/** The paths of the files that are read, sorted. @throws PretrainedError */
+export async function chooseFiles(listing: Listing, checkFamily: PinOptions['checkFamily']): Promise<readonly string[]> {
+  const { name, size } = listing;
+  const family = (await readJson(listing, CONFIG, config))?.model_type;
+  if (family === undefined) {
+    throw new PretrainedError(
+      'PretrainedNotFound',
+      `${name} has no ${CONFIG}. Name a model of the library transformers, as save_pretrained writes it.`,
+    );
+  }
+  checkFamily(family);
+  const shards = (await size(WEIGHTS)) === undefined ? await readJson(listing, INDEX, index) : undefined;
+  const weights = shards === undefined ? [WEIGHTS] : [INDEX, ...new Set(Object.values(shards.weight_map))];
+  const pooling = (await readJson(listing, MODULES, modules))?.find(({ type }) => type.endsWith('.Pooling'));
+  const optional = [...OPTIONAL, ...(pooling === undefined ? [] : [`${pooling.path}/${CONFIG}`])];
+  const files: { path: string; bytes: number }[] = [];
+  for (const path of new Set([CONFIG, ...weights, ...optional])) {
+    checkPath(path);
+    const bytes = await size(path);
+    if (bytes !== undefined) files.push({ path, bytes });
+    else if (weights.includes(path)) {
+      throw new PretrainedError(
+        'PretrainedUnsupported',
+        `${name} has no ${path}, and other formats are not read. Use a revision with safetensors, or save the model with save_pretrained.`,
+      );
+    }
+    checkPin({ files });
+  }
+  return files.map(({ path }) => path).sort();
+}
+
+interface Sized {
+  readonly files: readonly Pick<PinnedFile, 'path' | 'bytes'>[];
+}
+
+export const filesBytes = ({ files }: Sized): number => files.reduce((sum, { bytes }) => sum + bytes, 0);
+
+/** Checks that the files can be written into a folder, and are within the limits. @throws PretrainedError */
+export function checkPin({ files }: Sized): void {
+  const tooLarge = (what: string): Error => new PretrainedError('PretrainedUnsupported', what);
+  if (files.length > MAX_PRETRAINED_FILES)
+    throw tooLarge(`The model has more than ${MAX_PRETRAINED_FILES} files. Save it with a larger max_shard_size.`);
+  if (filesBytes({ files }) > MAX_MODEL_BYTES)
+    throw tooLarge(`The model has more than ${MAX_MODEL_BYTES / 1024 / MIB} GiB. Use a smaller one.`);
+  for (const { path, bytes } of files) {
+    checkPath(path);
+    if (!path.endsWith('.safetensors') && bytes > MAX_TEXT_BYTES)
+      throw malformed(`${path} has more than ${MAX_TEXT_BYTES} bytes`);
+  }
+}
+
+function checkPath(path: string): void {
+  if (!SAFE_PATH.test(path))
+    throw malformed(`The model names the file ${JSON.stringify(path.slice(0, 80))}, which is not a plain path in it`);
+}
+
+async function readJson<T>({ size, content }: Listing, path: string, schema: z.ZodType<T>): Promise<T | undefined> {
+  const bytes = await size(path);
+  if (bytes === undefined) return undefined;
+  if (bytes > MAX_JSON_BYTES) throw malformed(`${path} has more than ${MAX_JSON_BYTES} bytes`);
+  const parsed = schema.safeParse(parseJson(await content(path)));
+  if (parsed.success) return parsed.data;
+  throw malformed(`${path} has an invalid ${parsed.error.issues[0]?.path.join('.').slice(0, 80) || 'content'}`);
+}
+
+/** Undefined if it is not JSON. */
+export function parseJson(bytes: Uint8Array): unknown {
+  try {
+    return JSON.parse(new TextDecoder().decode(bytes));
+  } catch (error) {
+    if (error instanceof SyntaxError) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,137 @@
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import { readdirSync, readFileSync } from 'node:fs';
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import path from 'node:path';
+
+const PAGE_SIZE = 3;
+
+export interface MockRepository {
+  readonly folder: string;
+  readonly license?: string;
+  /** Makes the repository gated: its files need this token. */
+  readonly token?: string;
+}
+
+/** How the hub misbehaves. Those about bytes apply to safetensors files. */
+export interface HubFaults {
+  /** Every request gets this status. */
+  status?: number;
+  ignoresRange?: boolean;
+  /** The last byte is wrong. */
+  corrupts?: boolean;
+  /** Sends more than the file has. */
+  appends?: boolean;
+  /** Each answer breaks off after this many bytes. */
+  cutsAfter?: number;
+  /** Each answer stays open and silent after this many bytes. */
+  stallsAfter?: number;
+}
+
+/**
+ * Serves folders on loopback as the hub of Hugging Face does: revisions, lists of files in pages, and files by commit. Weights are
+ * redirected to a second origin, like the hub's CDN.
+ */
+export class MockHub implements AsyncDisposable {
+  faults: HubFaults = {};
+  /** Bytes of safetensors files that were sent. */
+  weightBytes = 0;
+  readonly requests: { url: string; origin: 'hub' | 'cdn'; authorization?: string | undefined }[] = [];
+  readonly #repositories: Readonly<Record<string, MockRepository>>;
+  readonly #hub = createServer((request, response) => this.#answer('hub', request, response));
+  readonly #cdn = createServer((request, response) => this.#answer('cdn', request, response));
+  /** For `architecture.pretrained.endpoint`. */
+  url = '';
+
+  private constructor(repositories: Readonly<Record<string, MockRepository>>) {
+    this.#repositories = repositories;
+  }
+
+  /** @param repositories by name, such as `test/bert`; a text is a folder */
+  static async start(repositories: Readonly<Record<string, MockRepository | string>>): Promise<MockHub> {
+    const entries = Object.entries(repositories).map(([name, one]) => [
+      name,
+      typeof one === 'string' ? { folder: one } : one,
+    ]);
+    const hub = new MockHub(Object.fromEntries(entries));
+    for (const server of [hub.#hub, hub.#cdn]) await once(server.listen(0, '127.0.0.1'), 'listening');
+    hub.url = urlOf(hub.#hub);
+    return hub;
+  }
+
+  /** The commit of `main`. It changes with the files. */
+  commit(repository: string): string {
+    return hash('sha1', JSON.stringify(entriesOf(this.#repositories[repository]!.folder)));
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    for (const server of [this.#hub, this.#cdn]) {
+      server.closeAllConnections();
+      await new Promise((resolve) => server.close(resolve));
+    }
+  }
+
+  #answer(origin: 'hub' | 'cdn', request: IncomingMessage, response: ServerResponse): unknown {
+    const { authorization } = request.headers;
+    this.requests.push({ url: request.url!, origin, authorization });
+    const json = (status: number, body: unknown, headers = {}) =>
+      response.writeHead(status, { 'content-type': 'application/json', ...headers }).end(JSON.stringify(body));
+    const refuse = (status: number, code: string) => json(status, { error: code }, { 'x-error-code': code });
+    if (this.faults.status !== undefined) return refuse(this.faults.status, 'Fault');
+    const url = new URL(request.url!, this.url);
+    const route = /^(?:\/api\/models)?\/(.+?)\/(revision|tree|resolve)\/([^/]+)\/?(.*)$/.exec(url.pathname);
+    const [, name = '', kind, revision, file = ''] = route ?? [];
+    const repository = this.#repositories[name];
+    if (repository === undefined) return refuse(authorization === undefined ? 401 : 404, 'RepoNotFound');
+    const { folder, license = 'apache-2.0', token } = repository;
+    const sha = this.commit(name);
+    if (revision !== 'main' && revision !== sha) return refuse(404, 'RevisionNotFound');
+    if (kind === 'revision') return json(200, { id: name, sha, gated: token ? 'auto' : false, cardData: { license } });
+    const entries = entriesOf(folder);
+    if (kind === 'tree') {
+      const end = Number(url.searchParams.get('cursor') ?? 0) + PAGE_SIZE;
+      url.searchParams.set('cursor', String(end));
+      return json(200, entries.slice(end - PAGE_SIZE, end), end < entries.length ? { link: `<${url}>; rel="next"` } : {});
+    }
+    if (origin === 'hub' && token !== undefined && authorization !== `Bearer ${token}`)
+      return refuse(authorization === undefined ? 401 : 403, 'GatedRepo');
+    if (!entries.some((entry) => entry.path === file)) return refuse(404, 'EntryNotFound');
+    const content = readFileSync(path.join(folder, file));
+    if (!file.endsWith('.safetensors')) return response.end(content);
+    if (origin === 'hub') return response.writeHead(302, { location: `${urlOf(this.#cdn)}${url.pathname}` }).end();
+    return this.#sendWeights(content, request, response);
+  }
+
+  #sendWeights(content: Buffer, request: IncomingMessage, response: ServerResponse): void {
+    const { ignoresRange, corrupts, appends, cutsAfter, stallsAfter } = this.faults;
+    if (corrupts) content[content.length - 1]! ^= 1;
+    const from = ignoresRange ? 0 : Number(/^bytes=(\d+)-$/.exec(request.headers.range ?? '')?.[1] ?? 0);
+    const body = Buffer.concat([content.subarray(from), Buffer.alloc(appends ? 100 : 0)]);
+    const range = from === 0 ? {} : { 'content-range': `bytes ${from}-${content.length - 1}/${content.length}` };
+    response.writeHead(from === 0 ? 200 : 206, { 'content-length': body.length, ...range });
+    const sent = body.subarray(0, cutsAfter ?? stallsAfter);
+    this.weightBytes += sent.length;
+    if (sent.length === body.length) response.end(sent);
+    else response.write(sent, () => cutsAfter !== undefined && response.socket?.end());
+  }
+}
+
+const urlOf = (server: Server): string => `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+
+const hash = (algorithm: string, ...parts: readonly (string | Buffer)[]): string =>
+  parts.reduce((sum, part) => sum.update(part), createHash(algorithm)).digest('hex');
+
+function entriesOf(folder: string) {
+  return readdirSync(folder, { recursive: true, withFileTypes: true })
+    .map((entry) => {
+      const file = path.join(entry.parentPath, entry.name);
+      const name = path.relative(folder, file);
+      if (entry.isDirectory()) return { type: 'directory', oid: '0'.repeat(40), size: 0, path: name };
+      const content = readFileSync(file);
+      const size = content.length;
+      const lfs = name.endsWith('.safetensors') ? { lfs: { oid: hash('sha256', content), size, pointerSize: 133 } } : {};
+      return { type: 'file', oid: hash('sha1', `blob ${size}\0`, content), size, ...lfs, path: name };
+    })
+    .sort((a, b) => (a.path < b.path ? -1 : 1));
+}
