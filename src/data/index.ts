@@ -3,6 +3,7 @@
 
 export type { Dataset, Labels, ReadContext } from './dataset.ts';
 export { BadInputError, DataError, type DataReason, ModelError } from './errors.ts';
+export { type RawExampleSets, readExamples, readRawExamples } from './examples/raw-examples.ts';
 export type { RawExamples } from './examples/types.ts';
 export { originsOf } from './features.ts';
 export type { DataBytes, DataFile } from './files/data-file.ts';

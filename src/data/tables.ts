@@ -11,12 +11,14 @@ import type { DataBytes, DataFile } from './files/data-file.ts';
 import { formatOf, type TableFormat, tableFormatOf } from './files/file-format.ts';
 import { DEFAULT_DATA_LIMITS } from './files/limits.ts';
 import { redactedUrl } from './files/shown-address.ts';
+import type { ImageSource } from './images/image-files.ts';
 import { readImages } from './images/images.ts';
 import type { TableSchema } from './schema.ts';
+import type { CellTable } from './text/cell-table.ts';
 import { type CsvOptions, readCells } from './text/csv.ts';
 import { readSeparateLabels } from './text/separate-labels.ts';
 import { openTable } from './typed/open-table.ts';
-import { ignoring } from './typed/typed-table.ts';
+import { type IsIgnored, ignoring } from './typed/typed-table.ts';
 
 /** The tables of a model: the shared one and, for partition `own`, the validator's own to train on. */
 export interface Tables {
@@ -40,22 +42,32 @@ export function fileNameOf(source: DataSpec['source'] = {}): string {
   return source.claim?.path ?? 'the data file';
 }
 
+/** The data files of a learner. */
+export interface DataInit {
+  readonly model: { readonly spec: { readonly data: DataSpec; readonly task?: TaskName | undefined } };
+  readonly data: DataFile;
+  /** Name of `data`, for messages. Default: the file of the spec's source. */
+  readonly dataName?: string | undefined;
+  readonly ownData?: DataFile | undefined;
+  /** Columns and classes of the model's table, if the data are a different table. */
+  readonly schema?: TableSchema | undefined;
+}
+
+/** How messages call the validator's own data. */
+export const OWN_DATA = "the validator's own data";
+
+export const noOwnData = (): DataError =>
+  new DataError(
+    'DataUnreachable',
+    'data.partition is own, but this validator has no data of its own. Set data.claimName or data.configMap in the ' +
+      'ValidatorNode, or set data.partition of the Model to iid.',
+  );
+
 /**
  * Reads the data files of a learner into tables.
  * @throws DataError that names the row and the fix
  */
-export async function prepareData(
-  init: {
-    readonly model: { readonly spec: { readonly data: DataSpec; readonly task?: TaskName | undefined } };
-    readonly data: DataFile;
-    /** Name of `data`, for messages. Default: the file of the spec's source. */
-    readonly dataName?: string | undefined;
-    readonly ownData?: DataFile | undefined;
-    /** Columns and classes of the model's table, if the data are a different table. */
-    readonly schema?: TableSchema | undefined;
-  },
-  context: ReadContext,
-): Promise<Tables> {
+export async function prepareData(init: DataInit, context: ReadContext): Promise<Tables> {
   const { data, task } = init.model.spec;
   const facts = data.source?.builtin === undefined ? undefined : BUILTIN_DATASETS[data.source.builtin];
   const spec = { ...data, task, missing: data.missing ?? facts?.missing, schema: init.schema };
@@ -65,16 +77,10 @@ export async function prepareData(
     const scale = Number(spec.scale ?? facts?.scale ?? defaultScale);
     const tables = { shared, scale: Number.isNaN(scale) ? undefined : scale };
     if (spec.partition !== 'own') return tables;
-    if (init.ownData === undefined) {
-      throw new DataError(
-        'DataUnreachable',
-        'data.partition is own, but this validator has no data of its own. Set data.claimName or data.configMap in the ' +
-          'ValidatorNode, or set data.partition of the Model to iid.',
-      );
-    }
+    if (init.ownData === undefined) throw noOwnData();
     const own = await readTable(
       init.ownData,
-      "the validator's own data",
+      OWN_DATA,
       ownSpec({ ...spec, classes: shared.classes }, shared.schema),
       context,
     );
@@ -93,7 +99,7 @@ export async function prepareData(
 }
 
 /** How the validator's own table is read: its columns and classes are matched with those of the shared table. */
-function ownSpec(spec: TableSpec, schema: TableSchema | undefined): TableSpec {
+export function ownSpec(spec: TableSpec, schema: TableSchema | undefined): TableSpec {
   if (schema === undefined) return spec;
   const { label, ...rest } = spec;
   // `label` may be a position, which is valid for the shared table only.
@@ -104,7 +110,10 @@ function ownSpec(spec: TableSpec, schema: TableSchema | undefined): TableSpec {
 export interface TableSpec
   extends Pick<ModelData, 'format'>,
     Partial<
-      Pick<ModelData, 'shape' | 'label' | 'labels' | 'ignore' | 'categories' | 'missing' | 'missingValues' | 'dialect'>
+      Pick<
+        ModelData,
+        'shape' | 'label' | 'labels' | 'text' | 'ignore' | 'categories' | 'missing' | 'missingValues' | 'dialect'
+      >
     > {
   /** Default: classification. */
   readonly task?: TaskName | undefined;
@@ -121,12 +130,36 @@ const DEFAULT_CONTEXT: ReadContext = { limits: DEFAULT_DATA_LIMITS, scratch: tmp
  * @param name name of the file, for messages
  * @throws DataError that names the row and the fix
  */
-export async function readTable(
+export function readTable(
   file: DataFile,
   name: string,
   spec: TableSpec,
   context: ReadContext = DEFAULT_CONTEXT,
 ): Promise<Dataset> {
+  return readFile(file, name, spec, context, {
+    table: (table, wanted) => readCells(table, { ...wanted, text: undefined }, context),
+    images: (source, labels) => readImages(source, labels, spec, context),
+    arrays: (read) => read(),
+  });
+}
+
+/** What is made of each kind of file. */
+export interface FileReaders<T> {
+  /** Columns of a table that need not be readable. Default: those of `data.ignore`. */
+  readonly isIgnored?: IsIgnored | undefined;
+  table(table: CellTable, wanted: CsvOptions): Promise<T>;
+  images(source: ImageSource, labels: ByteSource | undefined): Promise<T>;
+  arrays(read: () => Promise<Dataset>): Promise<T>;
+}
+
+/** Detects the format of a file, and passes it to the reader for its kind. @throws DataError */
+export async function readFile<T extends Pick<Dataset, 'notes'>>(
+  file: DataFile,
+  name: string,
+  spec: TableSpec,
+  context: ReadContext,
+  readers: FileReaders<T>,
+): Promise<T> {
   const { records, labels } = 'records' in file ? file : { records: file, labels: undefined };
   const labelFile = labels === undefined || 'folder' in labels ? undefined : labelsSource(labels, spec);
   if ('folder' in records) {
@@ -136,13 +169,13 @@ export async function readTable(
         `${name} is a folder, but data.format is ${spec.format}. Give the path of a file in it.`,
       );
     }
-    return readImages({ folder: records.folder, name }, labelFile, spec, context);
+    return readers.images({ folder: records.folder, name }, labelFile);
   }
   const source = watchedSource(sourceOf(records, name), context.onProgress);
   const format = await formatOf(source, spec.format, context);
-  const read = async (table: ByteSource, as: TableFormat, wanted: CsvOptions): Promise<Dataset> => {
-    const options = { dialect: spec.dialect, isIgnored: ignoring(spec.ignore) };
-    return readCells(await openTable(table, as, options, context), wanted, context);
+  const read = async (table: ByteSource, as: TableFormat, wanted: CsvOptions): Promise<T> => {
+    const options = { dialect: spec.dialect, isIgnored: readers.isIgnored ?? ignoring(spec.ignore) };
+    return readers.table(await openTable(table, as, options, context), wanted);
   };
   switch (format) {
     case 'csv':
@@ -157,11 +190,11 @@ export async function readTable(
       );
     }
     case 'npy':
-      return readNpy(source, spec, context);
+      return readers.arrays(() => readNpy(source, spec, context));
     case 'npz':
-      return readNpz(source, spec, context);
+      return readers.arrays(() => readNpz(source, spec, context));
     case 'images':
-      return readImages(source, labelFile, spec, context);
+      return readers.images(source, labelFile);
     case 'idx':
       if (labelFile === undefined) {
         throw new DataError(
@@ -169,7 +202,7 @@ export async function readTable(
           `${name} is an IDX file, which has no labels. Set data.labels.file to the file with the labels.`,
         );
       }
-      return readIdx(source, labelFile, spec, context);
+      return readers.arrays(() => readIdx(source, labelFile, spec, context));
   }
 }
 

@@ -19,7 +19,7 @@ export { checkTensors } from './export/complete-graph.ts';
 export { kerasFile } from './export/keras.ts';
 export { onnxFile } from './export/onnx.ts';
 export { ModelCache, type Predictor } from './inference/model-cache.ts';
-export { describeModel, descriptionOf, type ModelDescription } from './model/description.ts';
+export { describeModel, descriptionOf, type ModelDescription, withoutAccess } from './model/description.ts';
 export { GRAPH_INPUT, type Graph, type GraphLayer, graphOf } from './model/graph.ts';
 export { type LayersModelParts, layersModelOf } from './model/layers-model.ts';
 export { loadStart, type StartContext } from './model/start-files.ts';

@@ -159,9 +159,9 @@ export interface LearnerInit {
   readonly resume?: Snapshot | undefined;
   /** The only backend to use; the validator passes MURMURATION_BACKEND. Default: the best that loads. */
   readonly backend?: BackendName | undefined;
-  /** Milliseconds that one call may take before the worker is stopped as hung. Default 60 000. */
+  /** Milliseconds that one call may take before the worker is stopped as hung. Default 60 000; 15 times that if pretrained. */
   readonly deadlineMilliseconds?: number | undefined;
-  /** Milliseconds without progress after which a starting worker is stopped as hung. Default 180 000. */
+  /** Milliseconds without progress after which a starting worker is stopped as hung. Default 180 000; 15 times that if pretrained. */
   readonly startStallMilliseconds?: number | undefined;
   /** Called about once a second while the data are read. */
   readonly onProgress?: OnDataProgress | undefined;

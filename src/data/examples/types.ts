@@ -1,4 +1,4 @@
-import type { Labels } from '../dataset.ts';
+import type { Dataset, Labels } from '../dataset.ts';
 import type { TableSchema } from '../schema.ts';
 
 /** Labelled texts or images as they are in the file, for a pretrained model. */
@@ -10,6 +10,10 @@ export interface RawExamples {
   /** Has the names of the classes. */
   readonly schema?: TableSchema | undefined;
   readonly notes?: readonly string[] | undefined;
+  /** The same rows with the SHA-256 of their content as features. Validation rows are chosen by it. */
+  readonly digests: Dataset;
+  /** Where the user finds a row, for messages: `Row 7 of train.csv`. */
+  placeOf(row: number): string;
   /** The text of a row, or the bytes of its PNG or JPEG file. @throws DataError */
   read(row: number): Promise<string | Uint8Array>;
   close(): void;

@@ -35,11 +35,11 @@ export interface Companions {
  * next to it.
  * @throws DataError if it is not clear which one to use
  */
-export async function readArchivedTable(
+export async function readArchivedTable<T extends Pick<Dataset, 'notes'>>(
   source: ByteSource,
   context: ReadContext,
-  read: (table: ByteSource, companions: Companions) => Promise<Dataset>,
-): Promise<Dataset> {
+  read: (table: ByteSource, companions: Companions) => Promise<T>,
+): Promise<T> {
   const names = await tablesIn(source, context);
   const split = splitTableIn(names);
   const { path, left } =

@@ -31,6 +31,14 @@ export class ImageDecoder {
 
   /** @throws DataError if the image is damaged or too large */
   async decode(entry: ArchivedFile): Promise<DecodedImage> {
+    const { bytes, name, isGrey } = await this.read(entry);
+    return { ...(await decodeImage(bytes, name)), isGrey };
+  }
+
+  /** The file of an image, and its name for messages. @throws DataError if its header is damaged, or it is too large */
+  async read(
+    entry: ArchivedFile,
+  ): Promise<{ readonly bytes: Buffer; readonly name: string; readonly isGrey: boolean }> {
     const { name: archive } = this.#source;
     const name = entry.path === archive ? archive : `${entry.path.slice(0, 200)} in ${archive}`;
     if (entry.size > MAX_IMAGE_BYTES) {
@@ -41,7 +49,7 @@ export class ImageDecoder {
     const is16Bit = isPng(bytes) && bytes[24] === 16;
     this.#check(header, this.#limits.pixels / (is16Bit ? 2 : 1), name);
     this.#count(header, bytes.length);
-    return { ...(await decodeImage(bytes, name)), isGrey: header.isGrey };
+    return { bytes, name, isGrey: header.isGrey };
   }
 
   /** Checks the size in the header before an image is decoded, since that could need any amount of memory. */

@@ -69,16 +69,7 @@ export class ImageTable {
 
   /** @param left notes on files that were skipped */
   finish(labelsOf: () => ReadLabels, left: readonly string[]): Dataset {
-    if (this.#builder === undefined || this.#size === undefined) {
-      throw new DataError(
-        'DataMalformed',
-        [
-          `${this.#archive} has no PNG or JPEG images.`,
-          ...left,
-          'Use a folder, zip or tar with a folder of images for each class.',
-        ].join(' '),
-      );
-    }
+    if (this.#builder === undefined || this.#size === undefined) throw noImages(this.#archive, left);
     const labels = labelsOf();
     const { height, width, channels } = this.#size;
     const shape = [height, width, channels];
@@ -128,3 +119,14 @@ export class ImageTable {
 /** Whether a shape is height and width, with 1, 3 or 4 channels. */
 export const isImageShape = (shape: readonly number[]): boolean =>
   shape.length === 2 || (shape.length === 3 && [1, 3, 4].includes(shape[2] ?? 0));
+
+/** @param left notes on files that were skipped */
+export const noImages = (archive: string, left: readonly string[]): DataError =>
+  new DataError(
+    'DataMalformed',
+    [
+      `${archive} has no PNG or JPEG images.`,
+      ...left,
+      'Use a folder, zip or tar with a folder of images for each class.',
+    ].join(' '),
+  );

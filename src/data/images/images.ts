@@ -1,7 +1,7 @@
 import type { Dataset, ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import type { ByteSource } from '../files/byte-source.ts';
-import { isContent } from '../files/zip.ts';
+import { type ArchivedFile, isContent } from '../files/zip.ts';
 import type { CsvOptions } from '../text/csv.ts';
 import { ClassFolders } from './class-folders.ts';
 import { ImageDecoder } from './image-decoder.ts';
@@ -29,8 +29,11 @@ export async function readImages(
   for (;;) {
     const table = new ImageTable(source.name, wanted, form, context);
     const folders = new ClassFolders(source.name, wanted);
+    const decoder = new ImageDecoder(source, context);
     try {
-      const { wider, left } = await fill(table, folders, layout, source, context);
+      const { wider, left } = await visitImages(folders, layout, source, context, async (entry, label) =>
+        table.add(await decoder.decode(entry), label),
+      );
       if (wider === undefined)
         return table.finish(() => layout.table?.labels ?? { ...folders.finish(), notes: [] }, left);
       form = wider;
@@ -67,16 +70,16 @@ class LeftOut {
   }
 }
 
-async function fill(
-  table: ImageTable,
+/** Passes each image that has a label to `add`, until that asks for another pixel format. @throws DataError */
+export async function visitImages(
   folders: ClassFolders,
   layout: ImageLayout,
   source: ImageSource,
   context: ReadContext,
+  add: (entry: ArchivedFile, label: number) => Promise<PixelFormat | undefined>,
 ): Promise<Reading> {
   const [links, unlabelled] = [new LeftOut(), new LeftOut()];
   const splits = new Set<string>();
-  const decoder = new ImageDecoder(source, context);
   const classOf = (path: string): number | undefined => {
     const folder = folderOf(path);
     if (folder === undefined) {
@@ -105,7 +108,7 @@ async function fill(
     } else if (!entry.isFolder) {
       const label = layout.table === undefined ? classOf(path) : layout.table.byPath.get(path);
       if (label === undefined) unlabelled.add(path);
-      const wider = label === undefined ? undefined : table.add(await decoder.decode(entry), label);
+      const wider = label === undefined ? undefined : await add(entry, label);
       if (wider !== undefined) return { wider, left: [] };
     }
   }

@@ -24,6 +24,8 @@ export interface CsvOptions extends LabelOptions {
   readonly label?: string | undefined;
   /** Shape of a record; absent: a flat row. */
   readonly shape?: readonly number[] | undefined;
+  /** Columns with raw text. Then they are the only features. */
+  readonly text?: readonly string[] | undefined;
   /** Columns to leave out. */
   readonly ignore?: readonly string[] | undefined;
   /** Numeric columns that are categorical. */
@@ -122,7 +124,8 @@ export async function openCsv(
   };
 }
 
-function openedTable(source: CellTable, wanted: CsvOptions, context: ReadContext): Opened {
+/** Finds header, features and label. @throws DataError */
+export function openedTable(source: CellTable, wanted: CsvOptions, context: ReadContext): Opened {
   const { name: file, dialect } = source;
   const records = source.head.map((record) => withoutListed(record, wanted.missingValues));
   const header = source.hasNames ? 'present' : wanted.dialect?.header;
@@ -155,7 +158,7 @@ function withoutListed(record: TableRecord, texts: readonly string[] | undefined
 }
 
 /** The error for a table without records. The reason can be an unclosed quote, for which `recordsOf` throws. */
-async function noRows({ source }: Opened): Promise<DataError> {
+export async function noRows({ source }: Opened): Promise<DataError> {
   for await (const records of source.records()) for (const _ of records);
   return new DataError(
     'DataMalformed',

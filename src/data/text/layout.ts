@@ -5,11 +5,12 @@ import { listed } from '../names.ts';
 import { Problems } from '../problems.ts';
 import type { TableSchema } from '../schema.ts';
 import type { TableRecord } from './cells.ts';
-import { type Columns, columnFor, distinctNames, indexOfColumn, UnusedColumns } from './column-names.ts';
+import { type Columns, columnFor, distinctNames, indexOfColumn, nameOfColumn, UnusedColumns } from './column-names.ts';
 import { numericIdNotes } from './column-notes.ts';
 import { type Dialect, usualWidth, withoutComments } from './dialect.ts';
 import { splitHeader } from './header.ts';
 import { defaultLabel, defaultQuantity, lastColumnNotes } from './label-column.ts';
+import { isPlace } from './text-columns.ts';
 import { plainNumber } from './values.ts';
 
 /** What the spec says about columns. */
@@ -17,6 +18,8 @@ export interface ColumnOptions {
   readonly label?: string | undefined;
   readonly task?: TaskName | undefined;
   readonly classes?: number | undefined;
+  /** Columns with raw text. Then they are the only features. */
+  readonly text?: readonly string[] | undefined;
   /** Columns to leave out. */
   readonly ignore?: readonly string[] | undefined;
   readonly header?: 'present' | 'absent' | undefined;
@@ -64,7 +67,7 @@ export function layoutOf(
   const { schema, header, classes } = options;
   const filled = records.filter(({ cells }) => cells.some((cell) => cell !== ''));
   const usual = usualWidth(withoutComments(filled, ({ cells }) => cells[0] ?? ''));
-  const known = schema?.columns.flatMap(({ name }) => name ?? []);
+  const known = options.text?.filter((name) => !isPlace(name)) ?? schema?.columns.flatMap(({ name }) => name ?? []);
   const found = splitHeader(filled, usual, {
     dialect,
     header,
@@ -93,11 +96,16 @@ export function layoutOf(
     }),
   );
   if (index >= 0) ignored.add(index);
-  const candidates = Array.from({ length: width }, (_, at) => at).filter((at) => !ignored.has(at));
+  const texts = options.text?.map((name) => columnFor(name, 'data.text', columns));
+  const candidates = Array.from({ length: width }, (_, at) => at).filter(
+    (at) => !ignored.has(at) && !texts?.includes(at),
+  );
+  if (texts !== undefined) checkTexts(texts, ignored, candidates, options, columns);
   const labelAt =
     options.hasLabelsBeside === true ? -1 : labelOf(options, { ...columns, given }, candidates, below, notes);
   const features = candidates.filter((at) => at !== labelAt);
   const standard = names === undefined ? `row ${below[0]?.row ?? 1}` : 'the header';
+  if (texts !== undefined) return { above, width, standard, names, features: texts, labelAt, notes, sample: below };
   if (schema === undefined || schema.columns.length === 0) {
     // A short record ends every count, so only the columns that all records have are examined.
     const shortest = below.reduce((least, { cells }) => Math.min(least, cells.length), width);
@@ -109,6 +117,30 @@ export function layoutOf(
   }
   const matched = matchedColumns(schema, columns, features);
   return { above, width, standard, names, features: matched, labelAt, notes, sample: below };
+}
+
+/** @throws DataError if a column of `data.text` has another use too, or none is left for the labels */
+function checkTexts(
+  texts: readonly number[],
+  ignored: ReadonlySet<number>,
+  others: readonly number[],
+  { label = 'last', hasLabelsBeside }: ColumnOptions,
+  columns: Columns,
+): void {
+  const labelAt = label === 'last' || hasLabelsBeside === true ? -1 : columnFor(label, 'data.label', columns);
+  const twice = texts.find((at) => at === labelAt || ignored.has(at));
+  if (twice !== undefined) {
+    throw new DataError(
+      'DataMalformed',
+      `Column ${nameOfColumn(columns.names, twice)} of ${columns.file} is in data.text and in ` +
+        `${twice === labelAt ? 'data.label' : 'data.ignore'}. Remove it from one of them.`,
+    );
+  }
+  if (others.length > 0 || hasLabelsBeside === true) return;
+  throw new DataError(
+    'DataMalformed',
+    `${columns.file} has no column for the labels besides those of data.text. Add one, or set data.labels.file.`,
+  );
 }
 
 /** Column names from another file. @throws DataError if there are not as many as columns */

@@ -10,6 +10,7 @@ import type { Layout } from './layout.ts';
 import { MissingCells } from './missing-cells.ts';
 import { invalidCell, missingCell, repeatedHeader, totalNotes, wrongWidth } from './row-problems.ts';
 import type { SeparateLabels } from './separate-labels.ts';
+import { joinedText } from './text-columns.ts';
 import { type Decimal, isListed, isMissing, isNullWord, plainNumber } from './values.ts';
 
 export interface RowOptions {
@@ -18,6 +19,8 @@ export interface RowOptions {
   readonly layout: Layout;
   /** The feature columns, in the order of the layout. */
   readonly columns: readonly SourceColumn[];
+  /** Indexes of the columns with raw text. They are only checked: the caller keeps the texts. */
+  readonly textAt?: readonly number[];
   /** Whether the columns were inferred from this table, and not taken from the model's. */
   readonly isInferred: boolean;
   readonly decimal: Decimal;
@@ -86,7 +89,9 @@ export class RowWriter {
     }
     const { features } = layout;
     const into = builder.next;
-    let isKept = true;
+    const text = this.#checkText(record);
+    if (text === 'header') return;
+    let isKept = text !== 'dropped';
     for (let i = 0; i < features.length; i++) {
       const cell = cells[features[i] as number] as string;
       const value = this.#isPlain[i] === true ? plainNumber(cell) : Number.NaN;
@@ -189,6 +194,24 @@ export class RowWriter {
         : invalidCell(place, column, isInferred),
     );
     return undefined;
+  }
+
+  /** A text is missing only if all of its cells are. It is filled with the empty text. */
+  #checkText(record: TableRecord): 'dropped' | 'header' | undefined {
+    const { textAt, layout, missing, missingValues, file, problems } = this.#options;
+    const at = textAt?.[0];
+    if (textAt === undefined || at === undefined) return undefined;
+    if (layout.names?.every((name, i) => name === record.cells[i]) === true) {
+      problems.add('header', record.row, () => repeatedHeader(file, record));
+      return 'header';
+    }
+    if (joinedText(record, textAt, missingValues) !== '') return undefined;
+    if (missing === 'drop' || missing === 'fill') this.#missing.add('', at, false);
+    else
+      problems.add('no text', record.row, () =>
+        missingCell({ file, layout, record, at }, 'a text', 'drop or fill', false),
+      );
+    return missing === 'drop' ? 'dropped' : undefined;
   }
 
   #addLabel(record: TableRecord, number: number): void {

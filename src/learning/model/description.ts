@@ -25,6 +25,8 @@ export interface ModelDescription {
   readonly scaling: InputScaling;
   readonly schema?: TableSchema;
   readonly targetScaling?: TargetScaling;
+  /** The columns of `data.text`. Their cells are joined with line breaks. */
+  readonly text?: readonly string[];
 }
 
 const MAX_COLUMNS = 1024 * 1024;
@@ -39,22 +41,31 @@ const descriptionSchema: z.ZodType<ModelDescription> = z.object({
   scaling: z.union([z.object({ factor: perColumn, offset: perColumn }), z.object({ factor: z.number() })]),
   schema: tableSchema.exactOptional(),
   targetScaling: z.object({ offset: z.number(), factor: z.number() }).exactOptional(),
+  text: z.array(z.string().max(253)).min(1).max(16).exactOptional(),
 });
+
+/** An architecture without the fields that only say how to reach the hub. They can change while the model stays the same. */
+export function withoutAccess(architecture: Architecture): Architecture {
+  if (architecture.pretrained === undefined) return architecture;
+  const { endpoint, tokenSecretRef, ...pretrained } = architecture.pretrained;
+  return { ...architecture, pretrained };
+}
 
 /** Describes the model that a learner trains. The result is plain JSON, and equal on all validators with the same spec and data. */
 export function describeModel(
-  spec: Pick<ModelSpec, 'task' | 'architecture'> & { readonly data?: Pick<ModelData, 'classes'> | undefined },
+  spec: Pick<ModelSpec, 'task' | 'architecture'> & { readonly data?: Pick<ModelData, 'classes' | 'text'> | undefined },
   { layers, classes, columns, shape, scaling, schema, targetScaling }: ModelInput,
 ): ModelDescription {
   const description = {
     task: spec.task ?? 'classification',
-    architecture: layers === undefined ? spec.architecture : { layers },
+    architecture: layers === undefined ? withoutAccess(spec.architecture) : { layers },
     classes: classes ?? spec.data?.classes ?? 0,
     columns,
     shape,
     scaling,
     schema,
     targetScaling,
+    text: spec.data?.text,
   };
   return JSON.parse(JSON.stringify(description)) as ModelDescription;
 }

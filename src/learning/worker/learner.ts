@@ -23,6 +23,8 @@ const second = 1000;
 const DEFAULT_DEADLINE_MS = 60 * second;
 /** How long a start may make no progress: loading TensorFlow on a busy core takes a while. Reading data counts as progress. */
 const START_STALL_MS = 180 * second;
+/** Both times are longer by this factor with a transformer: loading it, an update or an evaluation can take minutes on a busy core. */
+const PRETRAINED_PATIENCE = 15;
 /** Limits the JavaScript heap of the worker. Tables and weights are outside of it. */
 const WORKER_LIMITS = { maxYoungGenerationSizeMb: 8, maxOldGenerationSizeMb: 256 } as const;
 
@@ -90,7 +92,8 @@ class WorkerClient implements Omit<Learner, Operation> {
     this.#log = log;
     this.#spent = spent;
     this.#onProgress = onProgress;
-    this.#deadline = deadlineMilliseconds ?? DEFAULT_DEADLINE_MS;
+    const patience = init.model.spec.architecture.pretrained === undefined ? 1 : PRETRAINED_PATIENCE;
+    this.#deadline = deadlineMilliseconds ?? DEFAULT_DEADLINE_MS * patience;
     // Without this a failure before ready() is called would end the process.
     this.#ready.promise.catch(() => undefined);
     this.#worker = startThread(init.model.name, rest);
@@ -99,7 +102,7 @@ class WorkerClient implements Omit<Learner, Operation> {
     });
     this.#worker.on('error', (error) => this.#stop(`crashed: ${error.message}`, error));
     this.#worker.on('exit', (code) => this.#stop(`ended with code ${code}`));
-    const stall = startStallMilliseconds ?? START_STALL_MS;
+    const stall = startStallMilliseconds ?? START_STALL_MS * patience;
     this.#startTimer = new StallTimer(stall, () => {
       const where = this.#reading === undefined ? 'while it started' : `while it read ${this.#reading.file}`;
       this.#kill(`did not advance for ${stall / second} s ${where}`);

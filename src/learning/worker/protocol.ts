@@ -1,5 +1,7 @@
+import type { PretrainedReason } from '../../api/index.ts';
 import type { DataProgress } from '../../data/index.ts';
 import { BadInputError, DataError, type DataReason, ModelError } from '../../data/index.ts';
+import { PretrainedError } from '../../pretrained/index.ts';
 import { BackendUnavailableError, LearnerStoppedError, TrainingDivergedError } from '../errors.ts';
 import type { BackendName, Evaluation, Learner, LearnerInit, LearnerLog, ModelInput, Snapshot } from '../types.ts';
 
@@ -84,6 +86,8 @@ export function fromWire({ name, reason, message }: WireError): Error {
   switch (name) {
     case 'DataError':
       return new DataError(reason as DataReason, message);
+    case 'PretrainedError':
+      return new PretrainedError(reason as PretrainedReason, message);
     case 'ModelError':
       return new ModelError(message);
     case 'TrainingDivergedError':

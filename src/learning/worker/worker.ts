@@ -61,7 +61,12 @@ function progressReporter(): OnDataProgress {
 try {
   const init = workerData as WorkerOptions;
   const backend = await loadBackend(init.backend, log);
-  const engine = await Engine.create(backend, { ...init, onProgress: progressReporter() });
+  const engine = await Engine.create(backend, {
+    ...init,
+    wantedBackend: init.backend,
+    log,
+    onProgress: progressReporter(),
+  });
   log('debug', 'runtime selected', { model: init.model.name, runtime: engine.runtime });
   const { notes = [], ownNotes = [] } = engine.input;
   for (const note of [...notes, ...ownNotes.map((own) => `Own data: ${own}`)]) {

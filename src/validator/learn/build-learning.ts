@@ -61,12 +61,15 @@ export function buildLearning(context: ValidatorContext, links: LearningLinks): 
 /** Real data, real training workers, and neighbours over the overlay. */
 function modelTaskOptions(
   { options, backend, state, overlay, roster, neighbours, metrics, problems, world, log }: ValidatorContext,
-  { versions, userRows }: LearningLinks,
+  { versions, userRows, bases }: LearningLinks,
   isPaused: (uid: string) => boolean,
 ): ModelTaskOptions {
   const { reputation } = state;
   return {
-    loadData: (model, signal, onProgress) => loadFiles(model, { ...options, onProgress }, signal),
+    loadData: async (model, signal, onProgress) => {
+      const base = model.spec.architecture.pretrained && (await bases.ready(model, signal));
+      return { ...(await loadFiles(model, { ...options, onProgress }, signal)), base };
+    },
     watchData: (model) => watchFiles(model, options, world.monotonic),
     createLearner: (init) =>
       world.createLearner({

@@ -13,6 +13,7 @@ import {
 } from '../../learning/index.ts';
 import type { TrainingModel } from '../../membership/index.ts';
 import type { ModelReport, ProblemReport } from '../../overlay/index.ts';
+import { PretrainedError } from '../../pretrained/index.ts';
 import type { Problems } from '../problems.ts';
 import { type DataWatch, POLL_MS } from './data-watch.ts';
 import { Deliveries } from './deliveries.ts';
@@ -218,7 +219,7 @@ export class ModelTask {
       this.#progress = { ...this.#progress, age: this.#origin.age };
       this.sameData.check();
       const loop = this.#exchangeLoop(learner);
-      this.#run = learner.input && trainingRunOf(model.spec, learner.input, dataSha256);
+      this.#run = learner.input && trainingRunOf(model.spec, learner.input, dataSha256, loaded.base?.cid);
       this.#learner = learner;
       this.#loop = loop;
       if (this.#divergedAt === undefined) this.#failures = 0;
@@ -298,7 +299,7 @@ export class ModelTask {
   }
 
   #report(error: unknown): void {
-    if (error instanceof DataError) {
+    if (error instanceof DataError || error instanceof PretrainedError) {
       this.#setProblem({ reason: error.reason, message: error.message });
     } else if (error instanceof ModelError) {
       this.#setProblem({ reason: REASONS.ArchitectureInvalid, message: error.message });

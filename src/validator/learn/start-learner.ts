@@ -2,6 +2,7 @@ import type { Logger } from 'pino';
 import { type DataFile, ModelError, type OnDataProgress, type PartitionSlot } from '../../data/index.ts';
 import {
   type BackendName,
+  type BaseModel,
   CheckpointsUnusableError,
   type Learner,
   type LearnerInit,
@@ -18,6 +19,7 @@ export interface LoadedData {
   readonly digest?: string | undefined;
   readonly ownData?: DataFile | undefined;
   readonly start?: StartModel | undefined;
+  readonly base?: BaseModel | undefined;
   /** Closes the files, once the learner has read them. */
   release?(): Promise<void>;
 }
@@ -61,6 +63,7 @@ export async function startLearner(
     data: loaded.data,
     ownData: loaded.ownData,
     start: loaded.start,
+    base: loaded.base,
     scratch: options.scratch,
     onProgress: options.onProgress,
     backend,

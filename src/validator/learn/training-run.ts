@@ -1,26 +1,31 @@
 import { createHash } from 'node:crypto';
+import { CID } from 'multiformats/cid';
 import type { TrainingSpec } from '../../api/index.ts';
 import { deepEqual } from '../../base/index.ts';
 import type { Provenance } from '../../chunks/index.ts';
 import { encode } from '../../codec/index.ts';
-import { describeModel, type ModelInput } from '../../learning/index.ts';
+import { describeModel, type ModelInput, withoutAccess } from '../../learning/index.ts';
 import type { LoadedData } from './start-learner.ts';
 
 /** What is trained, on which data and how. It is equal on all validators with the same spec and data, and versions carry it. */
-export type TrainingRun = Pick<Provenance, 'description' | 'sha256'>;
+export type TrainingRun = Pick<Provenance, 'description' | 'sha256' | 'base'>;
 
-/** @param dataSha256 see {@link dataSha256Of} */
-export function trainingRunOf(spec: TrainingSpec, input: ModelInput, dataSha256: string): TrainingRun {
+/**
+ * @param dataSha256 see {@link dataSha256Of}
+ * @param base CID of the pretrained model, if there is one
+ */
+export function trainingRunOf(spec: TrainingSpec, input: ModelInput, dataSha256: string, base?: string): TrainingRun {
   const { task, architecture, data, learning } = spec;
   const { source, sha256, users, partition, ...reading } = data;
   const { classWeights } = learning;
   return {
     description: { ...describeModel(spec, input) },
     sha256: {
-      spec: digestOf({ task, architecture, data, learning }),
+      spec: digestOf({ task, architecture: withoutAccess(architecture), data, learning }),
       data: dataSha256,
       validation: digestOf({ reading, classWeights }),
     },
+    ...(base === undefined ? {} : { base: CID.parse(base) }),
   };
 }
 
@@ -28,7 +33,10 @@ export function trainingRunOf(spec: TrainingSpec, input: ModelInput, dataSha256:
 export const isComparable = (a: TrainingRun, b: TrainingRun): boolean =>
   a.sha256.data === b.sha256.data &&
   a.sha256.validation === b.sha256.validation &&
+  hasSameBase(a, b) &&
   deepEqual(a.description, b.description);
+
+export const hasSameBase = (a: TrainingRun, b: TrainingRun): boolean => a.base?.toString() === b.base?.toString();
 
 /** The digest of the shared data. */
 export function dataSha256Of({ data: spec }: TrainingSpec, { digest, data }: LoadedData): string {

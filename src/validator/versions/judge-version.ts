@@ -6,6 +6,7 @@ import { ModelError } from '../../data/index.ts';
 import { type Learner, lossMarginOf, type Snapshot } from '../../learning/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import type { Proposal, Verdict } from '../../trust/index.ts';
+import { hasSameBase } from '../learn/training-run.ts';
 import { canDescribe, type VersionContext } from './propose-version.ts';
 
 /**
@@ -94,12 +95,14 @@ const describes = (manifest: Manifest, { model, network, age }: Proposal): boole
 function checkManifest(manifest: Manifest, context: VoterContext): Objection | undefined {
   const { run, incumbent, lostBest, needsFormat1, hasFormat2 } = context;
   if (manifest.v === 1) {
+    if (run.base !== undefined) return { why: 'its manifest has format 1, which cannot name the pretrained base' };
     const isAllowed = needsFormat1 || !hasFormat2 || !canDescribe(run);
     return isAllowed ? undefined : { why: 'its manifest has format 1, but all validators can read format 2' };
   }
   if (manifest.sha256.data !== run.sha256.data) return { why: 'it was trained on other data' };
   if (!deepEqual(manifest.sha256, run.sha256)) return { why: 'it was trained with another spec' };
-  if (!deepEqual(manifest.description, run.description) || manifest.base !== undefined)
+  if (run.base !== undefined && !hasSameBase(manifest, run)) return { why: 'it has another pretrained base' };
+  if (!deepEqual(manifest.description, run.description) || !hasSameBase(manifest, run))
     return { why: 'it describes another architecture, schema or scaling' };
   const { best, validationLoss } = manifest;
   if (validationLoss === undefined) {

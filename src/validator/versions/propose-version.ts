@@ -30,7 +30,9 @@ export async function contentOf(
   learner: Pick<Learner, 'best' | 'snapshot'>,
   { run, incumbent, needsFormat1 }: VersionContext,
 ): Promise<{ readonly tensors: readonly NamedTensor[]; readonly provenance?: Provenance }> {
-  if (needsFormat1 || !canDescribe(run)) return { tensors: (await learner.snapshot()).tensors };
+  // Format 1 cannot name a base. Members that read only that format cannot train such a model anyway.
+  if (run.base === undefined && (needsFormat1 || !canDescribe(run)))
+    return { tensors: (await learner.snapshot()).tensors };
   const better = await learner.best((incumbent?.validationLoss ?? Number.POSITIVE_INFINITY) * (1 - MIN_GAIN));
   if (better !== undefined) {
     const { tensors, age, validationLoss } = better;
