@@ -1,1 +1,3 @@
+export { loadDecoder } from './load-decoder.ts';
+export { DECODER_FAMILIES, openDecoder } from './open-decoder.ts';
 export type * from './types.ts';

@@ -2,6 +2,7 @@ import type { Lora } from '../../api/index.ts';
 import type { NamedTensor } from '../../codec/index.ts';
 import type { GraphBuilder, Tensor, Value } from '../../graph/index.ts';
 import type { AdapterInput, Tokenizer } from '../checkpoint/index.ts';
+import type { Network } from './network.ts';
 
 export interface ChatMessage {
   readonly role: string;
@@ -26,6 +27,8 @@ export interface DecoderModel {
   readonly hiddenSize: number;
   readonly layers: number;
   readonly tokenizer: Tokenizer;
+  /** Its graphs, for `loadDecoder`. */
+  readonly network: Network;
   /** Tokens that end a completion. The first one also ends a text in training. */
   readonly endTokens: readonly number[];
   /**

@@ -92,7 +92,11 @@ export class MockHub implements AsyncDisposable {
     if (kind === 'tree') {
       const end = Number(url.searchParams.get('cursor') ?? 0) + PAGE_SIZE;
       url.searchParams.set('cursor', String(end));
-      return json(200, entries.slice(end - PAGE_SIZE, end), end < entries.length ? { link: `<${url}>; rel="next"` } : {});
+      return json(
+        200,
+        entries.slice(end - PAGE_SIZE, end),
+        end < entries.length ? { link: `<${url}>; rel="next"` } : {},
+      );
     }
     if (origin === 'hub' && token !== undefined && authorization !== `Bearer ${token}`)
       return refuse(authorization === undefined ? 401 : 403, 'GatedRepo');
@@ -130,7 +134,9 @@ function entriesOf(folder: string) {
       if (entry.isDirectory()) return { type: 'directory', oid: '0'.repeat(40), size: 0, path: name };
       const content = readFileSync(file);
       const size = content.length;
-      const lfs = name.endsWith('.safetensors') ? { lfs: { oid: hash('sha256', content), size, pointerSize: 133 } } : {};
+      const lfs = name.endsWith('.safetensors')
+        ? { lfs: { oid: hash('sha256', content), size, pointerSize: 133 } }
+        : {};
       return { type: 'file', oid: hash('sha1', `blob ${size}\0`, content), size, ...lfs, path: name };
     })
     .sort((a, b) => (a.path < b.path ? -1 : 1));

@@ -1,0 +1,75 @@
+import type { GraphBuilder, Tensor, Value } from '../../graph/index.ts';
+
+/** Several heads of queries may share one head of keys and values (grouped-query attention). */
+export interface Heads {
+  readonly queries: number;
+  readonly keys: number;
+  readonly size: number;
+}
+
+/** Added to the score of a key that a token must not see. */
+const HIDDEN = -1e30;
+
+/** The names of a layer's inputs for earlier tokens, and of its outputs for the new ones. */
+export const cacheNames = (layer: number) => ({ keys: `keys.${layer}`, values: `values.${layer}` });
+
+/** Causal self-attention for all layers of one graph. It declares the inputs `mask`, `cos` and `sin`, and those of the cache. */
+export class Attention {
+  /** With a cache: the keys, [1, heads, size, tokens], and the values, [1, heads, tokens, size], of the new tokens. */
+  readonly outputs: Record<string, Value> = {};
+  readonly #g: GraphBuilder;
+  readonly #heads: Heads;
+  readonly #isCached: boolean;
+  readonly #mask: Value;
+  readonly #rotation: readonly [cos: Value, sin: Value] | undefined;
+  readonly #batch: Value | number;
+
+  constructor(g: GraphBuilder, heads: Heads, options: { readonly isCached: boolean; readonly isRotary: boolean }) {
+    this.#g = g;
+    this.#heads = heads;
+    this.#isCached = options.isCached;
+    this.#mask = g.input('mask', 'float32', ['queries', 'keys']);
+    // Constant shapes spare decoding hundreds of operators for each token.
+    this.#batch = options.isCached ? 1 : g.dim(g.input('lengths', 'int32', ['batch']), 0);
+    const angles = (name: string): Value => g.input(name, 'float32', ['batch', 'tokens', heads.size / 2]);
+    this.#rotation = options.isRotary ? [angles('cos'), angles('sin')] : undefined;
+  }
+
+  /** All values, and the result, are [batch * tokens, heads * size]. */
+  attend(layer: number, query: Value, key: Value, value: Value): Value {
+    const g = this.#g;
+    const { queries, keys, size } = this.#heads;
+    const batch = this.#batch;
+    const byHead = (x: Value, heads: number): Value =>
+      g.transpose(g.reshape(x, [batch, -1, heads, size]), [0, 2, 1, 3]);
+    const rotated = (x: Value): Value => (this.#rotation === undefined ? x : g.rotaryEmbedding(x, ...this.#rotation));
+    // The queries of a group become more rows, so that keys and values need not be repeated.
+    const q = g.reshape(rotated(byHead(g.mul(query, size ** -0.5), queries)), [batch, keys, -1, size]);
+    const names = cacheNames(layer);
+    const k = this.#withEarlier(names.keys, g.transpose(rotated(byHead(key, keys)), [0, 1, 3, 2]), 3);
+    const v = this.#withEarlier(names.values, byHead(value, keys), 2);
+    const mixed = g.matMul(g.softmax(g.add(g.matMul(q, k), this.#mask)), v);
+    return g.reshape(g.transpose(g.reshape(mixed, [batch, queries, -1, size]), [0, 2, 1, 3]), [-1, queries * size]);
+  }
+
+  #withEarlier(name: string, x: Value, axis: number): Value {
+    if (!this.#isCached) return x;
+    const { keys, size } = this.#heads;
+    const shape: readonly (number | string)[] = [1, keys, size, size];
+    this.outputs[name] = x;
+    return this.#g.concat([this.#g.input(name, 'float32', shape.with(axis, 'slots')), x], axis);
+  }
+}
+
+/** Each new token sees the slots of the cache that are used, itself, and the new tokens before it. */
+export function causalMask({ queries, keys }: Heads, tokens: number, cache = { slots: 0, length: 0 }): Tensor {
+  const rows = (queries / keys) * tokens;
+  const width = cache.slots + tokens;
+  const data = new Float32Array(rows * width);
+  for (let row = 0; row < rows; row++) {
+    const start = row * width;
+    data.fill(HIDDEN, start + cache.length, start + cache.slots);
+    data.fill(HIDDEN, start + cache.slots + (row % tokens) + 1, start + width);
+  }
+  return { shape: [rows, width], data };
+}

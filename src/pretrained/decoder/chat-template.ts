@@ -1,0 +1,53 @@
+import { z } from 'zod';
+import { errorMessage } from '../../base/index.ts';
+import { BadInputError } from '../../data/index.ts';
+import type { Checkpoint, Tokenizer } from '../checkpoint/index.ts';
+import { limitedTemplate } from './limited-template.ts';
+import type { ChatMessage } from './types.ts';
+
+const SPECIAL_TOKENS = ['bos', 'eos', 'unk', 'sep', 'pad', 'cls', 'mask'].map((kind) => `${kind}_token`);
+const specialToken = z.union([z.string(), z.object({ content: z.string() }).transform(({ content }) => content)]);
+const withTemplate = z.object({
+  chat_template: z.union([z.string(), z.array(z.object({ name: z.string(), template: z.string() }))]).nullish(),
+});
+
+/** The texts of `bos_token`, `eos_token` and the like. */
+export async function specialTokensOf(
+  checkpoint: Checkpoint,
+  { config }: Tokenizer,
+): Promise<Readonly<Record<string, string>>> {
+  const map = await checkpoint.json('special_tokens_map.json', z.looseObject({}));
+  return Object.fromEntries(
+    SPECIAL_TOKENS.flatMap((name) => {
+      const { data } = specialToken.safeParse(config[name] ?? map?.[name]);
+      return data === undefined ? [] : [[name, data]];
+    }),
+  );
+}
+
+/**
+ * Returns a function that writes a conversation as the model expects it, or throws BadInputError.
+ * A model whose template is missing or broken can still complete texts.
+ */
+export async function loadChatTemplate(
+  checkpoint: Checkpoint,
+  specialTokens: Readonly<Record<string, string>>,
+): Promise<(messages: readonly ChatMessage[], addGenerationPrompt: boolean) => string> {
+  const configured = (await checkpoint.json('tokenizer_config.json', withTemplate))?.chat_template ?? undefined;
+  const source =
+    (await checkpoint.text('chat_template.jinja')) ??
+    (Array.isArray(configured) ? configured.find(({ name }) => name === 'default')?.template : configured);
+  const render = source === undefined ? undefined : await limitedTemplate(source);
+  return (messages, addGenerationPrompt) => {
+    if (render === undefined)
+      throw new BadInputError('This model has no chat template. Use plain text, or a model that is tuned for chat.');
+    try {
+      return render({ ...specialTokens, messages, add_generation_prompt: addGenerationPrompt });
+    } catch (error) {
+      throw new BadInputError(
+        `The chat template of the model failed (${errorMessage(error).slice(0, 200)}). Change the messages, or use plain text.`,
+        { cause: error },
+      );
+    }
+  };
+}

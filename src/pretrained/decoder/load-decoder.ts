@@ -1,0 +1,38 @@
+import type { Lora } from '../../api/index.ts';
+import { FLOAT_BYTES, type Session } from '../../graph/index.ts';
+import { adapterFeeds, type LoadModelOptions, loadSession } from '../checkpoint/index.ts';
+import type { Feeds } from './family.ts';
+import { startGeneration } from './generation.ts';
+import type { Network } from './network.ts';
+import type { Decoder, DecoderModel } from './types.ts';
+
+/** Loads the weights for generation. @throws PretrainedError, VolumeFullError */
+export async function loadDecoder(
+  model: DecoderModel,
+  options: LoadModelOptions & { readonly lora?: Lora | undefined },
+): Promise<Decoder> {
+  const { network } = model;
+  const { heads, layers } = network.architecture;
+  const session = await loadSession(network.cachedGraph(options.lora), options);
+  return {
+    cacheBytesPerToken: 2 * layers * heads.keys * heads.size * FLOAT_BYTES.float32,
+    generate: (prompt, sampling, adapter = []) =>
+      startGeneration(model, prompt, sampling, sequenceReader(network, session, adapterFeeds(adapter))),
+    dispose: () => session.dispose(),
+  };
+}
+
+/** Starts a sequence. The function adds tokens to it, and returns the logits of the next one. */
+export function sequenceReader(
+  network: Network,
+  session: Session,
+  adapter: Feeds,
+): (tokens: readonly number[]) => Float32Array {
+  const cache = network.emptyCache();
+  return (tokens) => {
+    const outputs = session.run({ ...adapter, ...network.cachedFeeds(tokens, cache) });
+    if (outputs.logits === undefined) throw new TypeError('the output logits is missing');
+    cache.append(outputs, tokens.length);
+    return outputs.logits.data;
+  };
+}

@@ -1,0 +1,95 @@
+import type { Lora } from '../../api/index.ts';
+import { type Graph, GraphBuilder, type Value } from '../../graph/index.ts';
+import type { Checkpoint } from '../checkpoint/index.ts';
+import { Layers } from '../checkpoint/layers.ts';
+import { malformed } from '../errors.ts';
+import { Attention, causalMask } from './attention.ts';
+import type { Architecture, Feeds, Pass } from './family.ts';
+import { KeyValueCache } from './key-value-cache.ts';
+import { rotationFeeds } from './rope.ts';
+
+/** Builds the graphs of a decoder from the parts of its architecture, and makes their inputs. */
+export class Network {
+  readonly architecture: Architecture;
+  readonly #checkpoint: Checkpoint;
+
+  /** @throws PretrainedError if the tensors do not match config.json */
+  constructor(checkpoint: Checkpoint, architecture: Architecture) {
+    this.architecture = architecture;
+    this.#checkpoint = checkpoint;
+    this.cachedGraph();
+    const { layers, spellings, tensorOfBlock } = architecture;
+    if (spellings(tensorOfBlock(layers)).some((name) => checkpoint.tensors.has(name)))
+      throw malformed(`The model has more layers than the ${layers} in config.json`);
+  }
+
+  /** See DecoderModel.forward. */
+  forward(g: GraphBuilder, lora?: Lora) {
+    const { architecture } = this;
+    const pass = this.#pass(g, lora, false);
+    const { layers } = pass;
+    const hidden = architecture.normalize(layers, this.#blocks(pass, this.#embed(pass), 0, architecture.layers));
+    return { hidden, logits: (rows: Value) => architecture.head(layers, rows), adapter: layers.adapter() };
+  }
+
+  /** See DecoderModel.feeds. Padding needs no mask, because no token sees a later one. */
+  feeds(batch: readonly Int32Array[]): Feeds {
+    const lengths = Int32Array.from(batch, ({ length }) => length);
+    const longest = Math.max(...lengths);
+    const tokens = new Int32Array(batch.length * longest);
+    for (const [row, sequence] of batch.entries()) tokens.set(sequence, row * longest);
+    return { ...this.#feeds(tokens, batch.length), lengths: { shape: [batch.length], data: lengths } };
+  }
+
+  /** Continues one sequence. Its outputs are the `logits` after the last token, and what the cache takes. */
+  cachedGraph(lora?: Lora): Graph {
+    const { architecture } = this;
+    const g = new GraphBuilder();
+    const pass = this.#pass(g, lora, true);
+    const { layers, attention } = pass;
+    const last = g.slice(this.#blocks(pass, this.#embed(pass), 0, architecture.layers), 0, -1);
+    // This refuses a target of LoRA that matches no module.
+    layers.adapter();
+    return g.build({ ...attention.outputs, logits: architecture.head(layers, architecture.normalize(layers, last)) });
+  }
+
+  cachedFeeds(tokens: readonly number[], cache: KeyValueCache): Feeds {
+    return { ...this.#feeds(Int32Array.from(tokens), 1, cache), ...cache.feeds() };
+  }
+
+  emptyCache(): KeyValueCache {
+    return new KeyValueCache(this.architecture.heads, [...Array(this.architecture.layers).keys()]);
+  }
+
+  #pass(g: GraphBuilder, lora: Lora | undefined, isCached: boolean): Pass {
+    const { spellings, defaultTargets, heads, frequencies } = this.architecture;
+    return {
+      layers: new Layers(g, this.#checkpoint, { spellings, defaultTargets, lora }),
+      attention: new Attention(g, heads, { isCached, isRotary: frequencies !== undefined }),
+    };
+  }
+
+  #embed({ layers }: Pass): Value {
+    const input = (name: string): Value => layers.g.input(name, 'int32', ['rows']);
+    return this.architecture.embed(layers, input('tokens'), input('positions'));
+  }
+
+  /** The blocks `[from, to)`. */
+  #blocks(pass: Pass, hidden: Value, from: number, to: number): Value {
+    let x = hidden;
+    for (let index = from; index < to; index++) x = this.architecture.block(pass, index, x);
+    return x;
+  }
+
+  #feeds(tokens: Int32Array, batch: number, cache?: KeyValueCache): Feeds {
+    const { heads, frequencies } = this.architecture;
+    const each = tokens.length / batch;
+    const positions = tokens.map((_, at) => (cache?.length ?? 0) + (at % each));
+    return {
+      tokens: { shape: [tokens.length], data: tokens },
+      positions: { shape: [tokens.length], data: positions },
+      mask: causalMask(heads, each, cache),
+      ...(frequencies === undefined ? {} : rotationFeeds(frequencies, positions, batch)),
+    };
+  }
+}

@@ -1,0 +1,65 @@
+import { z } from 'zod';
+import type { Checkpoint, Tokenizer } from '../checkpoint/index.ts';
+import { loadTokenizer } from '../checkpoint/tokenizer.ts';
+import { malformed, PretrainedError } from '../errors.ts';
+import { loadChatTemplate, specialTokensOf } from './chat-template.ts';
+import { type Architecture, requireSetting } from './family.ts';
+import { gpt2 } from './gpt2.ts';
+import { llama, qwen2 } from './llama.ts';
+import { Network } from './network.ts';
+import type { DecoderModel } from './types.ts';
+
+const FAMILIES = new Map<string, (checkpoint: Checkpoint) => Architecture>(Object.entries({ gpt2, llama, qwen2 }));
+
+/** The values of `model_type` in config.json that can generate text. */
+export const DECODER_FAMILIES: readonly string[] = [...FAMILIES.keys()];
+
+const token = z.int().min(0);
+const withEndTokens = z.looseObject({ eos_token_id: z.union([token, z.array(token).max(256)]).nullish() });
+
+/** Reads the settings and the tokenizer of a language model, and checks the shapes of its tensors. @throws PretrainedError */
+export async function openDecoder(checkpoint: Checkpoint): Promise<DecoderModel> {
+  const family = FAMILIES.get(checkpoint.family);
+  if (family === undefined) {
+    throw new PretrainedError(
+      'PretrainedUnsupported',
+      `A model of the family ${JSON.stringify(checkpoint.family)} cannot generate text here. Use one of: ${DECODER_FAMILIES.join(', ')}.`,
+    );
+  }
+  requireSetting('quantization_config', checkpoint.config(z.looseObject({})).quantization_config, []);
+  const network = new Network(checkpoint, family(checkpoint));
+  const { contextLength, vocabulary, hiddenSize, layers } = network.architecture;
+  const tokenizer = await loadTokenizer(checkpoint);
+  const specialTokens = await specialTokensOf(checkpoint, tokenizer);
+  const render = await loadChatTemplate(checkpoint, specialTokens);
+  return {
+    contextLength,
+    vocabulary,
+    hiddenSize,
+    layers,
+    tokenizer,
+    network,
+    endTokens: await endTokensOf(checkpoint, tokenizer, specialTokens.eos_token, vocabulary),
+    chat: (messages, { addGenerationPrompt }) =>
+      tokenizer.encode(render(messages, addGenerationPrompt), { addSpecialTokens: false }),
+    forward: (g, lora) => network.forward(g, lora),
+    feeds: (batch) => network.feeds(batch),
+  };
+}
+
+/** The tokenizer's comes first, because trainers end texts with it. */
+async function endTokensOf(
+  checkpoint: Checkpoint,
+  tokenizer: Tokenizer,
+  endText: string | undefined,
+  vocabulary: number,
+): Promise<readonly number[]> {
+  const named = [
+    endText === undefined ? undefined : tokenizer.idOf(endText),
+    (await checkpoint.json('generation_config.json', withEndTokens))?.eos_token_id,
+    checkpoint.config(withEndTokens).eos_token_id,
+  ];
+  const tokens = [...new Set(named.flatMap((ids) => ids ?? []))].filter((id) => id < vocabulary);
+  if (tokens.length === 0) throw malformed(`The model has no eos_token_id among its ${vocabulary} tokens`);
+  return tokens;
+}

@@ -1,0 +1,60 @@
+import type { Tokenizer } from '../checkpoint/index.ts';
+
+/** What a tokenizer decodes an incomplete character to. */
+const REPLACEMENT = '\uFFFD';
+/** A character has at most four bytes, so it spans at most as many tokens. */
+const CHARACTER_TOKENS = 4;
+/** Of a run of tokens that all end within a character, no more than these are decoded together. */
+const MAX_PENDING = 64;
+
+/** Decodes tokens one at a time. The tokens before them are decoded too, since many tokenizers drop the space at the start of a text. */
+export class TextStream {
+  readonly #tokenizer: Pick<Tokenizer, 'decode'>;
+  #before: readonly number[];
+  #pending: number[] = [];
+
+  constructor(tokenizer: Pick<Tokenizer, 'decode'>, prompt: readonly number[]) {
+    this.#tokenizer = tokenizer;
+    // Tokenizers with byte fallback spoil a whole run of bytes if it starts or ends within a character.
+    const tails = Array.from({ length: CHARACTER_TOKENS }, (_, more) => prompt.slice(-1 - more));
+    this.#before = tails.find((tail) => !tokenizer.decode(tail).includes(REPLACEMENT)) ?? [];
+  }
+
+  /** The text that is complete with this token. */
+  push(token: number): string {
+    this.#pending.push(token);
+    const text = this.rest();
+    if (text.endsWith(REPLACEMENT) && this.#pending.length < MAX_PENDING) return '';
+    // A special token has no text, and must not look like the start.
+    if (text !== '' || this.#tokenizer.decode(this.#before) === '') this.#before = this.#pending;
+    this.#pending = [];
+    return text;
+  }
+
+  /** The text that was held back. */
+  rest(): string {
+    const { decode } = this.#tokenizer;
+    const [known, all] = [decode(this.#before), decode([...this.#before, ...this.#pending])];
+    return all.startsWith(known) ? all.slice(known.length) : decode(this.#pending);
+  }
+}
+
+/** Ends a stream of text before the first stop text. It holds back what may be the start of one. */
+export class StopTexts {
+  readonly #stops: readonly string[];
+  #held = '';
+
+  constructor(stops: readonly string[]) {
+    this.#stops = stops.filter((stop) => stop !== '');
+  }
+
+  push(more: string, isLast: boolean): { readonly text: string; readonly isStopped: boolean } {
+    const text = this.#held + more;
+    const found = this.#stops.map((stop) => text.indexOf(stop)).filter((at) => at >= 0);
+    if (found.length > 0) return { text: text.slice(0, Math.min(...found)), isStopped: true };
+    let safe = isLast ? text.length : 0;
+    while (safe < text.length && !this.#stops.some((stop) => stop.startsWith(text.slice(safe)))) safe++;
+    this.#held = text.slice(safe);
+    return { text: text.slice(0, safe), isStopped: false };
+  }
+}
