@@ -3264,6 +3264,11 @@ spec:
                   type: integer
                   minimum: 0
                   format: int64
+                firstChunk:
+                  description: Index of its first chunk, if the version is a pretrained model. These are cut between layers.
+                  type: integer
+                  minimum: 0
+                  format: int64
                 retainedChunks:
                   description: Number of chunks of the best and the pinned version that holders keep in addition. Absent if there are none.
                   type: integer

@@ -75,6 +75,11 @@ const shardStatus = z.object({
   ready,
   versionCid: z.string().max(128).optional().describe('CID of the version that the shard belongs to.'),
   chunks: count.optional().describe('Number of chunks in the shard.'),
+  firstChunk: z
+    .int()
+    .min(0)
+    .optional()
+    .describe('Index of its first chunk, if the version is a pretrained model. These are cut between layers.'),
   retainedChunks: count
     .optional()
     .describe(

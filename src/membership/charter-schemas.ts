@@ -97,9 +97,15 @@ export const placementsSchema = z
   )
   .max(8192);
 
-/** Prepares models for encoding: fields of a spec that are undefined are removed, as in JSON. */
+/**
+ * Prepares models for encoding: fields of a spec that are undefined are removed, as in JSON. Releases up to 0.2.0 ignore
+ * `architecture.pretrained`, and would train another model. So such a spec is put into the field `v2`, where they cannot read it.
+ */
 export function encodedModels(models: readonly CharterModel[]): z.input<typeof modelsSchema> {
-  return models.map((m) => ({ ...m, spec: JSON.parse(JSON.stringify(m.spec)) as Record<string, unknown> }));
+  return models.map((m) => {
+    const spec = JSON.parse(JSON.stringify(m.spec)) as Record<string, unknown>;
+    return { ...m, spec: m.spec.architecture.pretrained === undefined ? spec : { v2: spec } };
+  });
 }
 
 /**
@@ -113,7 +119,7 @@ export function readableModels(entries: z.output<typeof modelsSchema>): {
   const models: CharterModel[] = [];
   const unreadable: UnreadableModel[] = [];
   for (const { spec, ...entry } of entries) {
-    const parsed = ModelSpec.safeParse(spec);
+    const parsed = ModelSpec.safeParse(spec.v2 ?? spec);
     if (parsed.success) models.push({ ...entry, spec: parsed.data });
     else unreadable.push({ uid: entry.uid, name: entry.name, message: z.prettifyError(parsed.error).slice(0, 300) });
   }

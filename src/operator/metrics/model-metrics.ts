@@ -1,4 +1,4 @@
-import { findCondition, isTrue, METRIC_NAMES, type ModelStatus } from '../../api/index.ts';
+import { findCondition, isTraining, isTrue, METRIC_NAMES, type ModelStatus } from '../../api/index.ts';
 import type { Model } from '../kinds.ts';
 import { isEarlyStopped } from '../model/improving.ts';
 import { worstMetrics } from '../model/measurements.ts';
@@ -108,6 +108,9 @@ export function modelMetrics(gauges: Gauges) {
       const { model, learners, now } = world;
       const { namespace = '', name, uid = '' } = model.metadata;
       const labels = { namespace, network: model.spec.network, model: name };
+      unmet.set(labels, unmetConditions(status.conditions));
+      // The other metrics are about training and votes, and so are their alerts.
+      if (!isTraining(model.spec)) return;
       const reports = learners.flatMap(({ node, received }) => {
         const report = isFresh(received, now) ? modelReport(received, uid) : undefined;
         return report === undefined || !isCurrent(model, report) ? [] : [{ node, report }];
@@ -121,7 +124,6 @@ export function modelMetrics(gauges: Gauges) {
         labels,
         new Map(reports.flatMap(({ node, report }) => (report.accuracy == null ? [] : [[node, report.accuracy]]))),
       );
-      unmet.set(labels, unmetConditions(status.conditions));
       const votes = reportingVotes(world, recentReports(world));
       const hasQuorum = votes.voters >= votes.neededVoters && votes.reporting > 0 && votes.isEnough;
       // Shortly after the operator has started, missing reports do not mean anything.

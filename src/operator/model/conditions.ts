@@ -1,4 +1,4 @@
-import { findCondition, meets, metricOf, REASONS } from '../../api/index.ts';
+import { findCondition, isTraining, meets, metricOf, REASONS } from '../../api/index.ts';
 import type { ModelShard } from '../kinds.ts';
 import { STUCK_MS } from '../network/received-report.ts';
 import { DELETION_WARNING } from '../node/deletion-warning.ts';
@@ -10,25 +10,33 @@ import {
   unknownCondition,
 } from '../reconcile/conditions.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
-import { knownReason, unchangedCondition } from '../reconcile/reported-conditions.ts';
+import { unchangedCondition } from '../reconcile/reported-conditions.ts';
 import { differingData } from './data-status.ts';
 import type { Findings } from './findings.ts';
 import { EARLY_STOPPED, isEarlyStopped } from './improving.ts';
+import { notStored, reportedProblem } from './pretrained-condition.ts';
 import { reportingVotes } from './reporting-votes.ts';
 import { servingCondition, WRONG_SERVING } from './serving-condition.ts';
+import { storedCondition } from './stored-condition.ts';
 import { isTrainingStopped, reachedOf } from './target-progress.ts';
 import { counts, currentReports, isScaledToZero, type ModelWorld, recentReports } from './world.ts';
 
 /** Every condition of a Model, Ready first. */
 export function modelConditions(found: Findings, refused: readonly Refusal[]): readonly DesiredCondition[] {
   const serving = servingCondition(found);
-  const ready = readyCondition(found, refused, serving);
+  const replicated = replicatedCondition(found);
+  const failure = failureOf(found, refused, serving);
+  if (!isTraining(found.model.spec)) {
+    const ready = failure ?? storedCondition(found, replicated, serving);
+    return [ready, replicated, serving, ...kstatusOf(ready)];
+  }
+  const ready = failure ?? notStored(found) ?? trainingCondition(found);
   const improving = found.improving === undefined ? [] : [found.improving];
   return [
     ready,
     learningCondition(found),
     convergedCondition(found),
-    replicatedCondition(found),
+    replicated,
     serving,
     ...improving,
     ...kstatusOf(ready),
@@ -42,20 +50,26 @@ const stopped = (type: string, { model }: ModelWorld): DesiredCondition =>
     `The validators of network ${model.spec.network} are scaled to zero. The model is kept on their volumes, and continues when they are scaled up.`,
   );
 
-/** A Model without a Service is ready all the same: it trains, and its validators answer. */
-function readyCondition(found: Findings, [refusal]: readonly Refusal[], serving: DesiredCondition): DesiredCondition {
-  const { model, isWaiting } = found;
+/** Why a Model is not ready, whether it is trained or not. */
+function failureOf(
+  found: Findings,
+  [refusal]: readonly Refusal[],
+  serving: DesiredCondition,
+): DesiredCondition | undefined {
+  const { model } = found;
   if (model.metadata.deletionTimestamp !== undefined)
     return falseCondition('Ready', REASONS.Deleting, 'The Model is being deleted.');
   if (refusal !== undefined) return falseCondition('Ready', refusal.reason, refusal.message);
-  if (WRONG_SERVING.has(serving.reason)) return { ...serving, type: 'Ready' };
-  if (isScaledToZero(found)) return stopped('Ready', found);
+  const isUnreadable =
+    serving.reason === REASONS.ValidatorsOutdated && model.spec.architecture.pretrained !== undefined;
+  if (WRONG_SERVING.has(serving.reason) || isUnreadable) return { ...serving, type: 'Ready' };
+  return isScaledToZero(found) ? stopped('Ready', found) : reportedProblem(found);
+}
+
+/** A Model without a Service is ready all the same: it trains, and its validators answer. */
+function trainingCondition(found: Findings): DesiredCondition {
+  const { model, isWaiting } = found;
   const reports = currentReports(found);
-  const problem = reports.find(({ report }) => report.problem !== undefined);
-  if (problem?.report.problem !== undefined) {
-    const { reason, message } = problem.report.problem;
-    return falseCondition('Ready', knownReason(reason, REASONS.SpecInvalid), `${problem.node}: ${message}`);
-  }
   const differing = differingData(model, reports);
   if (differing !== undefined) return falseCondition('Ready', REASONS.DataChanged, differing);
   const { voters, neededVoters, total, reporting, isEnough } = reportingVotes(found, recentReports(found));
@@ -185,6 +199,8 @@ function replicatedCondition(found: Findings): DesiredCondition {
   const { model, shards, versions } = found;
   const { version, lostVersion } = versions;
   if (version === undefined) {
+    if (!isTraining(model.spec))
+      return unknownCondition('Replicated', REASONS.NoVersion, 'The pretrained model is not stored yet.');
     if (lostVersion === undefined)
       return unknownCondition('Replicated', REASONS.NoVersion, 'No version has been certified yet.');
     return falseCondition(

@@ -36,7 +36,18 @@ const REFUSED_RETRY_MS = 10_000;
 /** Reconciles Models: their ModelShards, Services and API keys. No other controller writes their status. */
 export function modelController(deps: Dependencies): Controller<Model> {
   const writer = new StatusWriter<Model, ModelStatus>(
-    ({ version, faultTolerance, shards, startedAt, target, observedData, servedVersion, bestVersion, serving }) => [
+    ({
+      version,
+      faultTolerance,
+      shards,
+      startedAt,
+      target,
+      observedData,
+      servedVersion,
+      bestVersion,
+      serving,
+      pretrained,
+    }) => [
       version?.cid,
       servedVersion?.cid,
       bestVersion?.cid,
@@ -46,6 +57,7 @@ export function modelController(deps: Dependencies): Controller<Model> {
       startedAt,
       target?.reachedAt,
       observedData,
+      { ...pretrained, download: pretrained?.download?.source },
     ],
     (_, before, next) => modelEvents(before, next),
   );

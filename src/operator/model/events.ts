@@ -1,6 +1,7 @@
 import type { ModelStatus } from '../../api/index.ts';
 import type { EventNote } from '../../kube/index.ts';
 import { conditionEvents } from '../reconcile/condition-events.ts';
+import { decimalSize } from './pretrained-status.ts';
 
 const CONDITIONS = ['Ready', 'Learning', 'Converged', 'Replicated', 'Serving', 'Improving'];
 
@@ -9,10 +10,35 @@ export function modelEvents(before: ModelStatus | undefined, next: ModelStatus):
   const warnings = (next.warnings ?? []).filter((note) => !before?.warnings?.includes(note));
   return [
     ...conditionEvents(CONDITIONS, before?.conditions, next.conditions),
-    ...certified(before, next),
-    ...served(before, next),
+    ...pinned(before, next),
+    ...stored(before, next),
+    ...(isOnlyBase(next) ? [] : [...certified(before, next), ...served(before, next)]),
     ...warnings.map((note): EventNote => ({ type: 'Warning', reason: 'SpecWarning', action: 'Observe', note })),
   ];
+}
+
+/** Nobody votes on the version of a Model without data. */
+const isOnlyBase = ({ version, pretrained }: ModelStatus): boolean =>
+  version !== undefined && version.cid === pretrained?.base?.cid;
+
+function pinned(before: ModelStatus | undefined, { pretrained }: ModelStatus): readonly EventNote[] {
+  const { files, commit, license } = pretrained ?? {};
+  if ((files === undefined) === (before?.pretrained?.files === undefined)) return [];
+  if (files === undefined) {
+    const note = 'The files in the claim have changed before they were stored. They will be pinned again.';
+    return [{ type: 'Warning', reason: 'Unpinned', action: 'Pin', note }];
+  }
+  const size = decimalSize(files.reduce((sum, { bytes }) => sum + bytes, 0));
+  const note =
+    `Pinned ${files.length} files (${size}) of ${commit === undefined ? 'the claim' : `commit ${commit}`}.` +
+    (license === undefined ? '' : ` License: ${license}.`);
+  return [{ type: 'Normal', reason: 'Pinned', action: 'Pin', note }];
+}
+
+function stored(before: ModelStatus | undefined, { pretrained }: ModelStatus): readonly EventNote[] {
+  if (pretrained?.base === undefined || before?.pretrained?.base !== undefined) return [];
+  const note = `The pretrained model is stored as ${pretrained.base.cid}, in ${pretrained.base.chunks} chunks.`;
+  return [{ type: 'Normal', reason: 'Stored', action: 'Store', note }];
 }
 
 function certified(before: ModelStatus | undefined, { version }: ModelStatus): readonly EventNote[] {

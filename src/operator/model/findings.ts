@@ -1,4 +1,4 @@
-import type { ServingPolicy } from '../../api/index.ts';
+import type { PretrainedStatus, ServingPolicy } from '../../api/index.ts';
 import type { DesiredCondition } from '../reconcile/conditions.ts';
 import type { ServedStatus } from './served-version.ts';
 import type { TargetProgress } from './target-progress.ts';
@@ -10,6 +10,7 @@ export interface Findings extends ModelWorld {
   /** The reports that are about the current spec and data. */
   readonly reports: readonly RecentReport[];
   readonly goal: TargetProgress;
+  readonly pretrained: PretrainedStatus | undefined;
   readonly versions: VersionStatus;
   readonly policy: ServingPolicy;
   readonly served: ServedStatus;

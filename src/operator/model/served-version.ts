@@ -35,6 +35,10 @@ export function servedStatus(world: ServedWorld): ServedStatus {
   };
 }
 
+/** A Model without data has one version, which answers. */
+export const servedBase = (version: ModelStatus['version']): ServedStatus =>
+  version === undefined ? {} : { servedVersion: { cid: version.cid, short: version.short, age: 0, updates: 0 } };
+
 const identityOf = ({ cid, age, updates }: Identity): Identity => ({ cid, age, updates });
 
 const roleOf = ({ best, pinned }: ModelReport, cid: string | undefined): ModelReport['best'] =>

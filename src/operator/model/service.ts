@@ -1,4 +1,4 @@
-import { LABELS, PORTS, REASONS, serviceName } from '../../api/index.ts';
+import { LABELS, PORTS, type PretrainedStatus, REASONS, serviceName } from '../../api/index.ts';
 import { controllerOf, difference, type Existing, ownerReference, Service } from '../../kube/index.ts';
 import type { Model } from '../kinds.ts';
 import { DEFAULT_VERSION, managed, validatorsOf } from '../labels.ts';
@@ -43,8 +43,15 @@ export function takenService({ model, service }: ModelService): readonly Refusal
 }
 
 /** The URL for predictions inside the cluster. */
-export const predictUrl = ({ metadata: { name, namespace } }: Model): string =>
-  `http://${serviceName(name)}.${namespace}.svc:${PORTS.http}/v1/models/${name}:predict`;
+export const predictUrl = (model: Model, pretrained?: PretrainedStatus): string =>
+  `http://${serviceName(model.metadata.name)}.${model.metadata.namespace}.svc:${PORTS.http}/v1/${routeOf(model, pretrained)}`;
+
+function routeOf({ metadata, spec }: Model, pretrained: PretrainedStatus | undefined): string {
+  if (spec.task === 'embedding') return 'embeddings';
+  if (spec.task !== 'generation') return `models/${metadata.name}:predict`;
+  // Every language model completes texts, but only one with a template can chat.
+  return pretrained?.files?.some(({ path }) => path === 'chat_template.jinja') ? 'chat/completions' : 'completions';
+}
 
 /**
  * The Service selects all ready validators of the network. One that cannot answer forwards the request, so the endpoints are right

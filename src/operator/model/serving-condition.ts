@@ -46,15 +46,20 @@ export function servingCondition(found: Findings): DesiredCondition {
     : falseCondition('Serving', REASONS.Pending, 'No validator has loaded the model yet.');
 }
 
-/** Validators up to release 0.2.0 know neither API keys nor pinned versions. Their reports name no format of manifests. */
+/** Validators up to release 0.2.0 know no API keys, pinned versions or pretrained models. Their reports name no format of manifests. */
 function outdatedValidators({ model, policy, learners, now }: Findings): DesiredCondition | undefined {
   const hasKey = model.spec.serving?.apiKeySecretRef !== undefined;
-  if (!hasKey && policy.kind !== 'pinned') return undefined;
+  const isPretrained = model.spec.architecture.pretrained !== undefined;
+  if (!hasKey && !isPretrained && policy.kind !== 'pinned') return undefined;
   const old = learners
     .filter(counts)
     .filter(({ received }) => isFresh(received, now) && received.report.manifests === undefined);
   if (old.length === 0) return undefined;
-  const effect = hasKey ? 'answer requests without the API key' : 'do not answer with the pinned version';
+  const effect = isPretrained
+    ? 'cannot load pretrained models'
+    : hasKey
+      ? 'answer requests without the API key'
+      : 'do not answer with the pinned version';
   return falseCondition(
     'Serving',
     REASONS.ValidatorsOutdated,

@@ -1,5 +1,6 @@
 import {
   isHigherBetter,
+  isTraining,
   type ModelStatus,
   metricOf,
   readyText,
@@ -19,10 +20,11 @@ import type { Point } from './learning-curve.ts';
 import { majorityAmong } from './majority.ts';
 import { formatMetrics, worstMetrics } from './measurements.ts';
 import { dataInUse } from './observed-data.ts';
-import { servedStatus } from './served-version.ts';
+import { pretrainedStatus } from './pretrained-status.ts';
+import { servedBase, servedStatus } from './served-version.ts';
 import { predictUrl } from './service.ts';
 import { startedAt, type TargetProgress, targetProgress } from './target-progress.ts';
-import { versionStatus } from './version-status.ts';
+import { baseVersionStatus, versionStatus } from './version-status.ts';
 import { specWarnings } from './warnings.ts';
 import { counts, isScaledToZero, type ModelWorld, type RecentReport, type Reported } from './world.ts';
 
@@ -33,7 +35,9 @@ export function modelStatus(world: ModelWorld, refused: readonly Refusal[] = [])
   const { model, now, shards, learners, listening } = world;
   const { generation } = model.metadata;
   const { observedData, isChanged, reports } = dataInUse(world);
-  const versions = versionStatus(world);
+  const isTrained = isTraining(model.spec);
+  const pretrained = pretrainedStatus(world);
+  const versions = isTrained ? versionStatus(world) : baseVersionStatus(world, pretrained?.base);
   const isGone = learners.length === 0 || (model.status?.version?.age ?? 0) > (versions.version?.age ?? 0);
   const isOutdated = isChanged || isGone;
   const before = isOutdated ? undefined : model.status;
@@ -43,17 +47,21 @@ export function modelStatus(world: ModelWorld, refused: readonly Refusal[] = [])
   const { defaultVersion = defaultVersionOf(model), serviceRefusal } = world;
   const policy = servingPolicyOf(effectiveSpec(model, defaultVersion));
   const majority = majorityAmong(world, reports);
-  const served = servedStatus({
-    ...{ policy, majority, newest: versions.version },
-    before: isGone ? undefined : model.status,
-    isDataChanged: isChanged,
-  });
+  const served = isTrained
+    ? servedStatus({
+        ...{ policy, majority, newest: versions.version },
+        before: isGone ? undefined : model.status,
+        isDataChanged: isChanged,
+      })
+    : servedBase(versions.version);
   const improving = improvingCondition(model, policy, majority, isOutdated);
-  const found = { ...world, reports, goal, versions, isWaiting, policy, served, improving };
+  const found = { ...world, reports, goal, pretrained, versions, isWaiting, policy, served, improving };
   const recorded = model.status?.conditions?.filter(({ type }) => type !== 'Improving' || improving !== undefined);
   const conditions = updateConditions(recorded, modelConditions(found, refused), generation, now);
   const address =
-    serviceRefusal === undefined ? { service: serviceName(model.metadata.name), url: predictUrl(model) } : {};
+    serviceRefusal === undefined
+      ? { service: serviceName(model.metadata.name), url: predictUrl(model, pretrained) }
+      : {};
   const warnings = specWarnings(model.spec);
   const total = model.spec.shards.count;
   const ready = versions.version === undefined ? 0 : shards.filter((shard) => isReplicated(world, shard)).length;
@@ -65,11 +73,10 @@ export function modelStatus(world: ModelWorld, refused: readonly Refusal[] = [])
     ...served,
     serving: { policy: policy.kind, defaultVersion, ...address },
     ...(warnings.length === 0 ? {} : { warnings: [...warnings] }),
-    ...toleranceOf(world),
-    observedData,
-    ...numbers(reports, before),
-    ...dataStatus(reports, before),
-    ...goal,
+    ...(pretrained === undefined ? {} : { pretrained }),
+    ...(isTrained
+      ? { ...toleranceOf(world), observedData, ...numbers(reports, before), ...dataStatus(reports, before), ...goal }
+      : {}),
     shards: { ready, total, summary: `${ready}/${total}` },
   };
 }

@@ -1,4 +1,4 @@
-import { type ModelStatus, shortCid } from '../../api/index.ts';
+import { type BaseVersion, type ModelStatus, shortCid } from '../../api/index.ts';
 import type { ModelReport } from '../../overlay/index.ts';
 import type { CertifiedVersion } from '../network/certified-versions.ts';
 import { isFresh, modelReport } from '../network/received-report.ts';
@@ -25,6 +25,14 @@ export function versionStatus(world: ModelWorld): VersionStatus {
     ...(version === undefined ? {} : { version }),
     ...(lost === undefined || (version !== undefined && version.age >= lost.age) ? {} : { lostVersion: lost }),
   };
+}
+
+/** The version of a Model without data is its base. It is never recorded as lost, since validators get the pinned files again. */
+export function baseVersionStatus({ model, now }: ModelWorld, base: BaseVersion | undefined): VersionStatus {
+  if (base === undefined) return {};
+  const { cid, bytes, chunks } = base;
+  const certifiedAt = model.status?.version?.certifiedAt ?? timeText(now);
+  return { version: { cid, short: shortCid(cid), age: 0, certifiedAt, bytes, chunks } };
 }
 
 const lossOf = ({ cid, short, age, certifiedAt }: Version, now: number): NonNullable<ModelStatus['lostVersion']> => ({

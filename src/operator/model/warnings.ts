@@ -8,7 +8,9 @@ export function specWarnings({ task, architecture, learning }: ModelSpec): reado
   const { name, learningRate, momentum = '0' } = learning.optimizer;
   const isPlain = name === 'sgd' && Number(momentum) === 0;
   const isSuitable = isPlain && task !== 'regression';
-  if (learningRate !== FILLED_IN_RATE || isSuitable || architecture.preset === 'pegasos') return [];
+  // Pretrained models do not use the rate that is filled in.
+  const hasOwnRate = architecture.preset === 'pegasos' || architecture.pretrained !== undefined;
+  if (learningRate !== FILLED_IN_RATE || isSuitable || hasOwnRate) return [];
   const [method, usual] =
     name === 'adam' ? ['Adam', '0.001'] : [isPlain ? 'regression' : 'momentum', DEFAULT_OPTIMIZER.learningRate];
   return [

@@ -1,10 +1,11 @@
 import { createHash } from 'node:crypto';
-import { PORTS } from '../../api/index.ts';
+import { isTraining, PORTS, pinOf } from '../../api/index.ts';
 import { parseQuantity } from '../../base/index.ts';
 import type { ConfigMap, Pod } from '../../kube/index.ts';
 import {
   type Charter,
   type CharterModel,
+  hasData,
   isOutdated,
   MAX_MODEL_LABELS,
   type Member,
@@ -106,7 +107,13 @@ function withVoting(
   // Their keys stay reserved, but they get no pod before a later charter, which has the new voting sets.
   const resting = new Set([...withdrawn(nodes)].map(({ status }) => status?.stake?.publicKey));
   const isStopped = (stakeKey: string): boolean => resting.has(stakeKey) || voters.isStopped(stakeKey);
-  const { voting, sets, isChanging } = planVoting({ models, validators, recorded, ...voters, isStopped });
+  const { voting, sets, isChanging } = planVoting({
+    models: models.filter(hasData),
+    validators,
+    recorded,
+    ...voters,
+    isStopped,
+  });
   const withEntries = models.map((model) => {
     const entries = voting.get(model.uid);
     return entries === undefined ? model : { ...model, voting: entries };
@@ -130,7 +137,7 @@ export function charterContent(world: NetworkWorld): CharterContent {
 
 const madeAt = ({ metadata }: Model): string => `${metadata.creationTimestamp ?? ''} ${metadata.name}`;
 
-/** Space for the specs and labels of all models in a charter. The whole charter has to fit into a ConfigMap. */
+/** Space for the specs, labels and pins of all models in a charter. The whole charter has to fit into a ConfigMap. */
 export const MAX_MODELS_BYTES = 512 * 1024;
 
 /** The models that fit into a charter, oldest first. A model that is too large is left out, so that the others still work. */
@@ -140,7 +147,9 @@ export function fittingModels(models: readonly Model[]): readonly Model[] {
     .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
     .toSorted((a, b) => (madeAt(a) < madeAt(b) ? -1 : 1))
     .filter((model) => {
-      const bytes = Buffer.byteLength(JSON.stringify([model.spec, labelsOf(model)]));
+      const bytes = Buffer.byteLength(
+        JSON.stringify([model.spec, labelsOf(model), ...Object.values(pretrainedOf(model))]),
+      );
       if (bytes > left) return false;
       left -= bytes;
       return true;
@@ -209,17 +218,23 @@ function memberOf(node: ValidatorNode, peerId: string, stakeKey: string, hasOwnK
 function charterModel(model: Model, members: readonly Member[], apiKeyDigest: string | undefined): CharterModel {
   const { uid = '', name, generation = 0 } = model.metadata;
   const labels = labelsOf(model);
-  const certified = certifiedOf(model, members);
+  const certified = isTraining(model.spec) ? certifiedOf(model, members) : undefined;
   return {
     uid,
     name,
     generation,
     spec: effectiveSpec(model),
+    ...pretrainedOf(model),
     probeSeed: probeSeed(uid),
     ...(Object.keys(labels).length === 0 ? {} : { labels }),
     ...(certified === undefined ? {} : { certified }),
     ...(apiKeyDigest === undefined ? {} : { apiKeyDigest }),
   };
+}
+
+function pretrainedOf({ status }: Model): Pick<CharterModel, 'pin' | 'base'> {
+  const [pin, base] = [pinOf(status?.pretrained), status?.pretrained?.base];
+  return { ...(pin === undefined ? {} : { pin }), ...(base === undefined ? {} : { base }) };
 }
 
 /**

@@ -1,4 +1,4 @@
-import { type Condition, NODE_CONDITIONS, type ValidatorNodeStatus } from '../../api/index.ts';
+import { type Condition, isTraining, NODE_CONDITIONS, type ValidatorNodeStatus } from '../../api/index.ts';
 import {
   type AnyKind,
   Conflict,
@@ -264,7 +264,7 @@ function statusOf({ stores, key }: ReconcileContext, world: NodeWorld): Validato
   const models = lookup.modelsOf(stores, key.namespace, world.node.spec.network);
   return nodeStatus(
     world,
-    new Map(models.map(({ metadata }) => [metadata.uid, metadata.name])),
-    new Map(models.map((model) => [model.metadata.uid, whyPaused(model)])),
+    new Map(models.filter(({ spec }) => isTraining(spec)).map(({ metadata }) => [metadata.uid, metadata.name])),
+    new Map(models.map((model) => [model.metadata.uid, isTraining(model.spec) ? whyPaused(model) : 'NoData'])),
   );
 }

@@ -32,15 +32,17 @@ export class PodSettings {
   of(stores: Stores, namespace: string, network: string): PodSetting | undefined {
     const authority = this.#authority();
     if (authority === undefined) return undefined;
-    const sources = lookup
+    const models = lookup
       .modelsOf(stores, namespace, network)
-      .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
+      .filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+    const tokens = models.flatMap(({ spec }) => spec.architecture.pretrained?.tokenSecretRef ?? []);
+    const sources = models
       .flatMap(sourcesOf)
       .filter(({ configMap, claim }) => configMap !== undefined || claim !== undefined);
     const claims = sources
       .flatMap(({ claim }) => (claim === undefined ? [] : [claim.claimName]))
       .filter((name) => stores.of(PersistentVolumeClaim).get({ namespace, name }) !== undefined);
-    const id = canonical([namespace, authority, sources, [...claims].sort()]);
+    const id = canonical([namespace, authority, sources, [...claims].sort(), tokens]);
     const known = this.#known.get(id);
     if (known !== undefined) return known;
     const setting: PodSetting = {
@@ -48,6 +50,7 @@ export class PodSettings {
       authority,
       sources,
       claims: new Set(claims),
+      tokens,
       ...this.#everywhere,
     };
     if (this.#known.size > MAX_ENTRIES) this.#known.clear();

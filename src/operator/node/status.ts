@@ -43,8 +43,8 @@ const FETCH_GRACE_MS = 20_000;
 /** Names of models by uid: reports contain uids. */
 export type ModelNames = ReadonlyMap<string, string>;
 
-/** Why the training of models is paused, by uid. */
-export type PausedModels = ReadonlyMap<string, 'TargetReached' | 'EarlyStopped' | undefined>;
+/** Why models are not being trained, by uid. */
+export type PausedModels = ReadonlyMap<string, 'TargetReached' | 'EarlyStopped' | 'NoData' | undefined>;
 
 /**
  * The status of a ValidatorNode. A recorded peer id and public key are never removed.
@@ -153,10 +153,11 @@ function reportedMeasurements(
 
 /** How many chunks of the shard's current version the validator reports. */
 function heldChunks(shard: ModelShard, received: ReceivedReport | undefined): number {
-  const { versionCid, chunks = 0 } = shard.status ?? {};
+  const { versionCid, firstChunk, chunks = 0 } = shard.status ?? {};
   if (versionCid === undefined || chunks === 0) return 0;
   const map = received === undefined ? undefined : heldOf(received.report, versionCid);
   if (map === undefined) return 0;
+  if (firstChunk !== undefined) return map.count(firstChunk, firstChunk + chunks);
   const [from, to] = shardRange(map.chunks, shard.spec.index, shard.spec.of);
   return map.count(from, to);
 }
@@ -291,14 +292,16 @@ function shardsHeldCondition(world: NodeWorld): DesiredCondition {
 function learningCondition(world: NodeWorld, paused: PausedModels): DesiredCondition {
   const { received, now } = world;
   if (!isFresh(received, now)) return withoutReports(world, 'Learning', 'The validator is not reporting.');
-  const problem = received.report.models.map((model) => model.problem).find((one) => one !== undefined);
+  const models = received.report.models.filter(({ uid }) => paused.get(uid) !== 'NoData');
+  if (paused.size > 0 && [...paused.values()].every((why) => why === 'NoData'))
+    return falseCondition('Learning', REASONS.Reconciled, 'No Model in this network has data to train on.');
+  const problem = models.map((model) => model.problem).find((one) => one !== undefined);
   if (problem !== undefined)
     return falseCondition('Learning', knownReason(problem.reason, REASONS.Stuck), problem.message);
-  if (received.report.models.length === 0)
-    return falseCondition('Learning', REASONS.Pending, 'There is no Model in this network yet.');
+  if (models.length === 0) return falseCondition('Learning', REASONS.Pending, 'There is no Model in this network yet.');
   const trainedAt = received.trainedAt.size === 0 ? undefined : Math.max(...received.trainedAt.values());
   if (trainedAt === undefined) {
-    const loading = received.report.models.map((model) => model.loading).find((one) => one !== undefined);
+    const loading = models.map((model) => model.loading).find((one) => one !== undefined);
     const why = loading === undefined ? '' : `: the validator is ${loading}`;
     return falseCondition('Learning', REASONS.Pending, `Training has not started yet${why}.`);
   }
@@ -307,7 +310,7 @@ function learningCondition(world: NodeWorld, paused: PausedModels): DesiredCondi
   if (now - trainedAt < STUCK_MS) {
     return trueCondition('Learning', REASONS.Reconciled, 'The validator is training.');
   }
-  const pauses = received.report.models.map(({ uid }) => paused.get(uid));
+  const pauses = models.map(({ uid }) => paused.get(uid));
   if (pauses.every((why) => why !== undefined) && pauses.includes(REASONS.EarlyStopped))
     return falseCondition('Learning', REASONS.EarlyStopped, EARLY_STOPPED);
   if (pauses.every((why) => why === REASONS.TargetReached))

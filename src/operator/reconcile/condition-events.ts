@@ -18,6 +18,7 @@ const ASKED_FOR: ReadonlySet<string> = new Set<Reason>([
   'Reconciled',
   'Deleting',
   'Draining',
+  'Downloading',
   'Paused',
   'ScaledToZero',
   'TargetReached',

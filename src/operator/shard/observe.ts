@@ -9,7 +9,8 @@ import { heldOf } from './held-chunks.ts';
 import { type Copy, isWanted, type Location } from './holders.ts';
 import type { Demand, Place, planShards, ShardAssignment } from './plan.ts';
 import { type Retained, retainedOf } from './retained.ts';
-import { bytesOf, chunksOfShard, placementKey, type ShardVersion, type ShardWorld, shardStatus } from './status.ts';
+import { baseOf, type Room, replicaBytes, roomOf, sizeOf } from './sizes.ts';
+import { chunksOfShard, placementKey, type ShardVersion, type ShardWorld, shardStatus } from './status.ts';
 
 const GIB = 2 ** 30;
 /** Zone label of a Kubernetes node. */
@@ -81,8 +82,8 @@ export function shardStatuses<S extends ModelShard>(network: NetworkShards<S>, p
     .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
     .map((shard) => contextOf(network, shard, ofModel.get(shard.spec.modelRef.name), eligibilities, sources))
     .sort(byAge);
-  const reserve = Math.max(0, ...models.map(({ status }) => status?.version?.bytes ?? 0));
-  const places = nodes.flatMap((node) => placeOf(network, node, eligibilities, locations, reserve));
+  const room = roomOf(models);
+  const places = nodes.flatMap((node) => placeOf(network, node, eligibilities, locations, room));
   const assignments = plan(
     contexts.flatMap(({ demand }) => demand ?? []),
     places,
@@ -155,15 +156,13 @@ function contextOf<S extends ModelShard>(
     return copy?.live && copy.trusted && version !== undefined && copy.chunks >= sizeOf(shard, version);
   }).length;
   const retained = retainedOf(shard, model, sources);
-  const keep = shard.spec.versionCid === undefined ? model.spec.versions.keep + retained.versions : 1;
-  const bytes = version === undefined ? (shard.status?.bytes ?? 0) : bytesOf(version, sizeOf(shard, version));
   const { replicas, placement } = shard.spec;
   const demand: Demand = {
     name: shard.metadata.name,
     key: placementKey(shard),
     group: shard.spec.versionCid === undefined ? `model ${model.metadata.name}` : `shard ${shard.metadata.name}`,
     replicas,
-    bytes: bytes * keep,
+    bytes: replicaBytes(shard, model, version, retained),
     spread: placement.spread,
     nodeSelector: placement.nodeSelector,
     live: Math.min(live, replicas),
@@ -175,15 +174,12 @@ function contextOf<S extends ModelShard>(
   return { shard, model, version, live, demand, retained };
 }
 
-function sizeOf(shard: ModelShard, version: ShardVersion): number {
-  const [from, to] = chunksOfShard(shard, version);
-  return to - from;
-}
-
-/** The version of a shard: the pinned one, with the size that most of its holders report, or else the newest of the model. */
+/** The version of a shard: the pinned one, with the size that most of its holders report, or else the newest of the model, or its base. */
 function versionOf({ nodes, received }: NetworkShards, shard: ModelShard, model: Model): ShardVersion | undefined {
   const newest = model.status?.version;
   const pinned = shard.spec.versionCid;
+  const base = baseOf(model);
+  if (base !== undefined && (pinned ?? newest?.cid ?? base.cid) === base.cid) return base;
   if (pinned === undefined || pinned === newest?.cid) {
     if (newest === undefined) return undefined;
     const { cid, chunks, bytes } = newest;
@@ -253,7 +249,7 @@ function placeOf(
   node: ValidatorNode,
   eligibilities: ReadonlyMap<string, Eligibility>,
   locations: ReadonlyMap<string, Location>,
-  reserve: number,
+  { reserve, folders }: Room,
 ): readonly Place[] {
   const { name } = node.metadata;
   const eligibility = eligibilities.get(name);
@@ -263,8 +259,9 @@ function placeOf(
   const size = parseQuantity(node.spec.storage.size);
   const disk = received(name)?.report.disk;
   const step = size / CAPACITY_STEPS;
+  const usable = Math.max(0, size - folders);
   const capacity =
-    disk === undefined ? size : Math.min(size, Math.floor((disk.usedBytes + disk.freeBytes) / step) * step);
+    disk === undefined ? usable : Math.min(usable, Math.floor((disk.usedBytes + disk.freeBytes) / step) * step);
   const reputation = Math.round(eligibility.reputation * REPUTATION_STEPS) / REPUTATION_STEPS;
   const isGone = on?.isLost === true && !eligibility.fresh && reception.since !== undefined;
   return [

@@ -23,6 +23,8 @@ export interface ShardVersion {
   readonly bytes: number;
   /** Unix ms. */
   readonly certifiedAt: number;
+  /** Where the shards of a pretrained model are cut. */
+  readonly layerStarts?: readonly number[];
 }
 
 /** Everything known about one shard at one moment. Its status depends on nothing else. */
@@ -44,7 +46,7 @@ export interface ShardWorld {
   readonly locations: ReadonlyMap<string, Location>;
   /** The operator has listened for long enough to call a validator silent. */
   readonly listening: boolean;
-  /** Number of chunks of the best and the pinned version that holders keep in addition. */
+  /** Number of chunks of the best version, the pinned version and the base that holders keep in addition. */
   readonly retainedChunks?: number;
   /** No validator has the shard's version any more. */
   readonly isLost?: boolean;
@@ -54,7 +56,7 @@ export interface ShardWorld {
 
 /** The range of the version's chunks that the shard consists of; `to` is exclusive. */
 export const chunksOfShard = ({ spec }: ModelShard, version: ShardVersion): readonly [from: number, to: number] =>
-  shardRange(version.chunks, spec.index, spec.of);
+  shardRange(version.chunks, spec.index, spec.of, version.layerStarts);
 
 /**
  * Whether the shard's version was known before, but is not known at this moment. This happens if the cache of Models is behind
@@ -112,6 +114,7 @@ export function shardStatus(world: ShardWorld): ModelShardStatus {
     ...(version === undefined || chunks === undefined
       ? {}
       : { versionCid: version.cid, chunks, bytes: bytesOf(version, chunks), copied: `${held}/${wanted}` }),
+    ...(version?.layerStarts === undefined ? {} : { firstChunk: chunksOfShard(shard, version)[0] }),
     ...(retainedChunks === 0 ? {} : { retainedChunks }),
     holders: [...holders],
     availableReplicas: available,
@@ -206,7 +209,7 @@ function unavailable(reason: DesiredCondition['reason'], message: string): reado
 }
 
 function describeShortage(
-  { shard, assignment }: ShardProgress,
+  { shard, model, assignment }: ShardProgress,
   shortage: Shortage,
 ): { readonly reason: 'CapacityExceeded' | 'UnderReplicated'; readonly message: string } {
   const { replicas } = shard.spec;
@@ -219,7 +222,12 @@ function describeShortage(
     };
   }
   const { bytes, candidates, fitting } = shortage;
-  const replica = `Each replica takes ${sizeText(bytes)}, for all versions that are kept.`;
+  const base = model?.status?.pretrained?.base;
+  const folder =
+    base === undefined
+      ? ''
+      : ` Each validator also keeps the ${sizeText(base.bytes)} of the pretrained model as files.`;
+  const replica = `Each replica takes ${sizeText(bytes)}, for all versions that are kept.${folder}`;
   const toDo = 'Enlarge storage.size, add validators, or lower shards.replicas or versions.keep of the Model.';
   return {
     reason: REASONS.CapacityExceeded,

@@ -131,9 +131,22 @@ export const relevant = {
   /** What a charter says of a model. Of its certified versions only the first needs a new charter at once. */
   charter: (model: Model) => {
     const { metadata, spec, status } = model;
-    return [metadata.deletionTimestamp, metadata.labels, spec, defaultVersionOf(model), status?.version !== undefined];
+    const pretrained = [status?.pretrained?.files, status?.pretrained?.base];
+    return [
+      metadata.deletionTimestamp,
+      metadata.labels,
+      spec,
+      defaultVersionOf(model),
+      status?.version !== undefined,
+      pretrained,
+    ];
   },
-  version: ({ metadata, spec, status }: Model) => [metadata.deletionTimestamp, spec, status?.version],
+  version: ({ metadata, spec, status }: Model) => [
+    metadata.deletionTimestamp,
+    spec,
+    status?.version,
+    status?.pretrained?.base,
+  ],
 };
 
 const networkIndex = (namespace: string | undefined, network: string): string => `${namespace ?? ''}/${network}`;

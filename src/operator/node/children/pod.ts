@@ -1,9 +1,10 @@
-import { ANNOTATIONS, type DataSource, FILES, MOUNTS, PORTS, STAKE_KEY_VARIABLE } from '../../../api/index.ts';
+import { ANNOTATIONS, FILES, MOUNTS, PORTS, STAKE_KEY_VARIABLE } from '../../../api/index.ts';
 import { parseQuantity } from '../../../base/index.ts';
 import { ownerReference, type Pod } from '../../../kube/index.ts';
 import type { ValidatorNode } from '../../kinds.ts';
 import { names, PEER_ID, STAKE_KEY, validatorLabels } from '../../labels.ts';
 import { digestOf } from '../../reconcile/digest.ts';
+import { type DataVolume, dataVolumes, type ModelFiles } from './data-volumes.ts';
 import { keySecretName } from './key-secret.ts';
 import { withPullSecrets } from './pull-secrets.ts';
 import { strategicMerge } from './strategic-merge.ts';
@@ -15,19 +16,13 @@ const SIGNER_CPU = '500m';
 
 type PodSpec = NonNullable<Pod['spec']>;
 type Container = PodSpec['containers'][number];
-type Volume = NonNullable<PodSpec['volumes']>[number];
-type VolumeMount = NonNullable<Container['volumeMounts']>[number];
 
 /** What a pod depends on besides its ValidatorNode. */
-export interface PodSetting {
+export interface PodSetting extends ModelFiles {
   /** Default image: that of the operator. */
   readonly image: string;
   /** Peer id of the authority key that signs charters. */
   readonly authority: string;
-  /** Data sources of the models in the network. */
-  readonly sources: readonly DataSource[];
-  /** The PersistentVolumeClaims of these sources that exist. A pod with a missing one would never be scheduled. */
-  readonly claims: ReadonlySet<string>;
   /** Secrets with registry credentials, in addition to those of the spec. */
   readonly pullSecrets?: readonly string[];
   /** Whether the cluster assigns user and group ids, as OpenShift does. */
@@ -155,7 +150,7 @@ function podSpec(source: PodSource, setting: PodSetting): PodSpec {
   const { imagePullSecrets, resources } = spec;
   const keyOwner = { metadata: { name }, spec };
   const claims = resources.gpu?.resourceClaims;
-  const data = dataVolumes(source, setting);
+  const data = dataVolumes(spec.data, setting);
   return {
     hostname: name,
     automountServiceAccountToken: false,
@@ -299,45 +294,3 @@ const withinLimits = (requests: Amounts, limits: Amounts): Record<string, string
       return [name, limit !== undefined && parseQuantity(limit) < parseQuantity(amount) ? limit : amount];
     }),
   );
-
-interface DataVolume {
-  readonly volume: Volume;
-  readonly mount: VolumeMount;
-}
-
-/** A volume for each ConfigMap and PersistentVolumeClaim with data of a model, and one for the validator's own data. */
-function dataVolumes(source: PodSource, setting: PodSetting): readonly DataVolume[] {
-  const configMaps = new Set(setting.sources.flatMap(({ configMap }) => (configMap ? [configMap.name] : [])));
-  const claims = new Set(setting.sources.flatMap(({ claim }) => (claim ? [claim.claimName] : [])));
-  const own = source.spec.data;
-  return [
-    ...[...configMaps].sort().map((name) => configMapVolume(name, `${MOUNTS.data}/configmap/${name}`)),
-    ...[...claims]
-      .sort()
-      .filter((name) => setting.claims.has(name))
-      .map((name) => claimVolume(name, `${MOUNTS.data}/claim/${name}`)),
-    ...(own?.configMap === undefined ? [] : [configMapVolume(own.configMap, `${MOUNTS.data}/own`)]),
-    ...(own?.claimName === undefined ? [] : [claimVolume(own.claimName, `${MOUNTS.data}/own`)]),
-  ];
-}
-
-/** Optional, so that a missing ConfigMap stops only the model that needs it, and not the whole validator. */
-function configMapVolume(name: string, mountPath: string): DataVolume {
-  const volume = volumeName('configmap', name, mountPath);
-  return {
-    volume: { name: volume, configMap: { name, optional: true } },
-    mount: { name: volume, mountPath, readOnly: true },
-  };
-}
-
-function claimVolume(claimName: string, mountPath: string): DataVolume {
-  const volume = volumeName('claim', claimName, mountPath);
-  return {
-    volume: { name: volume, persistentVolumeClaim: { claimName, readOnly: true } },
-    mount: { name: volume, mountPath, readOnly: true },
-  };
-}
-
-/** Volume names are shorter than object names and have no dots, so the object's name is included as a digest. */
-const volumeName = (kind: string, name: string, mountPath: string): string =>
-  `${kind}-${digestOf({ name, mountPath })}`;

@@ -1,0 +1,47 @@
+import { isTraining } from '../../api/index.ts';
+import type { Model, ModelShard } from '../kinds.ts';
+import type { Retained } from './retained.ts';
+import { bytesOf, chunksOfShard, type ShardVersion } from './status.ts';
+
+/** The version with the files of a Model's pretrained model, once it is stored. */
+export function baseOf({ status }: Model): ShardVersion | undefined {
+  const base = status?.pretrained?.base;
+  return base && { ...base, certifiedAt: 0 };
+}
+
+/** Number of chunks of a version in a shard. */
+export function sizeOf(shard: ModelShard, version: ShardVersion): number {
+  const [from, to] = chunksOfShard(shard, version);
+  return to - from;
+}
+
+/** Size of one replica of a shard for all versions that are kept. A base counts for each Model that has it, since their holders differ. */
+export function replicaBytes(
+  shard: ModelShard,
+  model: Model,
+  version: ShardVersion | undefined,
+  retained: Retained,
+): number {
+  const partOf = (whole: ShardVersion): number => bytesOf(whole, sizeOf(shard, whole));
+  const bytes = version === undefined ? (shard.status?.bytes ?? 0) : partOf(version);
+  const base = baseOf(model);
+  if (shard.spec.versionCid !== undefined || (base !== undefined && version?.cid === base.cid)) return bytes;
+  return bytes * (model.spec.versions.keep + retained.versions) + (base === undefined ? 0 : partOf(base));
+}
+
+/** Bytes that each validator needs besides its shards. */
+export interface Room {
+  /** For the next version of any model. */
+  readonly reserve: number;
+  /** For the files of all pretrained models. */
+  readonly folders: number;
+}
+
+export function roomOf(models: readonly Model[]): Room {
+  const trained = models.filter(({ spec }) => isTraining(spec));
+  const bases = new Map(models.flatMap((model) => baseOf(model) ?? []).map(({ cid, bytes }) => [cid, bytes]));
+  return {
+    reserve: Math.max(0, ...trained.map(({ status }) => status?.version?.bytes ?? 0)),
+    folders: [...bases.values()].reduce((sum, bytes) => sum + bytes, 0),
+  };
+}
