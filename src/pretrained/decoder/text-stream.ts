@@ -12,6 +12,8 @@ export class TextStream {
   readonly #tokenizer: Pick<Tokenizer, 'decode'>;
   #before: readonly number[];
   #pending: number[] = [];
+  /** Whether the tokens before end within a character, which is still to come. */
+  #isOpen = false;
 
   constructor(tokenizer: Pick<Tokenizer, 'decode'>, prompt: readonly number[]) {
     this.#tokenizer = tokenizer;
@@ -24,17 +26,20 @@ export class TextStream {
   push(token: number): string {
     this.#pending.push(token);
     const text = this.rest();
-    if (text.endsWith(REPLACEMENT) && this.#pending.length < MAX_PENDING) return '';
+    const isOpen = text.endsWith(REPLACEMENT);
+    if (isOpen && this.#pending.length < MAX_PENDING) return '';
+    this.#isOpen = isOpen;
     // A special token has no text, and must not look like the start.
     if (text !== '' || this.#tokenizer.decode(this.#before) === '') this.#before = this.#pending;
     this.#pending = [];
-    return text;
+    return isOpen ? text.slice(0, -1) : text;
   }
 
   /** The text that was held back. */
   rest(): string {
     const { decode } = this.#tokenizer;
-    const [known, all] = [decode(this.#before), decode([...this.#before, ...this.#pending])];
+    const known = decode(this.#before).slice(0, this.#isOpen ? -1 : undefined);
+    const all = decode([...this.#before, ...this.#pending]);
     return all.startsWith(known) ? all.slice(known.length) : decode(this.#pending);
   }
 }

@@ -5,6 +5,7 @@ record-decoders.py REPOSITORY[=FOLDER]... writes the greedy tokens of real model
 """
 
 import base64
+import copy
 import json
 import sys
 from pathlib import Path
@@ -124,7 +125,7 @@ def record_tiny(family):
     tokenizer.save_pretrained(folder)
 
     def load(changes):
-        saved = json.loads((folder / "config.json").read_text()) | changes
+        saved = json.loads((folder / "config.json").read_text()) | copy.deepcopy(changes)
         changed = type(config).from_dict({key: value for key, value in saved.items() if value is not None})
         return hf.AutoModelForCausalLM.from_pretrained(folder, config=changed, dtype=torch.float32)
 
