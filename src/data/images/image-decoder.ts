@@ -41,31 +41,11 @@ export class ImageDecoder {
   ): Promise<{ readonly bytes: Buffer; readonly name: string; readonly isGrey: boolean }> {
     const { name: archive } = this.#source;
     const name = entry.path === archive ? archive : `${entry.path.slice(0, 200)} in ${archive}`;
-    if (entry.size > MAX_IMAGE_BYTES) {
-      throw new DataError('DataTooLarge', `${name} is larger than ${sizeText(MAX_IMAGE_BYTES)}. Use smaller images.`);
-    }
+    checkFileSize(entry.size, name);
     const bytes = await readAll(entry.bytes());
-    const header = headerOf(bytes, name);
-    const is16Bit = isPng(bytes) && bytes[24] === 16;
-    this.#check(header, this.#limits.pixels / (is16Bit ? 2 : 1), name);
+    const header = checkedHeader(bytes, name, this.#limits);
     this.#count(header, bytes.length);
     return { bytes, name, isGrey: header.isGrey };
-  }
-
-  /** Checks the size in the header before an image is decoded, since that could need any amount of memory. */
-  #check({ width, height }: ImageHeader, maxPixels: number, name: string): void {
-    if (width === 0 || height === 0) {
-      throw new DataError(
-        'DataShapeMismatch',
-        `${name} has no pixels: it is ${width} x ${height}. Save it again, or remove it.`,
-      );
-    }
-    const isSmall = width * height <= maxRecordPixels(this.#limits);
-    if (isSmall || (width * height <= maxPixels && Math.max(width, height) <= MAX_SIDE)) return;
-    throw new DataError(
-      'DataTooLarge',
-      `${name} is ${width} x ${height}, but the limit is ${maxPixels} pixels, and ${MAX_SIDE} on a side. Make it smaller.`,
-    );
   }
 
   /** A few bytes can hold a large image of one colour, which takes long to decode. So its pixels count as unpacked bytes. */
@@ -80,4 +60,30 @@ export class ImageDecoder {
       `The images of ${this.#source.name} have more than ${limit} pixels in all, the limit for their size in bytes. Make them smaller.`,
     );
   }
+}
+
+/** @throws DataError if the file of an image is too large */
+export function checkFileSize(bytes: number, name: string): void {
+  if (bytes <= MAX_IMAGE_BYTES) return;
+  throw new DataError('DataTooLarge', `${name} is larger than ${sizeText(MAX_IMAGE_BYTES)}. Use smaller images.`);
+}
+
+/** Checks the size in the header before an image is decoded, since that could need any amount of memory. @throws DataError */
+export function checkedHeader(bytes: Buffer, name: string, limits: DataLimits): ImageHeader {
+  const header = headerOf(bytes, name);
+  const { width, height } = header;
+  const is16Bit = isPng(bytes) && bytes[24] === 16;
+  const maxPixels = limits.pixels / (is16Bit ? 2 : 1);
+  if (width === 0 || height === 0) {
+    throw new DataError(
+      'DataShapeMismatch',
+      `${name} has no pixels: it is ${width} x ${height}. Save it again, or remove it.`,
+    );
+  }
+  const isSmall = width * height <= maxRecordPixels(limits);
+  if (isSmall || (width * height <= maxPixels && Math.max(width, height) <= MAX_SIDE)) return header;
+  throw new DataError(
+    'DataTooLarge',
+    `${name} is ${width} x ${height}, but the limit is ${maxPixels} pixels, and ${MAX_SIDE} on a side. Make it smaller.`,
+  );
 }

@@ -7,17 +7,24 @@ interface Window {
   readonly weights: Float64Array;
 }
 
-/** Windows of a triangle filter, which gets wider by the factor by which the image shrinks. */
-function windowsOf(from: number, to: number): readonly Window[] {
+/** The weight of a pixel by its distance, which is 0 from `support` on. */
+export interface Filter {
+  readonly support: number;
+  weight(distance: number): number;
+}
+
+export const BILINEAR: Filter = { support: 1, weight: (distance) => Math.max(0, 1 - Math.abs(distance)) };
+
+/** Windows of a filter, which gets wider by the factor by which the image shrinks. */
+export function windowsOf(from: number, to: number, filter = BILINEAR): readonly Window[] {
   const step = from / to;
-  const radius = Math.max(1, step);
+  const scale = Math.max(1, step);
+  const radius = filter.support * scale;
   return Array.from({ length: to }, (_, at) => {
     const centre = (at + 0.5) * step;
     const first = Math.max(0, Math.floor(centre - radius + 0.5));
     const length = Math.min(from, Math.floor(centre + radius + 0.5)) - first;
-    const weights = Float64Array.from({ length }, (_, i) =>
-      Math.max(0, 1 - Math.abs(first + i + 0.5 - centre) / radius),
-    );
+    const weights = Float64Array.from({ length }, (_, i) => filter.weight((first + i + 0.5 - centre) / scale));
     const sum = weights.reduce((a, b) => a + b, 0);
     return { first, weights: weights.map((weight) => weight / sum) };
   });

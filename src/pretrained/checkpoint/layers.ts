@@ -1,6 +1,6 @@
 import type { Lora } from '../../api/index.ts';
 import type { NamedTensor } from '../../codec/index.ts';
-import type { GraphBuilder, Tensor, Value } from '../../graph/index.ts';
+import type { GraphBuilder, StoredTensor, Tensor, Value } from '../../graph/index.ts';
 import { malformed, PretrainedError } from '../errors.ts';
 import type { Checkpoint } from './checkpoint.ts';
 
@@ -52,11 +52,16 @@ export class Layers {
 
   /** @param shape what config.json implies */
   weight(name: string, shape: readonly number[]): Value {
+    return this.g.weight(this.stored(name, shape));
+  }
+
+  /** A tensor that is checked like a weight, but is not added to the graph. */
+  stored(name: string, shape: readonly number[]): StoredTensor {
     const [tensor] = this.#options.spellings(name).flatMap((one) => this.#checkpoint.tensors.get(one) ?? []);
     if (tensor === undefined) throw malformed(`The model has no floating-point tensor ${name}`);
     if (tensor.shape.join() !== shape.join())
       throw malformed(`Tensor ${name} has the shape [${tensor.shape}], but config.json implies [${shape}]`);
-    return this.g.weight(tensor);
+    return tensor;
   }
 
   /** A linear layer, with an adapter if it is a target of LoRA. `x` is [rows, inputs]. */

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { errorMessage } from '../../base/index.ts';
 import { malformed, PretrainedError } from '../errors.ts';
 import type { Checkpoint } from './checkpoint.ts';
+import { readWordPieces } from './word-pieces.ts';
 
 /** Converts between text and token ids, as the library tokenizers does. */
 export interface Tokenizer {
@@ -12,6 +13,7 @@ export interface Tokenizer {
   /** Leaves out special tokens. */
   decode(ids: readonly number[]): string;
   idOf(token: string): number | undefined;
+  highestId(): number;
 }
 
 /** The part of @huggingface/tokenizers that is used. Its own declarations do not resolve under Node's rules. */
@@ -23,12 +25,13 @@ interface Library {
     encode(text: string, options: { add_special_tokens: boolean }): { ids: number[] };
     decode(ids: number[], options: { skip_special_tokens: boolean; clean_up_tokenization_spaces: boolean }): string;
     token_to_id(token: string): number | undefined;
+    get_vocab(withAddedTokens: boolean): Map<string, number>;
   };
 }
 
 /** @throws PretrainedError */
 export async function loadTokenizer(checkpoint: Checkpoint): Promise<Tokenizer> {
-  const definition = await checkpoint.json('tokenizer.json', z.looseObject({}));
+  const definition = (await checkpoint.json('tokenizer.json', z.looseObject({}))) ?? (await readWordPieces(checkpoint));
   if (definition === undefined) {
     throw new PretrainedError(
       'PretrainedUnsupported',
@@ -45,6 +48,7 @@ export async function loadTokenizer(checkpoint: Checkpoint): Promise<Tokenizer> 
       encode: (text, { addSpecialTokens }) => tokenizer.encode(text, { add_special_tokens: addSpecialTokens }).ids,
       decode: (ids) => (ids.length === 0 ? '' : tokenizer.decode([...ids], decoding)),
       idOf: (token) => tokenizer.token_to_id(token),
+      highestId: () => [...tokenizer.get_vocab(true).values()].reduce((a, b) => Math.max(a, b), 0),
     };
   } catch (error) {
     throw malformed(`tokenizer.json cannot be used (${errorMessage(error).slice(0, 120)})`, error);

@@ -27,6 +27,8 @@ export interface EncoderModel {
   readonly maxTokens: number;
   /** Present if the checkpoint has a classifier. `activation` turns its logits into predictions. */
   readonly classifier?: { readonly labels: readonly string[]; readonly activation: 'softmax' | 'sigmoid' | 'none' };
+  /** About how much memory one sequence needs while it runs, without gradients. */
+  activationBytes(tokens: number): number;
   /** @throws BadInputError if it is of the other modality, or not a valid image */
   prepare(input: EncoderInput): Promise<PreparedInput>;
   /** @throws PretrainedError if the tensors do not match config.json */

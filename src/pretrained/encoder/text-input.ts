@@ -1,0 +1,81 @@
+import { BadInputError } from '../../data/index.ts';
+import type { Checkpoint, Tokenizer } from '../checkpoint/index.ts';
+import { loadTokenizer } from '../checkpoint/tokenizer.ts';
+import { malformed } from '../errors.ts';
+import type { Input, TextNetwork } from './family.ts';
+import { poolingFeeds, poolOf } from './pooling.ts';
+import { readSentenceSettings } from './sentence-transformers.ts';
+import { requireSettings } from './settings.ts';
+
+/** Texts are cut before they are tokenized, to bound the time. A token of ordinary text has about 4 characters. */
+const MAX_CHARACTERS_PER_TOKEN = 32;
+/** Softmax turns it into exactly 0. */
+const MASKED = -1e9;
+
+/** Tokenizes, truncates and pads texts for a network. @throws PretrainedError */
+export async function textInput(checkpoint: Checkpoint, network: TextNetwork): Promise<Input> {
+  const settings = await readSentenceSettings(checkpoint);
+  const tokenizer = await loadTokenizer(checkpoint);
+  requireSettings('tokenizer_config.json', tokenizer.config, { truncation_side: 'right' });
+  const { vocabulary, sizes } = network;
+  const known = (ids: readonly number[]): readonly number[] => {
+    const at = ids.findIndex((id) => !(Number.isInteger(id) && id >= 0 && id < vocabulary));
+    if (at < 0) return ids;
+    throw malformed(`The tokenizer has the token id ${ids[at]}, but vocab_size in config.json is ${vocabulary}`);
+  };
+  const { before, after } = specialTokensOf(tokenizer);
+  known([...before, ...after, tokenizer.highestId()]);
+  const { model_max_length: stated } = tokenizer.config;
+  const wanted = settings.maxTokens ?? (typeof stated === 'number' ? Math.floor(stated) : network.maxTokens);
+  const maxTokens = Math.min(wanted, network.maxTokens);
+  const room = maxTokens - before.length - after.length;
+  if (room < 1) throw malformed(`The model takes at most ${maxTokens} tokens, which leaves no room for a text`);
+  return {
+    maxTokens,
+    pooling: settings.pooling,
+    isNormalized: settings.isNormalized,
+    async prepare(input) {
+      if (typeof input !== 'string') throw new BadInputError('This model reads texts, not images. Send a text.');
+      const text = input.slice(0, maxTokens * MAX_CHARACTERS_PER_TOKEN).toWellFormed();
+      const ids = tokenizer.encode(settings.isLowerCase ? text.toLowerCase() : text, { addSpecialTokens: false });
+      const all = Int32Array.from([...before, ...known(ids.slice(0, room)), ...after]);
+      if (all.length === 0) throw new BadInputError('The text has no tokens. Send a text that is not empty.');
+      return all;
+    },
+    encode(layers) {
+      const { g } = layers;
+      const ids = g.input('ids', 'int32', ['batch', 'tokens']);
+      const positions = g.input('positions', 'int32', ['batch', 'tokens']);
+      const mask = g.input('mask', 'float32', ['batch', 1, 1, 'tokens']);
+      const hidden = network.encode(layers, { ids, positions, mask });
+      return poolOf(g, g.reshape(hidden, [g.dim(ids, 0), -1, sizes.size]), sizes.size, mask);
+    },
+    feeds(batch) {
+      const lengths = batch.map(({ length }) => length);
+      const tokens = Math.max(...lengths);
+      const ids = new Int32Array(batch.length * tokens);
+      const positions = new Int32Array(ids.length);
+      const mask = new Float32Array(ids.length).fill(MASKED);
+      for (const [row, sequence] of batch.entries()) {
+        ids.set(sequence, row * tokens);
+        positions.set(network.positionsOf(Int32Array.from(sequence)), row * tokens);
+        mask.fill(0, row * tokens, row * tokens + sequence.length);
+      }
+      return {
+        ids: { shape: [batch.length, tokens], data: ids },
+        positions: { shape: [batch.length, tokens], data: positions },
+        mask: { shape: [batch.length, 1, 1, tokens], data: mask },
+        ...poolingFeeds(lengths),
+      };
+    },
+  };
+}
+
+/** The tokens that a tokenizer puts around every text. */
+function specialTokensOf(tokenizer: Tokenizer): Record<'before' | 'after', readonly number[]> {
+  const plain = tokenizer.encode('a', { addSpecialTokens: false });
+  const whole = tokenizer.encode('a', { addSpecialTokens: true });
+  const start = whole.findIndex((_, from) => plain.every((id, at) => whole[from + at] === id));
+  if (start < 0 || plain.length === 0) throw malformed('The tokenizer loses the text that it is given');
+  return { before: whole.slice(0, start), after: whole.slice(start + plain.length) };
+}
