@@ -76,6 +76,16 @@ spec:
           jsonPath: .status.metrics.r2
           description: of a regression model on the test rows; the lowest of all validators
           priority: 1
+        - name: Perplexity
+          type: string
+          jsonPath: .status.metrics.perplexity
+          description: of a language model on the test rows; the highest of all validators
+          priority: 1
+        - name: Download
+          type: string
+          jsonPath: .status.pretrained.download.summary
+          description: progress while validators get a pretrained model
+          priority: 1
       subresources:
         status: {}
       schema:
@@ -284,14 +294,14 @@ spec:
                           minLength: 1
                           maxLength: 128
                         endpoint:
-                          description: "URL of the hub, or of a mirror. Default: https://huggingface.co."
+                          description: "URL of the hub, or of a mirror. It can be changed. Default: https://huggingface.co."
                           type: string
                           maxLength: 2048
                           x-kubernetes-validations:
-                            - rule: self.matches(r'^https?:\/\/[^\s]+$')
-                              message: architecture.pretrained.endpoint must begin with http:// or https:// and hold no spaces.
+                            - rule: self.matches(r'^https?:\/\/[^\s\/@?#\\][^\s@?#\\]*$')
+                              message: "architecture.pretrained.endpoint must begin with http:// or https:// and hold no spaces, query or password: put a token into tokenSecretRef."
                         tokenSecretRef:
-                          description: An access token of the hub, for gated and private repositories.
+                          description: An access token of the hub, for gated and private repositories. It can be changed.
                           type: object
                           properties:
                             name:
@@ -307,8 +317,10 @@ spec:
                               type: string
                               maxLength: 253
                               x-kubernetes-validations:
-                                - rule: self.matches(r'^[-._A-Za-z0-9]+$')
-                                  message: architecture.pretrained.tokenSecretRef.key must be a key of the Secret.
+                                - rule: self.matches(r'^[-_A-Za-z0-9][-._A-Za-z0-9]*$')
+                                  message: architecture.pretrained.tokenSecretRef.key must be a key of the Secret that does not begin with a dot.
+                                - rule: "!self.endsWith('.key')"
+                                  message: "architecture.pretrained.tokenSecretRef.key must not end in .key, as private keys do: store the token under another key."
                           required:
                             - name
                         quantize:
@@ -1170,12 +1182,69 @@ spec:
                 - rule: "!has(self.data) || !has(self.data.text) || (has(self.architecture) && has(self.architecture.pretrained))"
                   message: "data.text needs a model that reads text: set architecture.pretrained.hub to sentence-transformers/all-MiniLM-L6-v2, for example."
                   fieldPath: .data.text
+                - rule: "!(has(self.architecture) && has(self.architecture.pretrained)) || !(has(self.data) && has(self.data.users))"
+                  message: "data.users cannot be used with architecture.pretrained: remove it, and give validators their rows with data.partition: own."
+                  fieldPath: .data.users
+                - rule: "!(has(self.architecture) && has(self.architecture.pretrained)) || !(has(self.data) && has(self.data.scale))"
+                  message: "data.scale cannot be used with architecture.pretrained, which prepares its input itself: remove it."
+                  fieldPath: .data.scale
+                - rule: "!(has(self.architecture) && has(self.architecture.pretrained)) || !(has(self.data) && has(self.data.shape))"
+                  message: "data.shape cannot be used with architecture.pretrained, which prepares its input itself: remove it."
+                  fieldPath: .data.shape
+                - rule: "!(has(self.architecture) && has(self.architecture.pretrained)) || !(has(self.data) && has(self.data.categories))"
+                  message: "data.categories cannot be used with architecture.pretrained, which prepares its input itself: remove it."
+                  fieldPath: .data.categories
+                - rule: "!(has(self.architecture) && has(self.architecture.pretrained)) || !(has(self.data) && has(self.data.ignore))"
+                  message: "data.ignore cannot be used with architecture.pretrained, which reads only the columns of data.text: remove it."
+                  fieldPath: .data.ignore
+                - rule: "!(has(self.architecture) && has(self.architecture.pretrained)) || !(has(self.data) && has(self.data.source) && has(self.data.source.builtin))"
+                  message: "data.source.builtin cannot be used with architecture.pretrained, which reads texts or images: use another source."
+                  fieldPath: .data.source.builtin
+                - rule: "!(has(self.architecture) && has(self.architecture.pretrained)) || !(has(self.data) && has(self.data.format)) || (self.data.format != 'npz' && self.data.format != 'idx')"
+                  message: "data.format npz and idx cannot be used with architecture.pretrained: use a table with texts, or PNG or JPEG files."
+                  fieldPath: .data.format
+                - rule: "!(has(self.task) && self.task == 'generation') || !(has(self.data) && has(self.data.label))"
+                  message: "data.label cannot be used with task: generation, which has no labels: remove it."
+                  fieldPath: .data.label
+                - rule: "!(has(self.task) && self.task == 'generation') || !(has(self.data) && has(self.data.labels))"
+                  message: "data.labels cannot be used with task: generation, which has no labels: remove it."
+                  fieldPath: .data.labels
+                - rule: "!(has(self.task) && self.task == 'generation') || !(has(self.data) && has(self.data.classes))"
+                  message: "data.classes cannot be used with task: generation, which has no labels: remove it."
+                  fieldPath: .data.classes
+                - rule: "!(has(self.task) && self.task == 'generation') || !(has(self.learning) && has(self.learning.classWeights))"
+                  message: "learning.classWeights cannot be used with task: generation, which has no labels: remove it."
+                  fieldPath: .learning.classWeights
+                - rule: "!(has(self.task) && self.task == 'generation') || !(has(self.data) && has(self.data.missing))"
+                  message: "data.missing cannot be used with task: generation, which takes texts as they are: remove it."
+                  fieldPath: .data.missing
+                - rule: "!(has(self.task) && self.task == 'generation') || !(has(self.data) && has(self.data.missingValues))"
+                  message: "data.missingValues cannot be used with task: generation, which takes texts as they are: remove it."
+                  fieldPath: .data.missingValues
+                - rule: "!(has(self.task) && self.task == 'generation') || !(has(self.data) && has(self.data.partition)) || self.data.partition != 'byLabel'"
+                  message: "data.partition byLabel cannot be used with task: generation, which has no labels: set it to iid or own."
+                  fieldPath: .data.partition
+                - rule: "!((has(self.architecture) && has(self.architecture.pretrained)) && !has(self.data)) || !(has(self.learning) && has(self.learning.target))"
+                  message: "learning.target cannot be used without data, since nothing is trained: remove it."
+                  fieldPath: .learning.target
+                - rule: "!((has(self.architecture) && has(self.architecture.pretrained)) && !has(self.data)) || !(has(self.learning) && has(self.learning.earlyStopping))"
+                  message: "learning.earlyStopping cannot be used without data, since nothing is trained: remove it."
+                  fieldPath: .learning.earlyStopping
+                - rule: "!((has(self.architecture) && has(self.architecture.pretrained)) && !has(self.data)) || !(has(self.learning) && has(self.learning.classWeights))"
+                  message: "learning.classWeights cannot be used without data, since nothing is trained: remove it."
+                  fieldPath: .learning.classWeights
+                - rule: "!((has(self.architecture) && has(self.architecture.pretrained)) && !has(self.data)) || !(has(self.serving) && has(self.serving.version)) || self.serving.version == 'best' || self.serving.version == 'latest'"
+                  message: "serving.version cannot name a version without data, since there is only the pretrained model: remove it."
+                  fieldPath: .serving.version
                 - rule: has(self.network) == has(oldSelf.network) && (!has(self.network) || self.network == oldSelf.network)
                   message: network cannot be changed once set. Create a new Model in the other network.
                   fieldPath: .network
-                - rule: has(self.architecture) == has(oldSelf.architecture) && (!has(self.architecture) || self.architecture == oldSelf.architecture)
+                - rule: "(has(self.architecture) && has(self.architecture.pretrained)) && (has(oldSelf.architecture) && has(oldSelf.architecture.pretrained)) ? (has(self.architecture.pretrained.hub) == has(oldSelf.architecture.pretrained.hub) && (!has(self.architecture.pretrained.hub) || self.architecture.pretrained.hub == oldSelf.architecture.pretrained.hub) && has(self.architecture.pretrained.claim) == has(oldSelf.architecture.pretrained.claim) && (!has(self.architecture.pretrained.claim) || self.architecture.pretrained.claim == oldSelf.architecture.pretrained.claim) && has(self.architecture.pretrained.revision) == has(oldSelf.architecture.pretrained.revision) && (!has(self.architecture.pretrained.revision) || self.architecture.pretrained.revision == oldSelf.architecture.pretrained.revision) && has(self.architecture.pretrained.quantize) == has(oldSelf.architecture.pretrained.quantize) && (!has(self.architecture.pretrained.quantize) || self.architecture.pretrained.quantize == oldSelf.architecture.pretrained.quantize) && has(self.architecture.pretrained.lora) == has(oldSelf.architecture.pretrained.lora) && (!has(self.architecture.pretrained.lora) || self.architecture.pretrained.lora == oldSelf.architecture.pretrained.lora)) : (has(self.architecture) == has(oldSelf.architecture) && (!has(self.architecture) || self.architecture == oldSelf.architecture))"
                   message: "architecture cannot be changed once set. Weights fit one architecture only: create a new Model for another one."
                   fieldPath: .architecture
+                - rule: "!(has(self.architecture) && has(self.architecture.pretrained)) || !(has(oldSelf.architecture) && has(oldSelf.architecture.pretrained)) || has(self.data) == has(oldSelf.data)"
+                  message: "data cannot be added or removed later. Create a new Model: it shares the stored files of the pretrained model."
+                  fieldPath: .data
             status:
               type: object
               properties:

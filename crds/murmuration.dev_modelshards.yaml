@@ -226,7 +226,7 @@ spec:
                   minimum: 0
                   format: int64
                 retainedChunks:
-                  description: Number of chunks of the best and the pinned version that holders keep in addition. Absent if there are none.
+                  description: Number of chunks of the best version, the pinned version and the pretrained model that holders keep in addition. Absent if there are none.
                   type: integer
                   minimum: 0
                   format: int64

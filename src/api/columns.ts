@@ -62,6 +62,14 @@ export const COLUMNS: Readonly<Record<KindName, readonly Column[]>> = {
     wide(text('Served', '.status.servedVersion.short', 'certified version that answers requests for predictions')),
     wide(text('RMSE', '.status.metrics.rmse', 'of a regression model on the test rows; the highest of all validators')),
     wide(text('R2', '.status.metrics.r2', 'of a regression model on the test rows; the lowest of all validators')),
+    wide(
+      text(
+        'Perplexity',
+        '.status.metrics.perplexity',
+        'of a language model on the test rows; the highest of all validators',
+      ),
+    ),
+    wide(text('Download', '.status.pretrained.download.summary', 'progress while validators get a pretrained model')),
   ],
   ModelShard: [
     text('Model', '.spec.modelRef.name'),

@@ -75,15 +75,13 @@ const shardStatus = z.object({
   ready,
   versionCid: z.string().max(128).optional().describe('CID of the version that the shard belongs to.'),
   chunks: count.optional().describe('Number of chunks in the shard.'),
-  firstChunk: z
-    .int()
-    .min(0)
+  firstChunk: count
     .optional()
     .describe('Index of its first chunk, if the version is a pretrained model. These are cut between layers.'),
   retainedChunks: count
     .optional()
     .describe(
-      'Number of chunks of the best and the pinned version that holders keep in addition. Absent if there are none.',
+      'Number of chunks of the best version, the pinned version and the pretrained model that holders keep in addition. Absent if there are none.',
     ),
   bytes: count.optional().describe('Size of one copy, in bytes.'),
   holders: z

@@ -8,7 +8,7 @@ import { data, type ModelData } from './data.ts';
 import { learning } from './learning.ts';
 import { METRIC_NAMES, type MetricName, TASK_NAMES } from './metrics.ts';
 import { pretrainedStatus } from './pretrained.ts';
-import { pretrainedRules } from './pretrained-rules.ts';
+import { architectureTransitions, pretrainedRules } from './pretrained-rules.ts';
 import { serving } from './serving.ts';
 import { taskRules } from './task-rules.ts';
 
@@ -47,7 +47,7 @@ const shards = z.object({
 /** Rules about changes of a model's spec. */
 export const modelTransitions: readonly Transition[] = [
   immutable('network', 'Create a new Model in the other network.'),
-  immutable('architecture', 'Weights fit one architecture only: create a new Model for another one.'),
+  ...architectureTransitions,
 ];
 
 /** Spec of a learning task. */

@@ -1,6 +1,7 @@
-import type { Rule } from '../rules.ts';
+import { immutable, pick, type Rule, type Transition } from '../rules.ts';
 import type { Architecture } from './architecture.ts';
 import type { ModelData } from './data.ts';
+import type { Learning } from './learning.ts';
 import type { TaskName } from './metrics.ts';
 
 /** The fields of a Model's spec that must fit `architecture.pretrained`. */
@@ -8,11 +9,52 @@ interface PretrainedFields {
   readonly task?: TaskName | undefined;
   readonly architecture: Architecture;
   readonly data?: ModelData | undefined;
+  readonly learning: Learning;
+  readonly serving?: { readonly version?: string | undefined } | undefined;
 }
 
 const IS_PRETRAINED = '(has(self.architecture) && has(self.architecture.pretrained))';
 const HAS_LORA = `(${IS_PRETRAINED} && has(self.architecture.pretrained.lora))`;
 const isTask = (task: TaskName): string => `(has(self.task) && self.task == '${task}')`;
+
+/** CEL expression for whether a field and its parents are set. @param path such as `data.source.builtin` */
+const has = (path: string, of = 'self'): string =>
+  `(${path
+    .split('.')
+    .map((_, at, steps) => `has(${of}.${steps.slice(0, at + 1).join('.')})`)
+    .join(' && ')})`;
+
+/** A kind of Model, in CEL, in TypeScript and in words. */
+interface Circumstance {
+  readonly cel: string;
+  readonly applies: (spec: PretrainedFields) => boolean;
+  readonly words: string;
+}
+
+const WITH_PRETRAINED: Circumstance = {
+  cel: IS_PRETRAINED,
+  applies: ({ architecture }) => architecture.pretrained !== undefined,
+  words: 'with architecture.pretrained',
+};
+const WITH_GENERATION: Circumstance = {
+  cel: isTask('generation'),
+  applies: ({ task }) => task === 'generation',
+  words: 'with task: generation',
+};
+const WITHOUT_DATA: Circumstance = {
+  cel: `(${IS_PRETRAINED} && !has(self.data))`,
+  applies: (spec) => WITH_PRETRAINED.applies(spec) && spec.data === undefined,
+  words: 'without data',
+};
+
+/** Refuses fields that would have no effect. @param then the end of the message */
+const refuse = (paths: readonly string[], when: Circumstance, then: string): readonly Rule<PretrainedFields>[] =>
+  paths.map((path) => ({
+    cel: `!${when.cel} || !${has(path)}`,
+    says: `${path} cannot be used ${when.words}${then}`,
+    at: `.${path}`,
+    holds: (spec) => !when.applies(spec) || pick(spec, path.split('.')) === undefined,
+  }));
 
 /** Refuses combinations of task, data and pretrained model that mean nothing. */
 export const pretrainedRules: readonly Rule<PretrainedFields>[] = [
@@ -53,5 +95,74 @@ export const pretrainedRules: readonly Rule<PretrainedFields>[] = [
     says: 'data.text needs a model that reads text: set architecture.pretrained.hub to sentence-transformers/all-MiniLM-L6-v2, for example.',
     at: '.data.text',
     holds: ({ data, architecture }) => data?.text === undefined || architecture.pretrained !== undefined,
+  },
+  ...refuse(['data.users'], WITH_PRETRAINED, ': remove it, and give validators their rows with data.partition: own.'),
+  ...refuse(
+    ['data.scale', 'data.shape', 'data.categories'],
+    WITH_PRETRAINED,
+    ', which prepares its input itself: remove it.',
+  ),
+  ...refuse(['data.ignore'], WITH_PRETRAINED, ', which reads only the columns of data.text: remove it.'),
+  ...refuse(['data.source.builtin'], WITH_PRETRAINED, ', which reads texts or images: use another source.'),
+  {
+    cel: `!${IS_PRETRAINED} || !${has('data.format')} || (self.data.format != 'npz' && self.data.format != 'idx')`,
+    says: 'data.format npz and idx cannot be used with architecture.pretrained: use a table with texts, or PNG or JPEG files.',
+    at: '.data.format',
+    holds: (spec) => !WITH_PRETRAINED.applies(spec) || (spec.data?.format !== 'npz' && spec.data?.format !== 'idx'),
+  },
+  ...refuse(
+    ['data.label', 'data.labels', 'data.classes', 'learning.classWeights'],
+    WITH_GENERATION,
+    ', which has no labels: remove it.',
+  ),
+  ...refuse(['data.missing', 'data.missingValues'], WITH_GENERATION, ', which takes texts as they are: remove it.'),
+  {
+    cel: `!${isTask('generation')} || !${has('data.partition')} || self.data.partition != 'byLabel'`,
+    says: 'data.partition byLabel cannot be used with task: generation, which has no labels: set it to iid or own.',
+    at: '.data.partition',
+    holds: ({ task, data }) => task !== 'generation' || data?.partition !== 'byLabel',
+  },
+  ...refuse(
+    ['learning.target', 'learning.earlyStopping', 'learning.classWeights'],
+    WITHOUT_DATA,
+    ', since nothing is trained: remove it.',
+  ),
+  {
+    cel: `!${WITHOUT_DATA.cel} || !${has('serving.version')} || self.serving.version == 'best' || self.serving.version == 'latest'`,
+    says: 'serving.version cannot name a version without data, since there is only the pretrained model: remove it.',
+    at: '.serving.version',
+    holds: (spec) => !WITHOUT_DATA.applies(spec) || ['best', 'latest'].includes(spec.serving?.version ?? 'best'),
+  },
+];
+
+const WAS_PRETRAINED = has('architecture.pretrained', 'oldSelf');
+const pretrainedIn = (spec: unknown): unknown => pick(spec, ['architecture', 'pretrained']);
+const areBothPretrained = (spec: unknown, before: unknown): boolean =>
+  pretrainedIn(spec) !== undefined && pretrainedIn(before) !== undefined;
+
+const wholeArchitecture = immutable(
+  'architecture',
+  'Weights fit one architecture only: create a new Model for another one.',
+);
+/** All fields of `pretrained` but `endpoint` and `tokenSecretRef`, which only say how to get the files. */
+const FIXED = ['hub', 'claim', 'revision', 'quantize', 'lora'].map((field) =>
+  immutable(`architecture.pretrained.${field}`, ''),
+);
+
+/** Rules about changes of the architecture, and of whether a pretrained model is trained. */
+export const architectureTransitions: readonly Transition[] = [
+  {
+    ...wholeArchitecture,
+    cel: `${IS_PRETRAINED} && ${WAS_PRETRAINED} ? (${FIXED.map(({ cel }) => cel).join(' && ')}) : (${wholeArchitecture.cel})`,
+    holds: (spec, before) =>
+      (areBothPretrained(spec, before) ? FIXED : [wholeArchitecture]).every(({ holds }) => holds(spec, before)),
+  },
+  {
+    cel: `!${IS_PRETRAINED} || !${WAS_PRETRAINED} || has(self.data) == has(oldSelf.data)`,
+    says: 'data cannot be added or removed later. Create a new Model: it shares the stored files of the pretrained model.',
+    at: '.data',
+    holds: (spec, before) =>
+      !areBothPretrained(spec, before) ||
+      (pick(spec, ['data']) === undefined) === (pick(before, ['data']) === undefined),
   },
 ];

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { filePath, fileUrl, objectName } from '../metadata.ts';
+import { filePath, objectName } from '../metadata.ts';
 import { exactlyOne, integer, text, withRules } from '../rules.ts';
 
 export const DEFAULT_HUB = 'https://huggingface.co';
@@ -15,6 +15,22 @@ const lora = z.object({
     .describe('Linear layers that get adapters, by the end of their names, as in peft. Default: as in peft.'),
 });
 export type Lora = z.output<typeof lora>;
+
+/** The key is a file name in every pod of the network. Its content goes to the endpoint, so it must not be a private key. */
+const tokenKey = withRules(
+  text(
+    /^[-_A-Za-z0-9][-._A-Za-z0-9]*$/,
+    253,
+    'architecture.pretrained.tokenSecretRef.key must be a key of the Secret that does not begin with a dot.',
+  ),
+  [
+    {
+      cel: `!self.endsWith('.key')`,
+      says: 'architecture.pretrained.tokenSecretRef.key must not end in .key, as private keys do: store the token under another key.',
+      holds: (self) => !self.endsWith('.key'),
+    },
+  ],
+);
 
 /** A transformer with its weights, in the format of Hugging Face. */
 export const pretrained = withRules(
@@ -41,18 +57,20 @@ export const pretrained = withRules(
       .max(128)
       .optional()
       .describe('Branch, tag or commit of the repository. It is resolved once. Default: main.'),
-    endpoint: fileUrl('architecture.pretrained.endpoint')
+    endpoint: text(
+      /^https?:\/\/[^\s/@?#\\][^\s@?#\\]*$/,
+      2048,
+      'architecture.pretrained.endpoint must begin with http:// or https:// and hold no spaces, query or password: put a token into tokenSecretRef.',
+    )
       .optional()
-      .describe(`URL of the hub, or of a mirror. Default: ${DEFAULT_HUB}.`),
+      .describe(`URL of the hub, or of a mirror. It can be changed. Default: ${DEFAULT_HUB}.`),
     tokenSecretRef: z
       .object({
         name: objectName('architecture.pretrained.tokenSecretRef.name').describe('The Secret.'),
-        key: text(/^[-._A-Za-z0-9]+$/, 253, 'architecture.pretrained.tokenSecretRef.key must be a key of the Secret.')
-          .default('token')
-          .describe('Key of the token in the Secret.'),
+        key: tokenKey.default('token').describe('Key of the token in the Secret.'),
       })
       .optional()
-      .describe('An access token of the hub, for gated and private repositories.'),
+      .describe('An access token of the hub, for gated and private repositories. It can be changed.'),
     quantize: z.enum(['int8']).optional().describe('Serves the linear layers with 8-bit weights. Needs onnxruntime.'),
     lora: lora.optional().describe('Trains LoRA adapters. Without it, only a head is trained on frozen embeddings.'),
   }),

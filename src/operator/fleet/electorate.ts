@@ -1,4 +1,4 @@
-import { findCondition, LABELS, maxUnavailableOf, NODE_CONDITIONS } from '../../api/index.ts';
+import { findCondition, isTraining, LABELS, maxUnavailableOf, NODE_CONDITIONS } from '../../api/index.ts';
 import { type Existing, Pod, type Stores } from '../../kube/index.ts';
 import { cappedWeights } from '../../trust/index.ts';
 import { ValidatorFleet, ValidatorNode } from '../kinds.ts';
@@ -39,7 +39,9 @@ export function electorateOf(
 ): Electorate {
   const members = lookup.nodesOf(stores, namespace, network).filter(hasVote);
   const weighted = members.map((node) => ({ node, weight: node.spec.stake.amount }));
-  const minimumVoters = minimumVotersOf(lookup.modelsOf(stores, namespace, network));
+  const minimumVoters = minimumVotersOf(
+    lookup.modelsOf(stores, namespace, network).filter(({ spec }) => isTraining(spec)),
+  );
   const trusted = new Set(trustedVoters(weighted, ({ node }) => isConvicted(node), minimumVoters));
   return {
     voters: cappedWeights(

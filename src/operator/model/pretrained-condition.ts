@@ -42,14 +42,14 @@ export function notStored(found: Findings): DesiredCondition | undefined {
   // While others have not answered, a few that disagree may still be outvoted.
   const differing = answers.length === counted.length ? disagreement(found, answers, field) : undefined;
   if (differing !== undefined) return falseCondition('Ready', REASONS.PretrainedDigestMismatch, differing);
-  const needed = `Those with more than half of the stake are needed.${reports.length < counted.length ? ' See kubectl get vn.' : ''}`;
-  const share = `${answers.length} of ${counted.length} validators`;
-  return pretrained === undefined
-    ? falseCondition('Ready', REASONS.InProgress, `${share} have listed the files of the pretrained model. ${needed}`)
-    : falseCondition('Ready', REASONS.Downloading, progressOf(pretrained) ?? `${share} have the files. ${needed}`);
+  const done = pretrained === undefined ? 'listed' : 'stored';
+  const waiting =
+    `${answers.length} of ${counted.length} validators have ${done} the files of the pretrained model. ` +
+    'Those with more than half of the stake are needed. If this lasts, see kubectl get vn.';
+  return falseCondition('Ready', REASONS.Downloading, progressOf(pretrained) ?? waiting);
 }
 
-const progressOf = ({ download }: PretrainedStatus): string | undefined =>
+const progressOf = ({ download }: PretrainedStatus = {}): string | undefined =>
   download && `Getting the pretrained model from ${SOURCES[download.source]}: ${download.summary}.`;
 
 function disagreement(

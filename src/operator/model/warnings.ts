@@ -1,10 +1,27 @@
-import { DEFAULT_OPTIMIZER, type ModelSpec } from '../../api/index.ts';
+import { DEFAULT_OPTIMIZER, isTraining, ModelSpec } from '../../api/index.ts';
+import { deepEqual } from '../../base/index.ts';
 
 /** The learning rate that the API server fills in if `optimizer` has other fields. It suits only plain SGD on classes. */
 const FILLED_IN_RATE = '0.3';
 
 /** Settings that are valid, but probably not what the user meant. */
-export function specWarnings({ task, architecture, learning }: ModelSpec): readonly string[] {
+export const specWarnings = (spec: ModelSpec): readonly string[] =>
+  isTraining(spec) ? rateWarnings(spec) : unusedSettings(spec);
+
+/** These fields have defaults, so the API server cannot refuse them. */
+function unusedSettings({ learning, versions, shards }: ModelSpec): readonly string[] {
+  const { shape } = ModelSpec;
+  const isDefault = {
+    learning: deepEqual(learning, shape.learning.parse(undefined)),
+    versions: deepEqual(versions, shape.versions.parse(undefined)),
+    'shards.chunkBytes': shards.chunkBytes === shape.shards.parse(undefined).chunkBytes,
+  };
+  return Object.entries(isDefault).flatMap(([field, is]) =>
+    is ? [] : `${field} has no effect, since a Model without data is not trained: remove it.`,
+  );
+}
+
+function rateWarnings({ task, architecture, learning }: ModelSpec): readonly string[] {
   const { name, learningRate, momentum = '0' } = learning.optimizer;
   const isPlain = name === 'sgd' && Number(momentum) === 0;
   const isSuitable = isPlain && task !== 'regression';

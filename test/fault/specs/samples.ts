@@ -49,6 +49,33 @@ const start: Readonly<Record<string, unknown>> = {
   'architecture.layers': undefined,
 };
 
+/** A Model that trains a head on texts, whatever it was before. */
+const withHub: Readonly<Record<string, unknown>> = {
+  architecture: { pretrained: { hub: 'birds/songs' } },
+  data: { source: { configMap: { name: BROUGHT.configMap } }, text: ['text'] },
+};
+const withFolder = { ...withHub, architecture: { pretrained: { claim: { claimName: BROUGHT.claim } } } };
+const withToken = { ...withHub, 'architecture.pretrained.tokenSecretRef.name': BROUGHT.shapeless };
+const withLora = { ...withHub, 'architecture.pretrained.lora.rank': 8 };
+
+const PRETRAINED: Readonly<Record<string, Sample>> = {
+  hub: { valid: ['gpt2', 'birds/songs-1.5'], nonsense: ['a/b/c', '../up', 'a b'], alongside: withHub },
+  'claim.claimName': { valid: [BROUGHT.claim], nonsense: [NOTHING, 'a b'], alongside: withFolder },
+  'claim.path': { valid: ['models/songs'], nonsense: ['../up', '/abs'], alongside: withFolder },
+  revision: { valid: ['v1.0', 'refs/pr/1'], nonsense: ['', 'x'.repeat(129)], alongside: withHub },
+  endpoint: {
+    valid: ['https://hub.example/mirror'],
+    nonsense: ['ftp://hub.example', 'https://me:word@hub.example', 'https://hub.example?token=a'],
+    alongside: withHub,
+  },
+  'tokenSecretRef.name': { ...objectName, alongside: withHub },
+  'tokenSecretRef.key': { valid: ['read'], nonsense: ['a/b', '..', 'stake.key'], alongside: withToken },
+  quantize: { valid: ['int8'], alongside: withHub },
+  'lora.rank': { valid: [4], alongside: withHub },
+  'lora.alpha': { valid: [32], alongside: withLora },
+  'lora.targetModules': { valid: [['query', 'value']], nonsense: [[], ['']], alongside: withLora },
+};
+
 /** Samples by kind and path. */
 export const SAMPLES: Readonly<Record<string, Sample>> = {
   'ValidatorNode.network': { valid: ['other'], nonsense: ['Flock', 'a.b', '9'] },
@@ -248,6 +275,10 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
     nonsense: ['{', '[]'],
     alongside: { ...start, 'architecture.from': undefined },
   },
+  ...Object.fromEntries(
+    Object.entries(PRETRAINED).map(([field, sample]) => [`Model.architecture.pretrained.${field}`, sample]),
+  ),
+  'Model.data.text': { valid: [['title', 'body']], nonsense: [[], ['']], alongside: withHub },
   'Model.data.source.builtin': { valid: ['spambase'], alongside: source('builtin') },
   'Model.data.source.url': {
     valid: ['https://data.example/a.csv'],

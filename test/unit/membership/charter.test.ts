@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ModelSpec } from '../../../src/api/index.ts';
 import { ModelSpec as modelSpec } from '../../../src/api/index.ts';
+import { encodedModels } from '../../../src/membership/charter-schemas.ts';
 import {
   type Charter,
   decodeSignedCharter,
@@ -118,6 +119,16 @@ describe('a signed charter', () => {
     expect(encodeSignedCharter(await signCharter(structuredClone(charter), authority.key))).toEqual(
       encodeSignedCharter(signed),
     );
+  });
+
+  it('has the spec of a pretrained model where release 0.2.0 cannot mistake it for another model', async () => {
+    const data = { source: { configMap: { name: 'songs' } } };
+    const spec = modelSpec.parse({ architecture: { pretrained: { hub: 'birds/songs' } }, data });
+    const models = [{ ...charter.models[0]!, spec }];
+    // That release refuses a spec without data.
+    expect(encodedModels(models)[0]?.spec).not.toHaveProperty('data');
+    const opened = await openCharter(await signCharter({ ...charter, models }, authority.key), expected);
+    expect(opened.models).toEqual(models);
   });
 
   it('contains equal blocks once', async () => {

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { ModelShard } from '../../../../src/api/index.ts';
+import { type ModelShard, ModelSpec } from '../../../../src/api/index.ts';
 import type { Pod } from '../../../../src/kube/index.ts';
 import { MAX_MODEL_LABELS } from '../../../../src/membership/index.ts';
 import {
@@ -12,8 +12,11 @@ import {
   planCharter,
   probeSeed,
 } from '../../../../src/operator/network/plan.ts';
-import { Cluster, NOW, nodeOf } from '../cluster.ts';
+import { relevant } from '../../../../src/operator/watch/watched.ts';
+import { Cluster, NOW, nodeOf, reportOf } from '../cluster.ts';
 
+/** The generator of secp256k1. */
+const STAKE_KEY = '0279be667ef9dcbbac55a06295ce870b07029bfcdb2dce28d959f2815b16f81798';
 const cluster = new Cluster();
 const validator = (name: string, change: object = {}, metadata: object = {}) => {
   const status = { peerId: `peer-${name}`, stake: { publicKey: `02${'0'.repeat(64)}`, reserved: true }, ...change };
@@ -76,6 +79,35 @@ describe('the members of a charter', () => {
     const nodes = [inFleet('a-0', 'ScaledToZero'), inFleet('a-1', reason), inFleet('b-0')];
     const { members } = charterContent(world({ nodes }));
     expect(members.map(({ name }) => name).join(' ')).toBe(`operator ${names}`);
+  });
+});
+
+describe('a pretrained model in a charter', () => {
+  const pin = { commit: 'abc', files: [{ path: 'config.json', bytes: 1, digest: `sha256:${'a'.repeat(64)}` }] };
+  const base = { cid: 'bafybase', bytes: 1, chunks: 1, layerStarts: [] };
+  const version = { ...base, short: 'bafy', age: 0, certifiedAt: new Date(NOW).toISOString() };
+  const spec = ModelSpec.parse({ architecture: { pretrained: { hub: 'birds/songs' } } });
+
+  it('has its pin and its base, but no votes without data', () => {
+    const stored = { ...model, spec, status: { version, pretrained: { ...pin, base } } };
+    const voters = { ...world().voters, reportOf: () => ({ ...reportOf('a', NOW), votes: 2 }) };
+    const nodes = [validator('a', { stake: { publicKey: STAKE_KEY, reserved: true } })];
+    const plan = planCharter(
+      world({ models: [{ ...model, metadata: { name: 'a', uid: 'a' } }, stored], nodes, voters }),
+    );
+    const [trained, pretrained] = plan.say === 'charter' ? plan.content.models : [];
+    expect(trained?.voting).toBeDefined();
+    expect(pretrained).toMatchObject({ pin, base });
+    expect([pretrained?.voting, pretrained?.certified]).toEqual([undefined, undefined]);
+  });
+
+  it('needs a new charter for its pin and its base, but not for progress', () => {
+    const download = { source: 'hub', bytes: 0, total: 1, summary: '' } as const;
+    const statuses = [{}, pin, { ...pin, download }, { ...pin, base }];
+    const seen = statuses.map((pretrained) =>
+      JSON.stringify(relevant.charter({ ...model, spec, status: { pretrained } })),
+    );
+    expect(seen.map((one) => seen.indexOf(one))).toEqual([0, 1, 1, 3]);
   });
 });
 

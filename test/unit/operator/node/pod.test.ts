@@ -14,6 +14,18 @@ function node(spec: object = {}): ValidatorNode {
 const containers = (pod: Pod) => [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])];
 
 describe('the pod of a validator', () => {
+  it('has only the named keys of a Secret with tokens, only in the validator, and starts without it', () => {
+    const tokens = ['write', 'read', 'read'].map((key) => ({ name: 'hub.tokens', key }));
+    const pod = buildPod(node(), { ...SETTING, tokens });
+    const volumes = pod.spec?.volumes?.filter(({ secret }) => secret?.secretName === 'hub.tokens');
+    const items = ['read', 'write'].map((key) => ({ key, path: key }));
+    expect(volumes).toMatchObject([{ secret: { items, optional: true } }]);
+    const mounts = containers(pod).map(({ volumeMounts }) =>
+      volumeMounts?.find(({ name }) => name === volumes?.[0]?.name),
+    );
+    expect(mounts).toMatchObject([undefined, { mountPath: '/data/secret/hub.tokens', readOnly: true }]);
+  });
+
   it('passes the arguments that the program expects', () => {
     const [signer, validator] = containers(buildPod(node(), SETTING));
     expect(signer).toMatchObject({
