@@ -298,7 +298,7 @@ spec:
                           type: string
                           maxLength: 2048
                           x-kubernetes-validations:
-                            - rule: self.matches(r'^https?:\/\/[^\s\/@?#\\][^\s@?#\\]*$')
+                            - rule: self.matches(r'^https?:\/\/[^\s/@?#\\][^\s@?#\\]*$')
                               message: "architecture.pretrained.endpoint must begin with http:// or https:// and hold no spaces, query or password: put a token into tokenSecretRef."
                         tokenSecretRef:
                           description: An access token of the hub, for gated and private repositories. It can be changed.

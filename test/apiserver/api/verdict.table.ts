@@ -367,7 +367,7 @@ const MODELS: readonly Case[] = [
   withData('from a ConfigMap', { source: { configMap: { name: 'rows' } } }),
   withData('from a volume', { source: { claim: { claimName: 'rows', path: 'a/train.csv' } } }),
   model('with a preset', { architecture: { preset: 'logistic' } }),
-  model('without data', { data: undefined }, 'spec.data: Required value'),
+  model('without data', { data: undefined }, 'data is required'),
   model('with a Keras model', { architecture: { keras: '{"class_name": "Sequential"}' } }),
   model('with layers as Keras 3 writes them', {
     architecture: {

@@ -10,6 +10,11 @@ describe('what validators mount for a model', () => {
     expect(sourcesOf({ spec: ModelSpec.parse({ data }) })).toEqual([data.source]);
   });
 
+  it('includes the volume of its pretrained model', () => {
+    const spec = ModelSpec.parse({ architecture: { pretrained: { claim: { claimName: 'models' } } } });
+    expect(sourcesOf({ spec })).toMatchObject([{ claim: { claimName: 'models' } }]);
+  });
+
   it('includes the volume of the model that it starts from', () => {
     const claim = { claimName: 'models', path: 'digits/model.json' };
     const spec = ModelSpec.parse({ data, architecture: { from: { claim, sha256 } } });
