@@ -5,7 +5,7 @@
 export * from './block-protocol.ts';
 export * from './buffer-map.ts';
 export * from './challenge.ts';
-export { cidOf, DAG_CBOR, isBlockCid, matches, parseBlockCid, RAW } from './cid.ts';
+export { cidOf, cidSchema, DAG_CBOR, isBlockCid, matches, parseBlockCid, RAW } from './cid.ts';
 export * from './errors.ts';
 export * from './fetcher.ts';
 export * from './holdings.ts';

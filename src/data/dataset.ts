@@ -24,6 +24,8 @@ export interface Dataset {
   readonly schema?: TableSchema | undefined;
   /** Notes for the user on what was inferred rather than stated in the file. */
   readonly notes?: readonly string[] | undefined;
+  /** A hash of what each row was made of, if its features can differ between machines. Validation rows are chosen by it. */
+  readonly identities?: Int32Array | undefined;
   /** Copies the features of these rows, unscaled, one row after another. */
   read(rows: Int32Array): Float32Array;
   /** Deletes the scratch file. */

@@ -2,6 +2,7 @@
 // It imports base, api and disk. Files are fetched by a function that is passed in. Other modules import only this file.
 
 export type { Dataset, Labels, ReadContext } from './dataset.ts';
+export { TableBuilder } from './dataset.ts';
 export { BadInputError, DataError, type DataReason, ModelError } from './errors.ts';
 export { type RawExampleSets, readExamples, readRawExamples } from './examples/raw-examples.ts';
 export type { RawExamples } from './examples/types.ts';
@@ -36,12 +37,17 @@ export {
   scalingOf,
   splitRows,
 } from './split.ts';
-export { type DataSpec, fileNameOf, prepareData, readTable, type TableSpec, type Tables } from './tables.ts';
+export { type DataSpec, fileNameOf, OWN_DATA, prepareData, readTable, type TableSpec, type Tables } from './tables.ts';
 export {
   type ModelInputs,
   type UnlabelledOptions,
   type UnlabelledRecord,
   valuesIn,
 } from './unlabelled/model-inputs.ts';
+export {
+  type UnlabelledExample,
+  type UnlabelledExampleOptions,
+  unlabelledExamples,
+} from './unlabelled/unlabelled-examples.ts';
 export { unlabelledRecords } from './unlabelled/unlabelled-records.ts';
-export { defaultValidationRows, holdOut } from './validation-rows.ts';
+export { defaultValidationRows, holdOut, identitiesOf } from './validation-rows.ts';

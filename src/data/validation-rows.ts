@@ -34,9 +34,22 @@ export function holdOut(
 }
 
 function hashesOf(table: Dataset, seed: number): Uint32Array {
-  const { rows, columns } = table;
-  const hashes = new Uint32Array(rows);
   const repeats = new Uint32Array(COUNTERS);
+  const contents = table.identities?.map((identity) => mix(seed, identity)) ?? contentHashes(table, seed);
+  return new Uint32Array(contents.buffer).map((hash) => {
+    const counter = hash & (COUNTERS - 1);
+    const before = repeats[counter] as number;
+    repeats[counter] = before + 1;
+    return mix(mix(hash, before), 0);
+  });
+}
+
+/** `Dataset.identities` for a table that is computed from this one. */
+export const identitiesOf = (table: Dataset): Int32Array => contentHashes(table, 0);
+
+function contentHashes(table: Dataset, seed: number): Int32Array {
+  const { rows, columns } = table;
+  const hashes = new Int32Array(rows);
   for (let start = 0; start < rows; start += READ_ROWS) {
     const length = Math.min(READ_ROWS, rows - start);
     const features = table.read(Int32Array.from({ length }, (_, i) => start + i));
@@ -44,10 +57,7 @@ function hashesOf(table: Dataset, seed: number): Uint32Array {
     for (let row = 0; row < length; row++) {
       let hash = seed;
       for (let at = row * columns; at < (row + 1) * columns; at++) hash = mix(hash, bits[at] as number);
-      const counter = hash & (COUNTERS - 1);
-      const before = repeats[counter] as number;
-      repeats[counter] = before + 1;
-      hashes[start + row] = mix(mix(hash, before), 0);
+      hashes[start + row] = hash;
     }
   }
   return hashes;

@@ -10,6 +10,7 @@ import type {
   TableSchema,
 } from '../data/index.ts';
 import type { Relation, Way } from './exchange/strategy.ts';
+import type { EmbeddingKeeper } from './head/embedding-keeper.ts';
 import type { LearnableModelSpec } from './spec.ts';
 import type { TargetScaling } from './task/task-options.ts';
 
@@ -147,6 +148,8 @@ export interface LearnerInit {
   readonly start?: StartModel | undefined;
   /** If the architecture is `pretrained`. */
   readonly base?: BaseModel | undefined;
+  /** For a pretrained model without adapter: keeps and exchanges its embeddings. Absent: they are computed at each start. */
+  readonly embeddings?: EmbeddingKeeper | undefined;
   /** How features are scaled, if not computed from `data`: for a model that others train on other rows. */
   readonly scaling?: ModelInput['scaling'] | undefined;
   /** The same for the labels of a regression. */

@@ -26,7 +26,21 @@ export function categoryNotes(name: string, categories: readonly string[], cells
       `Column ${name} has dates such as ${quotedCell(first)}, which are used as categories. To use them as dates, write them like 2024-01-31.`,
     ];
   }
-  return categories.length >= MIN_UNIQUE_ROWS && categories.length >= 0.9 * cells ? [identifierNote(name)] : [];
+  return categories.length >= MIN_UNIQUE_ROWS && categories.length >= 0.9 * cells
+    ? [identifierNote(name), ...freeTextAdvice(name, categories)]
+    : [];
+}
+
+/** Names and addresses have fewer words than this. */
+const SENTENCE_WORDS = 6;
+
+/** Suggests `data.text` if most of these cells of a column are sentences. */
+export function freeTextAdvice(name: string, cells: readonly string[]): readonly string[] {
+  const sentences = cells.filter((cell) => cell.split(' ', SENTENCE_WORDS).length === SENTENCE_WORDS);
+  if (2 * sentences.length <= cells.length) return [];
+  return [
+    `To learn from free text, set data.text to [${name}], and architecture.pretrained.hub to sentence-transformers/all-MiniLM-L6-v2.`,
+  ];
 }
 
 /** For a column of whole numbers. These are often unique without being identifiers, so its name must say so too. */

@@ -28,10 +28,19 @@ export function formOf(head: Buffer, wanted?: string): TextFormat {
   const marked = markedEncoding(head) ?? wanted ?? unmarkedUnicode(head);
   const encoding = marked ?? (isUtf8(head) ? 'utf-8' : WESTERN);
   const text = encoding.startsWith('utf-16') ? head.filter((byte) => byte !== 0) : head;
-  const hasReturnsOnly = !text.includes(NEWLINE) && text.subarray(0, -1).includes(RETURN);
+  const hasReturnsOnly =
+    text.subarray(0, -1).includes(RETURN) && (!text.includes(NEWLINE) || hasQuotedNewlinesOnly(text));
   // The last bytes may be the start of a character.
   const isUndecided = marked === undefined && encoding === 'utf-8' && isAscii(head.subarray(0, -3));
   return { encoding, hasReturnsOnly, isUndecided, isAssumed: marked === undefined && encoding === WESTERN };
+}
+
+/** Whether lines end with carriage returns, and newlines are only in quoted cells. Excel for the Mac saves texts this way. */
+function hasQuotedNewlinesOnly(text: Uint8Array): boolean {
+  const unquoted = Buffer.from(text)
+    .toString('latin1')
+    .replace(/"[^"]*("|$)/g, '');
+  return !unquoted.includes('\n') && unquoted.slice(0, -1).includes('\r');
 }
 
 /** The encoding according to the byte order mark. */

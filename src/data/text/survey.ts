@@ -4,7 +4,7 @@ import { plainText } from '../names.ts';
 import type { Problem } from '../problems.ts';
 import type { SourceColumn } from '../schema.ts';
 import type { TableRecord } from './cells.ts';
-import { categoryNotes, looksLikeDate } from './column-notes.ts';
+import { categoryNotes, freeTextAdvice, looksLikeDate } from './column-notes.ts';
 import { escapeInvisible, hasControlCharacter, isGarbled, quotedCell } from './control-characters.ts';
 import { needsOrigin, originOf } from './origin.ts';
 import { splitUnit, unitOf } from './units.ts';
@@ -199,12 +199,13 @@ export class ColumnSurvey {
 
   #tooMany(): Problem {
     const text = this.#text ?? '';
+    const advice = ['', ...freeTextAdvice(this.#shown, [...this.#texts.keys()])].join(' ');
     const number = unitOf(text) ? 'If they are numbers, remove the unit from the cells. Otherwise, add' : 'Add';
     const fix = looksLikeDate(text) ? 'If they are dates, write them like 2024-01-31. Otherwise, add' : number;
     return {
       message:
         `Column ${this.#shown} of ${this.#options.file} has more than ${MAX_CATEGORIES} different texts, such as ${quotedCell(text)}: ` +
-        `too many for categories. ${fix} it to data.ignore.`,
+        `too many for categories. ${fix} it to data.ignore.${advice}`,
       ignore: this.#shown,
     };
   }

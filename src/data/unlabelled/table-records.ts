@@ -7,7 +7,7 @@ import type { SourceColumn } from '../schema.ts';
 import type { CellTable } from '../text/cell-table.ts';
 import { columnFor, distinctNames, UnusedColumns } from '../text/column-names.ts';
 import { usualWidth, withoutComments } from '../text/dialect.ts';
-import { type HeaderSplit, splitHeader } from '../text/header.ts';
+import { type HeaderOptions, type HeaderSplit, splitHeader } from '../text/header.ts';
 import { type DateOrder, type Decimal, dateOf, needsOrder, orderOf, plainNumber } from '../text/values.ts';
 import { type IsIgnored, ignoring, shownName } from '../typed/typed-table.ts';
 import { type UnlabelledOptions, type UnlabelledRecord, valuesIn } from './model-inputs.ts';
@@ -28,7 +28,7 @@ export function unusedColumns(options: UnlabelledOptions): IsIgnored {
 /** @throws DataError that names the row and the fix */
 export async function* tableRecords(table: CellTable, options: UnlabelledOptions): AsyncGenerator<UnlabelledRecord> {
   const { name: file, dialect } = table;
-  const header = headerOf(table, options);
+  const header = headerOf(table, namesOf(options), options.dialect?.header);
   const width = header.names?.length ?? usualWidth(header.below);
   const places = byName(header.names, file, options) ?? byPlace(header.names, width, file, options);
   const columns = places.map((_, i) => options.schema?.columns[i] ?? NUMBER);
@@ -79,14 +79,18 @@ export async function* tableRecords(table: CellTable, options: UnlabelledOptions
   for (const note of table.notes) options.onNote(note.replace('set data.dialect.sheet', 'add --sheet'));
 }
 
-function headerOf({ head, hasNames, dialect }: CellTable, options: UnlabelledOptions): HeaderSplit {
+/** @param names the columns that the model takes */
+export function headerOf(
+  { head, hasNames, dialect }: CellTable,
+  names: readonly string[],
+  header: HeaderOptions['header'],
+): HeaderSplit {
   if (hasNames) return { names: head[0]?.cells ?? [], below: head.slice(1), above: 0, notes: [] };
   const filled = head.filter(({ cells }) => cells.some((cell) => cell !== ''));
   const width = usualWidth(withoutComments(filled, ({ cells }) => cells[0] ?? ''));
-  const names = namesOf(options);
   const split = splitHeader(filled, width, {
     dialect,
-    header: options.dialect?.header,
+    header,
     names: names.length === 0 ? undefined : names,
   });
   const given = split.names;
@@ -98,8 +102,7 @@ function headerOf({ head, hasNames, dialect }: CellTable, options: UnlabelledOpt
   if (hasRowNames) return { ...split, names: ['', ...given] };
   // One record of texts has nothing below it to be compared with.
   const known = new Set(names.map(folded));
-  const isRecord =
-    split.below.length === 0 && options.dialect?.header === undefined && !given.some((name) => known.has(folded(name)));
+  const isRecord = split.below.length === 0 && header === undefined && !given.some((name) => known.has(folded(name)));
   return isRecord && filled.length === 1 ? { below: filled, above: 0, notes: [] } : split;
 }
 

@@ -25,71 +25,101 @@ import { isPng } from '../images/png.ts';
 import { resized } from '../images/resize.ts';
 import { listed } from '../names.ts';
 import { sourceOf } from '../tables.ts';
+import type { CellTable } from '../text/cell-table.ts';
+import type { DialectSpec } from '../text/csv.ts';
 import { openTable } from '../typed/open-table.ts';
-import { shownName } from '../typed/typed-table.ts';
+import { type IsIgnored, shownName } from '../typed/typed-table.ts';
 import { arrayRecords } from './array-records.ts';
 import type { UnlabelledOptions, UnlabelledRecord } from './model-inputs.ts';
 import { tableRecords, unusedColumns } from './table-records.ts';
 
 /** A user's machine has more memory than a validator, enough for photos of 50 megapixels. */
-const LIMITS = { ...DEFAULT_DATA_LIMITS, pixels: 52_000_000 };
+export const USER_CONTEXT: ReadContext = { limits: { ...DEFAULT_DATA_LIMITS, pixels: 52_000_000 }, scratch: tmpdir() };
 
-type Records = AsyncGenerator<UnlabelledRecord>;
+type Images = AsyncIterable<ArchivedFile> | Iterable<ArchivedFile>;
+type FileOptions = Pick<UnlabelledOptions, 'dialect' | 'sheet' | 'onNote'>;
+
+/** What is made of each kind of file. */
+interface Readers<T> {
+  readonly isIgnored: IsIgnored | undefined;
+  /** @param reopen opens the same file with another separator */
+  table(table: CellTable, reopen: (separator: DialectSpec['separator']) => Promise<CellTable>): AsyncGenerator<T>;
+  images(images: Images, source: ImageSource): AsyncGenerator<T>;
+  array(array: OpenArray): AsyncGenerator<T>;
+}
 
 /**
  * The records of a file or folder, in their order, as instances for a model.
  * @throws DataError that names the row and the fix
  */
-export async function* unlabelledRecords(
+export function unlabelledRecords(
   file: DataBytes,
   name: string,
   options: UnlabelledOptions,
-  context: ReadContext = { limits: LIMITS, scratch: tmpdir() },
-): Records {
-  if ('folder' in file) return yield* imagesIn({ folder: file.folder, name }, options, context);
+  context: ReadContext = USER_CONTEXT,
+): AsyncGenerator<UnlabelledRecord> {
+  return readUnlabelled(file, name, options, context, {
+    isIgnored: unusedColumns(options),
+    table: (table) => tableRecords(table, options),
+    images: (images, source) => imageRecords(images, source, options, context),
+    array: (array) => arrayRecords(array, name, options, context),
+  });
+}
+
+/** Detects the format of a file, and passes it to the reader for its kind. @throws DataError */
+export async function* readUnlabelled<T>(
+  file: DataBytes,
+  name: string,
+  options: FileOptions,
+  context: ReadContext,
+  readers: Readers<T>,
+): AsyncGenerator<T> {
+  const allImages = (source: ImageSource) => readers.images(imagesIn(source, options, context), source);
+  const table = (source: ByteSource, format: TableFormat) => recordsIn(source, format, options, context, readers);
+  if ('folder' in file) return yield* allImages({ folder: file.folder, name });
   const source = sourceOf(file, name);
   const head = source.read(0, 8);
   if (isPng(head) || isJpeg(head)) {
     const image = { path: name, size: source.size, isFolder: false, bytes: () => unpacked(source, context.limits) };
-    return yield* imageRecords([image], source, options, context);
+    return yield* readers.images([image], source);
   }
   const format = await formatOf(source, 'auto', context);
   switch (format) {
     case 'images':
-      return yield* imagesIn(source, options, context);
+      return yield* allImages(source);
     case 'archivedTable':
-      return yield* archivedRecords(source, options, context);
+      return yield* archivedRecords(source, options, context, table);
     case 'idx':
-      return yield* arrayRecords(idxArray(source, context), name, options, context);
+      return yield* readers.array(idxArray(source, context));
     case 'npy':
-      return yield* arrayRecords(npyArray(source, context), name, options, context);
+      return yield* readers.array(npyArray(source, context));
     case 'npz': {
       const names = await namesIn(source, context);
       const array = recordsName(names, name);
       if (names.length > 1) options.onNote(`The records are in array ${shownName(array)}.`);
-      return yield* arrayRecords(npzArray(source, array, context), name, options, context);
+      return yield* readers.array(npzArray(source, array, context));
     }
     default:
-      return yield* recordsIn(source, format, options, context);
+      return yield* table(source, format);
   }
 }
 
-async function* recordsIn(
+async function* recordsIn<T>(
   source: ByteSource,
   format: TableFormat,
-  options: UnlabelledOptions,
+  options: FileOptions,
   context: ReadContext,
-): Records {
+  { table, isIgnored }: Readers<T>,
+): AsyncGenerator<T> {
   // The file may come from another program than the training data, so its separator is detected.
   const dialect = {
     sheet: options.sheet,
     decimal: format === 'csv' ? options.dialect?.decimal : undefined,
     encoding: options.dialect?.encoding,
   };
-  yield* tableRecords(
-    await openTable(source, format, { dialect, isIgnored: unusedColumns(options) }, context),
-    options,
-  );
+  const open = (separator?: DialectSpec['separator']) =>
+    openTable(source, format, { dialect: { ...dialect, separator }, isIgnored }, context);
+  yield* table(await open(), open);
 }
 
 const npyArray =
@@ -104,7 +134,12 @@ const npyArray =
   };
 
 /** The only table of an archive, or else the only one with `test` in its name. */
-async function* archivedRecords(source: ByteSource, options: UnlabelledOptions, context: ReadContext): Records {
+async function* archivedRecords<T>(
+  source: ByteSource,
+  options: FileOptions,
+  context: ReadContext,
+  read: (table: ByteSource, format: TableFormat) => AsyncGenerator<T>,
+): AsyncGenerator<T> {
   const tables: string[] = [];
   for await (const entry of archiveEntries(source, context)) if (mayBeTable(entry)) tables.push(entry.path);
   const tests = tables.filter((path) => /(^|\/)(x[-_ ]?)?test[^/]*$/i.test(path));
@@ -121,33 +156,34 @@ async function* archivedRecords(source: ByteSource, options: UnlabelledOptions, 
     const file = await unpackedFile(`${shownName(path)} in ${source.name}`, entry.bytes(), context);
     try {
       const table = { ...file.source, archiveSize: source.size };
-      return yield* recordsIn(table, await tableFormatOf(table, context), options, context);
+      return yield* read(table, await tableFormatOf(table, context));
     } finally {
       file.close();
     }
   }
 }
 
-function imagesIn(source: ImageSource, options: UnlabelledOptions, context: ReadContext): Records {
-  async function* images(): AsyncGenerator<ArchivedFile> {
-    for await (const entry of filesIn(source, isImage, context)) {
-      if (entry.isFolder || !isContent(entry.path)) continue;
-      checkImageFormat(entry.path, source.name);
-      if (!isImage(entry.path)) continue;
-      if (entry.linkTo === '')
-        options.onNote(`${shownName(entry.path)} is a link to outside of ${source.name}, and is left out.`);
-      else yield entry;
-    }
+async function* imagesIn(
+  source: ImageSource,
+  options: FileOptions,
+  context: ReadContext,
+): AsyncGenerator<ArchivedFile> {
+  for await (const entry of filesIn(source, isImage, context)) {
+    if (entry.isFolder || !isContent(entry.path)) continue;
+    checkImageFormat(entry.path, source.name);
+    if (!isImage(entry.path)) continue;
+    if (entry.linkTo === '')
+      options.onNote(`${shownName(entry.path)} is a link to outside of ${source.name}, and is left out.`);
+    else yield entry;
   }
-  return imageRecords(images(), source, options, context);
 }
 
 async function* imageRecords(
-  images: AsyncIterable<ArchivedFile> | Iterable<ArchivedFile>,
+  images: Images,
   source: ImageSource,
   { schema, shape, columns }: UnlabelledOptions,
   context: ReadContext,
-): Records {
+): AsyncGenerator<UnlabelledRecord> {
   const size = schema?.image ?? shape ?? [];
   const [height = 0, width = 0, channels = 1] = size;
   if (!isImageShape(size) || height * width * channels !== columns) {

@@ -6,7 +6,7 @@ import type { NamedTensor } from '../types.ts';
 
 /**
  * The predictions of a version for embeddings of its base. Besides its adapter, such a version has one linear layer: a matrix
- * [dimensions, units] and a bias, which follow the scaling of the description.
+ * [dimensions, units] and a bias, which follow the scaling of the description. Without an adapter, embeddings are normalized first.
  * @throws ModelError if the tensors are not such a layer
  */
 export function headOf(
@@ -22,8 +22,10 @@ export function headOf(
     throw new ModelError(`The weights are not a linear layer from ${columns} dimensions to ${units} outputs.`);
   const scaled = (x: number, column: number): number =>
     (x - (offset?.[column] ?? 0)) * (typeof factor === 'number' ? factor : (factor[column] ?? 1));
-  return (embeddings) =>
-    Array.from({ length: embeddings.length / columns }, (_, row) => {
+  const isFrozen = description.architecture.pretrained?.lora === undefined;
+  return (given) => {
+    const embeddings = isFrozen ? normalizeRows(given.slice(), columns) : given;
+    return Array.from({ length: embeddings.length / columns }, (_, row) => {
       const logits = Float64Array.from(bias.data);
       for (let column = 0; column < columns; column++) {
         const x = scaled(embeddings[row * columns + column] ?? 0, column);
@@ -32,4 +34,15 @@ export function headOf(
       }
       return task.predict(Float32Array.from(logits));
     });
+  };
+}
+
+/** Scales each row to length 1, in place. So the same learning rate suits the frozen embeddings of all models. */
+export function normalizeRows(embeddings: Float32Array, columns: number): Float32Array {
+  for (let start = 0; start < embeddings.length; start += columns) {
+    const row = embeddings.subarray(start, start + columns);
+    const length = Math.sqrt(row.reduce((sum, value) => sum + value * value, 0));
+    if (length > 0) for (const [i, value] of row.entries()) row[i] = value / length;
+  }
+  return embeddings;
 }

@@ -1,7 +1,57 @@
-import { ModelError, type Tables } from '../../data/index.ts';
-import type { EngineOptions, PretrainedContext } from '../worker/prepared.ts';
+import { randomInt } from 'node:crypto';
+import { DataError, fileNameOf, readRawExamples, splitRows } from '../../data/index.ts';
+import { type EncoderModel, openCheckpoint, openEncoder } from '../../pretrained/index.ts';
+import type { Backend } from '../runtime/tensorflow/backend.ts';
+import { fitTask } from '../worker/fit-task.ts';
+import { heldOutRows } from '../worker/held-out-rows.ts';
+import { prepareLayers } from '../worker/prepare-layers.ts';
+import type { EngineOptions, Prepared, PretrainedContext } from '../worker/prepared.ts';
+import { embedExamples } from './embed-examples.ts';
+import { Embedder } from './embedder.ts';
+import { headSettings } from './head-settings.ts';
 
-/** The embeddings of a model's data, as tables. @throws DataError, ModelError, PretrainedError */
-export async function prepareHead(_options: EngineOptions, _context: PretrainedContext): Promise<Tables> {
-  throw new ModelError('Heads on pretrained models cannot be trained yet.');
+const RANDOM_STEPS = 2 ** 32;
+
+/**
+ * Embeds the texts or images of a model, and builds a linear layer for these embeddings. The encoder is unloaded before it returns.
+ * @throws DataError, ModelError, PretrainedError
+ */
+export async function prepareHead(
+  backend: Backend,
+  given: EngineOptions,
+  context: PretrainedContext,
+): Promise<Prepared> {
+  const encoder = await openEncoder(await openCheckpoint(context.base.folder));
+  checkModality(encoder, given.model.spec.data.text);
+  const examples = await readRawExamples(given, context);
+  const { shared, own } = examples;
+  const embedder = new Embedder(encoder, context, () => randomInt(RANDOM_STEPS) / RANDOM_STEPS);
+  try {
+    const { spec, scale, notes } = headSettings(given.model.spec, shared.rows);
+    // These throw if the spec does not fit the data, which should be known before the long work.
+    const { train } = splitRows(shared.rows, spec.data.split);
+    heldOutRows(shared.digests, train, spec);
+    fitTask(spec, shared.digests, train);
+    const file = given.dataName ?? fileNameOf(spec.data.source);
+    const tables = await embedExamples(
+      { ...examples, shared: { ...shared, notes: [...notes, ...(shared.notes ?? [])] } },
+      { ...context, file, embedder, keeper: given.embeddings },
+    );
+    embedder.dispose();
+    return await prepareLayers(backend, { ...given, model: { ...given.model, spec } }, { ...tables, scale });
+  } finally {
+    embedder.dispose();
+    shared.close();
+    own?.close();
+  }
+}
+
+function checkModality({ modality }: EncoderModel, text: readonly string[] | undefined): void {
+  if ((modality === 'text') === (text !== undefined)) return;
+  throw new DataError(
+    'DataShapeMismatch',
+    modality === 'text'
+      ? 'The model of architecture.pretrained reads texts. Set data.text to the columns with text, or use a model for images.'
+      : 'The model of architecture.pretrained reads images. Remove data.text, or use a model for texts.',
+  );
 }

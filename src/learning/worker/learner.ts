@@ -1,10 +1,11 @@
 import type { EventEmitter } from 'node:events';
-import { Worker } from 'node:worker_threads';
+import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads';
 import { toError } from '../../base/index.ts';
 import type { DataProgress } from '../../data/index.ts';
 import { StallTimer } from '../../data/index.ts';
 import { switchOffTelemetry } from '../../graph/index.ts';
 import { LearnerStoppedError } from '../errors.ts';
+import type { EmbeddingKeeper } from '../head/embedding-keeper.ts';
 import type { BackendName, Learner, LearnerInit, LearnerLog, ModelInput } from '../types.ts';
 import {
   type Arguments,
@@ -17,6 +18,7 @@ import {
   type Result,
   type WorkerOptions,
 } from './protocol.ts';
+import { serveKeeper } from './remote-keeper.ts';
 
 const second = 1000;
 /** Includes the wait for earlier calls. */
@@ -55,7 +57,10 @@ function startWorker(name: string, workerData: WorkerOptions): TrainingThread {
   const extension = import.meta.url.endsWith('.ts') ? 'ts' : 'js';
   return new Worker(new URL(`./worker.${extension}`, import.meta.url), {
     workerData,
-    transferList: memoryOf(workerData.resume),
+    transferList: [
+      ...memoryOf(workerData.resume),
+      ...(workerData.keeperPort === undefined ? [] : [workerData.keeperPort]),
+    ],
     resourceLimits: WORKER_LIMITS,
     // Flags of the process (a test runner's loaders) are not for the worker.
     execArgv: [],
@@ -87,7 +92,7 @@ class WorkerClient implements Omit<Learner, Operation> {
   #stopped: Error | undefined;
 
   constructor(init: LearnerInit, startThread: typeof startWorker) {
-    const { log, spent, onProgress, deadlineMilliseconds, startStallMilliseconds, ...rest } = init;
+    const { log, spent, onProgress, deadlineMilliseconds, startStallMilliseconds, embeddings, ...rest } = init;
     this.#name = init.model.name;
     this.#log = log;
     this.#spent = spent;
@@ -96,7 +101,10 @@ class WorkerClient implements Omit<Learner, Operation> {
     this.#deadline = deadlineMilliseconds ?? DEFAULT_DEADLINE_MS * patience;
     // Without this a failure before ready() is called would end the process.
     this.#ready.promise.catch(() => undefined);
-    this.#worker = startThread(init.model.name, rest);
+    this.#worker = startThread(
+      init.model.name,
+      embeddings === undefined ? rest : { ...rest, keeperPort: this.#portTo(embeddings) },
+    );
     this.#worker.on('message', (reports: readonly Report[]) => {
       for (const report of reports) this.#onReport(report);
     });
@@ -139,6 +147,15 @@ class WorkerClient implements Omit<Learner, Operation> {
       if (this.#queued.length === 0) queueMicrotask(() => this.#post(this.#queued.splice(0)));
       this.#queued.push({ id, operation, arguments: given } as Request);
     });
+  }
+
+  #portTo(keeper: EmbeddingKeeper): MessagePort {
+    const { port1, port2 } = new MessageChannel();
+    serveKeeper(port1, keeper, (error) => {
+      this.#end(toError(error));
+      void this.#worker.terminate();
+    });
+    return port2;
   }
 
   #deadlineOf(operation: Operation): NodeJS.Timeout {

@@ -22,8 +22,5 @@ export async function prepare(backend: Backend, given: EngineOptions): Promise<P
   const executor = await chooseExecutor(given.wantedBackend, async () => backend, log);
   const context = { ...reading, base, load: loadOptionsOf(executor, base, pretrained.quantize) };
   if (pretrained.lora !== undefined) return prepareLora(given, pretrained.lora, context);
-
-  const tables = await prepareHead(given, context);
-  const spec = { ...model.spec, architecture: { preset: 'logistic' as const } };
-  return prepareLayers(backend, { ...given, model: { ...model, spec } }, tables);
+  return prepareHead(backend, given, context);
 }

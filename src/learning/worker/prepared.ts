@@ -21,6 +21,7 @@ export interface EngineOptions
     | 'ownData'
     | 'start'
     | 'base'
+    | 'embeddings'
     | 'scaling'
     | 'targetScaling'
     | 'schema'

@@ -1,3 +1,4 @@
+import type { MessagePort } from 'node:worker_threads';
 import type { PretrainedReason } from '../../api/index.ts';
 import type { DataProgress } from '../../data/index.ts';
 import { BadInputError, DataError, type DataReason, ModelError } from '../../data/index.ts';
@@ -36,8 +37,11 @@ export type Operations = {
 /** `workerData`: a LearnerInit without what stays on the main thread. */
 export type WorkerOptions = Omit<
   LearnerInit,
-  'log' | 'spent' | 'onProgress' | 'deadlineMilliseconds' | 'startStallMilliseconds'
->;
+  'log' | 'spent' | 'onProgress' | 'deadlineMilliseconds' | 'startStallMilliseconds' | 'embeddings'
+> & {
+  /** Leads to `LearnerInit.embeddings`. */
+  readonly keeperPort?: MessagePort;
+};
 
 export type Request = {
   readonly [O in Operation]: { readonly id: number; readonly operation: O; readonly arguments: Arguments<O> };

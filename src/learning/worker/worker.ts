@@ -5,6 +5,7 @@ import type { Evaluation, LearnerLog, TimedEvaluation } from '../types.ts';
 import { Engine } from './engine.ts';
 import { garbageCollector } from './free-memory.ts';
 import { memoryOf, type Operations, type Report, type Request, toWire, type WorkerOptions } from './protocol.ts';
+import { remoteKeeper } from './remote-keeper.ts';
 
 const PROGRESS_MS = 1000;
 
@@ -64,9 +65,11 @@ try {
   const engine = await Engine.create(backend, {
     ...init,
     wantedBackend: init.backend,
+    embeddings: init.keeperPort && remoteKeeper(init.keeperPort),
     log,
     onProgress: progressReporter(),
   });
+  init.keeperPort?.close();
   log('debug', 'runtime selected', { model: init.model.name, runtime: engine.runtime });
   const { notes = [], ownNotes = [] } = engine.input;
   for (const note of [...notes, ...ownNotes.map((own) => `Own data: ${own}`)]) {

@@ -8,6 +8,8 @@ export const providerKey = {
   version: (cid: string): string => `version/${cid}`,
   /** Validators with every chunk of a shard, of the newest certified version or of the one that it is pinned to. */
   shard: (uid: string, index: number, of: number): string => `shard/${uid}/${index}/${of}`,
+  /** Validators with at least one part of the embeddings of a shared data set, by the digest of its parts. */
+  embeddings: (set: string): string => `embeddings/${set}`,
   /** All validators of the network, so that a member can find one. */
   validators: 'validators',
 } as const;

@@ -7,6 +7,7 @@ import type { ValidatorContext } from '../start/context.ts';
 import type { UserRows } from '../users/index.ts';
 import type { Versions } from '../versions/versions.ts';
 import { stopsEarly } from './early-stopping.ts';
+import { buildEmbeddings, type EmbeddingKeepers } from './embeddings/build-embeddings.ts';
 import { LearningCurves } from './learning-curves.ts';
 import { loadFiles, watchFiles } from './load-files.ts';
 import { ModelTask, type ModelTaskOptions } from './model-task.ts';
@@ -36,7 +37,12 @@ export function buildLearning(context: ValidatorContext, links: LearningLinks): 
     const task = tasks.get(uid);
     return task !== undefined && stopsEarly(task.model.spec, task.run, links.versions().stored.newest(uid)?.manifest);
   };
-  const options = modelTaskOptions(context, links, (uid) => pause.isPaused(uid) || hasStopped(uid));
+  const options = modelTaskOptions(
+    context,
+    links,
+    buildEmbeddings(context),
+    (uid) => pause.isPaused(uid) || hasStopped(uid),
+  );
   const tasks: ModelTasks = new ModelTasks((model, slot) => new ModelTask(model, slot, options), log);
   const pause: TrainingPause = new TrainingPause({
     self: overlay.peerId,
@@ -62,13 +68,18 @@ export function buildLearning(context: ValidatorContext, links: LearningLinks): 
 function modelTaskOptions(
   { options, backend, state, overlay, roster, neighbours, metrics, problems, world, log }: ValidatorContext,
   { versions, userRows, bases }: LearningLinks,
+  keepers: EmbeddingKeepers,
   isPaused: (uid: string) => boolean,
 ): ModelTaskOptions {
   const { reputation } = state;
   return {
     loadData: async (model, signal, onProgress) => {
       const base = model.spec.architecture.pretrained && (await bases.ready(model, signal));
-      return { ...(await loadFiles(model, { ...options, onProgress }, signal)), base };
+      return {
+        ...(await loadFiles(model, { ...options, onProgress }, signal)),
+        base,
+        embeddings: keepers(model, signal),
+      };
     },
     watchData: (model) => watchFiles(model, options, world.monotonic),
     createLearner: (init) =>

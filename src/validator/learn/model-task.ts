@@ -2,6 +2,7 @@ import type { Logger } from 'pino';
 import { type Metrics, REASONS } from '../../api/index.ts';
 import { backoffMs } from '../../base/index.ts';
 import { DataError, type DataProgress, ModelError, type OnDataProgress, type PartitionSlot } from '../../data/index.ts';
+import { isVolumeFull } from '../../disk/index.ts';
 import {
   type BackendName,
   BackendUnavailableError,
@@ -301,6 +302,8 @@ export class ModelTask {
   #report(error: unknown): void {
     if (error instanceof DataError || error instanceof PretrainedError) {
       this.#setProblem({ reason: error.reason, message: error.message });
+    } else if (isVolumeFull(error)) {
+      this.#setProblem({ reason: REASONS.VolumeFull, message: error.message });
     } else if (error instanceof ModelError) {
       this.#setProblem({ reason: REASONS.ArchitectureInvalid, message: error.message });
     } else if (error instanceof TrainingDivergedError) {

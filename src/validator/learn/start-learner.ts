@@ -4,6 +4,7 @@ import {
   type BackendName,
   type BaseModel,
   CheckpointsUnusableError,
+  type EmbeddingKeeper,
   type Learner,
   type LearnerInit,
   type Snapshot,
@@ -20,6 +21,7 @@ export interface LoadedData {
   readonly ownData?: DataFile | undefined;
   readonly start?: StartModel | undefined;
   readonly base?: BaseModel | undefined;
+  readonly embeddings?: EmbeddingKeeper | undefined;
   /** Closes the files, once the learner has read them. */
   release?(): Promise<void>;
 }
@@ -64,6 +66,7 @@ export async function startLearner(
     ownData: loaded.ownData,
     start: loaded.start,
     base: loaded.base,
+    embeddings: loaded.embeddings,
     scratch: options.scratch,
     onProgress: options.onProgress,
     backend,

@@ -22,7 +22,7 @@ export interface Chunks {
 }
 
 export interface ChunksLinks {
-  readonly versions: () => Pick<Versions, 'kept' | 'stored' | 'inUse'>;
+  readonly versions: () => Pick<Versions, 'stored' | 'inUse'>;
   /** This validator holds more than it last reported. */
   readonly onHeld: () => void;
 }
@@ -67,7 +67,7 @@ export function buildChunks(
     neighbours,
     charter: () => overlay.charter,
     peers: roster.peers,
-    kept: () => versions().kept(),
+    kept: () => versions().stored.kept(),
     selected: () => versions().stored.selected(),
     inUse: () => versions().inUse(),
     problems,

@@ -13,6 +13,8 @@ export interface Offer {
   readonly models: readonly string[];
   /** uids of the models that users may send to here. */
   readonly wanted: readonly string[];
+  /** Shared data sets of which embeddings are here. */
+  readonly embeddings?: readonly string[];
   /** Certified and pinned versions whose manifest is here. */
   readonly holdings: readonly Holding[];
   readonly placements: readonly Placement[];
@@ -22,7 +24,7 @@ export interface Offer {
 
 /**
  * The DHT keys under which others find this validator, most important first: all validators, its models, models that take users,
- * versions of which it has a chunk, and shards that it has completely.
+ * embeddings, versions of which it has a chunk, and shards that it has completely.
  */
 export function keysOf(offer: Offer): readonly string[] {
   if (!offer.isValidator) return [];
@@ -31,10 +33,18 @@ export function keysOf(offer: Offer): readonly string[] {
     .toSorted((a, b) => b.manifest.age - a.manifest.age)
     .map(({ cid }) => providerKey.version(cid.toString()));
   const data = offer.wanted.map(providerKey.data);
+  const embeddings = offer.embeddings?.map(providerKey.embeddings) ?? [];
   const shards = offer.placements
     .filter((placement) => isComplete(placement, offer))
     .map(({ model, index, of }) => providerKey.shard(model, index, of));
-  const keys = [providerKey.validators, ...offer.models.map(providerKey.model), ...data, ...versions, ...shards];
+  const keys = [
+    providerKey.validators,
+    ...offer.models.map(providerKey.model),
+    ...data,
+    ...embeddings,
+    ...versions,
+    ...shards,
+  ];
   return [...new Set(keys)].slice(0, MAX_PROVIDED_KEYS);
 }
 
@@ -54,7 +64,9 @@ export interface DhtAnnouncerOptions {
   readonly tasks: () => readonly Pick<ModelTask, 'model'>[];
   /** uids of the models that users may send to here. */
   readonly wanted: () => readonly string[];
-  readonly versions: Pick<Versions, 'kept' | 'latest'>;
+  readonly versions: Pick<Versions, 'latest'> & { readonly stored: Pick<Versions['stored'], 'kept'> };
+  /** Shared data sets of which embeddings are here. */
+  readonly embeddings?: () => readonly string[];
   readonly holdings: Pick<Holdings, 'list'>;
   readonly store: Pick<ChunkStore, 'has'>;
 }
@@ -89,13 +101,14 @@ export class DhtAnnouncer {
     const { overlay, validators, tasks, wanted, versions, holdings, store } = this.#options;
     const { charter, peerId } = overlay;
     const lasting = new Set([
-      ...versions.kept().map(({ cid }) => cid.toString()),
+      ...versions.stored.kept().map(({ cid }) => cid.toString()),
       ...pinnedVersions(charter).map(({ cid }) => cid),
     ]);
     return {
       isValidator: validators().some((member) => member.peerId === peerId),
       models: tasks().map(({ model }) => model.uid),
       wanted: wanted(),
+      embeddings: this.#options.embeddings?.() ?? [],
       holdings: holdings.list().filter(({ cid }) => lasting.has(cid.toString()) && store.has(cid)),
       placements: charter?.placements ?? [],
       newest: (uid) => versions.latest(uid)?.version,

@@ -69,6 +69,7 @@ export async function assemble(
     validators,
     tasks: () => tasks.list(),
     wanted: () => userRequests.wanted(),
+    embeddings: () => state.embeddings.sets(),
     versions,
     holdings: chunks.holdings,
     store: state.chunks,

@@ -4,6 +4,7 @@ import type { Clock } from '../../base/index.ts';
 import { ChunkStore } from '../../chunks/index.ts';
 import { type CharterStore, fileCharterStore } from '../../membership/index.ts';
 import { EvidenceStore, type ReputationBook } from '../../trust/index.ts';
+import { EmbeddingStore } from '../learn/embeddings/embedding-store.ts';
 import { loadReputation } from '../report/reputation-file.ts';
 import { CertificateStore } from '../versions/certificates.ts';
 import { CertifiedTimes } from '../versions/certified-times.ts';
@@ -15,6 +16,7 @@ import { step } from './start-error.ts';
 export interface ValidatorState {
   readonly identity: Uint8Array;
   readonly chunks: ChunkStore;
+  readonly embeddings: EmbeddingStore;
   readonly certificates: CertificateStore;
   readonly times: CertifiedTimes;
   readonly evidence: EvidenceStore;
@@ -80,9 +82,12 @@ export async function openState(
         minFreeBytes: reservedBytes(totalBytes),
       });
       opened.defer(() => chunks.close());
+      const embeddings = await EmbeddingStore.open(path.join(stateDir, 'embeddings'), world.disk, chunks);
+      opened.defer(() => embeddings.close());
       return {
         identity: key,
         chunks,
+        embeddings,
         certificates: await CertificateStore.open(path.join(stateDir, 'certificates'), onUnreadable),
         times: await CertifiedTimes.open(path.join(stateDir, 'certified-at.json'), onUnreadable),
         evidence: await EvidenceStore.open(path.join(stateDir, 'evidence')),

@@ -82,6 +82,7 @@ export function buildVersions(
     fetcher,
     certificates: state.certificates,
     stored,
+    embeddings: state.embeddings,
     manifestFormat: () => neighbours.manifestFormat(),
     times: state.times,
     evidence: state.evidence,

@@ -16,6 +16,8 @@ import { canDescribe, type VersionContext } from './propose-version.ts';
 const LOSS_FACTOR = 1.5;
 /** Backends round differently, so a claimed validation loss may differ from the measured one by this share. */
 const LOSS_TOLERANCE = 0.001;
+/** The same with a pretrained model, whose embeddings differ between processors and executors, and more so with 8-bit weights. */
+const PRETRAINED_TOLERANCE = { float32: 0.005, int8: 0.05 } as const;
 const MIN_LOSS_TOLERANCE = 1e-6;
 
 /** How long fetching a proposal may take; after that it is judged later. */
@@ -73,8 +75,7 @@ export async function judge(proposal: Proposal, options: JudgeOptions): Promise<
     if (!describes(manifest, proposal)) return 'reject';
     // The certificate of the version that it names as the best has not arrived yet.
     if (manifest.v === 2 && (manifest.best?.age ?? 0) > context.certifiedAge) return 'later';
-    const margin = lossMarginOf(model.spec);
-    const objection = checkManifest(manifest, context) ?? (await checkWeights(opened, learner, context, margin));
+    const objection = checkManifest(manifest, context) ?? (await checkWeights(opened, learner, context, model.spec));
     if (objection === undefined) return 'accept';
     const { why, ...numbers } = objection;
     const { age, proposer } = proposal;
@@ -116,13 +117,20 @@ function checkManifest(manifest: Manifest, context: VoterContext): Objection | u
 const isSame = (a: BestVersion | undefined, b: BestVersion | undefined): boolean =>
   deepEqual(a && { ...a, cid: a.cid.toString() }, b && { ...b, cid: b.cid.toString() });
 
+function toleranceOf({ architecture: { pretrained } }: CharterModel['spec']): number {
+  if (pretrained === undefined) return LOSS_TOLERANCE;
+  // Adapters are trained in float32.
+  return PRETRAINED_TOLERANCE[pretrained.lora === undefined ? (pretrained.quantize ?? 'float32') : 'float32'];
+}
+
 /** Each comparison is written so that NaN fails it. */
 async function checkWeights(
   { manifest, snapshot }: OpenedVersion,
   learner: Judged,
   { incumbent }: VoterContext,
-  margin: number,
+  spec: CharterModel['spec'],
 ): Promise<Objection | undefined> {
+  const margin = lossMarginOf(spec);
   const nearLocal = (theirs: number, ours: number): Objection | undefined =>
     theirs <= ours * LOSS_FACTOR + margin
       ? undefined
@@ -131,7 +139,7 @@ async function checkWeights(
   if (claimed === undefined)
     return nearLocal((await learner.score(await snapshot())).loss, (await learner.score()).loss);
   const measured = (await learner.validate(await snapshot())) ?? Number.NaN;
-  if (!(Math.abs(measured - claimed) <= Math.max(MIN_LOSS_TOLERANCE, claimed * LOSS_TOLERANCE)))
+  if (!(Math.abs(measured - claimed) <= Math.max(MIN_LOSS_TOLERANCE, claimed * toleranceOf(spec))))
     return { why: 'its validation loss is not what it claims', theirs: claimed, ours: measured };
   // Not on the reference set: a model that overfits has memorized those rows, and would reject better weights from earlier.
   return incumbent === undefined ? nearLocal(measured, (await learner.validate()) ?? Number.NaN) : undefined;

@@ -27,10 +27,10 @@ import {
   type VotingRule,
   type VotingSet,
 } from '../../trust/index.ts';
+import type { EmbeddingStore } from '../learn/embeddings/embedding-store.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import { decodeLatest, encodeLatestReply, VERSIONS_PROTOCOL } from '../member-protocols.ts';
 import type { Problems } from '../problems.ts';
-import type { CertifiedVersion } from '../replicas/replicas.ts';
 import type { ValidatorMetrics } from '../report/metrics.ts';
 import type { World } from '../world.ts';
 import { askLatest } from './ask-latest.ts';
@@ -65,6 +65,7 @@ export interface VersionsOptions {
   readonly fetcher: ChunkFetcher;
   readonly certificates: CertificateStore;
   readonly stored: StoredVersions;
+  readonly embeddings: Pick<EmbeddingStore, 'inUse'>;
   /** The newest format of manifests that all members can read. */
   readonly manifestFormat: () => number;
   readonly times: CertifiedTimes;
@@ -171,14 +172,9 @@ export class Versions {
     return this.#options.times.of(version);
   }
 
-  /** Certified versions that are kept, newest of a model first. */
-  kept(): readonly CertifiedVersion[] {
-    return this.stored.kept();
-  }
-
-  /** Blocks in use that belong to no certified version yet, or that are being read. */
+  /** Blocks in use that belong to no certified version yet, that are being read, or that hold embeddings. */
   inUse(): ReadonlySet<string> {
-    return new Set([...this.#protected.blocks(), ...this.stored.inUse()]);
+    return new Set([...this.#protected.blocks(), ...this.stored.inUse(), ...this.#options.embeddings.inUse()]);
   }
 
   /** The age of a model has grown: a new version may be due. */

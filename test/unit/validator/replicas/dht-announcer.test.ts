@@ -100,7 +100,9 @@ describe('the DHT announcer', () => {
       tasks: () => [{ model: digits() }],
       wanted: () => [],
       versions: {
-        kept: () => world.kept.map(({ cid, manifest }) => ({ cid, model: manifest.model, age: manifest.age })),
+        stored: {
+          kept: () => world.kept.map(({ cid, manifest }) => ({ cid, model: manifest.model, age: manifest.age })),
+        },
         latest: () => world.kept[0] && ({ version: world.kept[0].cid.toString() } as never),
       },
       holdings: { list: () => world.holdings },

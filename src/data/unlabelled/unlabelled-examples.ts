@@ -1,0 +1,96 @@
+/** Reads the texts or images of a file to predict, for a pretrained model. */
+import type { ReadContext } from '../dataset.ts';
+import { DataError } from '../errors.ts';
+import type { DataBytes } from '../files/data-file.ts';
+import { ImageDecoder } from '../images/image-decoder.ts';
+import type { CellTable } from '../text/cell-table.ts';
+import { columnFor, distinctNames, indexOfColumn } from '../text/column-names.ts';
+import type { CsvOptions } from '../text/csv.ts';
+import { usualWidth } from '../text/dialect.ts';
+import { allBut, joinedText } from '../text/text-columns.ts';
+import type { UnlabelledOptions } from './model-inputs.ts';
+import { headerOf } from './table-records.ts';
+import { readUnlabelled, USER_CONTEXT } from './unlabelled-records.ts';
+
+export interface UnlabelledExampleOptions
+  extends Pick<UnlabelledOptions, 'dialect' | 'missing' | 'sheet' | 'onNote'>,
+    Pick<CsvOptions, 'missingValues'> {
+  /** The columns with text, as in the description of the model. Absent: the file must have images. */
+  readonly text?: readonly string[] | undefined;
+}
+
+export interface UnlabelledExample {
+  /** The number by which the user finds it in the file. */
+  readonly row: number;
+  /** For an image: its path. */
+  readonly file?: string;
+  /** The text, or the bytes of a PNG or JPEG file. Absent if the text is missing and `data.missing` is `drop`. */
+  readonly input: string | Uint8Array | undefined;
+}
+
+/**
+ * The texts of a table, or the images of a folder, an archive or a single file, in their order.
+ * @throws DataError that names the row and the fix
+ */
+export function unlabelledExamples(
+  file: DataBytes,
+  name: string,
+  options: UnlabelledExampleOptions,
+  context: ReadContext = USER_CONTEXT,
+): AsyncGenerator<UnlabelledExample> {
+  const { text } = options;
+  const refuse = (): never => {
+    throw new DataError(
+      'DataShapeMismatch',
+      text === undefined
+        ? `The model takes images. Use PNG or JPEG files instead of ${name}.`
+        : `The model takes texts. Use a table with the columns ${text.join(', ')} instead of ${name}.`,
+    );
+  };
+  return readUnlabelled<UnlabelledExample>(file, name, options, context, {
+    isIgnored: text && allBut(text),
+    async *table(table, reopen) {
+      if (text === undefined) return refuse();
+      // In a table of one column, blanks and commas belong to the texts.
+      const isOneColumn = !table.hasNames && indexOfColumn([table.head[0]?.cells.join(' ') ?? ''], text.join()) === 0;
+      yield* textsIn(isOneColumn ? await reopen('tab') : table, text, options);
+    },
+    async *images(images, source) {
+      if (text !== undefined) return refuse();
+      const decoder = new ImageDecoder(source, context);
+      let row = 0;
+      for await (const entry of images)
+        yield { row: ++row, file: entry.path, input: (await decoder.read(entry)).bytes };
+    },
+    array: refuse,
+  });
+}
+
+async function* textsIn(
+  table: CellTable,
+  text: readonly string[],
+  { dialect, missing, missingValues, onNote }: UnlabelledExampleOptions,
+): AsyncGenerator<UnlabelledExample> {
+  const { name: file } = table;
+  const header = headerOf(table, text, dialect?.header);
+  const width = header.names?.length ?? usualWidth(header.below);
+  const names = header.names && distinctNames(header.names);
+  const places = text.map((column) => columnFor(column, 'data.text', { file, names, width }));
+  for (const note of header.notes) onNote(note);
+  for await (const records of table.records()) {
+    for (const record of records) {
+      const { cells, row } = record;
+      if (row <= Math.max(header.above, table.above) || (!table.hasNames && cells.every((cell) => cell === '')))
+        continue;
+      const wrong = (what: string) =>
+        new DataError('DataMalformed', `Row ${row} of ${file} ${what}. Fix or remove the row.`);
+      if (cells.length < width - 1 || cells.slice(width).some(Boolean))
+        throw wrong(`has ${cells.length} columns, but the table has ${width}`);
+      const input = joinedText(record, places, missingValues);
+      if (input !== '' || missing === 'fill') yield { row, input };
+      else if (missing === 'drop') yield { row, input: undefined };
+      else throw wrong('has no text');
+    }
+  }
+  for (const note of table.notes) onNote(note.replace('set data.dialect.sheet', 'add --sheet'));
+}
