@@ -18,8 +18,10 @@ HERE = Path(__file__).parent
 PROMPTS = [
     "The capital of France is",
     "def fibonacci(n):\n",
-    "Grüße aus 東京 🐦! Starlings fly in flocks of thousands, and each bird watches only its seven nearest neighbours. "
-    "No bird leads, and yet the flock turns as one.",
+    (
+        "Grüße aus 東京 🐦! Starlings fly in flocks of thousands, and each bird watches only its seven nearest neighbours. "
+        "No bird leads, and yet the flock turns as one."
+    ),
 ]
 MESSAGES = [{"role": "user", "content": "Why do birds fly in flocks?"}]
 TEMPLATE = (
