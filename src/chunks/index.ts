@@ -10,6 +10,7 @@ export * from './errors.ts';
 export * from './fetcher.ts';
 export * from './holdings.ts';
 export * from './manifest.ts';
+export { merkleRoot } from './merkle.ts';
 export type { ChunkNetwork, FetchOutcome, Misbehaviour } from './network.ts';
 export * from './retention.ts';
 export * from './store.ts';

@@ -27,7 +27,7 @@ export interface Served {
 export function buildServers(
   { options, state, overlay, roster, neighbours, votingSets, metrics }: ValidatorContext,
   {
-    chunks: { holdings, replicas, swarm },
+    chunks: { holdings, replicas, baseReplicas, swarm },
     learning: { tasks, curves },
     versions,
     reporting,
@@ -63,5 +63,5 @@ export function buildServers(
     evidence: () => state.evidence.list().map(showEvidence),
     history: (name) => curves.of(name),
   });
-  return { http, gateway: createGateway((cid) => store.get(cid)) };
+  return { http, gateway: createGateway(async (cid) => (await store.get(cid)) ?? baseReplicas.block(cid)) };
 }

@@ -1,3 +1,4 @@
+import type { BaseVersion } from '../../api/index.ts';
 import type { BufferMap, Holding, Holdings } from '../../chunks/index.ts';
 import type { ModelInput } from '../../learning/index.ts';
 import type { Charter, CharterModel, Member } from '../../membership/index.ts';
@@ -16,7 +17,7 @@ export interface IndexedModel {
   readonly uid: string;
   /** Such as `classification of digits into 10 classes`, or `regression of prices.csv`. */
   readonly task: string;
-  /** Name of the preset, or `layers`. */
+  /** Name of the preset, `layers`, or the repository or folder of a pretrained model. */
   readonly architecture: string;
   readonly labels: Readonly<Record<string, string>>;
   /** Highest age among validators. */
@@ -35,8 +36,10 @@ export interface IndexedModel {
   };
   /** The certified version that the model's policy selects; absent while the weights in training answer. */
   readonly served?: VersionId;
+  /** The version with the files of a pretrained model, as the charter names it. */
+  readonly base?: BaseVersion & { readonly holders: readonly Holder[] };
   readonly holders: {
-    /** Validators that hold at least one chunk of that version. */
+    /** Validators that hold at least one chunk of the newest certified version, or of the base if the model has no data. */
     readonly validators: number;
     /** Copies of its rarest chunk. */
     readonly everyChunk: number;
@@ -165,7 +168,10 @@ export class Catalog {
       model.uid,
       reports.flatMap((report) => report.certified ?? []),
     );
-    const holders = certified === undefined ? [] : this.#holders(certified.cid);
+    const { base } = model;
+    const ofBase = base === undefined ? [] : this.#holders(base.cid);
+    const ofCertified = certified === undefined ? [] : this.#holders(certified.cid);
+    const holders = model.spec.data === undefined ? ofBase : ofCertified;
     return {
       name: model.name,
       uid: model.uid,
@@ -176,6 +182,7 @@ export class Catalog {
       ...(accuracies.length === 0 ? {} : { accuracy: Math.min(...accuracies) }),
       ...(certified === undefined ? {} : { certified }),
       ...this.#served(model),
+      ...(base && { base: { ...base, holders: ofBase.map(({ member, map }) => holder(member, map)) } }),
       holders: {
         validators: holders.length,
         everyChunk: leastCopies(holders.map(({ map }) => map)),
@@ -264,10 +271,14 @@ function taskOf({ spec }: CharterModel, classes: number | undefined): string {
   return `${task}${of === undefined || of === '' ? '' : ` of ${of}`}${into}`;
 }
 
-const architectureOf = ({ spec: { architecture } }: CharterModel): string =>
-  (architecture.layers ?? architecture.keras ?? architecture.from) === undefined
+function architectureOf({ spec: { architecture } }: CharterModel): string {
+  const { hub, claim } = architecture.pretrained ?? {};
+  if (claim !== undefined) return [claim.claimName, claim.path ?? []].flat().join('/');
+  if (hub !== undefined) return hub;
+  return (architecture.layers ?? architecture.keras ?? architecture.from) === undefined
     ? (architecture.preset ?? 'mlp')
     : 'layers';
+}
 
 /** Number of copies of the rarest chunk. */
 function leastCopies(maps: readonly BufferMap[]): number {

@@ -48,7 +48,8 @@ export function fileFetcher(env: Environment = {}): FileFetcher {
   };
 }
 
-function agentFor(env: Environment): EnvHttpProxyAgent {
+/** Connects through the proxy that the environment names. @throws Error if a proxy's address cannot be used */
+export function agentFor(env: Environment): EnvHttpProxyAgent {
   const of = (name: string): string => env[name.toLowerCase()] ?? env[name] ?? '';
   try {
     return new EnvHttpProxyAgent({

@@ -1,27 +1,39 @@
-import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { cidOf, DAG_CBOR } from '../../chunks/index.ts';
+import type { Chunks } from '../replicas/build-chunks.ts';
 import type { ValidatorContext } from '../start/context.ts';
-import type { BaseSource } from './types.ts';
+import { quotaOf } from '../start/volume.ts';
+import { Bases } from './bases.ts';
+import { hubFetcher, sourceOf } from './sources.ts';
 
-/** Uses the folders in claims where they are mounted. */
-export function buildBases({ options, overlay, world }: ValidatorContext): BaseSource {
-  const state: BaseSource['state'] = ({ uid }) => {
-    const pretrained = overlay.charter?.models.find((model) => model.uid === uid)?.spec.architecture.pretrained;
-    if (pretrained === undefined) return undefined;
-    const { claim } = pretrained;
-    if (claim === undefined) return { kind: 'pending', progress: 'waiting for the hub' };
-    const cid = cidOf(Buffer.from(JSON.stringify(claim)), DAG_CBOR).toString();
-    const folder = path.join(options.mounts, 'claim', claim.claimName, claim.path ?? '');
-    return { kind: 'ready', base: { cid, folder, cache: path.join(options.scratch ?? tmpdir(), 'bases', cid) } };
+/** @param onChange others wait for the next report */
+export function buildBases(
+  { options, state, overlay, roster, neighbours, metrics, world, log }: ValidatorContext,
+  { fetcher }: Pick<Chunks, 'fetcher'>,
+  onChange: () => void,
+  opened: AsyncDisposableStack,
+): Bases {
+  const { fetch } = opened.use(hubFetcher(options.env));
+  /** Folders and chunks share the requested size of the volume. */
+  const limitChunks = (): void => {
+    const storage = roster.validators().find(({ peerId }) => peerId === overlay.peerId)?.storage;
+    state.chunks.maxBytes = Math.max(0, quotaOf(storage) - bases.reservedBytes);
   };
-  return {
-    state,
-    async ready(model, signal) {
-      for (let now = state(model); ; now = state(model)) {
-        if (now?.kind === 'ready') return now.base;
-        await world.sleep(1000, signal);
-      }
-    },
-  };
+  const bases: Bases = new Bases({
+    overlay,
+    roster,
+    neighbours,
+    world,
+    log,
+    store: state.chunks,
+    fetcher,
+    folders: path.join(options.stateDir, 'bases'),
+    // Not the system's temporary folder: what no Model names is deleted, and other validators may use that folder too.
+    caches: path.join(options.scratch ?? options.stateDir, 'converted', options.name),
+    source: (pretrained) => sourceOf(pretrained, options.mounts, fetch),
+    onReceived: (source, bytes) => metrics.pretrainedDownloadBytes.inc({ source }, bytes),
+    onChange,
+    onReserved: limitChunks,
+  });
+  overlay.onCharter(limitChunks);
+  return bases;
 }

@@ -1,8 +1,10 @@
 import { systemClock } from '../../base/index.ts';
 import { CHUNKS_PROTOCOL, ChunkFetcher, Holdings, MAX_CHUNKS_FRAME_BYTES, Swarm } from '../../chunks/index.ts';
+import type { Bases } from '../pretrained/bases.ts';
 import { reportChunks } from '../report/reporter.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import type { Versions } from '../versions/versions.ts';
+import { BaseReplicas } from './base-replicas.ts';
 import { Replicas } from './replicas.ts';
 
 const second = 1000;
@@ -19,17 +21,19 @@ export interface Chunks {
   readonly swarm: Swarm;
   readonly fetcher: ChunkFetcher;
   readonly replicas: Replicas;
+  readonly baseReplicas: BaseReplicas;
 }
 
 export interface ChunksLinks {
   readonly versions: () => Pick<Versions, 'stored' | 'inUse'>;
+  readonly bases: () => Bases;
   /** This validator holds more than it last reported. */
   readonly onHeld: () => void;
 }
 
 export function buildChunks(
   { state, overlay, roster, neighbours, problems, world, log }: ValidatorContext,
-  { versions, onHeld }: ChunksLinks,
+  { versions, bases, onHeld }: ChunksLinks,
   opened: AsyncDisposableStack,
 ): Chunks {
   const { chunks: store, reputation } = state;
@@ -59,7 +63,7 @@ export function buildChunks(
     stallMs: STALL_MS,
     onFetched: onHeld,
   });
-  const replicas = new Replicas({
+  const shared = {
     self: overlay.peerId,
     store,
     holdings,
@@ -67,11 +71,20 @@ export function buildChunks(
     neighbours,
     charter: () => overlay.charter,
     peers: roster.peers,
+    problems,
+  };
+  const baseReplicas = new BaseReplicas({
+    ...shared,
+    bases,
+    others: () => roster.others().map(({ peerId }) => peerId),
+  });
+  const replicas = new Replicas({
+    ...shared,
+    bases: baseReplicas,
     kept: () => versions().stored.kept(),
     selected: () => versions().stored.selected(),
     inUse: () => versions().inUse(),
-    problems,
     log,
   });
-  return { holdings, swarm, fetcher, replicas };
+  return { holdings, swarm, fetcher, replicas, baseReplicas };
 }

@@ -1,7 +1,9 @@
+import type { BaseVersion } from '../../api/index.ts';
 import { type ChunkStore, type Holding, type Holdings, shardRange } from '../../chunks/index.ts';
-import type { Member, Placement } from '../../membership/index.ts';
+import { hasData, type Member, type Placement } from '../../membership/index.ts';
 import { MAX_PROVIDED_KEYS, type Overlay, providerKey } from '../../overlay/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
+import type { BaseSource } from '../pretrained/types.ts';
 import type { Versions } from '../versions/versions.ts';
 import { pinnedVersions } from './placement.ts';
 
@@ -9,17 +11,19 @@ import { pinnedVersions } from './placement.ts';
 export interface Offer {
   /** Whether it is a validator of the active charter. */
   readonly isValidator: boolean;
-  /** uids of the models that are trained here. */
+  /** uids of the models that are trained here, and of those without data whose files are here. */
   readonly models: readonly string[];
   /** uids of the models that users may send to here. */
   readonly wanted: readonly string[];
   /** Shared data sets of which embeddings are here. */
   readonly embeddings?: readonly string[];
-  /** Certified and pinned versions whose manifest is here. */
+  /** Certified, pinned and base versions whose manifest is here. */
   readonly holdings: readonly Holding[];
   readonly placements: readonly Placement[];
   /** CID of the newest certified version of a model, as text. */
   readonly newest: (uid: string) => string | undefined;
+  /** The base version of a pretrained model. */
+  readonly base?: (uid: string) => BaseVersion | undefined;
 }
 
 /**
@@ -48,11 +52,14 @@ export function keysOf(offer: Offer): readonly string[] {
   return [...new Set(keys)].slice(0, MAX_PROVIDED_KEYS);
 }
 
-function isComplete({ model, index, of, versionCid }: Placement, { holdings, newest }: Offer): boolean {
-  const version = versionCid ?? newest(model);
-  const holding = holdings.find(({ cid, manifest }) => cid.toString() === version && manifest.model === model);
-  if (holding === undefined) return false;
-  const [from, to] = shardRange(holding.map.length, index, of);
+/** A shard is about the base only while the model has no trained version. */
+function isComplete({ model, index, of, versionCid }: Placement, offer: Offer): boolean {
+  const base = offer.base?.(model);
+  const version = versionCid ?? offer.newest(model) ?? base?.cid;
+  const isBase = version === base?.cid;
+  const holding = offer.holdings.find(({ cid }) => cid.toString() === version);
+  if (holding === undefined || (!isBase && holding.manifest.model !== model)) return false;
+  const [from, to] = shardRange(holding.map.length, index, of, isBase ? base?.layerStarts : undefined);
   for (let chunk = from; chunk < to; chunk++) if (!holding.map.has(chunk)) return false;
   return to > from;
 }
@@ -67,6 +74,7 @@ export interface DhtAnnouncerOptions {
   readonly versions: Pick<Versions, 'latest'> & { readonly stored: Pick<Versions['stored'], 'kept'> };
   /** Shared data sets of which embeddings are here. */
   readonly embeddings?: () => readonly string[];
+  readonly bases?: Pick<BaseSource, 'state'>;
   readonly holdings: Pick<Holdings, 'list'>;
   readonly store: Pick<ChunkStore, 'has'>;
 }
@@ -98,20 +106,24 @@ export class DhtAnnouncer {
   }
 
   #offer(): Offer {
-    const { overlay, validators, tasks, wanted, versions, holdings, store } = this.#options;
+    const { overlay, validators, tasks, wanted, versions, bases, holdings, store } = this.#options;
     const { charter, peerId } = overlay;
+    const models = charter?.models ?? [];
+    const stored = models.filter((model) => !hasData(model) && bases?.state(model)?.kind === 'ready');
     const lasting = new Set([
+      ...models.flatMap(({ base }) => base?.cid ?? []),
       ...versions.stored.kept().map(({ cid }) => cid.toString()),
       ...pinnedVersions(charter).map(({ cid }) => cid),
     ]);
     return {
       isValidator: validators().some((member) => member.peerId === peerId),
-      models: tasks().map(({ model }) => model.uid),
+      models: [...tasks().map(({ model }) => model), ...stored].map(({ uid }) => uid),
       wanted: wanted(),
       embeddings: this.#options.embeddings?.() ?? [],
       holdings: holdings.list().filter(({ cid }) => lasting.has(cid.toString()) && store.has(cid)),
       placements: charter?.placements ?? [],
       newest: (uid) => versions.latest(uid)?.version,
+      base: (uid) => models.find((model) => model.uid === uid)?.base,
     };
   }
 }

@@ -3,14 +3,16 @@ import type { Charter, Placement } from '../../membership/index.ts';
 
 /** A version whose chunks may be placed. */
 export interface PlacedVersion {
-  /** uid of the model. */
-  readonly model: string;
+  /** uid of the model, or of all that share a base. */
+  readonly model: string | readonly string[];
   /** CID of the manifest, as text. */
   readonly cid: string;
   /** Chunks of the whole version. */
   readonly chunks: number;
   /** False for a version that is held only because the charter pins it; other placements do not apply to it. */
   readonly isCertified: boolean;
+  /** Of a base version. */
+  readonly layerStarts?: readonly number[];
 }
 
 /** Versions that the charter pins, each once. */
@@ -59,11 +61,12 @@ export function notYetElsewhere(
 function placementsOf(charter: Charter | undefined, { model, cid, isCertified }: PlacedVersion): readonly Placement[] {
   return (charter?.placements ?? []).filter(
     (placement) =>
-      placement.model === model && (placement.versionCid === undefined ? isCertified : placement.versionCid === cid),
+      [model].flat().includes(placement.model) &&
+      (placement.versionCid === undefined ? isCertified : placement.versionCid === cid),
   );
 }
 
-function* chunksOf({ index, of }: Placement, { chunks }: PlacedVersion): Iterable<number> {
-  const [from, to] = shardRange(chunks, index, of);
+function* chunksOf({ index, of }: Placement, { chunks, layerStarts }: PlacedVersion): Iterable<number> {
+  const [from, to] = shardRange(chunks, index, of, layerStarts);
   for (let chunk = from; chunk < to; chunk++) yield chunk;
 }

@@ -13,6 +13,7 @@ import {
 import type { Charter } from '../../membership/index.ts';
 import type { Neighbours } from '../neighbours.ts';
 import type { Problems } from '../problems.ts';
+import type { BaseReplicas } from './base-replicas.ts';
 import { assignedChunks, notYetElsewhere, pinnedVersions } from './placement.ts';
 
 /** Time limit of a fetch. After it there may be a newer version, which matters more. */
@@ -44,6 +45,8 @@ export interface ReplicasOptions {
   readonly selected: () => readonly Pick<CertifiedVersion, 'cid' | 'model'>[];
   /** Blocks in use though no certified version names them. */
   readonly inUse: () => ReadonlySet<string>;
+  /** Holds the base versions of pretrained models. */
+  readonly bases?: Pick<BaseReplicas, 'inUse' | 'standing'>;
   readonly problems: Problems;
   readonly log: Logger;
 }
@@ -66,10 +69,9 @@ export class Replicas {
     this.#options = options;
   }
 
-  /** How many chunks of the newest, the best and pinned versions are placed here, and how many of those are held. */
+  /** How many chunks of the newest, the best, pinned and base versions are placed here, and how many of those are held. */
   standing(): { readonly assigned: number; readonly held: number } {
-    let assigned = 0;
-    let held = 0;
+    let { assigned, held } = this.#options.bases?.standing() ?? { assigned: 0, held: 0 };
     for (const version of this.#wanted()) {
       const holding = this.#options.holdings.get(version.cid);
       if (holding === undefined) continue;
@@ -108,6 +110,7 @@ export class Replicas {
       const isCertified = certified.some((version) => version.cid.toString() === name);
       if (cid !== undefined && !wanted.has(name)) wanted.set(name, { cid, model, isCertified });
     }
+    for (const { base } of charter()?.models ?? []) if (base !== undefined) wanted.delete(base.cid);
     return [...wanted.values()];
   }
 
@@ -151,10 +154,11 @@ export class Replicas {
   }
 
   async #drop(): Promise<void> {
-    const { store, holdings, inUse, charter, self, neighbours } = this.#options;
+    const { store, holdings, charter, self, neighbours } = this.#options;
     const versions = this.#versions();
+    const inUse = this.#inUse();
     // Without a charter, or without the manifest of a kept version, it is not known what may be deleted.
-    if (charter() === undefined || versions === undefined) return;
+    if (charter() === undefined || versions === undefined || inUse === undefined) return;
     const plan = planRetention({
       versions,
       keep: (model) => versions.filter((version) => version.model === model).length,
@@ -172,16 +176,25 @@ export class Replicas {
         return new Set([...mine, ...notYetElsewhere(charter(), placed, self, held)]);
       },
       held: store.names(),
-      inUse: inUse(),
+      inUse,
     });
     for (let at = 0; at < plan.drop.length; at += DELETE_BATCH_SIZE) {
-      const nowInUse = inUse(); // a proposal made since the plan may contain the same chunks
+      const nowInUse = this.#inUse(); // a proposal made since the plan may contain the same chunks
+      if (nowInUse === undefined) return;
       const gone = plan.drop.slice(at, at + DELETE_BATCH_SIZE).filter((name) => !nowInUse.has(name));
       await Promise.all(gone.flatMap((name) => parseBlockCid(name) ?? []).map((cid) => store.delete(cid)));
     }
+    const stillInUse = this.#inUse();
     for (const { cid } of holdings.list()) {
-      if (!plan.kept.includes(cid.toString()) && !inUse().has(cid.toString())) holdings.unfollow(cid);
+      if (!plan.kept.includes(cid.toString()) && stillInUse?.has(cid.toString()) === false) holdings.unfollow(cid);
     }
+  }
+
+  /** Undefined while it is not known which blocks the bases need. */
+  #inUse(): ReadonlySet<string> | undefined {
+    const { inUse, bases } = this.#options;
+    const ofBases = bases === undefined ? [] : bases.inUse();
+    return ofBases && new Set([...inUse(), ...ofBases]);
   }
 
   /** Every kept version with its manifest; undefined while a manifest is missing. */

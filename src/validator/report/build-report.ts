@@ -1,6 +1,6 @@
-import { reportLimits, roundRobin } from '../../overlay/index.ts';
-import type { ModelTask } from '../learn/model-task.ts';
+import { type ModelReport, reportLimits, roundRobin } from '../../overlay/index.ts';
 import type { ModelTasks } from '../learn/model-tasks.ts';
+import type { Bases } from '../pretrained/bases.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import { closedHeights } from '../versions/closed-heights.ts';
@@ -22,6 +22,7 @@ export function buildReporting(
   { holdings }: Chunks,
   versions: Versions,
   tasks: ModelTasks,
+  bases: Bases,
   serves: (uid: string) => string | undefined,
 ): Reporting {
   const { peers, others } = roster;
@@ -44,6 +45,7 @@ export function buildReporting(
     charterSeq: () => overlay.charter?.seq ?? 0,
     peers,
     tasks: () => tasks.list(),
+    bases,
     latest: (uid) => versions.latest(uid),
     selected: (model) => versions.reports.of(model),
     certifiedAt: (version) => versions.certifiedAt(version),
@@ -61,7 +63,7 @@ export function buildReporting(
       }),
     clock: world.now,
   };
-  const fitting = roundRobin<ModelTask>(reportLimits.models);
+  const fitting = roundRobin<ModelReport>(reportLimits.models);
   const run = Math.floor(world.random() * 2 ** 48);
   let number = 0;
   const reporter = new Reporter({

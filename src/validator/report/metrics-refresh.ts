@@ -1,6 +1,7 @@
 import { METRIC_NAMES, metricOf } from '../../api/index.ts';
 import type { ChunkStore, Swarm } from '../../chunks/index.ts';
 import type { Member } from '../../membership/index.ts';
+import { filesBytes } from '../../pretrained/index.ts';
 import type { Replicas } from '../replicas/replicas.ts';
 import type { UserRows } from '../users/index.ts';
 import type { ValidatorMetrics } from './metrics.ts';
@@ -52,6 +53,11 @@ export function refreshMetrics(
     if (progress.divergence !== undefined) metrics.divergence.set(label, progress.divergence);
     if (model.spec.data.users !== undefined) userRows.set(label, parts.userRows.count(model.uid));
     metrics.certifiedUpdates.set(label, parts.latest(model.uid)?.age ?? 0);
+  }
+  metrics.pretrainedBytes.reset();
+  for (const { pin, stored, models } of parts.bases?.list() ?? []) {
+    if (stored.verified === undefined) continue;
+    for (const { name } of models) metrics.pretrainedBytes.set({ model: name }, filesBytes(pin));
   }
   metrics.reputation.reset();
   for (const { peerId, name } of others) {

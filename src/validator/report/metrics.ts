@@ -150,6 +150,18 @@ export function createValidatorMetrics(release?: string) {
       labelNames: ['kind'] as const,
       registers,
     }),
+    pretrainedDownloadBytes: new Counter({
+      name: 'murmuration_pretrained_download_bytes_total',
+      help: 'Bytes of pretrained models that this validator has received, by source: hub, claim or peers.',
+      labelNames: ['source'] as const,
+      registers,
+    }),
+    pretrainedBytes: new Gauge({
+      name: 'murmuration_pretrained_bytes',
+      help: 'Size of the verified files of a pretrained model on this validator. Models with the same files share them.',
+      labelNames: model,
+      registers,
+    }),
     userRows: gauge(registry, {
       name: 'murmuration_user_rows',
       formerly: 'murmuration_user_rows_count',

@@ -3,10 +3,12 @@ import { encodeReport, type Report } from '../../overlay/index.ts';
 
 /** Length to which messages are cut if the report is too large. */
 const MAX_SHORT_MESSAGE = 120;
+/** Pins that do not fit together take turns of this length. They go by the clock, since the operator needs the same one from most validators. */
+const PIN_TURN_MS = 20_000;
 
 /**
- * Encodes a report within the limit of gossip, 16 KiB. What does not fit is left out, the least important first: buffer maps from
- * the end of the list, notes on data, the ends of long messages, reputation from the end, metrics, evidence. A missing map only means that others keep
+ * Encodes a report within the limit of gossip, 16 KiB. What does not fit is left out, the least important first: all pins but
+ * one, buffer maps from the end of the list, notes on data, the ends of long messages, reputation from the end, metrics, evidence, the state of bases. A missing map only means that others keep
  * their copies longer, and the operator keeps the notes that it knows.
  * @throws MalformedError when the report is invalid for another reason than its size
  */
@@ -29,6 +31,17 @@ function smallerThan(report: Report): Report | undefined {
   const isLong = [...problems, ...models.flatMap(({ problem }) => problem ?? [])].some(
     ({ message }) => message.length > MAX_SHORT_MESSAGE,
   );
+  const pinned = models.filter(({ pretrained }) => pretrained?.pin !== undefined);
+  if (pinned.length > 1) {
+    const uids = pinned.map(({ uid }) => uid).sort();
+    const turn = uids[Math.floor(report.at / PIN_TURN_MS) % uids.length];
+    return {
+      ...report,
+      models: models.map((model) =>
+        pinned.includes(model) && model.uid !== turn ? { ...model, pretrained: {} } : model,
+      ),
+    };
+  }
   if (held.length > models.length) return { ...report, held: held.slice(0, -1) };
   if (models.some(({ notes }) => notes !== undefined)) {
     return { ...report, models: models.map(({ notes, ...model }) => model) };
@@ -51,7 +64,10 @@ function smallerThan(report: Report): Report | undefined {
     const { evidence, ...rest } = report;
     return rest;
   }
-  return undefined;
+  const last = models.findLast(({ pretrained }) => pretrained !== undefined);
+  if (last === undefined) return undefined;
+  const { pretrained, ...plain } = last;
+  return { ...report, models: models.map((model) => (model === last ? plain : model)) };
 }
 
 const shortened = <P extends { readonly message: string }>(problem: P): P => ({

@@ -1,9 +1,17 @@
 import { type Holding, type Holdings, MANIFEST_FORMAT } from '../../chunks/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
-import { type ModelReport, type Report, type ReputationReport, reportLimits } from '../../overlay/index.ts';
+import { type CharterModel, hasData } from '../../membership/index.ts';
+import {
+  type HeldReport,
+  type ModelReport,
+  type Report,
+  type ReputationReport,
+  reportLimits,
+} from '../../overlay/index.ts';
 import type { Certificate, ReputationBook } from '../../trust/index.ts';
 import { progressText } from '../learn/log-progress.ts';
 import type { ModelTask } from '../learn/model-task.ts';
+import { BASE_OWNER } from '../pretrained/base-format.ts';
+import type { Bases } from '../pretrained/bases.ts';
 import type { Problems } from '../problems.ts';
 import type { ClosedHeights } from '../versions/closed-heights.ts';
 
@@ -20,6 +28,7 @@ export interface ReportOptions {
   readonly charterSeq: () => number;
   readonly peers: () => readonly string[];
   readonly tasks: () => readonly ModelTask[];
+  readonly bases?: Pick<Bases, 'models' | 'report' | 'list'>;
   readonly latest: (uid: string) => Certificate | undefined;
   readonly selected: (model: CharterModel) => Pick<ModelReport, 'best' | 'pinned'>;
   /** When this validator learned that a version is certified, in unix milliseconds; 0 if that is not known. */
@@ -46,7 +55,7 @@ export interface ReportOptions {
  */
 export async function composeReport(
   options: ReportOptions,
-  fitting: (tasks: readonly ModelTask[]) => readonly ModelTask[],
+  fitting: (models: readonly ModelReport[]) => readonly ModelReport[],
 ): Promise<Report> {
   const freeBytes = await options.freeBytes();
   const closed = await options.closed();
@@ -63,20 +72,9 @@ export async function composeReport(
     peers: options.peers().length,
     backend: tasks.find(({ progress }) => progress.backend !== undefined)?.progress.backend ?? 'none',
     disk: { usedBytes: options.usedBytes(), freeBytes },
-    models: fitting(tasks).map((task) => {
-      const serves = options.serves?.(task.model.uid);
-      return { ...modelReport(task, options), ...(serves === undefined ? {} : { serves }) };
-    }),
+    models: fitting(modelReports(options)),
     reputation: reputationReport(options),
-    held: byImportance(options)
-      .map(({ cid, manifest, map }) => ({
-        model: manifest.model,
-        cid: cid.toString(),
-        chunks: map.length,
-        bitmap: map.bits(),
-      }))
-      .filter(({ bitmap }) => bitmap.byteLength <= reportLimits.bitmapBytes)
-      .slice(0, MAX_HELD),
+    held: heldReports(options),
     problems: options.problems
       .list()
       .slice(0, reportLimits.problems)
@@ -88,12 +86,51 @@ export async function composeReport(
   };
 }
 
+/** The pretrained models that are only stored and served. They have no task. */
+export const modelsWithoutData = ({ bases }: Pick<ReportOptions, 'bases'>): readonly CharterModel[] =>
+  bases?.models().filter((model) => !hasData(model)) ?? [];
+
+function modelReports(options: ReportOptions): readonly ModelReport[] {
+  const around = (model: CharterModel, report: ModelReport): ModelReport => {
+    const serves = options.serves?.(model.uid);
+    return { ...report, ...options.bases?.report(model), ...(serves === undefined ? {} : { serves }) };
+  };
+  const untrained = { age: 0, loss: null, accuracy: null, divergence: null };
+  return [
+    ...options.tasks().map((task) => around(task.model, modelReport(task, options))),
+    ...modelsWithoutData(options).map((model) =>
+      around(model, { uid: model.uid, generation: model.generation, ...untrained }),
+    ),
+  ];
+}
+
+/** A base is named once, with the first Model that has it: receivers look for its CID. */
+function heldReports(options: ReportOptions): readonly HeldReport[] {
+  const report = (model: string, { cid, map }: Holding): readonly HeldReport[] =>
+    map.length > 8 * reportLimits.bitmapBytes
+      ? []
+      : [{ model, cid: cid.toString(), chunks: map.length, bitmap: map.bits() }];
+  const shared = options.bases?.list() ?? [];
+  const ofBases = options.holdings.list().flatMap((holding) => {
+    const { cid } = holding;
+    const owner = shared
+      .flatMap(({ stored, models }) =>
+        models.filter(({ base }) => cid.equals(stored.saved?.cid) || base?.cid === cid.toString()),
+      )
+      .at(0);
+    return owner === undefined ? [] : report(owner.uid, holding);
+  });
+  const trained = byImportance(options).flatMap((holding) => report(holding.manifest.model, holding));
+  return [...ofBases.slice(0, reportLimits.held - MAX_HELD), ...trained.slice(0, MAX_HELD)];
+}
+
 /** Held versions, most important first: the newest certified one of each model, best and pinned ones, then the others by age. */
 function byImportance({ holdings, latest, selected, tasks }: ReportOptions): readonly Holding[] {
   const isSelected = new Set(tasks().flatMap(({ model }) => Object.values(selected(model)).map(({ cid }) => cid)));
   const ranks = new Map<string, number>();
   return holdings
     .list()
+    .filter(({ manifest }) => manifest.model !== BASE_OWNER)
     .toSorted((a, b) => b.manifest.age - a.manifest.age)
     .map((holding) => {
       const { model } = holding.manifest;

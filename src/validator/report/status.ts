@@ -1,7 +1,7 @@
 import type { Overlay } from '../../overlay/index.ts';
 import type { Replicas } from '../replicas/replicas.ts';
 import type { UserRows } from '../users/index.ts';
-import type { ReportOptions } from './report.ts';
+import { modelsWithoutData, type ReportOptions } from './report.ts';
 
 /** The answer to `GET /status`: the content of the report to members, with names instead of keys. */
 export function describeStatus(
@@ -17,25 +17,35 @@ export function describeStatus(
     charterSeq: parts.charterSeq(),
     peers: parts.peers(),
     chunks: replicas.standing(),
-    models: parts.tasks().map(({ model, progress, origin, partition }) => {
-      const certificate = parts.latest(model.uid);
-      return {
+    models: [
+      ...parts.tasks().map(({ model, progress, origin, partition }) => {
+        const certificate = parts.latest(model.uid);
+        return {
+          name: model.name,
+          uid: model.uid,
+          ...progress,
+          ...parts.bases?.report(model),
+          ...parts.selected(model),
+          partition,
+          userRows: parts.userRows.count(model.uid),
+          serves: parts.serves?.(model.uid),
+          startedFrom: origin?.from,
+          startedAtAge: origin?.age,
+          certified: certificate && {
+            cid: certificate.version,
+            age: certificate.age,
+            voters: certificate.signatures.length,
+          },
+        };
+      }),
+      ...modelsWithoutData(parts).map((model) => ({
         name: model.name,
         uid: model.uid,
-        ...progress,
-        ...parts.selected(model),
-        partition,
-        userRows: parts.userRows.count(model.uid),
+        age: 0,
+        ...parts.bases?.report(model),
         serves: parts.serves?.(model.uid),
-        startedFrom: origin?.from,
-        startedAtAge: origin?.age,
-        certified: certificate && {
-          cid: certificate.version,
-          age: certificate.age,
-          voters: certificate.signatures.length,
-        },
-      };
-    }),
+      })),
+    ],
     held: parts.holdings.list().map(({ cid, manifest, map }) => ({
       cid: cid.toString(),
       model: manifest.model,

@@ -4,6 +4,7 @@ import { hasData } from '../../membership/index.ts';
 import { buildServers } from '../http/build-servers.ts';
 import { buildServing } from '../http/build-serving.ts';
 import { buildLearning, type Learning } from '../learn/build-learning.ts';
+import type { Bases } from '../pretrained/bases.ts';
 import { buildBases } from '../pretrained/build-bases.ts';
 import { buildChunks } from '../replicas/build-chunks.ts';
 import { DhtAnnouncer } from '../replicas/dht-announcer.ts';
@@ -19,7 +20,6 @@ import { openContext, type ValidatorContext } from './context.ts';
 import { runLoops } from './loops.ts';
 import type { ValidatorOptions } from './options.ts';
 import { step } from './start-error.ts';
-import { quotaOf } from './volume.ts';
 
 /** Where a running validator can be reached. */
 export interface Endpoints {
@@ -45,13 +45,13 @@ export async function assemble(
 
   // These depend on each other: what is built later is passed as a function.
   const onNews = (): void => reporting.reporter.reportNow();
-  const chunks = buildChunks(context, { versions: () => versions, onHeld: onNews }, opened);
-  const bases = buildBases(context);
+  const chunks = buildChunks(context, { versions: () => versions, bases: () => bases, onHeld: onNews }, opened);
+  const bases: Bases = buildBases(context, chunks, onNews, opened);
   const learning = buildLearning(context, { versions: () => versions, userRows: users.rows, bases, chunks });
   const { tasks, curves } = learning;
   const versions: Versions = buildVersions(context, chunks, { task: (uid) => tasks.get(uid), onCertified: onNews });
   const serving = buildServing(context, versions.stored, tasks, bases);
-  const reporting: Reporting = buildReporting(context, chunks, versions, tasks, serving.serves);
+  const reporting: Reporting = buildReporting(context, chunks, versions, tasks, bases, serving.serves);
 
   const responder = new ChallengeResponder(state.chunks, overlay.peerId);
   const { isValidator, validators } = context.roster;
@@ -71,6 +71,7 @@ export async function assemble(
     wanted: () => userRequests.wanted(),
     embeddings: () => state.embeddings.sets(),
     versions,
+    bases,
     holdings: chunks.holdings,
     store: state.chunks,
   });
@@ -94,6 +95,7 @@ export async function assemble(
   };
   opened.defer(async () => void (await save.reputation()));
   opened.defer(async () => void (await save.curves()));
+  opened.defer(() => bases.stop());
   opened.defer(() => versions.stop());
   opened.defer(() => tasks.stop());
   const portFix = 'stop what uses the port, or choose another';
@@ -108,7 +110,7 @@ export async function assemble(
   const { reporter } = reporting;
   const loops = runLoops(
     context,
-    { chunks, learning, versions, reporter, announcer, userRequests, serving, save },
+    { chunks, bases, learning, versions, reporter, announcer, userRequests, serving, save },
     running.signal,
   );
   opened.defer(() => loops);
@@ -131,7 +133,6 @@ function follow(
     evidence.follow();
     metrics.charterSeq.set(charter.seq);
     const self = all.find(({ peerId }) => peerId === overlay.peerId);
-    state.chunks.maxBytes = quotaOf(self?.storage);
     void tasks.follow(self !== undefined ? charter.models.filter(hasData) : [], slotOf(all, overlay.peerId));
   });
   overlay.subscribe('reports', (report, from) => {

@@ -1,6 +1,7 @@
 import { decodeSignedCharter } from '../../membership/index.ts';
 import type { Serving } from '../http/build-serving.ts';
 import type { Learning } from '../learn/build-learning.ts';
+import type { Bases } from '../pretrained/bases.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
 import type { DhtAnnouncer } from '../replicas/dht-announcer.ts';
 import { challengeRandomPeer } from '../replicas/storage-challenges.ts';
@@ -15,6 +16,7 @@ const second = 1000;
 const CHARTER_FILE_MS = 2 * second;
 const VERSIONS_MS = 1 * second;
 const REPLICAS_MS = 1 * second;
+const BASES_MS = second / 2;
 const CHALLENGE_MS = 5 * second;
 const ANNOUNCE_MS = 5 * second;
 const USERS_MS = 1 * second;
@@ -26,6 +28,7 @@ const SAVE_CURVES_MS = 30 * second;
 
 export interface LoopsOptions {
   readonly chunks: Chunks;
+  readonly bases: Pick<Bases, 'sync'>;
   readonly learning: Learning;
   readonly versions: Versions;
   readonly reporter: Reporter;
@@ -38,8 +41,8 @@ export interface LoopsOptions {
 /** Runs a validator's periodic work, besides training, until aborted. Resolves when all of it has ended. */
 export async function runLoops(context: ValidatorContext, parts: LoopsOptions, until: AbortSignal): Promise<void> {
   const { options, overlay, roster, neighbours, state, world, log } = context;
-  const { chunks, learning, versions, reporter, announcer, userRequests, serving, save } = parts;
-  const { replicas, holdings } = chunks;
+  const { chunks, bases, learning, versions, reporter, announcer, userRequests, serving, save } = parts;
+  const { replicas, baseReplicas, holdings } = chunks;
   const { curves, pause } = learning;
   const { sleep, random, nonce } = world;
   const again = (milliseconds: number, what: string, act: () => Promise<unknown> | unknown): Promise<void> => {
@@ -60,6 +63,8 @@ export async function runLoops(context: ValidatorContext, parts: LoopsOptions, u
     again(VERSIONS_MS, 'continue votes on versions', () => versions.tick()),
     again(VERSIONS_MS, 'measure versions', () => versions.reports.measure(overlay.charter?.models ?? [], until)),
     again(REPLICAS_MS, 'fetch or delete chunks as the charter places them', () => replicas.sync(until)),
+    again(BASES_MS, 'follow the pretrained models of the charter', () => bases.sync()),
+    again(REPLICAS_MS, 'hold the chunks of pretrained models', () => baseReplicas.sync(until)),
     again(SERVING_MS, 'load the served versions', () => serving.refresh()),
     again(ANNOUNCE_MS, 'announce in the DHT what is here', () => announcer.sync()),
     again(USERS_MS, 'delete expired rows of users', () => userRequests.sweep()),

@@ -117,6 +117,11 @@ export class StoredVersions {
     return this.#lost.has(cid.toString());
   }
 
+  /** The manifest of a version, without its chunks. @throws as {@link StoredVersions.read} */
+  manifest(cid: CID, signal: AbortSignal): Promise<Manifest> {
+    return this.#options.fetcher.manifest(cid, { sources: this.#options.peers, signal });
+  }
+
   /**
    * The weights of a version. Chunks that are not here are fetched from neighbours.
    * @throws FetchStalledError, MalformedError, VolumeFullError, or the signal's reason
@@ -151,10 +156,12 @@ export class StoredVersions {
     return [...this.#reading].flat();
   }
 
-  /** Forgets models that have left the charter. */
+  /** Forgets models that have left the charter, and lost versions that are no longer needed. */
   prune(): void {
     const uids = this.#uids();
     for (const uid of this.#newest.keys()) if (!uids.includes(uid)) this.#newest.delete(uid);
+    const selected = this.selected().map(({ cid }) => cid.toString());
+    for (const cid of this.#lost) if (!selected.includes(cid)) this.#lost.delete(cid);
   }
 
   /** Versions that are known by a certificate or named in the charter, newest first. */

@@ -13,7 +13,7 @@ import type { StoredVersions } from './stored-versions.ts';
 const MAX_MEASURED = 1024;
 
 export interface VersionReportsOptions {
-  readonly stored: Pick<StoredVersions, 'best' | 'pinned' | 'read'>;
+  readonly stored: Pick<StoredVersions, 'best' | 'pinned' | 'manifest' | 'read'>;
   readonly task: (uid: string) => Pick<ModelTask, 'learner' | 'run'> | undefined;
   readonly log: Logger;
 }
@@ -53,9 +53,11 @@ export class VersionReports {
   async #measure(uid: string, cid: CID, signal: AbortSignal): Promise<void> {
     const { learner, run } = this.#options.task(uid) ?? {};
     if (learner === undefined || run === undefined) return;
-    const { manifest, tensors } = await this.#options.stored.read(cid, signal);
+    const { stored } = this.#options;
+    const manifest = await stored.manifest(cid, signal);
     const isMeasurable = manifest.v === 2 && isComparable(manifest, run);
-    const evaluation = isMeasurable ? await learner.evaluate({ age: manifest.age, tensors }) : undefined;
+    const tensors = isMeasurable ? (await stored.read(cid, signal)).tensors : undefined;
+    const evaluation = tensors && (await learner.evaluate({ age: manifest.age, tensors }));
     this.#metrics.set(cid.toString(), evaluation?.metrics);
     dropOldest(this.#metrics, MAX_MEASURED);
   }

@@ -7,6 +7,7 @@ import { pino } from 'pino';
 import { TrainingSpec } from '../../../src/api/index.ts';
 import {
   type Charter,
+  type CharterModel,
   encodeSignedCharter,
   generateIdentity,
   type Member,
@@ -128,7 +129,7 @@ export class Flock implements AsyncDisposable {
   /** Signs and mounts the next charter. */
   async charter(
     members: readonly Member[],
-    models: readonly TrainingModel[],
+    models: readonly CharterModel[],
     placements: readonly Placement[] = [],
   ): Promise<void> {
     const charter: Charter = {

@@ -1,0 +1,264 @@
+import { rm } from 'node:fs/promises';
+import path from 'node:path';
+import { type PretrainedPin, REASONS } from '../../api/index.ts';
+import { namesIn } from '../../disk/index.ts';
+import type { BaseModel } from '../../learning/index.ts';
+import type { CharterModel } from '../../membership/index.ts';
+import type { ModelReport, PretrainedReport, ProblemReport } from '../../overlay/index.ts';
+import type { ValidatorContext } from '../start/context.ts';
+import { BaseFolder } from './base-folder.ts';
+import { versionOf } from './base-format.ts';
+import { keyOf, PretrainedModel, type PretrainedModelOptions } from './pretrained-model.ts';
+import { StoredBase, type StoredBaseOptions } from './stored-base.ts';
+import type { BaseSource, BaseState } from './types.ts';
+
+const READY_POLL_MS = 100;
+
+export interface BasesOptions
+  extends Pick<ValidatorContext, 'overlay' | 'roster' | 'neighbours' | 'world' | 'log'>,
+    Pick<StoredBaseOptions, 'store' | 'fetcher' | 'onReceived' | 'onChange' | 'onReserved'>,
+    Pick<PretrainedModelOptions, 'source'> {
+  /** Has a folder for the files of each pin. */
+  readonly folders: string;
+  /** Has a folder for the converted weights of each pin. */
+  readonly caches: string;
+}
+
+/** The files of one pin, and the Models that name them. */
+export interface SharedBase {
+  readonly pin: PretrainedPin;
+  readonly stored: StoredBase;
+  readonly models: readonly CharterModel[];
+}
+
+interface Running {
+  readonly pin: PretrainedPin;
+  readonly stored: StoredBase;
+  readonly paths: Omit<BaseModel, 'cid'>;
+  readonly stop: () => Promise<void>;
+}
+
+/** The pretrained models of the charter. Models with the same files share one folder. */
+export class Bases implements BaseSource {
+  readonly #options: BasesOptions;
+  /** By uid. */
+  readonly #models = new Map<string, PretrainedModel>();
+  /** By the key of the pin. */
+  readonly #running = new Map<string, Running>();
+  readonly #startedAt: number;
+  #isSettled = false;
+
+  constructor(options: BasesOptions) {
+    this.#options = options;
+    this.#startedAt = options.world.monotonic();
+  }
+
+  /** Whether it is known which bases are needed. Until then, none may be deleted. */
+  get isSettled(): boolean {
+    return this.#isSettled;
+  }
+
+  /** Bytes that the folders take, or will take when they are complete. */
+  get reservedBytes(): number {
+    return [...this.#running.values()].reduce((sum, { stored }) => sum + stored.reservedBytes, 0);
+  }
+
+  /** The Models with `architecture.pretrained`, if this is a validator of the charter. */
+  models(): readonly CharterModel[] {
+    const { overlay, roster } = this.#options;
+    const models = roster.ids().includes(overlay.peerId) ? (overlay.charter?.models ?? []) : [];
+    return models.filter(({ spec }) => spec.architecture.pretrained !== undefined);
+  }
+
+  list(): readonly SharedBase[] {
+    return [...this.#running].map(([key, { pin, stored }]) => ({
+      pin,
+      stored,
+      models: this.#naming(key).map(({ model }) => model),
+    }));
+  }
+
+  state({ uid }: Pick<CharterModel, 'uid'>): BaseState | undefined {
+    const model = this.#options.overlay.charter?.models.find((one) => one.uid === uid);
+    if (model?.spec.architecture.pretrained === undefined) return undefined;
+    const { entry, running } = this.#find(model);
+    const base = running?.stored.verified;
+    const cid = base?.cid.toString();
+    const problem = running?.stored.problem ?? entry?.problem ?? otherBase(model, cid);
+    if (problem !== undefined) return { kind: 'failed', problem };
+    if (running === undefined) return { kind: 'pending', progress: 'waiting for the validators to agree on its files' };
+    if (cid === undefined || entry?.isInspected(running.paths.folder) !== true)
+      return { kind: 'pending', progress: progressOf(running.stored.download) };
+    return { kind: 'ready', base: { cid, ...running.paths } };
+  }
+
+  async ready(model: Pick<CharterModel, 'uid'>, signal: AbortSignal): Promise<BaseModel> {
+    for (; ; await this.#options.world.sleep(READY_POLL_MS, signal)) {
+      const state = this.state(model);
+      if (state?.kind === 'ready') return state.base;
+    }
+  }
+
+  /** The fields of a ModelReport that are about the base. */
+  report(model: CharterModel): Pick<ModelReport, 'pretrained' | 'problem'> {
+    const state = this.state(model);
+    if (state === undefined) return {};
+    const { entry, running } = this.#find(model);
+    const { verified, download } = running?.stored ?? {};
+    const pretrained: PretrainedReport =
+      model.pin === undefined
+        ? { ...(entry?.found && { pin: entry.found }) }
+        : { ...(download && { download }), ...(verified && { base: versionOf(verified) }) };
+    return { pretrained, ...(state.kind === 'failed' && { problem: state.problem }) };
+  }
+
+  /** What a peer last reported of these Models, in their present generation; undefined if it is not reporting. */
+  reportsOf(peer: string, models: readonly CharterModel[]): readonly ModelReport[] | undefined {
+    return this.#options.neighbours
+      .report(peer)
+      ?.models.filter((one) => models.some(({ uid, generation }) => one.uid === uid && one.generation === generation));
+  }
+
+  /** Follows the charter. Call it regularly, one call at a time. */
+  async sync(): Promise<void> {
+    const { overlay, roster, folders, world } = this.#options;
+    const { charter } = overlay;
+    const isValidator = roster.ids().includes(overlay.peerId);
+    await this.#followModels();
+    const pins = new Map<string, PretrainedPin>();
+    for (const entry of this.#models.values()) {
+      entry.search();
+      if (entry.pin === undefined && entry.pretrained.claim !== undefined) entry.agreed = this.#agreed(entry);
+      if (entry.pin !== undefined) pins.set(keyOf(entry.pin), entry.pin);
+      const { running } = this.#find(entry.model);
+      if (running?.stored.verified !== undefined) entry.inspect(running.paths.folder);
+    }
+    for (const [key, pin] of pins) if (!this.#running.has(key)) this.#running.set(key, this.#start(key, pin));
+    // A Model that is not pinned yet, or that only a newer release can read, may turn out to need what is here.
+    const unpinned = [...this.#models.values()].filter(({ pin }) => pin === undefined);
+    const isKnown =
+      isValidator &&
+      (charter?.unreadable ?? []).length === 0 &&
+      unpinned.every(({ found, problem }) => (found ?? problem) !== undefined);
+    if (isKnown)
+      await this.#keepOnly([...pins.keys(), ...unpinned.flatMap(({ found }) => (found ? keyOf(found) : []))]);
+    const isAllOpen = (await namesIn(world.disk, folders)).every((key) => this.#running.has(key));
+    this.#isSettled = charter !== undefined && (isKnown || isAllOpen);
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all([...this.#models.values(), ...this.#running.values()].map((one) => one.stop()));
+  }
+
+  async #followModels(): Promise<void> {
+    const { source, world, onChange, log } = this.#options;
+    const models = this.models();
+    const stopping: Promise<void>[] = [];
+    for (const [uid, entry] of this.#models) {
+      const model = models.find((one) => one.uid === uid);
+      if (model?.generation === entry.model.generation) entry.model = model;
+      else if (this.#models.delete(uid)) stopping.push(entry.stop());
+    }
+    for (const model of models) {
+      const { pretrained } = model.spec.architecture;
+      if (pretrained === undefined || this.#models.has(model.uid)) continue;
+      const options = { source, monotonic: world.monotonic, onChange, log };
+      this.#models.set(model.uid, new PretrainedModel(model, pretrained, options));
+      this.#find(model).running?.stored.retryNow();
+    }
+    await Promise.all(stopping);
+  }
+
+  /** The files that were found here, if validators with more than half of the stake have found the same. */
+  #agreed({ model, found }: PretrainedModel): PretrainedPin | undefined {
+    const { overlay, roster } = this.#options;
+    if (found === undefined) return undefined;
+    let lead = 0;
+    for (const { peerId, weight } of roster.validators()) {
+      const pin = peerId === overlay.peerId ? found : this.reportsOf(peerId, [model])?.[0]?.pretrained?.pin;
+      lead += pin !== undefined && keyOf(pin) === keyOf(found) ? weight : -weight;
+    }
+    return lead > 0 ? found : undefined;
+  }
+
+  #start(key: string, pin: PretrainedPin): Running {
+    const { overlay, roster, folders, caches, source, world, log } = this.#options;
+    const folder = new BaseFolder(path.join(folders, key), pin, world.disk);
+    const cache = path.join(caches, key);
+    const models = () => this.#naming(key).map(({ model }) => model);
+    const stored = new StoredBase({
+      ...this.#options,
+      key,
+      folder,
+      cache,
+      peers: roster.peers,
+      origins: () =>
+        this.#naming(key).map(({ pretrained, pin: own = pin }) => ({
+          from: pretrained.claim === undefined ? 'hub' : 'claim',
+          // The same files may have another commit in another repository.
+          open: () => {
+            const origin = source(pretrained);
+            return { ...origin, read: (_pin, ...rest) => origin.read(own, ...rest) };
+          },
+        })),
+      named: () => models().find(({ base }) => base !== undefined)?.base?.cid,
+      fleet: () => ({
+        self: overlay.peerId,
+        validators: roster.ids(),
+        reportsOf: (peer) => this.reportsOf(peer, models()),
+        uptime: world.monotonic() - this.#startedAt,
+      }),
+      log: log.child({ model: models()[0]?.name }),
+    });
+    const abort = new AbortController();
+    const ended = stored.run(abort.signal);
+    const stop = (): Promise<void> => {
+      abort.abort();
+      return ended;
+    };
+    return { pin, stored, paths: { folder: folder.files, cache }, stop };
+  }
+
+  async #keepOnly(keys: readonly string[]): Promise<void> {
+    const { folders, caches, world, onReserved, log } = this.#options;
+    for (const [key, running] of this.#running) {
+      if (keys.includes(key)) continue;
+      this.#running.delete(key);
+      await running.stop();
+      onReserved();
+    }
+    for (const parent of [folders, caches]) {
+      for (const name of await namesIn(world.disk, parent)) {
+        if (keys.includes(name)) continue;
+        await rm(path.join(parent, name), { recursive: true, force: true });
+        log.info({ folder: path.join(parent, name) }, 'deleted a pretrained model that no Model names');
+      }
+    }
+  }
+
+  #naming(key: string): readonly PretrainedModel[] {
+    return [...this.#models.values()].filter(({ pin }) => pin !== undefined && keyOf(pin) === key);
+  }
+
+  /** The charter may be newer than the last {@link Bases.sync}. */
+  #find(model: CharterModel): { readonly entry?: PretrainedModel; readonly running?: Running | undefined } {
+    const entry = this.#models.get(model.uid);
+    if (entry?.model.generation !== model.generation) return {};
+    const pin = model.pin ?? entry.agreed;
+    return { entry, running: pin && this.#running.get(keyOf(pin)) };
+  }
+}
+
+function otherBase({ base }: CharterModel, cid: string | undefined): ProblemReport | undefined {
+  if (base === undefined || cid === undefined || base.cid === cid) return undefined;
+  return {
+    reason: REASONS.PretrainedDigestMismatch,
+    message: `The charter names the base ${base.cid}, but the pinned files are version ${cid}. Create the Model again.`,
+  };
+}
+
+function progressOf(download: PretrainedReport['download']): string {
+  if (download === undefined) return 'checking its files';
+  const from = { hub: 'the hub', claim: 'the claim', peers: 'other validators' }[download.from];
+  return `${Math.floor((100 * download.bytes) / download.of)} % of ${Math.ceil(download.of / 1e6)} MB from ${from}`;
+}

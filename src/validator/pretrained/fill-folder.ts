@@ -1,0 +1,136 @@
+import type { CID } from 'multiformats/cid';
+import {
+  type ChunkFetcher,
+  type ChunkStore,
+  chunkLength,
+  cidOf,
+  DAG_CBOR,
+  decodeManifest,
+  FetchStalledError,
+  matches,
+} from '../../chunks/index.ts';
+import { MalformedError } from '../../codec/index.ts';
+import { VolumeFullError } from '../../disk/index.ts';
+import { downloadFiles, filesBytes, PretrainedError, type PretrainedSource } from '../../pretrained/index.ts';
+import type { BaseFolder } from './base-folder.ts';
+import { encodeBase, extentsOf, type KnownBase, layoutOfFiles, layoutOfManifest } from './base-format.ts';
+
+const MIB = 2 ** 20;
+
+export interface FillOptions {
+  readonly folder: BaseFolder;
+  /** The version that the folder has held before, if it is being repaired. */
+  readonly saved: KnownBase | undefined;
+  readonly store: ChunkStore;
+  readonly signal: AbortSignal;
+  /** Keeps a block from being deleted. */
+  readonly protect: (block: CID) => void;
+  /** The files take this many bytes of the validator's quota from now on. */
+  readonly reserve: (bytes: number) => void;
+  /** @param done bytes of the files that are here @param received bytes that have just arrived */
+  readonly onProgress: (done: number, received: number) => void;
+}
+
+/** Gets the files from the hub or the claim, and cuts them into chunks. @throws PretrainedError, VolumeFullError */
+export async function fillFromSource(source: PretrainedSource, options: FillOptions): Promise<KnownBase> {
+  const { folder, saved, store, signal, protect, onProgress } = options;
+  const { pin, files, partial } = folder;
+  await makeRoom(options, saved === undefined ? filesBytes(pin) : 0);
+  await downloadFiles(source, pin, { folder: files, partial, signal, onProgress });
+  if (saved !== undefined) return saved;
+  const layout = await layoutOfFiles(files, pin);
+  const chunks: CID[] = [];
+  for (const extents of extentsOf(layout)) {
+    signal.throwIfAborted();
+    const bytes = await folder.read(extents);
+    const cid = cidOf(bytes);
+    chunks.push(cid);
+    protect(cid);
+    await store.putVerified(cid, bytes, { durable: false });
+  }
+  const block = encodeBase(layout, chunks);
+  const cid = cidOf(block, DAG_CBOR);
+  protect(cid);
+  await store.putVerified(cid, block);
+  return { cid, manifest: decodeManifest(block), layout };
+}
+
+export interface PeersOptions extends FillOptions {
+  readonly fetcher: Pick<ChunkFetcher, 'fetch' | 'manifest'>;
+  readonly sources: () => readonly string[];
+}
+
+/**
+ * Builds the files from the chunks of a version, and checks them against the pin. A repair fetches only the damaged chunks.
+ * @returns undefined if the version is not that of the pinned files
+ * @throws FetchStalledError, VolumeFullError
+ */
+export async function fillFromPeers(cid: CID, options: PeersOptions): Promise<KnownBase | undefined> {
+  const { folder, saved, store, fetcher, sources, signal, protect } = options;
+  protect(cid);
+  try {
+    if (saved !== undefined) await store.putVerified(saved.cid, encodeBase(saved.layout, saved.manifest.chunks));
+    const manifest = await fetcher.manifest(cid, { sources, signal });
+    const layout = layoutOfManifest(manifest, folder.pin);
+    if (layout === undefined) return undefined;
+    const base = { cid, manifest, layout };
+    for (const chunk of manifest.chunks) protect(chunk);
+    const isRight = (await fetchIntoFiles(base, options)) && (await folder.isIntact(signal));
+    return isRight && (await folder.isDescribedBy(base)) ? base : undefined;
+  } catch (error) {
+    if (error instanceof MalformedError || error instanceof PretrainedError) return undefined;
+    throw error;
+  }
+}
+
+/** @returns false if a chunk does not fit its place */
+async function fetchIntoFiles({ cid, manifest, layout }: KnownBase, options: PeersOptions): Promise<boolean> {
+  const { folder, saved, store, fetcher, sources, signal, onProgress } = options;
+  const extents = extentsOf(layout);
+  const wanted: number[] = [];
+  const absent = new Set<number>();
+  for (const [index, chunk] of manifest.chunks.entries()) {
+    signal.throwIfAborted();
+    if (saved !== undefined && matches(chunk, await folder.read(extents[index] ?? []))) continue;
+    wanted.push(index);
+    if (!(await store.check(chunk))) absent.add(index);
+  }
+  let missing = [...absent].reduce((sum, index) => sum + chunkLength(manifest, index), 0);
+  await makeRoom(options, missing);
+  const progress = (received: number): void => {
+    missing -= received;
+    onProgress(Math.floor(filesBytes(folder.pin) * (1 - missing / manifest.bytes)), received);
+  };
+  progress(0);
+  await using writer = await folder.openToWrite();
+  // Chunks are written as they arrive, when most are still in the store's cache. The queue holds only their numbers.
+  let written = Promise.resolve(true);
+  const onChunk = (index: number, chunk: CID): void => {
+    if (absent.has(index)) progress(chunkLength(manifest, index));
+    written = written.then(async (fits) => {
+      if (!fits || signal.aborted) return false;
+      const bytes = await store.get(chunk);
+      if (bytes === undefined) throw new FetchStalledError(cid.toString(), 1, 0, []);
+      return writer.write(extents[index] ?? [], bytes);
+    });
+    written.catch(() => undefined); // thrown below
+  };
+  await fetcher.fetch(cid, { chunks: wanted, sources, signal, onChunk }).finally(() => written);
+  signal.throwIfAborted();
+  return written;
+}
+
+/** Checks that the rest of the files and this many bytes of chunks fit, before any is written. @throws VolumeFullError */
+async function makeRoom({ folder, store, reserve }: FillOptions, chunkBytes: number): Promise<void> {
+  const [total, present] = [filesBytes(folder.pin), await folder.usedBytes()];
+  reserve(present);
+  const needed = Math.max(0, total - present) + chunkBytes;
+  const free = await store.freeBytes();
+  if (needed > free) {
+    const mib = (bytes: number): string => `${Math.ceil(bytes / MIB)}Mi`;
+    throw new VolumeFullError(folder.files, needed, {
+      because: `the files and chunks of the pretrained model need ${mib(needed)}, which is ${mib(needed - free)} more than is free`,
+    });
+  }
+  reserve(total);
+}

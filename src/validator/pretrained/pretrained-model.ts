@@ -1,0 +1,121 @@
+import { createHash } from 'node:crypto';
+import type { Logger } from 'pino';
+import type { Pretrained, PretrainedPin } from '../../api/index.ts';
+import type { CharterModel } from '../../membership/index.ts';
+import type { ProblemReport } from '../../overlay/index.ts';
+import {
+  DECODER_FAMILIES,
+  ENCODER_FAMILIES,
+  inspectCheckpoint,
+  PretrainedError,
+  type PretrainedSource,
+} from '../../pretrained/index.ts';
+import { Retry } from './retry.ts';
+
+/** Validators disagree if a branch has moved between their requests. So they ask again while there is no pin. */
+const ASK_AGAIN_MS = 60_000;
+/** Hashing a claim again takes at most this share of the time. */
+const MAX_ASKING_SHARE = 0.05;
+
+/** Names the files of a pin, whichever commit they are from. */
+export const keyOf = ({ files }: PretrainedPin): string =>
+  createHash('sha256')
+    .update(JSON.stringify(files.map(({ path, bytes, digest }) => [path, bytes, digest])))
+    .digest('hex');
+
+/** Refuses a model before its weights are downloaded. */
+function checkFamily(family: string): void {
+  const families = [...ENCODER_FAMILIES, ...DECODER_FAMILIES];
+  if (families.includes(family)) return;
+  throw new PretrainedError(
+    'PretrainedUnsupported',
+    `config.json has the model_type ${JSON.stringify(family)}, which is not supported. Use one of: ${families.join(', ')}.`,
+  );
+}
+
+export interface PretrainedModelOptions {
+  readonly source: (pretrained: Pretrained) => PretrainedSource;
+  readonly monotonic: () => number;
+  readonly onChange: () => void;
+  readonly log: Logger;
+}
+
+/** One generation of a Model with `architecture.pretrained`: the search for its files, and whether they can do what its spec asks. */
+export class PretrainedModel {
+  /** As in the newest charter. */
+  model: CharterModel;
+  readonly pretrained: Pretrained;
+  /** What this validator has found on the hub or in the claim. */
+  found: PretrainedPin | undefined;
+  /** The files of a claim that most of the stake has found. They are used until the operator pins them. */
+  agreed: PretrainedPin | undefined;
+  readonly #options: PretrainedModelOptions;
+  readonly #search: Retry;
+  readonly #inspection: Retry;
+  readonly #stop = new AbortController();
+  #inspected: string | undefined;
+  #searching: Promise<void> | undefined;
+  #inspecting: Promise<void> | undefined;
+
+  constructor(model: CharterModel, pretrained: Pretrained, options: PretrainedModelOptions) {
+    this.model = model;
+    this.pretrained = pretrained;
+    this.#options = options;
+    this.#search = new Retry(options.monotonic);
+    this.#inspection = new Retry(options.monotonic);
+  }
+
+  get pin(): PretrainedPin | undefined {
+    return this.model.pin ?? this.agreed;
+  }
+
+  get problem(): ProblemReport | undefined {
+    return this.pin === undefined ? this.#search.problem : this.#inspection.problem;
+  }
+
+  /** Looks for the files in the background, if that is due. */
+  search(): void {
+    const { source, monotonic } = this.#options;
+    if (this.pin !== undefined || !this.#search.isDue) return;
+    this.#searching ??= this.#attempt(this.#search, async () => {
+      const begun = monotonic();
+      this.found = await source(this.pretrained).pin({ checkFamily, signal: this.#stop.signal });
+      this.#search.reset(Math.max(ASK_AGAIN_MS, (monotonic() - begun) / MAX_ASKING_SHARE));
+    }).finally(() => {
+      this.#searching = undefined;
+    });
+  }
+
+  isInspected(folder: string): boolean {
+    return this.#inspected === folder;
+  }
+
+  /** Checks verified files against the spec in the background, once. */
+  inspect(folder: string): void {
+    if (this.isInspected(folder) || !this.#inspection.isDue) return;
+    this.#inspecting ??= this.#attempt(this.#inspection, async () => {
+      await inspectCheckpoint(folder, this.model.spec);
+      this.#inspected = folder;
+      this.#inspection.reset();
+    }).finally(() => {
+      this.#inspecting = undefined;
+    });
+  }
+
+  async stop(): Promise<void> {
+    this.#stop.abort();
+    await Promise.all([this.#searching, this.#inspecting]);
+  }
+
+  async #attempt(retry: Retry, work: () => Promise<void>): Promise<void> {
+    try {
+      await work();
+    } catch (error) {
+      if (this.#stop.signal.aborted) return;
+      const before = retry.problem?.message;
+      const { reason, message } = retry.failed(error);
+      if (message !== before) this.#options.log.error({ model: this.model.name, reason }, message);
+    }
+    this.#options.onChange();
+  }
+}

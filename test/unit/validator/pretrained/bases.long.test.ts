@@ -1,0 +1,143 @@
+import { existsSync } from 'node:fs';
+import { cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { expect, test } from 'vitest';
+import { shardRange } from '../../../../src/chunks/index.ts';
+import { downloadOrder } from '../../../../src/validator/pretrained/download-turn.ts';
+import { keyOf } from '../../../../src/validator/pretrained/pretrained-model.ts';
+import { patient } from '../../../time-limits.ts';
+import { MockHub } from '../../pretrained/mock-hub.ts';
+import { eventually, Flock } from '../flock.ts';
+import { BERT, baseOf, embedder, pinOf, reported } from './stage.ts';
+
+const WEIGHTS = 'model.safetensors';
+const weights = await readFile(path.join(BERT, WEIGHTS));
+const timeout = patient(240_000);
+
+const holds = (flock: Flock, name: string, chunks: number) =>
+  eventually(`${name} to hold ${chunks} chunks`, 60, async () =>
+    ((await flock.status(name)).held[0]?.have ?? 0) === chunks ? true : undefined,
+  );
+const get = async (flock: Flock, name: string, route: string) =>
+  (await fetch(`${flock.birds.get(name)!.running.url}${route}`)).text();
+
+test.concurrent('one download reaches all, and survives the hub, a volume and damage', { timeout }, async () => {
+  await using hub = await MockHub.start({ 'test/bert': BERT });
+  await using flock = await Flock.make();
+  const birds = [await flock.hatch('flock-0'), await flock.hatch('flock-1'), await flock.hatch('flock-2')];
+  const members = birds.map(({ member }) => member);
+  const model = embedder({ hub: 'test/bert', endpoint: hub.url });
+  await flock.charter(members, [model]);
+  for (const bird of birds) await flock.start(bird);
+  const pin = await pinOf(flock, 'flock-0');
+  expect(pin).toMatchObject({ commit: hub.commit('test/bert'), license: 'apache-2.0' });
+  for (const { name } of birds) expect(await pinOf(flock, name)).toEqual(pin);
+  expect(hub.weightBytes).toBe(0);
+
+  // The first in the order is stopped while it downloads, and the second takes over.
+  const [first, second, third] = downloadOrder(
+    keyOf(pin),
+    members.map(({ peerId }) => peerId),
+  ).map((peer) => birds.find(({ member }) => member.peerId === peer)!) as [
+    (typeof birds)[0],
+    (typeof birds)[0],
+    (typeof birds)[0],
+  ];
+  const weightsOf = ({ folder }: typeof first) => path.join(folder, 'state/bases', keyOf(pin), 'files', WEIGHTS);
+  hub.faults = { stallsAfter: 1000 };
+  await flock.charter(members, [{ ...model, pin }]);
+  await eventually('the download to begin', 60, async () => (hub.weightBytes > 0 ? true : undefined));
+  await flock.stop(first.name);
+  hub.faults = {};
+  const base = await baseOf(flock, second.name);
+  expect(await baseOf(flock, third.name)).toEqual(base);
+  expect(await get(flock, third.name, '/metrics')).toMatch(/pretrained_download_bytes_total{source="peers"} [1-9]/);
+
+  // Each holds one shard, and drops the other chunks.
+  const placements = [first, second, third].map(({ member }, index) => ({
+    model: model.uid,
+    index,
+    of: 3,
+    holders: [member.peerId],
+  }));
+  const sizes = placements
+    .map(({ index }) => shardRange(base.chunks, index, 3, base.layerStarts))
+    .map(([a, b]) => b - a);
+  await flock.charter(members, [{ ...model, pin, base }], placements);
+  await flock.start(first);
+  expect(await baseOf(flock, first.name)).toEqual(base);
+  expect(hub.weightBytes).toBe(1000 + weights.length);
+  for (const [i, { name }] of [first, second, third].entries()) await holds(flock, name, sizes[i]!);
+  const [found] = JSON.parse(await get(flock, first.name, '/v1/models?q=test/bert')).models;
+  expect(found).toMatchObject({ name: model.name, base: { cid: base.cid }, holders: { validators: 3 } });
+
+  // The only copy of a shard is lost: the others cut it from their folders.
+  hub.faults = { status: 503 };
+  await flock.stop(second.name);
+  await rm(path.join(second.folder, 'state'), { recursive: true });
+  await flock.start(second);
+  expect(await baseOf(flock, second.name)).toEqual(base);
+  expect((await readFile(weightsOf(second))).equals(weights)).toBe(true);
+
+  const damaged = Buffer.from(weights).fill(7, 5000, 5100);
+  await writeFile(weightsOf(third), damaged, { flag: 'r+' });
+  await eventually('the repair', 90, async () =>
+    (await readFile(weightsOf(third))).equals(weights) ? true : undefined,
+  );
+  await baseOf(flock, third.name);
+
+  for (const { name } of birds) await flock.stop(name);
+  const requests = hub.requests.length;
+  await flock.start(third);
+  expect(await baseOf(flock, third.name)).toEqual(base);
+  expect(hub.requests).toHaveLength(requests);
+});
+
+test.concurrent('a validator says what it lacks, goes on when it is there, and shares and deletes files', {
+  timeout,
+}, async () => {
+  await using hub = await MockHub.start({ 'test/bert': { folder: BERT, token: 'hf_secret' }, 'test/copy': BERT });
+  await using flock = await Flock.make();
+  const bird = await flock.hatch('flock-0');
+  const { name, member, folder } = bird;
+  const gated = embedder({ hub: 'test/bert', endpoint: hub.url, tokenSecretRef: { name: 'hub' } });
+  await flock.charter([member], [gated]);
+  await flock.start(bird);
+  const denied = await reported(flock, name, ({ problem }) => problem);
+  expect(denied).toMatchObject({ reason: 'HubAccessDenied', message: expect.stringContaining('tokenSecretRef') });
+  await mkdir(path.join(folder, 'mounts/secret/hub'), { recursive: true });
+  await writeFile(path.join(folder, 'mounts/secret/hub/token'), 'hf_secret\n');
+  const pin = await pinOf(flock, name);
+
+  const models = [gated, embedder({ hub: 'test/copy', endpoint: hub.url }, 2)].map((model) => ({ ...model, pin }));
+  await flock.charter([{ ...member, storage: 2 * weights.length }], models);
+  const full = await reported(flock, name, ({ problem }) => problem);
+  expect(full).toMatchObject({ reason: 'VolumeFull', message: expect.stringMatching(/need 1Mi.*storage\.size/) });
+  expect(hub.weightBytes).toBe(0);
+  await flock.charter([member], models);
+  expect(await baseOf(flock, name, 1)).toEqual(await baseOf(flock, name));
+  expect(hub.weightBytes).toBe(weights.length);
+  expect(await readdir(path.join(folder, 'state/bases'))).toEqual([keyOf(pin)]);
+  expect(await get(flock, name, '/metrics')).toMatch(/murmuration_pretrained_bytes{model="embedder-2"} [1-9]/);
+
+  await flock.charter([member], []);
+  await holds(flock, name, 0);
+  await eventually('the folder and the chunks to go', 30, async () => {
+    const isEmpty = /^murmuration_chunks_bytes 0$/m.test(await get(flock, name, '/metrics'));
+    return isEmpty && !existsSync(path.join(folder, 'state/bases', keyOf(pin))) ? true : undefined;
+  });
+});
+
+test.concurrent('a validator whose claim is empty gets the pinned files from its peers', { timeout }, async () => {
+  await using flock = await Flock.make();
+  const birds = [await flock.hatch('flock-0'), await flock.hatch('flock-1')];
+  const members = birds.map(({ member }) => member);
+  await cp(BERT, path.join(birds[0]!.folder, 'mounts/claim/models/bert'), { recursive: true });
+  const model = embedder({ claim: { claimName: 'models', path: 'bert' } });
+  await flock.charter(members, [model]);
+  for (const bird of birds) await flock.start(bird);
+  expect((await reported(flock, 'flock-1', ({ problem }) => problem)).reason).toBe('PretrainedNotFound');
+  await flock.charter(members, [{ ...model, pin: await pinOf(flock, 'flock-0') }]);
+  expect(await baseOf(flock, 'flock-1')).toEqual(await baseOf(flock, 'flock-0'));
+  expect((await flock.status('flock-1')).models[0].problem).toBeUndefined();
+});
