@@ -21,7 +21,7 @@ const holds = (flock: Flock, name: string, chunks: number) =>
 const get = async (flock: Flock, name: string, route: string) =>
   (await fetch(`${flock.birds.get(name)!.running.url}${route}`)).text();
 
-test.concurrent('one download reaches all, and survives the hub, a volume and damage', { timeout }, async () => {
+test('one download reaches all, and survives the hub, a volume and damage', { timeout }, async () => {
   await using hub = await MockHub.start({ 'test/bert': BERT });
   await using flock = await Flock.make();
   const birds = [await flock.hatch('flock-0'), await flock.hatch('flock-1'), await flock.hatch('flock-2')];
@@ -93,7 +93,7 @@ test.concurrent('one download reaches all, and survives the hub, a volume and da
   expect(hub.requests).toHaveLength(requests);
 });
 
-test.concurrent('a validator says what it lacks, goes on when it is there, and shares and deletes files', {
+test('a validator says what it lacks, goes on when it is there, and shares and deletes files', {
   timeout,
 }, async () => {
   await using hub = await MockHub.start({ 'test/bert': { folder: BERT, token: 'hf_secret' }, 'test/copy': BERT });
@@ -128,7 +128,7 @@ test.concurrent('a validator says what it lacks, goes on when it is there, and s
   });
 });
 
-test.concurrent('a validator whose claim is empty gets the pinned files from its peers', { timeout }, async () => {
+test('a validator whose claim is empty gets the pinned files from its peers', { timeout }, async () => {
   await using flock = await Flock.make();
   const birds = [await flock.hatch('flock-0'), await flock.hatch('flock-1')];
   const members = birds.map(({ member }) => member);

@@ -32,6 +32,12 @@ const offer = (change: Partial<Offer> = {}): Offer => ({
 });
 
 describe('the keys that a validator announces in the DHT', () => {
+  it('name the shards of a base, which are cut at its layers', () => {
+    const base = { cid: newest.cid.toString(), bytes: 1, chunks: 4, layerStarts: [1] };
+    const keys = keysOf(offer({ holdings: [holding(newest, [0])], newest: () => undefined, base: () => base }));
+    expect(keys.at(-1)).toBe(providerKey.shard(uid, 0, 2));
+  });
+
   it('name all validators, its models, versions of which it has a chunk, and complete shards', () => {
     expect(keysOf(offer())).toEqual([
       'validators',

@@ -120,3 +120,17 @@ it('reports the certified version of each model first, then the newest versions,
   expect(made).toMatchObject({ votes: 2, closed: [{ uid: 'uid-1', from: 800 }] });
   expect(decodeReport(encodeFitting(made)).problems).toHaveLength(16);
 });
+
+it('sends pins in turn when they do not fit together', () => {
+  const files = Array.from({ length: 48 }, (_, i) => ({
+    path: `${i}`.padEnd(40, 'x'),
+    bytes: 1,
+    digest: `sha256:${'a'.repeat(64)}`,
+  }));
+  const models = ['a', 'b', 'c'].map((uid) => ({ ...model(uid), pretrained: { pin: { files } } }));
+  const withPin = (at: number) =>
+    decodeReport(encodeFitting(report({ at, models }))).models.flatMap(({ uid, pretrained }) =>
+      pretrained?.pin ? uid : [],
+    );
+  expect([0, 20_000, 40_000].map(withPin)).toEqual([['a'], ['b'], ['c']]);
+});
