@@ -10,6 +10,7 @@ export { type Architecture, type ArchitectureSource, LAYERS, Layers, PRESETS } f
 export type { ClassWeights } from './model/class-weights.ts';
 export { BUILTIN_DATA, type DataSource, type ModelData } from './model/data.ts';
 export { DEFAULT_PATIENCE, type Learning, type Target } from './model/learning.ts';
+export { everyAgeOf, type LoraSettings, loraSettingsOf } from './model/lora-defaults.ts';
 export * from './model/metrics.ts';
 export * from './model/model.ts';
 export { DEFAULT_OPTIMIZER, stepSizeOf } from './model/optimizer.ts';

@@ -4,6 +4,7 @@
 export type { Dataset, Labels, ReadContext } from './dataset.ts';
 export { TableBuilder } from './dataset.ts';
 export { BadInputError, DataError, type DataReason, ModelError } from './errors.ts';
+export { type Conversation, readConversations } from './examples/conversations.ts';
 export { type RawExampleSets, readExamples, readRawExamples } from './examples/raw-examples.ts';
 export type { RawExamples } from './examples/types.ts';
 export { originsOf } from './features.ts';
@@ -37,7 +38,16 @@ export {
   scalingOf,
   splitRows,
 } from './split.ts';
-export { type DataSpec, fileNameOf, OWN_DATA, prepareData, readTable, type TableSpec, type Tables } from './tables.ts';
+export {
+  type DataSpec,
+  fileNameOf,
+  noOwnData,
+  OWN_DATA,
+  prepareData,
+  readTable,
+  type TableSpec,
+  type Tables,
+} from './tables.ts';
 export {
   type ModelInputs,
   type UnlabelledOptions,

@@ -5,6 +5,7 @@ import { taskOf } from './task/tasks.ts';
 /** What this module needs of a Model's spec. */
 export type LearnableModelSpec = Pick<ModelSpec, 'task' | 'architecture' | 'learning' | 'serving'> & {
   readonly data: DataSpec;
+  readonly versions?: ModelSpec['versions'] | undefined;
 };
 
 /**

@@ -54,7 +54,7 @@ export interface MergeOutcome {
   readonly distance: number;
   /**
    * The fraction by which a merge reduces the local loss on the reference set; below 0 if it increases it, NaN if the message could not be
-   * read. See Judgement.gain.
+   * read or was not evaluated. See Judgement.gain.
    */
   readonly gain: number;
 }
@@ -62,6 +62,8 @@ export interface MergeOutcome {
 /** The sender of a message. */
 export interface Sender {
   readonly relation: Relation;
+  /** Its peer id. */
+  readonly peer?: string;
   /** 0..1: how far to move towards its model. */
   readonly trust: number;
   /** Ages of the model that the other validators report; without any, every age is believed. See believable-age.ts. */

@@ -47,6 +47,20 @@ export interface Judgement {
   readonly reason?: string;
 }
 
+/** Decides about received models. */
+export interface Judge {
+  /** See Guard.judge. @param sender identifies the neighbour */
+  judge(
+    own: Float32Array,
+    received: Float32Array,
+    share: number,
+    isWhole: boolean,
+    trust: number,
+    isFromNeighbour?: boolean,
+    sender?: string,
+  ): Judgement;
+}
+
 /** What a guard needs of a trainee. */
 type Judged = Pick<Trainee, 'baselineLoss' | 'referenceLoss' | 'mergedReferenceLoss'>;
 
@@ -72,7 +86,7 @@ export interface GuardOptions {
  * to learn. Its models are accepted if the loss after the merge is negligible. Otherwise the fleet would never learn these rows,
  * and refuse it for ever.
  */
-export class Guard {
+export class Guard implements Judge {
   readonly #judged: Judged;
   readonly #gate: LossGate;
   readonly #clipper: NormClipper | undefined;

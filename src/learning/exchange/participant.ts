@@ -4,7 +4,7 @@ import type { BlendTerms, MergeOutcome, Sender } from '../types.ts';
 import { believableAge } from './believable-age.ts';
 import { ErrorFeedback } from './compression.ts';
 import { decodeFrame, encodeFrame, type FramePacking, maxFrameBytes } from './frame.ts';
-import { FAR, type Guard } from './guard.ts';
+import { FAR, type Judge } from './guard.ts';
 import { mergeShare } from './merge.ts';
 import type { Outliers } from './outliers.ts';
 import { RunningAverage } from './running-average.ts';
@@ -24,7 +24,7 @@ export interface ParticipantOptions {
   readonly strategy: Strategy;
   readonly packing: FramePacking;
   /** Judges received models. */
-  readonly guard: Pick<Guard, 'judge'>;
+  readonly guard: Judge;
   /** Absent where distant models count fully. */
   readonly outliers?: Outliers | undefined;
   /** Whether training pulls the weights away from those of the others; see `isDrifting` in strategies.ts. */
@@ -100,7 +100,7 @@ export class Participant {
   }
 
   /** See Learner.merge. */
-  merge(bytes: Uint8Array, { relation, trust, ages = [] }: Sender = EQUAL): MergeOutcome {
+  merge(bytes: Uint8Array, { relation, trust, ages = [], peer }: Sender = EQUAL): MergeOutcome {
     const decoded = this.#decode(bytes);
     if (typeof decoded === 'string') return this.#refused(decoded);
     // Between an aggregator and its members the age identifies the round, and is not limited.
@@ -114,7 +114,7 @@ export class Participant {
       strength: allowed,
       reason,
       ...measured
-    } = guard.judge(this.own.flat, candidate.flat, candidate.share, isWhole, trust);
+    } = guard.judge(this.own.flat, candidate.flat, candidate.share, isWhole, trust, true, peer);
     const isNews = payload.age > this.own.age;
     if (reason !== undefined) {
       return { ...measured, age: this.own.age, accepted: false, isNews, reason: `Message refused: ${reason}.` };

@@ -10,6 +10,9 @@ import type { Backend } from './tensorflow/backend.ts';
 import type { BuiltModel } from './tensorflow/build-model.ts';
 import type { Trainer } from './trainer.ts';
 
+/** What an Engine needs of a model: a CompiledModel, or a LoRA adapter. */
+export type Compiled = Pick<CompiledModel, keyof CompiledModel>;
+
 /** A neural network with its task and optimizer, computed by the first runtime that supports it. */
 export class CompiledModel implements Omit<Trainer, 'follow'> {
   /** The tensors that are exchanged, checkpointed and certified. Nothing else of a model leaves the runtime. */

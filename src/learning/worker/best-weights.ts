@@ -11,6 +11,8 @@ export interface BestWeightsOptions {
   /** Number of validation rows. */
   readonly rows: number;
   readonly batchSize: number;
+  /** If given, weights are validated only at the multiples of this age, also while they are young. */
+  readonly gap?: number | undefined;
 }
 
 /** Weights, the age at which they were seen, and their validation loss. */
@@ -24,10 +26,13 @@ export interface Validated {
 export class BestWeights {
   readonly #lossOf: BestWeightsOptions['lossOf'];
   readonly #maxGap: number;
+  readonly #gap: number | undefined;
   #best: Validated | undefined;
-  #dueAge = 1;
+  #dueAge: number;
 
-  constructor({ lossOf, rows, batchSize }: BestWeightsOptions) {
+  constructor({ lossOf, rows, batchSize, gap }: BestWeightsOptions) {
+    this.#gap = gap;
+    this.#dueAge = gap ?? 1;
     this.#lossOf = lossOf;
     this.#maxGap = rows / (TRAINING_COST * batchSize * TIME_SHARE);
   }
@@ -40,7 +45,8 @@ export class BestWeights {
   /** Validates the weights if that is due at this age. */
   observe(weights: Float32Array, age: number): void {
     if (age < this.#dueAge) return;
-    this.#dueAge = age + Math.min(this.#maxGap, age * GROWTH);
+    const gap = this.#gap;
+    this.#dueAge = age + (gap === undefined ? Math.min(this.#maxGap, age * GROWTH) : gap - (age % gap));
     const loss = this.#lossOf(weights);
     // False for NaN.
     if (!(loss < (this.#best?.loss ?? Number.POSITIVE_INFINITY))) return;

@@ -6,10 +6,10 @@ import {
   featuresOf,
   givenScaling,
   type Instance,
-  judgedRows,
   ModelError,
   originsOf,
   overflowMessage,
+  type Rows,
   referenceRows,
   Sample,
   type Scaling,
@@ -17,14 +17,12 @@ import {
   type Tables,
 } from '../../data/index.ts';
 import { TrainingDivergedError } from '../errors.ts';
-import { Guard } from '../exchange/guard.ts';
 import { Participant } from '../exchange/participant.ts';
-import { createStrategy, guardOptionsOf, isDrifting, outliersOf, packingOf } from '../exchange/strategies.ts';
+import { createStrategy, packingOf } from '../exchange/strategies.ts';
 import type { Way } from '../exchange/strategy.ts';
-import type { Trainee } from '../exchange/trainee.ts';
 import { vocabularyOf } from '../model/topology.ts';
 import { allFinite, fromTensors, toTensors } from '../model/weight-layout.ts';
-import type { CompiledModel } from '../runtime/compiled-model.ts';
+import type { Compiled } from '../runtime/compiled-model.ts';
 import type { Backend } from '../runtime/tensorflow/backend.ts';
 import type {
   BlendTerms,
@@ -42,6 +40,7 @@ import { divergedMessage } from './diverged-message.ts';
 import { Evaluator } from './evaluator.ts';
 import { heldOutRows } from './held-out-rows.ts';
 import { modelInputOf } from './model-input.ts';
+import { fullOversight } from './oversight.ts';
 import { prepare } from './prepare.ts';
 import { closeTables, type EngineOptions, type Prepared, withProgress } from './prepared.ts';
 import { TrainingRows } from './training-rows.ts';
@@ -54,7 +53,7 @@ export type { EngineOptions };
  */
 export class Engine {
   readonly #model: ModelInit;
-  readonly #compiled: CompiledModel;
+  readonly #compiled: Compiled;
   readonly #evaluator: Evaluator;
   readonly #vocabulary: number | undefined;
   readonly #scaling: Scaling;
@@ -63,14 +62,18 @@ export class Engine {
   /** Absent if no rows are held out for validation. */
   readonly #validation: { readonly sample: Sample; readonly weights: BestWeights } | undefined;
   readonly #tables: Tables;
+  /** Present if the rows of the tables are not the model's input. */
+  readonly #input: ModelInput | undefined;
   readonly #trainingRows: TrainingRows;
   readonly #participant: Participant;
   /** Evaluation of the present weights; undefined once they have changed. */
   #evaluation: Evaluation | undefined;
 
-  private constructor({ compiled, options, tables, split }: Prepared) {
+  private constructor({ compiled, options, tables, split, input, ...prepared }: Prepared) {
     const { shared, own, scale } = tables;
     const { spec, uid, probeSeed } = options.model;
+    const { oversight = fullOversight(compiled, spec) } = prepared;
+    this.#input = input;
     this.#tables = tables;
     this.#model = options.model;
     this.#compiled = compiled;
@@ -87,16 +90,17 @@ export class Engine {
     if (validation.length > 0) {
       const sample = new Sample(shared, validation, this.#scaling);
       const lossOf = (weights: Float32Array): number => evaluator.evaluate(weights, sample).loss;
-      const weights = new BestWeights({ lossOf, rows: sample.size, batchSize: spec.learning.batchSize });
+      const weights = new BestWeights({
+        lossOf,
+        rows: sample.size,
+        batchSize: spec.learning.batchSize,
+        gap: oversight.validationGap,
+      });
       this.#validation = { sample, weights };
     }
     const reference = referenceRows(train, probeSeed);
-    this.#reference = new Sample(shared, reference, this.#scaling);
-    const judged = new Sample(
-      shared,
-      judgedRows(reference, spec.data.partition, compiled.isConvolutional),
-      this.#scaling,
-    );
+    const sampleOf = (rows: Rows): Sample => new Sample(shared, rows, this.#scaling);
+    this.#reference = sampleOf(reference.subarray(0, oversight.referenceRows));
     const trained = {
       model: options.model,
       table: own ?? shared,
@@ -111,24 +115,19 @@ export class Engine {
 
     const start = new Float32Array(compiled.layout.size);
     compiled.read(start);
-    const trainee: Trainee = {
-      layout: compiled.layout,
-      baselineLoss: compiled.task.baselineLoss,
-      train: (weights, age) => this.#train(weights, age),
-      followMerge: (...merge) => compiled.followMerge(...merge),
-      referenceLoss: (weights) => evaluator.evaluate(weights, judged).loss,
-      mergedReferenceLoss: (weights, received, share) =>
-        evaluator.evaluateMerged(weights, received, share, judged).loss,
-    };
     this.#participant = new Participant({
       uid,
-      trainee,
       start,
       strategy: createStrategy(spec.learning, compiled.layout.size),
       packing: packingOf(spec.learning.compression),
-      guard: new Guard(trainee, guardOptionsOf(spec)),
-      outliers: outliersOf(spec, trainee),
-      isDrifting: () => isDrifting(spec.data.partition, this.#trainingRows.partition.of),
+      ...oversight.exchange({
+        reference,
+        sampleOf,
+        evaluator,
+        random: seeded(seedOf(`${uid}/${options.partition.index}/judging`)),
+        train: (weights, age) => this.#train(weights, age),
+        validators: () => this.#trainingRows.partition.of,
+      }),
     });
     if (options.resume !== undefined) this.load(options.resume);
   }
@@ -159,6 +158,7 @@ export class Engine {
   }
 
   get input(): ModelInput {
+    if (this.#input !== undefined) return this.#input;
     const { task, notes } = this.#compiled;
     const input = modelInputOf(this.#tables, this.#model.spec.architecture, this.#scaling, task.output.scaling);
     return notes.length === 0 ? input : { ...input, notes: [...notes, ...(input.notes ?? [])] };
@@ -232,6 +232,8 @@ export class Engine {
 
   /** @throws BadInputError if an instance is wrong or overflows; TrainingDivergedError if the model's own data overflow too */
   predict(instances: readonly Instance[]): number[][] {
+    if (this.#input !== undefined)
+      throw new BadInputError(`Model ${this.#model.name} answers with certified versions only. Ask for one of them.`);
     const { columns, schema } = this.#tables.shared;
     const shape = { model: this.#model.name, columns, vocabulary: this.#vocabulary, schema };
     const features = featuresOf(instances, shape);

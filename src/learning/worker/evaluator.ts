@@ -1,6 +1,6 @@
 import type { Sample } from '../../data/index.ts';
 import { allFinite } from '../model/weight-layout.ts';
-import type { CompiledModel } from '../runtime/compiled-model.ts';
+import type { Compiled } from '../runtime/compiled-model.ts';
 import type { Meter } from '../task/task.ts';
 import type { Evaluation } from '../types.ts';
 
@@ -9,9 +9,9 @@ const BATCH = 512;
 
 /** Measures weights on labelled rows, and predicts with them. It writes them into the model. */
 export class Evaluator {
-  readonly #compiled: CompiledModel;
+  readonly #compiled: Compiled;
 
-  constructor(compiled: CompiledModel) {
+  constructor(compiled: Compiled) {
     this.#compiled = compiled;
   }
 

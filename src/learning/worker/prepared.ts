@@ -7,8 +7,9 @@ import {
   type Tables,
 } from '../../data/index.ts';
 import type { LoadModelOptions } from '../../pretrained/index.ts';
-import type { CompiledModel } from '../runtime/compiled-model.ts';
-import type { BackendName, BaseModel, LearnerInit, LearnerLog } from '../types.ts';
+import type { Compiled } from '../runtime/compiled-model.ts';
+import type { BackendName, BaseModel, LearnerInit, LearnerLog, ModelInput } from '../types.ts';
+import type { Oversight } from './oversight.ts';
 
 /** See LearnerInit. */
 export interface EngineOptions
@@ -48,7 +49,11 @@ export interface Prepared {
   readonly options: EngineOptions;
   readonly tables: Tables;
   readonly split: ReturnType<typeof splitRows>;
-  readonly compiled: CompiledModel;
+  readonly compiled: Compiled;
+  /** Default: what the tables describe. */
+  readonly input?: ModelInput;
+  /** Default: fullOversight. */
+  readonly oversight?: Oversight;
 }
 
 export function closeTables({ shared, own }: Tables): void {

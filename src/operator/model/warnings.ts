@@ -22,6 +22,8 @@ function unusedSettings({ learning, versions, shards }: ModelSpec): readonly str
 }
 
 function rateWarnings({ task, architecture, learning }: ModelSpec): readonly string[] {
+  // LoRA has a default rate of its own.
+  if (architecture.pretrained?.lora !== undefined) return [];
   const { name, learningRate, momentum = '0' } = learning.optimizer;
   const isPlain = name === 'sgd' && Number(momentum) === 0;
   const isSuitable = isPlain && task !== 'regression';

@@ -1,3 +1,4 @@
+import { everyAgeOf } from '../../api/index.ts';
 import { dropOldest } from '../../base/index.ts';
 import { type CharterModel, MAX_VOTING_ENTRIES, type VotingEntry } from '../../membership/index.ts';
 import type { FullReport, Report } from '../../overlay/index.ts';
@@ -163,11 +164,11 @@ function ageOf(uid: string, wanted: VotingSet, reportOf: VoterStates['reportOf']
 
 /** No validator of a fleet with this age has voted on the height after the next. */
 const heightAfterNext = (age: number, { spec }: CharterModel): number =>
-  (Math.floor(age / spec.versions.everyAge) + 2) * spec.versions.everyAge;
+  (Math.floor(age / everyAgeOf(spec)) + 2) * everyAgeOf(spec);
 
 /** The first height from an age on. */
 const heightFrom = (age: number, { spec }: CharterModel): number =>
-  Math.ceil(age / spec.versions.everyAge) * spec.versions.everyAge;
+  Math.ceil(age / everyAgeOf(spec)) * everyAgeOf(spec);
 
 /** Names the wanted set for closed heights, once enough of the old set have stopped voting on them. */
 function opened(

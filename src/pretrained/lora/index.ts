@@ -1,1 +1,9 @@
-export {};
+export { costsOf } from './costs.ts';
+export {
+  type AdapterNetwork,
+  decoderNetwork,
+  encoderNetwork,
+  type LabelledInput,
+  type TokenSequence,
+} from './networks.ts';
+export { type AdapterSession, loadAdapterSession } from './session.ts';

@@ -131,8 +131,8 @@ export class ExchangeLoop {
     const { routing, sendPolicy, learner, trust, ages, monotonic, on } = this.#options;
     const relation = routing.relation(peer, this.#view());
     const { byteLength } = message; // merging transfers the bytes to the worker
-    const outcome = await learner.merge(message, { relation, trust: trust(peer), ages: ages?.() ?? [] });
-    routing.heard?.(peer, !Number.isNaN(outcome.gain), monotonic());
+    const outcome = await learner.merge(message, { relation, peer, trust: trust(peer), ages: ages?.() ?? [] });
+    routing.heard?.(peer, outcome.accepted || !Number.isNaN(outcome.gain), monotonic());
     on.merged(peer, byteLength, outcome);
     return outcome.accepted ? sendPolicy.reactive(outcome.isNews) : 0;
   }

@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import { judgeTarget, type MetricName, meets, metricOf, type TargetState } from '../../api/index.ts';
+import { everyAgeOf, judgeTarget, type MetricName, meets, metricOf, type TargetState } from '../../api/index.ts';
 import type { TrainingModel } from '../../membership/index.ts';
 import type { ModelReport, Report } from '../../overlay/index.ts';
 import type { ModelTask } from './model-task.ts';
@@ -85,7 +85,7 @@ export class TrainingPause {
       const best = this.#options.best?.(model);
       const isGoodEnough =
         best === undefined
-          ? youngest < (certified ?? 0) + model.spec.versions.everyAge
+          ? youngest < (certified ?? 0) + everyAgeOf(model.spec)
           : meets(target, best.metrics?.[target.metric]);
       const isFetchable = (since: number): boolean => certified !== undefined && (isGoodEnough || certified >= since);
       const isPaused = reachedAge !== undefined && (onSameData?.isPaused === true || isFetchable(reachedAge));

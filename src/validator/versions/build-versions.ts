@@ -1,4 +1,5 @@
 import path from 'node:path';
+import { everyAgeOf } from '../../api/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
 import type { ValidatorContext } from '../start/context.ts';
@@ -22,7 +23,10 @@ export function buildVersions(
   const { validators, peers } = roster;
   const stakeKey = () => validators().find(({ peerId }) => peerId === overlay.peerId)?.stakeKey ?? '';
   const model = (uid: string) => overlay.charter?.models.find((one) => one.uid === uid);
-  const everyAge = (uid: string) => model(uid)?.spec.versions.everyAge;
+  const everyAge = (uid: string) => {
+    const spec = model(uid)?.spec;
+    return spec && everyAgeOf(spec);
+  };
   const floor = new VoteFloor({
     self: overlay.peerId,
     validators,
@@ -37,7 +41,7 @@ export function buildVersions(
     models: () => [...(overlay.charter?.models ?? []), ...(overlay.charter?.unreadable ?? [])].map(({ uid }) => uid),
     model: (uid) => {
       const { name, spec } = model(uid) ?? {};
-      return name === undefined || spec === undefined ? undefined : { name, everyAge: spec.versions.everyAge };
+      return name === undefined || spec === undefined ? undefined : { name, everyAge: everyAgeOf(spec) };
     },
     since: () => overlay.charter?.members.find(({ peerId }) => peerId === overlay.peerId)?.since,
     now: world.now,

@@ -131,8 +131,10 @@ async function checkWeights(
   spec: CharterModel['spec'],
 ): Promise<Objection | undefined> {
   const margin = lossMarginOf(spec);
+  // The loss of a language model is far above 0 however good it is, so a multiple of it would accept nearly anything.
+  const factor = spec.task === 'generation' ? 1 : LOSS_FACTOR;
   const nearLocal = (theirs: number, ours: number): Objection | undefined =>
-    theirs <= ours * LOSS_FACTOR + margin
+    theirs <= ours * factor + margin
       ? undefined
       : { why: 'its loss is far above that of the local model', theirs, ours };
   const claimed = manifest.v === 2 ? manifest.validationLoss : undefined;

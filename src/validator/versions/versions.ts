@@ -1,5 +1,6 @@
 import type { CID } from 'multiformats/cid';
 import type { Logger } from 'pino';
+import { everyAgeOf } from '../../api/index.ts';
 import {
   assemble,
   buildVersion,
@@ -108,7 +109,10 @@ export class Versions {
       },
       members: validators,
       charterSeq: () => overlay.charter?.seq ?? 0,
-      rules: (uid) => this.#model(uid)?.spec.versions,
+      rules: (uid) => {
+        const spec = this.#model(uid)?.spec;
+        return spec && { ...spec.versions, everyAge: everyAgeOf(spec) };
+      },
       ...(options.votingSet === undefined ? {} : { votingSet: options.votingSet }),
       onOwnVote: (vote) => options.onOwnVote?.(vote),
       sign,

@@ -1,4 +1,11 @@
-import { findCondition, metricOf, NODE_CONDITIONS, REASONS, type ValidatorFleetStatus } from '../../../api/index.ts';
+import {
+  everyAgeOf,
+  findCondition,
+  metricOf,
+  NODE_CONDITIONS,
+  REASONS,
+  type ValidatorFleetStatus,
+} from '../../../api/index.ts';
 import type { Model } from '../../kinds.ts';
 import { isFresh, modelReport } from '../../network/received-report.ts';
 import { formatMeasurement, mean } from '../../reconcile/numbers.ts';
@@ -186,7 +193,7 @@ function divergenceOf(
 function lateVersion(model: Model, { uncertified }: Earlier): Finding | undefined {
   const now = uncertifiedOf(model);
   if (uncertified === undefined || now === undefined) return undefined;
-  if (now <= LATE_FACTOR * Math.max(model.spec.versions.everyAge, uncertified)) return undefined;
+  if (now <= LATE_FACTOR * Math.max(everyAgeOf(model.spec), uncertified)) return undefined;
   return {
     reason: 'NotCertified',
     message: `No version of model ${model.metadata.name} has been certified for ${now} training updates. Before the update, the newest was ${uncertified} updates old.`,

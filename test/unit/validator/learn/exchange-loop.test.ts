@@ -205,7 +205,7 @@ it('passes the reported ages to the learner with each message', async () => {
   });
   one.receive('bert', bytes('from bert'));
   await one.round(never);
-  expect(told).toEqual([{ relation: 'peer', trust: 0.5, ages: [30, 40] }]);
+  expect(told).toEqual([{ relation: 'peer', peer: 'bert', trust: 0.5, ages: [30, 40] }]);
 });
 
 describe('the loop', () => {

@@ -1,0 +1,70 @@
+import { ModelError } from '../../data/index.ts';
+import { encodeSafetensors, isAdapterTensor } from '../../pretrained/index.ts';
+import type { ModelDescription } from '../model/description.ts';
+import type { NamedTensor } from '../types.ts';
+
+/** The pretrained model that an adapter belongs to. */
+export interface PeftBase {
+  /** Its name on the hub, or the path of its folder. */
+  readonly repository?: string | undefined;
+  readonly commit?: string | undefined;
+}
+
+/** The layers of GPT-2, whose weights are stored transposed. */
+const CONV_1D = /\.c_(attn|fc|proj)$/;
+
+/**
+ * The files of a folder that peft loads, by their names. The adapter of a decoder fits AutoModelForCausalLM, and that of an encoder
+ * AutoModel. An encoder's head is in head.safetensors, as the state of a torch.nn.Linear that gives logits, or quantities in the unit
+ * of the labels.
+ * @throws ModelError if the version has no adapter
+ */
+export function peftFiles(
+  description: ModelDescription,
+  tensors: readonly NamedTensor[],
+  { repository, commit }: PeftBase,
+): Readonly<Record<string, Uint8Array>> {
+  const lora = description.architecture.pretrained?.lora;
+  const adapter = tensors.filter(isAdapterTensor);
+  if (lora === undefined || adapter.length === 0)
+    throw new ModelError('The format peft is for LoRA adapters, and this model has no architecture.pretrained.lora.');
+  const modules = [...new Set(adapter.map(({ name }) => name.split('.').slice(0, -2).join('.')))];
+  const isGeneration = description.task === 'generation';
+  const config = {
+    peft_type: 'LORA',
+    task_type: isGeneration ? 'CAUSAL_LM' : null,
+    base_model_name_or_path: repository ?? null,
+    revision: commit ?? null,
+    r: lora.rank,
+    lora_alpha: lora.alpha ?? 2 * lora.rank,
+    lora_dropout: 0,
+    bias: 'none',
+    target_modules: modules,
+    fan_in_fan_out: modules.some((module) => CONV_1D.test(module)),
+    inference_mode: true,
+  };
+  const named = adapter.map((tensor) => ({ ...tensor, name: `base_model.model.${tensor.name}` }));
+  return {
+    'adapter_config.json': json(config),
+    'adapter_model.safetensors': encodeSafetensors(named),
+    ...(isGeneration ? {} : headFiles(description, tensors)),
+  };
+}
+
+function headFiles(description: ModelDescription, tensors: readonly NamedTensor[]): Record<string, Uint8Array> {
+  const { task, columns, schema, targetScaling: { offset, factor } = { offset: 0, factor: 1 } } = description;
+  const [kernel, bias] = tensors.filter((tensor) => !isAdapterTensor(tensor));
+  const units = bias?.data.length ?? 0;
+  if (bias === undefined || kernel?.data.length !== columns * units)
+    throw new ModelError(`The weights have no linear layer for ${columns} dimensions.`);
+  const transposed = kernel.data.map((_, at) => kernel.data[(at % columns) * units + Math.floor(at / columns)] ?? 0);
+  return {
+    'head.safetensors': encodeSafetensors([
+      { name: 'weight', shape: [units, columns], data: transposed.map((x) => x / factor) },
+      { name: 'bias', shape: [units], data: bias.data.map((x) => x / factor + offset) },
+    ]),
+    'head_config.json': json({ task, labels: schema?.classes }),
+  };
+}
+
+const json = (value: object): Uint8Array => Buffer.from(`${JSON.stringify(value, undefined, 2)}\n`);

@@ -1,0 +1,52 @@
+import type { LoraSettings } from '../../../api/index.ts';
+
+/** Lower than the usual 0.999, since runs have hundreds of steps and the first gradients are small. */
+const BETA2 = 0.99;
+const EPSILON = 1e-8;
+
+/** Weights that have one learning rate. */
+export interface ParameterGroup {
+  readonly offset: number;
+  readonly length: number;
+  readonly rate: number;
+  readonly isDecayed: boolean;
+}
+
+/** AdamW (Loshchilov and Hutter 2019) with gradient clipping. Its moments stay on the validator, and start again with it. */
+export class AdamW {
+  readonly #settings: Pick<LoraSettings, 'momentum' | 'maxNorm' | 'weightDecay'>;
+  readonly #first: Float32Array;
+  readonly #second: Float32Array;
+  #steps = 0;
+
+  constructor(size: number, settings: Pick<LoraSettings, 'momentum' | 'maxNorm' | 'weightDecay'>) {
+    this.#settings = settings;
+    this.#first = new Float32Array(size);
+    this.#second = new Float32Array(size);
+  }
+
+  /**
+   * Moves the weights in place. The gradient is `sums / divisor`.
+   * @returns false if it is not finite; nothing has changed then
+   */
+  step(weights: Float32Array, sums: Float32Array, divisor: number, groups: readonly ParameterGroup[]): boolean {
+    const { momentum, maxNorm, weightDecay } = this.#settings;
+    const norm = Math.sqrt(sums.reduce((sum, x) => sum + x * x, 0)) / divisor;
+    if (!Number.isFinite(norm)) return false;
+    const scale = Math.min(1, maxNorm / norm) / divisor;
+    const [first, second, steps] = [this.#first, this.#second, ++this.#steps];
+    const [firstBias, secondBias] = [1 - momentum ** steps, 1 - BETA2 ** steps];
+    for (const { offset, length, rate, isDecayed } of groups) {
+      const kept = isDecayed ? 1 - rate * weightDecay : 1;
+      for (let i = offset; i < offset + length; i++) {
+        const gradient = (sums[i] as number) * scale;
+        const m = momentum * (first[i] as number) + (1 - momentum) * gradient;
+        const v = BETA2 * (second[i] as number) + (1 - BETA2) * gradient * gradient;
+        first[i] = m;
+        second[i] = v;
+        weights[i] = kept * (weights[i] as number) - (rate * m) / firstBias / (Math.sqrt(v / secondBias) + EPSILON);
+      }
+    }
+    return true;
+  }
+}

@@ -1,0 +1,118 @@
+import type { LoraSettings } from '../../../api/index.ts';
+import type { Random } from '../../../base/index.ts';
+import type { Labels } from '../../../data/index.ts';
+import { type AdapterNetwork, type AdapterSession, isAdapterTensor } from '../../../pretrained/index.ts';
+import { allFinite, type Layout, layoutOf, mergeInto } from '../../model/weight-layout.ts';
+import type { Compiled } from '../../runtime/compiled-model.ts';
+import { rateAt } from '../../runtime/learning-rate.ts';
+import type { Task } from '../../task/task.ts';
+import type { NamedTensor } from '../../types.ts';
+import { AdamW } from './adamw.ts';
+
+/**
+ * A step of Adam moves an output of the head by up to its rate times the L1 norm of the embedding, which is 15 for one model and 600 for
+ * another. The head's rate is chosen so that this product is the adapter's rate times this factor.
+ */
+const HEAD_GAIN = { crossEntropy: 1000, other: 100 } as const;
+
+export interface LoraModelOptions<Example> {
+  readonly network: AdapterNetwork<Example>;
+  /** Is owned by the model from now on. */
+  readonly session: AdapterSession<Example>;
+  /** Name of the executor. */
+  readonly runtime: string;
+  readonly task: Task;
+  /** Width of the table. */
+  readonly columns: number;
+  readonly exampleOf: (row: Float32Array, label: number) => Example;
+  readonly settings: LoraSettings;
+  readonly decaySteps: number | undefined;
+  /** Gives the first weights, and must be seeded equally on all validators. */
+  readonly random: Random;
+}
+
+/** A LoRA adapter in training, with the head if the model is an encoder. The weights of the base are not part of it. */
+export class LoraModel<Example> implements Compiled {
+  readonly layout: Layout;
+  readonly task: Task;
+  readonly runtime: string;
+  readonly isConvolutional = false;
+  readonly notes = [];
+  /** The numbers of tokens that were computed so far. */
+  readonly tokens = { trained: 0, evaluated: 0 };
+  /** The size of the fleet. */
+  validators = 1;
+  readonly #options: LoraModelOptions<Example>;
+  readonly #weights: Float32Array;
+  /** Views of the weights. */
+  readonly #tensors: readonly NamedTensor[];
+  readonly #optimizer: AdamW;
+
+  constructor(options: LoraModelOptions<Example>) {
+    this.#options = options;
+    this.layout = layoutOf(options.network.parameters);
+    this.task = options.task;
+    this.runtime = options.runtime;
+    this.#weights = new Float32Array(this.layout.size);
+    this.#tensors = this.layout.slots.map(({ name, shape, offset, length }) => {
+      return { name, shape, data: this.#weights.subarray(offset, offset + length) };
+    });
+    this.#optimizer = new AdamW(this.layout.size, options.settings);
+    // As in peft: A is uniform and B is zero, so the model starts as its base.
+    for (const { name, shape, data } of this.#tensors) {
+      if (name.endsWith('.lora_A.weight'))
+        data.set(data.map(() => (2 * options.random() - 1) / Math.sqrt(shape[1] ?? 1)));
+    }
+  }
+
+  write(flat: Float32Array): void {
+    this.#weights.set(flat);
+  }
+
+  blend(flat: Float32Array, share: number): void {
+    mergeInto(this.#weights, flat, share);
+  }
+
+  /** Adam's moments do not follow merges. */
+  followMerge(): void {}
+
+  read(into: Float32Array): boolean {
+    if (!allFinite(this.#weights)) return false;
+    into.set(this.#weights);
+    return true;
+  }
+
+  step(features: Float32Array, labels: Labels, age: number): number {
+    const { session, settings, decaySteps } = this.#options;
+    const examples = this.#examples(features, labels, 'trained');
+    const { loss, weight, flat, embeddingNorm } = session.gradients(examples, this.#tensors);
+    // Classes may have the weight 0.
+    if (weight === 0) return 0;
+    const rate = rateAt(settings.learningRate(this.validators), decaySteps, age - 1);
+    const gain = this.task.lossName === 'crossEntropy' ? HEAD_GAIN.crossEntropy : HEAD_GAIN.other;
+    const groups = this.layout.slots.map((slot) => ({
+      ...slot,
+      rate: isAdapterTensor(slot) ? rate : (rate * gain) / Math.max(1, embeddingNorm),
+      isDecayed: isAdapterTensor(slot),
+    }));
+    return this.#optimizer.step(this.#weights, flat, weight, groups) ? loss / weight : Number.NaN;
+  }
+
+  logits(features: Float32Array): Float32Array {
+    const outputs = this.#options.session.outputs(this.#examples(features, [], 'evaluated'), this.#tensors);
+    return Float32Array.from(outputs.flatMap((row) => [...row]));
+  }
+
+  dispose(): void {
+    this.#options.session.dispose();
+  }
+
+  #examples(features: Float32Array, labels: ArrayLike<number>, use: 'trained' | 'evaluated'): readonly Example[] {
+    const { columns, exampleOf, network } = this.#options;
+    return Array.from({ length: features.length / columns }, (_, row) => {
+      const example = exampleOf(features.subarray(row * columns, (row + 1) * columns), labels[row] ?? 0);
+      this.tokens[use] += network.tokensOf(example);
+      return example;
+    });
+  }
+}

@@ -1,0 +1,51 @@
+import { shuffle } from '../../../base/index.ts';
+import { isAdapterTensor } from '../../../pretrained/index.ts';
+import { BudgetGuard } from '../../exchange/budget-guard.ts';
+import type { Oversight } from '../oversight.ts';
+import { type EvaluationPlan, TRAINING_COST } from './evaluation-plan.ts';
+import type { LoraModel } from './lora-model.ts';
+
+/** How much a merge may raise the loss per token. A row has many tokens, so this loss is steadier than that of labels. */
+const TOKEN_TOLERANCE = 0.1;
+
+/** Evaluates as little as possible, because a step of a pretrained model takes seconds. */
+export function loraOversight<Example>(model: LoraModel<Example>, plan: EvaluationPlan): Oversight {
+  const { layout, task, tokens } = model;
+  return {
+    referenceRows: plan.referenceRows,
+    validationGap: plan.validationGap,
+    exchange({ reference, sampleOf, evaluator, random, train, validators }) {
+      let judging = 0;
+      const guard = new BudgetGuard({
+        ends: [layout.slots.find((slot) => !isAdapterTensor(slot))?.offset ?? layout.size, layout.size],
+        tolerance: task.lossName === 'tokenCrossEntropy' ? TOKEN_TOLERANCE : task.lossMargin,
+        work: () => ({ training: TRAINING_COST * tokens.trained, judging }),
+        compare(own, merged) {
+          const sample = sampleOf(shuffle(reference.slice(), random).subarray(0, plan.judgedRows));
+          const before = tokens.evaluated;
+          const losses = [evaluator.evaluate(own, sample).loss, evaluator.evaluate(merged, sample).loss] as const;
+          judging += tokens.evaluated - before;
+          return losses;
+        },
+      });
+      const voted = sampleOf(reference.subarray(0, plan.referenceRows));
+      return {
+        guard,
+        trainee: {
+          layout,
+          baselineLoss: task.baselineLoss,
+          referenceLoss: (weights) => evaluator.evaluate(weights, voted).loss,
+          train(weights, age) {
+            const before = weights.slice();
+            model.validators = validators();
+            const result = train(weights, age);
+            guard.trained(before, weights);
+            return result;
+          },
+        },
+        // Otherwise the running average would be evaluated in every round.
+        isDrifting: () => false,
+      };
+    },
+  };
+}

@@ -1,0 +1,149 @@
+import {
+  hasValidationRows,
+  type Lora,
+  type LoraSettings,
+  loraSettingsOf,
+  servingPolicyOf,
+} from '../../../api/index.ts';
+import { seeded, seedOf } from '../../../base/index.ts';
+import { ModelError, splitRows } from '../../../data/index.ts';
+import {
+  type AdapterNetwork,
+  type Checkpoint,
+  costsOf,
+  decoderNetwork,
+  encoderNetwork,
+  loadAdapterSession,
+  openCheckpoint,
+  openDecoder,
+  openEncoder,
+} from '../../../pretrained/index.ts';
+import { generation } from '../../task/generation.ts';
+import type { Task } from '../../task/task.ts';
+import type { ModelInput } from '../../types.ts';
+import { fitTask } from '../fit-task.ts';
+import { closeTables, type EngineOptions, type Prepared, type PretrainedContext } from '../prepared.ts';
+import { type EvaluationPlan, evaluationPlanOf } from './evaluation-plan.ts';
+import { LoraModel } from './lora-model.ts';
+import { loraOversight } from './lora-oversight.ts';
+import { decoderTables, encoderTables, type LoraTables } from './lora-tables.ts';
+import { readTokens } from './token-rows.ts';
+
+/** What differs between encoders and decoders. */
+interface Kind<Example> {
+  readonly tables: LoraTables;
+  readonly dimensions: number;
+  network(): AdapterNetwork<Example>;
+  task(trainingRows: Int32Array): Task;
+  exampleOf(row: Float32Array, label: number, task: Task): Example;
+}
+
+/** Tokenizes the data, and loads the base with a new adapter. @throws DataError, ModelError, PretrainedError */
+export async function prepareLora(options: EngineOptions, lora: Lora, context: PretrainedContext): Promise<Prepared> {
+  const { spec } = options.model;
+  if (spec.data.users !== undefined)
+    throw new ModelError('data.users cannot be used with architecture.pretrained.lora. Remove it.');
+  const checkpoint = await openCheckpoint(context.base.folder);
+  if (spec.task !== 'generation') return prepareEncoder(checkpoint, options, lora, context);
+  if (spec.learning.classWeights !== undefined)
+    throw new ModelError('learning.classWeights cannot be used with task: generation. Remove it.');
+  const model = await openDecoder(checkpoint);
+  return assemble(options, context, {
+    tables: await decoderTables(model, options, context),
+    dimensions: model.hiddenSize,
+    network: () => decoderNetwork(model, lora),
+    task: generation,
+    exampleOf: readTokens,
+  });
+}
+
+async function prepareEncoder(
+  checkpoint: Checkpoint,
+  options: EngineOptions,
+  lora: Lora,
+  context: PretrainedContext,
+): Promise<Prepared> {
+  const { spec } = options.model;
+  const model = await openEncoder(checkpoint);
+  const tables = await encoderTables(model, options, context);
+  const head =
+    spec.task === 'regression'
+      ? ({ units: 1, loss: 'meanSquaredError' } as const)
+      : ({ units: tables.shared.classes, loss: 'crossEntropy' } as const);
+  return assemble(options, context, {
+    tables,
+    dimensions: model.dimensions,
+    network: () => encoderNetwork(model, lora, head),
+    task: (rows) => fitTask(spec, tables.shared, rows, options.targetScaling),
+    exampleOf(row, label, task) {
+      const { offset = 0, factor = 1 } = task.output.scaling ?? {};
+      const input = model.modality === 'text' ? readTokens(row).tokens : row;
+      return { input, target: (label - offset) * factor, weight: task.weight(label) };
+    },
+  });
+}
+
+/** It closes the tables if it fails. */
+async function assemble<Example>(
+  options: EngineOptions,
+  { load }: PretrainedContext,
+  kind: Kind<Example>,
+): Promise<Prepared> {
+  const { tables } = kind;
+  const { rows, columns, classes, schema, notes = [] } = tables.shared;
+  const { spec, uid } = options.model;
+  try {
+    const network = kind.network();
+    const settings = loraSettingsOf(spec);
+    const { work } = costsOf(network.evaluation);
+    const workload = { isGeneration: spec.task === 'generation', rows, meanTokens: tables.meanTokens, work };
+    const plan = evaluationPlanOf(workload, settings, spec.data.split.validationRows);
+    const effective = withSettings(options, settings, plan);
+    const split = splitRows(rows, effective.model.spec.data.split);
+    const task = kind.task(split.train);
+    const compiled = new LoraModel({
+      network,
+      session: await loadAdapterSession(network, tables.longest, load),
+      runtime: load.executor.name,
+      task,
+      columns,
+      exampleOf: (row, label) => kind.exampleOf(row, label, task),
+      settings,
+      decaySteps: spec.learning.optimizer.decaySteps,
+      random: seeded(seedOf(uid)),
+    });
+    const ownNotes = tables.own?.notes;
+    const input: ModelInput = {
+      columns: kind.dimensions,
+      classes,
+      scaling: { factor: 1 },
+      notes: [noteOf(settings, plan), ...notes],
+      ...(schema && { schema }),
+      ...(ownNotes && { ownNotes }),
+      ...(task.output.scaling && { targetScaling: task.output.scaling }),
+    };
+    return { options: effective, tables, split, compiled, input, oversight: loraOversight(compiled, plan) };
+  } catch (error) {
+    closeTables(tables);
+    throw error;
+  }
+}
+
+function withSettings(options: EngineOptions, settings: LoraSettings, plan: EvaluationPlan): EngineOptions {
+  const { spec } = options.model;
+  const { batchSize, localSteps } = settings;
+  const validationRows = hasValidationRows(spec, servingPolicyOf(spec)) ? plan.validationRows : undefined;
+  const data = { ...spec.data, split: { ...spec.data.split, testRows: plan.testRows, validationRows } };
+  const optimizer = { ...spec.learning.optimizer, learningRate: String(settings.learningRate(1)) };
+  const learning = { ...spec.learning, batchSize, localSteps, optimizer };
+  // Token ids and preprocessed pixels are not scaled.
+  return { ...options, scaling: { factor: 1 }, model: { ...options.model, spec: { ...spec, data, learning } } };
+}
+
+function noteOf({ learningRate, batchSize, localSteps, everyAge }: LoraSettings, { testRows }: EvaluationPlan): string {
+  const rate = learningRate(2) === learningRate(1) ? learningRate(1) : `${learningRate(1)} (more in a fleet)`;
+  return (
+    `LoRA has its own defaults. In effect: AdamW, learningRate ${rate}, batchSize ${batchSize}, ` +
+    `localSteps ${localSteps}, everyAge ${everyAge}, testRows ${testRows}.`
+  );
+}

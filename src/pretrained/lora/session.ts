@@ -1,0 +1,123 @@
+import type { NamedTensor } from '../../codec/index.ts';
+import { elementsOf, type Tensor } from '../../graph/index.ts';
+import { adapterFeeds, type LoadModelOptions, loadSession } from '../checkpoint/index.ts';
+import { type Costs, costsOf } from './costs.ts';
+import type { AdapterNetwork } from './networks.ts';
+
+/** A micro-batch has more than one sequence only while its activations fit into this. */
+const MICRO_BATCH_BYTES = 192 * 2 ** 20;
+/** A run costs about as much as this number of tokens, since it reads all weights. More padding than that is not worth it. */
+const RUN_TOKENS = 32;
+/** Weights, gradients, moments, averages and messages: a validator has about this many copies of the parameters. */
+const PARAMETER_COPIES = 16;
+
+export interface Gradients {
+  /** The weighted sum of the losses. */
+  readonly loss: number;
+  /** The sum of their weights. */
+  readonly weight: number;
+  /** The gradients of `loss`, one parameter after another. */
+  readonly flat: Float32Array;
+  /** The mean L1 norm of the embeddings that a head has read; 0 without a head. */
+  readonly embeddingNorm: number;
+}
+
+/** A network that is loaded. It takes any number of examples, runs them in micro-batches, and blocks the thread meanwhile. */
+export interface AdapterSession<Example> {
+  gradients(examples: readonly Example[], parameters: readonly NamedTensor[]): Gradients;
+  outputs(examples: readonly Example[], parameters: readonly NamedTensor[]): readonly Float32Array[];
+  dispose(): void;
+}
+
+/**
+ * Loads a network in float32, if it fits into the memory limit with its activations.
+ * @param longest the number of tokens in the longest example
+ * @throws PretrainedError, VolumeFullError
+ */
+export async function loadAdapterSession<Example>(
+  network: AdapterNetwork<Example>,
+  longest: number,
+  given: LoadModelOptions,
+): Promise<AdapterSession<Example>> {
+  const options = { ...given, quantize: undefined };
+  const { executor } = options;
+  const costs = costsOf(network.evaluation);
+  const size = network.parameters.reduce((sum, { shape }) => sum + elementsOf(shape), 0);
+  const moreBytes =
+    Math.max(MICRO_BATCH_BYTES, costs.activationBytes(1, longest)) +
+    PARAMETER_COPIES * size * Float32Array.BYTES_PER_ELEMENT +
+    // Only onnxruntime shares the weights between the two graphs.
+    (executor.name === 'onnxruntime' ? 0 : executor.weightBytes(network.evaluation, options));
+  const training = await loadSession(network.training, options, moreBytes);
+  const evaluation = await loadSession(network.evaluation, options).catch((error: unknown) => {
+    training.dispose();
+    throw error;
+  });
+  const batchesOf = (examples: readonly Example[]) => microBatches(examples, network.tokensOf, costs);
+  return {
+    gradients(examples, parameters) {
+      const flat = new Float32Array(size);
+      let [loss, weight, norms] = [0, 0, 0];
+      for (const batch of batchesOf(examples)) {
+        const feeds = network.feeds(batch);
+        const results = training.run({ ...feeds, ...adapterFeeds(parameters) });
+        const losses = dataOf(results, 'losses');
+        for (const [at, one] of feeds.weights.data.entries()) {
+          loss += one * (losses[at] as number);
+          weight += one;
+        }
+        for (const x of results.embeddings?.data ?? []) norms += Math.abs(x);
+        let offset = 0;
+        for (const { name } of network.parameters) {
+          const gradient = dataOf(results, name);
+          for (let i = 0; i < gradient.length; i++, offset++)
+            flat[offset] = (flat[offset] as number) + (gradient[i] as number);
+        }
+      }
+      return { loss, weight, flat, embeddingNorm: norms / examples.length };
+    },
+    outputs(examples, parameters) {
+      const outputs = new Map<Example, Float32Array | undefined>();
+      for (const batch of batchesOf(examples)) {
+        const results = evaluation.run({ ...network.feeds(batch), ...adapterFeeds(parameters) });
+        const rows = network.outputsOf(batch, dataOf(results, 'outputs'));
+        for (const [at, example] of batch.entries()) outputs.set(example, rows[at]);
+      }
+      return examples.flatMap((example) => outputs.get(example) ?? []);
+    },
+    dispose() {
+      training.dispose();
+      evaluation.dispose();
+    },
+  };
+}
+
+/** Groups examples of similar length, so that each group needs little padding and bounded memory. */
+export function microBatches<Example>(
+  examples: readonly Example[],
+  tokensOf: (example: Example) => number,
+  { activationBytes }: Pick<Costs, 'activationBytes'>,
+): readonly (readonly Example[])[] {
+  const batches: { readonly longest: number; readonly examples: Example[]; padding: number }[] = [];
+  for (const example of examples.toSorted((a, b) => tokensOf(b) - tokensOf(a))) {
+    const tokens = tokensOf(example);
+    const last = batches.at(-1);
+    if (
+      last === undefined ||
+      last.padding + last.longest - tokens > RUN_TOKENS ||
+      activationBytes(last.examples.length + 1, last.longest) > MICRO_BATCH_BYTES
+    ) {
+      batches.push({ longest: tokens, examples: [example], padding: 0 });
+    } else {
+      last.examples.push(example);
+      last.padding += last.longest - tokens;
+    }
+  }
+  return batches.map((batch) => batch.examples);
+}
+
+function dataOf(results: Readonly<Record<string, Tensor>>, name: string): Float32Array {
+  const tensor = results[name];
+  if (tensor === undefined) throw new TypeError(`the graph has no output ${name}`);
+  return tensor.data;
+}
