@@ -2,6 +2,7 @@ import { BadInputError, DataError } from '../errors.ts';
 import { DEFAULT_DATA_LIMITS } from '../files/limits.ts';
 import { decodeImage } from './decode.ts';
 import { checkedHeader, checkFileSize } from './image-decoder.ts';
+import { releaseJpegDecoder } from './jpeg.ts';
 import type { Picture } from './picture.ts';
 
 const NAME = 'The image';
@@ -26,6 +27,8 @@ export async function decodePhoto(file: Uint8Array): Promise<Photo> {
   } catch (error) {
     if (!(error instanceof DataError)) throw error;
     throw new BadInputError(error.message, { cause: error });
+  } finally {
+    releaseJpegDecoder();
   }
 }
 

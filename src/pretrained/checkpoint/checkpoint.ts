@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
@@ -31,7 +31,7 @@ export interface Checkpoint {
 export async function openCheckpoint(folder: string): Promise<Checkpoint> {
   const text: Checkpoint['text'] = async (path) => {
     const file = join(folder, path);
-    if (!existsSync(file)) return undefined;
+    if (!isFile(file)) return undefined;
     if ((await stat(file)).size > MAX_TEXT_BYTES) throw malformed(`${path} has more than ${MAX_TEXT_BYTES} bytes`);
     return new TextDecoder().decode(await readFile(file));
   };
@@ -41,23 +41,26 @@ export async function openCheckpoint(folder: string): Promise<Checkpoint> {
   };
   const config = await json('config.json', z.looseObject({ model_type: z.string().max(64) }));
   if (config === undefined) throw malformed('The model has no config.json');
-  const shards = existsSync(join(folder, WEIGHTS)) ? undefined : await json(INDEX, index);
+  const shards = isFile(join(folder, WEIGHTS)) ? undefined : await json(INDEX, index);
   const tensors = new Map<string, StoredTensor>();
   for (const path of new Set(shards === undefined ? [WEIGHTS] : Object.values(shards.weight_map))) {
     const file = join(folder, path);
-    if (!existsSync(file)) {
+    if (!isFile(file)) {
       throw new PretrainedError(
         'PretrainedUnsupported',
         `The model has no ${path}, and other formats are not read. Use a revision with safetensors, or save the model with save_pretrained.`,
       );
     }
     for (const { name, dtype, shape, offset } of await readSafetensorsHeader(file)) {
+      if (tensors.has(name)) throw malformed(`Two files have the tensor ${JSON.stringify(name.slice(0, 80))}`);
       const type = FLOAT_TYPES[dtype];
       if (type !== undefined) tensors.set(name, { name, dtype: type, shape, file, offset });
     }
   }
   return { family: config.model_type, tensors, config: (schema) => checked('config.json', config, schema), json, text };
 }
+
+const isFile = (path: string): boolean => existsSync(path) && statSync(path).isFile();
 
 function parse(path: string, content: string): unknown {
   try {

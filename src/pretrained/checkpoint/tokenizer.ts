@@ -40,16 +40,22 @@ export async function loadTokenizer(checkpoint: Checkpoint): Promise<Tokenizer> 
   }
   const config = (await checkpoint.json('tokenizer_config.json', z.looseObject({}))) ?? {};
   const library = (await import('@huggingface/tokenizers')) as unknown as Library;
+  const tokenizer = blamingFile(() => new library.Tokenizer(definition, config));
+  const decoding = { skip_special_tokens: true, clean_up_tokenization_spaces: false };
+  return {
+    config,
+    encode: (text, { addSpecialTokens }) =>
+      blamingFile(() => tokenizer.encode(text, { add_special_tokens: addSpecialTokens }).ids),
+    decode: (ids) => (ids.length === 0 ? '' : tokenizer.decode([...ids], decoding)),
+    idOf: (token) => tokenizer.token_to_id(token),
+    highestId: () => blamingFile(() => [...tokenizer.get_vocab(true).values()].reduce((a, b) => Math.max(a, b), 0)),
+  };
+}
+
+/** The library does not check its definition, so some faults show only when it is used. */
+function blamingFile<T>(use: () => T): T {
   try {
-    const tokenizer = new library.Tokenizer(definition, config);
-    const decoding = { skip_special_tokens: true, clean_up_tokenization_spaces: false };
-    return {
-      config,
-      encode: (text, { addSpecialTokens }) => tokenizer.encode(text, { add_special_tokens: addSpecialTokens }).ids,
-      decode: (ids) => (ids.length === 0 ? '' : tokenizer.decode([...ids], decoding)),
-      idOf: (token) => tokenizer.token_to_id(token),
-      highestId: () => [...tokenizer.get_vocab(true).values()].reduce((a, b) => Math.max(a, b), 0),
-    };
+    return use();
   } catch (error) {
     throw malformed(`tokenizer.json cannot be used (${errorMessage(error).slice(0, 120)})`, error);
   }

@@ -7,8 +7,10 @@ import { poolingFeeds, poolOf } from './pooling.ts';
 import { readSentenceSettings } from './sentence-transformers.ts';
 import { requireSettings } from './settings.ts';
 
-/** Texts are cut before they are tokenized, to bound the time. A token of ordinary text has about 4 characters. */
-const MAX_CHARACTERS_PER_TOKEN = 32;
+/** To bound the time, only the start of a text is tokenized. A longer one is tried if it has too few tokens. */
+const CHARACTERS_PER_TOKEN = [2, 8, 32];
+/** A cut changes the tokens of the last word. WordPiece splits words of up to 100 characters. */
+const CUT_TOKENS = 100;
 /** Softmax turns it into exactly 0. */
 const MASKED = -1e9;
 
@@ -36,8 +38,7 @@ export async function textInput(checkpoint: Checkpoint, network: TextNetwork): P
     isNormalized: settings.isNormalized,
     async prepare(input) {
       if (typeof input !== 'string') throw new BadInputError('This model reads texts, not images. Send a text.');
-      const text = input.slice(0, maxTokens * MAX_CHARACTERS_PER_TOKEN).toWellFormed();
-      const ids = tokenizer.encode(settings.isLowerCase ? text.toLowerCase() : text, { addSpecialTokens: false });
+      const ids = firstTokens(tokenizer, input, maxTokens, settings.isLowerCase);
       const all = Int32Array.from([...before, ...known(ids.slice(0, room)), ...after]);
       if (all.length === 0) throw new BadInputError('The text has no tokens. Send a text that is not empty.');
       return all;
@@ -69,6 +70,17 @@ export async function textInput(checkpoint: Checkpoint, network: TextNetwork): P
       };
     },
   };
+}
+
+/** Tokens of a text, of which the first `count` are as if all of it had been tokenized. */
+function firstTokens(tokenizer: Tokenizer, text: string, count: number, isLowerCase: boolean): readonly number[] {
+  let ids: readonly number[] = [];
+  for (const characters of CHARACTERS_PER_TOKEN) {
+    const start = text.slice(0, characters * count).toWellFormed();
+    ids = tokenizer.encode(isLowerCase ? start.toLowerCase() : start, { addSpecialTokens: false });
+    if (start.length === text.length || ids.length >= count + CUT_TOKENS) break;
+  }
+  return ids;
 }
 
 /** The tokens that a tokenizer puts around every text. */
