@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { IMAGE_FLAGS } from '../process.ts';
+import { IMAGE_ENV, IMAGE_FLAGS } from '../process.ts';
 import { libtorrentPython } from './libtorrent.ts';
 import type { FileConfig } from './messages.ts';
 import { prepareOurs } from './murmuration-peer.ts';
@@ -19,12 +19,13 @@ export interface Engine {
   prepare(addresses: readonly string[], port: number, file: FileConfig): Promise<readonly unknown[]>;
 }
 
-/** Our peers. `BENCH_PROFILE="--cpu-prof --cpu-prof-dir=DIR"` is passed to Node. */
+/** Our peers, with the settings of the image. `BENCH_PROFILE="--cpu-prof --cpu-prof-dir=DIR"` is passed to Node. */
 export function ours(): Engine {
   const flags = [...IMAGE_FLAGS, ...(process.env.BENCH_PROFILE?.split(' ') ?? [])];
+  const variables = Object.entries(IMAGE_ENV).map(([name, value]) => `${name}=${value}`);
   return {
     name: 'ours',
-    command: [process.execPath, ...flags, join(import.meta.dirname, 'peer.ts')],
+    command: ['env', ...variables, process.execPath, ...flags, join(import.meta.dirname, 'peer.ts')],
     prepare: (addresses, port) => prepareOurs(addresses, port),
   };
 }

@@ -16,6 +16,10 @@ const GOALS = {
   slow_peers_cost_pct: {},
   liars_cost_pct: { most: 5 },
   pair_mb_s: { least: 250 },
+  pair_sender_cpu: {},
+  pair_receiver_cpu: {},
+  pair_sender_mb: { most: 64 },
+  pair_receiver_mb: { most: 64 },
   serve_above_idle_mb: { most: 200 },
   serve_loop_p99_ms: { most: 20 },
 } as const satisfies Readonly<Record<string, shared.Goal>>;

@@ -22,7 +22,7 @@ const PARTS = {
   slow16: ['eff_median_slow_16', 'slow_peers_cost_pct'],
   far16: ['eff_median_far_16'],
   liars16: ['liars_cost_pct'],
-  pair: ['pair_mb_s'],
+  pair: ['pair_mb_s', 'pair_sender_cpu', 'pair_receiver_cpu', 'pair_sender_mb', 'pair_receiver_mb'],
   serve: ['serve_above_idle_mb', 'serve_loop_p99_ms'],
 } as const satisfies PartFigures<FigureName>;
 
@@ -54,6 +54,7 @@ Examples:
   npm run bench:swarm -- --json figures.json --rounds 1             everything once
   npm run bench:swarm -- --only eff_median_16 --libtorrent none     ours alone
   npm run bench:swarm -- --only crowd8,pair --rounds 5
+  npm run bench:swarm -- --only pair --mib 512 --chunk-kib 1024 --libtorrent tuned    a pretrained model between two peers
   npm run bench:swarm -- --only crowd16 --peers 4 --mbit 50 --mib 16 --rounds 1    to see that it works`;
 
 const PAIR_MIB = 256;

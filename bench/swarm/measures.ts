@@ -1,6 +1,15 @@
 import { availableParallelism } from 'node:os';
 import { median, quantile } from '../figures.ts';
-import type { SwarmOutcome } from './run-swarm.ts';
+import type { SwarmOutcome, Used } from './run-swarm.ts';
+
+/** What one process used. */
+export interface Side {
+  /** CPU time relative to the size of the file. s/GB */
+  readonly cpuSPerGb: number;
+  readonly maxRssMb: number;
+  /** Increase of its memory during the transfer. MB */
+  readonly aboveIdleMb: number;
+}
 
 /** The results of one run. */
 export interface Measures {
@@ -13,6 +22,9 @@ export interface Measures {
   /** CPU time of all processes, relative to the received files. ms/MB */
   readonly cpuMsPerMb: number;
   readonly maxRssMb: number;
+  readonly seed: Side;
+  /** The first peer after the seed. */
+  readonly receiver: Side;
   /** Largest increase of memory in any process. MB */
   readonly aboveIdleMb: number;
   /** 99th percentile and maximum of the event loop's delay, of the worst peer; null if there is none. ms */
@@ -33,12 +45,19 @@ export function measure(outcome: SwarmOutcome, fullRate: number | undefined): Me
     everyone.reduce((sum, peer) => sum + of(peer), 0);
   const maxRssMb = Math.max(...everyone.map((peer) => peer.maxRssMb));
   const loops = everyone.flatMap(({ loopMs }) => loopMs ?? []);
+  const side = (used: Used): Side => ({
+    cpuSPerGb: used.cpuMs / (bytes / 1e6),
+    maxRssMb: used.maxRssMb,
+    aboveIdleMb: used.maxRssMb - used.idleRssMb,
+  });
   return {
     times: arrived.flatMap(({ ms, part }) => (ms === undefined || part.rate !== fullRate ? [] : [ms])),
     seedEgress: seed.bytesOut / bytes,
     wastedPct: (100 * total(({ wastedBytes }) => wastedBytes)) / delivered,
     cpuMsPerMb: cpuMs / (delivered / 1e6),
     maxRssMb,
+    seed: side(seed),
+    receiver: side(peers[0] ?? seed),
     aboveIdleMb: maxRssMb - median(peers.map(({ idleRssMb }) => idleRssMb)),
     loopMs:
       loops.length === 0

@@ -3,23 +3,27 @@
  * without training and votes.
  */
 
+import { createCipheriv } from 'node:crypto';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { CID } from 'multiformats/cid';
 import { pino } from 'pino';
 import { systemClock } from '../../src/base/index.ts';
-import { seeded } from '../../src/base/random.ts';
 import {
   answerBlock,
   BLOCK_PROTOCOL,
-  type BuiltVersion,
-  buildVersion,
   CHUNKS_PROTOCOL,
   ChunkFetcher,
   ChunkStore,
+  cidOf,
+  DAG_CBOR,
+  decodeManifest,
+  encodeManifest,
   FetchStalledError,
   Holdings,
   MAX_BLOCK_REQUEST_BYTES,
   MAX_CHUNKS_FRAME_BYTES,
+  type Manifest,
   parseBlockCid,
   Swarm,
 } from '../../src/chunks/index.ts';
@@ -154,9 +158,7 @@ export async function startOurs(config: PeerConfig): Promise<Ours> {
     onFetched: () => reporter.reportNow(),
   });
 
-  const built = config.role === 'receiver' ? undefined : build(config.file);
-  if (built !== undefined) await store.putAll([{ cid: built.cid, bytes: built.manifestBlock }, ...built.chunks]);
-  const own = built && { cid: built.cid, manifest: built.manifest };
+  const own = config.role === 'receiver' ? undefined : await build(store, config.file);
   await overlay.start();
   void reporter.run(new AbortController().signal);
 
@@ -193,30 +195,38 @@ export async function startOurs(config: PeerConfig): Promise<Ours> {
   };
 }
 
-/** Creates a version with one large tensor of random weights. */
-function build({ bytes, chunkBytes, seed }: FileConfig): BuiltVersion {
-  const data = new Float32Array(bytes / 4);
-  const random = seeded(seed);
-  for (let at = 0; at < data.length; at += 1) data[at] = random();
-  return buildVersion({
-    model: MODEL,
-    network: NETWORK,
-    age: 1,
-    tensors: [{ name: 'weights', shape: [data.length], data }],
-    chunkBytes,
-  });
+/** Stores a version with one large tensor of random bytes, chunk by chunk, so that the peer never has the file in memory. */
+async function build(
+  store: ChunkStore,
+  { bytes, chunkBytes, seed }: FileConfig,
+): Promise<{ readonly cid: CID; readonly manifest: Manifest }> {
+  const random = createCipheriv('aes-128-ctr', Buffer.alloc(16, seed), Buffer.alloc(16));
+  const zeros = new Uint8Array(chunkBytes);
+  const chunks: CID[] = [];
+  for (let at = 0; at < bytes; at += chunkBytes) {
+    const chunk = random.update(zeros.subarray(0, bytes - at));
+    const cid = cidOf(chunk);
+    await store.putVerified(cid, chunk, { durable: false, cache: false });
+    // Garbage would count as idle memory, and hide what the transfer needs.
+    if (chunk.buffer.byteLength === chunk.byteLength) chunk.buffer.transfer(0);
+    chunks.push(cid);
+  }
+  await store.flush();
+  const tensors = [{ name: 'weights', shape: [bytes / 4], dtype: 'float32', bytes } as const];
+  const block = encodeManifest({ v: 1, model: MODEL, network: NETWORK, age: 1, tensors, chunkBytes, bytes, chunks });
+  return { cid: await store.put(block, DAG_CBOR), manifest: decodeManifest(block) };
 }
 
 /** A store that returns damaged blocks, for malicious peers. */
 function lying(store: ChunkStore): ChunkStore {
   const get: ChunkStore['get'] = async (cid) => {
-    const bytes = (await store.get(cid))?.slice();
+    const bytes = (await store.get(cid))?.map((byte) => byte);
     if (bytes !== undefined) bytes[bytes.length >> 1] = (bytes[bytes.length >> 1] ?? 0) ^ 1;
     return bytes;
   };
   return new Proxy(store, {
     get(target, name) {
-      if (name === 'get') return get;
+      if (name === 'get' || name === 'getInto') return get;
       const value: unknown = Reflect.get(target, name);
       return typeof value === 'function' ? value.bind(target) : value;
     },

@@ -137,8 +137,18 @@ export class Race {
     const rate = (all: readonly Measures[]): number => (mib * 2 ** 20) / 1e6 / (median(all.map(slowestOf)) / 1000);
     const best = bestOf(results, this.#ours, (all) => rate(all));
     const mine = results.get(this.#ours) ?? [];
-    const detail = `${mib} MiB; from the order until all is hashed and on disk; ${median(mine.map(({ cpuMsPerMb }) => cpuMsPerMb)).toFixed(1)} ms CPU/MB`;
-    return [row('pair_mb_s', rate(mine), 'MB/s', detail, best && { name: best.name, value: rate(best.all) })];
+    const detail = `${mib} MiB in chunks of ${chunkKib} KiB; from the order until all is hashed and on disk`;
+    const figure = (name: Row['name'], unit: string, of: (one: Measures) => number, words: string): Row =>
+      row(name, median(mine.map(of)), unit, words, best && { name: best.name, value: median(best.all.map(of)) });
+    const peak = (side: 'seed' | 'receiver'): string =>
+      `above idle; peak RSS ${median(mine.map((one) => one[side].maxRssMb)).toFixed(0)} MB`;
+    return [
+      row('pair_mb_s', rate(mine), 'MB/s', detail, best && { name: best.name, value: rate(best.all) }),
+      figure('pair_sender_cpu', 's/GB', ({ seed }) => seed.cpuSPerGb, 'all threads, user and system'),
+      figure('pair_receiver_cpu', 's/GB', ({ receiver }) => receiver.cpuSPerGb, 'all threads, user and system'),
+      figure('pair_sender_mb', 'MB', ({ seed }) => seed.aboveIdleMb, peak('seed')),
+      figure('pair_receiver_mb', 'MB', ({ receiver }) => receiver.aboveIdleMb, peak('receiver')),
+    ];
   }
 
   /** One fast peer serves slow ones. Measures memory and the delay of the event loop. */

@@ -95,9 +95,11 @@ export class BlockFiles {
     return this.#headroom.free();
   }
 
-  /** The bytes of a block; undefined when there is no file. */
-  read(name: string): Promise<Uint8Array | undefined> {
-    return readIfThere(this.#disk, this.#path(name));
+  /** The bytes of a block; undefined when there is no file. @param into memory that may be used for them, of the block's size */
+  read(name: string, into?: Uint8Array): Promise<Uint8Array | undefined> {
+    const disk = this.#disk;
+    const readFile = (path: string) => (into && disk.readInto?.(path, into)) ?? disk.readFile(path);
+    return readIfThere({ readFile }, this.#path(name));
   }
 
   /** Removes a block, if it exists. */

@@ -15,8 +15,17 @@ export interface ChunkStoreOptions {
   readonly cacheBytes?: number;
   /** Bytes that may be written and not synced to disk yet. Beyond that, writers wait. Default 64 MiB. */
   readonly maxUnsyncedBytes?: number;
+  /** Bytes per second that are hashed on the event loop. Beyond that, a thread is started for it. Default 16 MiB. */
+  readonly inlineHashBytesPerSecond?: number;
   /** Bytes per second that the background check reads. Default: 1 GiB an hour, or everything once a day if that is more. */
   readonly scrubBytesPerSecond?: number;
+}
+
+export interface PutOptions {
+  /** false: do not wait until the block is durable. {@link ChunkStore.flush} or `onLost` tell whether it is. Default true. */
+  readonly durable?: boolean;
+  /** false: the bytes are not kept in memory, and the caller may change them when the call has settled. Default true. */
+  readonly cache?: boolean;
 }
 
 /** Why a block is gone: it was deleted; its bytes did not match its CID; or the disk could not sync it after it was written. */

@@ -3,10 +3,12 @@ import { systemClock } from '../base/index.ts';
 import { errorCode, realDisk, VolumeFullError } from '../disk/index.ts';
 import { BlockCache } from './block-cache.ts';
 import { BlockFiles } from './block-files.ts';
-import { type Codec, cidOf, isBlockCid, matches, parseBlockCid, RAW } from './cid.ts';
+import { Checksums } from './checksum.ts';
+import { type Codec, cidOf, isBlockCid, parseBlockCid, RAW } from './cid.ts';
 import { WrongBytesError } from './errors.ts';
+import { Hasher } from './hasher.ts';
 import { type CheckResult, Scrub, type ScrubCounts, type Verification } from './scrub.ts';
-import type { ChunkStoreEvents, ChunkStoreOptions, Loss } from './store-options.ts';
+import type { ChunkStoreEvents, ChunkStoreOptions, Loss, PutOptions } from './store-options.ts';
 
 export type { ScrubCounts, Verification } from './scrub.ts';
 export type { ChunkStoreEvents, ChunkStoreOptions, Loss } from './store-options.ts';
@@ -15,11 +17,14 @@ export type { ChunkStoreEvents, ChunkStoreOptions, Loss } from './store-options.
 const WRITERS = 16;
 const CACHE_BYTES = 16 * 1024 * 1024;
 const UNSYNCED_BYTES = 64 * 1024 * 1024;
+const INLINE_HASH_BYTES_PER_SECOND = 16 * 1024 * 1024;
 
 interface Entry {
   readonly bytes: number;
   /** Its hash was checked since the store was opened. */
   checked: boolean;
+  /** Of the bytes whose hash was checked, unless they are few. */
+  checksum: string | undefined;
   /** Settles when the file is synced, or could not be. Undefined once it is synced. */
   durable: Promise<void> | undefined;
 }
@@ -28,8 +33,8 @@ interface Entry {
  * Stores blocks on disk, named by their CID.
  *
  * Guarantees
- * - {@link ChunkStore.get} never returns wrong bytes: hashes are checked before a write and after each read from the disk. A corrupt file is
- *   removed, and the block counts as missing.
+ * - {@link ChunkStore.get} never returns wrong bytes: the hash is checked before a write and after the first read from the disk. Later reads
+ *   are compared with those bytes by {@link Checksums}. A corrupt file is removed, and the block counts as missing.
  * - A block can be read as soon as its file was renamed to its CID, and is *durable* (survives a power cut) soon after, when the file was
  *   synced. Files are synced in groups in the background; writers wait when too many bytes are not synced. {@link ChunkStore.put},
  *   {@link ChunkStore.putAll} and {@link ChunkStore.flush} resolve when blocks are durable.
@@ -47,6 +52,8 @@ export class ChunkStore {
   readonly #dir: string;
   readonly #files: BlockFiles;
   readonly #cache: BlockCache;
+  readonly #hasher: Hasher;
+  readonly #checksums = new Checksums();
   /** By the text of the CID. A CID object needs more memory, and may keep the whole message that it came in. */
   readonly #entries = new Map<string, Entry>();
   readonly #writing = new Map<string, Promise<Entry>>();
@@ -69,6 +76,7 @@ export class ChunkStore {
       clock,
     });
     this.#cache = new BlockCache(options.cacheBytes ?? CACHE_BYTES);
+    this.#hasher = new Hasher(clock, options.inlineHashBytesPerSecond ?? INLINE_HASH_BYTES_PER_SECOND);
     this.maxBytes = options.maxBytes ?? Number.POSITIVE_INFINITY;
     this.#scrub = new Scrub({
       clock,
@@ -86,7 +94,7 @@ export class ChunkStore {
   static async open(dir: string, options: ChunkStoreOptions = {}): Promise<ChunkStore> {
     const store = new ChunkStore(dir, options);
     for (const [name, bytes] of await store.#files.load())
-      store.#add(name, { bytes, checked: false, durable: undefined });
+      store.#add(name, { bytes, checked: false, checksum: undefined, durable: undefined });
     store.#verification = store.#scrub.first(await store.#files.loadCursor());
     store.#scrubbing = store.#verification.then(() => store.#scrub.forever());
     return store;
@@ -122,12 +130,10 @@ export class ChunkStore {
 
   /**
    * Store bytes from a peer, if they match their CID. They must not be changed afterwards.
-   * @param options.durable false: do not wait until the block is durable. {@link ChunkStore.flush} or `onLost` tell whether it is. Default true
    * @throws WrongBytesError before a byte is written, VolumeFullError, or the disk's error
    */
-  async putVerified(cid: CID, bytes: Uint8Array, options: { readonly durable?: boolean } = {}): Promise<void> {
-    if (!matches(cid, bytes)) throw new WrongBytesError(cid.toString(), bytes.byteLength);
-    const entry = await this.#write(cid, bytes);
+  async putVerified(cid: CID, bytes: Uint8Array, options: PutOptions = {}): Promise<void> {
+    const entry = await this.#checkAndWrite(cid, bytes, options.cache);
     if (options.durable !== false) await this.#untilDurable([entry]);
   }
 
@@ -139,9 +145,7 @@ export class ChunkStore {
     const worker = async (): Promise<void> => {
       try {
         for (let next = rest.next(); next.done !== true && !failed; next = rest.next()) {
-          const { cid, bytes } = next.value;
-          if (!matches(cid, bytes)) throw new WrongBytesError(cid.toString(), bytes.byteLength);
-          written.push(await this.#write(cid, bytes));
+          written.push(await this.#checkAndWrite(next.value.cid, next.value.bytes));
         }
       } catch (error) {
         failed = true;
@@ -173,6 +177,16 @@ export class ChunkStore {
     const reading = this.#readAndCache(cid, key).finally(() => this.#reading.delete(key));
     this.#reading.set(key, reading);
     return reading;
+  }
+
+  /**
+   * Like {@link ChunkStore.get}, for one of many blocks that are needed once: it makes no garbage and does not fill the cache.
+   * @param memory is used for the bytes if they are read from the disk and fit into it
+   */
+  async getInto(cid: CID, memory: Uint8Array): Promise<Uint8Array | undefined> {
+    const key = cid.toString();
+    const bytes = this.#cache.get(key) ?? (await this.#read(cid, key, { memory }));
+    return bytes instanceof Uint8Array ? bytes : undefined;
   }
 
   /** Whether the block is in the store and its hash was checked since the start. */
@@ -210,6 +224,7 @@ export class ChunkStore {
   /** Stop the background check, wait for running writes and sync everything. */
   async close(): Promise<void> {
     this.#closed.abort();
+    await this.#hasher.close();
     await Promise.allSettled([this.#verification, this.#scrubbing, ...this.#writing.values()]);
     this.#files.syncNow();
     await Promise.allSettled([...this.#entries.values()].flatMap(({ durable }) => durable ?? []));
@@ -230,7 +245,7 @@ export class ChunkStore {
     const cid = parseBlockCid(name);
     if (cid === undefined || (when === 'first' && this.#entries.get(name)?.checked === true)) return 'skipped';
     try {
-      const found = await this.#read(cid, name);
+      const found = await this.#read(cid, name, { mustHash: true });
       return found instanceof Uint8Array ? 'valid' : found === 'corrupt' ? 'corrupt' : 'skipped';
     } catch (error) {
       if (errorCode(error) === undefined) throw error;
@@ -238,7 +253,14 @@ export class ChunkStore {
     }
   }
 
-  async #write(cid: CID, bytes: Uint8Array): Promise<Entry> {
+  async #checkAndWrite(cid: CID, bytes: Uint8Array, cache = true): Promise<Entry> {
+    const answer = this.#hasher.matches(cid, bytes);
+    // Without a thread the write begins in this turn, so that a flush or delete that follows waits for it.
+    if (answer !== true && !(await answer)) throw new WrongBytesError(cid.toString(), bytes.byteLength);
+    return this.#write(cid, bytes, cache);
+  }
+
+  async #write(cid: CID, bytes: Uint8Array, cache = true): Promise<Entry> {
     if (!isBlockCid(cid)) throw new WrongBytesError(cid.toString(), bytes.byteLength);
     const key = cid.toString();
     for (;;) {
@@ -250,7 +272,7 @@ export class ChunkStore {
       if (removing === undefined) break;
       await removing;
     }
-    const written = this.#writeBlock(cid, key, bytes).finally(() => this.#writing.delete(key));
+    const written = this.#writeBlock(cid, key, bytes, cache).finally(() => this.#writing.delete(key));
     this.#writing.set(key, written);
     return written;
   }
@@ -278,7 +300,7 @@ export class ChunkStore {
       });
   }
 
-  async #writeBlock(cid: CID, key: string, bytes: Uint8Array): Promise<Entry> {
+  async #writeBlock(cid: CID, key: string, bytes: Uint8Array, cache: boolean): Promise<Entry> {
     const size = bytes.byteLength;
     this.#checkQuota(size);
     let written: { readonly durable: Promise<void> };
@@ -288,9 +310,9 @@ export class ChunkStore {
     } finally {
       this.#reservedBytes -= size;
     }
-    const entry: Entry = { bytes: size, checked: true, durable: undefined };
+    const entry: Entry = { bytes: size, checked: true, checksum: this.#checksums.of(bytes), durable: undefined };
     this.#add(key, entry);
-    this.#cache.set(key, bytes);
+    if (cache) this.#cache.set(key, bytes);
     entry.durable = written.durable.then(
       () => {
         entry.durable = undefined;
@@ -317,13 +339,22 @@ export class ChunkStore {
     return bytes;
   }
 
-  /** Reads a block from the disk and checks its hash. A corrupt file is removed. */
-  async #read(cid: CID, key: string): Promise<Uint8Array | 'corrupt' | 'gone'> {
+  /** Reads a block from the disk and checks it. A corrupt file is removed. */
+  async #read(
+    cid: CID,
+    key: string,
+    { memory, mustHash = false }: { readonly memory?: Uint8Array; readonly mustHash?: boolean } = {},
+  ): Promise<Uint8Array | 'corrupt' | 'gone'> {
     for (;;) {
       const entry = this.#entries.get(key);
       if (entry === undefined) return 'gone';
-      const bytes = await this.#files.read(key);
-      if (bytes !== undefined && matches(cid, bytes)) {
+      // Until the hash is checked, the whole file has to be read: its size is not known to be right.
+      const fits = entry.checked && memory !== undefined && entry.bytes <= memory.byteLength;
+      const bytes = await this.#files.read(key, fits ? memory.subarray(0, entry.bytes) : undefined);
+      const checksum = bytes && this.#checksums.of(bytes);
+      const isKnown = !mustHash && checksum !== undefined && checksum === entry.checksum;
+      if (bytes !== undefined && (isKnown || (await this.#hasher.matches(cid, bytes)))) {
+        entry.checksum = checksum;
         if (!entry.checked && this.#entries.get(key) === entry) {
           entry.checked = true;
           this.#emit((events) => events.onHave?.(cid));

@@ -1,4 +1,4 @@
-import { closeSync, fsync, open, readFile, rename, writeFile } from 'node:fs';
+import { closeSync, fsync, open, read, readFile, rename, writeFile } from 'node:fs';
 import { mkdir, readdir, stat, statfs, unlink } from 'node:fs/promises';
 import { promisify } from 'node:util';
 
@@ -25,6 +25,8 @@ export interface Disk {
   open(path: string, flags: 'r' | 'w' | 'wx'): Promise<DiskFile>;
   readdir(path: string): Promise<string[]>;
   readFile(path: string): Promise<Uint8Array>;
+  /** Reads the start of a file into memory of the caller, and returns the part that was filled. Optional, since `readFile` does too. */
+  readInto?(path: string, into: Uint8Array): Promise<Uint8Array>;
   rename(from: string, to: string): Promise<void>;
   /** Size of a file in bytes. */
   size(path: string): Promise<number>;
@@ -36,6 +38,7 @@ export interface Disk {
 const openFile = promisify(open);
 const writeTo = promisify(writeFile);
 const sync = promisify(fsync);
+const readSome = promisify(read);
 const readWhole = promisify(readFile);
 
 /** Uses a file descriptor, which costs half the CPU time of a `FileHandle`. This matters for stores with many small files. */
@@ -62,12 +65,28 @@ class RealFile implements DiskFile {
 }
 const CLOSED = -1;
 
+async function readInto(path: string, into: Uint8Array): Promise<Uint8Array> {
+  const descriptor = await openFile(path, 'r');
+  try {
+    let filled = 0;
+    while (filled < into.byteLength) {
+      const { bytesRead } = await readSome(descriptor, into, filled, into.byteLength - filled, filled);
+      if (bytesRead === 0) break;
+      filled += bytesRead;
+    }
+    return into.subarray(0, filled);
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
 /** The real file system. */
 export const realDisk: Disk = {
   mkdir,
   open: async (path, flags) => new RealFile(await openFile(path, flags, 0o600)),
   readdir: (path) => readdir(path),
   readFile: (path) => readWhole(path),
+  readInto,
   rename: promisify(rename),
   size: async (path) => (await stat(path)).size,
   space: async (path) => {

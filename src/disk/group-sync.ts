@@ -96,6 +96,8 @@ export class GroupSync {
     this.#outstanding.add(promise);
     const done = (): void => void this.#outstanding.delete(promise);
     promise.then(done, done);
+    // Writers can use the other half meanwhile.
+    if (2 * this.#bytes > this.#maxBytes || 2 * this.#files > this.#maxFiles) this.syncNow();
     this.#running ??= this.#run();
     return promise;
   }

@@ -71,15 +71,18 @@ export interface ChannelEvents {
   readonly onDrain: (peer: string) => void;
   /** The channel is closed, and frames that were not sent are lost. The next `send` opens a new one. */
   readonly onClosed: (peer: string) => void;
+  /** Memory for a frame that arrives in pieces. All of it is overwritten. Default: new memory. */
+  readonly allocate?: ((length: number) => Uint8Array) | undefined;
 }
 
 /** Sends frames of one protocol to members, over one long-lived direct channel for each. */
 export interface Channels {
   /**
    * Send one frame to a member. A channel is opened if there is none.
+   * @param onWritten the memory of the parts may be used again. Not called if the channel is closed before
    * @returns whether there is room for more; if not, wait for `onDrain` before you send large frames
    */
-  send(peer: string, parts: readonly Uint8Array[]): boolean;
+  send(peer: string, parts: readonly Uint8Array[], onWritten?: () => void): boolean;
   /** Open a channel if there is none. A peer that cannot be dialed does this, so that others can send to it. */
   open(peer: string): void;
   /** Whether a channel to the peer is open. */

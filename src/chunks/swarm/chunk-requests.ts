@@ -5,6 +5,8 @@ import type { RefusalReason } from './messages.ts';
 /** Minimum and maximum depth of the request queue to one peer. */
 const MIN_DEPTH = 3;
 const MAX_DEPTH = 64;
+/** Maximum size of the chunks that are requested from one peer. It may send all of them at once. */
+const MAX_REQUESTED_BYTES = 8 * 1024 * 1024;
 /** A peer has as many open requests as it answers in this time, so that a fast peer never waits for our next request. */
 const DEPTH_MS = 250;
 /** The first chunks are chosen at random, so that peers soon have different chunks to exchange. */
@@ -26,6 +28,9 @@ export interface Unit {
 
 export interface ChunkRequestsOptions {
   readonly units: readonly Unit[];
+  readonly chunkBytes: number;
+  /** Whether more chunks may be requested now. */
+  readonly hasRoom: () => boolean;
   /** Monotonic time in milliseconds. */
   readonly now: () => number;
   /** Uniform in [0, 1). */
@@ -96,9 +101,10 @@ export class ChunkRequests {
   plan(id: string): void {
     const peer = this.#peer(id);
     const now = this.#options.now();
-    if (peer.notBefore > now) return;
+    if (peer.notBefore > now || !this.#options.hasRoom()) return;
+    const depth = Math.min(peer.queueDepth, Math.floor(MAX_REQUESTED_BYTES / this.#options.chunkBytes));
     const at: number[] = [];
-    while (peer.inFlight.size < peer.queueDepth) {
+    while (peer.inFlight.size < depth) {
       const unit = this.#pick(peer);
       if (unit === undefined) break;
       if (peer.inFlight.size === 0) peer.since = now;

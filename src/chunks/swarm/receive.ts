@@ -5,14 +5,15 @@ import { FetchStalledError, WrongBytesError } from '../errors.ts';
 import { chunkLength } from '../manifest.ts';
 import type { FetchOutcome } from '../network.ts';
 import type { ChunkStore } from '../store.ts';
+import type { BufferPool } from './buffer-pool.ts';
 import { ChunkRequests, type Unit } from './chunk-requests.ts';
 import type { Link, Links } from './links.ts';
 import type { BlockFrame, RefusalReason } from './messages.ts';
 import type { Outbox } from './outbox.ts';
 import type { FollowedVersion, Versions } from './versions.ts';
 
-/** While more bytes than this are being written, a chunk is acknowledged only when it is in the store. */
-const MAX_WRITING_BYTES = 16 * 1024 * 1024;
+/** While more bytes than this are being checked and written, no chunks are requested, and they are acknowledged only when stored. */
+const MAX_WRITING_BYTES = 8 * 1024 * 1024;
 /** Maximum number of peers that are contacted because others named them as holders. */
 const MAX_HINTED = 16;
 
@@ -34,6 +35,7 @@ export interface Downloaded {
 
 export interface ReceiverOptions {
   readonly store: Pick<ChunkStore, 'putVerified'>;
+  readonly buffers: BufferPool;
   readonly clock: Clock;
   /** Uniform in [0, 1). */
   readonly random: () => number;
@@ -77,6 +79,10 @@ export class Receiver {
     return this.#downloads.size > 0;
   }
 
+  get #isBehind(): boolean {
+    return this.#writingBytes > MAX_WRITING_BYTES;
+  }
+
   isDownloading(key: string): boolean {
     return this.#downloads.has(key);
   }
@@ -87,6 +93,8 @@ export class Receiver {
     const { key, n } = version;
     const requests = new ChunkRequests({
       units,
+      chunkBytes: version.manifest.chunkBytes,
+      hasRoom: () => !this.#isBehind,
       now: () => clock.monotonic(),
       random,
       has: (peer, index) => links.get(peer)?.versionOf(key)?.map.has(index) === true,
@@ -158,7 +166,7 @@ export class Receiver {
     link.lateChunks += this.#downloads.get(key)?.requests.left(link.peer) ?? 0;
   }
 
-  /** Ask other peers for what was requested from a peer that is gone. */
+  /** Ask other peers for what was requested from a peer that is gone, or could not be requested before. */
   requestAgain(): void {
     for (const download of this.#downloads.values()) this.#request(download);
   }
@@ -189,6 +197,7 @@ export class Receiver {
     if (download === undefined || taken.is !== 'wanted') {
       if (download !== undefined) download.duplicateBytes += bytes.byteLength;
       this.traffic.duplicateBytes += bytes.byteLength;
+      this.#options.buffers.giveBack(bytes);
       acknowledge();
       return;
     }
@@ -196,7 +205,7 @@ export class Receiver {
       this.#wrong(link, download, index, bytes.byteLength, `chunk ${index} has ${bytes.byteLength} bytes`);
       return;
     }
-    const isDiskBehind = this.#writingBytes > MAX_WRITING_BYTES;
+    const isDiskBehind = this.#isBehind;
     if (!isDiskBehind) acknowledge();
     void this.#store(link, download, index, taken.cid, bytes).then(() => {
       if (isDiskBehind) acknowledge();
@@ -205,15 +214,19 @@ export class Receiver {
   }
 
   async #store(link: Link, download: Download, index: number, cid: CID, bytes: Uint8Array): Promise<void> {
+    const { store, buffers } = this.#options;
     this.#writingBytes += bytes.byteLength;
     try {
-      await this.#options.store.putVerified(cid, bytes, { durable: false });
+      await store.putVerified(cid, bytes, { durable: false, cache: !buffers.owns(bytes) });
     } catch (error) {
       if (error instanceof WrongBytesError) this.#wrong(link, download, index, bytes.byteLength, error.message);
       else download.end(error); // the disk is full or broken, and no other peer can help
       return;
     } finally {
+      const wasBehind = this.#isBehind;
       this.#writingBytes -= bytes.byteLength;
+      buffers.giveBack(bytes);
+      if (wasBehind && !this.#isBehind) this.requestAgain();
     }
     this.#options.onOutcome(link.peer, 'ok');
     for (const place of download.requests.stored(index)) download.onChunk?.(place, cid);

@@ -2,6 +2,7 @@ import type { CID } from 'multiformats/cid';
 import type { Clock } from '../../base/index.ts';
 import { chunkLength } from '../manifest.ts';
 import type { ChunkStore } from '../store.ts';
+import type { BufferPool } from './buffer-pool.ts';
 import type { Link, Links, PeerVersion } from './links.ts';
 import { encodeBlock, MAX_HOLDERS, type RefusalReason } from './messages.ts';
 import type { Outbox } from './outbox.ts';
@@ -10,15 +11,18 @@ import type { FollowedVersion, Versions } from './versions.ts';
 
 /** A peer that acknowledges nothing for this long is disconnected. A chunk of 1 MiB takes less at 0.3 Mbit/s. */
 const ACK_TIMEOUT_MS = 30_000;
+/** No further chunk is read from the disk while this many bytes are. A channel that becomes full meanwhile still has to take them. */
+const MAX_READING_BYTES = 2 * 1024 * 1024;
 
 export interface SenderOptions {
-  readonly store: Pick<ChunkStore, 'get'>;
+  readonly store: Pick<ChunkStore, 'getInto'>;
+  readonly buffers: BufferPool;
   readonly clock: Clock;
   readonly links: Links;
   readonly versions: Pick<Versions, 'get'>;
   readonly outbox: Pick<Outbox, 'enqueue'>;
   /** Sends a frame. @returns whether there is room for more */
-  readonly send: (peer: string, frame: readonly Uint8Array[]) => boolean;
+  readonly send: (peer: string, frame: readonly Uint8Array[], onWritten: () => void) => boolean;
   /** A peer's share of our uplink against others', above 0. */
   readonly weight: (peer: string) => number;
   /** Whether a peer may have a chunk. */
@@ -32,6 +36,7 @@ export class Sender {
   /** How often each chunk of a version was sent. */
   readonly #timesSent = new WeakMap<FollowedVersion, Uint16Array>();
   #sentBytes = 0;
+  #readingBytes = 0;
   #isSending = false;
 
   constructor(options: SenderOptions) {
@@ -106,6 +111,7 @@ export class Sender {
 
   #next(): { readonly peer: string; readonly wanted: Wanted } | undefined {
     const { versions } = this.#options;
+    if (this.#readingBytes >= MAX_READING_BYTES) return undefined;
     return this.#queue.next(
       ({ version: key, index }) => {
         const version = versions.get(key);
@@ -119,21 +125,26 @@ export class Sender {
   }
 
   async #sendChunk(peer: string, { n, index, version: key }: Wanted): Promise<void> {
-    const { store, links, versions, send } = this.#options;
+    const { store, buffers, links, versions, send } = this.#options;
     const version = versions.get(key);
     if (version !== undefined) this.#count(version, index);
     const cid = version?.manifest.chunks[index];
-    const bytes = cid && (await store.get(cid).catch(() => undefined));
+    const memory = buffers.take(version === undefined ? 0 : chunkLength(version.manifest, index));
+    this.#readingBytes += memory.byteLength;
+    const bytes = cid && (await store.getInto(cid, memory).catch(() => undefined));
+    this.#readingBytes -= memory.byteLength;
     const link = links.get(peer);
     const theirs = link?.find(n);
     if (link === undefined || theirs === undefined || bytes === undefined) {
+      buffers.giveBack(memory);
       this.#queue.done(peer, n, index, false);
       if (link !== undefined && theirs !== undefined) this.#refuse(link, theirs, index, 'not-here');
       this.send();
       return;
     }
     this.#sentBytes += bytes.byteLength;
-    if (!send(peer, encodeBlock({ n, index, bytes }))) this.#queue.setFull(peer, true);
+    if (!send(peer, encodeBlock({ n, index, bytes }), () => buffers.giveBack(memory))) this.#queue.setFull(peer, true);
+    this.send();
   }
 
   #count(version: FollowedVersion, index: number): void {

@@ -5,6 +5,7 @@ import { BufferMap } from '../buffer-map.ts';
 import type { Holding, Holdings } from '../holdings.ts';
 import type { FetchOutcome, Misbehaviour } from '../network.ts';
 import type { ChunkStore } from '../store.ts';
+import { BufferPool } from './buffer-pool.ts';
 import { type Link, Links, type PeerVersion } from './links.ts';
 import { decodeFrame, type Message } from './messages.ts';
 import { Outbox } from './outbox.ts';
@@ -16,8 +17,11 @@ export type { Downloaded, DownloadRequest } from './receive.ts';
 
 /** Sends frames to peers over long-lived connections. The overlay's channels fit. */
 export interface SwarmChannels {
-  /** @returns whether there is room for more; if not, `onDrain` is called when there is */
-  send(peer: string, parts: readonly Uint8Array[]): boolean;
+  /**
+   * @param onWritten may be called when the parts are no longer needed
+   * @returns whether there is room for more; if not, `onDrain` is called when there is
+   */
+  send(peer: string, parts: readonly Uint8Array[], onWritten?: () => void): boolean;
   close(peer: string, reason: Error): void;
 }
 
@@ -27,6 +31,8 @@ export interface SwarmEvents {
   readonly onFrame: (peer: string, frame: Uint8Array) => void;
   readonly onDrain: (peer: string) => void;
   readonly onClosed: (peer: string) => void;
+  /** Memory for a frame. The swarm uses it again when it has handled the frame. */
+  readonly allocate: (length: number) => Uint8Array;
 }
 
 export interface SwarmOptions {
@@ -68,7 +74,8 @@ const SLOW_TICKS = 5;
  * break the protocol, and time; {@link Versions} tells peers what we hold, {@link Receiver} downloads, {@link Sender} uploads.
  *
  * Guarantees: a chunk is in the store, announced and served only after its bytes were checked against its CID. A peer that sends
- * wrong or malformed bytes is reported, disconnected and avoided for five minutes.
+ * wrong or malformed bytes is reported, disconnected and avoided for five minutes. The memory for chunks has a limit for each
+ * peer, whatever the size of the version and the speed of disks and links (test/unit/chunks/swarm/memory.test.ts).
  *
  * Assumes: the channels connect to members of the network only.
  */
@@ -80,6 +87,7 @@ export class Swarm {
   readonly #receiver: Receiver;
   readonly #sender: Sender;
   readonly #outbox: Outbox;
+  readonly #buffers = new BufferPool();
   readonly #unlisten: () => void;
   readonly #stop = new AbortController();
   #isTicking = false;
@@ -96,8 +104,9 @@ export class Swarm {
         this.#send();
       },
       onClosed: (peer) => this.#onClosed(peer),
+      allocate: (length) => this.#buffers.take(length),
     });
-    const send = (peer: string, frame: readonly Uint8Array[]): boolean => this.#channels.send(peer, frame);
+    const send: SwarmChannels['send'] = (peer, frame, onWritten) => this.#channels.send(peer, frame, onWritten);
     const links = new Links(clock, random);
     const outbox = new Outbox({
       isConnected: (peer) => links.get(peer) !== undefined && !this.#stop.signal.aborted,
@@ -105,7 +114,7 @@ export class Swarm {
     });
     const versions = new Versions({ links, outbox, clock, random });
     const onWrongBytes = (peer: string, detail: string): void => this.report(peer, 'wrong-bytes', detail);
-    const shared = { store, clock, links, outbox, versions };
+    const shared = { store, clock, links, outbox, versions, buffers: this.#buffers };
     this.#receiver = new Receiver({ ...shared, random, onOutcome, onWrongBytes, timeoutMs, stallMs });
     this.#sender = new Sender({ ...shared, send, weight, allowed });
     this.#links = links;
@@ -199,6 +208,7 @@ export class Swarm {
         this.#isTicking = false;
         this.#ticks += 1;
         if (this.#doWhatIsDue()) this.#tick();
+        else this.#buffers.clear();
       },
       () => undefined,
     );

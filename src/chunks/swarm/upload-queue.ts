@@ -3,6 +3,8 @@
  * earlier than necessary.
  */
 const MIN_WINDOW_BYTES = 768 * 1024;
+/** The window holds at least this many chunks. With one, the uplink would be idle until it is acknowledged. */
+const MIN_WINDOW_CHUNKS = 2;
 const MAX_WINDOW_BYTES = 8 * 1024 * 1024;
 /** The window is as large as what was acknowledged in this time. */
 const WINDOW_MS = 200;
@@ -40,7 +42,10 @@ export class UploadQueue {
   /** Bytes that were acknowledged since `#ackedSince`. */
   #ackedBytes = 0;
   #ackedSince: number;
-  #window = MIN_WINDOW_BYTES;
+  /** Bytes that were acknowledged in the last full period of {@link WINDOW_MS}. */
+  #recentBytes = 0;
+  /** Size of the chunk that was sent last. */
+  #chunkBytes = 0;
   /** Initial `served` of a new peer: that of the peer that was sent the last chunk. */
   #floor = 0;
 
@@ -52,6 +57,11 @@ export class UploadQueue {
     this.#now = now;
     this.#weight = weight;
     this.#ackedSince = now();
+  }
+
+  get #window(): number {
+    const least = Math.max(MIN_WINDOW_BYTES, MIN_WINDOW_CHUNKS * this.#chunkBytes);
+    return Math.min(MAX_WINDOW_BYTES, Math.max(least, this.#recentBytes, this.#ackedBytes));
   }
 
   /** Whether no request waits, and less than half of the window is in flight. */
@@ -107,6 +117,7 @@ export class UploadQueue {
     if (wanted === undefined) return undefined;
     const size = bytes(wanted);
     requester.sent.set(keyOf(wanted), { bytes: size, at: this.#now() });
+    this.#chunkBytes = size;
     requester.sentBytes += size;
     this.#sentBytes += size;
     this.#floor = requester.served;
@@ -161,8 +172,7 @@ export class UploadQueue {
     this.#ackedBytes += bytes;
     const ms = this.#now() - this.#ackedSince;
     if (ms < WINDOW_MS) return;
-    const recent = (this.#ackedBytes * WINDOW_MS) / ms;
-    this.#window = Math.min(MAX_WINDOW_BYTES, Math.max(MIN_WINDOW_BYTES, recent));
+    this.#recentBytes = (this.#ackedBytes * WINDOW_MS) / ms;
     this.#ackedBytes = 0;
     this.#ackedSince = this.#now();
   }

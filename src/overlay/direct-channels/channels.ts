@@ -3,8 +3,9 @@ import type { Logger } from 'pino';
 import { shortErrorMessage, toError } from '../../base/index.ts';
 import { plain } from '../../codec/index.ts';
 import { requestDeadline } from '../requests/deadline.ts';
-import { FrameReader, FrameTooLargeError, lengthPrefix } from '../requests/frame-reader.ts';
 import type { ChannelEvents, ChannelOptions, Channels, Interaction } from '../types.ts';
+import { FrameWriter, lengthOf, type Outgoing } from './frame-writer.ts';
+import { Incoming } from './incoming.ts';
 
 export interface ChannelsOptions {
   readonly protocol: string;
@@ -22,8 +23,6 @@ const second = 1000;
 const OPEN_TIMEOUT_MS = 15 * second;
 /** Maximum number of sockets to one peer: one that it opened, one that we opened, and one more while a lost socket is replaced. */
 const MAX_SOCKETS_PER_PEER = 3;
-/** The parts of a smaller frame are copied into one buffer, which costs less than several writes. */
-const SMALL_FRAME_BYTES = 64 * 1024;
 
 /** The direct channels of one protocol, one for each peer. */
 export class ChannelSet implements Channels {
@@ -34,8 +33,8 @@ export class ChannelSet implements Channels {
     this.#options = options;
   }
 
-  send(peer: string, parts: readonly Uint8Array[]): boolean {
-    return this.#channel(peer).send(parts);
+  send(peer: string, parts: readonly Uint8Array[], onWritten?: () => void): boolean {
+    return this.#channel(peer).send({ parts, onWritten });
   }
 
   open(peer: string): void {
@@ -72,9 +71,14 @@ export class ChannelSet implements Channels {
   }
 }
 
+interface Outlet {
+  readonly socket: TLSSocket;
+  readonly writer: FrameWriter;
+}
+
 /** Frames that wait for a socket. */
 interface Waiting {
-  readonly frames: (readonly Uint8Array[])[];
+  readonly frames: Outgoing[];
   bytes: number;
 }
 
@@ -86,9 +90,11 @@ class Channel {
   readonly #peer: string;
   readonly #options: ChannelsOptions;
   readonly #ended: () => void;
-  readonly #sockets: TLSSocket[] = [];
+  readonly #sockets: Outlet[] = [];
   /** Frames that wait for a socket; undefined when no socket is being opened. */
   #waiting: Waiting | undefined;
+  /** `send` has returned false, so `onDrain` is due. */
+  #isFull = false;
   #isClosed = false;
 
   constructor(peer: string, options: ChannelsOptions, ended: () => void) {
@@ -101,13 +107,13 @@ class Channel {
     return this.#sockets.length > 0;
   }
 
-  send(parts: readonly Uint8Array[]): boolean {
-    const socket = this.#sockets.find(({ writable }) => writable);
-    if (socket !== undefined) return this.#write(socket, parts);
+  send(frame: Outgoing): boolean {
+    const outlet = this.#sockets.find(({ socket }) => socket.writable);
+    if (outlet !== undefined) return this.#write(outlet, frame);
     if (this.#sockets.length > 0) return false; // the socket is closing, and `onClosed` is called soon
     const waiting = this.#opening();
-    waiting.frames.push(parts);
-    waiting.bytes += lengthOf(parts);
+    waiting.frames.push(frame);
+    waiting.bytes += lengthOf(frame.parts);
     return waiting.bytes < this.#options.options.maxBufferedBytes;
   }
 
@@ -124,7 +130,8 @@ class Channel {
       socket.destroy();
       return;
     }
-    this.#sockets.push(socket);
+    const outlet: Outlet = { socket, writer: new FrameWriter(socket, () => this.#onProgress(outlet)) };
+    this.#sockets.push(outlet);
     const fail = (error: Error, event: Interaction): void => {
       log.debug({ peer: this.#peer, reason: error.message }, 'closing a channel because of an error');
       this.#options.onInteraction(this.#peer, event);
@@ -134,16 +141,13 @@ class Channel {
       events.onFrame(this.#peer, frame);
       return !this.#isClosed;
     };
-    const incoming = new Incoming(socket, options, onFrame, fail);
+    const incoming = new Incoming(socket, { ...options, allocate: events.allocate }, onFrame, fail);
     socket.on('close', () => {
       incoming.release();
       this.close(new Error('the peer closed a socket'));
     });
-    socket.on('drain', () => {
-      if (!this.#isClosed) events.onDrain(this.#peer);
-    });
     socket.on('data', (piece) => incoming.take(plain(piece)));
-    this.#flush(socket);
+    this.#flush(outlet);
   }
 
   close(reason: Error): void {
@@ -154,34 +158,40 @@ class Channel {
       { peer: this.#peer, protocol: this.#options.protocol, reason: reason.message },
       'channel closed',
     );
-    for (const socket of this.#sockets) socket.destroy();
+    for (const { socket } of this.#sockets) socket.destroy();
     this.#ended();
   }
 
-  #write(socket: TLSSocket, parts: readonly Uint8Array[]): boolean {
-    // A socket emits `drain` only after more than its high-water mark was buffered.
-    const maxBytes = Math.max(this.#options.options.maxBufferedBytes, socket.writableHighWaterMark);
-    const length = lengthOf(parts);
-    if (socket.writableLength + length > 4 * maxBytes) {
+  #write(outlet: Outlet, frame: Outgoing): boolean {
+    const { writer } = outlet;
+    const maxBytes = this.#maxBytes(outlet);
+    if (writer.bufferedBytes + lengthOf(frame.parts) > 4 * maxBytes) {
       this.close(new Error('the peer reads too slowly'));
       return false;
     }
-    const frame = [lengthPrefix(length), ...parts];
-    if (length < SMALL_FRAME_BYTES) socket.write(Buffer.concat(frame));
-    else {
-      socket.cork();
-      for (const part of frame) socket.write(part);
-      socket.uncork();
-    }
-    return socket.writableLength < maxBytes;
+    writer.write(frame);
+    const hasRoom = writer.bufferedBytes < maxBytes;
+    this.#isFull ||= !hasRoom;
+    return hasRoom;
   }
 
-  #flush(socket: TLSSocket): void {
+  #maxBytes({ socket }: Outlet): number {
+    return Math.max(this.#options.options.maxBufferedBytes, socket.writableHighWaterMark);
+  }
+
+  /** Reports room when half of the buffer is left, so that the next frames are ready before the socket is idle. */
+  #onProgress(outlet: Outlet): void {
+    if (!this.#isFull || this.#isClosed || outlet.writer.bufferedBytes > this.#maxBytes(outlet) / 2) return;
+    this.#isFull = false;
+    this.#options.events.onDrain(this.#peer);
+  }
+
+  #flush(outlet: Outlet): void {
     const waiting = this.#waiting;
     if (waiting === undefined) return;
     this.#waiting = undefined;
     let hasRoom = true;
-    for (const parts of waiting.frames) if (!this.#isClosed) hasRoom = this.#write(socket, parts);
+    for (const frame of waiting.frames) if (!this.#isClosed) hasRoom = this.#write(outlet, frame);
     if (hasRoom && !this.#isClosed) this.#options.events.onDrain(this.#peer);
   }
 
@@ -204,100 +214,5 @@ class Channel {
     } finally {
       limit.done();
     }
-  }
-}
-
-const lengthOf = (parts: readonly Uint8Array[]): number => parts.reduce((sum, { byteLength }) => sum + byteLength, 0);
-
-/** Reads the frames of one socket, with limits on their size, time and number. */
-class Incoming {
-  readonly #reader: FrameReader;
-  readonly #rate: FrameRateLimit;
-  readonly #frameTimeoutMs: number;
-  readonly #onFrame: (frame: Uint8Array) => boolean;
-  readonly #fail: (error: Error, event: Interaction) => void;
-  /** Runs while a frame has only partly arrived. */
-  #frameTimer: NodeJS.Timeout | undefined;
-
-  /** @param onFrame returns whether to read more frames */
-  constructor(
-    socket: TLSSocket,
-    options: ChannelOptions,
-    onFrame: (frame: Uint8Array) => boolean,
-    fail: (error: Error, event: Interaction) => void,
-  ) {
-    this.#reader = new FrameReader(options.maxFrameBytes);
-    this.#rate = new FrameRateLimit(socket, options.maxFramesPerSecond);
-    this.#frameTimeoutMs = options.frameTimeoutMs;
-    this.#onFrame = onFrame;
-    this.#fail = fail;
-  }
-
-  take(piece: Uint8Array): void {
-    try {
-      let frames = 0;
-      for (const frame of this.#reader.read(piece)) {
-        frames += 1;
-        if (!this.#onFrame(frame)) return;
-      }
-      const isPaused = this.#rate.record(frames);
-      if (frames > 0 || isPaused) this.#clearFrameTimer();
-      if (this.#reader.hasPartialFrame && !isPaused)
-        this.#frameTimer ??= setTimeout(() => this.#onFrameTimeout(), this.#frameTimeoutMs);
-    } catch (error) {
-      this.#fail(toError(error), error instanceof FrameTooLargeError ? 'oversize' : 'malformed');
-    }
-  }
-
-  release(): void {
-    clearTimeout(this.#frameTimer);
-    this.#rate.release();
-  }
-
-  #clearFrameTimer(): void {
-    clearTimeout(this.#frameTimer);
-    this.#frameTimer = undefined;
-  }
-
-  #onFrameTimeout(): void {
-    this.#fail(new Error(`a frame did not arrive within ${this.#frameTimeoutMs} ms`), 'timeout');
-  }
-}
-
-/** Stops reading a socket for the rest of a second in which too many frames arrived. Small frames would cost more CPU than their size suggests. */
-class FrameRateLimit {
-  readonly #socket: TLSSocket;
-  readonly #maxFrames: number;
-  /** Frames since `#since`, which is at most a second ago. */
-  #count = 0;
-  #since = Number.NEGATIVE_INFINITY;
-  /** Runs while the socket is paused. */
-  #timer: NodeJS.Timeout | undefined;
-
-  constructor(socket: TLSSocket, maxFrames: number) {
-    this.#socket = socket;
-    this.#maxFrames = maxFrames;
-  }
-
-  /** @returns whether the socket is paused now */
-  record(frames: number): boolean {
-    const now = performance.now();
-    if (now - this.#since >= second) [this.#since, this.#count] = [now, 0];
-    this.#count += frames;
-    if (this.#count > this.#maxFrames && this.#timer === undefined) {
-      this.#socket.pause();
-      this.#timer = setTimeout(() => this.#resume(), this.#since + second - now);
-    }
-    return this.#socket.isPaused();
-  }
-
-  release(): void {
-    clearTimeout(this.#timer);
-  }
-
-  #resume(): void {
-    this.#timer = undefined;
-    this.#since = Number.NEGATIVE_INFINITY;
-    this.#socket.resume();
   }
 }

@@ -21,6 +21,7 @@ export function lengthPrefix(length: number): Uint8Array {
 /** Splits received data into frames: an unsigned varint length, then the body. The length is checked before any of the body is kept. */
 export class FrameReader {
   readonly #maxBytes: number;
+  readonly #allocate: (length: number) => Uint8Array;
   /** The length that is being read: its value so far, and its number of bytes. It may be split between two reads. */
   #length = 0;
   #lengthBytes = 0;
@@ -28,8 +29,12 @@ export class FrameReader {
   #body: Uint8Array | undefined;
   #filled = 0;
 
-  /** @param maxBytes limit for the body of a frame */
-  constructor(maxBytes: number) {
+  /**
+   * @param maxBytes limit for the body of a frame
+   * @param allocate memory for a frame that arrives in pieces. By default not from the pool of small Buffers, because it may be kept for long
+   */
+  constructor(maxBytes: number, allocate: (length: number) => Uint8Array = Buffer.allocUnsafeSlow) {
+    this.#allocate = allocate;
     this.#maxBytes = maxBytes;
   }
 
@@ -56,8 +61,7 @@ export class FrameReader {
           at += length;
           continue;
         }
-        // Not from the pool of small Buffers, because the frame may be kept for long.
-        this.#body = Buffer.allocUnsafeSlow(length);
+        this.#body = this.#allocate(length);
         this.#filled = 0;
       }
       const some = piece.subarray(at, at + this.#body.byteLength - this.#filled);

@@ -129,6 +129,7 @@ export class SimNet {
   async peer(name: string, { rate = 2_500, tamper, maxBytes, ...options }: SimPeerOptions = {}): Promise<SimPeer> {
     const store = await ChunkStore.open(`/${name}`, {
       fs: memoryDisk(),
+      inlineHashBytesPerSecond: Number.POSITIVE_INFINITY, // virtual time does not wait for a thread
       ...(maxBytes === undefined ? {} : { maxBytes }),
     });
     const holdings = new Holdings(store);

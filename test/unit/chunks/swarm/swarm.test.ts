@@ -259,7 +259,7 @@ describe('a swarm', () => {
     const first = await holder(net, 'first', built, { rate: 10 });
     const get = first.store.get.bind(first.store);
     // A chunk that is being read when the version is shut goes out after the word of it.
-    const reading = vi.spyOn(first.store, 'get').mockImplementation(async (cid) => {
+    const reading = vi.spyOn(first.store, 'getInto').mockImplementation(async (cid) => {
       if (reading.mock.calls.length === 5) first.holdings.unfollow(built.cid);
       await net.time.sleep(50);
       return get(cid);

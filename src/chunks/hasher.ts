@@ -1,0 +1,113 @@
+import { Worker } from 'node:worker_threads';
+import type { CID } from 'multiformats/cid';
+import type { Clock } from '../base/index.ts';
+import { isBlockCid, matches } from './cid.ts';
+import { MAX_CHUNK_BYTES } from './manifest.ts';
+
+/** A smaller block is hashed in less time than it takes to ask a thread. */
+const MIN_BYTES = 64 * 1024;
+/** Blocks that the thread has at a time, so that it does not wait for the event loop. */
+const SLOTS = 4;
+/** The thread takes about 10 MB of memory, so it ends when it had no work for this long. */
+const IDLE_MS = 2000;
+
+const THREAD = `
+const { parentPort } = process.getBuiltinModule('node:worker_threads');
+const { hash } = process.getBuiltinModule('node:crypto');
+parentPort.on('message', (bytes) => parentPort.postMessage(hash('sha256', bytes, 'hex')));`;
+
+interface Job {
+  readonly cid: CID;
+  readonly bytes: Uint8Array;
+  readonly resolve: (isMatch: boolean) => void;
+}
+
+/**
+ * Checks blocks against their CIDs. Up to a rate it does so at once. Above it a thread is started, since hashing takes longer than everything
+ * else in a transfer. (WebCrypto needs a third more CPU time, and shares its threads with slow calls of fsync.)
+ */
+export class Hasher {
+  readonly #clock: Pick<Clock, 'monotonic' | 'after'>;
+  readonly #inlineBytesPerSecond: number;
+  readonly #waiting: Job[] = [];
+  /** In the order in which the thread answers. */
+  readonly #running: { readonly job: Job; readonly slot: Uint8Array }[] = [];
+  /** Shared memory, into which blocks are copied for the thread. */
+  readonly #slots: Uint8Array[] = [];
+  #thread: Worker | undefined;
+  #mayStart = true;
+  #cancelIdle: (() => void) | undefined;
+  /** Bytes that were hashed on the event loop since `#since`, which is at most a second ago. */
+  #inlineBytes = 0;
+  #since = Number.NEGATIVE_INFINITY;
+
+  constructor(clock: Pick<Clock, 'monotonic' | 'after'>, inlineBytesPerSecond: number) {
+    this.#clock = clock;
+    this.#inlineBytesPerSecond = inlineBytesPerSecond;
+  }
+
+  /** Whether bytes hash to the CID. They must not be changed until the answer is there. */
+  matches(cid: CID, bytes: Uint8Array): boolean | Promise<boolean> {
+    const fits = bytes.byteLength >= MIN_BYTES && bytes.byteLength <= MAX_CHUNK_BYTES && isBlockCid(cid);
+    const thread = fits ? (this.#thread ?? this.#startIfBusy(bytes.byteLength)) : undefined;
+    if (thread === undefined) return matches(cid, bytes);
+    return new Promise((resolve) => {
+      this.#waiting.push({ cid, bytes, resolve });
+      this.#feed(thread);
+    });
+  }
+
+  /** Answers all open checks and ends the thread. Later checks are done at once. */
+  async close(): Promise<void> {
+    this.#mayStart = false;
+    await this.#end();
+  }
+
+  #startIfBusy(bytes: number): Worker | undefined {
+    const now = this.#clock.monotonic();
+    if (now - this.#since >= 1000) [this.#since, this.#inlineBytes] = [now, 0];
+    this.#inlineBytes += bytes;
+    if (!this.#mayStart || this.#inlineBytes <= this.#inlineBytesPerSecond) return undefined;
+    // If the system has no thread to give, hashing is slower but still works.
+    try {
+      const thread = new Worker(THREAD, { eval: true, execArgv: [] });
+      thread.on('message', (digest: string) => this.#onDigest(thread, digest));
+      thread.on('error', () => void this.close());
+      this.#thread = thread;
+    } catch {
+      this.#mayStart = false;
+    }
+    return this.#thread;
+  }
+
+  #feed(thread: Worker): void {
+    while (this.#running.length < SLOTS) {
+      const job = this.#waiting.shift();
+      if (job === undefined) break;
+      const slot = this.#slots.pop() ?? new Uint8Array(new SharedArrayBuffer(MAX_CHUNK_BYTES));
+      slot.set(job.bytes);
+      this.#running.push({ job, slot });
+      thread.postMessage(slot.subarray(0, job.bytes.byteLength));
+    }
+    this.#cancelIdle?.();
+    this.#cancelIdle = this.#running.length > 0 ? undefined : this.#clock.after(IDLE_MS, () => void this.#end());
+  }
+
+  #onDigest(thread: Worker, digest: string): void {
+    const done = thread === this.#thread ? this.#running.shift() : undefined;
+    if (done === undefined) return;
+    this.#slots.push(done.slot);
+    done.job.resolve(Buffer.from(digest, 'hex').equals(done.job.cid.multihash.digest));
+    this.#feed(thread);
+  }
+
+  async #end(): Promise<void> {
+    const thread = this.#thread;
+    this.#thread = undefined;
+    this.#cancelIdle?.();
+    this.#slots.length = 0;
+    const open = [...this.#running.splice(0).map(({ job }) => job), ...this.#waiting.splice(0)];
+    for (const { cid, bytes, resolve } of open) resolve(matches(cid, bytes));
+    await thread?.terminate();
+  }
+}
