@@ -271,13 +271,13 @@ groups:
     rules:
       - alert: MurmurationModelNotServed
         expr: >-
-          max by (namespace, network, model, reason) (murmuration_model_unmet_condition{condition="Serving", reason=~"ApiKey.*|VersionNotFound|ValidatorsOutdated|NameTaken|Forbidden"}) == 1 unless on (namespace, network) max_over_time(murmuration_network_scaled_to_zero_bool[5m]) == 1
+          max by (namespace, network, model, reason) (murmuration_model_unmet_condition{condition="Serving", reason=~"ApiKey.*|VersionNotFound|ValidatorsOutdated|NameTaken|Forbidden|Hub.*|Pretrained.*|InsufficientMemory|VolumeFull"}) == 1 unless on (namespace, network) max_over_time(murmuration_network_scaled_to_zero_bool[5m]) == 1
         for: 10m
         labels:
           severity: warning
         annotations:
           summary: "Model {{ $labels.namespace }}/{{ $labels.model }} is not served as its spec says: {{ $labels.reason }}."
-          description: "Its API key, its pinned version or its Service has a problem."
+          description: "Its API key, its pinned version, its pretrained model or its Service has a problem."
           runbook: docs/runbooks.md#murmurationmodelnotserved
       - alert: MurmurationPredictionsFail
         expr: >-

@@ -124,6 +124,7 @@ export const pretrainedStatus = z.object({
   ...PretrainedPin.shape,
   files: PretrainedPin.shape.files.exactOptional().describe('The files that are used, sorted by path.'),
   base: BaseVersion.exactOptional().describe('The version with these files. Absent until most validators have it.'),
+  chat: z.boolean().exactOptional().describe('True if the files have a chat template, so that the model can chat.'),
   download: z
     .object({
       source: z.enum(['hub', 'claim', 'peers']).describe('Where the files come from.'),

@@ -23,8 +23,14 @@ export function pretrainedStatus(world: Reported): PretrainedStatus | undefined 
     ? undefined
     : (recorded ?? majority(({ pretrained }) => pretrained?.pin)?.claim);
   if (pin === undefined) return undefined;
+  const chat = status?.pretrained?.chat ?? majority(({ pretrained }) => pretrained?.chat)?.claim;
   const download = downloadOf(reports);
-  return { ...pin, ...(base === undefined ? {} : { base }), ...(download === undefined ? {} : { download }) };
+  return {
+    ...pin,
+    ...(base === undefined ? {} : { base }),
+    ...(chat === undefined ? {} : { chat }),
+    ...(download === undefined ? {} : { download }),
+  };
 }
 
 /** A hub keeps its commits, but files that were replaced in a claim before any validator had stored them are gone. */

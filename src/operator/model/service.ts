@@ -50,7 +50,7 @@ function routeOf({ metadata, spec }: Model, pretrained: PretrainedStatus | undef
   if (spec.task === 'embedding') return 'embeddings';
   if (spec.task !== 'generation') return `models/${metadata.name}:predict`;
   // Every language model completes texts, but only one with a template can chat.
-  return pretrained?.files?.some(({ path }) => path === 'chat_template.jinja') ? 'chat/completions' : 'completions';
+  return pretrained?.chat ? 'chat/completions' : 'completions';
 }
 
 /**

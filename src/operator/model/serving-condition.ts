@@ -1,8 +1,9 @@
-import { findCondition, REASONS, type Reason } from '../../api/index.ts';
+import { findCondition, PRETRAINED_REASONS, REASONS, type Reason } from '../../api/index.ts';
 import { isFresh } from '../network/received-report.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
 import type { Findings } from './findings.ts';
+import { reportedProblem } from './pretrained-condition.ts';
 import { counts, isScaledToZero } from './world.ts';
 
 /** Time that validators get to find a pinned version among their own and those of their neighbours. */
@@ -41,10 +42,17 @@ export function servingCondition(found: Findings): DesiredCondition {
   if (pin !== undefined) return pin;
   if (apiKey?.is === 'unknown') return unknownCondition('Serving', REASONS.ApiKeyUnreadable, apiKey.message);
   // Validators up to release 0.2.0 do not say what they serve. They answer once they have measured their weights.
-  return reports.some(({ report }) => report.serves !== undefined || report.loss !== null)
-    ? trueCondition('Serving', REASONS.Reconciled, 'Validators answer requests for predictions.')
+  if (reports.some(({ report }) => report.serves !== undefined || report.loss !== null))
+    return trueCondition('Serving', REASONS.Reconciled, 'Validators answer requests for predictions.');
+  const problem = reportedProblem(found);
+  return problem !== undefined && isAboutPretrained(found, problem)
+    ? { ...problem, type: 'Serving' }
     : falseCondition('Serving', REASONS.Pending, 'No validator has loaded the model yet.');
 }
+
+const isAboutPretrained = ({ model }: Findings, { reason }: DesiredCondition): boolean =>
+  model.spec.architecture.pretrained !== undefined &&
+  [...PRETRAINED_REASONS, REASONS.VolumeFull].some((one) => one === reason);
 
 /** Validators up to release 0.2.0 know no API keys, pinned versions or pretrained models. Their reports name no format of manifests. */
 function outdatedValidators({ model, policy, learners, now }: Findings): DesiredCondition | undefined {

@@ -40,6 +40,8 @@ export interface PretrainedReport {
   readonly download?: { readonly from: 'hub' | 'claim' | 'peers'; readonly bytes: number; readonly of: number };
   /** The version with the pinned files, once it has checked all of them against their hashes. */
   readonly base?: BaseVersion;
+  /** Present if those files have a chat template. */
+  readonly chat?: true;
 }
 
 /** State of one model on one validator. Numbers that are not known yet are null, because DAG-CBOR has no NaN. */
@@ -159,6 +161,7 @@ const pretrained = z.object({
   pin: PretrainedPin.exactOptional(),
   download: z.object({ from: z.enum(['hub', 'claim', 'peers']), bytes: count, of: count }).exactOptional(),
   base: BaseVersion.exactOptional(),
+  chat: z.literal(true).exactOptional(),
 });
 
 const held = z

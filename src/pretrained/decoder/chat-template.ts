@@ -25,6 +25,15 @@ export async function specialTokensOf(
   );
 }
 
+/** The source of the chat template; undefined if the model has none. */
+export async function chatTemplateOf(checkpoint: Checkpoint): Promise<string | undefined> {
+  const configured = (await checkpoint.json('tokenizer_config.json', withTemplate))?.chat_template ?? undefined;
+  return (
+    (await checkpoint.text('chat_template.jinja')) ??
+    (Array.isArray(configured) ? configured.find(({ name }) => name === 'default')?.template : configured)
+  );
+}
+
 /**
  * Returns a function that writes a conversation as the model expects it, or throws BadInputError.
  * A model whose template is missing or broken can still complete texts.
@@ -33,10 +42,7 @@ export async function loadChatTemplate(
   checkpoint: Checkpoint,
   specialTokens: Readonly<Record<string, string>>,
 ): Promise<(messages: readonly ChatMessage[], addGenerationPrompt: boolean) => string> {
-  const configured = (await checkpoint.json('tokenizer_config.json', withTemplate))?.chat_template ?? undefined;
-  const source =
-    (await checkpoint.text('chat_template.jinja')) ??
-    (Array.isArray(configured) ? configured.find(({ name }) => name === 'default')?.template : configured);
+  const source = await chatTemplateOf(checkpoint);
   const render = source === undefined ? undefined : await limitedTemplate(source);
   return (messages, addGenerationPrompt) => {
     if (render === undefined)

@@ -1,3 +1,4 @@
+export { chatTemplateOf } from './chat-template.ts';
 export { loadDecoder } from './load-decoder.ts';
 export { DECODER_FAMILIES, openDecoder } from './open-decoder.ts';
 export type * from './types.ts';

@@ -1415,6 +1415,9 @@ spec:
                         - bytes
                         - chunks
                         - layerStarts
+                    chat:
+                      description: True if the files have a chat template, so that the model can chat.
+                      type: boolean
                     download:
                       description: Progress of the download, or else of the slowest copy. Absent while no validator is getting the files.
                       type: object

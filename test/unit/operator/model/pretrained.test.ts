@@ -10,10 +10,10 @@ import { Cluster, NOW, nodeOf, receivedReport } from '../cluster.ts';
 
 const UID = 'uid-model';
 const API = 'murmuration.dev/v1alpha1';
-const pinned = (letter: string, path = 'model.safetensors') => ({
+const pinned = (letter: string) => ({
   commit: letter.repeat(40),
   license: 'apache-2.0',
-  files: [{ path, bytes: 90e6, digest: `sha256:${letter.repeat(64)}` }],
+  files: [{ path: 'model.safetensors', bytes: 90e6, digest: `sha256:${letter.repeat(64)}` }],
 });
 const [PIN, MOVED] = [pinned('a'), pinned('b')];
 const BASE = { cid: `bafy${'b'.repeat(55)}`, bytes: 90e6, chunks: 90, layerStarts: [0, 50] };
@@ -178,6 +178,11 @@ describe('a Model without data', () => {
     expect(ready(judge(model(STORED), all({})))).toMatch(/^False Pending/);
   });
 
+  it('has the reason why no validator serves it in Serving too, which an alert watches', () => {
+    const status = judge(model(STORED), all(fails('InsufficientMemory')));
+    expect(findCondition({ status }, 'Serving')).toMatchObject({ status: 'False', reason: 'InsufficientMemory' });
+  });
+
   it('has no metrics on which alerts about training and votes could fire', async () => {
     const registry = new Registry();
     const world = worldOf(model(STORED), [HOLDING, undefined, undefined]);
@@ -200,12 +205,12 @@ describe('a Model without data', () => {
   });
 
   it.each([
-    ['embedding', PIN, 'embeddings'],
-    ['generation', PIN, 'completions'],
-    ['generation', pinned('a', 'chat_template.jinja'), 'chat/completions'],
-    ['classification', PIN, 'models/songs:predict'],
+    ['embedding', {}, 'embeddings'],
+    ['generation', {}, 'completions'],
+    ['generation', { chat: true } as const, 'chat/completions'],
+    ['classification', {}, 'models/songs:predict'],
   ])('for %s has the URL of its route', (task, pretrained, route) => {
-    const { serving } = judge(model({ pretrained }, { task }), all({}));
+    const { serving } = judge(model(STORED, { task }), all({ pretrained }));
     expect(serving?.url).toBe(`http://songs-serving.garden.svc:8080/v1/${route}`);
   });
 });
