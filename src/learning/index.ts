@@ -21,6 +21,16 @@ export { onnxFile } from './export/onnx.ts';
 export { type PeftBase, peftFiles } from './export/peft.ts';
 export type { EmbeddingKeeper, EmbeddingPart, EmbeddingPlan, EmbeddingWork } from './head/embedding-keeper.ts';
 export { ModelCache, type Predictor } from './inference/model-cache.ts';
+export { PretrainedCache, type PretrainedPredictor } from './inference/pretrained/cache.ts';
+export { BaseUnusableError, OverloadedError } from './inference/pretrained/errors.ts';
+export type {
+  BaseInfo,
+  BaseUse,
+  CompletionPiece,
+  CompletionRequest,
+  RawInput,
+  TrainedWeights,
+} from './inference/pretrained/protocol.ts';
 export { describeModel, descriptionOf, type ModelDescription, withoutAccess } from './model/description.ts';
 export { GRAPH_INPUT, type Graph, type GraphLayer, graphOf } from './model/graph.ts';
 export { type LayersModelParts, layersModelOf } from './model/layers-model.ts';

@@ -1,6 +1,6 @@
 import type { ModelDescription } from '../learning/index.ts';
 import { instancesIn } from './request-body.ts';
-import type { Answer, Servable, VersionName } from './types.ts';
+import type { Answer, LayersServable, VersionName } from './types.ts';
 
 /** The bodies of responses, in the formats of TensorFlow Serving's REST API. */
 
@@ -9,14 +9,14 @@ export const errorAnswer = (status: number, error: string): Answer => ({ status,
 /** A version as reports and the response header name it. */
 export const labelOf = (version: VersionName): string => ('cid' in version ? version.cid : 'training');
 
-const versionedAnswer = (version: VersionName, fields: object): Answer => ({
+export const versionedAnswer = (version: VersionName, fields: object): Answer => ({
   status: 200,
   body: JSON.stringify({ ...fields, model_version: String(version.age), version }),
   served: labelOf(version),
 });
 
 /** @throws BadInputError, and what `predict` throws */
-export async function predictAnswer({ version, description, predict }: Servable, body: string): Promise<Answer> {
+export async function predictAnswer({ version, description, predict }: LayersServable, body: string): Promise<Answer> {
   const { instances, resultField } = instancesIn(body, description);
   const predictions = await predict(instances);
   return versionedAnswer(version, { [resultField]: predictions, classes: description.schema?.classes });
@@ -33,22 +33,33 @@ export function statusAnswer(age: number, served: string | undefined, unavailabl
 }
 
 /** The signature of a version, and what a client needs to read a file for it. */
-export function metadataAnswer(name: string, { version, description }: Servable): Answer {
+export function metadataAnswer(name: string, { version, description }: LayersServable): Answer {
   const { task, columns, shape, schema, classes } = description;
-  const signature = {
-    inputs: inputsOf(description),
-    outputs: { outputs: tensorInfo('outputs', 'DT_FLOAT', [Math.max(1, classes)]) },
-    method_name: 'tensorflow/serving/predict',
-  };
   return versionedAnswer(version, {
-    model_spec: { name, signature_name: '', version: String(version.age) },
-    metadata: { signature_def: { signature_def: { serving_default: signature } } },
+    ...signatureOf(name, version, { inputs: inputsOf(description), units: Math.max(1, classes) }),
     task,
     columns,
     shape,
     schema,
     classes: schema?.classes,
   });
+}
+
+/** TensorFlow Serving's fields of the metadata. @param predict absent for a model that does not take `:predict` */
+export function signatureOf(
+  name: string,
+  version: VersionName,
+  predict?: { readonly inputs: object; readonly units: number },
+): object {
+  const signature = predict && {
+    inputs: predict.inputs,
+    outputs: { outputs: tensorInfo('outputs', 'DT_FLOAT', [predict.units]) },
+    method_name: 'tensorflow/serving/predict',
+  };
+  return {
+    model_spec: { name, signature_name: '', version: String(version.age) },
+    metadata: { signature_def: { signature_def: { serving_default: signature } } },
+  };
 }
 
 const DTYPES = { number: 'DT_FLOAT', boolean: 'DT_BOOL', date: 'DT_STRING', category: 'DT_STRING' } as const;
@@ -64,7 +75,7 @@ function inputsOf({ columns, shape, schema }: ModelDescription): object {
 }
 
 /** The first dimension is the batch. Sizes are strings, as the JSON form of protobuf writes 64-bit integers. */
-const tensorInfo = (name: string, dtype: string, shape: readonly number[]): object => ({
+export const tensorInfo = (name: string, dtype: string, shape: readonly number[]): object => ({
   dtype,
   tensor_shape: { dim: [-1, ...shape].map((size) => ({ size: String(size), name: '' })), unknown_rank: false },
   name: `${name}:0`,

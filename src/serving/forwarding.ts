@@ -4,6 +4,7 @@ import { decodeChecked, encodeChecked, MalformedError } from '../codec/index.ts'
 import { type CharterModel, cidText, uidText } from '../membership/index.ts';
 import { type Overlay, Refusal, RequestError } from '../overlay/index.ts';
 import type { Answer, Call } from './types.ts';
+import { VERBS } from './verbs.ts';
 
 /** A client's call that the sender cannot answer: `{v, model, verb, version?, cid?, body}` in, `{v, answer?: {status, body, served?}}` back. */
 export const PREDICT_PROTOCOL = '/murmuration/predict/1.0.0';
@@ -13,6 +14,8 @@ const mib = 1024 * 1024;
 const MAX_MESSAGE_BYTES = 16 * mib;
 /** After this time the next neighbour is asked. It includes the time to load a version there. */
 const ATTEMPT_MS = 5_000;
+/** The same for a pretrained model. A completion has to end within this time. */
+export const PRETRAINED_ATTEMPT_MS = 55_000;
 /** The overlay's deadline counts against the reputation of a peer. It is longer, so that clients cannot cause that with large requests. */
 const PROTOCOL_TIMEOUT_MS = 60_000;
 /** Neighbours that are asked for one call, one after another. */
@@ -22,7 +25,7 @@ const MAX_CALLS_PER_PEER = 64;
 const callSchema = z.object({
   v: z.literal(1),
   model: uidText,
-  verb: z.enum(['predict', 'metadata', 'status']),
+  verb: z.enum(VERBS),
   version: z.string().max(128).optional(),
   // Any text, since a spec can pin something that is not a CID.
   cid: z.string().max(128).optional(),
@@ -63,14 +66,19 @@ export class Forwarder {
   }
 
   /** The first answer of a neighbour; undefined if none gives one. */
-  async forward({ uid }: Pick<CharterModel, 'uid'>, call: Call, signal: AbortSignal): Promise<Answer | undefined> {
+  async forward(
+    { uid }: Pick<CharterModel, 'uid'>,
+    call: Call,
+    signal: AbortSignal,
+    attemptMs = ATTEMPT_MS,
+  ): Promise<Answer | undefined> {
     const peers = this.#candidates(uid, call.cid);
     if (peers.length === 0) return undefined;
     const { verb, version, cid, body } = call;
     const fields = { ...(version === undefined ? {} : { version: version.slice(0, 128) }), ...(cid && { cid }) };
     const bytes = encodeChecked({ v: 1, model: uid, verb, body, ...fields }, callSchema, CALL);
     for (const peer of peers) {
-      const answer = signal.aborted ? undefined : await this.#ask(peer, bytes, signal);
+      const answer = signal.aborted ? undefined : await this.#ask(peer, bytes, signal, attemptMs);
       if (answer !== undefined && (cid === undefined || answer.served === cid)) return answer;
     }
     return undefined;
@@ -90,12 +98,12 @@ export class Forwarder {
       .map(({ peer }) => peer);
   }
 
-  async #ask(peer: string, bytes: Uint8Array, signal: AbortSignal): Promise<Answer | undefined> {
+  async #ask(peer: string, bytes: Uint8Array, signal: AbortSignal, attemptMs: number): Promise<Answer | undefined> {
     const { overlay, clock, log } = this.#options;
     const open = this.#open.get(peer) ?? 0;
     if (open >= MAX_CALLS_PER_PEER) return undefined;
     this.#open.set(peer, open + 1);
-    const limit = deadline(clock, [signal], ATTEMPT_MS);
+    const limit = deadline(clock, [signal], attemptMs);
     try {
       const options = { timeoutMs: PROTOCOL_TIMEOUT_MS, maxReplyBytes: MAX_MESSAGE_BYTES, signal: limit.signal };
       return decodeChecked(await overlay.request(peer, PREDICT_PROTOCOL, bytes, options), replySchema, REPLY).answer;

@@ -1,18 +1,31 @@
 import { backoffMs, type Clock, deadline, errorMessage, type Log } from '../base/index.ts';
-import { updatesOf } from '../chunks/index.ts';
-import { descriptionOf, type ModelCache, type ModelDescription, type Predictor } from '../learning/index.ts';
-import type { Servable, VersionId, VersionStore } from './types.ts';
+import { type Manifest, updatesOf } from '../chunks/index.ts';
+import { descriptionOf, type ModelDescription, type TrainedWeights } from '../learning/index.ts';
+import type { Servable, VersionId, VersionName, VersionStore } from './types.ts';
 
 /** Time limit for fetching the chunks of a version. What has arrived is not lost for the next attempt. */
 const READ_MS = 120_000;
 const BACKOFF_MS = 500;
 const MAX_BACKOFF_MS = 10_000;
 
+/** A version as it was read. */
+export interface StoredWeights extends TrainedWeights {
+  readonly version: VersionName;
+  readonly manifest: Manifest;
+}
+
+export interface LoadedVersion {
+  readonly servable: Servable;
+  /** False once it was evicted. */
+  isLoaded(): boolean;
+  unload(): void;
+}
+
 export interface LoadedVersionsOptions {
   /** Name of the Model. */
   readonly name: string;
   readonly store: Pick<VersionStore, 'read'>;
-  readonly cache: Pick<ModelCache, 'load'>;
+  readonly load: (weights: StoredWeights) => LoadedVersion | Promise<LoadedVersion>;
   /** The description of the model in training, for manifests of format 1, which have none. */
   readonly presentDescription: () => ModelDescription | undefined;
   readonly clock: Clock;
@@ -22,7 +35,7 @@ export interface LoadedVersionsOptions {
 interface Entry {
   readonly dropped: AbortController;
   usedAt: number;
-  loaded?: (Servable & { readonly predictor: Predictor }) | undefined;
+  loaded?: LoadedVersion | undefined;
   loading?: Promise<void> | undefined;
   /** The last failure. It stays during the next attempt. */
   failure?: { readonly message: string; readonly count: number; readonly retryAt: number } | undefined;
@@ -48,9 +61,9 @@ export class LoadedVersions {
 
   get(cid: string): Servable | undefined {
     const entry = this.#entries.get(cid);
-    if (entry?.loaded?.predictor.isLoaded !== true) return undefined;
+    if (entry?.loaded?.isLoaded() !== true) return undefined;
     entry.usedAt = this.#options.clock.monotonic();
-    return entry.loaded;
+    return entry.loaded.servable;
   }
 
   /** Why the last attempt to load a version failed. */
@@ -64,7 +77,7 @@ export class LoadedVersions {
     const entry = this.#entries.get(version.cid) ?? { dropped: new AbortController(), usedAt: now };
     this.#entries.set(version.cid, entry);
     entry.usedAt = now;
-    if (entry.loaded?.predictor.isLoaded === true || now < (entry.failure?.retryAt ?? now)) return Promise.resolve();
+    if (entry.loaded?.isLoaded() === true || now < (entry.failure?.retryAt ?? now)) return Promise.resolve();
     entry.loading ??= this.#attempt(version, entry).finally(() => {
       entry.loading = undefined;
     });
@@ -77,13 +90,13 @@ export class LoadedVersions {
     for (const [cid, entry] of this.#entries) {
       if (!isUnused(cid, now - entry.usedAt)) continue;
       entry.dropped.abort();
-      entry.loaded?.predictor.unload();
+      entry.loaded?.unload();
       this.#entries.delete(cid);
     }
   }
 
   async #attempt({ cid, age }: VersionId, entry: Entry): Promise<void> {
-    const { name, store, cache, presentDescription, clock, log } = this.#options;
+    const { name, store, load, presentDescription, clock, log } = this.#options;
     const limit = deadline(clock, [entry.dropped.signal], READ_MS);
     try {
       const { manifest, tensors } = await store.read(cid, limit.signal);
@@ -91,10 +104,10 @@ export class LoadedVersions {
       if (description === undefined) {
         throw new Error("it has no description of its own, and the model's data are not loaded");
       }
-      const predictor = await cache.load({ name, description, tensors });
-      if (entry.dropped.signal.aborted) return predictor.unload();
       const version = { cid, age, updates: updatesOf(manifest) };
-      entry.loaded = { version, description, predictor, predict: (rows) => predictor.predict(rows) };
+      const loaded = await load({ version, manifest, description, tensors });
+      if (entry.dropped.signal.aborted) return loaded.unload();
+      entry.loaded = loaded;
       entry.failure = undefined;
       log.debug(version, 'loaded a version for predictions');
     } catch (error) {

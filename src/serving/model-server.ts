@@ -1,10 +1,15 @@
-import { type Clock, deadline, sleep } from '../base/index.ts';
-import { BadInputError } from '../data/index.ts';
-import { InferenceUnavailableError, LearnerStoppedError, TrainingDivergedError } from '../learning/index.ts';
+import { deadline, sleep } from '../base/index.ts';
+import { BaseUnusableError, InferenceUnavailableError } from '../learning/index.ts';
 import type { CharterModel } from '../membership/index.ts';
-import { errorAnswer, labelOf, metadataAnswer, predictAnswer, statusAnswer } from './answers.ts';
+import type { ProblemReport } from '../overlay/index.ts';
+import { answerWith } from './answer-with.ts';
+import { errorAnswer, labelOf, statusAnswer } from './answers.ts';
+import { PRETRAINED_ATTEMPT_MS } from './forwarding.ts';
+import { useOf } from './pretrained/pretrained-weights.ts';
 import { ServedModel, type ServedModelOptions, type Unavailable } from './served-model.ts';
-import type { Answer, Call, Servable } from './types.ts';
+import type { Answer, Call } from './types.ts';
+import { wrongRoute } from './verbs.ts';
+import { waitAtMost } from './wait-at-most.ts';
 
 /** How long a request waits for a version to be loaded here, before a neighbour is asked. */
 const LOAD_WAIT_MS = 3_000;
@@ -21,13 +26,20 @@ export interface ModelServerOptions extends ServedModelOptions {
   /** The models of the active charter. */
   readonly models: () => readonly CharterModel[];
   /** The answer of a neighbour; undefined if none can answer. */
-  readonly forward: (model: CharterModel, call: Call, signal: AbortSignal) => Promise<Answer | undefined>;
+  readonly forward: (
+    model: CharterModel,
+    call: Call,
+    signal: AbortSignal,
+    attemptMs?: number,
+  ) => Promise<Answer | undefined>;
 }
 
 /** Answers calls about the models of a network: locally if it can, else through a neighbour. */
 export class ModelServer {
   readonly #options: ModelServerOptions;
   readonly #models = new Map<string, ServedModel>();
+  /** For pretrained models: the base and its use that the ServedModel was created for. */
+  readonly #uses = new WeakMap<ServedModel, string | undefined>();
   #requests = 0;
   #bodyBytes = 0;
 
@@ -48,22 +60,44 @@ export class ModelServer {
     return selection?.kind === 'unloaded' ? selection.version.cid : undefined;
   }
 
+  /** For reports: why the base of a pretrained model cannot be loaded here. */
+  problem(uid: string): ProblemReport | undefined {
+    return this.#models.get(uid)?.problem;
+  }
+
   /** Answers the call of a client. */
   async answer(model: CharterModel, call: Call): Promise<Answer> {
+    const refusal = wrongRoute(model, call.verb);
+    if (refusal !== undefined) return errorAnswer(400, refusal);
     const answer = await this.#admitted(call, () => this.#answerSomewhere(model, call));
-    return answer ?? errorAnswer(503, 'This validator has too many requests. Try again later, or add validators.');
+    return (
+      answer ??
+      errorAnswer(
+        isPretrained(model) ? 429 : 503,
+        'This validator has too many requests. Try again later, or add validators.',
+      )
+    );
   }
 
   /** Answers the call of a neighbour, without forwarding it again; undefined if that is not possible. */
   async answerForwarded(uid: string, call: Call): Promise<Answer | undefined> {
     const model = this.#options.models().find((one) => one.uid === uid);
-    const answer = model && (await this.#admitted(call, () => this.#answerHere(model, call)));
-    return answer === undefined || 'kind' in answer ? undefined : answer;
+    if (model === undefined || wrongRoute(model, call.verb) !== undefined) return undefined;
+    // After this time the sender no longer waits.
+    const limit = isPretrained(model) ? deadline(this.#options.clock, [], PRETRAINED_ATTEMPT_MS) : undefined;
+    try {
+      const answer = await this.#admitted(call, () => this.#answerHere(model, { ...call, signal: limit?.signal }));
+      return answer === undefined || 'kind' in answer || answer.status === 429 ? undefined : await collected(answer);
+    } finally {
+      limit?.done();
+    }
   }
 
   /** Follows new versions and frees unused ones. Call it about once a second. */
   refresh(): void {
     const models = new Map(this.#options.models().map((model) => [model.uid, model]));
+    // A base is checked without a request.
+    for (const model of models.values()) if (isPretrained(model)) this.#served(model);
     for (const [uid, served] of this.#models) {
       const model = models.get(uid);
       if (model !== undefined) served.refresh(model);
@@ -93,6 +127,7 @@ export class ModelServer {
     for (let model = asked; ; model = models().find(({ uid }) => uid === asked.uid) ?? model) {
       const here = await this.#answerHere(model, call);
       if (!('kind' in here)) return here;
+      if (call.signal?.aborted === true) return errorAnswer(here.status, here.message);
       if (clock.monotonic() >= end) return this.#giveUp(model, call, here);
       const forwarded = await this.#forward(model, call, here, end - clock.monotonic());
       if (forwarded !== undefined) return forwarded;
@@ -106,13 +141,15 @@ export class ModelServer {
     const { clock, forward, training } = this.#options;
     // A validator that is training knows the newest age. One that is not may be far behind.
     if (here.status === 404 && training(model.uid)?.learner !== undefined) return undefined;
-    const limit = deadline(clock, [], ms);
+    const attemptMs = isPretrained(model) && call.verb !== 'status' ? PRETRAINED_ATTEMPT_MS : undefined;
+    const limit = deadline(clock, [call.signal], attemptMs ?? ms);
     void here.loading?.then(() => limit.abort(new Error('the version is loaded here')));
-    return forward(model, { ...call, cid: here.cid }, limit.signal).finally(limit.done);
+    const answer = await forward(model, { ...call, cid: here.cid }, limit.signal, attemptMs).finally(limit.done);
+    return answer !== undefined && (call.verb === 'chat' || call.verb === 'completions') ? streamed(answer) : answer;
   }
 
   async #giveUp(model: CharterModel, call: Call, { status, message, fallback }: Unavailable): Promise<Answer> {
-    const answer = fallback && (await answerWith(fallback, model, call));
+    const answer = fallback && (await answerWith(fallback, model, call, this.#options));
     if (answer !== undefined && !('kind' in answer)) return answer;
     if (call.verb !== 'status' || status === 404) return errorAnswer(status, message);
     return statusAnswer(this.#options.training(model.uid)?.age ?? 0, undefined, message);
@@ -129,39 +166,41 @@ export class ModelServer {
       await waitAtMost(loading, LOAD_WAIT_MS, this.#options.clock);
       selection = served.select(model, call);
     }
-    if (selection.kind === 'ready') return answerWith(selection.servable, model, call);
+    if (selection.kind === 'ready') return answerWith(selection.servable, model, call, this.#options);
     return selection.kind === 'unloaded' ? { ...selection.meanwhile, loading } : selection;
   }
 
   #served(model: CharterModel): ServedModel {
-    const served = this.#models.get(model.uid) ?? new ServedModel(model, this.#options);
+    const state = isPretrained(model) ? this.#options.pretrained.base(model.uid) : undefined;
+    const base = typeof state === 'string' ? undefined : state;
+    const use = base && JSON.stringify([useOf(model, base), model.spec.data === undefined]);
+    const known = this.#models.get(model.uid);
+    if (known !== undefined && this.#uses.get(known) === use) return known;
+    known?.unload();
+    const served = new ServedModel(model, this.#options, base);
+    this.#uses.set(served, use);
     this.#models.set(model.uid, served);
     return served;
   }
 }
 
-async function answerWith(servable: Servable, { name }: CharterModel, call: Call): Promise<Answer | Unavailable> {
-  const { version } = servable;
-  if (call.verb === 'status') return statusAnswer(version.age, labelOf(version));
-  if (call.verb === 'metadata') return metadataAnswer(name, servable);
-  const cid = 'cid' in version ? version.cid : undefined;
-  const unavailable = (message: string, isTransient: boolean) =>
-    ({ kind: 'unavailable', status: 503, message, isTransient, cid }) as const;
+/** A stream crosses the overlay in one piece. Undefined if it fails. */
+async function collected({ events, ...answer }: Answer): Promise<Answer | undefined> {
+  if (events === undefined) return answer;
   try {
-    return await predictAnswer(servable, call.body);
+    const all: object[] = [];
+    for await (const event of events) all.push(event);
+    return { ...answer, body: JSON.stringify({ events: all }) };
   } catch (error) {
-    if (error instanceof BadInputError) return { ...errorAnswer(400, error.message), served: labelOf(version) };
-    if (error instanceof TrainingDivergedError) return unavailable(error.message, false);
-    if (error instanceof InferenceUnavailableError) return unavailable(`${error.message} Try again later.`, true);
-    if (error instanceof LearnerStoppedError) {
-      return unavailable('The training worker is restarting. Try again in a few seconds.', true);
-    }
+    if (error instanceof InferenceUnavailableError || error instanceof BaseUnusableError) return undefined;
     throw error;
   }
 }
 
-async function waitAtMost(work: Promise<void> | undefined, ms: number, clock: Clock): Promise<void> {
-  const { promise, resolve } = Promise.withResolvers<void>();
-  const cancel = clock.after(ms, resolve);
-  await Promise.race([work, promise]).finally(cancel);
+/** The reverse of `collected`. */
+function streamed(answer: Answer): Answer {
+  const { events } = JSON.parse(answer.body) as { readonly events?: unknown };
+  return Array.isArray(events) ? { ...answer, events } : answer;
 }
+
+const isPretrained = ({ spec }: CharterModel): boolean => spec.architecture.pretrained !== undefined;

@@ -5,6 +5,7 @@ import type { ModelDescription } from '../learning/index.ts';
 import { flattened } from './tensors.ts';
 
 const MAX_INSTANCES = 4096;
+const ROW = '[number, ...]';
 
 const Request = z.object({
   signature_name: z.string().max(128).optional(),
@@ -34,30 +35,38 @@ export function instancesIn(
   body: string,
   { shape, schema }: Pick<ModelDescription, 'shape' | 'schema'>,
 ): PredictRequest {
-  const { instances, inputs } = checked(Request, parseJson(body), 'the body');
   const columns = schema?.columns ?? [];
-  const isColumnar = instances === undefined && inputs !== undefined;
-  const batch = isColumnar
-    ? checked(
-        Batch,
-        rowsOf(inputs, (name) => columns.some((column) => column.name === name)),
-        'inputs',
-      )
-    : checked(Batch, instances, 'instances');
+  const { batch, resultField } = batchIn(body, (name) => columns.some((column) => column.name === name), ROW);
   return {
-    resultField: isColumnar ? 'outputs' : 'predictions',
+    resultField,
     instances: batch.map((instance, i) => {
       const row = flattened(typeof instance === 'object' && instance !== null ? instance : [instance], i, shape);
       // The usual case needs no schema, which would take longer than the prediction.
       if (Array.isArray(row) && row.every((value) => typeof value === 'number')) return row;
-      return checked<Instance>(columns.length > 0 ? Values : Numbers, row, `instance ${i}`);
+      return checked<Instance>(columns.length > 0 ? Values : Numbers, row, `instance ${i}`, ROW);
     }),
   };
 }
 
+/**
+ * The instances of a request in either format, not checked yet.
+ * @param example of an instance, for messages
+ * @throws BadInputError
+ */
+export function batchIn(
+  body: string,
+  isColumn: (name: string) => boolean,
+  example: string,
+): Pick<PredictRequest, 'resultField'> & { readonly batch: readonly unknown[] } {
+  const { instances, inputs } = checked(Request, parseJson(body, example), 'the body', example);
+  return instances === undefined && inputs !== undefined
+    ? { resultField: 'outputs', batch: checked(Batch, rowsOf(inputs, isColumn), 'inputs', example) }
+    : { resultField: 'predictions', batch: checked(Batch, instances, 'instances', example) };
+}
+
 /** Converts `inputs` to instances. It is one tensor, with or without a name, or a list of values for each column. */
 function rowsOf(inputs: unknown, isColumn: (name: string) => boolean): readonly unknown[] {
-  if (!isRecord(inputs)) return listOf(inputs);
+  if (!isRecord(inputs) || (typeof inputs.b64 === 'string' && !isColumn('b64'))) return listOf(inputs);
   const columns = Object.entries(inputs).map(([name, values]) => ({ name, values: listOf(values) }));
   const [first] = columns;
   if (first === undefined) return [];
@@ -78,24 +87,24 @@ const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? v
 /** Keras gives a column the shape (batch, 1). */
 const unwrapped = (value: unknown): unknown => (Array.isArray(value) && value.length === 1 ? value[0] : value);
 
-function parseJson(body: string): unknown {
+function parseJson(body: string, example: string): unknown {
   try {
     return JSON.parse(body.startsWith('\uFEFF') ? body.slice(1) : body);
   } catch (error) {
-    throw malformed(`it is not valid JSON (${errorMessage(error)})`);
+    throw malformed(`it is not valid JSON (${errorMessage(error)})`, example);
   }
 }
 
-function checked<T>(schema: z.ZodType<T>, value: unknown, what: string): T {
+function checked<T>(schema: z.ZodType<T>, value: unknown, what: string, example: string): T {
   const parsed = schema.safeParse(value);
   if (parsed.success) return parsed.data;
   const [issue] = parsed.error.issues;
   const where =
     issue === undefined || issue.path.length === 0 ? '' : ` at ${issue.path.map(String).join('.').slice(0, 80)}`;
-  throw malformed(`${what}${where}: ${issue?.message}`);
+  throw malformed(`${what}${where}: ${issue?.message}`, example);
 }
 
-const malformed = (why: string): BadInputError =>
+const malformed = (why: string, example: string): BadInputError =>
   new BadInputError(
-    `The body must be {"instances": [[number, ...], ...]} or {"inputs": ...} with 1 to ${MAX_INSTANCES} rows: ${why}.`,
+    `The body must be {"instances": [${example}, ...]} or {"inputs": ...} with 1 to ${MAX_INSTANCES} rows: ${why}.`,
   );

@@ -4,9 +4,11 @@ import { errorAnswer } from './answers.ts';
 import { checkApiKey } from './api-key.ts';
 import type { Drain } from './drain.ts';
 import type { Answer, Call } from './types.ts';
+import { openAiModelOf } from './verbs.ts';
 
 /** Has the CID of the version that answered, or `training`. */
 const VERSION_HEADER = 'murmuration-version';
+const RETRY_AFTER_SECONDS = 2;
 
 export interface RoutesOptions {
   readonly model: (name: string) => CharterModel | undefined;
@@ -29,12 +31,7 @@ export const noSuchModel = (name: string): string =>
 export function servePredictions(server: FastifyInstance, options: RoutesOptions): void {
   const { model: find, answer, drain, predicted } = options;
 
-  const send = (reply: FastifyReply, { status, body, served }: Answer): FastifyReply => {
-    if (served !== undefined) reply.header(VERSION_HEADER, served);
-    if (status === 401) reply.header('www-authenticate', 'Bearer');
-    if (drain.isDraining) reply.header('connection', 'close');
-    return reply.code(status).type('application/json; charset=utf-8').send(body);
-  };
+  const send = (reply: FastifyReply, given: Answer): FastifyReply => sendAnswer(reply, given, drain);
 
   /** The model that a POST is for, or its refusal. */
   const admit = (request: Request): CharterModel | Answer => {
@@ -57,7 +54,9 @@ export function servePredictions(server: FastifyInstance, options: RoutesOptions
       const admitted = admit(request);
       if ('status' in admitted) return send(reply, admitted);
       const body = typeof request.body === 'string' ? request.body : '';
-      return send(reply, await answer(admitted, { verb: 'predict', version: targetOf(request).version, body }));
+      // Other models answer too quickly to be cancelled.
+      const signal = admitted.spec.architecture.pretrained && closeSignalOf(reply);
+      return send(reply, await answer(admitted, { verb: 'predict', version: targetOf(request).version, body, signal }));
     },
     onResponse: (request: Request, reply: FastifyReply, done: () => void): void => {
       // Model names from clients must not create new time series.
@@ -70,17 +69,14 @@ export function servePredictions(server: FastifyInstance, options: RoutesOptions
     const { name = '', version } = request.params;
     const model = find(name);
     if (model === undefined) return send(reply, errorAnswer(404, noSuchModel(name)));
-    return send(reply, await answer(model, { verb, version, body: '' }));
+    const given = await answer(model, { verb, version, body: '' });
+    if (verb !== 'status' || given.status !== 200 || model.spec.architecture.pretrained === undefined)
+      return send(reply, given);
+    return send(reply, { ...given, body: JSON.stringify({ ...JSON.parse(given.body), ...openAiModelOf(name) }) });
   };
 
   server.register(async (http) => {
-    // Every body is JSON, as for TensorFlow Serving: `curl -d` declares it as a form. It stays text, so that it can be forwarded.
-    http.removeAllContentTypeParsers();
-    http.addContentTypeParser('*', { parseAs: 'string' }, (_request, body, done) => done(null, body));
-    http.addHook('onRequest', (_request, reply, done) => {
-      reply.raw.once('close', drain.begin());
-      done();
-    });
+    prepareScope(http, drain);
     for (const path of ['/v1/models/:name', '/v1/models/:name/versions/:version']) {
       http.get(path, get('status'));
       http.get(`${path}/metadata`, get('metadata'));
@@ -88,6 +84,37 @@ export function servePredictions(server: FastifyInstance, options: RoutesOptions
     http.post('/v1/models/:call', post);
     http.post('/v1/models/:name/versions/:call', post);
   });
+}
+
+/** Makes a scope of routes read bodies as text, and count its requests for the drain. */
+export function prepareScope(http: FastifyInstance, drain: RoutesOptions['drain']): void {
+  // Every body is JSON, as for TensorFlow Serving: `curl -d` declares it as a form. It stays text, so that it can be forwarded.
+  http.removeAllContentTypeParsers();
+  http.addContentTypeParser('*', { parseAs: 'string' }, (_request, body, done) => done(null, body));
+  http.addHook('onRequest', (_request, reply, done) => {
+    reply.raw.once('close', drain.begin());
+    done();
+  });
+}
+
+export function setHeaders(reply: FastifyReply, { status, served }: Answer, drain: RoutesOptions['drain']): void {
+  if (served !== undefined) reply.header(VERSION_HEADER, served);
+  if (status === 401) reply.header('www-authenticate', 'Bearer');
+  if (status === 429) reply.header('retry-after', RETRY_AFTER_SECONDS);
+  if (drain.isDraining) reply.header('connection', 'close');
+}
+
+export function sendAnswer(reply: FastifyReply, answer: Answer, drain: RoutesOptions['drain']): FastifyReply {
+  setHeaders(reply, answer, drain);
+  return reply.code(answer.status).type('application/json; charset=utf-8').send(answer.body);
+}
+
+/** Aborted when the response is sent, or the client has left. */
+export function closeSignalOf({ raw }: FastifyReply): AbortSignal {
+  const closed = new AbortController();
+  if (raw.destroyed) closed.abort();
+  else raw.once('close', () => closed.abort());
+  return closed.signal;
 }
 
 function targetOf({ params: { name, call = '' } }: Request): {

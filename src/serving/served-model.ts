@@ -1,8 +1,12 @@
 import { servingPolicyOf } from '../api/index.ts';
 import type { Clock, Log } from '../base/index.ts';
-import type { ModelCache } from '../learning/index.ts';
+import type { BaseModel, ModelCache } from '../learning/index.ts';
 import type { CharterModel } from '../membership/index.ts';
+import type { ProblemReport } from '../overlay/index.ts';
+import { labelOf } from './answers.ts';
 import { LoadedVersions } from './loaded-versions.ts';
+import { PretrainedWeights } from './pretrained/pretrained-weights.ts';
+import type { PretrainedOptions } from './pretrained/types.ts';
 import { TrainingWeights } from './training-weights.ts';
 import type { Call, Servable, Training, VersionId, VersionStore } from './types.ts';
 
@@ -17,6 +21,7 @@ export interface ServedModelOptions {
   readonly store: VersionStore;
   readonly training: (uid: string) => Training | undefined;
   readonly cache: Pick<ModelCache, 'load'>;
+  readonly pretrained: PretrainedOptions;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -52,20 +57,36 @@ export type Selection =
 export class ServedModel {
   readonly #options: ServedModelOptions;
   readonly #versions: LoadedVersions;
-  readonly #training: TrainingWeights;
+  readonly #training: TrainingWeights | PretrainedWeights;
+  readonly #pretrained: PretrainedWeights | undefined;
   /** CID of the version that has last answered requests without a version. It answers until the next one is loaded. */
   #current: string | undefined;
   #askedAt = Number.NEGATIVE_INFINITY;
   /** When the learner was last seen loaded, or else when the model was first seen. */
   #learnerSeenAt: number;
 
-  constructor({ name, uid }: CharterModel, options: ServedModelOptions) {
+  /** @param base of a pretrained model, if it is on this validator */
+  constructor(model: CharterModel, options: ServedModelOptions, base?: BaseModel) {
+    const { name, uid } = model;
     const log = options.log.child({ model: name });
     this.#options = options;
     this.#learnerSeenAt = options.clock.monotonic();
-    this.#training = new TrainingWeights(name, options.cache, log);
-    const presentDescription = () => this.#training.servable(options.training(uid))?.description;
-    this.#versions = new LoadedVersions({ ...options, name, presentDescription, log });
+    this.#pretrained = base && new PretrainedWeights(model, base, options.pretrained.cache, options.clock, log);
+    const weights = this.#pretrained ?? new TrainingWeights(name, options.cache, log);
+    this.#training = weights;
+    this.#versions = new LoadedVersions({
+      ...options,
+      name,
+      load: (stored) => weights.load(stored),
+      presentDescription: () =>
+        weights instanceof TrainingWeights ? weights.servable(options.training(uid))?.description : undefined,
+      log,
+    });
+  }
+
+  /** Why its base cannot be loaded. */
+  get problem(): ProblemReport | undefined {
+    return this.#pretrained?.check.problem;
   }
 
   get isIdle(): boolean {
@@ -78,6 +99,8 @@ export class ServedModel {
   }
 
   select(model: CharterModel, { version, cid }: Pick<Call, 'version' | 'cid'> = {}): Selection {
+    const ofBase = model.spec.architecture.pretrained && this.#byBase(model, { version, cid });
+    if (ofBase !== undefined) return ofBase;
     if (version === undefined && cid === undefined) return this.#byPolicy(model);
     const stored = this.#options.store.list(model.uid);
     if (cid !== undefined) {
@@ -98,7 +121,8 @@ export class ServedModel {
   refresh(model: CharterModel): void {
     const { store, training, clock } = this.#options;
     if (training(model.uid)?.learner !== undefined) this.#learnerSeenAt = clock.monotonic();
-    if (this.isIdle) {
+    void this.#pretrained?.check.runIfDue();
+    if (this.isIdle || (model.spec.architecture.pretrained !== undefined && this.#pretrained === undefined)) {
       this.unload();
       return;
     }
@@ -117,6 +141,19 @@ export class ServedModel {
     this.#current = undefined;
     this.#versions.drop(() => true);
     this.#training.unload();
+    this.#pretrained?.unloadBase();
+  }
+
+  /** The selection for a pretrained model whose base is missing, or is itself asked for; else undefined. */
+  #byBase(model: CharterModel, { version, cid }: Pick<Call, 'version' | 'cid'>): Selection | undefined {
+    const policy = servingPolicyOf(model.spec);
+    const pinned = version === undefined && policy.kind === 'pinned' ? policy.cid : undefined;
+    const state = this.#options.pretrained.base(model.uid);
+    const message = typeof state === 'string' ? state : this.problem?.message;
+    if (message !== undefined) return { kind: 'unavailable', status: 503, message, isTransient: false, cid };
+    const servable = this.#pretrained?.base;
+    const isAsked = servable !== undefined && (version === '0' || (cid ?? pinned) === labelOf(servable.version));
+    return isAsked ? { kind: 'ready', servable } : undefined;
   }
 
   #byPolicy(model: CharterModel): Selection {
@@ -133,7 +170,7 @@ export class ServedModel {
     }
     const current = this.#current === undefined ? undefined : this.#versions.get(this.#current);
     if (current !== undefined) return { kind: 'ready', servable: current };
-    const fallback = this.#training.servable(this.#options.training(model.uid));
+    const fallback = this.#training.servable(this.#options.training(model.uid), model);
     if (wanted !== undefined) return this.#notLoaded(model, wanted, { fallback });
     if (fallback === undefined || this.#options.store.list(model.uid).length === 0) return this.#inTraining(model);
     const message = `The manifest of the newest version of model "${model.name}" has not arrived yet. Try again later.`;
@@ -167,7 +204,7 @@ export class ServedModel {
 
   #inTraining(model: CharterModel): Selection {
     const training = this.#options.training(model.uid);
-    const servable = this.#training.servable(training);
+    const servable = this.#training.servable(training, model);
     if (servable !== undefined) return { kind: 'ready', servable };
     const { problem, progress } = training ?? {};
     const message =

@@ -1,7 +1,8 @@
 import { errorMessage, type Log } from '../base/index.ts';
 import { BadInputError } from '../data/index.ts';
 import { describeModel, type ModelCache, type ModelDescription, type Predictor } from '../learning/index.ts';
-import type { Servable, Training } from './types.ts';
+import type { LoadedVersion, StoredWeights } from './loaded-versions.ts';
+import type { LayersServable, Training } from './types.ts';
 
 /** Larger weights are not copied every second: that would cost too much time and memory. The training worker answers with them. */
 const MAX_COPIED_BYTES = 8 * 1024 * 1024;
@@ -25,7 +26,7 @@ export class TrainingWeights {
   }
 
   /** Undefined while the model is not loaded. */
-  servable(training: Training | undefined): Servable | undefined {
+  servable(training: Training | undefined): LayersServable | undefined {
     const learner = training?.learner;
     if (training === undefined || learner?.input === undefined) return undefined;
     const description = this.#descriptions.get(learner) ?? describeModel(training.spec, learner.input);
@@ -43,6 +44,16 @@ export class TrainingWeights {
           if (error instanceof BadInputError) return learner.predict(rows);
           throw error;
         }),
+    };
+  }
+
+  /** Loads a version into the same worker. @throws ModelError, InferenceUnavailableError */
+  async load({ version, description, tensors }: StoredWeights): Promise<LoadedVersion> {
+    const predictor = await this.#cache.load({ name: this.#name, description, tensors });
+    return {
+      servable: { version, description, predict: (rows) => predictor.predict(rows) },
+      isLoaded: () => predictor.isLoaded,
+      unload: () => predictor.unload(),
     };
   }
 

@@ -1,8 +1,9 @@
 import type { Manifest } from '../chunks/index.ts';
 import type { NamedTensor } from '../codec/index.ts';
 import type { Instance } from '../data/index.ts';
-import type { Learner, ModelDescription } from '../learning/index.ts';
+import type { BaseInfo, Learner, ModelDescription, PretrainedPredictor } from '../learning/index.ts';
 import type { CharterModel } from '../membership/index.ts';
+import type { Verb } from './verbs.ts';
 
 /** A certified version. */
 export interface VersionId {
@@ -42,21 +43,44 @@ export type VersionName =
   | { readonly training: true; readonly age: number };
 
 /** Weights that can answer now. */
-export interface Servable {
+export type Servable = LayersServable | PretrainedServable;
+
+/** The weights of a model that is not pretrained. */
+export interface LayersServable {
   readonly version: VersionName;
   readonly description: ModelDescription;
   predict(instances: readonly Instance[]): Promise<number[][]>;
 }
 
+/** The pretrained weights that answer a call. */
+export interface Opened {
+  readonly version: VersionName;
+  /** Absent for the base alone. */
+  readonly description?: ModelDescription | undefined;
+  readonly predictor: PretrainedPredictor;
+}
+
+/** A base, with or without trained weights, that can answer once it is loaded. */
+export interface PretrainedServable {
+  /** `open` may give newer weights in training. */
+  readonly version: VersionName;
+  /** @throws what the predictor or the learner throws */
+  open(): Promise<Opened & { readonly info: BaseInfo }>;
+  /** Reports that the base could not be used. */
+  onUnusable(): void;
+}
+
 /** A request about a model. */
 export interface Call {
-  readonly verb: 'predict' | 'metadata' | 'status';
+  readonly verb: Verb;
   /** The text after `/versions/`. */
   readonly version?: string | undefined;
   /** For forwarded requests: only this version may answer. */
   readonly cid?: string | undefined;
   /** JSON that is not parsed yet; empty without a body. */
   readonly body: string;
+  /** Aborted when nobody waits for the answer any more. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** The HTTP response to a call. */
@@ -64,6 +88,8 @@ export interface Answer {
   readonly status: number;
   /** JSON. */
   readonly body: string;
+  /** For a stream: its events, instead of `body`. */
+  readonly events?: AsyncIterable<object> | Iterable<object> | undefined;
   /** CID of the version that answered, or `training`. */
   readonly served?: string | undefined;
 }

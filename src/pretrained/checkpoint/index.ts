@@ -1,5 +1,5 @@
 export { type Checkpoint, openCheckpoint } from './checkpoint.ts';
 export { type AdapterInput, adapterFeeds, isAdapterTensor } from './layers.ts';
-export { type LoadModelOptions, loadSession } from './load-session.ts';
+export { type LoadModelOptions, loadSession, memoryFor } from './load-session.ts';
 export { encodeSafetensors, readSafetensorsHeader, type SafetensorsEntry } from './safetensors.ts';
 export type { Tokenizer } from './tokenizer.ts';

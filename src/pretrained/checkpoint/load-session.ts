@@ -7,6 +7,9 @@ const PROCESS_BYTES = 250 * MIB;
 /** and this multiple of them, with the activations. */
 const WEIGHTS_FACTOR = 1.3;
 
+/** The bytes that a validator needs to run models with weights of this size. */
+export const memoryFor = (weightBytes: number): number => PROCESS_BYTES + WEIGHTS_FACTOR * weightBytes;
+
 export interface LoadModelOptions extends LoadOptions {
   readonly executor: Executor;
   /** The memory limit of the container in bytes, or else the size of the machine's memory. */
@@ -20,7 +23,7 @@ export interface LoadModelOptions extends LoadOptions {
  */
 export async function loadSession(graph: Graph, options: LoadModelOptions, moreBytes = 0): Promise<Session> {
   const { executor, memoryLimit } = options;
-  const needed = PROCESS_BYTES + WEIGHTS_FACTOR * executor.weightBytes(graph, options) + moreBytes;
+  const needed = memoryFor(executor.weightBytes(graph, options)) + moreBytes;
   if (needed > memoryLimit) {
     throw new PretrainedError(
       'InsufficientMemory',

@@ -1,28 +1,31 @@
 import { CID } from 'multiformats/cid';
 import { systemClock as clock } from '../../base/index.ts';
-import { ModelCache } from '../../learning/index.ts';
+import { type BaseModel, ModelCache, PretrainedCache } from '../../learning/index.ts';
+import type { ProblemReport } from '../../overlay/index.ts';
 import {
   answerForwarded,
   Drain,
   Forwarder,
   ModelServer,
-  type RoutesOptions,
+  type OpenAiRoutesOptions,
   type Training,
   type VersionStore,
 } from '../../serving/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import type { ModelTasks } from '../learn/model-tasks.ts';
-import type { BaseSource } from '../pretrained/types.ts';
+import type { BaseSource, BaseState } from '../pretrained/types.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import type { StoredVersions } from '../versions/stored-versions.ts';
 
 /** The components that answer requests for predictions. */
 export interface Serving {
   readonly stored: VersionStore;
-  readonly routes: RoutesOptions;
+  readonly routes: OpenAiRoutesOptions;
   readonly drain: Drain;
   /** See ModelReport.serves. */
   readonly serves: (uid: string) => string | undefined;
+  /** Why the base of a pretrained model cannot be loaded. */
+  readonly problem: (uid: string) => ProblemReport | undefined;
   /** Follows new versions, and frees what is not used. */
   readonly refresh: () => Promise<void>;
   readonly close: () => Promise<void>;
@@ -33,11 +36,17 @@ export function buildServing(
   { backend, overlay, roster, neighbours, metrics, world, log }: ValidatorContext,
   versions: Pick<StoredVersions, 'list' | 'served' | 'read'>,
   tasks: Pick<ModelTasks, 'get'>,
-  _bases: BaseSource,
+  bases: BaseSource,
 ): Serving {
   const models = () => overlay.charter?.models ?? [];
   const stored = storeOf(versions);
   const cache = new ModelCache({ backend, clock, log });
+  const pretrained = new PretrainedCache({
+    backend,
+    clock,
+    log,
+    onBatch: (inputs) => metrics.batchInputs.observe(inputs),
+  });
   const drain = new Drain(clock);
   const forwarder = new Forwarder({
     overlay,
@@ -53,6 +62,18 @@ export function buildServing(
     training: (uid) => trainingOf(tasks.get(uid)),
     forward: (...call) => forwarder.forward(...call),
     cache,
+    pretrained: {
+      base: (uid) => baseOf(bases.state({ uid })),
+      cache: pretrained,
+      usage: {
+        tokens: (model, input, output) => {
+          metrics.tokens.inc({ model, kind: 'input' }, input);
+          metrics.tokens.inc({ model, kind: 'output' }, output);
+        },
+        firstToken: (model, seconds) => metrics.firstTokenSeconds.observe({ model }, seconds),
+      },
+      random: world.random,
+    },
     clock,
     log,
   });
@@ -67,18 +88,27 @@ export function buildServing(
       answer: (model, call) => server.answer(model, call),
       drain,
       predicted: (model, code, seconds) => metrics.predictionSeconds.observe({ model, code }, seconds),
+      completed: (model, code, seconds) => metrics.completionSeconds.observe({ model, code }, seconds),
+      clock,
     },
     drain,
     serves: (uid) => server.serves(uid),
-    refresh: () => {
+    problem: (uid) => server.problem(uid),
+    refresh: async () => {
       server.refresh();
-      return server.isIdle ? cache.stopIfIdle() : Promise.resolve();
+      await Promise.all([server.isIdle && cache.stopIfIdle(), pretrained.stopIfIdle()]);
     },
-    close: () => {
+    close: async () => {
       server.close();
-      return cache.close();
+      await Promise.all([cache.close(), pretrained.close()]);
     },
   };
+}
+
+function baseOf(state: BaseState | undefined): BaseModel | string {
+  if (state?.kind === 'ready') return state.base;
+  if (state?.kind === 'failed') return state.problem.message;
+  return `The pretrained model is not on this validator yet${state === undefined ? '' : `: ${state.progress}`}. Try again later.`;
 }
 
 /** Requests and reports name versions by text. */

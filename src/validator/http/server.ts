@@ -1,7 +1,13 @@
 import type { FastifyInstance } from 'fastify';
 import type { Registry } from 'prom-client';
 import { z } from 'zod';
-import { noSuchModel, type RoutesOptions, servePredictions } from '../../serving/index.ts';
+import {
+  noSuchModel,
+  type OpenAiRoutesOptions,
+  openAiModelOf,
+  serveOpenAi,
+  servePredictions,
+} from '../../serving/index.ts';
 import type { EvidenceJson } from '../../trust/index.ts';
 import type { LearningCurves } from '../learn/learning-curves.ts';
 import type { Catalog } from './catalog.ts';
@@ -14,7 +20,7 @@ export interface HttpOptions {
   /** Why the validator is not ready; undefined: it is. */
   readonly notReady: () => string | undefined;
   readonly status: () => unknown;
-  readonly serving: RoutesOptions;
+  readonly serving: OpenAiRoutesOptions;
   readonly catalog: Pick<Catalog, 'find' | 'certificate'>;
   /** Evidence against stake keys that this validator has. */
   readonly evidence: () => readonly EvidenceJson[];
@@ -29,14 +35,16 @@ const CertificateQuery = z.object({ version: z.string().max(128).optional() });
 
 /**
  * Health, metrics, status, search and serving of one validator.
- * Prediction follows TensorFlow Serving's REST API: `GET /v1/models/<name>`, `POST /v1/models/<name>:predict`.
+ * Prediction follows TensorFlow Serving's REST API: `GET /v1/models/<name>`, `POST /v1/models/<name>:predict`. Embeddings and
+ * completions follow OpenAI's API.
  */
 export function createHttp(options: HttpOptions): FastifyInstance {
   const http = createServer();
   serveState(http, options);
-  serveCatalog(http, options.catalog);
+  serveCatalog(http, options);
   serveHistory(http, options.history);
   servePredictions(http, options.serving);
+  serveOpenAi(http, options.serving);
   return http;
 }
 
@@ -54,11 +62,13 @@ function serveState(http: FastifyInstance, options: HttpOptions): void {
   http.get('/v1/evidence', async () => ({ evidence: options.evidence() }));
 }
 
-function serveCatalog(http: FastifyInstance, catalog: HttpOptions['catalog']): void {
+function serveCatalog(http: FastifyInstance, { catalog, serving }: HttpOptions): void {
   http.get('/v1/models', async (request, reply) => {
     const query = SearchQuery.safeParse(request.query);
     if (!query.success) return refuse(reply, 400, 'q must be one text of at most 256 characters.');
-    return { models: catalog.find(query.data.q) };
+    const models = catalog.find(query.data.q);
+    const pretrained = models.filter(({ name }) => serving.model(name)?.spec.architecture.pretrained !== undefined);
+    return { models, object: 'list', data: pretrained.map(({ name }) => openAiModelOf(name)) };
   });
   http.get<{ Params: { name: string } }>('/v1/models/:name/certificate', async (request, reply) => {
     const { name } = request.params;

@@ -45,6 +45,32 @@ export function createValidatorMetrics(release?: string) {
       buckets: [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30],
       registers,
     }),
+    completionSeconds: new Histogram({
+      name: 'murmuration_completion_seconds',
+      help: 'Time to answer a request for a completion, until its last token, by status code. 499 means that the client left before the answer began.',
+      labelNames: ['model', 'code'] as const,
+      buckets: [0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 120, 300],
+      registers,
+    }),
+    firstTokenSeconds: new Histogram({
+      name: 'murmuration_first_token_seconds',
+      help: 'Time until the first token of a completion is computed, including the wait for its turn and for loading the model.',
+      labelNames: model,
+      buckets: [0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60],
+      registers,
+    }),
+    tokens: new Counter({
+      name: 'murmuration_tokens_total',
+      help: 'Tokens that pretrained models have read and generated for requests, by kind: input or output. A patch of an image counts as a token.',
+      labelNames: ['model', 'kind'] as const,
+      registers,
+    }),
+    batchInputs: new Histogram({
+      name: 'murmuration_encoder_batch_inputs',
+      help: 'Texts or images that a pretrained encoder has computed together, of one request or several.',
+      buckets: [1, 2, 4, 8, 16, 32, 64, 128],
+      registers,
+    }),
     peers: gauge(registry, {
       name: 'murmuration_peers',
       formerly: 'murmuration_peers_count',

@@ -1,11 +1,17 @@
 import { onTestFinished } from 'vitest';
 import { type Clock, silent, systemClock } from '../../../src/base/index.ts';
 import { type Manifest, manifestCid } from '../../../src/chunks/manifest.ts';
-import type { ModelCache, ModelDescription, ModelInput } from '../../../src/learning/index.ts';
+import {
+  type ModelCache,
+  type ModelDescription,
+  type ModelInput,
+  PretrainedCache,
+} from '../../../src/learning/index.ts';
 import type { CharterModel } from '../../../src/membership/index.ts';
 import {
   Drain,
   ModelServer,
+  type OpenAiRoutesOptions,
   type RoutesOptions,
   servePredictions,
   type Training,
@@ -45,7 +51,7 @@ export class Stand {
   /** Ages of the loaded weights. */
   readonly loaded = new Set<number>();
   readonly server: ModelServer;
-  readonly routes: RoutesOptions;
+  readonly routes: OpenAiRoutesOptions;
 
   constructor(clock: Clock = systemClock) {
     const idOf = (age: number): VersionId => ({ cid: cidOf(age), age });
@@ -59,6 +65,12 @@ export class Stand {
       training: () => this.training,
       forward: async (_model, call, signal) => this.neighbour(call, signal),
       cache: { load: async (weights) => this.#load(weights) },
+      pretrained: {
+        base: () => 'There is no base.',
+        cache: new PretrainedCache({ clock, log: silent }),
+        usage: { tokens: () => undefined, firstToken: () => undefined },
+        random: Math.random,
+      },
       clock,
       log: silent,
     });
@@ -66,6 +78,7 @@ export class Stand {
       model: (name) => (name === this.model.name ? this.model : undefined),
       answer: (model, call) => this.server.answer(model, call),
       drain: new Drain(clock),
+      clock,
     };
   }
 

@@ -55,8 +55,8 @@ describe('the catalog', () => {
 
   it('lists models by search words', async () => {
     const { get } = http({ catalog });
-    expect((await get('/v1/models')).json()).toEqual({ models: [{ name: '' }] });
-    expect((await get('/v1/models?q=two%20words')).json()).toEqual({ models: [{ name: 'two words' }] });
+    expect((await get('/v1/models')).json()).toEqual({ models: [{ name: '' }], object: 'list', data: [] });
+    expect((await get('/v1/models?q=two%20words')).json()).toMatchObject({ models: [{ name: 'two words' }] });
   });
 
   it('gives the certificate of the newest or a given version', async () => {

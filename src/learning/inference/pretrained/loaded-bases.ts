@@ -1,0 +1,165 @@
+import type { Executor } from '../../../graph/index.ts';
+import {
+  type Decoder,
+  type DecoderModel,
+  type Encoder,
+  type EncoderModel,
+  type LoadModelOptions,
+  loadDecoder,
+  loadEncoder,
+  memoryFor,
+  openCheckpoint,
+  openDecoder,
+  openEncoder,
+  PretrainedError,
+} from '../../../pretrained/index.ts';
+import { loadOptionsOf } from '../../runtime/executor.ts';
+import { OverloadedError } from './errors.ts';
+import { type BaseInfo, type BaseUse, keyOf } from './protocol.ts';
+
+const MIB = 2 ** 20;
+/** Limits for the key-value caches of all generations together. The lower one is part of what `memoryFor` allows for. */
+const MIN_CACHE_BYTES = 48 * MIB;
+const MAX_CACHE_BYTES = 1024 * MIB;
+
+export interface LoadedEncoder {
+  readonly kind: 'encoder';
+  readonly model: EncoderModel;
+  readonly session: Encoder;
+}
+
+export interface LoadedDecoder {
+  readonly kind: 'decoder';
+  readonly model: DecoderModel;
+  readonly session: Decoder;
+}
+
+export type Loaded = LoadedEncoder | LoadedDecoder;
+
+interface Entry {
+  readonly loading: Promise<Loaded>;
+  loaded?: Loaded;
+  weightBytes: number;
+  /** Jobs that use it now. */
+  users: number;
+}
+
+export interface LoadedBasesOptions {
+  readonly executor: () => Promise<Executor>;
+  /** Bytes that the whole process may use. */
+  readonly memoryLimit: number;
+  /** Bytes that the whole process uses now, also for training. */
+  readonly usedBytes: () => number;
+}
+
+/** The encoders and decoders of the worker. One that no job uses is unloaded when another needs its memory. */
+export class LoadedBases {
+  readonly #options: LoadedBasesOptions;
+  /** Least recently used first. */
+  readonly #entries = new Map<string, Entry>();
+  /** Loads take turns, so that each knows how much memory the others have taken. */
+  #lastLoad: Promise<unknown> = Promise.resolve();
+
+  constructor(options: LoadedBasesOptions) {
+    this.#options = options;
+  }
+
+  /** Bytes for key-value caches: half of the remaining memory, since a cache is copied when it grows. */
+  get cacheBytes(): number {
+    return Math.min(MAX_CACHE_BYTES, MIN_CACHE_BYTES + Math.max(0, this.#remaining()) / 2);
+  }
+
+  /** Runs `job` with a base, which is loaded if necessary, and kept meanwhile. @throws PretrainedError, OverloadedError */
+  async using<T>(use: BaseUse, job: (loaded: Loaded) => Promise<T>): Promise<T> {
+    const key = keyOf(use);
+    const entry = this.#entries.get(key) ?? this.#begin(use);
+    this.#entries.delete(key);
+    this.#entries.set(key, entry);
+    entry.users += 1;
+    try {
+      return await job(await entry.loading);
+    } finally {
+      entry.users -= 1;
+      if (entry.loaded === undefined && this.#entries.get(key) === entry) this.#entries.delete(key);
+    }
+  }
+
+  /** Unloads the other bases, unless a job uses them. */
+  keepOnly(keys: ReadonlySet<string>): void {
+    for (const [key, entry] of this.#entries) if (!keys.has(key)) this.#unload(key, entry);
+  }
+
+  #begin(use: BaseUse): Entry {
+    const loading = this.#lastLoad.then(async () => {
+      const executor = await this.#options.executor();
+      const counting: Executor = {
+        name: executor.name,
+        weightBytes: (graph, options) => executor.weightBytes(graph, options),
+        // It is called only for a model that fits into the limit alone. So one that never fits unloads no other.
+        load: async (graph, options) => {
+          this.#makeRoom(entry, executor.weightBytes(graph, options));
+          return executor.load(graph, options);
+        },
+      };
+      const { memoryLimit } = this.#options;
+      entry.loaded = await load(use, { ...loadOptionsOf(counting, use.base, use.quantize), memoryLimit });
+      return entry.loaded;
+    });
+    const entry: Entry = { loading, weightBytes: 0, users: 0 };
+    // The jobs that wait for it get the error.
+    this.#lastLoad = loading.catch(() => {
+      entry.weightBytes = 0;
+    });
+    return entry;
+  }
+
+  #makeRoom(own: Entry, bytes: number): void {
+    const { memoryLimit, usedBytes } = this.#options;
+    // The graphs of one model share their weights.
+    const more = Math.max(0, bytes - own.weightBytes);
+    own.weightBytes += more;
+    let used = usedBytes();
+    const fits = (): boolean => this.#remaining() >= 0 && used + more <= memoryLimit;
+    for (const [key, entry] of this.#entries) if (!fits() && this.#unload(key, entry)) used -= entry.weightBytes;
+    if (fits()) return;
+    if ([...this.#entries.values()].some(({ loaded }) => loaded !== undefined)) {
+      throw new OverloadedError(
+        'Another model is using the memory that this one needs. Try again later, or raise resources.limits.memory of the validators.',
+      );
+    }
+    const needed = Math.ceil((used + memoryFor(more) - memoryFor(0)) / MIB / 64) * 64;
+    throw new PretrainedError(
+      'InsufficientMemory',
+      `The model cannot be served, since the validator already uses ${Math.ceil(used / MIB)}Mi of ${Math.floor(memoryLimit / MIB)}Mi. ` +
+        `Set resources.limits.memory of the validators to at least ${needed}Mi.`,
+    );
+  }
+
+  #remaining(): number {
+    const weights = [...this.#entries.values()].reduce((sum, { weightBytes }) => sum + weightBytes, 0);
+    return this.#options.memoryLimit - memoryFor(weights);
+  }
+
+  #unload(key: string, { users, loaded }: Entry): boolean {
+    if (users > 0) return false;
+    loaded?.session.dispose();
+    return this.#entries.delete(key);
+  }
+}
+
+async function load({ base, output, lora }: BaseUse, options: LoadModelOptions): Promise<Loaded> {
+  const checkpoint = await openCheckpoint(base.folder);
+  const adapted = { ...options, ...(lora && { lora }) };
+  if (output === 'text') {
+    const model = await openDecoder(checkpoint);
+    return { kind: 'decoder', model, session: await loadDecoder(model, adapted) };
+  }
+  const model = await openEncoder(checkpoint);
+  return { kind: 'encoder', model, session: await loadEncoder(model, { ...adapted, output }) };
+}
+
+export function infoOf({ kind, model }: Loaded): BaseInfo {
+  if (kind === 'decoder') return { modality: 'text', contextLength: model.contextLength };
+  const { modality, dimensions, maxTokens, classifier } = model;
+  return { modality, dimensions, contextLength: maxTokens, labels: classifier?.labels };
+}

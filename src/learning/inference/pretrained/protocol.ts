@@ -1,0 +1,102 @@
+import type { Lora } from '../../../api/index.ts';
+import type { ModelDescription } from '../../model/description.ts';
+import type { BackendName, BaseModel, LearnerLog, NamedTensor } from '../../types.ts';
+import type { WireError } from '../../worker/protocol.ts';
+
+// Nothing here names a type of the module `pretrained`: those reach TensorFlow.js, and the users' library must not.
+
+/** `workerData` of the worker for pretrained models. */
+export interface PretrainedWorkerOptions {
+  readonly backend?: BackendName | undefined;
+  /** Bytes. Default: the limit of the container. */
+  readonly memoryLimit?: number | undefined;
+}
+
+/** A base, and how it is loaded. Models for which all of this is equal share it. */
+export interface BaseUse {
+  readonly base: BaseModel;
+  /** `logits` are those of the checkpoint's own classifier, and `text` needs a decoder. */
+  readonly output: 'embeddings' | 'logits' | 'text';
+  readonly quantize?: 'int8' | undefined;
+  readonly lora?: Lora | undefined;
+}
+
+export const keyOf = ({ base, output, quantize, lora }: BaseUse): string =>
+  JSON.stringify([base.cid, output, quantize, lora?.rank, lora?.alpha, lora?.targetModules]);
+
+/** The head and the adapter of a version. */
+export interface TrainedWeights {
+  readonly description: ModelDescription;
+  readonly tensors: readonly NamedTensor[];
+}
+
+/** What clients need to know about a base. */
+export interface BaseInfo {
+  readonly modality: 'text' | 'image';
+  /** Of the embeddings; absent for a decoder. */
+  readonly dimensions?: number | undefined;
+  /** In tokens. */
+  readonly contextLength: number;
+  /** The outputs of the checkpoint's own classifier. */
+  readonly labels?: readonly string[] | undefined;
+}
+
+/** A text, or the bytes of an image file. */
+export type RawInput = string | Uint8Array;
+
+/** Embeddings or predictions: `width` numbers for each input. */
+export interface Encoded {
+  readonly values: Float32Array | Float64Array;
+  readonly width: number;
+  /** Tokens or image patches that were read. */
+  readonly tokens: number;
+}
+
+export interface CompletionRequest {
+  readonly prompt:
+    | { readonly text: string }
+    | { readonly tokens: readonly number[] }
+    | { readonly messages: readonly { readonly role: string; readonly content: string }[] };
+  /** As `Sampling` of the decoder. */
+  readonly sampling: {
+    readonly maxTokens?: number | undefined;
+    readonly temperature: number;
+    readonly topP?: number | undefined;
+    readonly topK?: number | undefined;
+    readonly frequencyPenalty?: number | undefined;
+    readonly presencePenalty?: number | undefined;
+    readonly seed: number;
+    readonly stop?: readonly string[] | undefined;
+  };
+}
+
+/** New text of a completion, and the tokens so far. The last piece has `finishReason`. */
+export interface CompletionPiece {
+  readonly text: string;
+  readonly promptTokens: number;
+  readonly completionTokens: number;
+  readonly finishReason?: 'stop' | 'length' | undefined;
+}
+
+export type Work =
+  | { readonly kind: 'load' }
+  | { readonly kind: 'encode'; readonly inputs: readonly RawInput[] }
+  | { readonly kind: 'generate'; readonly request: CompletionRequest };
+
+/** Messages to the worker. `weights` names what `hold` has sent, and `job` one piece of work. */
+export type Command =
+  | { readonly kind: 'hold'; readonly weights: number; readonly use: BaseUse; readonly trained?: TrainedWeights }
+  | { readonly kind: 'drop'; readonly weights: number }
+  | { readonly kind: 'start'; readonly job: number; readonly weights: number; readonly work: Work }
+  | { readonly kind: 'cancel'; readonly job: number }
+  | { readonly kind: 'close' };
+
+export type Result = BaseInfo | Encoded | CompletionPiece;
+
+/** Messages of the worker. */
+export type Notice =
+  | { readonly kind: 'result'; readonly job: number; readonly result: Result; readonly isLast: boolean }
+  | { readonly kind: 'failed'; readonly job: number; readonly error: WireError }
+  /** An encoder has computed this many inputs together. */
+  | { readonly kind: 'batch'; readonly inputs: number }
+  | { readonly kind: 'log'; readonly entry: Parameters<LearnerLog> };

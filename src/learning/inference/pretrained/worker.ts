@@ -1,0 +1,29 @@
+import { totalmem } from 'node:os';
+import { parentPort, workerData } from 'node:worker_threads';
+import type { Executor } from '../../../graph/index.ts';
+import { chooseExecutor } from '../../runtime/executor.ts';
+import { loadBackend } from '../../runtime/tensorflow/backend.ts';
+import type { LearnerLog } from '../../types.ts';
+import { PretrainedEngine } from './engine.ts';
+import type { Command, Notice, PretrainedWorkerOptions } from './protocol.ts';
+
+/** The worker for pretrained models: runs a PretrainedEngine. thread.ts starts it; nothing imports it. */
+const port = parentPort;
+if (port === null) throw new Error('worker.ts runs as a worker thread only: use PretrainedCache.');
+
+const { backend, memoryLimit } = workerData as PretrainedWorkerOptions;
+const send = (notice: Notice): void => port.postMessage(notice);
+const log: LearnerLog = (...entry) => send({ kind: 'log', entry });
+let executor: Promise<Executor> | undefined;
+const engine = new PretrainedEngine({
+  executor: () => (executor ??= chooseExecutor(backend, () => loadBackend(backend, log), log)),
+  memoryLimit: memoryLimit ?? Math.min(process.constrainedMemory() || totalmem(), totalmem()),
+  usedBytes: () => process.memoryUsage.rss(),
+  now: () => performance.now(),
+  send,
+});
+port.on('message', (command: Command) => {
+  // In a worker, `exit` ends only the thread.
+  if (command.kind === 'close') void engine.close().then(() => process.exit());
+  else engine.handle(command);
+});

@@ -1,0 +1,60 @@
+import { backoffMs, type Clock, errorMessage, type Log } from '../../base/index.ts';
+import { type BaseInfo, BaseUnusableError, type PretrainedPredictor } from '../../learning/index.ts';
+import type { ProblemReport } from '../../overlay/index.ts';
+
+const BACKOFF_MS = 5_000;
+const MAX_BACKOFF_MS = 300_000;
+
+/** Loads a base once without a request, so that the Model's status tells if it cannot be loaded. After a failure it tries again. */
+export class BaseCheck {
+  readonly #predictor: () => PretrainedPredictor;
+  readonly #clock: Clock;
+  readonly #log: Log;
+  #problem: ProblemReport | undefined;
+  #info: BaseInfo | undefined;
+  #failures = 0;
+  /** Infinite while it runs, and after a success. */
+  #dueAt = Number.NEGATIVE_INFINITY;
+
+  /** @param predictor creates one for the check, which unloads it afterwards */
+  constructor(predictor: () => PretrainedPredictor, clock: Clock, log: Log) {
+    this.#predictor = predictor;
+    this.#clock = clock;
+    this.#log = log;
+  }
+
+  get problem(): ProblemReport | undefined {
+    return this.#problem;
+  }
+
+  /** Undefined until the base was loaded once. */
+  get info(): BaseInfo | undefined {
+    return this.#info;
+  }
+
+  /** Checks again soon, since a request has failed. */
+  doubt(): void {
+    if (this.#info === undefined) return;
+    this.#info = undefined;
+    this.#dueAt = Number.NEGATIVE_INFINITY;
+  }
+
+  /** Never rejects. */
+  async runIfDue(): Promise<void> {
+    if (this.#clock.monotonic() < this.#dueAt) return;
+    this.#dueAt = Number.POSITIVE_INFINITY;
+    const predictor = this.#predictor();
+    try {
+      this.#info = await predictor.load();
+      this.#problem = undefined;
+      this.#failures = 0;
+    } catch (error) {
+      const message = errorMessage(error);
+      if (message !== this.#problem?.message) this.#log.warn({ why: message }, 'could not load the pretrained model');
+      if (error instanceof BaseUnusableError) this.#problem = { reason: error.reason, message };
+      this.#dueAt = this.#clock.monotonic() + backoffMs(this.#failures++, BACKOFF_MS, MAX_BACKOFF_MS);
+    } finally {
+      predictor.unload();
+    }
+  }
+}
