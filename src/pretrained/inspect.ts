@@ -1,7 +1,7 @@
 import type { ModelSpec } from '../api/index.ts';
 import { elementsOf, GraphBuilder } from '../graph/index.ts';
 import { type Checkpoint, openCheckpoint } from './checkpoint/index.ts';
-import { DECODER_FAMILIES, openDecoder } from './decoder/index.ts';
+import { chatTemplateOf, DECODER_FAMILIES, openDecoder } from './decoder/index.ts';
 import { ENCODER_FAMILIES, type EncoderModel, openEncoder } from './encoder/index.ts';
 import { PretrainedError } from './errors.ts';
 
@@ -14,10 +14,12 @@ export interface CheckpointInfo {
   readonly dimensions: number;
   /** The floating-point numbers in its files. */
   readonly parameters: number;
+  /** Present for a decoder with a chat template. */
+  readonly chat?: true;
 }
 
 type Spec = Pick<ModelSpec, 'task' | 'architecture' | 'data'>;
-type Kind = Pick<CheckpointInfo, 'modality' | 'dimensions'>;
+type Kind = Pick<CheckpointInfo, 'modality' | 'dimensions' | 'chat'>;
 
 const refusal = (message: string): PretrainedError => new PretrainedError('PretrainedUnsupported', message);
 
@@ -49,7 +51,8 @@ async function inspectDecoder(checkpoint: Checkpoint, { task = 'classification',
   const model = await openDecoder(checkpoint);
   const { hidden, logits } = model.forward(new GraphBuilder(), architecture.pretrained?.lora);
   logits(hidden);
-  return { modality: 'text', dimensions: model.hiddenSize };
+  const hasTemplate = (await chatTemplateOf(checkpoint)) !== undefined;
+  return { modality: 'text', dimensions: model.hiddenSize, ...(hasTemplate && { chat: true }) };
 }
 
 async function inspectEncoder(checkpoint: Checkpoint, spec: Spec): Promise<Kind> {

@@ -108,7 +108,11 @@ export class Bases implements BaseSource {
     const pretrained: PretrainedReport =
       model.pin === undefined
         ? { ...(entry?.found && { pin: entry.found }) }
-        : { ...(download && { download }), ...(verified && { base: versionOf(verified) }) };
+        : {
+            ...(download && { download }),
+            ...(verified && { base: versionOf(verified) }),
+            ...(entry?.canChat && { chat: true }),
+          };
     return { pretrained, ...(state.kind === 'failed' && { problem: state.problem }) };
   }
 

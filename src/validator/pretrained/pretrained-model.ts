@@ -49,6 +49,8 @@ export class PretrainedModel {
   found: PretrainedPin | undefined;
   /** The files of a claim that most of the stake has found. They are used until the operator pins them. */
   agreed: PretrainedPin | undefined;
+  /** Whether its files have a chat template. Known once they are inspected. */
+  canChat = false;
   readonly #options: PretrainedModelOptions;
   readonly #search: Retry;
   readonly #inspection: Retry;
@@ -94,7 +96,7 @@ export class PretrainedModel {
   inspect(folder: string): void {
     if (this.isInspected(folder) || !this.#inspection.isDue) return;
     this.#inspecting ??= this.#attempt(this.#inspection, async () => {
-      await inspectCheckpoint(folder, this.model.spec);
+      this.canChat = (await inspectCheckpoint(folder, this.model.spec)).chat === true;
       this.#inspected = folder;
       this.#inspection.reset();
     }).finally(() => {

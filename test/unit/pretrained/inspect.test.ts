@@ -34,7 +34,8 @@ describe('a model and a spec', () => {
     ['vit', { task: 'regression', data: images }, 'image'],
     ['llama', { task: 'generation', data: images, lora: { rank: 2 } }, 'text'],
   ])('accepts %s for %j', async (name, fields, modality) => {
-    expect(await inspectCheckpoint(tinyFolder(name), specOf(fields))).toMatchObject({ modality });
+    const { modality: found, chat } = await inspectCheckpoint(tinyFolder(name), specOf(fields));
+    expect([found, chat]).toEqual([modality, name === 'llama' || undefined]);
   });
 
   it.each([
