@@ -117,5 +117,5 @@ await parts.run('serve', () => race.serve(calm, SERVER_MBIT));
 
 console.log(table(parts.rows));
 if ([values.peers, values.mbit, values.mib].some((flag) => flag !== undefined))
-  console.log('\nThe sizes were changed, so the figures are not comparable.');
+  console.log('\nThe sizes were changed, so the figures are not comparable with those of the default sizes.');
 if (values.json !== undefined) await writeFigures(values.json, parts.rows);

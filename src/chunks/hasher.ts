@@ -10,6 +10,7 @@ const MIN_BYTES = 64 * 1024;
 const SLOTS = 4;
 /** The thread takes about 10 MB of memory, so it ends when it had no work for this long. */
 const IDLE_MS = 2000;
+const WORD_BYTES = 8;
 
 const THREAD = `
 const { parentPort } = process.getBuiltinModule('node:worker_threads');
@@ -84,10 +85,12 @@ export class Hasher {
     while (this.#running.length < SLOTS) {
       const job = this.#waiting.shift();
       if (job === undefined) break;
-      const slot = this.#slots.pop() ?? new Uint8Array(new SharedArrayBuffer(MAX_CHUNK_BYTES));
-      slot.set(job.bytes);
+      const slot = this.#slots.pop() ?? new Uint8Array(new SharedArrayBuffer(MAX_CHUNK_BYTES + WORD_BYTES));
+      // V8 copies into shared memory byte by byte, four times slower, unless both arrays are aligned alike.
+      const from = job.bytes.byteOffset % WORD_BYTES;
+      slot.set(job.bytes, from);
       this.#running.push({ job, slot });
-      thread.postMessage(slot.subarray(0, job.bytes.byteLength));
+      thread.postMessage(slot.subarray(from, from + job.bytes.byteLength));
     }
     this.#cancelIdle?.();
     this.#cancelIdle = this.#running.length > 0 ? undefined : this.#clock.after(IDLE_MS, () => void this.#end());

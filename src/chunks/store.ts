@@ -29,6 +29,14 @@ interface Entry {
   durable: Promise<void> | undefined;
 }
 
+/** Bytes that match their CID, on their way to the disk. */
+interface Checked {
+  readonly bytes: Uint8Array;
+  /** Made together with the hash, so that a change of the bytes before they are written is found too. */
+  readonly checksum: string | undefined;
+  readonly cache: boolean;
+}
+
 /**
  * Stores blocks on disk, named by their CID.
  *
@@ -124,7 +132,7 @@ export class ChunkStore {
   /** Store bytes and return their CID. Resolves when the block is durable. Throws VolumeFullError. */
   async put(bytes: Uint8Array, codec: Codec = RAW): Promise<CID> {
     const cid = cidOf(bytes, codec);
-    await this.#untilDurable([await this.#write(cid, bytes)]);
+    await this.#untilDurable([await this.#write(cid, { bytes, checksum: this.#checksums.of(bytes), cache: true })]);
     return cid;
   }
 
@@ -254,14 +262,15 @@ export class ChunkStore {
   }
 
   async #checkAndWrite(cid: CID, bytes: Uint8Array, cache = true): Promise<Entry> {
+    const checksum = this.#checksums.of(bytes);
     const answer = this.#hasher.matches(cid, bytes);
     // Without a thread the write begins in this turn, so that a flush or delete that follows waits for it.
     if (answer !== true && !(await answer)) throw new WrongBytesError(cid.toString(), bytes.byteLength);
-    return this.#write(cid, bytes, cache);
+    return this.#write(cid, { bytes, checksum, cache });
   }
 
-  async #write(cid: CID, bytes: Uint8Array, cache = true): Promise<Entry> {
-    if (!isBlockCid(cid)) throw new WrongBytesError(cid.toString(), bytes.byteLength);
+  async #write(cid: CID, block: Checked): Promise<Entry> {
+    if (!isBlockCid(cid)) throw new WrongBytesError(cid.toString(), block.bytes.byteLength);
     const key = cid.toString();
     for (;;) {
       const pending = this.#writing.get(key);
@@ -272,7 +281,7 @@ export class ChunkStore {
       if (removing === undefined) break;
       await removing;
     }
-    const written = this.#writeBlock(cid, key, bytes, cache).finally(() => this.#writing.delete(key));
+    const written = this.#writeBlock(cid, key, block).finally(() => this.#writing.delete(key));
     this.#writing.set(key, written);
     return written;
   }
@@ -300,7 +309,7 @@ export class ChunkStore {
       });
   }
 
-  async #writeBlock(cid: CID, key: string, bytes: Uint8Array, cache: boolean): Promise<Entry> {
+  async #writeBlock(cid: CID, key: string, { bytes, checksum, cache }: Checked): Promise<Entry> {
     const size = bytes.byteLength;
     this.#checkQuota(size);
     let written: { readonly durable: Promise<void> };
@@ -310,7 +319,7 @@ export class ChunkStore {
     } finally {
       this.#reservedBytes -= size;
     }
-    const entry: Entry = { bytes: size, checked: true, checksum: this.#checksums.of(bytes), durable: undefined };
+    const entry: Entry = { bytes: size, checked: true, checksum, durable: undefined };
     this.#add(key, entry);
     if (cache) this.#cache.set(key, bytes);
     entry.durable = written.durable.then(

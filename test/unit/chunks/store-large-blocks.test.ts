@@ -7,7 +7,7 @@ import { ManualClock } from './manual-clock.ts';
 
 const SIZE = 64 * 1024;
 const block = (value: number) => {
-  const bytes = new Uint8Array(SIZE).fill(value);
+  const bytes = new Uint8Array(9 + SIZE).subarray(9).fill(value); // as in a frame
   return { cid: cidOf(bytes), bytes };
 };
 const { cid, bytes } = block(1);
@@ -50,6 +50,15 @@ describe('a large block', () => {
       expect(await read()).toBeUndefined();
     }
     expect(onLost.mock.calls.map(([, why]) => why)).toEqual(['corrupt', 'corrupt']);
+  });
+
+  it('is not returned when its bytes were changed between the check and the write', async () => {
+    const store = await opened(await folder());
+    const lent = bytes.slice();
+    const putting = store.putVerified(cid, lent, { cache: false });
+    lent.fill(9);
+    await putting;
+    expect(await store.get(cid)).toBeUndefined();
   });
 
   it('is checked by a thread as well', async () => {
