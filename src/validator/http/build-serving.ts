@@ -25,7 +25,7 @@ export interface Serving {
   /** See ModelReport.serves. */
   readonly serves: (uid: string) => string | undefined;
   /** Why the base of a pretrained model cannot be loaded. */
-  readonly problem: (uid: string) => ProblemReport | undefined;
+  readonly servingProblem: (uid: string) => ProblemReport | undefined;
   /** Follows new versions, and frees what is not used. */
   readonly refresh: () => Promise<void>;
   readonly close: () => Promise<void>;
@@ -93,7 +93,7 @@ export function buildServing(
     },
     drain,
     serves: (uid) => server.serves(uid),
-    problem: (uid) => server.problem(uid),
+    servingProblem: (uid) => server.problem(uid),
     refresh: async () => {
       server.refresh();
       await Promise.all([server.isIdle && cache.stopIfIdle(), pretrained.stopIfIdle()]);

@@ -23,7 +23,7 @@ export function buildReporting(
   versions: Versions,
   tasks: ModelTasks,
   bases: Bases,
-  serves: (uid: string) => string | undefined,
+  serving: Required<Pick<ReportOptions, 'serves' | 'servingProblem'>>,
 ): Reporting {
   const { peers, others } = roster;
   const evidence = new EvidenceExchange({
@@ -49,7 +49,8 @@ export function buildReporting(
     latest: (uid) => versions.latest(uid),
     selected: (model) => versions.reports.of(model),
     certifiedAt: (version) => versions.certifiedAt(version),
-    serves,
+    serves: serving.serves,
+    servingProblem: serving.servingProblem,
     holdings,
     usedBytes: () => state.chunks.usedBytes,
     reputation: state.reputation,

@@ -35,6 +35,8 @@ export interface ReportOptions {
   readonly certifiedAt: (version: string) => number;
   /** See ModelReport.serves. */
   readonly serves?: (uid: string) => string | undefined;
+  /** Why the base of a pretrained model cannot be loaded for requests. */
+  readonly servingProblem?: (uid: string) => ModelReport['problem'];
   readonly holdings: Holdings;
   readonly usedBytes: () => number;
   readonly reputation: ReputationBook;
@@ -90,10 +92,23 @@ export async function composeReport(
 export const modelsWithoutData = ({ bases }: Pick<ReportOptions, 'bases'>): readonly CharterModel[] =>
   bases?.models().filter((model) => !hasData(model)) ?? [];
 
+/** Spread it first: a problem of the base or of the training replaces it. */
+export function servingProblemOf({ uid }: CharterModel, options: ReportOptions): Pick<ModelReport, 'problem'> {
+  const problem = options.servingProblem?.(uid);
+  return problem === undefined
+    ? {}
+    : { problem: { ...problem, message: problem.message.slice(0, reportLimits.message) } };
+}
+
 function modelReports(options: ReportOptions): readonly ModelReport[] {
   const around = (model: CharterModel, report: ModelReport): ModelReport => {
     const serves = options.serves?.(model.uid);
-    return { ...report, ...options.bases?.report(model), ...(serves === undefined ? {} : { serves }) };
+    return {
+      ...servingProblemOf(model, options),
+      ...report,
+      ...options.bases?.report(model),
+      ...(serves === undefined ? {} : { serves }),
+    };
   };
   const untrained = { age: 0, loss: null, accuracy: null, divergence: null };
   return [

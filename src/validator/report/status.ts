@@ -1,7 +1,7 @@
 import type { Overlay } from '../../overlay/index.ts';
 import type { Replicas } from '../replicas/replicas.ts';
 import type { UserRows } from '../users/index.ts';
-import { modelsWithoutData, type ReportOptions } from './report.ts';
+import { modelsWithoutData, type ReportOptions, servingProblemOf } from './report.ts';
 
 /** The answer to `GET /status`: the content of the report to members, with names instead of keys. */
 export function describeStatus(
@@ -24,6 +24,7 @@ export function describeStatus(
           name: model.name,
           uid: model.uid,
           ...progress,
+          ...(progress.problem === undefined && servingProblemOf(model, parts)),
           ...parts.bases?.report(model),
           ...parts.selected(model),
           partition,
@@ -42,6 +43,7 @@ export function describeStatus(
         name: model.name,
         uid: model.uid,
         age: 0,
+        ...servingProblemOf(model, parts),
         ...parts.bases?.report(model),
         serves: parts.serves?.(model.uid),
       })),

@@ -1,0 +1,122 @@
+import OpenAI from 'openai';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { apiKeyDigestOf, type CharterModel } from '../../../../src/membership/index.ts';
+import { patient } from '../../../time-limits.ts';
+import { MockHub } from '../../pretrained/mock-hub.ts';
+import { largestDifference, tinyFolder, tinyRecord } from '../../pretrained/recorded-encoders.ts';
+import { LLAMA, tinyModel } from '../../serving/pretrained-stand.ts';
+import { eventually, Flock } from '../flock.ts';
+import { baseOf, reported } from '../pretrained/stage.ts';
+
+const KEY = 'sesame';
+const NAME = 'flock-0';
+
+describe("a validator, with OpenAI's client", { timeout: patient(60_000) }, () => {
+  const stack = new AsyncDisposableStack();
+  let flock: Flock;
+  let url: string;
+  let client: OpenAI;
+  const { messages, prompt, completion } = LLAMA.cases.find((one) => one.messages !== undefined)!;
+  const chat = {
+    model: 'llama',
+    messages: messages as OpenAI.ChatCompletionMessageParam[],
+    temperature: 0,
+    max_completion_tokens: 12,
+  };
+  const usage = { prompt_tokens: prompt.length, completion_tokens: 12, total_tokens: prompt.length + 12 };
+
+  beforeAll(async () => {
+    const hub = stack.use(await MockHub.start({ 'test/bert': tinyFolder('bert'), 'test/llama': tinyFolder('llama') }));
+    flock = stack.use(await Flock.make());
+    const bird = await flock.hatch(NAME);
+    const llama = tinyModel(
+      'llama',
+      { task: 'generation', serving: { apiKeySecretRef: { name: 'keys' } } },
+      { endpoint: hub.url },
+      2,
+    );
+    const models: CharterModel[] = [
+      tinyModel('bert', { task: 'embedding' }, { endpoint: hub.url }),
+      { ...llama, apiKeyDigest: apiKeyDigestOf(llama.uid, KEY) },
+    ];
+    await flock.charter([bird.member], models);
+    url = (await flock.start(bird)).running.url;
+    const pins = await Promise.all([0, 1].map((i) => reported(flock, NAME, ({ pretrained }) => pretrained?.pin, i)));
+    await flock.charter(
+      [bird.member],
+      models.map((model, i) => ({ ...model, pin: pins[i]! })),
+    );
+    await eventually('both models to be served', 90, async () =>
+      (await flock.status(NAME)).models.every(({ serves }: { serves?: string }) => serves !== undefined)
+        ? true
+        : undefined,
+    );
+    client = new OpenAI({ baseURL: `${url}/v1`, apiKey: KEY, maxRetries: 0 });
+  }, patient(180_000));
+  afterAll(() => stack.disposeAsync());
+
+  it.each([{}, { encoding_format: 'float' } as const])('embeds as transformers does, with %j', async (format) => {
+    const { texts, embeddings } = tinyRecord('bert');
+    const { data, response } = await client.embeddings
+      .create({ model: 'bert', input: [...texts!], ...format })
+      .withResponse();
+    expect(
+      largestDifference(Float32Array.from(data.data.flatMap(({ embedding }) => embedding)), embeddings),
+    ).toBeLessThan(1e-4);
+    expect(data.usage.prompt_tokens).toBeGreaterThan(texts!.length);
+    expect(response.headers.get('murmuration-version')).toBe((await baseOf(flock, NAME)).cid);
+  });
+
+  it('chats as transformers does', async () => {
+    expect(await client.chat.completions.create(chat)).toMatchObject({
+      object: 'chat.completion',
+      choices: [{ message: { role: 'assistant', content: completion }, finish_reason: 'length' }],
+      usage,
+    });
+  });
+
+  it('streams the same text, then the usage and [DONE]', async () => {
+    const streamed = { ...chat, stream: true, stream_options: { include_usage: true } } as const;
+    const final = await client.chat.completions.stream(streamed).finalChatCompletion();
+    expect(final).toMatchObject({ choices: [{ message: { content: completion }, finish_reason: 'length' }], usage });
+    const response = await client.chat.completions.create(streamed).asResponse();
+    expect(response.headers.get('murmuration-version')).toBe((await baseOf(flock, NAME, 1)).cid);
+    expect(await response.text()).toMatch(/}\n\ndata: \[DONE\]\n\n$/);
+  });
+
+  it('lists the models', async () => {
+    expect((await client.models.list()).data.map(({ id }) => id)).toEqual(['bert', 'llama']);
+    expect(await client.models.retrieve('llama')).toMatchObject({ id: 'llama', object: 'model' });
+  });
+
+  it("refuses in the form of OpenAI's errors", async () => {
+    const create = (more: object) => client.chat.completions.create({ ...chat, ...more });
+    await expect(create({ n: 2 })).rejects.toMatchObject({ status: 400, param: 'n', type: 'invalid_request_error' });
+    await expect(create({ model: 'raven' })).rejects.toMatchObject({ status: 404, code: 'model_not_found' });
+    await expect(create({ model: 'bert' })).rejects.toThrow(
+      '400 Model "bert" has the task embedding. Use POST /v1/embeddings.',
+    );
+    await expect(client.embeddings.create({ model: 'bert', input: 'a', dimensions: 8 })).rejects.toMatchObject({
+      param: 'dimensions',
+    });
+    const stranger = client.withOptions({ apiKey: 'wrong' });
+    await expect(stranger.chat.completions.create(chat)).rejects.toMatchObject({
+      status: 401,
+      code: 'invalid_api_key',
+    });
+  });
+
+  it('counts requests, tokens and batches', async () => {
+    await client.chat.completions.create(chat);
+    await client.embeddings.create({ model: 'bert', input: 'a' });
+    const metrics = await (await fetch(`${url}/metrics`)).text();
+    for (const series of [
+      'tokens_total{model="llama",kind="output"}',
+      'first_token_seconds_count{model="llama"}',
+      'completion_seconds_count{model="llama",code="200"}',
+      'prediction_seconds_count{model="bert",code="200"}',
+      'encoder_batch_inputs_count',
+    ])
+      expect(metrics).toMatch(new RegExp(`^murmuration_${series} [1-9]`, 'm'));
+  });
+});
