@@ -7,8 +7,12 @@ import { openCheckpoint, openDecoder, type TokenSequence } from '../../../../src
 import { modelFolder } from './engines.ts';
 
 const context = { limits: DEFAULT_DATA_LIMITS, scratch: tmpdir() };
-const read = (file: string | Buffer, text?: string[]) =>
-  Array.fromAsync(readConversations(Buffer.from(file), 'rows', { format: 'auto', text }, context));
+async function read(file: string | Buffer, text?: string[]) {
+  const rows = [];
+  for await (const row of readConversations(Buffer.from(file), 'rows', { format: 'auto', text }, context))
+    rows.push(row);
+  return rows;
+}
 
 describe('readConversations', () => {
   const lines = '{"text":"Grüße"}\r\n\r\n{"prompt":"a","completion":"b"}\r\n';
