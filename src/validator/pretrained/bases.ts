@@ -47,6 +47,8 @@ export class Bases implements BaseSource {
   readonly #running = new Map<string, Running>();
   readonly #startedAt: number;
   #isSettled = false;
+  /** The keys that were kept when folders were last deleted. */
+  #tidiedFor: string | undefined;
 
   constructor(options: BasesOptions) {
     this.#options = options;
@@ -146,8 +148,8 @@ export class Bases implements BaseSource {
       unpinned.every(({ found, problem }) => (found ?? problem) !== undefined);
     if (isKnown)
       await this.#keepOnly([...pins.keys(), ...unpinned.flatMap(({ found }) => (found ? keyOf(found) : []))]);
-    const isAllOpen = (await namesIn(world.disk, folders)).every((key) => this.#running.has(key));
-    this.#isSettled = charter !== undefined && (isKnown || isAllOpen);
+    const isAllOpen = async () => (await namesIn(world.disk, folders)).every((key) => this.#running.has(key));
+    this.#isSettled = charter !== undefined && (isKnown || (await isAllOpen()));
   }
 
   async stop(): Promise<void> {
@@ -160,7 +162,7 @@ export class Bases implements BaseSource {
     const stopping: Promise<void>[] = [];
     for (const [uid, entry] of this.#models) {
       const model = models.find((one) => one.uid === uid);
-      if (model?.generation === entry.model.generation) entry.model = model;
+      if (model?.generation === entry.model.generation) entry.follow(model);
       else if (this.#models.delete(uid)) stopping.push(entry.stop());
     }
     for (const model of models) {
@@ -214,6 +216,7 @@ export class Bases implements BaseSource {
       }),
       log: log.child({ model: models()[0]?.name }),
     });
+    this.#tidiedFor = undefined;
     const abort = new AbortController();
     const ended = stored.run(abort.signal);
     const stop = (): Promise<void> => {
@@ -231,6 +234,7 @@ export class Bases implements BaseSource {
       await running.stop();
       onReserved();
     }
+    if (this.#tidiedFor === keys.join()) return;
     for (const parent of [folders, caches]) {
       for (const name of await namesIn(world.disk, parent)) {
         if (keys.includes(name)) continue;
@@ -238,6 +242,7 @@ export class Bases implements BaseSource {
         log.info({ folder: path.join(parent, name) }, 'deleted a pretrained model that no Model names');
       }
     }
+    this.#tidiedFor = keys.join();
   }
 
   #naming(key: string): readonly PretrainedModel[] {

@@ -50,6 +50,9 @@ export class DownloadTurn {
 
   /** Call it regularly. */
   isMine({ self, validators, reportsOf, uptime: now }: TurnInput): boolean {
+    // After a restart, any of the others may have the model or be downloading it.
+    if (now < FIRST_REPORT_MS && validators.some((peer) => peer !== self && reportsOf(peer) === undefined))
+      return false;
     const order = downloadOrder(this.#key, validators);
     let ahead = 0;
     for (const peer of order.filter((one) => one !== self)) {
@@ -60,10 +63,8 @@ export class DownloadTurn {
         return false;
       }
       const mayBegin =
-        models === undefined
-          ? now < FIRST_REPORT_MS
-          : download === undefined &&
-            !models.some(({ problem, pretrained }) => pretrained?.base ?? BLOCKING.includes(problem?.reason ?? ''));
+        download === undefined &&
+        models?.every(({ problem, pretrained }) => !pretrained?.base && !BLOCKING.includes(problem?.reason ?? ''));
       if (mayBegin && order.indexOf(peer) < order.indexOf(self)) ahead += 1;
     }
     this.#idleSince ??= now;

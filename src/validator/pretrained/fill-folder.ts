@@ -46,7 +46,7 @@ export async function fillFromSource(source: PretrainedSource, options: FillOpti
     const cid = cidOf(bytes);
     chunks.push(cid);
     protect(cid);
-    await store.putVerified(cid, bytes, { durable: false });
+    await store.putVerified(cid, bytes, { durable: false, cache: false });
   }
   const block = encodeBase(layout, chunks);
   const cid = cidOf(block, DAG_CBOR);
@@ -103,13 +103,14 @@ async function fetchIntoFiles({ cid, manifest, layout }: KnownBase, options: Pee
   };
   progress(0);
   await using writer = await folder.openToWrite();
-  // Chunks are written as they arrive, when most are still in the store's cache. The queue holds only their numbers.
+  // Chunks are written as they arrive, one at a time. The queue holds only their numbers.
+  const memory = new Uint8Array(manifest.chunkBytes);
   let written = Promise.resolve(true);
   const onChunk = (index: number, chunk: CID): void => {
     if (absent.has(index)) progress(chunkLength(manifest, index));
     written = written.then(async (fits) => {
       if (!fits || signal.aborted) return false;
-      const bytes = await store.get(chunk);
+      const bytes = await store.getInto(chunk, memory);
       if (bytes === undefined) throw new FetchStalledError(cid.toString(), 1, 0, []);
       return writer.write(extents[index] ?? [], bytes);
     });

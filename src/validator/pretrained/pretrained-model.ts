@@ -75,6 +75,16 @@ export class PretrainedModel {
     return this.pin === undefined ? this.#search.problem : this.#inspection.problem;
   }
 
+  /** Takes the same generation from a newer charter. */
+  follow(model: CharterModel): void {
+    this.model = model;
+    if (model.pin === undefined) return;
+    // The operator withdraws a pin if the files of a claim have changed. They are then looked for again.
+    this.found = undefined;
+    this.agreed = undefined;
+    this.#search.reset();
+  }
+
   /** Looks for the files in the background, if that is due. */
   search(): void {
     const { source, monotonic } = this.#options;

@@ -119,7 +119,7 @@ export class BaseReplicas {
     for (const [index, chunk] of missing) {
       signal.throwIfAborted();
       const bytes = await stored.chunk(index);
-      if (bytes !== undefined) await store.putVerified(chunk, bytes, { durable: false });
+      if (bytes !== undefined) await store.putVerified(chunk, bytes, { durable: false, cache: false });
     }
     await store.flush();
   }

@@ -170,6 +170,8 @@ describe('a folder in a claim', () => {
   it('is not left by a link', async () => {
     const source = await linkedTo('../../other');
     await expect(source.pin(options)).rejects.toThrow(/leads out of the claim/);
-    await expect(Array.fromAsync(source.read({}, 'model.safetensors', 0, signal))).rejects.toThrow(/leads out/);
+    await expect(source.read({}, 'model.safetensors', 0, signal)[Symbol.asyncIterator]().next()).rejects.toThrow(
+      /leads out/,
+    );
   });
 });

@@ -137,7 +137,36 @@ test('a validator whose claim is empty gets the pinned files from its peers', { 
   await flock.charter(members, [model]);
   for (const bird of birds) await flock.start(bird);
   expect((await reported(flock, 'flock-1', ({ problem }) => problem)).reason).toBe('PretrainedNotFound');
-  await flock.charter(members, [{ ...model, pin: await pinOf(flock, 'flock-0') }]);
-  expect(await baseOf(flock, 'flock-1')).toEqual(await baseOf(flock, 'flock-0'));
+  const pin = await pinOf(flock, 'flock-0');
+  const small = [members[0]!, { ...members[1]!, storage: 3 * weights.length }];
+  await flock.charter(small, [{ ...model, pin }]);
+  const base = await baseOf(flock, 'flock-0');
+
+  // Without room for the files, it still holds its shard.
+  const shard = { model: model.uid, index: 1, of: 2, holders: [members[1]!.peerId] };
+  await flock.charter(small, [{ ...model, pin, base }], [shard]);
+  await holds(flock, 'flock-1', base.chunks - shardRange(base.chunks, 1, 2, base.layerStarts)[0]);
+  expect((await flock.status('flock-1')).models[0].problem.reason).toBe('VolumeFull');
+  await flock.charter(members, [{ ...model, pin, base }], [shard]);
+  expect(await baseOf(flock, 'flock-1')).toEqual(base);
   expect((await flock.status('flock-1')).models[0].problem).toBeUndefined();
+});
+
+test('a claim is hashed again when its pin is withdrawn, and files that cannot be used are reported', {
+  timeout,
+}, async () => {
+  await using flock = await Flock.make();
+  const bird = await flock.hatch('flock-0');
+  const claim = path.join(bird.folder, 'mounts/claim/models');
+  await cp(BERT, claim, { recursive: true });
+  const model = embedder({ claim: { claimName: 'models' } });
+  await flock.charter([bird.member], [model]);
+  await flock.start(bird);
+  const pin = await pinOf(flock, bird.name);
+  await flock.charter([bird.member], [{ ...model, pin }]);
+  await baseOf(flock, bird.name);
+  await writeFile(path.join(claim, 'tokenizer.json'), '{}');
+  await flock.charter([bird.member], [model]);
+  expect(keyOf(await pinOf(flock, bird.name))).not.toBe(keyOf(pin));
+  expect((await reported(flock, bird.name, ({ problem }) => problem)).message).toContain('tokenizer.json');
 });

@@ -22,6 +22,7 @@ it('has the same order whichever way validators are listed', () => {
 
 it.each([
   ['the first at once', first, () => ({}), 0],
+  ['the first only when the others have had time to report', first, () => ({ [third]: undefined }), 10],
   ['the third when two have not begun', third, () => ({}), 60],
   ['the second when the first has never reported', second, () => ({ [first]: undefined }), 10],
   ['the second when the first cannot reach the hub', second, () => ({ [first]: failing('HubUnreachable') }), 0],
