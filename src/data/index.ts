@@ -32,6 +32,7 @@ export {
   judgedRows,
   type PartitionSlot,
   partitionRows,
+  REFERENCE_ROWS,
   type Rows,
   referenceRows,
   type Scaling,

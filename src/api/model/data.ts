@@ -38,6 +38,9 @@ const source = withRules(
   ],
 );
 
+/** Number of test rows if the spec does not set it. */
+export const DEFAULT_TEST_ROWS = 360;
+
 /** Formats of data files. */
 export const DATA_FORMATS = ['auto', 'csv', 'npz', 'idx', 'images', 'parquet', 'jsonl', 'xlsx'] as const;
 
@@ -166,7 +169,7 @@ export const data = withRules(
       .object({
         seed: integer(0, 2_147_483_647).default(42).describe('Seed for choosing the held-out rows at random.'),
         testRows: integer(1, 1_000_000)
-          .default(360)
+          .default(DEFAULT_TEST_ROWS)
           .describe('Number of rows to measure the accuracy with. No validator trains on them.'),
         validationRows: integer(1, 1_000_000)
           .optional()

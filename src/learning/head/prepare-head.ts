@@ -38,7 +38,10 @@ export async function prepareHead(
       { ...context, file, embedder, keeper: given.embeddings },
     );
     embedder.dispose();
-    return await prepareLayers(backend, { ...given, model: { ...given.model, spec } }, { ...tables, scale });
+    const prepared = await prepareLayers(backend, { ...given, model: { ...given.model, spec } }, { ...tables, scale });
+    // One layer needs no random start, which would remain as noise in the directions that few rows have.
+    prepared.compiled.write(new Float32Array(prepared.compiled.layout.size));
+    return prepared;
   } finally {
     embedder.dispose();
     shared.close();

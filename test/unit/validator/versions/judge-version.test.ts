@@ -148,6 +148,24 @@ describe('a proposal with a manifest of format 2', () => {
     expect(await outcome(ours, { best: incumbent, ...claims })).toMatch(new RegExp(`^reject: .*${what}`));
   });
 
+  it('must name the base of a pretrained model', async () => {
+    const known = { incumbent, run: { ...run, base: built.cid } };
+    expect(await outcome(ours, { best: incumbent, base: built.cid }, known)).toBe('accept');
+    for (const claims of [{}, { base: incumbent.cid }])
+      expect(await outcome(ours, { best: incumbent, ...claims }, known)).toBe('reject: it has another pretrained base');
+    expect(await judged(ours, { context: async () => ({ ...context, ...known }) }).verdict).toBe('reject');
+  });
+
+  it('may claim a validation loss that was measured with slightly other embeddings', async () => {
+    const provenance = { ...run, updates: 200, validationLoss: 0.2 };
+    const { manifest } = buildVersion({ ...proposal, tensors: [], provenance });
+    const verdictOf = (loss: number, quantize?: 'int8') =>
+      judged(loss, { model: () => digits({ architecture: { pretrained: { hub: 'a/b', quantize } } }) }, manifest)
+        .verdict;
+    expect([await verdictOf(0.2008), await verdictOf(0.204)]).toEqual(['accept', 'reject']);
+    expect([await verdictOf(0.204, 'int8'), await verdictOf(0.22, 'int8')]).toEqual(['accept', 'reject']);
+  });
+
   it('is followed by format 1 only while a member needs that', async () => {
     const verdictOf = (needsFormat1: boolean) =>
       judged(ours, { context: async () => ({ ...context, hasFormat2: true, needsFormat1 }) }).verdict;
