@@ -1,10 +1,17 @@
 import type { Architecture } from './architecture.ts';
+import { DEFAULT_TEST_ROWS } from './data.ts';
 import type { Learning } from './learning.ts';
 import type { TaskName } from './metrics.ts';
 import { DEFAULT_OPTIMIZER } from './optimizer.ts';
 
 /** What the API server fills in. It suits small classifiers, and cannot change. With LoRA, these values count as unset. */
-const STORED = { learningRate: '0.3', batchSize: 32, localSteps: 10, everyAge: 500, testRows: 360 } as const;
+const STORED = {
+  learningRate: '0.3',
+  batchSize: 32,
+  localSteps: 10,
+  everyAge: 500,
+  testRows: DEFAULT_TEST_ROWS,
+} as const;
 
 /** A row of a language model has up to hundreds of tokens that count, and that of an encoder has one label. */
 const DECODER = { learningRate: 0.001, batchSize: 1, localSteps: 2 } as const;

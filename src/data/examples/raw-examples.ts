@@ -13,22 +13,12 @@ export interface RawExampleSets {
   readonly own?: RawExamples;
 }
 
-/** Fields that describe features. A pretrained model makes its own. */
-const UNUSED_FIELDS = ['shape', 'categories', 'scale'] as const;
-
 /**
  * Reads the data files of a learner with a pretrained encoder: texts if the spec has `data.text`, else images.
  * @throws DataError that names the row and the fix
  */
 export async function readRawExamples(init: DataInit, context: ReadContext): Promise<RawExampleSets> {
   const { data, task } = init.model.spec;
-  const unused = UNUSED_FIELDS.find((field) => data[field] !== undefined);
-  if (unused !== undefined) {
-    throw new DataError(
-      'DataMalformed',
-      `data.${unused} cannot be used with architecture.pretrained, which prepares its input itself. Remove it.`,
-    );
-  }
   const spec = { ...data, task, schema: init.schema };
   const shared = await readExamples(init.data, init.dataName ?? fileNameOf(data.source), spec, context);
   if (data.partition !== 'own') return { shared };

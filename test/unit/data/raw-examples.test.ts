@@ -105,7 +105,6 @@ describe('texts of a table', () => {
     [/is a table.*Set data\.text/, csv(...lines), {}],
     [/has images, but data\.text/, zip({ 'a/1.png': DARK, 'b/1.png': LIGHT }), TEXT],
     [/has arrays of numbers/, zip({ 'x.npy': npy([1, 1], [1]), 'y.npy': npy([1], [0]) }), TEXT],
-    [/data\.scale cannot be used/, csv(...lines), { ...TEXT, scale: '2' }],
   ])('are refused with %s', async (message, file, fields) => {
     await expect(read(file, fields)).rejects.toThrow(message);
   });

@@ -15,6 +15,7 @@ const specOf = (data: object = { text: ['text'] }, more: object = {}) =>
   TrainingSpec.parse({
     architecture: { pretrained: { hub: 'tiny/model' } },
     data: { source: { configMap: { name: 'tickets', key: 'train' } }, ...data },
+    serving: { version: 'best' },
     ...more,
   });
 
@@ -40,7 +41,9 @@ function keeper(kept = new Map<string, Uint8Array>(), sent?: Uint8Array) {
   const calls: string[] = [];
   let plan: EmbeddingPlan;
   const embeddings: EmbeddingKeeper = {
-    begin: async (given) => void (plan = given),
+    begin: async (given) => {
+      plan = given;
+    },
     next: async () => (kept.has(plan.shared[0]!.key) ? undefined : { index: 0, missing: 1, received: sent }),
     refuse: async () => void calls.push('refuse'),
     read: async (key) => kept.get(key),
@@ -49,7 +52,7 @@ function keeper(kept = new Map<string, Uint8Array>(), sent?: Uint8Array) {
       kept.set(key, bytes);
     },
   };
-  return { embeddings, kept, calls, first: () => kept.get(plan.shared[0]!.key)!, plan: () => plan };
+  return { embeddings, kept, calls, first: () => kept.get(plan.shared[0]!.key)! };
 }
 
 const floatsOf = (bytes: Uint8Array): Float32Array => new Float32Array(new Uint8Array(bytes).buffer);

@@ -159,8 +159,9 @@ describe('a proposal with a manifest of format 2', () => {
   it('may claim a validation loss that was measured with slightly other embeddings', async () => {
     const provenance = { ...run, updates: 200, validationLoss: 0.2 };
     const { manifest } = buildVersion({ ...proposal, tensors: [], provenance });
+    const data = { source: { configMap: { name: 'tickets' } }, text: ['text'] };
     const verdictOf = (loss: number, quantize?: 'int8') =>
-      judged(loss, { model: () => digits({ architecture: { pretrained: { hub: 'a/b', quantize } } }) }, manifest)
+      judged(loss, { model: () => digits({ data, architecture: { pretrained: { hub: 'a/b', quantize } } }) }, manifest)
         .verdict;
     expect([await verdictOf(0.2008), await verdictOf(0.204)]).toEqual(['accept', 'reject']);
     expect([await verdictOf(0.204, 'int8'), await verdictOf(0.22, 'int8')]).toEqual(['accept', 'reject']);

@@ -34,7 +34,9 @@ async function gathered(given: Given = {}) {
     has: async (key) => kept.has(key),
     onWrong: (peer) => blamed.push(peer),
     monotonic: () => now,
-    sleep: async (milliseconds) => void (now += milliseconds),
+    sleep: async (milliseconds) => {
+      now += milliseconds;
+    },
     signal: new AbortController().signal,
   });
   for (let work = await exchange.next(mayWait); work !== undefined; work = await exchange.next(mayWait)) {
