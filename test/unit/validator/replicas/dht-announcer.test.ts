@@ -47,6 +47,10 @@ describe('the keys that a validator announces in the DHT', () => {
     ]);
   });
 
+  it('name shared data of which it has embeddings', () => {
+    expect(keysOf(offer({ embeddings: ['abc'] }))).toContain('embeddings/abc');
+  });
+
   it('name models that take users', () => {
     expect(keysOf(offer({ wanted: [uid] }))).toContain(`data/${uid}`);
   });
