@@ -102,9 +102,12 @@ export class Bases implements BaseSource {
   }
 
   /** The fields of a ModelReport that are about the base. */
-  report(model: CharterModel): Pick<ModelReport, 'pretrained' | 'problem'> {
-    const state = this.state(model);
+  report(given: CharterModel): Pick<ModelReport, 'pretrained' | 'problem'> {
+    const state = this.state(given);
     if (state === undefined) return {};
+    // A task keeps the model as it was when the task began, which may be before it was pinned.
+    const model =
+      this.models().find(({ uid, generation }) => uid === given.uid && generation === given.generation) ?? given;
     const { entry, running } = this.#find(model);
     const { verified, download } = running?.stored ?? {};
     const pretrained: PretrainedReport =
