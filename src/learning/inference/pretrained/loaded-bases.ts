@@ -59,6 +59,8 @@ export class LoadedBases {
   readonly #entries = new Map<string, Entry>();
   /** Loads take turns, so that each knows how much memory the others have taken. */
   #lastLoad: Promise<unknown> = Promise.resolve();
+  /** The most that was loaded at once. WebAssembly keeps the memory of unloaded weights, and uses it for the next. */
+  #mostWeightBytes = 0;
 
   constructor(options: LoadedBasesOptions) {
     this.#options = options;
@@ -115,19 +117,21 @@ export class LoadedBases {
 
   #makeRoom(own: Entry, bytes: number): void {
     const { memoryLimit, usedBytes } = this.#options;
-    // The graphs of one model share their weights.
-    const more = Math.max(0, bytes - own.weightBytes);
-    own.weightBytes += more;
-    let used = usedBytes();
-    const fits = (): boolean => this.#remaining() >= 0 && used + more <= memoryLimit;
-    for (const [key, entry] of this.#entries) if (!fits() && this.#unload(key, entry)) used -= entry.weightBytes;
-    if (fits()) return;
+    own.weightBytes = bytes;
+    const used = usedBytes();
+    const growth = (): number => Math.max(0, this.#weightBytes() - this.#mostWeightBytes);
+    const fits = (): boolean => this.#remaining() >= 0 && (growth() === 0 || used + growth() <= memoryLimit);
+    for (const [key, entry] of this.#entries) if (!fits()) this.#unload(key, entry);
+    if (fits()) {
+      this.#mostWeightBytes += growth();
+      return;
+    }
     if ([...this.#entries.values()].some(({ loaded }) => loaded !== undefined)) {
       throw new OverloadedError(
         'Another model is using the memory that this one needs. Try again later, or raise resources.limits.memory of the validators.',
       );
     }
-    const needed = Math.ceil((used + memoryFor(more) - memoryFor(0)) / MIB / 64) * 64;
+    const needed = Math.ceil((used + memoryFor(bytes) - memoryFor(0)) / MIB / 64) * 64;
     throw new PretrainedError(
       'InsufficientMemory',
       `The model cannot be served, since the validator already uses ${Math.ceil(used / MIB)}Mi of ${Math.floor(memoryLimit / MIB)}Mi. ` +
@@ -135,15 +139,18 @@ export class LoadedBases {
     );
   }
 
-  #remaining(): number {
-    const weights = [...this.#entries.values()].reduce((sum, { weightBytes }) => sum + weightBytes, 0);
-    return this.#options.memoryLimit - memoryFor(weights);
+  #weightBytes(): number {
+    return [...this.#entries.values()].reduce((sum, { weightBytes }) => sum + weightBytes, 0);
   }
 
-  #unload(key: string, { users, loaded }: Entry): boolean {
-    if (users > 0) return false;
+  #remaining(): number {
+    return this.#options.memoryLimit - memoryFor(this.#weightBytes());
+  }
+
+  #unload(key: string, { users, loaded }: Entry): void {
+    if (users > 0) return;
     loaded?.session.dispose();
-    return this.#entries.delete(key);
+    this.#entries.delete(key);
   }
 }
 

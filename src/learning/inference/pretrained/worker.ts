@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { parentPort, workerData } from 'node:worker_threads';
 import type { Executor } from '../../../graph/index.ts';
@@ -18,7 +19,7 @@ let executor: Promise<Executor> | undefined;
 const engine = new PretrainedEngine({
   executor: () => (executor ??= chooseExecutor(backend, () => loadBackend(backend, log), log)),
   memoryLimit: memoryLimit ?? Math.min(process.constrainedMemory() || totalmem(), totalmem()),
-  usedBytes: () => process.memoryUsage.rss(),
+  usedBytes,
   now: () => performance.now(),
   send,
 });
@@ -27,3 +28,10 @@ port.on('message', (command: Command) => {
   if (command.kind === 'close') void engine.close().then(() => process.exit());
   else engine.handle(command);
 });
+
+/** Without mapped files. They have the weights of onnxruntime, which a training thread shares, and would be counted twice. */
+function usedBytes(): number {
+  const status = process.platform === 'linux' ? readFileSync('/proc/self/status', 'utf8') : '';
+  const kib = /^RssAnon:\s+(\d+)/m.exec(status)?.[1];
+  return kib === undefined ? process.memoryUsage.rss() : 1024 * Number(kib);
+}

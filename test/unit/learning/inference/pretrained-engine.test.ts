@@ -24,7 +24,7 @@ const requestOf = (maxTokens: number) => ({
 const generate = (maxTokens: number): Work => ({ kind: 'generate', request: requestOf(maxTokens) });
 
 /** An engine on this thread, whose models are said to have 100 MiB, and whose steps take equally long. */
-function engineOf(memoryLimit = 1024 * MIB, usedBytes = 0) {
+function engineOf(memoryLimit = 1024 * MIB, usedBytes = () => 0) {
   const real = loadOnnxRuntime(1);
   const notices: Notice[] = [];
   const ends = new Map<number, (notice: Notice) => void>();
@@ -40,7 +40,7 @@ function engineOf(memoryLimit = 1024 * MIB, usedBytes = 0) {
   const engine = new PretrainedEngine({
     executor: async () => executor,
     memoryLimit,
-    usedBytes: () => usedBytes,
+    usedBytes,
     now: () => counts.time++,
     send: (notice) => {
       notices.push(notice);
@@ -96,8 +96,9 @@ describe('the engine for pretrained models', () => {
     expect(order()).toEqual([0, 1, 0, 1]);
   });
 
-  it('unloads an idle base for another', async () => {
-    const { run, counts } = engineOf(400 * MIB);
+  it('unloads an idle base for another, which reuses its memory', async () => {
+    let loads = 0;
+    const { run, counts } = engineOf(400 * MIB, () => (loads++ === 0 ? 250 : 350) * MIB);
     for (const weights of [BERT, LLAMA, BERT]) expect((await run(weights)).kind).toBe('result');
     expect(counts.loads).toBe(3);
   });
@@ -128,7 +129,7 @@ describe('the engine for pretrained models', () => {
   });
 
   it('names the limit that is needed if training has taken the memory', async () => {
-    const { run } = engineOf(1024 * MIB, 1000 * MIB);
+    const { run } = engineOf(1024 * MIB, () => 1000 * MIB);
     expect(await run(BERT)).toMatchObject({
       error: { reason: 'InsufficientMemory', message: expect.stringContaining('at least 1152Mi') },
     });

@@ -15,6 +15,7 @@ describe("a validator, with OpenAI's client", { timeout: patient(60_000) }, () =
   const stack = new AsyncDisposableStack();
   let flock: Flock;
   let url: string;
+  let startFull: () => Promise<string>;
   let client: OpenAI;
   const { messages, prompt, completion } = LLAMA.cases.find((one) => one.messages !== undefined)!;
   const chat = {
@@ -51,6 +52,14 @@ describe("a validator, with OpenAI's client", { timeout: patient(60_000) }, () =
         ? true
         : undefined,
     );
+    startFull = async () => {
+      const full = await flock.hatch('flock-1');
+      await flock.charter(
+        [bird.member, { ...full.member, storage: 1024 }],
+        models.map((model, i) => ({ ...model, pin: pins[i]! })),
+      );
+      return (await flock.start(full)).running.url;
+    };
     client = new OpenAI({ baseURL: `${url}/v1`, apiKey: KEY, maxRetries: 0 });
   }, patient(180_000));
   afterAll(() => stack.disposeAsync());
@@ -104,6 +113,17 @@ describe("a validator, with OpenAI's client", { timeout: patient(60_000) }, () =
       status: 401,
       code: 'invalid_api_key',
     });
+  });
+
+  it('answers for a validator that has no room for the base', async () => {
+    const other = client.withOptions({ baseURL: `${await startFull()}/v1` });
+    await reported(flock, 'flock-1', ({ problem }) => problem?.reason === 'VolumeFull', 1);
+    await eventually('a forwarded answer', 30, () =>
+      other.embeddings.create({ model: 'bert', input: 'a' }).catch(() => undefined),
+    );
+    const { choices } = await other.chat.completions.stream(chat).finalChatCompletion();
+    expect(choices[0]!.message.content).toBe(completion);
+    await expect(other.chat.completions.create({ ...chat, n: 2 })).rejects.toMatchObject({ status: 400, param: 'n' });
   });
 
   it('counts requests, tokens and batches', async () => {
