@@ -26,6 +26,13 @@ export function withCluster(command: Command): Command {
     .option('--context <name>', 'context of the kubeconfig (default: its current one)');
 }
 
+/** Adds --api-key-file. */
+export const withApiKey = (command: Command): Command =>
+  command.option(
+    '--api-key-file <file>',
+    "file with the Model's API key (default: $MURMURATION_API_KEY, else its Secret)",
+  );
+
 /** Adds -o json. */
 export function withOutput(command: Command): Command {
   return command.addOption(

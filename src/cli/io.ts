@@ -1,6 +1,7 @@
 /** Streams, environment, time and signals of a command, passed in so that tests can replace them. */
 import { buffer } from 'node:stream/consumers';
 import { setTimeout as wait } from 'node:timers/promises';
+import { type LinePrompt, linePrompt } from './chat/line-prompt.ts';
 import { hiddenPrompt } from './keys/hidden-prompt.ts';
 import { type SignalSource, stopSignal } from './stop-signal.ts';
 import { decodeText } from './text.ts';
@@ -25,6 +26,8 @@ export interface Io {
   readonly readBytes?: () => Promise<Uint8Array>;
   /** Asks for a password without showing it. Missing if there is no terminal. */
   readonly askHidden?: ((question: string) => Promise<string>) | undefined;
+  /** Starts to read lines from the terminal. Missing if there is none. */
+  readonly openPrompt?: (() => LinePrompt) | undefined;
   readonly env: Readonly<Record<string, string | undefined>>;
   /** Folder that relative paths start from. */
   readonly folder: string;
@@ -46,6 +49,9 @@ export function processIo(source: SignalSource = process): Io {
     // Only commands that ask open the standard input.
     get askHidden() {
       return process.stdin.isTTY ? hiddenPrompt(process.stdin, process.stderr) : undefined;
+    },
+    get openPrompt() {
+      return process.stdin.isTTY ? () => linePrompt(process.stdin, process.stderr) : undefined;
     },
     env: process.env,
     folder: process.cwd(),

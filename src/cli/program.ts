@@ -10,6 +10,7 @@ import { addKey } from './program/key-commands.ts';
 import { addDoctor, addDrain, addLogs, addPeers, addSupportBundle } from './program/maintenance-commands.ts';
 import { addData, addPlot, addPredict, addPull, addSearch } from './program/model-commands.ts';
 import { addCluster, addOperator, addSigner, addValidator } from './program/pod-commands.ts';
+import { addChat, addEmbed } from './program/pretrained-commands.ts';
 import { addCompletion } from './program/shell-commands.ts';
 import { addUi } from './program/ui-command.ts';
 import { addUpgrade } from './program/upgrade-commands.ts';
@@ -48,6 +49,8 @@ export function createProgram(io: Io): Command {
   addSupportBundle(program, io);
   addData(program, io);
   addPredict(program, io);
+  addEmbed(program, io);
+  addChat(program, io);
   addPlot(program, io);
   addSearch(program, io);
   addPull(program, io);

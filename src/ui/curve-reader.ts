@@ -36,6 +36,7 @@ export class CurveReader {
     while (!signal.aborted) {
       const present = listed();
       for (const model of present?.models ?? []) {
+        if (model.spec.data === undefined) continue;
         this.#recordStatus(model);
         if (present !== undefined && to.hasListeners) await this.#read(model, present);
       }

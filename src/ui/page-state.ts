@@ -59,6 +59,20 @@ export interface ShownModel {
   readonly health: Health;
   readonly isConverged: boolean;
   readonly task: TaskName;
+  readonly pretrained?: {
+    /** The repository, or the claim with the path in it. */
+    readonly source: string;
+    readonly commit?: string;
+    readonly license?: string;
+    /** CID of the version with its files. Absent until they are stored. */
+    readonly base?: string;
+    /** Such as `40 % of 90 MB`. */
+    readonly download?: string;
+  };
+  /** Set if it has no data, so that it is only stored and served. */
+  readonly isServingOnly?: true;
+  /** What validators are doing with data before they train, such as `embedding train.csv, 40 %`. */
+  readonly loading?: string;
   /** The metric that is shown first. */
   readonly mainMetric: MetricName;
   /** Of the weights in training: the mean loss, and the worst value of all validators for the others. */

@@ -34,6 +34,15 @@ export function verdictOf(networks: readonly ShownNetwork[], problems: readonly 
   if (only === undefined) {
     return { mood: 'busy', title: 'There is no model to learn yet.', text: `${readyText} Apply a Model to begin.` };
   }
+  const arriving = models.find(({ pretrained }) => pretrained?.download !== undefined);
+  if (arriving !== undefined)
+    return {
+      mood: 'busy',
+      title: `${arriving.name} is being downloaded.`,
+      text: `${arriving.pretrained?.download}. ${readyText}`,
+    };
+  if (models.every(({ isServingOnly, health }) => isServingOnly && health === 'ready'))
+    return { mood: 'good', title: models.length === 1 ? `${only.name} is ready.` : 'All models are ready.', text };
   const withTarget = models.filter(({ target }) => target !== undefined);
   if (withTarget.length > 0 && withTarget.every(({ isConverged }) => isConverged)) {
     const title =
@@ -42,7 +51,8 @@ export function verdictOf(networks: readonly ShownNetwork[], problems: readonly 
   }
   const learning = models.filter(({ updates, isConverged }) => updates > 0 && !isConverged);
   const [first] = learning;
-  if (first === undefined) return { mood: 'busy', title: 'The validators are starting.', text };
+  const loading = models.find((model) => model.loading !== undefined)?.loading;
+  if (first === undefined) return { mood: 'busy', title: `The validators are ${loading ?? 'starting'}.`, text };
   const improving = learning.filter(({ plateau }) => plateau === undefined);
   const [next] = improving;
   if (next === undefined) {

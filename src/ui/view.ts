@@ -76,7 +76,7 @@ export function viewOf(
       name,
       validators: (nodes.get(name) ?? []).map((node) => validatorOf(node, troubled)).sort(byName),
       models: (models.get(name) ?? [])
-        .map((model) => modelOf(model, shards.get(model.metadata.name) ?? [], troubled))
+        .map((model) => modelOf(model, shards.get(model.metadata.name) ?? [], troubled, nodes.get(name) ?? []))
         .sort(byName),
       fleets: (fleets.get(name) ?? []).map(fleetOf).sort(byName),
     }),
@@ -118,7 +118,12 @@ function validatorOf(node: ValidatorNode, troubled: ReadonlyMap<string, Problem>
   });
 }
 
-function modelOf(model: Model, shards: readonly ModelShard[], troubled: ReadonlyMap<string, Problem>): ShownModel {
+function modelOf(
+  model: Model,
+  shards: readonly ModelShard[],
+  troubled: ReadonlyMap<string, Problem>,
+  nodes: readonly ValidatorNode[],
+): ShownModel {
   const { metadata, spec, status } = model;
   const { version, servedVersion: served, target: standing } = status ?? {};
   const isReady = findCondition(model, 'Ready')?.status === 'True';
@@ -129,7 +134,10 @@ function modelOf(model: Model, shards: readonly ModelShard[], troubled: Readonly
     health: healthOf(isReady, troubled.get(`Model/${metadata.name}`)),
     isConverged: findCondition(model, 'Converged')?.status === 'True',
     task: spec.task ?? 'classification',
-    mainMetric: mainMetricOf(spec),
+    pretrained: pretrainedOf(model),
+    isServingOnly: spec.data === undefined || undefined,
+    loading: spec.data === undefined || (status?.updates ?? 0) > 0 ? undefined : loadingIn(nodes),
+    mainMetric: spec.task === 'generation' ? (target?.metric ?? 'perplexity') : mainMetricOf(spec),
     metrics: trainingMetricsOf(model),
     plateau:
       improving?.status === 'False'
@@ -161,6 +169,20 @@ function modelOf(model: Model, shards: readonly ModelShard[], troubled: Readonly
     shards: shards.map(shardOf).sort((a, b) => a.index - b.index),
   });
 }
+
+function pretrainedOf({ spec, status }: Model): ShownModel['pretrained'] {
+  const { hub, claim } = spec.architecture.pretrained ?? {};
+  const source = hub ?? (claim && [claim.claimName, claim.path ?? []].flat().join('/'));
+  const { commit, license, base, download } = status?.pretrained ?? {};
+  return source === undefined
+    ? undefined
+    : defined({ source, commit, license, base: base?.cid, download: download?.summary });
+}
+
+const loadingIn = (nodes: readonly ValidatorNode[]): string | undefined =>
+  nodes
+    .map((node) => /: the validator is (.+)\.$/.exec(findCondition(node, NODE_CONDITIONS.Learning)?.message ?? '')?.[1])
+    .find((loading) => loading !== undefined);
 
 function shardOf({ spec, status }: ModelShard): ShownShard {
   return {

@@ -1,9 +1,21 @@
 import { type FileHandle, open, stat } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { basename, resolve } from 'node:path';
 import { stringify } from 'yaml';
 import { TrainingSpec } from '../../api/index.ts';
-import { DataError, type DataFile, type Dataset, Refusal, readTable, type TableSpec } from '../../data/index.ts';
+import {
+  DataError,
+  type DataFile,
+  type Dataset,
+  DEFAULT_DATA_LIMITS,
+  type RawExamples,
+  Refusal,
+  readExamples,
+  readTable,
+  type TableSpec,
+} from '../../data/index.ts';
 import { type DataSummary, specFor, storedName, summarize } from '../data/describe.ts';
+import { summarizeTexts, type TextSummary } from '../data/describe-texts.ts';
 import { failed, fileReason, usageError } from '../errors.ts';
 import type { OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
@@ -17,6 +29,7 @@ export interface DataFlags extends OutputFlags {
   readonly task?: TableSpec['task'];
   readonly classes?: number;
   readonly format?: TableSpec['format'];
+  readonly text?: readonly string[];
   readonly labels?: string;
   readonly ignore?: readonly string[];
   readonly categories?: readonly string[];
@@ -27,15 +40,25 @@ export interface DataFlags extends OutputFlags {
   readonly own?: string;
 }
 
+/** What the Model gets with --text: a small encoder of English sentences. */
+const TEXT_ARCHITECTURE = { pretrained: { hub: 'sentence-transformers/all-MiniLM-L6-v2' } };
+
+type Table = Dataset | RawExamples;
+type Summary = DataSummary | TextSummary;
+
+const summaryOf = async (table: Table, spec: TableSpec): Promise<Summary> =>
+  'digests' in table ? summarizeTexts(table, spec) : summarize(table, spec);
+
 /** Shows how validators will read a file, and what to write into the Model. */
 export async function data(flags: DataFlags, io: Io): Promise<void> {
   const spec = specOf(flags);
   const shared = await readFile(flags.file, spec, io, flags.labels);
   try {
-    const reading = withName(summarize(shared, spec), basename(flags.file));
+    const reading = withName(await summaryOf(shared, spec), basename(flags.file));
     const size = await sizeOf(resolve(io.folder, flags.file));
     const model = {
       ...(spec.task === 'regression' ? { task: spec.task } : {}),
+      ...(spec.text && { architecture: TEXT_ARCHITECTURE }),
       data: specFor(shared, spec, { name: basename(flags.file), size }),
     };
     const own = flags.own === undefined ? undefined : await readOwn(flags.own, spec, shared, io);
@@ -57,20 +80,20 @@ export async function data(flags: DataFlags, io: Io): Promise<void> {
 }
 
 /** Adds a warning if a volume cannot have a file of this name. */
-function withName(reading: DataSummary, name: string): DataSummary {
+function withName(reading: Summary, name: string): Summary {
   const stored = storedName(name);
   if (stored === name) return reading;
   const warning = `For the Model, rename the file to ${stored}: its name can have letters, digits, ".", "_" and "-" only.`;
   return { ...reading, warnings: [...reading.warnings, warning] };
 }
 
-async function readOwn(file: string, spec: TableSpec, shared: Dataset, io: Io): Promise<DataSummary> {
+async function readOwn(file: string, spec: TableSpec, shared: Table, io: Io): Promise<Summary> {
   const { label, ...rest } = spec;
   const { schema, classes } = shared;
   const isNamed = schema?.label !== undefined;
   const own = await readFile(file, { ...(isNamed ? rest : { ...rest, label }), classes, schema }, io);
   try {
-    if (own.columns === shared.columns) return summarize(own, spec);
+    if ('digests' in own || 'digests' in shared || own.columns === shared.columns) return await summaryOf(own, spec);
     throw failed(
       `${file} has ${own.columns} feature columns, the first file has ${shared.columns}.`,
       'Use the same columns.',
@@ -82,12 +105,13 @@ async function readOwn(file: string, spec: TableSpec, shared: Dataset, io: Io): 
 
 /** Builds the data spec from the flags, and validates it as the API server validates a Model. */
 function specOf(flags: DataFlags): TableSpec {
-  const { task, label, classes, format = 'auto', labels, ignore, categories, missing, missingValues } = flags;
+  const { task, label, classes, format = 'auto', labels, ignore, categories, missing, missingValues, text } = flags;
   const dialect = flags.dialect && Object.fromEntries(flags.dialect.map((pair) => pair.split(/=(.*)/s, 2)));
   const source = { claim: { claimName: 'data', path: 'data' } };
-  const given = { label, format, ignore, categories, missing, missingValues, dialect };
+  const given = { text, label, format, ignore, categories, missing, missingValues, dialect };
   const parsed = TrainingSpec.safeParse({
     task,
+    architecture: text && TEXT_ARCHITECTURE,
     data: { ...given, source, classes, labels: labels && { file: storedName(basename(labels)) } },
   });
   if (!parsed.success) {
@@ -116,7 +140,7 @@ async function sizeOf(path: string): Promise<number> {
 }
 
 /** Reads a file as a validator does. @throws CommandError that says why the file is invalid */
-async function readFile(file: string, spec: TableSpec, io: Io, labels?: string): Promise<Dataset> {
+async function readFile(file: string, spec: TableSpec, io: Io, labels?: string): Promise<Table> {
   const opened: FileHandle[] = [];
   const stored = async (name: string): Promise<Exclude<DataFile, { readonly records: unknown }>> => {
     const place = resolve(io.folder, name);
@@ -135,7 +159,8 @@ async function readFile(file: string, spec: TableSpec, io: Io, labels?: string):
   try {
     const records = await stored(file);
     const whole = labels === undefined ? records : { records, labels: await stored(labels) };
-    return await readTable(whole, basename(file), spec);
+    if (spec.text === undefined) return await readTable(whole, basename(file), spec);
+    return await readExamples(whole, basename(file), spec, { limits: DEFAULT_DATA_LIMITS, scratch: tmpdir() });
   } catch (error) {
     if (error instanceof DataError) throw refused(error);
     throw error;

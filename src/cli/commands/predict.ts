@@ -5,6 +5,7 @@ import type { ClusterFlags } from '../flags.ts';
 import { listFleets } from '../fleet/read.ts';
 import type { Io } from '../io.ts';
 import { printable } from '../pod/exchange.ts';
+import { checkCommand, whenFree } from '../pod/inference.ts';
 import { API_KEY_ADVICE, apiKeyOf } from '../predict/api-key.ts';
 import { askValidator } from '../predict/ask.ts';
 import { predictAll } from '../predict/batches.ts';
@@ -12,13 +13,16 @@ import { chooseModel, chooseValidators } from '../predict/choose.ts';
 import { describeVersion } from '../predict/describe.ts';
 import { type InputFile, openInput, recordsOf } from '../predict/input-file.ts';
 import { type Answer, correctionOf } from '../predict/instances.ts';
+import { RAW_BATCH_ROWS, type RawSource, rawRecords } from '../predict/raw-inputs.ts';
 import { answerCsv, answerFields, answerNotes, answerText } from '../render/answer.ts';
 import { printJson } from '../render/json.ts';
 
 /** Flags of `murmur predict`. */
 export interface PredictFlags extends ClusterFlags {
   readonly model: string;
-  readonly file: string;
+  readonly file?: string;
+  readonly text?: readonly string[];
+  readonly column?: readonly string[];
   readonly output?: 'json' | 'csv';
   /** The CID or the number of a certified version. */
   readonly version?: string;
@@ -38,14 +42,25 @@ export async function predict(flags: PredictFlags, io: Io): Promise<void> {
       'List the versions: murmur search -o wide',
     );
   }
-  const input = await openInput(flags.file, io);
+  if (flags.file === undefined && flags.text === undefined)
+    throw usageError('There is nothing to predict.', 'Give --file, or --text for a pretrained model.');
+  const input = flags.file === undefined ? { texts: flags.text ?? [] } : await openInput(flags.file, io);
   const answer = await withConnection(flags, io, async (connection): Promise<Answer> => {
     const listed = await listFleets(connection.client, connection.namespace, io.signal);
     const model = chooseModel(listed, flags.model, connection);
+    checkCommand(model, 'predict');
     const pods = chooseValidators(listed, flags.model, connection);
     const apiKey = await apiKeyOf(model, flags.apiKeyFile, connection, io);
-    return firstAnswer(pods, { connection, model, input, apiKey, flags, signal: io.signal });
-  }).finally(() => input.close());
+    return firstAnswer(pods, {
+      connection,
+      model,
+      input,
+      apiKey,
+      flags,
+      signal: io.signal,
+      time: { now: io.now, wait: io.wait },
+    });
+  }).finally(() => ('close' in input ? input.close() : undefined));
   if (flags.output === 'json') return printJson(io.out, 'Prediction', { model: flags.model, ...answerFields(answer) });
   const lines = flags.output === 'csv' ? answerCsv(answer) : answerText(answer);
   for (let at = 0; at < lines.length; at += LINES_PER_WRITE) {
@@ -58,10 +73,12 @@ export async function predict(flags: PredictFlags, io: Io): Promise<void> {
 export interface Question {
   readonly connection: Pick<Connection, 'transport' | 'namespace' | 'where'>;
   readonly model: Model;
-  readonly input: InputFile;
+  readonly input: RawSource;
   readonly apiKey: string | undefined;
-  readonly flags: Pick<PredictFlags, 'version' | 'sheet'>;
+  readonly flags: Pick<PredictFlags, 'version' | 'sheet' | 'column'>;
   readonly signal: AbortSignal;
+  /** Without it, a busy validator is not asked again. */
+  readonly time?: Pick<Io, 'now' | 'wait'>;
 }
 
 /** The predictions of the first validator that answers for the whole file. @throws CommandError */
@@ -81,34 +98,59 @@ export async function firstAnswer(pods: readonly string[], question: Question): 
   );
 }
 
+/** The file for a model that is not pretrained. @throws CommandError */
+function tableOf({ input, flags, model }: Question): InputFile {
+  if ('name' in input && flags.column === undefined) return input;
+  throw usageError(
+    `--text and --column are for pretrained models, and model ${model.metadata.name} is not one.`,
+    'Give --file a table with the columns of its data.',
+  );
+}
+
 /** The answer of one validator, or why it has none. */
 async function answerOf(name: string, question: Question): Promise<Answer | string> {
-  const { connection, input, apiKey, flags, signal } = question;
-  const { label, ignore, missing, dialect, classes } = question.model.spec.data ?? {};
+  const { connection, input, apiKey, flags, signal, time } = question;
+  const { label, ignore, missing, missingValues, dialect, classes } = question.model.spec.data ?? {};
   const model = question.model.metadata.name;
   const pod = { transport: connection.transport, namespace: connection.namespace, pod: name };
+  const isPretrained = question.model.spec.architecture?.pretrained !== undefined;
+  const patiently = <T extends object>(ask: () => Promise<T>): Promise<T> =>
+    isPretrained && time !== undefined ? whenFree(ask, { ...time, signal }) : ask();
+  const file = 'name' in input ? input.name : '-';
   for (let attempt = 1; ; attempt++) {
-    const described = await describeVersion(pod, model, flags.version, signal);
+    const described = await patiently(() => describeVersion(pod, model, flags.version, signal, isPretrained));
     if ('refusal' in described) return described.refusal;
-    const { version, task, inputs } = described.value;
+    const { version, task, inputs, raw } = described.value;
     const age = version !== undefined && 'cid' in version ? version.age : undefined;
     const notes: string[] = [];
     const onNote = (note: string): void => void notes.push(printable(note));
+    if (isPretrained && raw === undefined) return 'it has not loaded the pretrained model';
+    const reading = { missing, dialect, sheet: flags.sheet, onNote };
     const outcome = await predictAll(
-      recordsOf(input, inputs, { label, ignore, missing, dialect, sheet: flags.sheet, onNote }),
+      raw === undefined
+        ? recordsOf(tableOf(question), inputs, { ...reading, label, ignore })
+        : rawRecords(input, { ...reading, ...raw, missingValues, columns: flags.column }),
       {
         version,
-        outputs: inputs?.schema?.classes?.length ?? classes ?? 1,
-        ask: (instances) => askValidator({ ...pod, model, age, apiKey, instances, signal }),
+        outputs: (raw ?? inputs?.schema)?.classes?.length ?? classes ?? 1,
+        maxRows: raw && RAW_BATCH_ROWS,
+        ask: (instances) =>
+          patiently(() => askValidator({ ...pod, model, age, apiKey, instances, isPretrained, signal })),
       },
     );
     if ('predictions' in outcome) {
       if (outcome.predictions.length > 0)
-        return { ...outcome, validator: name, notes, isRegression: task === 'regression' };
-      throw usageError(`${input.name === '-' ? 'The input' : input.name} has no rows or images.`);
+        return {
+          ...outcome,
+          validator: name,
+          notes,
+          isRegression: task === 'regression',
+          ...(isPretrained && { isBase: age === 0 }),
+        };
+      throw usageError(`${file === '-' ? 'The input' : file} has no rows or images.`);
     }
     if (outcome.blames === 'request') {
-      const fix = outcome.refusal.includes('API key') ? API_KEY_ADVICE : correctionOf(outcome.record, input.name);
+      const fix = outcome.refusal.includes('API key') ? API_KEY_ADVICE : correctionOf(outcome.record, file);
       throw usageError(`Model ${model} rejected the request: ${outcome.refusal}`, fix);
     }
     if (outcome.blames === 'validator' || attempt === ATTEMPTS) return outcome.refusal;

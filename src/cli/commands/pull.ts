@@ -2,10 +2,12 @@ import { resolve } from 'node:path';
 import { toCommandError, withConnection } from '../cluster/connection.ts';
 import { failed, usageError } from '../errors.ts';
 import type { ClusterFlags, OutputFlags } from '../flags.ts';
+import { listFleets } from '../fleet/read.ts';
 import type { Io } from '../io.ts';
+import { chooseModel } from '../predict/choose.ts';
 import { parseVersion } from '../pull/choose-version.ts';
 import { inspectFolder } from '../pull/folder.ts';
-import { FORMATS, type Format } from '../pull/formats.ts';
+import { chooseFormat, FORMATS, type Format } from '../pull/formats.ts';
 import { METADATA_FILE } from '../pull/model-files.ts';
 import { type Pulled, pullSteps } from '../pull/steps.ts';
 import { printJson } from '../render/json.ts';
@@ -18,7 +20,8 @@ export interface PullFlags extends ClusterFlags, OutputFlags {
   readonly model: string;
   readonly out?: string;
   readonly version?: string;
-  readonly format: Format;
+  /** Default: by the kind of the model. */
+  readonly format?: Format;
   readonly authority?: string;
   /** Release of this program. */
   readonly release: string;
@@ -26,7 +29,7 @@ export interface PullFlags extends ClusterFlags, OutputFlags {
 
 /** Downloads a certified version, verifies its signatures and chunks, and writes a folder with the model in the chosen format. */
 export async function pull(flags: PullFlags, io: Io): Promise<void> {
-  const { model, format, authority, release } = flags;
+  const { model, authority, release } = flags;
   const version = flags.version === undefined ? undefined : parseVersion(flags.version);
   const shown = flags.out ?? `./${model}`;
   const out = resolve(io.folder, shown);
@@ -37,10 +40,13 @@ export async function pull(flags: PullFlags, io: Io): Promise<void> {
       'Choose another folder with --out.',
     );
   }
-  const pullOptions = { model, version, format, authority, out, shown, present, release };
   const pulled = await withConnection(flags, io, async (connection) => {
+    const listed = await listFleets(connection.client, connection.namespace, io.signal);
+    const format = chooseFormat(model, chooseModel(listed, model, connection).spec, flags.format);
+    const pullOptions = { model, version, format, authority, out, shown, present, release };
+    const stepsOf = format === 'transformers' ? (await import('../pull/base-steps.ts')).baseSteps : pullSteps;
     const abort = new AbortController();
-    const run = pullSteps(pullOptions, connection, io, AbortSignal.any([io.signal, abort.signal]));
+    const run = stepsOf(pullOptions, connection, io, AbortSignal.any([io.signal, abort.signal]));
     try {
       await runSteps(run.steps, io, (reason) => abort.abort(reason));
       return await run.outcome();
@@ -49,7 +55,7 @@ export async function pull(flags: PullFlags, io: Io): Promise<void> {
       const cid = run.version() ?? flags.version;
       const resumeFlags = [
         ...given('--version', cid),
-        ...given('--format', format === 'tfjs' ? undefined : format),
+        ...given('--format', format === 'tfjs' ? undefined : flags.format),
         ...given('--authority', authority),
         connection.where,
       ].join(' ');
@@ -66,12 +72,19 @@ function pulledText(
   { model, format, version, signedBy, vouchedFor, verifiedThrough }: Pulled,
   shown: string,
 ): readonly string[] {
+  const next = `Next:  ${FORMATS[format].usage(`${shown}/${FORMATS[format].file}`)}`;
+  if (format === 'transformers')
+    return [
+      `The pretrained model of ${model}, as the charter pins it: ${bytes(version.bytes)} in ${shown}`,
+      `version ${version.cid}`,
+      next,
+    ];
   const names = signedBy.length > 4 ? `${count(signedBy.length)} validators` : signedBy.join(', ');
   const by = vouchedFor ? [names, 'validators that have left'].filter((some) => some !== '').join(' and ') : names;
   const how = verifiedThrough === undefined ? 'signed' : 'named as the best in a later version that was signed';
   return [
     `${model} at ${count(version.updates)} updates, ${how} by ${by}: ${bytes(version.bytes)} in ${shown}`,
     `version ${version.cid}`,
-    `Next:  ${FORMATS[format].usage(`${shown}/${FORMATS[format].file}`)}`,
+    next,
   ];
 }

@@ -15,7 +15,7 @@ import { runSteps } from '../up/show-steps.ts';
 
 /** Flags of `murmur up`. */
 export interface UpFlags extends SettingFlags, OutputFlags {
-  /** How long to wait for the model to converge, milliseconds. */
+  /** How long to wait without progress, milliseconds. */
   readonly timeout: number;
 }
 

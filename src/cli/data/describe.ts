@@ -103,7 +103,7 @@ function shortest(value: number): number {
 
 /** The `data` section of a Model that reads the file in this way. */
 export function specFor(
-  table: Dataset,
+  table: Pick<Dataset, 'rows' | 'classes' | 'schema'>,
   { split: _, task: ____, ...spec }: TableSpec & { readonly split?: unknown },
   { name, size }: { readonly name: string; readonly size: number },
 ): object {

@@ -1,5 +1,6 @@
 /** All checks of `murmur doctor`, in the order in which they are shown. Pure. */
 import { checkKinds, checkOperator, checkVersion } from './check-installation.ts';
+import { checkModels } from './check-models.ts';
 import { checkPodSecurity, checkQuotas } from './check-namespace.ts';
 import { checkNetwork } from './check-network.ts';
 import { checkClocks, checkDns, checkGpus } from './check-nodes.ts';
@@ -22,6 +23,7 @@ const checks: readonly ((facts: Facts) => readonly Finding[])[] = [
   checkNetwork,
   checkClocks,
   checkStakes,
+  checkModels,
 ];
 
 export const examine = (facts: Facts): readonly Finding[] => checks.flatMap((check) => check(facts));

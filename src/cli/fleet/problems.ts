@@ -29,6 +29,7 @@ const normalReasons: ReadonlySet<string> = new Set<string>([
   REASONS.Reconciled,
   REASONS.Pending,
   REASONS.InProgress,
+  REASONS.Downloading,
   REASONS.Paused,
   REASONS.ScaledToZero,
   REASONS.Deleting,

@@ -23,6 +23,7 @@ import {
 } from '../../api/index.ts';
 import { compareNames } from '../text.ts';
 import type { Listed } from './listed.ts';
+import { loadingOf, type PretrainedLine, pretrainedLine } from './pretrained-line.ts';
 import { type Problem, problemsOf } from './problems.ts';
 
 /** One ValidatorFleet. */
@@ -46,6 +47,9 @@ export interface ModelLine {
   readonly task: TaskName;
   /** Name of the built-in data set, if it is trained on one. */
   readonly builtinData?: string;
+  readonly pretrained?: PretrainedLine;
+  /** Set if it has no data, so that it is only stored and served. */
+  readonly servingOnly?: true;
   /** The metric that is shown first. */
   readonly mainMetric: MetricName;
   /** Of the weights in training: the mean loss, and the worst value of all validators for the others. */
@@ -103,6 +107,8 @@ export interface ValidatorLine {
   readonly ready: boolean;
   /** `yes`, or `no: ` and the reason. */
   readonly readyText: string;
+  /** What it is doing with the data of a model, such as `embedding train.csv, 40 %`. */
+  readonly loading?: string;
   readonly podName?: string;
   /** Node that the pod runs on. */
   readonly nodeName?: string;
@@ -117,8 +123,11 @@ export interface ValidatorLine {
   readonly reputation?: number;
 }
 
-/** empty: no objects. troubled: there are problems to fix. converged: all targets are reached. Otherwise in progress. */
-export type Verdict = 'empty' | 'troubled' | 'converged' | 'learning' | 'starting';
+/**
+ * empty: no objects. troubled: there are problems to fix. converged: all targets are reached. serving: no model is trained, and all are
+ * ready. Otherwise in progress.
+ */
+export type Verdict = 'empty' | 'troubled' | 'converged' | 'serving' | 'learning' | 'starting';
 
 /** The summary of a namespace. */
 export interface FleetState {
@@ -145,6 +154,7 @@ function verdictOf(
 ): Verdict {
   if (models.length === 0 && validators.length === 0) return 'empty';
   if (problems.length > 0) return 'troubled';
+  if (models.length > 0 && models.every((model) => model.servingOnly && model.ready)) return 'serving';
   const aimed = models.filter((model) => model.target !== undefined);
   if (aimed.length > 0 && aimed.every((model) => model.converged)) return 'converged';
   return models.some((model) => (model.updates ?? 0) > 0) ? 'learning' : 'starting';
@@ -177,7 +187,9 @@ function modelLine(model: Model, shards: readonly ModelShard[]): ModelLine {
     converged: converged?.status === 'True',
     task: model.spec.task ?? 'classification',
     ...optionalField('builtinData', model.spec.data?.source.builtin),
-    mainMetric: mainMetricOf(model.spec),
+    ...optionalField('pretrained', pretrainedLine(model)),
+    ...optionalField('servingOnly', model.spec.data === undefined || undefined),
+    mainMetric: model.spec.task === 'generation' ? (target?.metric ?? 'perplexity') : mainMetricOf(model.spec),
     metrics: trainingMetricsOf(model),
     ...optionalField('improving', improving === 'Unknown' ? undefined : improving === 'True'),
     ...optionalField('earlyStopped', isStopped || undefined),
@@ -245,6 +257,7 @@ function validatorLine(node: ValidatorNode): ValidatorLine {
     network: node.spec.network,
     ready: isReady(node),
     readyText: ready === undefined ? 'no: not seen yet' : readyText(ready),
+    ...optionalField('loading', loadingOf(node)),
     ...optionalField('podName', status?.podName),
     ...optionalField('nodeName', status?.nodeName),
     ...optionalField('peerId', status?.peerId),

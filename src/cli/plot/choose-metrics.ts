@@ -19,6 +19,12 @@ export const DEFAULT_METRICS: Readonly<Record<TaskName, readonly PlotMetric[]>> 
  */
 export function chooseMetrics({ metadata, spec }: Model, requested: string | undefined): readonly PlotMetric[] {
   const { task = 'classification', learning } = spec;
+  if (spec.data === undefined) {
+    throw usageError(
+      `Model ${metadata.name} has no learning curves: it has no data, so it is not trained.`,
+      'Plot a Model with data.',
+    );
+  }
   if (requested === undefined) {
     const [defaults, target] = [DEFAULT_METRICS[task], learning.target?.metric];
     return target === undefined || defaults.includes(target) ? defaults : [target, ...defaults];

@@ -2,7 +2,7 @@
 import type { z } from 'zod';
 import { PORTS } from '../../api/index.ts';
 import { isRecord } from '../../base/index.ts';
-import type { Transport } from '../../kube/index.ts';
+import type { Transport, TransportResponse } from '../../kube/index.ts';
 import { reasonOf } from '../errors.ts';
 
 const DEFAULT_TIMEOUT_MS = 15_000;
@@ -29,6 +29,8 @@ export interface PodRequest {
   readonly maxBytes: number;
   /** Milliseconds. Default: 15 s. */
   readonly timeoutMs?: number;
+  /** The validator computes for long, so a late answer does not mean that the route is blocked. */
+  readonly isSlow?: boolean;
   readonly signal: AbortSignal;
 }
 
@@ -45,20 +47,33 @@ export function unproxied(apiPath: string): (Omit<Pod, 'transport'> & { readonly
   return { namespace: decodeURIComponent(namespace), pod: decodeURIComponent(pod), path };
 }
 
+/** The header with an API key. The API server drops Authorization. Headers are written as Latin-1. */
+export const keyHeaders = (apiKey: string | undefined): Readonly<Record<string, string>> =>
+  apiKey === undefined ? {} : { 'x-api-key': Buffer.from(apiKey).toString('latin1') };
+
 /** Returns status and body. Rejects if there is no answer, or it is too large or too late. */
 export async function exchange(
   pod: Pod,
-  { path, accept, body: sent, maxBytes, signal, ...options }: PodRequest,
+  { maxBytes, timeoutMs = DEFAULT_TIMEOUT_MS, ...request }: PodRequest,
 ): Promise<{ readonly status: number; readonly bytes: Buffer }> {
-  const { status, body } = await pod.transport.request({
+  const signal = AbortSignal.any([request.signal, AbortSignal.timeout(timeoutMs)]);
+  const { status, body } = await send(pod, { ...request, signal });
+  return { status, bytes: await readBytes(body, maxBytes) };
+}
+
+/** Returns as soon as the answer begins. The caller limits its time and size. */
+export function send(
+  pod: Pod,
+  { path, accept, body: sent, signal, ...options }: Omit<PodRequest, 'maxBytes' | 'timeoutMs'>,
+): Promise<TransportResponse> {
+  return pod.transport.request({
     path: proxied(pod, path),
     ...(sent === undefined
       ? { method: 'GET', headers: { accept } }
       : { method: 'POST', headers: { 'content-type': 'application/json', accept, ...options.headers }, body: sent }),
-    signal: AbortSignal.any([signal, AbortSignal.timeout(options.timeoutMs ?? DEFAULT_TIMEOUT_MS)]),
-    streaming: false,
+    signal,
+    streaming: options.isSlow === true,
   });
-  return { status, bytes: await readBytes(body, maxBytes) };
 }
 
 /** Reads a body. Rejects if it is larger than `maxBytes`. */
@@ -82,12 +97,14 @@ export async function fetchJson<S extends z.ZodType>(
   path: string,
   schema: S,
   signal: AbortSignal,
+  timeoutMs = DEFAULT_TIMEOUT_MS,
 ): Promise<Result<z.output<S>>> {
   try {
     const { status, bytes } = await exchange(pod, {
       path,
       accept: 'application/json',
       maxBytes: MAX_JSON_BYTES,
+      timeoutMs,
       signal,
     });
     if (status !== 200) return { refusal: refusalOf(status, bytes) };
@@ -111,12 +128,12 @@ export function parseJson(bytes: Buffer): unknown {
   }
 }
 
-/** The error message in an answer: `error` from validators, as in TensorFlow Serving, or `message` from the API server. */
+/** The error message in an answer: `error` from validators, as in TensorFlow Serving or OpenAI's API, or `message` from the API server. */
 export function errorIn(bytes: Buffer): string | undefined {
   const value = parseJson(bytes);
   if (!isRecord(value)) return undefined;
   const { error, message } = value;
-  const said = typeof error === 'string' ? error : message;
+  const said = typeof error === 'string' ? error : isRecord(error) ? error.message : message;
   return typeof said === 'string' ? printable(said.slice(0, 500)) : undefined;
 }
 

@@ -7,7 +7,7 @@
 import { Readable } from 'node:stream';
 import { Agent } from 'undici';
 import { PORTS } from '../../api/index.ts';
-import type { Clock } from '../../base/index.ts';
+import { type Clock, isRecord } from '../../base/index.ts';
 import type { Transport, TransportRequest, TransportResponse } from '../../kube/index.ts';
 import { reasonOf } from '../errors.ts';
 import { MAX_JSON_BYTES, parseJson, readBytes, refusalOf, unproxied } from './exchange.ts';
@@ -29,14 +29,14 @@ export interface ForwardFallbackOptions {
 
 /**
  * A transport that races the two routes to a validator, as Happy Eyeballs (RFC 8305) races two addresses. The route that has
- * answered last goes first. A validator may get a request twice, which is safe because no request changes it. Other requests
- * pass unchanged.
+ * answered last goes first. A validator may get a request twice, which is safe because no request changes it. A `streaming`
+ * request is costly, and takes the second route only if the first one fails. Other requests pass unchanged.
  */
 export class ForwardFallback implements Transport {
   readonly host: string;
   readonly #options: ForwardFallbackOptions;
-  /** Not the global dispatcher, which may use an HTTP proxy. */
-  readonly #agent = new Agent();
+  /** Not the global dispatcher, which may use an HTTP proxy. Callers set all deadlines. */
+  readonly #agent = new Agent({ headersTimeout: 0, bodyTimeout: 0 });
   #preferred: Route = 'proxy';
 
   constructor(options: ForwardFallbackOptions) {
@@ -47,7 +47,7 @@ export class ForwardFallback implements Transport {
   request(request: TransportRequest): Promise<TransportResponse> {
     const target = unproxied(request.path);
     if (target?.namespace !== this.#options.namespace) return this.#options.transport.request(request);
-    return this.#race(request.signal, {
+    return this.#race(request, {
       proxy: (signal) => this.#proxy({ ...request, signal }),
       forward: (signal) => this.#forward(target.pod, { ...request, path: target.path, signal }),
     });
@@ -63,7 +63,7 @@ export class ForwardFallback implements Transport {
 
   /** Each route returns the validator's answer, or throws. @throws Error with the reasons of both routes */
   async #race(
-    signal: AbortSignal,
+    { signal, streaming }: TransportRequest,
     routes: Readonly<Record<Route, (signal: AbortSignal) => Promise<TransportResponse>>>,
   ): Promise<TransportResponse> {
     signal.throwIfAborted();
@@ -72,7 +72,7 @@ export class ForwardFallback implements Transport {
     const stops = { proxy: new AbortController(), forward: new AbortController() };
     const failures: Partial<Record<Route, string>> = {};
     const secondMayStart = Promise.withResolvers<void>();
-    const cancelTimer = this.#options.clock.after(HEAD_START_MS, secondMayStart.resolve);
+    const cancelTimer = streaming ? undefined : this.#options.clock.after(HEAD_START_MS, secondMayStart.resolve);
     const attempt = async (route: Route) => {
       const own = AbortSignal.any([signal, stops[route].signal]);
       own.throwIfAborted();
@@ -92,7 +92,7 @@ export class ForwardFallback implements Transport {
     } catch {
       throw new Error([failures.proxy, failures.forward].filter((text) => text !== undefined).join(', and '));
     } finally {
-      cancelTimer();
+      cancelTimer?.();
     }
   }
 
@@ -102,7 +102,7 @@ export class ForwardFallback implements Transport {
     const bytes = await readBytes(answer.body, MAX_JSON_BYTES);
     // Validators answer with `error`, the API server with a Status, and load balancers with any text.
     const { error } = (parseJson(bytes) ?? {}) as { readonly error?: unknown };
-    if (typeof error !== 'string') throw new Error(refusalOf(answer.status, bytes));
+    if (typeof error !== 'string' && !isRecord(error)) throw new Error(refusalOf(answer.status, bytes));
     return { ...answer, body: Readable.from([bytes]) };
   }
 

@@ -1,7 +1,8 @@
 /** Sends a prediction request to one validator, through the API server's proxy to its pod. */
 import type { Instance } from '../../data/index.ts';
 import { reasonOf } from '../errors.ts';
-import { errorIn, exchange, MAX_JSON_BYTES, type Pod, parseJson, printable } from '../pod/exchange.ts';
+import { errorIn, exchange, keyHeaders, MAX_JSON_BYTES, type Pod, parseJson, printable } from '../pod/exchange.ts';
+import { INFERENCE_TIMEOUT_MS } from '../pod/inference.ts';
 import { modelPath } from './describe.ts';
 import { overflowIn, type Predictions, readPredictions } from './instances.ts';
 
@@ -11,7 +12,8 @@ export interface PredictRequest extends Pod {
   /** The number of the version to ask. Default: what the Model serves. */
   readonly age?: number | undefined;
   readonly apiKey?: string | undefined;
-  readonly instances: readonly Instance[];
+  readonly instances: readonly (Instance | string)[];
+  readonly isPretrained?: boolean;
   readonly signal: AbortSignal;
 }
 
@@ -25,8 +27,8 @@ export async function askValidator(request: PredictRequest): Promise<Reply> {
     const { status, bytes } = await exchange(request, {
       path: `${modelPath(model, age)}:predict`,
       accept: 'application/json',
-      // The API server drops Authorization. Headers are written as Latin-1.
-      headers: apiKey === undefined ? {} : { 'x-api-key': Buffer.from(apiKey).toString('latin1') },
+      headers: keyHeaders(apiKey),
+      ...(request.isPretrained && { isSlow: true, timeoutMs: INFERENCE_TIMEOUT_MS }),
       body: JSON.stringify({ instances }),
       maxBytes: MAX_JSON_BYTES,
       signal,

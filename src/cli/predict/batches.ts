@@ -1,7 +1,7 @@
 /** Has one validator predict all records of a file, in batches, with one version. */
-import type { Instance, UnlabelledRecord } from '../../data/index.ts';
+import type { Instance } from '../../data/index.ts';
 import type { Reply } from './ask.ts';
-import type { Answer, AnsweringVersion } from './instances.ts';
+import type { Answer, AnsweringVersion, InputRecord } from './instances.ts';
 
 /** Validators take 4096 instances and 4 MiB, and the API server 3 MiB. Smaller batches are answered well within the time limit. */
 const MAX_BATCH = { rows: 1024, characters: 1024 * 1024 } as const;
@@ -9,11 +9,12 @@ const MAX_BATCH = { rows: 1024, characters: 1024 * 1024 } as const;
 const MAX_OUTPUTS = 500_000;
 
 export interface BatchOptions {
-  readonly ask: (instances: readonly Instance[]) => Promise<Reply>;
+  readonly ask: (instances: readonly (Instance | string)[]) => Promise<Reply>;
   /** The version that must answer; absent if the validator names none. */
   readonly version: AnsweringVersion | undefined;
   /** Number of outputs for each record, as far as it is known. */
   readonly outputs: number;
+  readonly maxRows?: number | undefined;
 }
 
 export type Outcome =
@@ -21,19 +22,19 @@ export type Outcome =
   /** `version`: another version has begun to answer. */
   | { readonly refusal: string; readonly blames: 'validator' | 'version' }
   /** `record` is the one that the refusal names. */
-  | { readonly refusal: string; readonly blames: 'request'; readonly record?: UnlabelledRecord | undefined };
+  | { readonly refusal: string; readonly blames: 'request'; readonly record?: InputRecord | undefined };
 
 const cidOf = (version: AnsweringVersion | undefined): string | undefined =>
   version !== undefined && 'cid' in version ? version.cid : undefined;
 
 /** Records without an instance get null. @throws what `records` throws */
-export async function predictAll(records: AsyncIterable<UnlabelledRecord>, options: BatchOptions): Promise<Outcome> {
+export async function predictAll(records: AsyncIterable<InputRecord>, options: BatchOptions): Promise<Outcome> {
   const predictions: (readonly number[] | null)[] = [];
   const rows: number[] = [];
   const files: string[] = [];
   let last: Pick<Answer, 'classes' | 'version'> = { ...(options.version && { version: options.version }) };
   let sent = 0;
-  const maxRows = Math.max(1, Math.min(MAX_BATCH.rows, Math.floor(MAX_OUTPUTS / options.outputs)));
+  const maxRows = Math.max(1, Math.min(options.maxRows ?? MAX_BATCH.rows, Math.floor(MAX_OUTPUTS / options.outputs)));
   for await (const batch of batchesOf(records, maxRows)) {
     const asked = batch.filter(({ instance }) => instance !== undefined);
     const reply =
@@ -61,11 +62,12 @@ export async function predictAll(records: AsyncIterable<UnlabelledRecord>, optio
   return { ...last, predictions, rows, ...(files.length === 0 ? {} : { files }) };
 }
 
-async function* batchesOf(
-  records: AsyncIterable<UnlabelledRecord>,
+/** Groups records into requests. */
+export async function* batchesOf(
+  records: AsyncIterable<InputRecord>,
   maxRows: number,
-): AsyncGenerator<readonly UnlabelledRecord[]> {
-  let batch: UnlabelledRecord[] = [];
+): AsyncGenerator<readonly InputRecord[]> {
+  let batch: InputRecord[] = [];
   let characters = 0;
   for await (const record of records) {
     const size = JSON.stringify(record.instance ?? '').length;

@@ -9,14 +9,27 @@ export interface Description {
   readonly version?: AnsweringVersion | undefined;
   readonly task?: string | undefined;
   readonly inputs?: ModelInputs | undefined;
+  /** What a pretrained model takes, instead of `inputs`. */
+  readonly raw?: z.output<typeof pretrainedMetadata> | undefined;
 }
+
+/** A validator loads a pretrained model before it describes it, and waits 45 s for that. */
+export const LOAD_TIMEOUT_MS = 60_000;
 
 const size = z
   .int()
   .min(1)
   .max(1024 * 1024);
 const inputs = z.object({ columns: size, shape: z.array(size).max(4).optional(), schema: tableSchema.optional() });
-const metadata = inputs.extend({ version: answeringVersion, task: z.string().optional() });
+const answering = z.object({ version: answeringVersion, task: z.string().optional() });
+export const pretrainedMetadata = answering.extend({
+  modality: z.enum(['text', 'image']),
+  text: z.array(z.string().max(253)).max(16).optional(),
+  classes: z.array(z.string()).optional(),
+  dimensions: size.optional(),
+  contextLength: z.int().min(1).optional(),
+});
+const metadata = z.union([pretrainedMetadata, inputs.extend(answering.shape)]);
 const certificate = z.object({
   certificate: z.object({ age: z.int().min(0) }),
   input: inputs.optional().catch(undefined),
@@ -35,6 +48,7 @@ export async function describeVersion(
   model: string,
   wanted: string | undefined,
   signal: AbortSignal,
+  isPretrained = false,
 ): Promise<Result<Description>> {
   const certified = (query: string) => fetchJson(pod, `${modelPath(model)}/certificate${query}`, certificate, signal);
   let age = wanted === undefined ? undefined : Number(wanted);
@@ -43,14 +57,27 @@ export async function describeVersion(
     if ('refusal' in found) return found;
     age = found.value.certificate.age;
   }
-  const found = await fetchJson(pod, `${modelPath(model, age)}/metadata`, metadata, signal);
+  const found = await fetchJson(
+    pod,
+    `${modelPath(model, age)}/metadata`,
+    metadata,
+    signal,
+    isPretrained ? LOAD_TIMEOUT_MS : undefined,
+  );
   if ('value' in found) {
     const { version, task, ...described } = found.value;
     const isWanted =
       wanted === undefined || ('cid' in version && (version.cid === wanted || version.age === Number(wanted)));
-    return isWanted ? { value: { version, task, inputs: described } } : { refusal: `version ${wanted} is not stored` };
+    if (!isWanted) return { refusal: `version ${wanted} is not stored` };
+    return {
+      value: {
+        version,
+        task,
+        ...('modality' in described ? { raw: { version, ...described } } : { inputs: described }),
+      },
+    };
   }
-  if (wanted !== undefined || !found.refusal.startsWith('404')) return found;
+  if (isPretrained || wanted !== undefined || !found.refusal.startsWith('404')) return found;
   // Validators of release 0.2.0 lack the route.
   const earlier = await certified('');
   if ('value' in earlier) return { value: { inputs: earlier.value.input } };

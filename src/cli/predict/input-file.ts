@@ -1,4 +1,4 @@
-/** The file that `murmur predict` reads. */
+/** The file that `murmur predict` or `murmur embed` reads. */
 import { open, readFile, stat } from 'node:fs/promises';
 import { isRecord } from '../../base/index.ts';
 import {
@@ -32,11 +32,11 @@ const HEAD_BYTES = 4096;
 const MEMORY_BYTES = 16 * 1024 * 1024;
 
 /** @throws CommandError if the file cannot be read, or is invalid JSON for a request */
-export async function openInput(name: string, io: Io): Promise<InputFile> {
+export async function openInput(name: string, io: Io, { readsRequests = true } = {}): Promise<InputFile> {
   const inMemory = (bytes: Uint8Array): InputFile => ({
     name,
     bytes,
-    instances: instancesIn(bytes, name),
+    instances: readsRequests ? instancesIn(bytes, name) : undefined,
     close: async () => undefined,
   });
   try {
@@ -48,7 +48,7 @@ export async function openInput(name: string, io: Io): Promise<InputFile> {
     if (found.size <= MEMORY_BYTES) return inMemory(await readFile(path));
     const handle = await open(path);
     const { buffer } = await handle.read(Buffer.alloc(HEAD_BYTES), 0, HEAD_BYTES, 0);
-    if (!isRequest(decodeText(buffer))) {
+    if (!readsRequests || !isRequest(decodeText(buffer))) {
       return {
         name,
         bytes: { descriptor: handle.fd, size: found.size },
@@ -62,7 +62,9 @@ export async function openInput(name: string, io: Io): Promise<InputFile> {
     if (error instanceof CommandError) throw error;
     throw usageError(
       `The file ${name} cannot be read: ${fileReason(error)}.`,
-      'Give --file a table, an array, images, or JSON with rows.',
+      readsRequests
+        ? 'Give --file a table, an array, images, or JSON with rows.'
+        : 'Give --file texts, a table or images.',
     );
   }
 }

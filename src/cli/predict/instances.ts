@@ -16,6 +16,12 @@ const body = z.union([
   list.transform((one) => [one]),
 ]);
 
+/** A record to send. Pretrained models take a text as a string. */
+export interface InputRecord extends Pick<UnlabelledRecord, 'row' | 'file'> {
+  /** Absent if `data.missing` drops the row. */
+  readonly instance?: Instance | string | undefined;
+}
+
 /** The field `version` of a validator's answers. */
 export const answeringVersion = z.union([
   z.object({ cid: z.string().regex(/^\w{1,200}$/), age: z.int().min(0), updates: z.number().optional() }),
@@ -45,6 +51,8 @@ export interface Answer extends Omit<Predictions, 'predictions'> {
   /** What was inferred about the file. */
   readonly notes?: readonly string[];
   readonly isRegression?: boolean;
+  /** The version is the base of a pretrained model, which needs no certificate. */
+  readonly isBase?: boolean;
 }
 
 /**

@@ -10,10 +10,12 @@ const minute = 60 * second;
 
 export function addUp(program: Command, io: Io): void {
   const up = withOwnCluster(program.command('up'))
-    .description('Create a cluster, install the operator, apply a manifest and wait until the model has converged.')
+    .description(
+      'Create a cluster, install the operator, apply a manifest and wait until its models have converged or are ready.',
+    )
     .option('--manifest <file>', 'Kubernetes objects to apply', defaultManifest)
     .addOption(
-      new Option('--timeout <duration>', 'how long to wait for the model to converge')
+      new Option('--timeout <duration>', 'how long to wait while no download or training makes progress')
         .argParser(readDuration)
         .default(15 * minute, '15 min'),
     );

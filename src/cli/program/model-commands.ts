@@ -1,6 +1,6 @@
 /** The commands that work with one model or look for models. */
 import { type Command, Option } from 'commander';
-import { readCount, readNames, withCluster, withExamples, withOutput } from '../flags.ts';
+import { readCount, readNames, withApiKey, withCluster, withExamples, withOutput } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { plotFormats } from '../plot/formats.ts';
 import { releaseVersion } from '../project.ts';
@@ -8,24 +8,34 @@ import { releaseVersion } from '../project.ts';
 export function addPredict(program: Command, io: Io): void {
   const predict = program
     .command('predict')
-    .description('Predict classes or values for rows or images with a model of the fleet.')
+    .description('Predict classes or values for rows, texts or images with a model of the fleet.')
     .argument('<model>', 'name of the Model')
-    .requiredOption(
+    .option(
       '--file <file>',
       'a table, an array, an image, a folder or archive of images, or JSON such as {"instances": [[..], ..]}; - reads standard input',
     )
+    .addOption(
+      new Option('--text <text>', 'a text for a pretrained model, instead of --file; can be repeated')
+        .argParser((text, earlier: readonly string[] = []) => [...earlier, text])
+        .conflicts(['file', 'column', 'sheet']),
+    )
+    .option(
+      '--column <columns>',
+      'columns with the text for a pretrained model (default: those of data.text)',
+      readNames,
+    )
     .option('--version <version>', 'CID or number of a certified version (default: the one that the Model serves)')
     .option('--sheet <name>', 'sheet of an Excel workbook')
-    .option('--api-key-file <file>', "file with the Model's API key (default: $MURMURATION_API_KEY, else its Secret)")
     .addOption(
       new Option('-o, --output <format>', 'json: machine-readable, with stable fields; csv: one line per row').choices([
         'json',
         'csv',
       ]),
     );
-  withExamples(withCluster(predict), [
+  withExamples(withCluster(withApiKey(predict)), [
     ['murmur predict digits --file samples/seven.json', 'class and probability for each row'],
     ['murmur predict churn --file customers.xlsx -o csv', 'columns are found by their names; as CSV'],
+    ["murmur predict tickets --text 'Where is my card?'", 'a text, with a pretrained model'],
     ['murmur predict digits --file - -o json < rows.json', "the validator's answer as JSON"],
   ]).action(async (model, flags) => (await import('../commands/predict.ts')).predict({ ...flags, model }, io));
 }
@@ -50,6 +60,7 @@ export function addData(program: Command, io: Io): void {
         .choices(['auto', 'csv', 'npz', 'idx', 'images', 'parquet', 'jsonl', 'xlsx'])
         .default('auto'),
     )
+    .option('--text <columns>', 'columns with text for a pretrained model, with commas between them', readNames)
     .option('--labels <file>', 'file with the labels, if they are not in the first one')
     .option('--ignore <columns>', 'columns to leave out, with commas between them', readNames)
     .option('--categories <columns>', 'columns whose numbers are categories', readNames)
@@ -71,6 +82,7 @@ export function addData(program: Command, io: Io): void {
     ['murmur data iris.csv', 'columns, classes, first rows, and the section for the Model'],
     ['murmur data wine.data --label first -o json', 'labels in the first column; as JSON'],
     ['murmur data houses.csv --task regression --label price', 'a label that is a quantity'],
+    ['murmur data tickets.csv --text body --label team', 'texts for a pretrained model'],
     ['murmur data shared.csv --own mine.csv', 'whether a private table fits the shared one'],
   ]).action(async (file, flags) => (await import('../commands/data.ts')).data({ ...flags, file }, io));
 }
@@ -92,7 +104,7 @@ export function addPlot(program: Command, io: Io): void {
     )
     .option(
       '--metric <names>',
-      'metrics to draw, separated by commas: accuracy, balancedAccuracy, f1, auc, rmse, mae, r2, loss, divergence (default: by the task and the target)',
+      'metrics to draw, separated by commas: accuracy, balancedAccuracy, f1, auc, rmse, mae, r2, perplexity, loss, divergence (default: by the task and the target)',
     )
     .addOption(new Option('--width <pixels>', 'width of the picture').argParser(readCount).default(960))
     .addOption(new Option('--height <pixels>', 'height of the picture').argParser(readCount).default(640));
@@ -125,13 +137,16 @@ export function addPull(program: Command, io: Io): void {
   const pull = program
     .command('pull')
     .description(
-      'Download a certified model, verify its signatures and contents, and save it for TensorFlow.js, Keras or ONNX.',
+      'Download a certified model, verify its signatures and contents, and save it for TensorFlow.js, Keras, ONNX, peft or transformers.',
     )
     .argument('<model>', 'name of the Model')
     .option('--out <folder>', 'folder to create (default: the name of the model)')
     .option('--version <version>', 'best, latest, a CID or a number (default: the version that answers predictions)')
     .addOption(
-      new Option('--format <format>', 'format of the model file').choices(['tfjs', 'keras', 'onnx']).default('tfjs'),
+      new Option(
+        '--format <format>',
+        'format of the model (default: tfjs; peft for LoRA, safetensors for a head, transformers for a Model without data)',
+      ).choices(['tfjs', 'keras', 'onnx', 'peft', 'safetensors', 'transformers']),
     )
     .option('--authority <peer id>', 'expected signer of the charter (default: the authority recorded in the cluster)');
   withExamples(withOutput(withCluster(pull)), [

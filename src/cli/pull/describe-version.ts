@@ -25,12 +25,22 @@ type Version = Pick<VerifiedVersion, 'version' | 'manifest' | 'claims'>;
 /** @throws CommandError if the meaning is unknown, or if the tensors do not fit it */
 export function describeVersion(verified: Version, model: CharterModel): Described {
   const { version, manifest, claims } = verified;
+  if (manifest.v === 2 && model.base !== undefined && manifest.base?.toString() !== model.base.cid) {
+    throw failed(
+      `Version ${shortCid(version)} was not trained on the pretrained model that the charter names for model ${model.name}.`,
+      'Use --version latest, or wait for the next version.',
+    );
+  }
   try {
     const own = descriptionOf(manifest);
     const described = own === undefined ? fromPresent(claims, model) : fromManifest(own);
-    if ((manifest.v === 2 && manifest.base !== undefined) || manifest.tensors.some(({ dtype }) => dtype !== 'float32'))
-      throw new ModelError('It has a base model or tensors that are not float32.');
-    checkTensors(described.description, manifest.tensors);
+    const hasBase = manifest.v === 2 && manifest.base !== undefined;
+    if (
+      hasBase !== (described.description.architecture.pretrained !== undefined) ||
+      manifest.tensors.some(({ dtype }) => dtype !== 'float32')
+    )
+      throw new ModelError('It has a base model that it does not describe, or tensors that are not float32.');
+    if (!hasBase) checkTensors(described.description, manifest.tensors);
     return described;
   } catch (error) {
     if (!(error instanceof ModelError || error instanceof MalformedError)) throw error;

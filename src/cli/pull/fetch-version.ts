@@ -59,13 +59,13 @@ export interface FetchedChunks {
   readonly alreadyHere: number;
 }
 
-/** Downloads the manifest of a version, and checks its model and, if that is known, its age. @throws CommandError */
-export async function readManifest(
-  { version, age }: { readonly version: string; readonly age?: number },
+/** @throws CommandError */
+export async function fetchManifestBlock(
+  version: string,
   sources: readonly Source[],
-  { model, charter }: { readonly model: CharterModel; readonly charter: Charter },
+  model: string,
   context: PullContext,
-): Promise<FetchedManifest> {
+): Promise<Uint8Array> {
   let manifestBlock = new Uint8Array();
   await fetchBlocks([{ cid: cidOf(version) }], sources, {
     ...optionsOf(context),
@@ -73,8 +73,19 @@ export async function readManifest(
       manifestBlock = new Uint8Array(block);
     },
   }).catch((error: unknown) => {
-    throw missing(error, model.name, context);
+    throw missing(error, model, context);
   });
+  return manifestBlock;
+}
+
+/** Downloads the manifest of a version, and checks its model and, if that is known, its age. @throws CommandError */
+export async function readManifest(
+  { version, age }: { readonly version: string; readonly age?: number },
+  sources: readonly Source[],
+  { model, charter }: { readonly model: CharterModel; readonly charter: Charter },
+  context: PullContext,
+): Promise<FetchedManifest> {
+  const manifestBlock = await fetchManifestBlock(version, sources, model.name, context);
   try {
     const manifest = decodeManifest(manifestBlock);
     if (
@@ -100,8 +111,8 @@ export async function fetchChunks(
   context: PullContext,
   say: (line: string) => void,
 ): Promise<FetchedChunks> {
-  const { manifest, version, sources } = located;
-  const { model, out, shown, present } = target;
+  const { manifest, version } = located;
+  const { out, shown, present } = target;
   if (present.is === 'pulled') {
     await checkPulled(present.version, target, located);
     return { folder: undefined, fetched: new Map(), alreadyHere: manifest.chunks.length };
@@ -109,6 +120,18 @@ export async function fetchChunks(
   const folder = await PulledFolder.open(out, version, manifest).catch((error: unknown) => {
     throw unwritable(shown, error);
   });
+  const fetched = await fetchInto(folder, target, located, context, say);
+  return { folder, fetched, alreadyHere: manifest.chunks.length - folder.missing.length };
+}
+
+/** Downloads the chunks that a folder lacks. Returns their number by pod. @throws CommandError */
+export async function fetchInto(
+  folder: Pick<PulledFolder, 'missing' | 'write'>,
+  { model, shown }: Target,
+  { manifest, sources }: LocatedVersion,
+  context: PullContext,
+  say: (line: string) => void,
+): Promise<Map<string, number>> {
   const places = Map.groupBy(folder.missing, (chunk) => String(manifest.chunks[chunk]));
   const wanted = [...places].map(([cid, [chunk = 0]]) => ({
     cid: cidOf(cid),
@@ -132,7 +155,16 @@ export async function fetchChunks(
   }).catch((error: unknown) => {
     throw missing(error, model, context);
   });
-  return { folder, fetched, alreadyHere: manifest.chunks.length - folder.missing.length };
+  return fetched;
+}
+
+/** @throws CommandError if a folder that was pulled earlier has another version */
+export function checkSameVersion(found: string, version: string, shown: string): void {
+  if (found === version) return;
+  throw usageError(
+    `${shown} already has another version, ${shortCid(found)}, not ${shortCid(version)}.`,
+    'Choose another folder with --out, or delete this one.',
+  );
 }
 
 /** Checks that a folder pulled earlier has this version and is undamaged. @throws CommandError if not */
@@ -141,12 +173,7 @@ async function checkPulled(
   { out, shown }: Target,
   { manifest, version }: LocatedVersion,
 ): Promise<void> {
-  if (found !== version) {
-    throw usageError(
-      `${shown} already has another version, ${shortCid(found)}, not ${shortCid(version)}.`,
-      'Choose another folder with --out, or delete this one.',
-    );
-  }
+  checkSameVersion(found, version, shown);
   const damaged = await missingIn(out, manifest);
   if (damaged.length > 0) {
     throw failed(

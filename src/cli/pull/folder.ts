@@ -2,7 +2,7 @@
  * The folder that a version is pulled into. It is filled under a temporary name that includes the version, and renamed when
  * it is complete. So an interrupted pull can continue, and there is never an incomplete model under the final name.
  */
-import { mkdir, open, readFile, rename, stat, writeFile } from 'node:fs/promises';
+import { type FileHandle, mkdir, open, readFile, rename, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { chunkLength, type Manifest, matches } from '../../chunks/index.ts';
 import { errorCode, realDisk, syncFolder } from '../../disk/index.ts';
@@ -72,10 +72,7 @@ export class PulledFolder {
     const { file, offset } = this.#shards.locate(chunk);
     const shard = await open(join(this.part, file), 'r+');
     try {
-      // A write can be short, for example when the disk gets full. The next one then says why.
-      for (let done = 0; done < bytes.byteLength; ) {
-        done += (await shard.write(bytes, done, bytes.byteLength - done, offset + done)).bytesWritten;
-      }
+      await writeAt(shard, bytes, offset);
     } finally {
       await shard.close();
     }
@@ -97,6 +94,13 @@ export class PulledFolder {
     await syncFolder(realDisk, this.part);
     await rename(this.part, this.#out);
     await syncFolder(realDisk, dirname(this.#out));
+  }
+}
+
+export async function writeAt(file: FileHandle, bytes: Uint8Array, offset: number): Promise<void> {
+  // A write can be short, for example when the disk gets full. The next one then says why.
+  for (let done = 0; done < bytes.byteLength; ) {
+    done += (await file.write(bytes, done, bytes.byteLength - done, offset + done)).bytesWritten;
   }
 }
 

@@ -1,12 +1,14 @@
 /** The formats in which a pulled model is written. */
 import { access } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
+import type { ModelSpec } from '../../api/index.ts';
 import { assemble } from '../../chunks/index.ts';
 import { littleEndian } from '../../codec/index.ts';
 import { ModelError } from '../../data/index.ts';
-import { kerasFile, layersModelOf, type ModelDescription, onnxFile } from '../../learning/index.ts';
-import { failed } from '../errors.ts';
+import { kerasFile, layersModelOf, type ModelDescription, onnxFile, peftFiles } from '../../learning/index.ts';
+import { failed, usageError } from '../errors.ts';
 import { type PulledFile, readChunk, Shards } from './folder.ts';
+import { headFiles } from './head-files.ts';
 import { classNamesOf, json, type PulledVersion } from './model-files.ts';
 
 /** For each format, the file that a library opens, and how. */
@@ -18,8 +20,39 @@ export const FORMATS = {
   },
   keras: { file: 'model.keras', usage: (path: string) => `keras.models.load_model('${path}')   in Keras 3` },
   onnx: { file: 'model.onnx', usage: (path: string) => `onnxruntime.InferenceSession('${path}')   in ONNX Runtime` },
+  peft: {
+    file: 'adapter_config.json',
+    usage: (path: string) =>
+      `peft.PeftModel.from_pretrained(base, '${dirname(path)}')   with the base from transformers`,
+  },
+  safetensors: {
+    file: 'head.safetensors',
+    usage: (path: string) => `safetensors.torch.load_file('${path}')   for a torch.nn.Linear on normalized embeddings`,
+  },
+  transformers: {
+    file: 'config.json',
+    usage: (path: string) => `transformers.pipeline(task, '${dirname(path)}')   in transformers`,
+  },
 } as const;
 export type Format = keyof typeof FORMATS;
+
+/** The requested format, or else the usual one for this kind of Model. @throws CommandError if the format cannot hold the model */
+export function chooseFormat(name: string, { architecture, data }: ModelSpec, requested: Format | undefined): Format {
+  const { pretrained } = architecture;
+  const [kind, ...formats]: readonly [string, Format, ...Format[]] =
+    pretrained === undefined
+      ? ['it has no pretrained model', 'tfjs', 'keras', 'onnx']
+      : data === undefined
+        ? ['it is a pretrained model without data', 'transformers']
+        : pretrained.lora === undefined
+          ? ['it is a head on a pretrained model', 'safetensors', 'transformers']
+          : ['it is a LoRA adapter of a pretrained model', 'peft', 'transformers'];
+  if (requested === undefined || formats.includes(requested)) return requested ?? formats[0];
+  throw usageError(
+    `The format ${requested} cannot hold model ${name}: ${kind}.`,
+    `Leave out --format, or set it to ${formats.map((one) => (one === 'transformers' && data ? `${one} for the base alone` : one)).join(', or ')}.`,
+  );
+}
 
 const scalingName = 'group2-shard1of1.bin';
 
@@ -50,7 +83,14 @@ export async function formatFiles(
   const tensors = await assemble(manifest, (_, chunk) => readChunk(folder, manifest, chunk));
   const metadata = { version, task: description.task, classes: JSON.stringify(classNamesOf(description)) };
   const exported = { name: model.name, description, tensors, metadata, release };
+  const { hub, claim } = model.spec.architecture.pretrained ?? {};
+  const base = { repository: hub ?? claim?.path, commit: model.pin?.commit };
   try {
+    if (format === 'safetensors') return headFiles(description, tensors, base);
+    if (format === 'peft') {
+      const files = Object.entries(peftFiles(description, tensors, base)).map(([name, content]) => ({ name, content }));
+      return files.sort((a, b) => Number(a.name === FORMATS.peft.file) - Number(b.name === FORMATS.peft.file));
+    }
     return [
       { name: FORMATS[format].file, content: format === 'keras' ? await kerasFile(exported) : onnxFile(exported) },
     ];

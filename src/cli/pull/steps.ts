@@ -71,23 +71,28 @@ export interface Pulled {
   readonly warnings: readonly string[];
 }
 
-interface Chosen extends VerifiedCharter {
+export interface Chosen extends VerifiedCharter {
   readonly model: CharterModel;
   /** Pods by the names of their ValidatorNodes, ready ones first. */
   readonly pods: ReadonlyMap<string, string>;
 }
 
-/** Returns the steps and their outcome. `version` is known once a certificate was found. */
-export function pullSteps(
-  pullOptions: PullOptions,
-  connection: Connection,
-  io: Io,
-  signal: AbortSignal,
-): {
+/** The steps and their outcome. `version` is known once a certificate was found. */
+export interface PullRun {
   readonly steps: readonly Step[];
   readonly outcome: () => Promise<Pulled>;
   readonly version: () => string | undefined;
-} {
+}
+
+export const charterStep = (chosen: () => Promise<Chosen>): Step => ({
+  name: 'charter',
+  run: async () => {
+    const { charter, authority } = await chosen();
+    return `number ${charter.seq}, signed by ${shortPeer(authority.peerId)} (${authority.from})`;
+  },
+});
+
+export function pullSteps(pullOptions: PullOptions, connection: Connection, io: Io, signal: AbortSignal): PullRun {
   const { shown } = pullOptions;
   const context = { connection, io, signal };
   let version: string | undefined;
@@ -108,13 +113,7 @@ export function pullSteps(
     return finish(pullOptions, connection.namespace, all, io.now());
   });
   const steps: readonly Step[] = [
-    {
-      name: 'charter',
-      run: async () => {
-        const { charter, authority } = await chosen();
-        return `number ${charter.seq}, signed by ${shortPeer(authority.peerId)} (${authority.from})`;
-      },
-    },
+    charterStep(chosen),
     {
       name: 'signatures',
       run: async (report) => {
@@ -199,7 +198,7 @@ async function finish(
   };
 }
 
-async function choose(pullOptions: PullOptions, connection: Connection, signal: AbortSignal): Promise<Chosen> {
+export async function choose(pullOptions: PullOptions, connection: Connection, signal: AbortSignal): Promise<Chosen> {
   const { client, namespace } = connection;
   const listed = await listFleets(client, namespace, signal);
   const chosen = chooseModel(listed, pullOptions.model, connection);
@@ -224,7 +223,10 @@ async function choose(pullOptions: PullOptions, connection: Connection, signal: 
   return { ...trusted, model, pods: new Map(running.map((one) => [one.node, one.pod])) };
 }
 
-function chunksText({ chunks, bytes }: Manifest, { fetched, alreadyHere }: FetchedChunks): string {
+export function chunksText(
+  { chunks, bytes }: Manifest,
+  { fetched, alreadyHere }: Omit<FetchedChunks, 'folder'>,
+): string {
   const here = alreadyHere === 0 ? '' : `, ${count(alreadyHere)} already downloaded`;
   const from = fetched.size === 0 ? '' : `, from ${plural(fetched.size, 'validator')}`;
   return `${plural(chunks.length, 'chunk')}, ${bytesText(bytes)}${here}${from}`;
@@ -235,7 +237,7 @@ const shortPeer = (peerId: string): string =>
   peerId.length <= 16 ? peerId : `${peerId.slice(0, 8)}…${peerId.slice(-6)}`;
 
 /** Runs `act` on the first call only and returns the same result to all callers. */
-function once<T>(act: () => Promise<T>): () => Promise<T> {
+export function once<T>(act: () => Promise<T>): () => Promise<T> {
   let done: Promise<T> | undefined;
   return () => {
     done ??= act();

@@ -78,17 +78,19 @@ function csvText(text: string): string {
 }
 
 /** The fields of `-o json`. */
-export function answerFields({ isRegression, predictions, ...fields }: Answer): object {
+export function answerFields({ isRegression, isBase: _, predictions, ...fields }: Answer): object {
   return { ...fields, predictions: isRegression ? predictions.map((outputs) => outputs?.[0] ?? null) : predictions };
 }
 
 /** How the file was read, and which weights have answered. */
-export function answerNotes({ notes = [], predictions, version, validator }: Answer): readonly string[] {
+export function answerNotes({ notes = [], predictions, version, validator, isBase }: Answer): readonly string[] {
   const dropped = predictions.filter((outputs) => outputs === null).length;
   const weights =
     version === undefined || 'training' in version
       ? `The weights in training on ${validator} answered, not a certified version.`
-      : `Certified version ${version.age} (${version.cid}) answered.`;
+      : isBase
+        ? `The pretrained model (${version.cid}) answered.`
+        : `Certified version ${version.age} (${version.cid}) answered.`;
   const without = `No prediction for ${plural(dropped, 'row')} of ${count(predictions.length)}: cells are missing or unknown, and data.missing is drop.`;
   return [...notes, ...(dropped === 0 ? [] : [without]), weights];
 }

@@ -6,6 +6,7 @@ import { bar } from './bar.ts';
 import { duration } from './duration.ts';
 import { metricsText, metricText } from './metrics.ts';
 import { count, measure, part, plural, share } from './numbers.ts';
+import { pretrainedText, storingText } from './pretrained.ts';
 import { type Column, cut, table } from './table.ts';
 
 const barWidth = 20;
@@ -35,29 +36,42 @@ export function fleetText(state: FleetState, width: number): readonly string[] {
   return [
     ...state.models.flatMap((model) => [cut(modelText(model), width), ...detailsText(model, width)]),
     ...table(columnsFor(state), state.validators, width),
+    ...loadingText(state).map((line) => cut(line, width)),
     ...toleranceText(state.models).map((line) => cut(line, width)),
     ...warningsText(state.models),
     ...problemsText(state.problems),
   ];
 }
 
-/** Regression has no accuracy, so the column is left out unless a validator can have one. */
+/** Regression and generation have no accuracy, so the column is left out unless a validator can have one. */
 function columnsFor({ models, validators }: FleetState): readonly Column<ValidatorLine>[] {
-  const isRegression =
-    models.some(({ task }) => task === 'regression') && validators.every(({ accuracy }) => accuracy === undefined);
-  return columns.filter(({ head }) => !(isRegression && head === 'ACCURACY'));
+  if (models.length > 0 && models.every(({ servingOnly }) => servingOnly))
+    return columns.filter(({ head }) => !['UPDATES', 'LOSS', 'ACCURACY'].includes(head));
+  const hasNone =
+    models.some(({ task }) => task !== 'classification') && validators.every(({ accuracy }) => accuracy === undefined);
+  return columns.filter(({ head }) => !(hasNone && head === 'ACCURACY'));
+}
+
+/** `flock-0, flock-1: embedding train.csv, 40 %`. Validators at the same point share a line. */
+function loadingText({ validators }: FleetState): readonly string[] {
+  return [...Map.groupBy(validators, ({ loading }) => loading)].flatMap(([loading, group]) =>
+    loading === undefined ? [] : [`${group.map(({ name }) => name).join(', ')}: ${loading}`],
+  );
 }
 
 /** The lines below a model: all metrics of its weights in training and of its served version, and its URL. */
-function detailsText({ metrics, servedVersion, serving, updates = 0 }: ModelLine, width: number): readonly string[] {
-  const lines: string[] = [];
+function detailsText(model: ModelLine, width: number): readonly string[] {
+  const { metrics, servedVersion, serving, pretrained, updates = 0 } = model;
+  const lines = pretrained === undefined ? [] : [...pretrainedText(pretrained)];
   const hasMore = Object.keys(metrics).some((name) => name !== 'accuracy' && name !== 'loss');
   if (hasMore) lines.push(`  training  ${metricsText(metrics)}`);
-  if (servedVersion !== undefined) {
+  if (servedVersion !== undefined && servedVersion.cid === pretrained?.base) {
+    if (!model.servingOnly) lines.push('  serving   the base');
+  } else if (servedVersion !== undefined) {
     const version = `${serving?.policy ?? 'certified'} version ${servedVersion.short}, ${plural(servedVersion.updates, 'update')}`;
     const measured = metricsText(servedVersion.metrics);
     lines.push(`  serving   ${measured === '' ? version : `${measured}  (${version})`}`);
-  } else if (serving !== undefined && updates > 0) {
+  } else if (serving !== undefined && updates > 0 && pretrained === undefined) {
     lines.push('  serving   the weights in training');
   }
   // A URL that is cut cannot be copied.
@@ -73,6 +87,8 @@ const warningsText = (models: readonly ModelLine[]): readonly string[] =>
 
 /** `digits   accuracy 0.957 of 0.95  ▕████▏  version bafy…q3e certified by 4 of 4   converged after 58 s` */
 function modelText(model: ModelLine): string {
+  const storing = storingText(model);
+  if (storing !== undefined) return `${model.name}   ${model.task}  ${versionText(model)}   ${storing}`;
   const drawn = model.target === undefined ? '' : `${bar(progress(model), barWidth)}  `;
   return `${model.name}   ${targetText(model)}  ${drawn}${versionText(model)}   ${progressText(model)}`;
 }
@@ -101,9 +117,12 @@ export function fleetLineText(state: FleetState): string {
     state.fleets.reduce((sum, fleet) => sum + fleet.desiredReplicas, 0),
   );
   const models = state.models.map(
-    (model) => `${model.name}: ${targetText(model)}, ${plural(model.updates ?? 0, 'update')}, ${versionText(model)}`,
+    (model) =>
+      `${model.name}: ${storingText(model) ?? `${targetText(model)}, ${plural(model.updates ?? 0, 'update')}, ${versionText(model)}`}`,
   );
-  return [...models, `${count(ready)} of ${plural(wanted, 'validator')} ready`].join('; ');
+  return [...models, ...loadingText(state).slice(0, 1), `${count(ready)} of ${plural(wanted, 'validator')} ready`].join(
+    '; ',
+  );
 }
 
 /** `✖ ValidatorNode flock-2: VolumeFull: ...`, one line per problem. Objects with the same problem share a line. */
@@ -131,9 +150,9 @@ export function targetText({ mainMetric, metrics, target }: ModelLine): string {
   return `${metricText(mainMetric, metrics)}${target === undefined ? '' : ` of ${target.value}`}`;
 }
 
-function versionText({ version }: ModelLine): string {
+function versionText({ version, servingOnly }: ModelLine): string {
   if (version === undefined) return 'no version yet';
-  const by = version.certifiedBy === undefined ? '' : ` certified by ${version.certifiedBy}`;
+  const by = version.certifiedBy === undefined || servingOnly ? '' : ` certified by ${version.certifiedBy}`;
   return `version ${version.short}${by}`;
 }
 

@@ -10,6 +10,9 @@ const labelsText = ({ labels }: FoundModel): string =>
     .map(([name, value]) => (value === '' ? name : `${name}=${value}`))
     .join(',') || '-';
 
+/** The newest certified version. A pretrained model that has none is listed with its base. */
+const stored = ({ version, base }: FoundModel) => version ?? base;
+
 type Columns = readonly Column<FoundModel>[];
 
 const columns = (metrics: Columns): Columns => [
@@ -18,8 +21,8 @@ const columns = (metrics: Columns): Columns => [
   { head: 'LABELS', cell: labelsText },
   ...metrics,
   { head: 'UPDATES', cell: (model) => count(model.updates) },
-  { head: 'VERSION', cell: ({ version }) => version?.short ?? '-' },
-  { head: 'SIZE', cell: ({ version }) => bytes(version?.bytes) },
+  { head: 'VERSION', cell: (model) => stored(model)?.short ?? '-' },
+  { head: 'SIZE', cell: (model) => bytes(stored(model)?.bytes) },
   { head: 'HOLDERS', cell: ({ holders }) => count(holders.validators) },
 ];
 
@@ -31,17 +34,26 @@ const wideColumns = (metrics: Columns): Columns => [
   { head: 'LABELS', cell: labelsText },
   ...metrics,
   { head: 'UPDATES', cell: (model) => count(model.updates) },
-  { head: 'SIZE', cell: ({ version }) => bytes(version?.bytes) },
-  { head: 'CHUNKS', cell: ({ version }) => count(version?.chunks) },
+  { head: 'SIZE', cell: (model) => bytes(stored(model)?.bytes) },
+  { head: 'CHUNKS', cell: (model) => count(stored(model)?.chunks) },
   { head: 'COPIES', cell: ({ holders }) => count(holders.everyChunk) },
   { head: 'HOLDERS', cell: ({ holders }) => holders.names.join(',') || '-' },
   { head: 'CERTIFIED', cell: ({ version }) => (version === undefined ? '-' : `at ${count(version.updates)} updates`) },
   { head: 'SIGNATURES', cell: ({ version }) => count(version?.certifiedBy) },
-  { head: 'VERSION', cell: ({ version }) => version?.cid ?? '-' },
+  { head: 'VERSION', cell: (model) => stored(model)?.cid ?? '-' },
 ];
 
-const SHOWN: readonly MetricName[] = ['accuracy', 'rmse', 'r2'];
-const SHOWN_WIDE: readonly MetricName[] = ['accuracy', 'balancedAccuracy', 'f1', 'auc', 'rmse', 'mae', 'r2'];
+const SHOWN: readonly MetricName[] = ['accuracy', 'rmse', 'r2', 'perplexity'];
+const SHOWN_WIDE: readonly MetricName[] = [
+  'accuracy',
+  'balancedAccuracy',
+  'f1',
+  'auc',
+  'rmse',
+  'mae',
+  'r2',
+  'perplexity',
+];
 
 const measured = (model: FoundModel, metric: MetricName): number | undefined =>
   metric === 'accuracy' ? model.accuracy : model.metrics?.[metric];

@@ -1,5 +1,6 @@
 /** Formats how a data file was parsed. Pure. */
 import type { DataSummary } from '../data/describe.ts';
+import { type TextSummary, textRows } from '../data/describe-texts.ts';
 import { plural } from './numbers.ts';
 import { table } from './table.ts';
 
@@ -15,14 +16,13 @@ const some = (names: readonly string[]): string =>
   names.slice(0, 8).map(brief).join(', ') + (names.length > 8 ? `, ... (${names.length})` : '');
 
 /** Size, columns, label, the first rows and what was assumed. */
-export function readingText(file: string, reading: DataSummary): readonly string[] {
-  const { rows, columns, label, scaling, warnings } = reading;
-  const scaled = scaling === 'standardized' ? 'each column to mean 0 and deviation 1' : `divided by ${scaling.divisor}`;
+export function readingText(file: string, reading: DataSummary | TextSummary): readonly string[] {
+  const { rows, columns, label, warnings } = reading;
   const { range } = label;
   return [
     `${file}: ${plural(rows, 'row')}, ${plural(columns.length, 'column')}, ${range === undefined ? plural(label.classes.length, 'class', 'classes') : 'regression'}`,
     `Label:    ${label.column}: ${range === undefined ? some(label.classes) : `from ${range.min} to ${range.max}, mean ${range.mean}`}`,
-    `Scaling:  ${scaled}`,
+    ...('scaling' in reading ? [`Scaling:  ${scalingText(reading)}`] : []),
     '',
     ...table(
       [
@@ -34,10 +34,13 @@ export function readingText(file: string, reading: DataSummary): readonly string
     ),
     ...(columns.length > NAMED_COLUMNS ? [`... ${plural(columns.length - NAMED_COLUMNS, 'more column')}`] : []),
     '',
-    ...firstRows(reading),
+    ...('texts' in reading ? textRows(reading) : firstRows(reading)),
     ...(warnings.length === 0 ? [] : ['', ...warnings.map((warning) => `! ${warning}`)]),
   ];
 }
+
+const scalingText = ({ scaling }: DataSummary): string =>
+  scaling === 'standardized' ? 'each column to mean 0 and deviation 1' : `divided by ${scaling.divisor}`;
 
 function firstRows({ columns, first, labels, label }: DataSummary): readonly string[] {
   const rows = first.slice(0, SHOWN_ROWS).map((values, row) => ({ values, row }));

@@ -13,7 +13,7 @@ const indexSchema = z.object({
         name: printableText(253),
         uid: printableText(64),
         task: printableText(2200),
-        architecture: printableText(64),
+        architecture: printableText(2200),
         labels: z.record(printableText(317), printableText(63)),
         age: count,
         accuracy: z.number().min(0).max(1).optional(),
@@ -27,6 +27,7 @@ const indexSchema = z.object({
             chunks: count.optional(),
           })
           .optional(),
+        base: z.object({ cid: printableText(128), bytes: count, chunks: count }).optional(),
         holders: z.object({ validators: count, everyChunk: count, names: z.array(printableText(253)).max(2000) }),
       }),
     )
@@ -56,6 +57,8 @@ export interface FoundModel {
     readonly bytes?: number | undefined;
     readonly chunks?: number | undefined;
   };
+  /** The version with the files of a pretrained model. */
+  readonly base?: { readonly cid: string; readonly short: string; readonly bytes: number; readonly chunks: number };
   readonly holders: {
     readonly validators: number;
     readonly everyChunk: number;
@@ -86,7 +89,7 @@ export async function searchNetwork(
       continue;
     }
     const models = response.value.models.map(
-      ({ name, task, architecture, labels, age, accuracy, certified, holders }) => ({
+      ({ name, task, architecture, labels, age, accuracy, certified, base, holders }) => ({
         namespace,
         network,
         name,
@@ -108,6 +111,7 @@ export async function searchNetwork(
                 ...(certified.chunks === undefined ? {} : { chunks: certified.chunks }),
               },
             }),
+        ...(base && { base: { ...base, short: shortCid(base.cid) } }),
         holders,
       }),
     );

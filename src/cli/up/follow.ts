@@ -9,7 +9,7 @@ import {
 } from '../../kube/index.ts';
 import type { Connection } from '../cluster/connection.ts';
 import { toCommandError } from '../cluster/connection.ts';
-import { type CommandError, reasonOf, timedOut } from '../errors.ts';
+import { type CommandError, failed, reasonOf, timedOut } from '../errors.ts';
 import type { Problem } from '../fleet/problems.ts';
 import { readFleets } from '../fleet/read.ts';
 import type { FleetState } from '../fleet/state.ts';
@@ -17,30 +17,45 @@ import type { Io } from '../io.ts';
 import { duration } from '../render/duration.ts';
 import { fleetLineText, fleetText, problemsText } from '../render/fleet.ts';
 import { LiveBlock } from '../render/live.ts';
-import { missingOf, type ObjectNames } from './not-ready.ts';
+import { missingOf, type ObjectNames, stoppedShort } from './not-ready.ts';
+import { ProgressWatch } from './progress-watch.ts';
 
 const POLL_MS = 1000;
 const PROGRESS_INTERVAL_MS = 10_000;
+/** After training has stopped, the last reports may still reach the target. */
+const SETTLE_MS = 15_000;
 
-/** The objects to wait for, and the time limit in milliseconds. */
+/** The objects to wait for, and how long to wait without progress, in milliseconds. */
 export interface FollowOptions extends ObjectNames {
   readonly timeout: number;
 }
 
-/** Waits until all objects are ready and returns the last state. @throws CommandError (timed out) that lists what is not ready */
+/**
+ * Waits until all objects are ready and returns the last state.
+ * @throws CommandError that lists what is not ready: timed out, or failed if training has stopped below the target
+ */
 export async function follow(connection: Connection, wanted: FollowOptions, io: Io): Promise<FleetState> {
   const startedAt = io.now();
   const show = io.err.isTTY === true ? onTerminal(io) : inLines(io);
+  const watch = new ProgressWatch();
+  let advancedAt = startedAt;
+  let stoppedAt: number | undefined;
   for (;;) {
     const seen = await readState(connection, io);
     const elapsed = io.now() - startedAt;
     if ('state' in seen) {
       const missing = missingOf(seen.state, wanted);
-      show(seen.state, missing.length === 0);
+      if (watch.advances(seen.state, wanted.models)) advancedAt = io.now();
+      const isStopped = stoppedShort(seen.state, wanted).length === missing.length;
+      stoppedAt = isStopped ? (stoppedAt ?? io.now()) : undefined;
+      const hasEnded = stoppedAt !== undefined && io.now() - stoppedAt >= SETTLE_MS;
+      show(seen.state, missing.length === 0 || hasEnded);
       if (missing.length === 0) return seen.state;
-      if (elapsed >= wanted.timeout) throw timeoutError(missing, seen.state.problems, elapsed, connection.namespace);
+      if (hasEnded) throw stoppedError(missing);
+      if (io.now() - advancedAt >= wanted.timeout)
+        throw timeoutError(missing, seen.state.problems, elapsed, connection.namespace);
     } else {
-      if (elapsed >= wanted.timeout) throw seen.error;
+      if (io.now() - advancedAt >= wanted.timeout) throw seen.error;
       io.err.write(` · ${reasonOf(seen.error)} Trying again.\n`);
     }
     await io.wait(POLL_MS, io.signal);
@@ -99,6 +114,12 @@ function inLines(io: Io): Show {
 /** Messages are not compared: the message of one problem may name another validator each time. */
 const sameProblem = (a: Problem, b: Problem): boolean =>
   a.kind === b.kind && a.name === b.name && a.reason === b.reason;
+
+const stoppedError = (missing: readonly string[]): CommandError =>
+  failed(
+    `Training has ended below the target: ${missing.join('; ')}.`,
+    'Everything keeps running, and the model can be used. Change learning.target, or train on with a larger learning.earlyStopping.patience.',
+  );
 
 function timeoutError(
   missing: readonly string[],

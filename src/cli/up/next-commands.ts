@@ -2,7 +2,7 @@
 import { dirname, relative } from 'node:path';
 import { PORTS } from '../../api/index.ts';
 import type { ClusterFlags } from '../flags.ts';
-import type { FleetState } from '../fleet/state.ts';
+import type { FleetState, ModelLine } from '../fleet/state.ts';
 import type { Io } from '../io.ts';
 import { table } from '../render/table.ts';
 import { given } from '../repeated-flags.ts';
@@ -40,7 +40,10 @@ export function nextText(options: NextOptions): readonly string[] {
   const others = [...(kubectl === undefined ? [] : ['kubectl']), ...(name === DEFAULT_NAME ? [] : ['murmur'])];
   const own = reach.context === undefined && reach.kubeconfig !== undefined && env.KUBECONFIG !== reach.kubeconfig;
   const pod = state.validators.find((line) => line.podName !== undefined)?.podName;
-  const [model] = state.models;
+  // The first model of each kind.
+  const uses = [...Map.groupBy(state.models.map(useOf), ([, meaning]) => meaning).values()].flatMap((rows) =>
+    rows.slice(0, 1),
+  );
   const rows: readonly (Row | false)[] = [
     own &&
       others.length > 0 && [
@@ -48,11 +51,8 @@ export function nextText(options: NextOptions): readonly string[] {
         `let ${others.join(' and ')} find this cluster`,
       ],
     kubectl !== undefined && [`${kubectl} get vn,mdl,ms${where}`, 'list validators, models and shards'],
-    [`${murmur} top${where}`, 'watch the validators learn'],
-    model !== undefined &&
-      (model.builtinData === 'digits'
-        ? [`${murmur} predict ${model.name} --file samples/seven.json${where}`, 'use the model']
-        : [`${murmur} predict ${model.name} --file FILE${where}`, 'use the model on rows like those of its data']),
+    [`${murmur} top${where}`, state.verdict === 'serving' ? 'watch the validators' : 'watch the validators learn'],
+    ...uses.map(([words, meaning]): Row => [`${murmur} ${words}${where}`, meaning]),
     kubectl !== undefined &&
       pod !== undefined && [
         `${kubectl} get --raw /api/v1/namespaces/${namespace}/pods/${pod}:${PORTS.http}/proxy/metrics`,
@@ -70,6 +70,23 @@ export function nextText(options: NextOptions): readonly string[] {
       rows.filter((row) => row !== false),
     ).slice(1),
   ];
+}
+
+function useOf({ name, task, builtinData, pretrained }: ModelLine): Row {
+  if (task === 'generation') return [`chat ${name}`, 'chat with the model'];
+  const isImage = pretrained?.modality === 'image';
+  if (task === 'embedding')
+    return isImage
+      ? [`embed ${name} --file IMAGE`, 'embed an image']
+      : [`embed ${name} 'Hello, world'`, 'embed a text'];
+  if (pretrained !== undefined) {
+    return isImage
+      ? [`predict ${name} --file IMAGE`, 'use the model on an image']
+      : [`predict ${name} --text 'Hello, world'`, 'use the model on a text'];
+  }
+  return builtinData === 'digits'
+    ? [`predict ${name} --file samples/seven.json`, 'use the model']
+    : [`predict ${name} --file FILE`, 'use the model on rows like those of its data'];
 }
 
 /** How to continue or remove an `up` that was interrupted. The commands repeat the flags that select the cluster. */

@@ -1,7 +1,8 @@
 /** Lists which objects of a manifest are not ready yet, and why. Pure. */
-import type { FleetState } from '../fleet/state.ts';
+import type { FleetState, ModelLine } from '../fleet/state.ts';
 import { plateauText, targetText } from '../render/fleet.ts';
 import { count, plural } from '../render/numbers.ts';
+import { storingText } from '../render/pretrained.ts';
 
 /** Names of the objects in a manifest. */
 export interface ObjectNames {
@@ -19,10 +20,24 @@ export function missingOf(state: FleetState, names: ObjectNames): readonly strin
   ];
 }
 
+/** The models that cannot reach their targets, because training has stopped early. */
+export const stoppedShort = (state: FleetState, names: ObjectNames): readonly ModelLine[] =>
+  state.models.filter(
+    ({ name, target, earlyStopped, converged }) =>
+      names.models.includes(name) && target !== undefined && earlyStopped && !converged,
+  );
+
 function missingOfModel(state: FleetState, name: string): string | undefined {
   const model = state.models.find((one) => one.name === name);
   if (model === undefined) return `model ${name} is not in the cluster`;
-  if (model.target === undefined) return model.ready ? undefined : `model ${name} is not ready`;
+  const storing = model.ready ? undefined : storingText(model);
+  if (storing !== undefined) return `model ${name} is ${storing}`;
+  if (model.target === undefined) {
+    if (!model.ready) return `model ${name} is not ready`;
+    // The weights in training of a pretrained model do not answer requests.
+    const isUnusable = model.pretrained !== undefined && !model.servingOnly && model.version === undefined;
+    return isUnusable ? `model ${name} has no certified version yet` : undefined;
+  }
   const { replicated, total } = model.shards;
   if (model.converged) {
     return replicated >= total

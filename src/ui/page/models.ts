@@ -28,7 +28,7 @@ export function makeModels(): Models {
       syncChildren(
         element,
         models,
-        ({ name, mainMetric }) => `${name} ${mainMetric}`,
+        ({ name, mainMetric, isServingOnly }) => `${name} ${mainMetric} ${isServingOnly}`,
         (model) => {
           const card = makeCard(model);
           cards.set(model.name, card);
@@ -53,7 +53,7 @@ interface Fact {
   readonly title?: string | undefined;
 }
 
-function makeCard({ name, mainMetric }: ShownModel): Card {
+function makeCard({ name, mainMetric, isServingOnly }: ShownModel): Card {
   const value = el('strong');
   const aim = el('span', { class: 'aim' });
   const standing = el('p', { class: 'standing' });
@@ -65,9 +65,9 @@ function makeCard({ name, mainMetric }: ShownModel): Card {
   const shards = makeShards();
   const element = el(
     'article',
-    { class: 'card model', 'aria-label': `Model ${name}` },
+    { class: isServingOnly ? 'card model untrained' : 'card model', 'aria-label': `Model ${name}` },
     el('div', { class: 'figures' }, el('h3', {}, name), el('p', { class: 'score' }, value, ' ', aim), standing, facts),
-    chart.element,
+    ...(isServingOnly ? [] : [chart.element]),
     shards.element,
     versions,
     notes,
@@ -75,11 +75,12 @@ function makeCard({ name, mainMetric }: ShownModel): Card {
   const update = (model: ShownModel): void => {
     const aimed = model.target === undefined ? '' : `, target ${model.target.value}`;
     const score = model.metrics[mainMetric];
-    setText(value, metricValue(mainMetric, score));
+    setText(value, isServingOnly ? '' : metricValue(mainMetric, score));
     value.className = score === undefined ? 'none' : '';
-    setText(aim, `${metricLabel(mainMetric)}${aimed}`);
+    setText(aim, isServingOnly ? model.task : `${metricLabel(mainMetric)}${aimed}`);
+    const isDone = isServingOnly ? model.health === 'ready' : model.isConverged;
     setText(standing, standingOf(model));
-    standing.className = `standing ${model.health === 'troubled' ? 'troubled' : model.isConverged ? 'done' : ''}`;
+    standing.className = `standing ${model.health === 'troubled' ? 'troubled' : isDone ? 'done' : ''}`;
     syncChildren(facts, factsOf(model), (fact) => fact.name, makeFact, updateFact, factRows);
     syncChildren(versions, versionsOf(model), (fact) => fact.name, makeFact, updateFact, versionRows);
     const texts = [...model.warnings, ...(model.plateau === undefined ? [] : [model.plateau.message])];
@@ -97,7 +98,8 @@ function updateFact({ lastElementChild: cell }: HTMLElement, { text, title }: Fa
   set(cell, { title });
 }
 
-function factsOf({ metrics, mainMetric, updates }: ShownModel): readonly Fact[] {
+function factsOf({ metrics, mainMetric, updates, isServingOnly }: ShownModel): readonly Fact[] {
+  if (isServingOnly) return [];
   return [
     ...metricNames
       .filter((metric) => metric !== mainMetric && metrics[metric] !== undefined)
@@ -107,23 +109,35 @@ function factsOf({ metrics, mainMetric, updates }: ShownModel): readonly Fact[] 
 }
 
 function versionsOf(model: ShownModel): readonly Fact[] {
-  const { version, served, policy, url } = model;
+  const { version, served, policy, url, pretrained, isServingOnly } = model;
+  const { source, commit, license } = pretrained ?? {};
   return [
-    { name: 'Newest', text: versionText(model), title: version?.cid },
-    ...(policy === undefined ? [] : [{ name: 'Serving', text: servedText(model), title: served?.cid }]),
+    ...(source === undefined ? [] : [{ name: 'Base', text: source, title: pretrained?.base }]),
+    ...(commit === undefined ? [] : [{ name: 'Commit', text: commit.slice(0, 12), title: commit }]),
+    ...(license === undefined ? [] : [{ name: 'License', text: license }]),
+    { name: isServingOnly ? 'Version' : 'Newest', text: versionText(model), title: version?.cid },
+    ...(policy === undefined || isServingOnly
+      ? []
+      : [{ name: 'Serving', text: servedText(model), title: served?.cid }]),
     ...(url === undefined ? [] : [{ name: 'URL', text: url }]),
   ];
 }
 
 /** `bafy…q3e (best, 800 updates): accuracy 0.961, loss 0.130` */
-function servedText({ served, policy }: ShownModel): string {
+function servedText({ served, policy, pretrained }: ShownModel): string {
+  if (pretrained !== undefined && served === undefined) return 'no version yet';
+  if (served !== undefined && served.cid === pretrained?.base) return 'the base';
   if (served === undefined) return 'the weights in training';
   const measured = metricsText(served.metrics);
   return `${served.short} (${policy}, ${plural(served.updates, 'update')})${measured === '' ? '' : `: ${measured}`}`;
 }
 
-function standingOf({ health, isConverged, taken, left, updates, plateau }: ShownModel): string {
+function standingOf(model: ShownModel): string {
+  const { health, isConverged, taken, left, updates, plateau, pretrained, loading } = model;
   if (health === 'troubled') return 'has a problem, see above';
+  if (pretrained?.download !== undefined) return `is being downloaded, ${unbroken(pretrained.download)}`;
+  if (model.isServingOnly) return health === 'ready' ? 'is ready' : 'is not ready yet';
+  if (loading !== undefined) return `is ${loading}`;
   if (isConverged)
     return taken === undefined ? 'has reached its target' : `reached its target after ${unbroken(duration(taken))}`;
   if (updates === 0) return 'has not begun to learn';
@@ -131,7 +145,8 @@ function standingOf({ health, isConverged, taken, left, updates, plateau }: Show
   return left === undefined ? 'is learning' : `is learning, about ${unbroken(duration(left))} left`;
 }
 
-function versionText({ version }: ShownModel): string {
+function versionText({ version, isServingOnly }: ShownModel): string {
+  if (isServingOnly) return version === undefined ? 'not stored yet' : `${version.short}, ${bytes(version.bytes)}`;
   if (version === undefined) return 'none certified yet';
   const by = version.by === undefined ? '' : ` by ${version.by}`;
   return `${version.short}, certified${by}, ${ago(version.at, Date.now())}, ${bytes(version.bytes)}`;

@@ -1,5 +1,11 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import {
+  createServer,
+  request as httpRequest,
+  type IncomingMessage,
+  type Server,
+  type ServerResponse,
+} from 'node:http';
 import { type AddressInfo, connect, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -90,6 +96,15 @@ export class FakeCluster implements AsyncDisposable {
     };
     const [path = ''] = (request.url ?? '').split('?');
     const proxied = /^\/api\/v1\/namespaces\/test\/pods\/([^/]+):8080\/proxy(\/.*)$/.exec(request.url ?? '');
+    if (proxied !== null && request.method === 'POST') {
+      const url = `${this.#init.pods().get(proxied[1]!)?.url}${proxied[2]}`;
+      const passed = httpRequest(url, { method: 'POST', headers: request.headers, agent: false }, (answer) =>
+        answer.pipe(response.writeHead(answer.statusCode!)),
+      );
+      passed.on('error', () => response.destroy());
+      response.on('close', () => passed.destroy());
+      return void request.pipe(passed);
+    }
     if (proxied !== null) {
       const { status, body } = await this.#proxy(proxied[1]!, proxied[2]!, request.headers.accept ?? '');
       return send(status, body);

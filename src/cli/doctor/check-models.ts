@@ -1,0 +1,37 @@
+/** Checks that validators can get and load the pretrained models of the namespace. Pure. */
+import { findCondition, MODEL_CONDITIONS, type Model, PRETRAINED_REASONS, REASONS } from '../../api/index.ts';
+import { pretrainedLine } from '../fleet/pretrained-line.ts';
+import { printable } from '../pod/exchange.ts';
+import { baseText } from '../render/pretrained.ts';
+import type { Facts } from './facts.ts';
+import { type Finding, findingsOf } from './finding.ts';
+
+const FIXES: Readonly<Record<(typeof PRETRAINED_REASONS)[number], string>> = {
+  HubUnreachable: 'Let validators reach the hub, or set architecture.pretrained.endpoint to a mirror.',
+  HubAccessDenied:
+    'Accept the terms of the model on the hub, and name a token in architecture.pretrained.tokenSecretRef.',
+  PretrainedNotFound: 'Create the Model again with the right repository, revision or folder.',
+  PretrainedUnsupported:
+    'Create the Model again with a model of a supported family, in safetensors, that fits its task.',
+  PretrainedMalformed: 'Save the model again with save_pretrained, or use another revision.',
+  PretrainedDigestMismatch: 'Restore the pinned files, and check mirrors and proxies.',
+  InsufficientMemory: 'Raise the memory limit of the validators, or use a smaller model.',
+};
+
+export const checkModels = ({ listed }: Pick<Facts, 'listed'>): readonly Finding[] =>
+  'unknown' in listed ? [] : listed.value.models.flatMap((model) => checkModel(model) ?? []);
+
+function checkModel(model: Model): Finding | undefined {
+  const pretrained = pretrainedLine(model);
+  if (pretrained === undefined) return undefined;
+  const { ok, warning, error } = findingsOf('models');
+  const { name } = model.metadata;
+  const ready = findCondition(model, MODEL_CONDITIONS.Ready);
+  for (const condition of [ready, findCondition(model, MODEL_CONDITIONS.Serving)]) {
+    const reason = PRETRAINED_REASONS.find((one) => one === condition?.reason);
+    if (reason !== undefined) return error(printable(`Model ${name}: ${reason}: ${condition?.message}`), FIXES[reason]);
+  }
+  if (pretrained.base !== undefined) return ok(`Model ${name} is stored: ${baseText(pretrained)}.`);
+  const why = ready?.reason === REASONS.Downloading ? ` ${ready.message}` : '';
+  return warning(`Model ${name} is not stored yet.${why}`, 'Follow it with murmur top.');
+}

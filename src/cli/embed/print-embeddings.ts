@@ -1,0 +1,61 @@
+/** Prints embeddings. No vector is kept, so a file of any size fits into memory. */
+import type { Io } from '../io.ts';
+import { printable } from '../pod/exchange.ts';
+import type { InputRecord } from '../predict/instances.ts';
+import { jsonText } from '../render/json.ts';
+import { plural } from '../render/numbers.ts';
+import { cut, table } from '../render/table.ts';
+
+export interface Printer {
+  add(record: InputRecord, vector: readonly number[]): void;
+  end(): void;
+}
+
+const SHOWN_VALUES = 4;
+const TEXT_WIDTH = 40;
+
+/** A table with the first values of each vector. */
+export function tablePrinter({ out, err }: Pick<Io, 'out' | 'err'>, modality: string): Printer {
+  const rows: { readonly row: number; readonly input: string; readonly values: string }[] = [];
+  let dimensions = 0;
+  return {
+    add({ row, file, instance }, vector) {
+      dimensions = vector.length;
+      const values = vector.slice(0, SHOWN_VALUES).map((value) => value.toFixed(4).padStart(7));
+      const input = file ?? cut(String(instance).slice(0, 2 * TEXT_WIDTH + 1), TEXT_WIDTH);
+      rows.push({
+        row,
+        input: printable(input),
+        values: `${values.join(' ')}${dimensions > SHOWN_VALUES ? ' …' : ''}`,
+      });
+    },
+    end() {
+      const lines = table(
+        [
+          { head: 'ROW', cell: ({ row }) => String(row) },
+          { head: modality === 'image' ? 'FILE' : 'TEXT', cell: ({ input }) => input },
+          { head: 'EMBEDDING', cell: ({ values }) => values },
+        ],
+        rows,
+      );
+      out.write(`${lines.join('\n')}\n`);
+      err.write(
+        `${plural(rows.length, 'embedding')} of ${plural(dimensions, 'dimension')}. For all values, add -o json.\n`,
+      );
+    },
+  };
+}
+
+/** One document, with a line for each vector. Nothing is printed before the first one. */
+export function jsonPrinter({ out }: Pick<Io, 'out'>, fields: object): Printer {
+  let before = `${jsonText('Embeddings', fields).replace(/\n}\n$/, '')},\n  "embeddings": [\n`;
+  return {
+    add({ row, file }, vector) {
+      // Nine digits identify a float32.
+      const embedding = vector.map((value) => Number(value.toPrecision(9)));
+      out.write(`${before}    ${JSON.stringify({ row, file, embedding })}`);
+      before = ',\n';
+    },
+    end: () => void out.write('\n  ]\n}\n'),
+  };
+}
