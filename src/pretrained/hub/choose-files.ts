@@ -22,6 +22,7 @@ const OPTIONAL = [
   'chat_template.jinja',
   'preprocessor_config.json',
   'sentence_bert_config.json',
+  'config_sentence_transformers.json',
   MODULES,
 ];
 
@@ -69,7 +70,8 @@ export async function chooseFiles(listing: Listing, checkFamily: PinOptions['che
   const shards = (await size(WEIGHTS)) === undefined ? await readJson(listing, INDEX, index) : undefined;
   const weights = shards === undefined ? [WEIGHTS] : [INDEX, ...new Set(Object.values(shards.weight_map))];
   const pooling = (await readJson(listing, MODULES, modules))?.find(({ type }) => type.endsWith('.Pooling'));
-  const optional = [...OPTIONAL, ...(pooling === undefined ? [] : [`${pooling.path}/${CONFIG}`])];
+  const vocabulary = (await size('tokenizer.json')) === undefined ? ['vocab.txt'] : [];
+  const optional = [...OPTIONAL, ...vocabulary, ...(pooling === undefined ? [] : [`${pooling.path}/${CONFIG}`])];
   const files: { path: string; bytes: number }[] = [];
   for (const path of new Set([CONFIG, ...weights, ...optional])) {
     checkPath(path);
