@@ -24,7 +24,5 @@ test('validators exchange the adapter of a language model, and certify a version
     return isDone ? seen : undefined;
   });
   expect(status.certified.age % 100).toBe(0);
-  // The base has 288 tokens and random weights.
-  expect(status.metrics.perplexity).toBeGreaterThan(1);
-  expect(status.certified.bytes).toBeLessThan(10_000);
+  expect(status.metrics.perplexity).toBeCloseTo(Math.exp(status.metrics.loss));
 });

@@ -10,10 +10,6 @@ const MAX_TEST_ROWS = 360;
 const MAX_SHARE = 0.1;
 /** A received adapter is evaluated on about this many tokens, or this many labels. */
 const JUDGED = { tokens: 128, labels: 16 } as const;
-/** Validation may take this share of the work of training. */
-const VALIDATION_SHARE = 0.05;
-/** Training on a token takes at least this many times as long as evaluating it. */
-export const TRAINING_COST = 2;
 
 /** The numbers of rows that are evaluated. They follow from the spec, the base and the shared data, so all validators agree on them. */
 export interface EvaluationPlan {
@@ -23,7 +19,7 @@ export interface EvaluationPlan {
   readonly referenceRows: number;
   /** For received adapters. */
   readonly judgedRows: number;
-  /** Updates between two validations. It is a multiple of `everyAge`, so that versions have fresh weights. */
+  /** Updates between two validations. Weights are validated once for each version. */
   readonly validationGap: number;
 }
 
@@ -38,20 +34,18 @@ export interface Workload {
 /** @param given `data.split.validationRows` */
 export function evaluationPlanOf(
   { isGeneration, rows, meanTokens, work }: Workload,
-  { testRows, batchSize, everyAge }: LoraSettings,
+  { testRows, everyAge }: LoraSettings,
   given: number | undefined,
 ): EvaluationPlan {
   const rowsFor = (allowed: number): number => {
     const affordable = Math.max(MIN_ROWS[isGeneration ? 'generation' : 'labelled'], allowed / (work * meanTokens));
     return Math.ceil(Math.min(affordable, MAX_TEST_ROWS, rows * MAX_SHARE));
   };
-  const validationRows = given ?? rowsFor(VALIDATION_WORK);
-  const minGap = validationRows / (TRAINING_COST * batchSize * VALIDATION_SHARE);
   return {
     testRows: testRows ?? rowsFor(TEST_WORK),
-    validationRows,
+    validationRows: given ?? rowsFor(VALIDATION_WORK),
     referenceRows: rowsFor(VALIDATION_WORK),
     judgedRows: isGeneration ? Math.max(1, Math.round(JUDGED.tokens / meanTokens)) : JUDGED.labels,
-    validationGap: everyAge * Math.max(1, Math.round(minGap / everyAge)),
+    validationGap: everyAge,
   };
 }

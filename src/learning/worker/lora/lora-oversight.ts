@@ -2,11 +2,13 @@ import { shuffle } from '../../../base/index.ts';
 import { isAdapterTensor } from '../../../pretrained/index.ts';
 import { BudgetGuard } from '../../exchange/budget-guard.ts';
 import type { Oversight } from '../oversight.ts';
-import { type EvaluationPlan, TRAINING_COST } from './evaluation-plan.ts';
+import type { EvaluationPlan } from './evaluation-plan.ts';
 import type { LoraModel } from './lora-model.ts';
 
 /** How much a merge may raise the loss per token. A row has many tokens, so this loss is steadier than that of labels. */
 const TOKEN_TOLERANCE = 0.1;
+/** Training on a token takes about this many times as long as evaluating it, since the base needs no gradients. */
+const TRAINING_COST = 2;
 
 /** Evaluates as little as possible, because a step of a pretrained model takes seconds. */
 export function loraOversight<Example>(model: LoraModel<Example>, plan: EvaluationPlan): Oversight {

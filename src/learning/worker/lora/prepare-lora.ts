@@ -43,6 +43,8 @@ export async function prepareLora(options: EngineOptions, lora: Lora, context: P
   const { spec } = options.model;
   if (spec.data.users !== undefined)
     throw new ModelError('data.users cannot be used with architecture.pretrained.lora. Remove it.');
+  if (spec.learning.clip !== 'auto')
+    throw new ModelError('learning.clip cannot be used with architecture.pretrained.lora. Remove it.');
   const checkpoint = await openCheckpoint(context.base.folder);
   if (spec.task !== 'generation') return prepareEncoder(checkpoint, options, lora, context);
   if (spec.learning.classWeights !== undefined)

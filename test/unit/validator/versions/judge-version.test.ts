@@ -57,6 +57,12 @@ describe('a proposal', () => {
     expect(await judged(ours * 1.5 + 0.249).verdict).toBe('accept');
   });
 
+  it('of a language model may exceed the local loss by the margin only', async () => {
+    const model = () => ({ ...digits(), spec: { ...digits().spec, task: 'generation' as const } });
+    expect(await judged(ours + 0.249, { model }).verdict).toBe('accept');
+    expect(await judged(ours + 0.251, { model }).verdict).toBe('reject');
+  });
+
   it('is rejected, which is logged, when its loss is much higher or not a number', async () => {
     for (const loss of [ours * 1.5 + 0.251, Number.NaN, Number.POSITIVE_INFINITY]) {
       const { verdict, lines } = judged(loss);

@@ -91,6 +91,7 @@ describe('LoRA of a language model', () => {
   it.each([
     [{ data: { partition: 'byLabel' } }, /data.partition byLabel cannot be used/],
     [{ data: { partition: 'own' } }, /no data of its own/],
+    [{ learning: { clip: 'none' } }, /learning.clip cannot be used/],
     [{ data: { label: 'text' } }, /data.label cannot be used/],
   ])('refuses %j by name', async (changes, message) => {
     await expect(start('gpt2', changes)).rejects.toThrow(message);
