@@ -134,6 +134,8 @@ export class ServedModel {
     const servable = selection.kind === 'ready' ? selection.servable : undefined;
     if (servable !== undefined && 'training' in servable.version) void this.#training.refresh(training(model.uid));
     else this.#training.unload();
+    if (servable !== undefined && labelOf(servable.version) !== this.#pretrained?.baseCid)
+      this.#pretrained?.unloadBase();
     this.#versions.drop((_cid, idleMs) => idleMs > IDLE_MS);
   }
 

@@ -36,6 +36,10 @@ export class PretrainedWeights {
     this.check = new BaseCheck(() => cache.predictor(this.#use), clock, log);
   }
 
+  get baseCid(): string {
+    return this.#use.base.cid;
+  }
+
   /** The base alone, as version 0; undefined if it cannot answer for this model. */
   get base(): PretrainedServable | undefined {
     if (!this.#answersAlone) return undefined;

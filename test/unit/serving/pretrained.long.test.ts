@@ -126,6 +126,25 @@ describe('a trained classifier', () => {
     expect(differs(predictions, expected(0, embeddings))).toBeLessThan(1e-4);
   });
 
+  it('keeps its base loaded when a version replaces another', async () => {
+    const stand = standOf(tinyModel('bert', { data, serving: best }));
+    const version = { description: describeModel(stand.model.spec, input), tensors: head(0) };
+    const { predict } = await stand.listen();
+    stand.versions.set(1, version);
+    await predict(['bird']);
+    const started = workers.length;
+    stand.versions.set(2, version);
+    stand.server.refresh();
+    await eventually(
+      'the next version',
+      30,
+      async () => stand.server.serves(stand.model.uid) === cidOf(2) || undefined,
+    );
+    await cache.stopIfIdle();
+    expect((await predict(['bird'])).version.age).toBe(2);
+    expect(workers).toHaveLength(started);
+  });
+
   it('does not serve a version of another base', async () => {
     const stand = standOf(tinyModel('bert', { data, serving: best }));
     const { spec } = stand.model;

@@ -60,6 +60,13 @@ export class PretrainedCache {
     if (trained !== undefined && use.output === 'embeddings') headOf(trained.description, trained.tensors);
     const weights = this.#nextId++;
     let isUnloaded = false;
+    const hold = (thread: PretrainedThread): void => {
+      // The tensors are copied, since the next thread needs them too.
+      if (!thread.held.has(weights)) thread.send({ kind: 'hold', weights, use, ...(trained && { trained }) });
+      thread.held.add(weights);
+    };
+    // This keeps the base loaded when the weights that these replace are unloaded.
+    if (this.#thread !== undefined) hold(this.#thread);
     const unload = (): void => {
       isUnloaded = true;
       if (this.#thread?.held.delete(weights) === true) this.#thread.send({ kind: 'drop', weights });
@@ -68,9 +75,7 @@ export class PretrainedCache {
       ...call: Parameters<PretrainedThread['run']> extends [number, ...infer Rest] ? Rest : never
     ): Promise<T> => {
       const thread = this.#running();
-      // The tensors are copied, since the next thread needs them too.
-      if (!thread.held.has(weights)) thread.send({ kind: 'hold', weights, use, ...(trained && { trained }) });
-      thread.held.add(weights);
+      hold(thread);
       const result = thread.run(weights, ...call);
       // A request may have chosen these weights just before they were replaced.
       if (isUnloaded) unload();
