@@ -14,7 +14,7 @@ const STORED = {
 } as const;
 
 /** A row of a language model has up to hundreds of tokens that count, and that of an encoder has one label. */
-const DECODER = { learningRate: 0.003, batchSize: 1, localSteps: 2 } as const;
+const DECODER = { learningRate: 0.002, batchSize: 1, localSteps: 2 } as const;
 const ENCODER = { learningRate: 0.001, batchSize: 16, localSteps: 2 } as const;
 const EVERY_AGE = 100;
 /** Averaging removes noise, so a fleet can take longer steps. Beyond this number of validators, they become unstable. */
