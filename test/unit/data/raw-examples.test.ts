@@ -136,8 +136,11 @@ describe('images for a pretrained model', () => {
 });
 
 describe('examples to predict', () => {
-  const inputs = async (file: DataBytes, options: Partial<UnlabelledExampleOptions>) =>
-    (await Array.fromAsync(unlabelledExamples(file, 'new', { onNote() {}, ...options }))).map(({ input }) => input);
+  async function inputs(file: DataBytes, options: Partial<UnlabelledExampleOptions>) {
+    const all = [];
+    for await (const { input } of unlabelledExamples(file, 'new', { onNote() {}, ...options })) all.push(input);
+    return all;
+  }
 
   it('are the texts of a table, which may have one column', async () => {
     expect(await inputs(csv('id,text', '1,one', '2,', '3,"a\nb"'), { ...TEXT, missing: 'drop' })).toEqual([

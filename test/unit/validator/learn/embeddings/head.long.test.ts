@@ -88,7 +88,6 @@ test('validators share the embeddings of shared texts only, and certify a head',
     async () => (await flock.status('flock-1')).models[0]?.best ?? undefined,
   );
   expect(second.seen.received).toBeGreaterThan(0);
-  console.log('RECEIVED', second.seen.received);
 
   const block = (cid: unknown) => fetch(`${running.blocksUrl}/ipfs/${cid}?format=raw`);
   const manifest = decodeManifest(await (await block(best.cid)).bytes());
