@@ -27,7 +27,7 @@ const embedded = {
   sequence: { groupOrder: 1 },
 };
 
-const LONG = /\/test\/(scenario\/|package\/|apiserver\/operator\/|fault\/\w+-faults\.test\.ts$)/;
+const LONG = /\/test\/(scenario\/|models\/|package\/|apiserver\/operator\/|fault\/\w+-faults\.test\.ts$)/;
 
 /** Starts the files that take minutes first, so that no worker runs one of them alone at the end. */
 class LongFilesFirst extends BaseSequencer {
@@ -41,9 +41,10 @@ class LongFilesFirst extends BaseSequencer {
 /**
  * The projects are ordered by cost. `make test` runs the quick ones that need only Node: `unit`, and `scenario` on the embedded cluster.
  * `make test-cluster` runs the others. `contract` runs the tests of `apiserver` on the embedded API server. `unit-long` and `package` take
- * minutes, and `browser` needs Chromium. `apiserver` and `fault` (the short form of the fault bench) need a real kube-apiserver and etcd
- * (KUBEBUILDER_ASSETS). `e2e` needs a real cluster (KUBECONFIG) with the operator's image. `operator` is run only by hand: it runs the
- * operator's tests of `apiserver` on the embedded API server.
+ * minutes, and `browser` needs Chromium. `models` runs real pretrained models from huggingface.co, and is skipped if that is not reachable.
+ * `apiserver` and `fault` (the short form of the fault bench) need a real kube-apiserver and etcd (KUBEBUILDER_ASSETS). `e2e` needs a real
+ * cluster (KUBECONFIG) with the operator's image. `operator` is run only by hand: it runs the operator's tests of `apiserver` on the
+ * embedded API server.
  */
 export default defineConfig({
   test: {
@@ -67,6 +68,15 @@ export default defineConfig({
       { test: { ...embedded, name: 'contract', include: ['test/apiserver/{api,cli,embedded,kube}/**/*.test.ts'] } },
       { test: { ...embedded, name: 'operator', include: ['test/apiserver/operator/**/*.test.ts'] } },
       { test: { ...limits, name: 'scenario', include: ['test/scenario/**/*.test.ts'] } },
+      {
+        test: {
+          ...limits,
+          name: 'models',
+          include: ['test/models/**/*.test.ts'],
+          // These tests download up to 550 MB each.
+          testTimeout: patient(900_000),
+        },
+      },
       { test: { ...limits, name: 'package', include: ['test/package/**/*.test.ts'] } },
       {
         test: {

@@ -126,8 +126,9 @@ fi
 bin=$("$TOOLS/node.sh")
 export PATH=$bin:$PATH
 "$TOOLS/deps.sh"
-# before the end-to-end tests, whose fleets use processor time for as long as they exist
-if [[ $what != e2e ]]; then suite unit-long contract package browser; fi
+# before the end-to-end tests, whose fleets use processor time for as long as they exist;
+# `models` is among them, so that the others use the processors while it downloads
+if [[ $what != e2e ]]; then suite unit-long contract package browser models; fi
 apart "$reports/e2e.log" end_to_end_tests
 e2e_pid=$!
 if [[ $what != e2e ]]; then with_api_server apiserver; fi

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { ConfigMap, Pod } from '../../src/kube/index.ts';
 import { Model, ValidatorNode } from '../../src/operator/kinds.ts';
 import { condition, eventually, Home } from './cluster.ts';
+import { serveGatedModel } from './gated-model.ts';
 
 /** A Model with data from a key of the ConfigMap `rows`. */
 const model = (name: string, key: string, sha256?: string): string => `
@@ -79,6 +80,8 @@ describe.concurrent('wrong input leads to a condition with a reason and a fix, a
     });
   });
   afterAll(() => home.remove());
+
+  test('a gated pretrained model without its token: HubAccessDenied', () => serveGatedModel(home));
 
   test.each([
     ['missing', 'DataUnreachable', /missing\.csv/, undefined],

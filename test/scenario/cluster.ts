@@ -58,7 +58,9 @@ export class Home {
   constructor(folder: string, program = join(root, 'src', 'cli', 'main.ts')) {
     this.folder = folder;
     this.#program = program;
-    this.env = { HOME: folder, MURMURATION_CACHE: join(folder, 'cache'), PATH: process.env.PATH ?? '' };
+    const { PATH = '', NODE_EXTRA_CA_CERTS } = process.env;
+    const certificates = NODE_EXTRA_CA_CERTS === undefined ? {} : { NODE_EXTRA_CA_CERTS };
+    this.env = { HOME: folder, MURMURATION_CACHE: join(folder, 'cache'), PATH, ...certificates };
   }
 
   static async make(): Promise<Home> {

@@ -19,7 +19,8 @@ test.each([...files, ...examples])(
   async (_, text) => {
     const namespace = await api.namespace('manifest');
     for (const document of parseAllDocuments(text)) {
-      const object: { apiVersion: string; kind: KindName } = document.toJS();
+      const object: { apiVersion: string; kind: KindName | 'ConfigMap' } = document.toJS();
+      if (object.kind === 'ConfigMap') continue;
       const kind = KINDS[object.kind];
       const path = `/apis/${object.apiVersion}/namespaces/${namespace}/${kind.plural}?fieldValidation=Strict`;
       const { code, body } = await api.call('POST', path, object);

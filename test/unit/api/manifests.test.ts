@@ -14,6 +14,9 @@ const only = (file: string, kind: string): unknown => documents(file).find((docu
 describe('the manifests', () => {
   test('are those that the README names', () => {
     expect(files.sort()).toEqual([
+      'embeddings.yaml',
+      'lora.yaml',
+      'text-classifier.yaml',
       'validator-by-label.yaml',
       'validator-gpu.yaml',
       'validator-node.yaml',
@@ -22,7 +25,7 @@ describe('the manifests', () => {
   });
 
   test.each(files)('%s says nothing that the kinds do not know', (file) => {
-    for (const document of documents(file)) {
+    for (const document of documents(file).filter(({ kind }) => kind !== 'ConfigMap')) {
       // toMatchObject: parsing adds defaults, but must drop nothing
       expect(KINDS[document.kind as KindName].schema.parse(document)).toMatchObject(document);
     }
@@ -40,12 +43,24 @@ describe('the manifests', () => {
     },
   );
 
+  test.each(['embeddings.yaml', 'text-classifier.yaml', 'lora.yaml'])(
+    '%s has the validators and the data that its pretrained model needs',
+    (file) => {
+      const { network, shards, versions, data } = Model.parse(only(file, 'Model')).spec;
+      const fleet = ValidatorFleet.parse(only(file, 'ValidatorFleet')).spec;
+      expect(fleet.template.spec.network).toBe(network);
+      expect(shards.replicas).toBeLessThanOrEqual(fleet.replicas);
+      if (data === undefined) return;
+      expect(versions.minimumVoters).toBeLessThanOrEqual(fleet.replicas);
+      const { name, key } = data.source.configMap!;
+      expect(only(file, 'ConfigMap')).toMatchObject({ metadata: { name }, data: { [key]: expect.any(String) } });
+    },
+  );
+
   test('do not share names or networks where they would disturb each other', () => {
-    const models = ['validator.yaml', 'validator-by-label.yaml', 'validator-gpu.yaml'].map((file) =>
-      Model.parse(only(file, 'Model')),
-    );
-    expect(new Set(models.map(({ metadata }) => metadata.name)).size).toBe(3);
-    expect(new Set(models.map(({ spec }) => spec.network)).size).toBe(3);
+    const models = files.filter((file) => only(file, 'Model')).map((file) => Model.parse(only(file, 'Model')));
+    expect(new Set(models.map(({ metadata }) => metadata.name)).size).toBe(6);
+    expect(new Set(models.map(({ spec }) => spec.network)).size).toBe(6);
   });
 
   test('show a single node, and a GPU', () => {

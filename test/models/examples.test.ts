@@ -1,0 +1,135 @@
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { readdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import OpenAI from 'openai';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { Model, ValidatorFleet } from '../../src/operator/kinds.ts';
+import { type End, eventually, Home } from '../scenario/cluster.ts';
+import { largestDifference, readEncoderRecord } from '../unit/pretrained/recorded-encoders.ts';
+import { hubIsReachable } from './hub.ts';
+
+const TITLE = 'the examples with pretrained models';
+const PAGES = 'docs/pretrained';
+
+const pages = await Promise.all((await readdir(PAGES)).map((name) => readFile(join(PAGES, name), 'utf8')));
+const documented = pages.flatMap((page) => page.match(/(?<=^ {4}(?:\$ )?)(?:\.\/murmur|kubectl) .*/gm) ?? []);
+
+describe.runIf(await hubIsReachable(TITLE))(TITLE, () => {
+  let home: Home;
+  const forwards: ChildProcess[] = [];
+  const run = new Set<string>();
+
+  beforeAll(async () => {
+    home = await Home.make();
+  });
+  afterAll(async () => {
+    for (const child of forwards) child.kill();
+    await home.remove();
+  });
+
+  /** Runs a command of the documentation. @param more words that keep its effects within the test's folder */
+  function shown(line: string, ...more: readonly string[]): Promise<End> {
+    run.add(line);
+    const words = [...line.matchAll(/"([^"]*)"|\S+/g)].map(([word, quoted]) => quoted ?? word);
+    return home.done(...words.slice(1), ...more);
+  }
+  const up = (example: string) => shown(`./murmur up --manifest manifests/${example}.yaml`, '--cluster', 'embedded');
+
+  /** Stops a fleet, which leaves the processors to the next one. */
+  const stop = (name: string) => home.client.scale(ValidatorFleet, { namespace: 'default', name }, 0);
+
+  /** OpenAI's client for the Service of a Model, on a free port. */
+  async function openAi(model: string): Promise<OpenAI> {
+    run.add(`kubectl port-forward service/${model}-serving 8080:8080`);
+    const kubectl = execFileSync('tools/get.sh', ['kubectl'], { encoding: 'utf8' }).trim();
+    const child = spawn(kubectl, ['port-forward', `service/${model}-serving`, ':8080'], {
+      env: { ...home.env, KUBECONFIG: join(home.folder, 'cache', 'kubeconfig-murmuration') },
+      stdio: ['ignore', 'pipe', 'inherit'],
+    });
+    forwards.push(child);
+    let out = '';
+    child.stdout.setEncoding('utf8').on('data', (text: string) => {
+      out += text;
+    });
+    const address = await eventually('a forwarded port', 30, async () => /127\.0\.0\.1:\d+(?= )/.exec(out)?.[0]);
+    return new OpenAI({ baseURL: `http://${address}/v1`, apiKey: 'unused' });
+  }
+
+  describe('embeddings.yaml', () => {
+    afterAll(() => stop('embedder'));
+
+    test('serves embeddings as soon as `up` has ended', async () => {
+      await up('embeddings');
+      const { out } = await shown('./murmur embed minilm "Where is my parcel?" "My order has not arrived"');
+      expect(out).toMatch(/-?0\.\d+/);
+    });
+
+    test("gives OpenAI's client and `murmur embed` the embeddings of sentence-transformers", async () => {
+      const { texts = [], embeddings } = readEncoderRecord('test/models/recorded/all-MiniLM-L6-v2.json');
+      const [text = '', expected] = [texts[0], embeddings.slice(0, 1)];
+      const client = await openAi('minilm');
+      expect((await client.models.list()).data.map(({ id }) => id)).toEqual(['minilm']);
+      const { data } = await client.embeddings.create({ model: 'minilm', input: [text] });
+      expect(largestDifference(Float32Array.from(data[0]!.embedding), expected)).toBeLessThan(1e-4);
+      const printed = JSON.parse((await home.done('embed', 'minilm', text, '-o', 'json')).out);
+      expect(largestDifference(Float32Array.from(printed.embeddings[0].embedding), expected)).toBeLessThan(1e-4);
+    });
+  });
+
+  describe('text-classifier.yaml', () => {
+    afterAll(() => stop('sorter'));
+
+    test('reaches its target, and sorts tickets that it has not seen', async () => {
+      expect((await up('text-classifier')).err).toContain('converged after');
+      const { out } = await shown(
+        './murmur predict tickets --text "My package never showed up" --text "I cannot log in"',
+      );
+      expect(out).toMatch(/^1 +delivery .*\n2 +account /m);
+    });
+
+    test('is found by its task', async () => {
+      expect((await shown('./murmur search classification')).out).toContain('tickets');
+    });
+  });
+
+  describe('lora.yaml', () => {
+    const QUESTION = 'What is the capital of Germany?';
+    const ANSWER = /^Arr, that be .*, matey!/;
+
+    test('reaches its target, and then answers in the style of its chats', async () => {
+      expect((await up('lora')).err).toContain('converged after');
+      expect((await shown(`./murmur chat pirate "${QUESTION}" --temperature 0`)).out).toMatch(ANSWER);
+    });
+
+    test("chats with OpenAI's client, also as a stream", async () => {
+      const { completions } = (await openAi('pirate')).chat;
+      const messages = [{ role: 'user' as const, content: QUESTION }];
+      const request = { model: 'pirate', messages, temperature: 0, max_tokens: 24 };
+      const { choices, usage } = await completions.create(request);
+      expect(choices).toMatchObject([{ message: { content: expect.stringMatching(ANSWER) }, finish_reason: 'stop' }]);
+      expect(usage?.completion_tokens).toBeGreaterThan(5);
+      const pieces: string[] = [];
+      for await (const chunk of await completions.create({ ...request, stream: true }))
+        pieces.push(chunk.choices[0]?.delta.content ?? '');
+      expect(pieces.length).toBeGreaterThan(5);
+      expect(pieces.join('')).toMatch(ANSWER);
+    });
+
+    test('has a certified adapter, which is saved for peft', async () => {
+      const folder = join(home.folder, 'adapter');
+      const line = './murmur pull pirate --format peft --out pirate-adapter';
+      const { signedBy } = JSON.parse((await shown(line, '--out', folder, '-o', 'json')).out);
+      expect(signedBy.toSorted()).toEqual(['crew-0', 'crew-1']);
+      expect(await readdir(folder)).toContain('adapter_model.safetensors');
+      const { hub } = (await home.find(Model, 'pirate'))!.spec.architecture.pretrained!;
+      const config = JSON.parse(await readFile(join(folder, 'adapter_config.json'), 'utf8'));
+      expect(config).toMatchObject({ peft_type: 'LORA', r: 8, base_model_name_or_path: hub });
+    });
+  });
+
+  test('have run all commands of the documentation, without a restart of a validator', async () => {
+    expect(documented.length).toBeGreaterThan(5);
+    expect(documented.filter((line) => !run.has(line))).toEqual([]);
+    expect(await home.restarts('default')).toBe(0);
+  });
+});

@@ -1,0 +1,36 @@
+/** Gets real models from huggingface.co, with the code that validators use. */
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'vitest';
+import { downloadFiles, PretrainedError, type PretrainedSource } from '../../src/pretrained/index.ts';
+import { hubFetcher, sourceOf } from '../../src/validator/pretrained/sources.ts';
+import { patient } from '../time-limits.ts';
+
+/** Within CACHE of tools/lib.sh. */
+const MODELS = join(process.env.MURMURATION_CACHE || join(homedir(), '.cache', 'murmuration'), 'models');
+
+const pinOf = (source: PretrainedSource) =>
+  source.pin({ checkFamily: () => undefined, signal: AbortSignal.timeout(patient(120_000)) });
+
+/** Asks the hub for a model. If it is not reachable, this adds a skipped test that says so. */
+export async function hubIsReachable(what: string): Promise<boolean> {
+  await using fetcher = hubFetcher(process.env);
+  try {
+    await pinOf(sourceOf({ hub: 'sentence-transformers/all-MiniLM-L6-v2' }, '', fetcher.fetch));
+    return true;
+  } catch (error) {
+    if (!(error instanceof PretrainedError) || error.reason !== 'HubUnreachable') throw error;
+    test.skip(`${what} (the hub is not reachable: ${error.message})`);
+    return false;
+  }
+}
+
+/** Returns the folder with the files of a repository. Files from an earlier run are kept if they have the right hashes. */
+export async function download(hub: string, signal: AbortSignal): Promise<string> {
+  await using fetcher = hubFetcher(process.env);
+  const source = sourceOf({ hub }, '', fetcher.fetch);
+  const folder = join(MODELS, hub);
+  const partial = `${folder}.partial`;
+  await downloadFiles(source, await pinOf(source), { folder, partial, signal, onProgress: () => undefined });
+  return folder;
+}
