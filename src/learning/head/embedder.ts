@@ -3,11 +3,12 @@ import { BadInputError, DataError, type RawExamples } from '../../data/index.ts'
 import {
   type Encoder,
   type EncoderModel,
+  type LoadModelOptions,
   loadEncoder,
   type PreparedInput,
   PretrainedError,
 } from '../../pretrained/index.ts';
-import type { PretrainedContext } from '../worker/prepared.ts';
+import type { BaseModel } from '../types.ts';
 import type { EmbeddingPart } from './embedding-keeper.ts';
 import { normalizeRows } from './predict-with-head.ts';
 
@@ -20,6 +21,11 @@ const IMAGES_AT_ONCE = 8;
 /** Largest distance between honest embeddings of length 1. Processors round differently, GPUs and 8-bit kernels much more. */
 const TOLERANCE = { float32: 0.005, int8: 0.05 } as const;
 
+interface EmbedderContext {
+  readonly base: BaseModel;
+  readonly load: LoadModelOptions;
+}
+
 /** A part, and its rows. */
 export interface Part extends EmbeddingPart {
   readonly examples: RawExamples;
@@ -29,12 +35,12 @@ export interface Part extends EmbeddingPart {
 /** Computes and checks embeddings of length 1. It loads the weights only when they are needed. */
 export class Embedder {
   readonly #model: EncoderModel;
-  readonly #context: Pick<PretrainedContext, 'base' | 'load'>;
+  readonly #context: EmbedderContext;
   readonly #random: () => number;
   #encoder: Encoder | undefined;
 
   /** @param random chooses the rows to check. Other validators must not be able to predict it */
-  constructor(model: EncoderModel, context: Pick<PretrainedContext, 'base' | 'load'>, random: () => number) {
+  constructor(model: EncoderModel, context: EmbedderContext, random: () => number) {
     this.#model = model;
     this.#context = context;
     this.#random = random;
@@ -50,7 +56,10 @@ export class Embedder {
     const rowBytes = 4 * this.dimensions;
     const size = Math.max(1, Math.min(PART[this.#model.modality].rows, Math.floor(MAX_PART_BYTES / rowBytes)));
     return Array.from({ length: Math.ceil(examples.rows / size) }, (_, index) => {
-      const rows = Int32Array.from({ length: Math.min(size, examples.rows - index * size) }, (_, i) => index * size + i);
+      const rows = Int32Array.from(
+        { length: Math.min(size, examples.rows - index * size) },
+        (_, i) => index * size + i,
+      );
       const key = createHash('sha256')
         .update(`murmuration/embeddings/1\0${kind}\0${base.cid}\0${load.quantize ?? ''}\0`)
         .update(Uint8Array.from(examples.digests.read(rows)))
@@ -100,7 +109,9 @@ export class Embedder {
       return await this.#model.prepare(await examples.read(row));
     } catch (error) {
       if (!(error instanceof BadInputError)) throw error;
-      throw new DataError('DataMalformed', `${examples.placeOf(row)} cannot be used. ${error.message}`, { cause: error });
+      throw new DataError('DataMalformed', `${examples.placeOf(row)} cannot be used. ${error.message}`, {
+        cause: error,
+      });
     }
   }
 }

@@ -1,9 +1,9 @@
 import { tmpdir } from 'node:os';
 import { DEFAULT_DATA_LIMITS, ModelError, prepareData } from '../../data/index.ts';
-import { prepareHead } from '../head/prepare-head.ts';
 import { chooseExecutor, loadOptionsOf } from '../runtime/executor.ts';
 import type { Backend } from '../runtime/tensorflow/backend.ts';
 import { prepareLora } from './lora/prepare-lora.ts';
+import { prepareHead } from './prepare-head.ts';
 import { prepareLayers } from './prepare-layers.ts';
 import type { EngineOptions, Prepared } from './prepared.ts';
 

@@ -1,14 +1,14 @@
 import { randomInt } from 'node:crypto';
 import { DataError, fileNameOf, readRawExamples, splitRows } from '../../data/index.ts';
 import { type EncoderModel, openCheckpoint, openEncoder } from '../../pretrained/index.ts';
+import { embedExamples } from '../head/embed-examples.ts';
+import { Embedder } from '../head/embedder.ts';
+import { headSettings } from '../head/head-settings.ts';
 import type { Backend } from '../runtime/tensorflow/backend.ts';
-import { fitTask } from '../worker/fit-task.ts';
-import { heldOutRows } from '../worker/held-out-rows.ts';
-import { prepareLayers } from '../worker/prepare-layers.ts';
-import type { EngineOptions, Prepared, PretrainedContext } from '../worker/prepared.ts';
-import { embedExamples } from './embed-examples.ts';
-import { Embedder } from './embedder.ts';
-import { headSettings } from './head-settings.ts';
+import { fitTask } from './fit-task.ts';
+import { heldOutRows } from './held-out-rows.ts';
+import { prepareLayers } from './prepare-layers.ts';
+import type { EngineOptions, Prepared, PretrainedContext } from './prepared.ts';
 
 const RANDOM_STEPS = 2 ** 32;
 
