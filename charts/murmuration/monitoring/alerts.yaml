@@ -282,6 +282,7 @@ groups:
       - alert: MurmurationPredictionsFail
         expr: >-
           sum by (namespace, model) (rate(murmuration_prediction_seconds_count{code=~"5.."}[5m])) / sum by (namespace, model) (rate(murmuration_prediction_seconds_count[5m])) > 0.05
+          or sum by (namespace, model) (rate(murmuration_completion_seconds_count{code=~"5.."}[5m])) / sum by (namespace, model) (rate(murmuration_completion_seconds_count[5m])) > 0.05
         for: 10m
         labels:
           severity: warning
