@@ -32,12 +32,12 @@ function missingOfModel(state: FleetState, name: string): string | undefined {
   if (model === undefined) return `model ${name} is not in the cluster`;
   const storing = model.ready ? undefined : storingText(model);
   if (storing !== undefined) return `model ${name} is ${storing}`;
-  if (model.target === undefined) {
-    if (!model.ready) return `model ${name} is not ready`;
-    // The weights in training of a pretrained model do not answer requests.
-    const isUnusable = model.pretrained !== undefined && !model.servingOnly && model.version === undefined;
-    return isUnusable ? `model ${name} has no certified version yet` : undefined;
-  }
+  if (model.target === undefined && !model.ready) return `model ${name} is not ready`;
+  // The weights in training of a pretrained model do not answer requests.
+  const isUnusable = model.pretrained !== undefined && !model.servingOnly && model.version === undefined;
+  if (isUnusable && (model.target === undefined || model.converged))
+    return `model ${name} has no certified version yet`;
+  if (model.target === undefined) return undefined;
   const { replicated, total } = model.shards;
   if (model.converged) {
     return replicated >= total

@@ -30,7 +30,10 @@ afterEach(async () => {
   await cluster[Symbol.asyncDispose]();
 });
 
-async function ask(pod: string, more: { readonly body?: string; readonly signal?: AbortSignal } = {}) {
+async function ask(
+  pod: string,
+  more: { readonly body?: string; readonly isSlow?: boolean; readonly signal?: AbortSignal } = {},
+) {
   const { signal } = new AbortController();
   const wish = { path: '/v1/models?q=a', accept: 'application/json', maxBytes: MAX_JSON_BYTES, signal, ...more };
   const { status, bytes } = await exchange({ transport, namespace: 'test', pod }, wish);
@@ -82,6 +85,23 @@ it('takes an error of the validator as its answer', async () => {
   cluster.answer = () => [503, { error: 'The model is loading.' }];
   expect(await ask('a')).toEqual({ status: 503, json: { error: 'The model is loading.' } });
   expect(cluster.asked.forward).toBe(0);
+});
+
+it('takes an error in the format of OpenAI as its answer', async () => {
+  cluster.proxy = 'works';
+  cluster.answer = () => [503, { error: { message: 'The model is loading.' } }];
+  expect([(await ask('a')).status, cluster.asked.forward]).toEqual([503, 0]);
+});
+
+it('sends a slow request on the other route only if the first one fails', async () => {
+  const stop = new AbortController();
+  const asking = ask('a', { body: '{}', isSlow: true, signal: stop.signal });
+  await expect.poll(() => cluster.hanging).toBe(1);
+  expect(clock.timers).toBe(0);
+  stop.abort();
+  await expect(asking).rejects.toThrow();
+  cluster.proxy = 'refuses';
+  expect((await ask('a', { body: '{}', isSlow: true })).status).toBe(200);
 });
 
 it('carries a large answer whole', async () => {
