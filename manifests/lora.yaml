@@ -19,8 +19,10 @@ spec:
     source:
       configMap: {name: pirate, key: chats.jsonl} # at the end of this file
     split:
-      testRows: 6 # few, since each evaluation runs the whole model
+      testRows: 4 # few, since each evaluation runs the whole model
   learning:
+    optimizer:
+      learningRate: "0.004" # above the default, which suits a short training on one style
     target:
       metric: perplexity
       value: "2"

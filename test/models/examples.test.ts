@@ -5,6 +5,7 @@ import OpenAI from 'openai';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Model, ValidatorFleet } from '../../src/operator/kinds.ts';
 import { type End, eventually, Home } from '../scenario/cluster.ts';
+import { patient } from '../time-limits.ts';
 import { largestDifference, readEncoderRecord } from '../unit/pretrained/recorded-encoders.ts';
 import { hubIsReachable } from './hub.ts';
 
@@ -98,7 +99,9 @@ describe.runIf(await hubIsReachable(TITLE))(TITLE, () => {
 
     test('reaches its target, and then answers in the style of its chats', async () => {
       expect((await up('lora')).err).toContain('converged after');
-      expect((await shown(`./murmur chat pirate "${QUESTION}" --temperature 0`)).out).toMatch(ANSWER);
+      // The first certified version may be from before the target was reached.
+      const chat = async () => (await shown(`./murmur chat pirate "${QUESTION}" --temperature 0`)).out;
+      await expect.poll(chat, { timeout: patient(120_000) }).toMatch(ANSWER);
     });
 
     test("chats with OpenAI's client, also as a stream", async () => {

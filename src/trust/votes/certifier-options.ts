@@ -14,6 +14,8 @@ export interface CertifyingMember extends VotingMember {
 export interface ModelRules extends QuorumRules {
   /** Heights are the multiples of this age. */
   readonly everyAge: number;
+  /** Building or scoring a version may take longer than all turns of a height. */
+  readonly isSlow?: boolean;
 }
 
 /**

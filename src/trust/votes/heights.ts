@@ -10,6 +10,8 @@ import type { VotingSet } from './voting-set.ts';
 /** Messages for heights further than this from the local age are ignored. */
 const HEIGHTS_BACK = 8;
 const HEIGHTS_AHEAD = 32;
+/** For this many turns, a height of a slow model stays open while this validator works on its vote. */
+const SLOW_TURNS = 60;
 
 /** A proposal of a peer. `waiting`: for the turn of its proposer, or to be scored again. */
 export interface PendingProposal {
@@ -156,9 +158,17 @@ export function dueHeight(state: ModelState, { everyAge }: ModelRules): number |
  */
 export function hasFailed(state: ModelState, height: Height, at: HeightContext): boolean {
   const turns = slot(height, at);
+  // Otherwise each score would come too late and be dropped, and no version would ever be certified.
+  if (at.rules.isSlow === true && turns < SLOW_TURNS && isPreparingVote(height)) return false;
   const grown = state.age >= height.age + at.rules.everyAge;
   const isDone = height.vote !== 'none' && height.vote !== 'signing';
   return turns > at.members.length || (grown && turns >= Math.min(isDone ? 2 : 4, at.members.length));
+}
+
+function isPreparingVote({ own, vote, proposals }: Height): boolean {
+  const isLive = ({ proposal, state }: PendingProposal): boolean =>
+    state === 'waiting' ? proposal === own : state !== 'rejected';
+  return vote === 'none' && (own === 'building' || [...proposals.values()].some(isLive));
 }
 
 /** Whether messages for an age are handled. Without a limit, a peer could fill our memory with far heights. */

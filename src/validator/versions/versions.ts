@@ -111,7 +111,8 @@ export class Versions {
       charterSeq: () => overlay.charter?.seq ?? 0,
       rules: (uid) => {
         const spec = this.#model(uid)?.spec;
-        return spec && { ...spec.versions, everyAge: everyAgeOf(spec) };
+        const isSlow = spec?.architecture.pretrained?.lora !== undefined;
+        return spec && { ...spec.versions, everyAge: everyAgeOf(spec), isSlow };
       },
       ...(options.votingSet === undefined ? {} : { votingSet: options.votingSet }),
       onOwnVote: (vote) => options.onOwnVote?.(vote),
