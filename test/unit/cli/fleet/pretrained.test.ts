@@ -77,7 +77,7 @@ describe('the status of pretrained models', () => {
     expect(fleetState(listed(downloading(40)), now).problems).toEqual([]);
     expect(textOf(listed(downloading(40)))).toContain('test/minilm, commit 1110a243fdf4, license apache-2.0');
     expect(textOf(listed(downloading(40)))).toMatch(/download {2}▕█{8} {12}▏ 40 % of 90 MB from the hub/);
-    expect(viewOf(listed(downloading(40)), [], []).verdict.title).toBe('minilm is being downloaded.');
+    expect(viewOf(listed(downloading(40)), [], []).verdict?.title).toBe('minilm is being downloaded.');
   });
 
   it('shows a model without data as ready, and without metrics or curves', () => {
@@ -89,7 +89,7 @@ describe('the status of pretrained models', () => {
 
   it('shows the embedding of rows, and perplexity for generation', () => {
     expect(textOf(embedding(40))).toContain('flock-0: embedding a.csv, 40 %');
-    expect(viewOf(embedding(40), [], []).verdict.title).toBe('The validators are embedding a.csv, 40 %.');
+    expect(viewOf(embedding(40), [], []).verdict?.title).toBe('The validators are embedding a.csv, 40 %.');
     const helper = listed(pretrained({ pretrained: stored, updates: 9, metrics: { perplexity: '21.4' } }, LORA));
     expect(textOf(helper)).toContain('minilm   perplexity 21.4');
     expect(viewOf(helper, [], []).networks[0]?.models[0]?.mainMetric).toBe('perplexity');
