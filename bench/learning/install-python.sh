@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# install-python.sh PACKAGE VERSION MODULES: installs a Python package into a virtual environment in the cache folder, once,
+# install-python.sh PACKAGE VERSION MODULES [REQUIREMENT...]: installs Python packages into a virtual environment in the cache folder, once,
 # and prints the path of its python3. MODULES are imported to check that the package works.
 source "$(dirname "${BASH_SOURCE[0]}")/../../tools/lib.sh"
 
-package=$1 version=$2 modules=$3
+package=$1 version=$2 modules=$3 more=("${@:4}")
 home=$CACHE/$package-$version
 
 works() { [[ -x $home/bin/python3 ]] && FLWR_TELEMETRY_ENABLED=0 "$home/bin/python3" -c "import $modules" 2> /dev/null; }
@@ -16,8 +16,8 @@ install() {
   fi
   rm -rf "$home"
   python3 -m venv "$home"
-  patiently "fetching $package $version (up to 300 MB unpacked)" "$CACHE/log/$package.log" \
-    "$home/bin/python3" -m pip install --quiet --only-binary :all: "$package==$version" ||
+  patiently "fetching $package $version" "$CACHE/log/$package.log" \
+    "$home/bin/python3" -m pip install --quiet --only-binary :all: "$package==$version" "${more[@]}" ||
     {
       rm -rf "$home"
       die "$package $version could not be installed with pip: there is no wheel for this Python and machine, or the package index is not reachable." \

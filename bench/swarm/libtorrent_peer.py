@@ -11,6 +11,7 @@ import os
 import queue
 import random
 import resource
+import shutil
 import sys
 import threading
 import time
@@ -61,10 +62,13 @@ def monotonic_ms():
 
 
 def make_torrent(path, file):
-    """Creates a file with random bytes and returns its torrent."""
+    """Creates a file with random bytes, or copies the given one, and returns its torrent."""
     rng = random.Random(file["seed"])
     with open(path, "wb") as out:
-        left = file["bytes"]
+        if "path" in file:
+            with open(file["path"], "rb") as given:
+                shutil.copyfileobj(given, out)
+        left = file["bytes"] - out.tell()
         while left > 0:
             left -= out.write(rng.randbytes(min(READ_BYTES, left)))
     files = lt.file_storage()

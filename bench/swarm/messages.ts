@@ -33,6 +33,8 @@ export interface FileConfig {
   readonly chunkBytes: number;
   /** Seed of the random content. */
   readonly seed: number;
+  /** For libtorrent: a file to distribute in place of random content. */
+  readonly path?: string;
 }
 
 export type PeerCommand =

@@ -20,6 +20,7 @@ class Task:
     learning_rate: float
     momentum: float
     max_velocity: float
+    weight_decay: float
     start: list
     features: np.ndarray
     labels: np.ndarray
@@ -39,6 +40,7 @@ def read(path):
         learning_rate=given["learningRate"],
         momentum=given["momentum"],
         max_velocity=given["maxVelocity"],
+        weight_decay=given["weightDecay"],
         start=[np.array(one["values"], np.float32).reshape(one["shape"]) for one in given["start"]],
         features=np.fromfile(given["features"], dtype="<f4").reshape(len(labels), -1),
         labels=labels,
@@ -67,6 +69,8 @@ def step(weights, velocity, features, labels, task):
     for weight, speed in zip(weights, velocity):
         if task.momentum > 0 and norm > task.max_velocity:
             speed *= task.max_velocity / norm
+        if task.weight_decay > 0 and weight.ndim > 1:
+            weight *= 1 - task.learning_rate * task.weight_decay
         weight -= task.learning_rate * speed
 
 

@@ -1,13 +1,13 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CheckpointStore, type Snapshot } from '../../../src/learning/index.ts';
 import {
+  type CharterModel,
   encodeSignedCharter,
   generateIdentity,
   type Member,
   signCharter,
-  type TrainingModel,
 } from '../../../src/membership/index.ts';
 import { generateStakeKey, publicKeyOf } from '../../../src/trust/index.ts';
 import { samplesOf, sum } from '../../operator/parse-metrics.ts';
@@ -22,11 +22,14 @@ const LAST_SENDS_MS = 250;
 
 export interface FleetOptions {
   readonly validators: number;
-  readonly model: TrainingModel;
+  readonly model: CharterModel;
   /** Whether each validator has its own network, with all the data and without peers. */
   readonly isIsolated?: boolean;
   /** The updates after which the weights of a validator are recorded. */
   readonly recorded?: (validator: number) => readonly number[];
+  /** Path of the own data file of a validator. */
+  readonly ownData?: (validator: number) => string;
+  readonly isLikeImage?: boolean;
   /** Folder for this fleet only. */
   readonly folder: string;
   readonly mounts: string;
@@ -41,10 +44,12 @@ export interface CpuTime {
   readonly training: number;
 }
 
-interface RunningValidator {
+export interface RunningValidator {
   readonly process: ValidatorProcess;
   readonly folder: string;
   readonly url: string;
+  readonly config: ValidatorConfig;
+  readonly member: Member;
 }
 
 /** Validators in separate processes on this machine, connected over loopback. */
@@ -52,21 +57,59 @@ export class Fleet implements AsyncDisposable {
   readonly #options: FleetOptions;
   readonly #processes: ValidatorProcess[] = [];
   #validators: readonly RunningValidator[] = [];
+  #model: CharterModel;
+  #authorityKey: Uint8Array = new Uint8Array();
+  #seq = 0;
 
   private constructor(options: FleetOptions) {
+    this.#model = options.model;
     this.#options = options;
   }
 
-  /** Starts the validators. Resolves when all have loaded their data and are connected. */
-  static async start(options: FleetOptions): Promise<Fleet> {
+  /**
+   * Starts the validators. Resolves when all are connected and `prepare` has resolved.
+   * @param prepare default: waits until all have loaded their data
+   */
+  static async start(options: FleetOptions, prepare = (fleet: Fleet) => fleet.finished()): Promise<Fleet> {
     const fleet = new Fleet(options);
     try {
       await fleet.#start();
+      await prepare(fleet);
       return fleet;
     } catch (error) {
       await fleet.stop();
       throw error;
     }
+  }
+
+  get validators(): readonly RunningValidator[] {
+    return this.#validators;
+  }
+
+  /** Signs the next charter, with this model. */
+  async amend(model: CharterModel): Promise<void> {
+    this.#model = model;
+    const all = this.#validators;
+    const common = { seq: ++this.#seq, issuedAt: Math.floor(Date.now() / 1000), models: [model], placements: [] };
+    for (const [charter, group] of Map.groupBy(all, ({ config }) => config.charter)) {
+      const [network, members] = [group[0]?.config.network ?? '', group.map(({ member }) => member)];
+      const signed = await signCharter({ ...common, network, members }, this.#authorityKey);
+      writeFileSync(charter, encodeSignedCharter(signed));
+    }
+  }
+
+  /** Kills a validator and starts it again. Its new address gets into the charter. */
+  async restart(at: number, volume: 'kept' | 'deleted'): Promise<void> {
+    const old = this.#validators[at];
+    if (old === undefined) throw new RangeError(`there is no validator ${at}`);
+    old.process.kill('SIGKILL');
+    await old.process.stop();
+    if (volume === 'deleted') rmSync(join(old.folder, 'state'), { recursive: true });
+    const process = new ValidatorProcess(old.config);
+    this.#processes[at] = process;
+    const { url, addresses } = await this.#within(process.next('up'));
+    this.#validators = this.#validators.with(at, { ...old, process, url, member: { ...old.member, addresses } });
+    await this.amend(this.#model);
   }
 
   /** Lets all validators train until this total number of updates. */
@@ -133,7 +176,7 @@ export class Fleet implements AsyncDisposable {
   }
 
   async #start(): Promise<void> {
-    const { validators, model, isIsolated = false, folder, mounts } = this.#options;
+    const { validators, isIsolated = false, isLikeImage, folder, mounts } = this.#options;
     const authority = await generateIdentity();
     const prepared = await Promise.all(
       Array.from({ length: validators }, async (_, at) => {
@@ -150,6 +193,8 @@ export class Fleet implements AsyncDisposable {
           folder: home,
           charter: join(isIsolated ? home : folder, 'charter.bin'),
           mounts,
+          isLikeImage,
+          ownData: this.#options.ownData?.(at),
           recorded: this.#options.recorded?.(at),
         };
         const member = { peerId: identity.peerId, name, stakeKey: publicKeyOf(stake), weight: 1, notAfter: 0 };
@@ -158,23 +203,13 @@ export class Fleet implements AsyncDisposable {
     );
     this.#processes.push(...prepared.map(({ config }) => new ValidatorProcess(config)));
     const up = await this.#within(Promise.all(this.#processes.map((process) => process.next('up'))));
-    this.#validators = up.map(({ url }, at) => {
+    this.#validators = up.map(({ url, addresses }, at) => {
       const [process, one] = [this.#processes[at], prepared[at]];
       if (process === undefined || one === undefined) throw new RangeError(`there is no validator ${at}`);
-      return { process, folder: one.config.folder, url };
+      return { process, folder: one.config.folder, url, config: one.config, member: { ...one.member, addresses } };
     });
-    const members = prepared.map(({ member }, at): Member => ({ ...member, addresses: up[at]?.addresses ?? [] }));
-    for (const [at, { config }] of (isIsolated ? prepared : prepared.slice(0, 1)).entries()) {
-      const { network, charter } = config;
-      const of = isIsolated ? members.slice(at, at + 1) : members;
-      const issuedAt = Math.floor(Date.now() / 1000);
-      const signed = await signCharter(
-        { network, seq: 1, issuedAt, members: of, models: [model], placements: [] },
-        authority.key,
-      );
-      writeFileSync(charter, encodeSignedCharter(signed));
-    }
-    await this.finished();
+    this.#authorityKey = authority.key;
+    await this.amend(this.#model);
     const others = isIsolated ? 0 : validators - 1;
     await this.#each(async ({ url }) => {
       while (sum(samplesOf(await read(`${url}/metrics`), 'murmuration_peers_count')) < others)

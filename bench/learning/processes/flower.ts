@@ -13,7 +13,7 @@ import { resultOf, type TrainOptions, type TrainResult } from './train.ts';
 const FLOWER = { name: 'flwr', version: '1.41.0', modules: 'flwr.server, flwr.client, numpy' } as const;
 const PYTHON = join(import.meta.dirname, '..', 'flower');
 /** Disables telemetry, and limits each process to one thread, like ours. */
-const ENVIRONMENT = {
+export const ENVIRONMENT = {
   PYTHONPATH: join(PYTHON, '..', '..'),
   PYTHONDONTWRITEBYTECODE: '1',
   FLWR_TELEMETRY_ENABLED: '0',
@@ -26,7 +26,7 @@ const ENVIRONMENT = {
 let python: string | undefined;
 
 /** The state of a run of Flower after a round. */
-interface Round {
+export interface Round {
   /** Accuracy of the averaged model on the held-out rows. */
   readonly accuracy: number;
   /** From the first round to the end of this one. */
@@ -39,26 +39,47 @@ interface Round {
 export async function trainFlower(options: TrainOptions): Promise<TrainResult> {
   const { updates, model, validators, hasStraggler, folder, mounts, signal } = options;
   python ??= installPython(FLOWER);
-  const interpreter = python;
   const { localSteps, batchSize, optimizer } = model.spec.learning;
   const { tensors } = await initialWeights(model, mounts, signal);
-  const config = join(folder, 'config.json');
   const given = {
     ...(await exportData(model, validators, mounts, folder, signal)),
-    address: `127.0.0.1:${await freePort()}`,
     evaluatedRounds: evaluationPoints(updates),
     localSteps,
     batchSize,
     ...stepSizeOf(optimizer),
     start: tensors.map(({ shape, data }) => ({ shape, values: [...data] })),
   };
-  writeFileSync(config, JSON.stringify(given));
+  const onStarted = (clients: readonly ChildProcess[]) => {
+    const last = clients.at(-1);
+    return hasStraggler && last !== undefined ? throttle(last) : undefined;
+  };
+  const rounds = await runFlower<Round>({ interpreter: python, given, folder, signal, onStarted });
+  return resultOf(rounds, rounds.at(-1)?.bytes ?? 0);
+}
+
+export interface FlowerOptions {
+  readonly interpreter: string;
+  /** Folder with server.py and client.py. Default: those for small networks. */
+  readonly scripts?: string;
+  /** Their configuration, without the address. Each part gets a client. */
+  readonly given: { readonly parts: readonly unknown[] };
+  readonly folder: string;
+  readonly signal: AbortSignal;
+  /** Called when the first round begins. Its result is disposed at the end. */
+  readonly onStarted?: (clients: readonly ChildProcess[]) => Disposable | undefined;
+}
+
+/** Runs a server and its clients, and returns the list that the server prints at the end. */
+export async function runFlower<Result = Round>(options: FlowerOptions): Promise<readonly Result[]> {
+  const { interpreter, scripts = PYTHON, given, folder, signal, onStarted } = options;
+  const config = join(folder, 'config.json');
+  writeFileSync(config, JSON.stringify({ ...given, address: `127.0.0.1:${await freePort()}` }));
   const logs = ['server', ...given.parts.map((_, at) => `client-${at}`)].map((name) => join(folder, `${name}.log`));
   const [ofServer = '', ...ofClients] = logs;
   const children: ChildProcess[] = [];
   const start = (script: string, log: string, ...more: string[]): ChildProcess => {
     const file = openSync(log, 'w');
-    const child = spawn(interpreter, [join(PYTHON, script), config, ...more], {
+    const child = spawn(interpreter, [join(scripts, script), config, ...more], {
       env: { ...process.env, ...ENVIRONMENT },
       stdio: ['pipe', 'pipe', file], // it ends when its stdin closes
       signal,
@@ -83,13 +104,11 @@ export async function trainFlower(options: TrainOptions): Promise<TrainResult> {
     });
     let result: string | undefined;
     for await (const line of server.stdout ? createInterface(server.stdout) : []) {
-      const last = children.at(-1);
-      if (line === 'started' && hasStraggler && last !== undefined) throttled = throttle(last);
+      if (line === 'started') throttled = onStarted?.(children.slice(1));
       if (line.startsWith('[')) result = line;
     }
     if (result === undefined) throw new Error(`Flower ended without a result:\n${endOf(failedLog)}`);
-    const rounds = JSON.parse(result) as Round[];
-    return resultOf(rounds, rounds.at(-1)?.bytes ?? 0);
+    return JSON.parse(result) as Result[];
   } finally {
     throttled?.[Symbol.dispose]();
     // The next run must not share the CPUs with these processes.

@@ -6,15 +6,17 @@ export interface PythonPackage {
   readonly name: string;
   readonly version: string;
   readonly modules: string;
+  /** Other requirements for the same environment, such as `torch==2.16.0`. */
+  readonly more?: readonly string[];
 }
 
 /**
  * Installs a package with install-python.sh, which prints its progress.
  * @returns path of the interpreter
  */
-export function installPython({ name, version, modules }: PythonPackage): string {
+export function installPython({ name, version, modules, more = [] }: PythonPackage): string {
   const script = join(import.meta.dirname, '..', 'install-python.sh');
-  const { status, stdout } = spawnSync('bash', [script, name, version, modules], {
+  const { status, stdout } = spawnSync('bash', [script, name, version, modules, ...more], {
     encoding: 'utf8',
     stdio: ['ignore', 'pipe', 'inherit'],
   });

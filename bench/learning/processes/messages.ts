@@ -18,6 +18,10 @@ export interface ValidatorConfig {
   readonly charter: string;
   /** Folder of volumes. */
   readonly mounts: string;
+  /** Path of its own data file. */
+  readonly ownData?: string | undefined;
+  /** Whether it has the environment of the image and one core, and chooses its executor itself. Otherwise it computes on wasm. */
+  readonly isLikeImage?: boolean | undefined;
   /** If set, a Recording is written, with the weights after each of these updates. */
   readonly recorded?: readonly number[] | undefined;
 }

@@ -18,7 +18,8 @@ if (import.meta.main) {
   });
 }
 
-async function run({ name, network, authority, folder, charter, mounts, recorded }: ValidatorConfig): Promise<void> {
+async function run(config: ValidatorConfig): Promise<void> {
+  const { name, network, authority, folder, charter, mounts, recorded, ownData, isLikeImage } = config;
   const log = pino({ level: process.env.LOG_LEVEL ?? 'warn' }, pino.destination(2));
   const stop = new AbortController();
   const limiter = new UpdateLimiter(() => send({ event: 'paused' }));
@@ -55,7 +56,8 @@ async function run({ name, network, authority, folder, charter, mounts, recorded
     http: '127.0.0.1:0',
     blocks: '127.0.0.1:0',
     mounts,
-    env: { MURMURATION_BACKEND: process.env.MURMURATION_BACKEND ?? 'wasm' },
+    ...(ownData === undefined ? {} : { ownData }),
+    env: isLikeImage ? {} : { MURMURATION_BACKEND: process.env.MURMURATION_BACKEND ?? 'wasm' },
     log,
     world: { createLearner },
     signal: stop.signal,

@@ -12,6 +12,8 @@ export interface MockRepository {
   readonly license?: string;
   /** Makes the repository gated: its files need this token. */
   readonly token?: string;
+  /** Its files do not change, so they are hashed only once. */
+  readonly isFixed?: boolean;
 }
 
 /** How the hub misbehaves. Those about bytes apply to safetensors files. */
@@ -41,6 +43,7 @@ export class MockHub implements AsyncDisposable {
   readonly #repositories: Readonly<Record<string, MockRepository>>;
   readonly #hub = createServer((request, response) => this.#answer('hub', request, response));
   readonly #cdn = createServer((request, response) => this.#answer('cdn', request, response));
+  readonly #fixed = new Map<string, ReturnType<typeof entriesOf>>();
   /** For `architecture.pretrained.endpoint`. */
   url = '';
 
@@ -62,7 +65,7 @@ export class MockHub implements AsyncDisposable {
 
   /** The commit of `main`. It changes with the files. */
   commit(repository: string): string {
-    return hash('sha1', JSON.stringify(entriesOf(this.#repositories[repository]!.folder)));
+    return hash('sha1', JSON.stringify(this.#entriesOf(this.#repositories[repository]!)));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -70,6 +73,12 @@ export class MockHub implements AsyncDisposable {
       server.closeAllConnections();
       await new Promise((resolve) => server.close(resolve));
     }
+  }
+
+  #entriesOf({ folder, isFixed }: MockRepository): ReturnType<typeof entriesOf> {
+    const entries = this.#fixed.get(folder) ?? entriesOf(folder);
+    if (isFixed) this.#fixed.set(folder, entries);
+    return entries;
   }
 
   #answer(origin: 'hub' | 'cdn', request: IncomingMessage, response: ServerResponse): unknown {
@@ -88,7 +97,7 @@ export class MockHub implements AsyncDisposable {
     const sha = this.commit(name);
     if (revision !== 'main' && revision !== sha) return refuse(404, 'RevisionNotFound');
     if (kind === 'revision') return json(200, { id: name, sha, gated: token ? 'auto' : false, cardData: { license } });
-    const entries = entriesOf(folder);
+    const entries = this.#entriesOf(repository);
     if (kind === 'tree') {
       const end = Number(url.searchParams.get('cursor') ?? 0) + PAGE_SIZE;
       url.searchParams.set('cursor', String(end));

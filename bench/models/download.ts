@@ -1,0 +1,145 @@
+import { statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { freePort } from '../../test/free-port.ts';
+import { MockHub } from '../../test/unit/pretrained/mock-hub.ts';
+import { grid } from '../figures.ts';
+import { Fleet } from '../learning/processes/fleet.ts';
+import { monotonicMs } from '../learning/processes/messages.ts';
+import { libtorrent } from '../swarm/engines.ts';
+import type { PeerConfig } from '../swarm/messages.ts';
+import { PeerProcess } from '../swarm/process.ts';
+import type { Context } from './context.ts';
+import { complete, fleetOptions, type ModelStatus, modelOf, peakRssOf, reported, reportedByAll } from './stage.ts';
+
+export const DOWNLOAD_RUNS = ['fleet', 'libtorrent'] as const;
+const VALIDATORS = 4;
+const REPOSITORY = 'bench/model';
+const PIECE_BYTES = 2 ** 20;
+const TIMEOUT_MS = 300_000;
+
+interface Transfer {
+  /** Size of the weights. */
+  readonly bytes: number;
+  readonly receivers: number;
+  readonly seconds: number;
+  /** The largest of all processes. */
+  readonly peakBytes: number;
+}
+
+interface FleetTransfer extends Transfer {
+  readonly hubBytes: number;
+  /** Until the first validator has stored the base. */
+  readonly firstSeconds: number;
+  /** What the killed validator had received from its peers. Absent if the transfer was over before. */
+  readonly killedAtBytes: number | undefined;
+  /** From the deletion of a volume to a completion by that validator. */
+  readonly recoverySeconds?: number;
+}
+
+/** Measures how a model gets from a hub to a fleet, and back to a validator that has lost its volume. */
+export async function download(context: Context): Promise<string> {
+  if (context.isWanted('fleet')) await context.measure('download-fleet', () => toFleet(context));
+  if (context.isWanted('libtorrent')) await context.measure('download-libtorrent', () => withLibtorrent(context));
+  const ours = context.saved<FleetTransfer>('download-fleet');
+  const peer = context.saved<Transfer>('download-libtorrent');
+  const mb = (bytes?: number): string => (bytes === undefined ? '' : (bytes / 1e6).toFixed(0));
+  const both = (cell: (one: Transfer) => string): string[] => [ours, peer].map((one) => (one ? cell(one) : ''));
+  return grid(
+    ['', `${VALIDATORS} validators`, 'libtorrent, 2 peers'],
+    [
+      ['weights, MB', ...both(({ bytes }) => mb(bytes))],
+      ['sent by the hub, MB', mb(ours?.hubBytes), ''],
+      ['seconds until the first has the model', ours?.firstSeconds.toFixed(1) ?? '', ''],
+      ['seconds until all have it', ...both(({ seconds }) => seconds.toFixed(1))],
+      ['MB/s for each receiver', ...both(({ bytes, seconds }) => mb(bytes / seconds))],
+      ['MB/s for all receivers', ...both(({ bytes, seconds, receivers }) => mb((receivers * bytes) / seconds))],
+      ['peak RSS, MB', ...both(({ peakBytes }) => mb(peakBytes))],
+      ['one is killed after MB', ours ? mb(ours.killedAtBytes) || 'none was killed' : '', ''],
+      ['seconds from a lost volume to a completion, without the hub', ours?.recoverySeconds?.toFixed(1) ?? '', ''],
+    ],
+  );
+}
+
+async function toFleet(context: Context): Promise<FleetTransfer> {
+  const folder = context.model('gpt2');
+  const bytes = statSync(join(folder, 'model.safetensors')).size;
+  const signal = AbortSignal.timeout(TIMEOUT_MS);
+  await using online = new AsyncDisposableStack();
+  const hub = online.use(await MockHub.start({ [REPOSITORY]: { folder, isFixed: true } }));
+  hub.commit(REPOSITORY); // hashes the files before the clock starts
+  const model = modelOf({ task: 'generation', architecture: { pretrained: { hub: REPOSITORY, endpoint: hub.url } } });
+  const options = fleetOptions(context, { validators: VALIDATORS, model, claims: {}, signal });
+  await using fleet = await Fleet.start(options, async () => undefined);
+  const pin = await reportedByAll(fleet, signal, ({ pretrained }) => pretrained?.pin);
+  await fleet.amend({ ...model, pin });
+  let started = monotonicMs();
+  const elapsed = (): number => (monotonicMs() - started) / 1000;
+
+  const baseOf = ({ pretrained }: ModelStatus) => pretrained?.base;
+  await reported(fleet, signal, (all) => all.find(baseOf));
+  const firstSeconds = elapsed();
+  context.log('the first validator has the model');
+  const copied = ({ pretrained }: ModelStatus): number =>
+    pretrained?.download?.from === 'peers' ? pretrained.download.bytes : 0;
+  const { victim, killedAtBytes } = await reported(fleet, signal, (all) => {
+    const victim = all.findIndex((status) => copied(status) >= bytes / 4);
+    return victim >= 0 || all.every(baseOf) ? { victim, killedAtBytes: all.map(copied)[victim] } : undefined;
+  });
+  // Each peak is read when its validator has the base, since it loads the model afterwards.
+  const peaks = new Map<object, number>();
+  const notePeaks = (all: readonly ModelStatus[]): void => {
+    for (const [at, one] of fleet.validators.entries())
+      if (!peaks.has(one) || !baseOf(all[at] ?? {})) peaks.set(one, peakRssOf(one));
+  };
+  notePeaks([]);
+  if (victim >= 0) await fleet.restart(victim, 'kept');
+  const base = await reported(fleet, signal, (all) => {
+    notePeaks(all);
+    return all.every(baseOf) ? all[0]?.pretrained?.base : undefined;
+  });
+  const [seconds, peakBytes, hubBytes] = [elapsed(), Math.max(...peaks.values()), hub.weightBytes];
+  const transfer = { bytes, receivers: VALIDATORS, seconds, peakBytes, hubBytes, firstSeconds, killedAtBytes };
+  context.save('download-fleet', transfer);
+
+  await fleet.amend({ ...model, pin, base });
+  const answerOfFirst = async (): Promise<string | undefined> => {
+    // Until it serves the model itself, it would forward the request.
+    await reportedByAll(fleet, signal, ({ serves }) => serves);
+    return fleet.validators[0] && complete(fleet.validators[0], signal);
+  };
+  const before = await answerOfFirst();
+  await online.disposeAsync();
+  started = monotonicMs();
+  await fleet.restart(0, 'deleted');
+  const after = await answerOfFirst();
+  if (after !== before) throw new Error(`The completion has changed from "${before}" to "${after}".`);
+  return { ...transfer, recoverySeconds: elapsed() };
+}
+
+async function withLibtorrent(context: Context): Promise<Transfer> {
+  const path = join(context.model('gpt2'), 'model.safetensors');
+  const file = { path, bytes: statSync(path).size, chunkBytes: PIECE_BYTES, seed: 1 };
+  const [addresses, port] = [['127.0.0.1', '127.0.0.2'], await freePort()];
+  const { command, prepare } = libtorrent('tuned');
+  const [engine] = await prepare(addresses, port, file);
+  await using stack = new AsyncDisposableStack();
+  const start = (own: Pick<PeerConfig, 'index' | 'role' | 'version'>): PeerProcess => {
+    const folder = context.folder();
+    const config = join(folder, 'config.json');
+    writeFileSync(config, JSON.stringify({ ...own, folder, file, addresses, port, engine } satisfies PeerConfig));
+    const peer = new PeerProcess(own.role, [command[0], [...command.slice(1), config]], folder);
+    return stack.adopt(peer, () => peer.stop());
+  };
+  const seed = start({ index: 0, role: 'seed' });
+  const receiver = start({ index: 1, role: 'receiver', version: (await seed.next('up')).version ?? '' });
+  await receiver.next('up');
+  const peers = [seed, receiver];
+  for (const peer of peers) peer.tell({ do: 'meet' });
+  await Promise.all(peers.map((peer) => peer.next('ready')));
+  receiver.tell({ do: 'go', at: monotonicMs() });
+  const { ms } = await receiver.next('done');
+  for (const peer of peers) peer.tell({ do: 'stats' });
+  const stats = await Promise.all(peers.map((peer) => peer.next('stats')));
+  const peakBytes = 1e6 * Math.max(...stats.map(({ maxRssMb }) => maxRssMb));
+  return { bytes: file.bytes, receivers: 1, seconds: ms / 1000, peakBytes };
+}
