@@ -18,7 +18,7 @@ export type { Way } from './exchange/strategy.ts';
 export { checkTensors } from './export/complete-graph.ts';
 export { kerasFile } from './export/keras.ts';
 export { onnxFile } from './export/onnx.ts';
-export { type PeftBase, peftFiles } from './export/peft.ts';
+export { headFiles, peftFiles } from './export/peft.ts';
 export type { EmbeddingKeeper, EmbeddingPart, EmbeddingPlan, EmbeddingWork } from './head/embedding-keeper.ts';
 export { ModelCache, type Predictor } from './inference/model-cache.ts';
 export { PretrainedCache, type PretrainedPredictor } from './inference/pretrained/cache.ts';

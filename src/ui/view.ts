@@ -137,7 +137,7 @@ function modelOf(
     pretrained: pretrainedOf(model),
     isServingOnly: spec.data === undefined || undefined,
     loading: spec.data === undefined || (status?.updates ?? 0) > 0 ? undefined : loadingIn(nodes),
-    mainMetric: spec.task === 'generation' ? (target?.metric ?? 'perplexity') : mainMetricOf(spec),
+    mainMetric: mainMetricOf(spec),
     metrics: trainingMetricsOf(model),
     plateau:
       improving?.status === 'False'

@@ -20,6 +20,6 @@ export const trainingMetricsOf = ({ status }: Pick<Model, 'status'>): Metrics =>
     loss: status?.loss ?? status?.metrics?.loss,
   });
 
-/** The metric that is shown first: that of the target, else accuracy, or R² for regression. */
+/** The metric that is shown first: that of the target, else that of the task. */
 export const mainMetricOf = ({ task, learning }: ModelSpec): MetricName =>
-  learning.target?.metric ?? (task === 'regression' ? 'r2' : 'accuracy');
+  learning.target?.metric ?? (task === 'regression' ? 'r2' : task === 'generation' ? 'perplexity' : 'accuracy');

@@ -189,7 +189,7 @@ function modelLine(model: Model, shards: readonly ModelShard[]): ModelLine {
     ...optionalField('builtinData', model.spec.data?.source.builtin),
     ...optionalField('pretrained', pretrainedLine(model)),
     ...optionalField('servingOnly', model.spec.data === undefined || undefined),
-    mainMetric: model.spec.task === 'generation' ? (target?.metric ?? 'perplexity') : mainMetricOf(model.spec),
+    mainMetric: mainMetricOf(model.spec),
     metrics: trainingMetricsOf(model),
     ...optionalField('improving', improving === 'Unknown' ? undefined : improving === 'True'),
     ...optionalField('earlyStopped', isStopped || undefined),

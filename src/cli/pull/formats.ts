@@ -5,10 +5,16 @@ import type { ModelSpec } from '../../api/index.ts';
 import { assemble } from '../../chunks/index.ts';
 import { littleEndian } from '../../codec/index.ts';
 import { ModelError } from '../../data/index.ts';
-import { kerasFile, layersModelOf, type ModelDescription, onnxFile, peftFiles } from '../../learning/index.ts';
+import {
+  headFiles,
+  kerasFile,
+  layersModelOf,
+  type ModelDescription,
+  onnxFile,
+  peftFiles,
+} from '../../learning/index.ts';
 import { failed, usageError } from '../errors.ts';
 import { type PulledFile, readChunk, Shards } from './folder.ts';
-import { headFiles } from './head-files.ts';
 import { classNamesOf, json, type PulledVersion } from './model-files.ts';
 
 /** For each format, the file that a library opens, and how. */
@@ -86,10 +92,10 @@ export async function formatFiles(
   const { hub, claim } = model.spec.architecture.pretrained ?? {};
   const base = { repository: hub ?? claim?.path, commit: model.pin?.commit };
   try {
-    if (format === 'safetensors') return headFiles(description, tensors, base);
-    if (format === 'peft') {
-      const files = Object.entries(peftFiles(description, tensors, base)).map(([name, content]) => ({ name, content }));
-      return files.sort((a, b) => Number(a.name === FORMATS.peft.file) - Number(b.name === FORMATS.peft.file));
+    if (format === 'peft' || format === 'safetensors') {
+      const contents = (format === 'peft' ? peftFiles : headFiles)(description, tensors, base);
+      const files = Object.entries(contents).map(([name, content]) => ({ name, content }));
+      return files.sort((a, b) => Number(a.name === FORMATS[format].file) - Number(b.name === FORMATS[format].file));
     }
     return [
       { name: FORMATS[format].file, content: format === 'keras' ? await kerasFile(exported) : onnxFile(exported) },

@@ -15,8 +15,7 @@ const CONV_1D = /\.c_(attn|fc|proj)$/;
 
 /**
  * The files of a folder that peft loads, by their names. The adapter of a decoder fits AutoModelForCausalLM, and that of an encoder
- * AutoModel. An encoder's head is in head.safetensors, as the state of a torch.nn.Linear that gives logits, or quantities in the unit
- * of the labels.
+ * AutoModel. An encoder's head is in files of its own.
  * @throws ModelError if the version has no adapter
  */
 export function peftFiles(
@@ -47,23 +46,48 @@ export function peftFiles(
   return {
     'adapter_config.json': json(config),
     'adapter_model.safetensors': encodeSafetensors(named),
-    ...(isGeneration ? {} : headFiles(description, tensors)),
+    ...(isGeneration ? {} : headFiles(description, tensors, { repository, commit })),
   };
 }
 
-function headFiles(description: ModelDescription, tensors: readonly NamedTensor[]): Record<string, Uint8Array> {
-  const { task, columns, schema, targetScaling: { offset, factor } = { offset: 0, factor: 1 } } = description;
+/**
+ * A head as the state of a torch.nn.Linear that gives logits, or quantities in the unit of the labels. Both scalings are part of its
+ * weights. A head on frozen embeddings takes them with length 1.
+ * @throws ModelError
+ */
+export function headFiles(
+  description: ModelDescription,
+  tensors: readonly NamedTensor[],
+  { repository, commit }: PeftBase,
+): Readonly<Record<string, Uint8Array>> {
+  const { task, columns, schema, scaling, targetScaling: target = { offset: 0, factor: 1 } } = description;
   const [kernel, bias] = tensors.filter((tensor) => !isAdapterTensor(tensor));
   const units = bias?.data.length ?? 0;
   if (bias === undefined || kernel?.data.length !== columns * units)
     throw new ModelError(`The weights have no linear layer for ${columns} dimensions.`);
-  const transposed = kernel.data.map((_, at) => kernel.data[(at % columns) * units + Math.floor(at / columns)] ?? 0);
+  const weight = new Float32Array(units * columns);
+  const shifted = bias.data.map((value, unit) => {
+    let sum = value / target.factor + target.offset;
+    for (let column = 0; column < columns; column++) {
+      const factor = typeof scaling.factor === 'number' ? scaling.factor : (scaling.factor[column] ?? 1);
+      const scaled = ((kernel.data[column * units + unit] ?? 0) * factor) / target.factor;
+      weight[unit * columns + column] = scaled;
+      sum -= scaled * (scaling.offset?.[column] ?? 0);
+    }
+    return sum;
+  });
   return {
+    'head_config.json': json({
+      task,
+      labels: schema?.classes,
+      base_model_name_or_path: repository,
+      revision: commit,
+      normalize_embeddings: description.architecture.pretrained?.lora === undefined,
+    }),
     'head.safetensors': encodeSafetensors([
-      { name: 'weight', shape: [units, columns], data: transposed.map((x) => x / factor) },
-      { name: 'bias', shape: [units], data: bias.data.map((x) => x / factor + offset) },
+      { name: 'weight', shape: [units, columns], data: weight },
+      { name: 'bias', shape: [units], data: shifted },
     ]),
-    'head_config.json': json({ task, labels: schema?.classes }),
   };
 }
 

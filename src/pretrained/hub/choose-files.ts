@@ -57,7 +57,10 @@ export interface Listing {
 }
 
 /** The paths of the files that are read, sorted. @throws PretrainedError */
-export async function chooseFiles(listing: Listing, checkFamily: PinOptions['checkFamily']): Promise<readonly string[]> {
+export async function chooseFiles(
+  listing: Listing,
+  checkFamily: PinOptions['checkFamily'],
+): Promise<readonly string[]> {
   const { name, size } = listing;
   const family = (await readJson(listing, CONFIG, config))?.model_type;
   if (family === undefined) {

@@ -32,7 +32,7 @@ describe.each(EXECUTORS)('adapters of encoders on %s', (_, load) => {
       const [gradient] = gradientsOf(g, embeddings, direction, [adapter[0]!.value]);
       const session = await options.executor.load(g.build({ embeddings, gradient: gradient! }), options);
       const feeds = model.feeds(await Promise.all(inputsOf(record).map(model.prepare)));
-      const run = (first: Float32Array) =>
+      const run = (first: Float32Array<ArrayBuffer>) =>
         session.run({ ...feeds, ...adapterFeeds(weights.with(0, { ...weights[0]!, data: first })) });
 
       const result = run(weights[0]!.data);
