@@ -1,3 +1,4 @@
+import type { TrainingModel } from '../../../src/membership/index.ts';
 import { mean } from '../mean.ts';
 import { evaluationPoints, type Point } from './curve.ts';
 import { evaluate, withLearner } from './data.ts';
@@ -5,7 +6,8 @@ import { Fleet, type FleetOptions } from './fleet.ts';
 import { monotonicMs } from './messages.ts';
 
 /** A training run by one trainer, by Flower or by a fleet. */
-export interface TrainOptions extends Pick<FleetOptions, 'validators' | 'model' | 'folder' | 'mounts' | 'signal'> {
+export interface TrainOptions extends Pick<FleetOptions, 'validators' | 'folder' | 'mounts' | 'signal'> {
+  readonly model: TrainingModel;
   /** Number of updates of each participant. */
   readonly updates: number;
   /** Whether the last participant is throttled. The result is then that of the others. */
