@@ -4,13 +4,15 @@ import { command } from './cluster.ts';
 
 const root = new URL('../..', import.meta.url).pathname;
 
-/** The commands in a page that work with a running fleet. Leaves out `top`, which needs a terminal. */
+/** The commands in a page that work with a running fleet. `top` needs a terminal, and test/models runs those of pretrained models. */
 async function commandsOf(page: string): Promise<readonly string[]> {
   const text = await readFile(`${root}/${page}`, 'utf8');
   const lines = text
     .split('\n')
     .flatMap((line) => /^(?: {4}(?:\$ )?|\$ )((?:\.\/murmur|kubectl|helm) .*)$/.exec(line)?.[1] ?? []);
-  return [...new Set(lines)].filter((line) => !line.startsWith('./murmur top'));
+  return [...new Set(lines)].filter(
+    (line) => !/^\.\/murmur (top|predict tickets|up --manifest manifests\/text-)/.test(line),
+  );
 }
 
 export const docs = (): void => {

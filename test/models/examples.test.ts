@@ -13,7 +13,10 @@ const TITLE = 'the examples with pretrained models';
 const PAGES = 'docs/pretrained';
 
 const pages = await Promise.all((await readdir(PAGES)).map((name) => readFile(join(PAGES, name), 'utf8')));
-const documented = pages.flatMap((page) => page.match(/(?<=^ {4}(?:\$ )?)(?:\.\/murmur|kubectl) .*/gm) ?? []);
+const [inReadme = ''] = /^## Start from a pretrained model$.*?^## /ms.exec(await readFile('README.md', 'utf8')) ?? [];
+const documented = [...pages, inReadme].flatMap(
+  (page) => page.match(/(?<=^ {4}(?:\$ )?)(?:\.\/murmur|kubectl) .*/gm) ?? [],
+);
 
 describe.runIf(await hubIsReachable(TITLE))(TITLE, () => {
   let home: Home;
