@@ -13,6 +13,7 @@ export {
   type Value,
 } from './graph.ts';
 export { encodeOnnx, ONNX_TYPES, type OnnxNode, type OnnxTensor, type OnnxValue } from './onnx-protobuf.ts';
-export { loadOnnxRuntime, switchOffTelemetry } from './onnxruntime/executor.ts';
+export { loadOnnxRuntime } from './onnxruntime/executor.ts';
+export { startComputeThread } from './onnxruntime/threads.ts';
 export { elementsOf, FLOAT_BYTES, type FloatType, readFloats, type StoredTensor } from './stored-tensor.ts';
 export { tensorFlowExecutor } from './tensorflow/executor.ts';

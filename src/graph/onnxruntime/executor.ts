@@ -2,6 +2,7 @@ import { createRequire } from 'node:module';
 import { availableParallelism } from 'node:os';
 import type { Executor, Graph, Session } from '../graph.ts';
 import { onnxModelOf, ROOT, weightBytes } from './onnx-model.ts';
+import { inOnnxRuntime, switchOffTelemetry } from './threads.ts';
 
 interface NativeTensor {
   readonly type: 'float32' | 'int32';
@@ -36,15 +37,15 @@ const MAX_THREADS = 8;
  */
 export function loadOnnxRuntime(threads = Math.min(availableParallelism(), MAX_THREADS)): Executor {
   switchOffTelemetry();
-  const addon = createRequire(import.meta.url)('onnxruntime-node/dist/binding.js') as Addon;
-  addon.initOrt();
+  const addon = inOnnxRuntime(() => createRequire(import.meta.url)('onnxruntime-node/dist/binding.js') as Addon);
+  inOnnxRuntime(addon.initOrt);
   return {
     name: 'onnxruntime',
     weightBytes,
     async load(graph, options) {
       const model = await onnxModelOf(graph, options);
-      const native = new addon.binding.InferenceSession();
-      await native.loadModel(model.buffer, model.byteOffset, model.byteLength, {
+      const native = inOnnxRuntime(() => new addon.binding.InferenceSession());
+      const settings = {
         intraOpNumThreads: threads,
         logSeverityLevel: 4,
         // Shapes differ from call to call.
@@ -57,18 +58,11 @@ export function loadOnnxRuntime(threads = Math.min(availableParallelism(), MAX_T
             disable_prepacking: options.quantize === undefined ? '1' : '0',
           },
         },
-      });
+      };
+      await inOnnxRuntime(() => native.loadModel(model.buffer, model.byteOffset, model.byteLength, settings));
       return sessionOf(native, graph);
     },
   };
-}
-
-/**
- * The library reads this variable when it is loaded. A worker thread has only a copy of the environment, unless it was started with
- * SHARE_ENV, so the main thread must call this before it starts one that loads onnxruntime.
- */
-export function switchOffTelemetry(): void {
-  process.env.ORT_DISABLE_TELEMETRY = '1';
 }
 
 function sessionOf(native: NativeSession, { inputs, outputs }: Graph): Session {
@@ -81,7 +75,7 @@ function sessionOf(native: NativeSession, { inputs, outputs }: Graph): Session {
         const { shape: dims, data } = feed;
         return [name, { type: data instanceof Int32Array ? 'int32' : 'float32', dims, data, location: 'cpu' }];
       });
-      const results = native.run(Object.fromEntries(tensors), fetches, {});
+      const results = inOnnxRuntime(() => native.run(Object.fromEntries(tensors), fetches, {}));
       return Object.fromEntries(
         [...outputs].flatMap(([output, name]) => {
           const result = results[name];
@@ -89,6 +83,6 @@ function sessionOf(native: NativeSession, { inputs, outputs }: Graph): Session {
         }),
       );
     },
-    dispose: () => native.dispose(),
+    dispose: () => inOnnxRuntime(() => native.dispose()),
   };
 }

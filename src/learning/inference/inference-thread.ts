@@ -1,7 +1,6 @@
 import type { EventEmitter } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { type Clock, errorMessage } from '../../base/index.ts';
-import { switchOffTelemetry } from '../../graph/index.ts';
 import { InferenceUnavailableError } from '../errors.ts';
 import { fromWire, memoryOf } from '../worker/protocol.ts';
 import type { InferenceRequest, InferenceResult, InferenceWorkerOptions } from './protocol.ts';
@@ -18,7 +17,6 @@ export function startInferenceWorker(workerData: InferenceWorkerOptions): Infere
   // The worker has the extension of this file: .ts as source, .js when compiled.
   const extension = import.meta.url.endsWith('.ts') ? 'ts' : 'js';
   const url = new URL(`./worker.${extension}`, import.meta.url);
-  switchOffTelemetry();
   return new Worker(url, { workerData, resourceLimits: WORKER_LIMITS, execArgv: [], name: 'inference' });
 }
 

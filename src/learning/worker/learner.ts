@@ -3,7 +3,7 @@ import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads';
 import { toError } from '../../base/index.ts';
 import type { DataProgress } from '../../data/index.ts';
 import { StallTimer } from '../../data/index.ts';
-import { switchOffTelemetry } from '../../graph/index.ts';
+import { startComputeThread } from '../../graph/index.ts';
 import { LearnerStoppedError } from '../errors.ts';
 import type { EmbeddingKeeper } from '../head/embedding-keeper.ts';
 import type { BackendName, Learner, LearnerInit, LearnerLog, ModelInput } from '../types.ts';
@@ -52,20 +52,22 @@ export function createLearner(init: LearnerInit, startThread = startWorker): Lea
 }
 
 function startWorker(name: string, workerData: WorkerOptions): TrainingThread {
-  switchOffTelemetry();
   // The worker has the extension of this file: .ts as source, .js when compiled.
   const extension = import.meta.url.endsWith('.ts') ? 'ts' : 'js';
-  return new Worker(new URL(`./worker.${extension}`, import.meta.url), {
-    workerData,
-    transferList: [
-      ...memoryOf(workerData.resume),
-      ...(workerData.keeperPort === undefined ? [] : [workerData.keeperPort]),
-    ],
-    resourceLimits: WORKER_LIMITS,
-    // Flags of the process (a test runner's loaders) are not for the worker.
-    execArgv: [],
-    name: `learner ${name}`,
-  });
+  return startComputeThread(
+    () =>
+      new Worker(new URL(`./worker.${extension}`, import.meta.url), {
+        workerData,
+        transferList: [
+          ...memoryOf(workerData.resume),
+          ...(workerData.keeperPort === undefined ? [] : [workerData.keeperPort]),
+        ],
+        resourceLimits: WORKER_LIMITS,
+        // Flags of the process (a test runner's loaders) are not for the worker.
+        execArgv: [],
+        name: `learner ${name}`,
+      }),
+  );
 }
 
 /** Sends calls to the worker, and stops it if it hangs. */

@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { seeded } from '../../../src/base/index.ts';
 import {
@@ -152,6 +153,23 @@ describe('onnxruntime', () => {
     const options = { cache: join(cache, 'once') };
     await Promise.all([1, 2].map(() => loadOnnxRuntime(1).load(graph, options)));
     expect(readdirSync(options.cache)).toHaveLength(1);
+  });
+
+  it('lets a worker be terminated while it computes', () => {
+    const work = `
+      const { GraphBuilder, loadOnnxRuntime } = await import('${pathToFileURL('src/graph/index.ts')}');
+      const g = new GraphBuilder();
+      const x = g.input('x', 'float32', [500, 500]);
+      const session = await loadOnnxRuntime(1).load(g.build({ y: g.gemm(x, x) }), {});
+      const feeds = { x: { shape: [500, 500], data: new Float32Array(500 * 500) } };
+      const { parentPort } = await import('node:worker_threads');
+      for (;;) parentPort.postMessage(session.run(feeds).y.shape);`;
+    const script = `
+      import { Worker } from 'node:worker_threads';
+      import { startComputeThread } from './src/graph/index.ts';
+      const worker = startComputeThread(() => new Worker(${JSON.stringify(work)}, { eval: true }));
+      worker.once('message', () => worker.terminate().then(() => console.log('terminated')));`;
+    expect(execFileSync(process.execPath, ['--input-type=module', '-e', script]).toString()).toBe('terminated\n');
   });
 
   it('has its telemetry switched off before its library is loaded', () => {

@@ -1,7 +1,7 @@
 import { Worker } from 'node:worker_threads';
 import { type Clock, errorMessage, type Log } from '../../../base/index.ts';
 import { BadInputError } from '../../../data/index.ts';
-import { switchOffTelemetry } from '../../../graph/index.ts';
+import { startComputeThread } from '../../../graph/index.ts';
 import { InferenceUnavailableError } from '../../errors.ts';
 import type { WireError } from '../../worker/protocol.ts';
 import type { InferenceWorker } from '../inference-thread.ts';
@@ -18,8 +18,9 @@ const WORKER_LIMITS = { maxYoungGenerationSizeMb: 8, maxOldGenerationSizeMb: 768
 export function startPretrainedWorker(workerData: PretrainedWorkerOptions): InferenceWorker {
   // The worker has the extension of this file: .ts as source, .js when compiled.
   const url = new URL(`./worker.${import.meta.url.endsWith('.ts') ? 'ts' : 'js'}`, import.meta.url);
-  switchOffTelemetry();
-  return new Worker(url, { workerData, resourceLimits: WORKER_LIMITS, execArgv: [], name: 'pretrained' });
+  return startComputeThread(
+    () => new Worker(url, { workerData, resourceLimits: WORKER_LIMITS, execArgv: [], name: 'pretrained' }),
+  );
 }
 
 export interface PretrainedThreadOptions {
