@@ -168,7 +168,7 @@ describe('onnxruntime', () => {
       import { Worker } from 'node:worker_threads';
       import { startComputeThread } from './src/graph/index.ts';
       const worker = startComputeThread(() => new Worker(${JSON.stringify(work)}, { eval: true }));
-      worker.once('message', () => worker.terminate().then(() => console.log('terminated')));`;
+      worker.once('message', () => setTimeout(() => worker.terminate().then(() => console.log('terminated')), 50));`;
     expect(execFileSync(process.execPath, ['--input-type=module', '-e', script]).toString()).toBe('terminated\n');
   });
 
