@@ -159,9 +159,9 @@ describe('onnxruntime', () => {
     const work = `
       const { GraphBuilder, loadOnnxRuntime } = await import('${pathToFileURL('src/graph/index.ts')}');
       const g = new GraphBuilder();
-      const x = g.input('x', 'float32', [500, 500]);
+      const x = g.input('x', 'float32', [1000, 1000]);
       const session = await loadOnnxRuntime(1).load(g.build({ y: g.gemm(x, x) }), {});
-      const feeds = { x: { shape: [500, 500], data: new Float32Array(500 * 500) } };
+      const feeds = { x: { shape: [1000, 1000], data: new Float32Array(1000 * 1000) } };
       const { parentPort } = await import('node:worker_threads');
       for (;;) parentPort.postMessage(session.run(feeds).y.shape);`;
     const script = `
