@@ -7,7 +7,11 @@ import { NOW, receivedReport } from '../cluster.ts';
 const LONG_AGO = new Date(NOW - UNREADY_MS).toISOString();
 
 const model = (status: object, generation = 1): Model =>
-  ({ metadata: { name: 'digits', uid: 'm', generation }, spec: { versions: { everyAge: 500 } }, status }) as never;
+  ({
+    metadata: { name: 'digits', uid: 'm', generation },
+    spec: { architecture: {}, versions: { everyAge: 500 } },
+    status,
+  }) as never;
 
 /** A validator with a pod that was created at this time. */
 const member = (conditions: readonly object[] = [{ type: 'Ready', status: 'True' }], created = LONG_AGO): FleetMember =>
