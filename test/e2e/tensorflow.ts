@@ -56,9 +56,17 @@ export const tensorflow = (): void => {
         'run',
         '--configLoader=native',
         '--no-cache',
-        '--project=unit',
+        '--project=unit*',
       ];
-      const tests = ['--reporter=verbose', '-t', 'on tensorflow', 'test/unit/graph', 'test/unit/pretrained'];
+      const tests = [
+        '--reporter=verbose',
+        '-t',
+        'on tensorflow',
+        'unit/graph/',
+        'pretrained/encoder',
+        'pretrained/decoders',
+        'pretrained/lora',
+      ];
       const container = ['--rm', '--user', '0', '--network', 'none', ...volumes, ...env, '--entrypoint', 'node'];
       const said = await command('docker', ['run', ...container, await built(), ...vitest, ...tests]);
       for (const family of ['bert', 'distilbert', 'roberta', 'vit', 'dinov2', 'gpt2', 'llama', 'qwen2'])

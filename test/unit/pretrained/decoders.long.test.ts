@@ -137,7 +137,8 @@ describe.each(EXECUTORS)('on %s', (executorName, load) => {
       expect((after! - before!) / 0.004 / norm).toBeCloseTo(1, 1);
     });
 
-    it.runIf(executorName === 'onnxruntime')('has nearly the same logits with int8', async () => {
+    if (executorName !== 'onnxruntime') return;
+    it('has nearly the same logits with int8', async () => {
       const logits = await cachedLogits(await open(folderOf(family)), long.prompt, { quantize: 'int8' });
       expect(distance(logits, floats(long.logits))).toSatisfy((error: number) => error > 1e-4 && error < 0.4);
     });
