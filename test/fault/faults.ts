@@ -84,7 +84,8 @@ const repeatedly =
 
 /** Faults of lists and watches. Like all faults, they last as long as the user actions, and affect each kind more than once. */
 export const readFaults: Readonly<Record<string, Begin>> = {
-  'connections reset': repeatedly(6_000, ({ proxy }) => proxy.reset()),
+  // The pauses grow: on a slow machine, no watch would stay open for long enough to reset its backoff.
+  'connections reset': repeatedly(6_000, ({ proxy }) => proxy.reset(), 24_000),
   'watches reset inside an event': rules(({ proxy }) =>
     each(proxy, is('watch'), { do: 'break', where: 'inside', how: 'reset' }, 3),
   ),
