@@ -1,6 +1,6 @@
 import type { CID } from 'multiformats/cid';
 import { z } from 'zod';
-import { bytesUpTo, decodeChecked, encode } from '../codec/index.ts';
+import { bytesUpTo, decodeChecked, elementsOf, encode } from '../codec/index.ts';
 import { cidOf, cidSchema, DAG_CBOR, RAW } from './cid.ts';
 import { merkleRoot } from './merkle.ts';
 
@@ -98,7 +98,7 @@ const manifestSchema = z
     const fail = (path: string, message: string): void => context.addIssue({ code: 'custom', path: [path], message });
     let total = 0;
     for (const tensor of manifest.tensors) {
-      if (tensor.bytes !== DTYPE_BYTES[tensor.dtype] * elements(tensor.shape))
+      if (tensor.bytes !== DTYPE_BYTES[tensor.dtype] * elementsOf(tensor.shape))
         fail(
           'tensors',
           `${tensor.name} has ${tensor.bytes} bytes, which do not fit the shape [${tensor.shape.join(', ')}]`,
@@ -153,11 +153,6 @@ export function manifestCid(block: Uint8Array): CID {
 /** Length of a chunk in bytes. All chunks have `chunkBytes`, except the last one, which may be shorter. */
 export function chunkLength(manifest: Manifest, index: number): number {
   return Math.max(0, Math.min(manifest.chunkBytes, manifest.bytes - index * manifest.chunkBytes));
-}
-
-/** Number of elements of a shape; a scalar ([]) has one. */
-export function elements(shape: readonly number[]): number {
-  return shape.reduce((product, dimension) => product * dimension, 1);
 }
 
 /**

@@ -1,13 +1,11 @@
-import { endianness } from 'node:os';
 import type { CID } from 'multiformats/cid';
-import { MalformedError, type NamedTensor } from '../codec/index.ts';
+import { elementsOf, fromLittleEndian, littleEndian, MalformedError, type NamedTensor } from '../codec/index.ts';
 import { cidOf, matches } from './cid.ts';
 import { WrongBytesError } from './errors.ts';
 import {
   chunkLength,
   DEFAULT_CHUNK_BYTES,
   decodeManifest,
-  elements,
   encodeManifest,
   type Manifest,
   manifestCid,
@@ -45,9 +43,9 @@ export interface BuiltVersion {
 /** Splits weights into chunks. The same weights give the same CIDs on every machine. Throws MalformedError when a limit is exceeded. */
 export function buildVersion(input: VersionInput): BuiltVersion {
   for (const { name, shape, data } of input.tensors)
-    if (elements(shape) !== data.length)
+    if (elementsOf(shape) !== data.length)
       throw new RangeError(
-        `tensor ${name} has ${data.length} values, its shape [${shape.join(', ')}] needs ${elements(shape)}`,
+        `tensor ${name} has ${data.length} values, its shape [${shape.join(', ')}] needs ${elementsOf(shape)}`,
       );
   const chunkBytes = input.chunkBytes ?? DEFAULT_CHUNK_BYTES;
   const stream = input.tensors.map(({ data }) => littleEndian(data));
@@ -103,22 +101,13 @@ export async function assemble(manifest: Manifest, getChunk: GetChunk): Promise<
       throw new WrongBytesError(cid.toString(), bytes.byteLength);
     stream.set(bytes, index * manifest.chunkBytes);
   }
-  toLittleEndian(stream);
+  const values = fromLittleEndian(stream.buffer);
   let offset = 0;
   return manifest.tensors.map(({ name, shape, bytes }) => {
-    const data = new Float32Array(stream.buffer, offset, bytes / 4);
-    offset += bytes;
+    const data = values.subarray(offset, offset + bytes / 4);
+    offset += data.length;
     return { name, shape, data };
   });
-}
-
-/** The bytes of weights as they are stored. Copied on a big-endian machine only. */
-function littleEndian(data: Float32Array): Uint8Array {
-  const bytes = new Uint8Array(data.buffer, data.byteOffset, data.byteLength);
-  if (endianness() === 'LE') return bytes;
-  const copy = bytes.slice();
-  toLittleEndian(copy);
-  return copy;
 }
 
 /** Cuts arrays that follow one another into pieces of equal size. Only pieces that belong to several arrays are copied. */
@@ -144,8 +133,3 @@ const joined = (parts: readonly Uint8Array[]): Uint8Array => {
   const [only, ...more] = parts;
   return only !== undefined && more.length === 0 ? only : new Uint8Array(Buffer.concat(parts));
 };
-
-/** Weights are stored little-endian. On a big-endian machine this swaps the bytes in place, in either direction. */
-function toLittleEndian(stream: Uint8Array): void {
-  if (endianness() === 'BE') Buffer.from(stream.buffer, stream.byteOffset, stream.byteLength).swap32();
-}

@@ -2,7 +2,14 @@ import { endianness } from 'node:os';
 
 /** The bytes of an array as model files store them. Copied on a big-endian machine only. */
 export function littleEndian(data: Float32Array | BigInt64Array): Uint8Array {
-  const bytes = Buffer.from(data.buffer, data.byteOffset, data.byteLength);
+  const bytes = new Uint8Array(data.buffer, data.byteOffset, data.byteLength);
   if (endianness() === 'LE') return bytes;
-  return data instanceof Float32Array ? Buffer.from(bytes).swap32() : Buffer.from(bytes).swap64();
+  const copy = Buffer.from(bytes);
+  return new Uint8Array(data instanceof Float32Array ? copy.swap32() : copy.swap64());
+}
+
+/** The reverse of {@link littleEndian} for float32. The result uses the memory of `buffer`, which a big-endian machine changes. */
+export function fromLittleEndian(buffer: ArrayBuffer): Float32Array {
+  if (endianness() === 'BE') Buffer.from(buffer).swap32();
+  return new Float32Array(buffer);
 }

@@ -4,3 +4,6 @@ export interface NamedTensor {
   readonly shape: readonly number[];
   readonly data: Float32Array;
 }
+
+/** Number of elements of a shape; a scalar ([]) has one. */
+export const elementsOf = (shape: readonly number[]): number => shape.reduce((product, side) => product * side, 1);

@@ -1,4 +1,5 @@
 import { closeSync, openSync, readSync } from 'node:fs';
+import { elementsOf } from '../codec/index.ts';
 
 /** Bytes per element. */
 export const FLOAT_BYTES = { float32: 4, float16: 2, bfloat16: 2 } as const;
@@ -14,7 +15,7 @@ export interface StoredTensor {
   readonly offset: number;
 }
 
-export const elementsOf = (shape: readonly number[]): number => shape.reduce((product, side) => product * side, 1);
+export { elementsOf };
 
 /** Reads the elements `[from, to)`, by default all, as float32. */
 export function readFloats(tensor: StoredTensor, from = 0, to = elementsOf(tensor.shape)): Float32Array {
