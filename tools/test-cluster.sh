@@ -2,17 +2,18 @@
 # Runs the tests that need a real API server, a kind cluster or several minutes. The other
 # tests are in test.sh. The last line is `N passed, N failed, N skipped`.
 #   test-cluster.sh       all of these tests
-#   test-cluster.sh all   also those of test.sh, while the cluster is being created
+#   test-cluster.sh all   also those of test.sh
 #   test-cluster.sh e2e   only the end-to-end tests
-# The cluster and the image are created in the background with low priority. The end-to-end
-# tests run in parallel with those that need an API server.
+# The images are built in the background with low priority. The cluster exists only for the
+# end-to-end tests, and no other tests run beside them: on a busy machine its pods get so
+# little processor time that their probes fail.
 # KEEP=1 keeps the cluster for the next run with KEEP=1.
 source "$(dirname "${BASH_SOURCE[0]}")/suites.sh"
 
 cluster=murmuration-e2e
 setup_log=$CACHE/log/test-setup.log
 what=${1:-}
-setup_pid='' e2e_pid=''
+setup_pid='' api_pid=''
 # only one run at a time on this machine, since the first one deletes the cluster at its end
 exec 7> "$CACHE/lock/$cluster"
 lock 7 || die "tools/test-cluster.sh is already running with the cluster \"$cluster\"." \
@@ -35,7 +36,7 @@ clean_up() {
   local status=$?
   trap '' INT TERM
   local pid
-  for pid in $e2e_pid $setup_pid; do
+  for pid in $api_pid $setup_pid; do
     kill -0 "$pid" 2> /dev/null || continue
     kill -- "-$pid" 2> /dev/null || true
     wait "$pid" 2> /dev/null || true
@@ -60,8 +61,8 @@ apart() {
   set +m
 }
 
-# Creates the cluster and the image for the end-to-end tests. Its log is shown only if it fails.
-set_up_cluster() {
+# Builds the images of the product and of the nodes. Its log is shown only if it fails.
+build_images() {
   "$TOOLS/docker.sh" start > /dev/null
   # lower the priority after starting the daemon, whose containers would inherit it
   renice -n 10 -p "$BASHPID" > /dev/null
@@ -71,9 +72,8 @@ set_up_cluster() {
   image_pid=$!
   # delete the cluster of a run that was killed
   if [[ ${KEEP:-} != 1 ]]; then "$TOOLS/cluster.sh" delete "$cluster"; fi
-  "$TOOLS/cluster.sh" create "$cluster" > "$reports/kubeconfig"
+  "$TOOLS/node-image.sh"
   wait "$image_pid"
-  "$TOOLS/image.sh" load "$tag" "$cluster"
   printf '%s\n' "$tag" > "$reports/image"
 }
 
@@ -97,27 +97,30 @@ end_to_end_tests() {
   local last='' line
   while kill -0 "$setup_pid" 2> /dev/null; do
     line=$(tail -n 1 "$setup_log")
-    if [[ $line != "$last" ]]; then say "cluster and image: $line"; fi
+    if [[ $line != "$last" ]]; then say "images: $line"; fi
     last=$line
     sleep 1
   done
   if [[ ! -s $reports/image ]]; then
     tail -n 60 "$setup_log"
-    ended "set-up of the end-to-end tests" failed
+    ended "images for the end-to-end tests" failed
+    return
+  fi
+  local image kubeconfig
+  image=$(cat "$reports/image")
+  if ! kubeconfig=$("$TOOLS/cluster.sh" create "$cluster") || ! "$TOOLS/image.sh" load "$image" "$cluster"; then
+    ended "cluster for the end-to-end tests" failed
     return
   fi
   # put kubectl and helm on the PATH, after our Node
   local name on_path=$reports/bin
   mkdir -p "$on_path"
   for name in kind helm kubectl; do ln -sfn "$("$TOOLS/get.sh" "$name")" "$on_path/$name"; done
-  PATH=$bin:$on_path:$PATH
-  KUBECONFIG=$(cat "$reports/kubeconfig")
-  MURMURATION_E2E_IMAGE=$(cat "$reports/image")
-  export PATH KUBECONFIG MURMURATION_E2E_IMAGE MURMURATION_E2E_CLUSTER=$cluster
-  suite e2e
+  PATH=$bin:$on_path:$PATH KUBECONFIG=$kubeconfig MURMURATION_E2E_IMAGE=$image \
+    MURMURATION_E2E_CLUSTER=$cluster suite e2e
 }
 
-apart "$setup_log" set_up_cluster
+apart "$setup_log" build_images
 setup_pid=$!
 if [[ $what == all ]]; then
   # its result is in its reports, and is included in the last line
@@ -126,13 +129,14 @@ fi
 bin=$("$TOOLS/node.sh")
 export PATH=$bin:$PATH
 "$TOOLS/deps.sh"
-# before the end-to-end tests, whose fleets use processor time for as long as they exist;
-# `models` is among them, so that the others use the processors while it downloads
-if [[ $what != e2e ]]; then suite unit-long contract package browser models; fi
-apart "$reports/e2e.log" end_to_end_tests
-e2e_pid=$!
-if [[ $what != e2e ]]; then with_api_server apiserver; fi
-shown "$e2e_pid" "$reports/e2e.log" || ended "end-to-end tests" broken
+if [[ $what != e2e ]]; then
+  # these mostly wait, so they run beside the long ones
+  apart "$reports/apiserver.log" with_api_server apiserver
+  api_pid=$!
+  suite unit-long scenario-long contract package browser models
+  shown "$api_pid" "$reports/apiserver.log" || ended "apiserver tests" broken
+fi
+end_to_end_tests
 # at the end and without the cluster, since these tests depend on timing and a busy machine disturbs them
 if [[ $what != e2e ]]; then
   remove_cluster

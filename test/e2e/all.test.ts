@@ -23,8 +23,9 @@ const sideBySide = (...parts: readonly (() => void)[]): void => {
   });
 };
 
-// All parts are in one file, so that their order is defined. Meanwhile the fleet with data by label learns in its own
-// namespace, and is checked at the end.
+// All parts are in one file, so that their order is defined. A fleet is deleted as soon as its tests have ended, since
+// the others need the processor time.
+byLabel();
 sideBySide(function theFleet() {
   flock();
   docs();
@@ -33,6 +34,5 @@ sideBySide(function theFleet() {
   strangers();
 }, badInput);
 sideBySide(operatorAway, byHand, tensorflow);
-byLabel();
-byzantine();
 removal();
+byzantine();

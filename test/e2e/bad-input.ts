@@ -30,7 +30,7 @@ spec:
 ${spec}
 ---`;
 
-/** Wrong input that a real kubelet or API server judges. The other kinds are in test/scenario/bad-input.test.ts. */
+/** Wrong input that a real kubelet or API server judges. The other kinds are in test/scenario/bad-input.long.test.ts. */
 export const badInput = (): void => {
   describe('wrong input leads to a condition with a reason and a fix, and correcting the spec is enough', () => {
     const cluster = new Cluster(inject('kubeconfig'), 'bad-input');
@@ -81,7 +81,7 @@ data:
   good.csv: ${JSON.stringify(good)}
 `);
       await cluster.apply(model('missing', 'missing.csv') + node('learner', '  storage: {size: 32Mi, retain: Delete}'));
-      // with two other fleets on the cluster, a pod may take minutes to start
+      // with another fleet on the cluster, a pod may take minutes to start
       await accepted('vn', 'learner', 'PodReady', 300);
     });
     afterAll(async () => {

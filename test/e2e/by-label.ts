@@ -1,10 +1,17 @@
-import { describe, expect, inject, test } from 'vitest';
+import { readFile } from 'node:fs/promises';
+import { beforeAll, describe, expect, inject, test } from 'vitest';
 import { patient } from '../time-limits.ts';
 import { Cluster, condition, eventually } from './cluster.ts';
 
 export const byLabel = (): void => {
   describe('a fleet whose validators have seen two or three digits each', () => {
     const cluster = new Cluster(inject('kubeconfig'), 'by-label');
+
+    beforeAll(async () => {
+      await cluster.ensureNamespace();
+      const manifest = await readFile(new URL('../../manifests/validator-by-label.yaml', import.meta.url), 'utf8');
+      await cluster.apply(manifest.replace(/^( +)target:$/m, '$1stopAtTarget: true\n$&'));
+    });
 
     test('recognises all ten digits on every validator within 8 minutes', async () => {
       const model = await eventually('the model to be Converged', 480, async () => {
@@ -25,6 +32,15 @@ export const byLabel = (): void => {
           async () => ((await cluster.status(node)).models[0]?.accuracy ?? 0) >= 0.88,
         );
       }
+    });
+
+    test('is deleted with its namespace', async () => {
+      await cluster.kubectl('delete', 'namespace', 'by-label', '--wait=false');
+      await eventually('the namespace to be gone', 120, async () => {
+        return (await cluster.get('namespace', 'by-label')) === undefined;
+      });
+      const reservations = await cluster.list('skr');
+      expect(reservations.filter(({ spec }) => spec.nodeRef.namespace === 'by-label')).toEqual([]);
     });
   });
 };

@@ -129,11 +129,9 @@ export const flock = (): void => {
       await command(process.execPath, ['dist/cli/main.js', 'up', '--name', name, '--timeout', '2m']);
       expect(performance.now() - started).toBeLessThan(patient(90_000));
       const pods = await cluster.list('pod', 'app.kubernetes.io/name=murmuration-validator');
-      expect(
-        pods.every(({ status }) =>
-          status.containerStatuses.every((one: { restartCount: number }) => one.restartCount === 0),
-        ),
-      ).toBe(true);
+      const containers = pods.flatMap(({ status }) => status.containerStatuses);
+      // As text, so that a failure shows how the container ended.
+      expect(JSON.stringify(containers.filter(({ restartCount }) => restartCount > 0))).toBe('[]');
       expect((await cluster.list('vn')).map(({ metadata }) => metadata.uid)).toEqual(
         before.map(({ metadata }) => metadata.uid),
       );

@@ -29,14 +29,5 @@ export const removal = (): void => {
       const reservations = await cluster.list('skr');
       expect(reservations.filter(({ spec }) => spec.nodeRef.namespace === cluster.namespace)).toEqual([]);
     });
-
-    test('a namespace with a running fleet can be deleted', async () => {
-      await cluster.kubectl('delete', 'namespace', 'by-label', '--wait=false');
-      await eventually('the namespace to be gone', 120, async () => {
-        return (await cluster.get('namespace', 'by-label')) === undefined;
-      });
-      const reservations = await cluster.list('skr');
-      expect(reservations.filter(({ spec }) => spec.nodeRef.namespace === 'by-label')).toEqual([]);
-    });
   });
 };

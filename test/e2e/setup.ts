@@ -1,7 +1,5 @@
 import { spawn } from 'node:child_process';
-import { readFile } from 'node:fs/promises';
 import type { TestProject } from 'vitest/node';
-import { Cluster } from './cluster.ts';
 
 declare module 'vitest' {
   interface ProvidedContext {
@@ -9,10 +7,7 @@ declare module 'vitest' {
   }
 }
 
-/**
- * Creates a cluster with a fleet by `make up`. Then starts the second fleet, with data by label, which learns slowly
- * while the other tests run.
- */
+/** Starts a fleet on the cluster with `make up`. */
 export async function setup(project: TestProject): Promise<void> {
   const name = process.env.MURMURATION_E2E_CLUSTER;
   const kubeconfig = process.env.KUBECONFIG;
@@ -26,11 +21,6 @@ export async function setup(project: TestProject): Promise<void> {
     ['dist/cli/main.js', 'up', '--cluster', 'kind', '--name', name, '--timeout', '10m'],
     root,
   );
-  const byLabel = new Cluster(kubeconfig, 'by-label');
-  await byLabel.ensureNamespace();
-  const manifest = await readFile(`${root}/manifests/validator-by-label.yaml`, 'utf8');
-  // Once it has learned, it leaves the processors to the other tests.
-  await byLabel.apply(manifest.replace(/^( +)target:$/m, '$1stopAtTarget: true\n$&'));
   project.provide('kubeconfig', kubeconfig);
 }
 
