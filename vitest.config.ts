@@ -40,7 +40,7 @@ class LongFilesFirst extends BaseSequencer {
 
 /**
  * The projects are ordered by cost. `make test` runs the quick ones that need only Node: `unit`, and `scenario` on the embedded cluster.
- * `make test-cluster` runs the others. `contract` runs the tests of `apiserver` on the embedded API server. `unit-long` and `package` take
+ * `make test-cluster` runs the others. `contract` runs the tests of `apiserver` on the embedded API server. `*-long` and `package` take
  * minutes, and `browser` needs Chromium. `models` runs real pretrained models from huggingface.co, and is skipped if that is not reachable.
  * `apiserver` and `fault` (the short form of the fault bench) need a real kube-apiserver and etcd (KUBEBUILDER_ASSETS). `e2e` needs a real
  * cluster (KUBECONFIG) with the operator's image. `operator` is run only by hand: it runs the operator's tests of `apiserver` on the
@@ -67,7 +67,10 @@ export default defineConfig({
       { test: { ...limits, name: 'unit-long', include: ['test/unit/**/*.long.test.ts'] } },
       { test: { ...embedded, name: 'contract', include: ['test/apiserver/{api,cli,embedded,kube}/**/*.test.ts'] } },
       { test: { ...embedded, name: 'operator', include: ['test/apiserver/operator/**/*.test.ts'] } },
-      { test: { ...limits, name: 'scenario', include: ['test/scenario/**/*.test.ts'] } },
+      {
+        test: { ...limits, name: 'scenario', include: ['test/scenario/**/*.test.ts'], exclude: ['**/*.long.test.ts'] },
+      },
+      { test: { ...limits, name: 'scenario-long', include: ['test/scenario/**/*.long.test.ts'] } },
       {
         test: {
           ...limits,
