@@ -1,4 +1,5 @@
 export { type Checkpoint, openCheckpoint } from './checkpoint.ts';
+export * from './files.ts';
 export { type AdapterInput, adapterFeeds, isAdapterTensor } from './layers.ts';
 export { type LoadModelOptions, loadSession, memoryFor } from './load-session.ts';
 export { encodeSafetensors, readSafetensorsHeader, type SafetensorsEntry } from './safetensors.ts';

@@ -1,19 +1,24 @@
 import { z } from 'zod';
 import { MAX_PRETRAINED_FILES, type PinnedFile, type PretrainedPin } from '../../api/index.ts';
+import {
+  CONFIG,
+  checkedJson,
+  checkTextSize,
+  configSchema,
+  INDEX,
+  indexSchema,
+  missingWeights,
+  WEIGHTS,
+} from '../checkpoint/index.ts';
 import { malformed, PretrainedError } from '../errors.ts';
 
 const MIB = 2 ** 20;
 /** With the padding of its layers, such a model has as many chunks as the bitmap in a report can describe. */
 const MAX_MODEL_BYTES = 31 * 1024 * MIB;
-/** The largest tokenizers have about 35 MB. */
-const MAX_TEXT_BYTES = 64 * MIB;
 /** Of the files that are parsed to choose the others. */
 const MAX_JSON_BYTES = 8 * MIB;
 
-const CONFIG = 'config.json';
 const MODULES = 'modules.json';
-const WEIGHTS = 'model.safetensors';
-const INDEX = 'model.safetensors.index.json';
 const OPTIONAL = [
   'generation_config.json',
   'tokenizer.json',
@@ -29,8 +34,6 @@ const OPTIONAL = [
 /** A file in the root or one folder below it. No part starts with a dot. */
 const SAFE_PATH = /^(\w[\w.-]{0,63}\/)?\w[\w.-]{0,62}$/;
 
-const config = z.object({ model_type: z.string().max(64) });
-const index = z.object({ weight_map: z.record(z.string(), z.string().regex(/^[\w.-]{1,100}\.safetensors$/)) });
 const modules = z.array(z.object({ path: z.string(), type: z.string() }));
 
 export interface PinOptions {
@@ -62,7 +65,7 @@ export async function chooseFiles(
   checkFamily: PinOptions['checkFamily'],
 ): Promise<readonly string[]> {
   const { name, size } = listing;
-  const family = (await readJson(listing, CONFIG, config))?.model_type;
+  const family = (await readJson(listing, CONFIG, configSchema))?.model_type;
   if (family === undefined) {
     throw new PretrainedError(
       'PretrainedNotFound',
@@ -70,8 +73,8 @@ export async function chooseFiles(
     );
   }
   checkFamily(family);
-  const shards = (await size(WEIGHTS)) === undefined ? await readJson(listing, INDEX, index) : undefined;
-  const weights = shards === undefined ? [WEIGHTS] : [INDEX, ...new Set(Object.values(shards.weight_map))];
+  const shards = (await size(WEIGHTS)) === undefined ? await readJson(listing, INDEX, indexSchema) : undefined;
+  const weights = shards === undefined ? [WEIGHTS] : [INDEX, ...shards];
   const pooling = (await readJson(listing, MODULES, modules))?.find(({ type }) => type.endsWith('.Pooling'));
   const vocabulary = (await size('tokenizer.json')) === undefined ? ['vocab.txt'] : [];
   const optional = [...OPTIONAL, ...vocabulary, ...(pooling === undefined ? [] : [`${pooling.path}/${CONFIG}`])];
@@ -80,12 +83,7 @@ export async function chooseFiles(
     checkPath(path);
     const bytes = await size(path);
     if (bytes !== undefined) files.push({ path, bytes });
-    else if (weights.includes(path)) {
-      throw new PretrainedError(
-        'PretrainedUnsupported',
-        `${name} has no ${path}, and other formats are not read. Use a revision with safetensors, or save the model with save_pretrained.`,
-      );
-    }
+    else if (weights.includes(path)) throw missingWeights(name, path);
     checkPin({ files });
   }
   return files.map(({ path }) => path).sort();
@@ -106,8 +104,7 @@ export function checkPin({ files }: Sized): void {
     throw tooLarge(`The model has more than ${MAX_MODEL_BYTES / 1024 / MIB} GiB. Use a smaller one.`);
   for (const { path, bytes } of files) {
     checkPath(path);
-    if (!path.endsWith('.safetensors') && bytes > MAX_TEXT_BYTES)
-      throw malformed(`${path} has more than ${MAX_TEXT_BYTES} bytes`);
+    if (!path.endsWith('.safetensors')) checkTextSize(path, bytes);
   }
 }
 
@@ -119,18 +116,6 @@ function checkPath(path: string): void {
 async function readJson<T>({ size, content }: Listing, path: string, schema: z.ZodType<T>): Promise<T | undefined> {
   const bytes = await size(path);
   if (bytes === undefined) return undefined;
-  if (bytes > MAX_JSON_BYTES) throw malformed(`${path} has more than ${MAX_JSON_BYTES} bytes`);
-  const parsed = schema.safeParse(parseJson(await content(path)));
-  if (parsed.success) return parsed.data;
-  throw malformed(`${path} has an invalid ${parsed.error.issues[0]?.path.join('.').slice(0, 80) || 'content'}`);
-}
-
-/** Undefined if it is not JSON. */
-export function parseJson(bytes: Uint8Array): unknown {
-  try {
-    return JSON.parse(new TextDecoder().decode(bytes));
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
-  }
+  checkTextSize(path, bytes, MAX_JSON_BYTES);
+  return checkedJson(path, new TextDecoder().decode(await content(path)), schema);
 }

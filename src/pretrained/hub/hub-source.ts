@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { type PinnedFile, PretrainedPin } from '../../api/index.ts';
-import { chooseFiles, type PretrainedSource, parseJson } from './choose-files.ts';
+import { chooseFiles, type PretrainedSource } from './choose-files.ts';
 import { digestMismatch, hasDigest, hashFor } from './digest.ts';
 import { HubClient, type HubOptions } from './hub-client.ts';
 
@@ -83,4 +83,14 @@ function checked<T>(hub: HubClient, what: string, schema: z.ZodType<T>, value: u
   const parsed = schema.safeParse(value);
   if (!parsed.success) throw hub.unreachable(what, 'the answer is not that of a hub');
   return parsed.data;
+}
+
+/** Undefined if it is not JSON. */
+function parseJson(bytes: Uint8Array): unknown {
+  try {
+    return JSON.parse(new TextDecoder().decode(bytes));
+  } catch (error) {
+    if (error instanceof SyntaxError) return undefined;
+    throw error;
+  }
 }
