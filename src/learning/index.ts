@@ -35,7 +35,7 @@ export { describeModel, descriptionOf, type ModelDescription, withoutAccess } fr
 export { GRAPH_INPUT, type Graph, type GraphLayer, graphOf } from './model/graph.ts';
 export { type LayersModelParts, layersModelOf } from './model/layers-model.ts';
 export { loadStart, type StartContext } from './model/start-files.ts';
-export { type LearnableModelSpec, lossMarginOf } from './spec.ts';
+export { type LearnableModelSpec, maxLossOf } from './spec.ts';
 export type {
   BackendName,
   BaseModel,

@@ -9,8 +9,10 @@ export type LearnableModelSpec = Pick<ModelSpec, 'task' | 'architecture' | 'lear
 };
 
 /**
- * The loss margin of a model's task, which is the same for any number of classes. The task itself is not exported: its type would make
- * programs that use the library load TensorFlow.js's types.
+ * The highest loss that a proposed version may have, which is the same for any number of classes. The task itself is not exported: its type
+ * would make programs that use the library load TensorFlow.js's types.
  */
-export const lossMarginOf = ({ task, architecture }: Pick<ModelSpec, 'task' | 'architecture'>): number =>
-  taskOf({ task, architecture, classes: 2 }).lossMargin;
+export function maxLossOf({ task, architecture }: Pick<ModelSpec, 'task' | 'architecture'>, localLoss: number): number {
+  const { lossFactor, lossMargin } = taskOf({ task, architecture, classes: 2 });
+  return localLoss * lossFactor + lossMargin;
+}

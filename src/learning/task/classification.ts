@@ -21,6 +21,7 @@ export function classification({ architecture, classes, classWeights }: TaskOpti
     lossName: isHinge ? 'hinge' : 'crossEntropy',
     // All classes are equally likely: ln(classes) for the cross-entropy, 1 for the hinge loss.
     baselineLoss: loss(new Float32Array(classes), 0),
+    lossFactor: 1.5,
     // Not a share of the baseline loss: validators of all releases must vote alike for any number of classes.
     lossMargin: 0.25,
     weight,

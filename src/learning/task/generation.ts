@@ -13,6 +13,8 @@ export function generation(): Task {
     output: { units: 1, activation: 'linear', description: 'the loss of a text', purpose: 'predict tokens' },
     lossName: 'tokenCrossEntropy',
     baselineLoss: Math.log(VOCABULARY),
+    // The loss of a language model is far above 0 however good it is, so a multiple of it would accept nearly anything.
+    lossFactor: 1,
     // The perplexity may be 28 % higher.
     lossMargin: 0.25,
     weight: (tokens) => tokens,

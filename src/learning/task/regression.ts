@@ -24,6 +24,7 @@ export function regression({ targetScaling = { offset: 0, factor: 1 } }: TaskOpt
     },
     lossName: 'meanSquaredError',
     baselineLoss: BASELINE_LOSS,
+    lossFactor: 1.5,
     lossMargin: 0.25 * BASELINE_LOSS,
     weight: () => 1,
     targets: (labels) => Float32Array.from(labels, targetOf),

@@ -10,6 +10,11 @@ export interface Task {
   readonly lossName: string;
   /** Loss of a model that has learned nothing. The limits for received models are multiples of it. */
   readonly baselineLoss: number;
+  /**
+   * A proposed version is accepted when its loss is at most the local model's loss times this factor, plus the margin. Honest models
+   * differ by what they were trained on last, most where each validator has only some labels; bad ones differ far more.
+   */
+  readonly lossFactor: number;
   /** Difference in loss that is too small to reject a proposed version for. */
   readonly lossMargin: number;
   /** How much a record with this label counts in a mean loss. */

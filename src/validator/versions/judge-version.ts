@@ -3,17 +3,12 @@ import { deepEqual } from '../../base/index.ts';
 import { type BestVersion, FetchStalledError, type Manifest, WrongBytesError } from '../../chunks/index.ts';
 import { MalformedError } from '../../codec/index.ts';
 import { ModelError } from '../../data/index.ts';
-import { type Learner, lossMarginOf, type Snapshot } from '../../learning/index.ts';
+import { type Learner, maxLossOf, type Snapshot } from '../../learning/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import type { Proposal, Verdict } from '../../trust/index.ts';
 import { hasSameBase } from '../learn/training-run.ts';
 import { canDescribe, type VersionContext } from './propose-version.ts';
 
-/**
- * A proposal is accepted when its loss is at most the local model's loss times this factor, plus the task's margin. Honest models
- * differ by what they were trained on last, most where each validator has only some labels; bad ones differ far more.
- */
-const LOSS_FACTOR = 1.5;
 /** Backends round differently, so a claimed validation loss may differ from the measured one by this share. */
 const LOSS_TOLERANCE = 0.001;
 /** The same with a pretrained model, whose embeddings differ between processors and executors, and more so with 8-bit weights. */
@@ -102,8 +97,8 @@ function checkManifest(manifest: Manifest, context: VoterContext): Objection | u
   }
   if (manifest.sha256.data !== run.sha256.data) return { why: 'it was trained on other data' };
   if (!deepEqual(manifest.sha256, run.sha256)) return { why: 'it was trained with another spec' };
-  if (run.base !== undefined && !hasSameBase(manifest, run)) return { why: 'it has another pretrained base' };
-  if (!deepEqual(manifest.description, run.description) || !hasSameBase(manifest, run))
+  if (!hasSameBase(manifest, run)) return { why: 'it has another pretrained base' };
+  if (!deepEqual(manifest.description, run.description))
     return { why: 'it describes another architecture, schema or scaling' };
   const { best, validationLoss } = manifest;
   if (validationLoss === undefined) {
@@ -130,11 +125,8 @@ async function checkWeights(
   { incumbent }: VoterContext,
   spec: CharterModel['spec'],
 ): Promise<Objection | undefined> {
-  const margin = lossMarginOf(spec);
-  // The loss of a language model is far above 0 however good it is, so a multiple of it would accept nearly anything.
-  const factor = spec.task === 'generation' ? 1 : LOSS_FACTOR;
   const nearLocal = (theirs: number, ours: number): Objection | undefined =>
-    theirs <= ours * factor + margin
+    theirs <= maxLossOf(spec, ours)
       ? undefined
       : { why: 'its loss is far above that of the local model', theirs, ours };
   const claimed = manifest.v === 2 ? manifest.validationLoss : undefined;

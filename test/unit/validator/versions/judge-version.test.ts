@@ -149,7 +149,7 @@ describe('a proposal with a manifest of format 2', () => {
     ['other data', { sha256: { ...run.sha256, data: digest('d') } }],
     ['another spec', { sha256: { ...run.sha256, spec: digest('d') } }],
     ['another architecture', { description: { classes: 2, schema: { classes: ['finch', 'crow'] } } }],
-    ['another architecture', { base: incumbent.cid }],
+    ['another pretrained base', { base: incumbent.cid }],
   ])('is rejected for %s', async (what, claims) => {
     expect(await outcome(ours, { best: incumbent, ...claims })).toMatch(new RegExp(`^reject: .*${what}`));
   });
