@@ -27,8 +27,17 @@ export class ModelError extends Error {
   readonly reason = 'ModelInvalid';
 }
 
+/** For refusals that a client can react to. Part of the API: the `code` of an error on OpenAI's routes. */
+export type BadInputCode = 'no_chat_template' | 'context_length_exceeded';
+
 /** The caller gave rows of the wrong shape or kind (HTTP 400, not 500). */
 export class BadInputError extends Error {
   override readonly name = 'BadInputError';
   readonly reason = 'BadInput';
+  readonly code: BadInputCode | undefined;
+
+  constructor(message: string, options?: ErrorOptions & { readonly code?: BadInputCode | undefined }) {
+    super(message, options);
+    this.code = options?.code;
+  }
 }

@@ -1,6 +1,6 @@
 /** A conversation with a language model. A model without a chat template continues each prompt by itself. */
-import { CommandError, exitCodes, usageError } from '../errors.ts';
-import type { Server, Servers } from '../pod/inference.ts';
+import { usageError } from '../errors.ts';
+import { RejectedError, type Server, type Servers } from '../pod/inference.ts';
 import { type Completion, type CompletionRequest, streamCompletion } from './stream-completion.ts';
 
 /** The default of the route for completions is 16 tokens, which is less than a sentence. */
@@ -21,9 +21,6 @@ export interface Reply extends Completion {
 }
 
 type Listener = Omit<CompletionRequest, 'body'>;
-
-const isRejected = (error: unknown, why: RegExp): boolean =>
-  error instanceof CommandError && error.exitCode === exitCodes.misused && why.test(error.message);
 
 export class Conversation {
   readonly #servers: Servers;
@@ -50,8 +47,9 @@ export class Conversation {
         if (reply.failure === undefined) this.#history = [...turns, { role: 'assistant', content: reply.text }];
         return reply;
       } catch (error) {
-        if (history.length > 0 && isRejected(error, /context|memory/)) history = history.slice(2);
-        else if (!isRejected(error, /has no chat template/)) throw error;
+        const code = error instanceof RejectedError ? error.code : undefined;
+        if (history.length > 0 && code === 'context_length_exceeded') history = history.slice(2);
+        else if (code !== 'no_chat_template') throw error;
         else if (system !== undefined)
           throw usageError(
             `Model ${model} has no chat template, so it takes no system message.`,

@@ -18,6 +18,7 @@ const event = z.object({
   ),
   usage: z.object({ prompt_tokens: count, completion_tokens: count }).nullish(),
 });
+const coded = z.object({ error: z.object({ code: z.string() }) });
 
 export interface Completion {
   readonly text: string;
@@ -53,8 +54,10 @@ export async function streamCompletion(server: Server, request: CompletionReques
       isSlow: true,
       signal: AbortSignal.any([signal, stop.signal]),
     });
-    if (answer.status !== 200)
-      return { refusal: refusalOf(answer.status, await readBytes(answer.body, MAX_EVENT_LENGTH)) };
+    if (answer.status !== 200) {
+      const bytes = await readBytes(answer.body, MAX_EVENT_LENGTH);
+      return { refusal: refusalOf(answer.status, bytes), code: coded.safeParse(parseJson(bytes)).data?.error.code };
+    }
     for await (const data of dataOf(answer.body)) {
       silence.refresh();
       if (data === '[DONE]') return { value: all };

@@ -89,7 +89,13 @@ export async function readBytes(body: AsyncIterable<Uint8Array>, maxBytes: numbe
 }
 
 /** The answer of a validator, or the reason why there is none; then another validator can be tried. */
-export type Result<T> = { readonly value: T } | { readonly refusal: string };
+export type Result<T> = { readonly value: T } | Refused;
+
+export interface Refused {
+  readonly refusal: string;
+  /** The code of an error in OpenAI's format. */
+  readonly code?: string | undefined;
+}
 
 /** Requests JSON and checks it against a schema. Throws only when `signal` is aborted. */
 export async function fetchJson<S extends z.ZodType>(

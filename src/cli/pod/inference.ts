@@ -2,14 +2,14 @@
 import type { z } from 'zod';
 import type { Model } from '../../api/index.ts';
 import type { Connection } from '../cluster/connection.ts';
-import { type CommandError, failed, usageError, withSource } from '../errors.ts';
+import { CommandError, exitCodes, failed, usageError, withSource } from '../errors.ts';
 import type { ClusterFlags } from '../flags.ts';
 import { listFleets } from '../fleet/read.ts';
 import type { Io } from '../io.ts';
 import { API_KEY_ADVICE, apiKeyOf } from '../predict/api-key.ts';
 import { chooseModel, chooseValidators } from '../predict/choose.ts';
 import { LOAD_TIMEOUT_MS, modelPath, pretrainedMetadata } from '../predict/describe.ts';
-import { fetchJson, type Pod, type Result } from './exchange.ts';
+import { fetchJson, type Pod, type Refused, type Result } from './exchange.ts';
 
 /** How long a validator may send nothing. */
 export const INFERENCE_TIMEOUT_MS = 5 * 60_000;
@@ -83,7 +83,7 @@ export class Servers {
         { now: time.now, wait: time.wait, signal },
       );
       if ('value' in reply) return reply.value;
-      if (/^(400|401|413)\b/.test(reply.refusal)) throw rejected(model, reply.refusal);
+      if (/^(400|401|413)\b/.test(reply.refusal)) throw new RejectedError(model, reply);
       refusals.push(withSource(pod, reply.refusal));
     }
     throw failed(
@@ -112,8 +112,13 @@ interface ServersOptions {
   readonly connection: Connection;
 }
 
-const rejected = (model: string, refusal: string): CommandError =>
-  usageError(
-    `Model ${model} rejected the request: ${refusal.slice(4)}`,
-    refusal.startsWith('401') ? API_KEY_ADVICE : undefined,
-  );
+/** A validator has found the request wrong. */
+export class RejectedError extends CommandError {
+  readonly code: Refused['code'];
+
+  constructor(model: string, { refusal, code }: Refused) {
+    const fix = refusal.startsWith('401') ? API_KEY_ADVICE : undefined;
+    super(exitCodes.misused, `Model ${model} rejected the request: ${refusal.slice(4)}`, fix);
+    this.code = code;
+  }
+}

@@ -78,15 +78,21 @@ export interface WireError {
   readonly name: string;
   readonly reason: string;
   readonly message: string;
+  readonly code?: BadInputError['code'];
 }
 
 export function toWire(error: unknown): WireError {
   if (!(error instanceof Error)) return { name: 'Error', reason: '', message: String(error) };
   const reason = 'reason' in error ? String(error.reason) : '';
-  return { name: error.name, reason, message: error.message };
+  return {
+    name: error.name,
+    reason,
+    message: error.message,
+    ...(error instanceof BadInputError && { code: error.code }),
+  };
 }
 
-export function fromWire({ name, reason, message }: WireError): Error {
+export function fromWire({ name, reason, message, code }: WireError): Error {
   switch (name) {
     case 'DataError':
       return new DataError(reason as DataReason, message);
@@ -97,7 +103,7 @@ export function fromWire({ name, reason, message }: WireError): Error {
     case 'TrainingDivergedError':
       return new TrainingDivergedError(message);
     case 'BadInputError':
-      return new BadInputError(message);
+      return new BadInputError(message, { code });
     case 'BackendUnavailableError':
       return new BackendUnavailableError(message);
     case 'LearnerStoppedError':

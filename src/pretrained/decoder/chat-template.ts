@@ -46,7 +46,9 @@ export async function loadChatTemplate(
   const render = source === undefined ? undefined : await limitedTemplate(source);
   return (messages, addGenerationPrompt) => {
     if (render === undefined)
-      throw new BadInputError('This model has no chat template. Use plain text, or a model that is tuned for chat.');
+      throw new BadInputError('This model has no chat template. Use plain text, or a model that is tuned for chat.', {
+        code: 'no_chat_template',
+      });
     try {
       return render({ ...specialTokens, messages, add_generation_prompt: addGenerationPrompt });
     } catch (error) {

@@ -96,7 +96,11 @@ async function stream(
 
 /** Converts an error of a validator to the form of OpenAI's. */
 function errorOf({ status, body }: Answer): object {
-  const { error: message, param = null } = JSON.parse(body) as { readonly error?: unknown; readonly param?: unknown };
+  const {
+    error: message,
+    param = null,
+    code = ERROR_CODES[status] ?? null,
+  } = JSON.parse(body) as Readonly<Record<string, unknown>>;
   const type = status >= 500 ? 'server_error' : status === 429 ? 'rate_limit_error' : 'invalid_request_error';
-  return { error: { message, type, param, code: ERROR_CODES[status] ?? null } };
+  return { error: { message, type, param, code } };
 }

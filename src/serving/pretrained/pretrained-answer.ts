@@ -17,10 +17,14 @@ const FIRST_LOAD_MS = 45_000;
 /** Limits the numbers in one answer. */
 const MAX_OUTPUTS = 4 * 1024 * 1024;
 
-/** The answer to a wrong request. It names the parameter, if that is known. */
+/** The answer to a wrong request. It has the parameter and a code, if they are known. */
 export const refusalOf = (error: BadInputError): Answer => ({
   status: 400,
-  body: JSON.stringify({ error: error.message, param: error instanceof ParameterError ? error.param : undefined }),
+  body: JSON.stringify({
+    error: error.message,
+    param: error instanceof ParameterError ? error.param : undefined,
+    code: error.code,
+  }),
 });
 
 /** Answers any call but `status`. @throws BadInputError, BaseUnusableError, InferenceUnavailableError, LearnerStoppedError */

@@ -44,8 +44,8 @@ const server = createServer(async (request, response) => {
   answer(asked.at(-1)!, response);
 });
 
-const refuse = (response: ServerResponse, status: number, message: string) =>
-  response.writeHead(status).end(JSON.stringify({ error: { message } }));
+const refuse = (response: ServerResponse, status: number, message: string, code?: string) =>
+  response.writeHead(status).end(JSON.stringify({ error: { message, code } }));
 const embed = ({ body }: Asked, response: ServerResponse) =>
   response.end(JSON.stringify({ data: body.input.map(({ length }) => ({ embedding: [length, 0.5] })) }));
 const piece = (content: string) => `data: ${JSON.stringify({ choices: [{ delta: { content } }] })}\n\n`;
@@ -136,7 +136,7 @@ describe('murmur chat', () => {
     answer = ({ path }, response) =>
       path === '/v1/completions'
         ? response.end(`data: {"choices": [{"text": " upon"}]}\n\n${DONE}`)
-        : refuse(response, 400, 'This model has no chat template.');
+        : refuse(response, 400, 'Use plain text.', 'no_chat_template');
     expect((await cluster.murmur('chat', 'smol', 'Once')).out).toBe(' upon\n');
     expect(asked[1]?.body).toMatchObject({ prompt: 'Once', max_tokens: 16 });
     expect((await cluster.murmur('chat', 'smol', 'Once', '--system', 'x')).err).toContain('Leave out --system');
@@ -161,7 +161,7 @@ describe('murmur chat', () => {
     answer = ({ body: { messages } }, response) => {
       const last = messages.at(-1)?.content;
       if (last === 'two') return response.on('close', closed.resolve).write(piece('endless'));
-      if (messages.length > 3) return refuse(response, 400, 'The prompt does not fit into the context.');
+      if (messages.length > 3) return refuse(response, 400, 'It is too long.', 'context_length_exceeded');
       return response.end(piece(`${last}!`) + DONE);
     };
     keys.write('one\rtwo\r');

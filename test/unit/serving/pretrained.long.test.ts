@@ -200,6 +200,16 @@ describe('a language model', () => {
     const { client } = await standOf(llama).listen();
     const stream = client.completions.create({ ...greedy, max_tokens: 250, stream: true });
     await expect(stream).rejects.toThrow(/400 The prompt has 17 tokens .* context of the model has 256/);
+    await expect(stream).rejects.toMatchObject({ code: 'context_length_exceeded' });
+  });
+
+  it('has a code for a missing chat template, also in the answer of a neighbour', async () => {
+    const stand = standOf(tinyModel('gpt2', { task: 'generation' }));
+    stand.progress = 'It is not here.';
+    stand.neighbour = standOf(stand.model);
+    const { client } = await stand.listen();
+    const chat = client.chat.completions.create({ model: 'gpt2', messages: [{ role: 'user', content: 'Hi' }] });
+    await expect(chat).rejects.toMatchObject({ status: 400, code: 'no_chat_template' });
   });
 
   it('answers 429 beyond 32 open completions, and takes more once their clients have left', async () => {

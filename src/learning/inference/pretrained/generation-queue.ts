@@ -59,6 +59,7 @@ export class GenerationQueue {
         prompt.length + maxTokens > model.contextLength
           ? `${size}, but the context of the model has ${model.contextLength}. Shorten the prompt, or lower max_tokens.`
           : `${size}, but this validator has memory for ${fitting}. Shorten the prompt, lower max_tokens, or raise resources.limits.memory of the validators.`,
+        { code: 'context_length_exceeded' },
       );
     }
     const done = Promise.withResolvers<CompletionPiece>();
@@ -114,6 +115,7 @@ function tokensOf({ prompt }: CompletionRequest, model: DecoderModel): readonly 
   if (characters > MAX_CHARACTERS_PER_TOKEN * model.contextLength) {
     throw new BadInputError(
       `The prompt has ${characters} characters, but the context of the model has ${model.contextLength} tokens. Shorten the prompt.`,
+      { code: 'context_length_exceeded' },
     );
   }
   return 'text' in prompt

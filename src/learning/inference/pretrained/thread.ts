@@ -134,8 +134,8 @@ export class PretrainedThread {
   }
 }
 
-function errorOf({ name, reason, message }: WireError): Error {
-  if (name === 'BadInputError') return new BadInputError(message);
+function errorOf({ name, reason, message, code }: WireError): Error {
+  if (name === 'BadInputError') return new BadInputError(message, { code });
   if (name === 'OverloadedError') return new OverloadedError(message);
   return reason === '' ? new Error(message) : new BaseUnusableError(reason, message);
 }
