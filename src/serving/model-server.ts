@@ -5,8 +5,7 @@ import type { ProblemReport } from '../overlay/index.ts';
 import { answerWith } from './answer-with.ts';
 import { errorAnswer, labelOf, statusAnswer } from './answers.ts';
 import { PRETRAINED_ATTEMPT_MS } from './forwarding.ts';
-import { useOf } from './pretrained/pretrained-weights.ts';
-import { ServedModel, type ServedModelOptions, type Unavailable } from './served-model.ts';
+import { type Selection, ServedModel, type ServedModelOptions, type Unavailable, withoutBase } from './served-model.ts';
 import type { Answer, Call } from './types.ts';
 import { wrongRoute } from './verbs.ts';
 import { waitAtMost } from './wait-at-most.ts';
@@ -19,6 +18,16 @@ const RETRY_MS = 200;
 /** Limits for the requests that are being answered, including those that wait. */
 const MAX_REQUESTS = 2048;
 const MAX_BODY_BYTES = 32 * 1024 * 1024;
+
+/** They also hold on a validator that lacks the weights of the model. */
+interface Limits {
+  /** The status for too many requests. */
+  readonly busy: 429 | 503;
+  /** How long a neighbour may take. Default: that of the forwarder. */
+  readonly attemptMs?: number;
+}
+const limitsOf = (model: CharterModel): Limits =>
+  isPretrained(model) ? { busy: 429, attemptMs: PRETRAINED_ATTEMPT_MS } : { busy: 503 };
 
 const NEVER = new AbortController().signal;
 
@@ -38,8 +47,6 @@ export interface ModelServerOptions extends ServedModelOptions {
 export class ModelServer {
   readonly #options: ModelServerOptions;
   readonly #models = new Map<string, ServedModel>();
-  /** For pretrained models: the base and its use that the ServedModel was created for. */
-  readonly #uses = new WeakMap<ServedModel, string | undefined>();
   #requests = 0;
   #bodyBytes = 0;
 
@@ -55,7 +62,7 @@ export class ModelServer {
   /** For reports: the CID of the version that answers here, or `training`; undefined if nothing can. */
   serves(uid: string): string | undefined {
     const model = this.#options.models().find((one) => one.uid === uid);
-    const selection = model && this.#served(model).select(model);
+    const selection = model && this.#select(model, { verb: 'status' });
     if (selection?.kind === 'ready') return labelOf(selection.servable.version);
     return selection?.kind === 'unloaded' ? selection.version.cid : undefined;
   }
@@ -72,10 +79,7 @@ export class ModelServer {
     const answer = await this.#admitted(call, () => this.#answerSomewhere(model, call));
     return (
       answer ??
-      errorAnswer(
-        isPretrained(model) ? 429 : 503,
-        'This validator has too many requests. Try again later, or add validators.',
-      )
+      errorAnswer(limitsOf(model).busy, 'This validator has too many requests. Try again later, or add validators.')
     );
   }
 
@@ -84,12 +88,12 @@ export class ModelServer {
     const model = this.#options.models().find((one) => one.uid === uid);
     if (model === undefined || wrongRoute(model, call.verb) !== undefined) return undefined;
     // After this time the sender no longer waits.
-    const limit = isPretrained(model) ? deadline(this.#options.clock, [], PRETRAINED_ATTEMPT_MS) : undefined;
+    const limit = deadline(this.#options.clock, [], limitsOf(model).attemptMs);
     try {
-      const answer = await this.#admitted(call, () => this.#answerHere(model, { ...call, signal: limit?.signal }));
+      const answer = await this.#admitted(call, () => this.#answerHere(model, { ...call, signal: limit.signal }));
       return answer === undefined || 'kind' in answer || answer.status === 429 ? undefined : await collected(answer);
     } finally {
-      limit?.done();
+      limit.done();
     }
   }
 
@@ -101,7 +105,7 @@ export class ModelServer {
     for (const [uid, served] of this.#models) {
       const model = models.get(uid);
       if (model !== undefined) served.refresh(model);
-      else if (this.#models.delete(uid)) served.unload();
+      else this.#remove(uid);
     }
   }
 
@@ -141,7 +145,7 @@ export class ModelServer {
     const { clock, forward, training } = this.#options;
     // A validator that is training knows the newest age. One that is not may be far behind.
     if (here.status === 404 && training(model.uid)?.learner !== undefined) return undefined;
-    const attemptMs = isPretrained(model) && call.verb !== 'status' ? PRETRAINED_ATTEMPT_MS : undefined;
+    const attemptMs = call.verb === 'status' ? undefined : limitsOf(model).attemptMs;
     const limit = deadline(clock, [call.signal], attemptMs ?? ms);
     void here.loading?.then(() => limit.abort(new Error('the version is loaded here')));
     const answer = await forward(model, { ...call, cid: here.cid }, limit.signal, attemptMs).finally(limit.done);
@@ -156,31 +160,40 @@ export class ModelServer {
   }
 
   async #answerHere(model: CharterModel, call: Call): Promise<Answer | Unavailable> {
-    const served = this.#served(model);
-    if (call.verb !== 'status') served.markAsked();
-    let selection = served.select(model, call);
+    let selection = this.#select(model, call);
     let loading: Promise<void> | undefined;
     if (selection.kind === 'unloaded') {
       if (call.verb === 'status') return statusAnswer(selection.version.age, selection.version.cid);
       loading = selection.load();
       await waitAtMost(loading, LOAD_WAIT_MS, this.#options.clock);
-      selection = served.select(model, call);
+      selection = this.#select(model, call);
     }
     if (selection.kind === 'ready') return answerWith(selection.servable, model, call, this.#options);
     return selection.kind === 'unloaded' ? { ...selection.meanwhile, loading } : selection;
   }
 
-  #served(model: CharterModel): ServedModel {
-    const state = isPretrained(model) ? this.#options.pretrained.base(model.uid) : undefined;
-    const base = typeof state === 'string' ? undefined : state;
-    const use = base && JSON.stringify([useOf(model, base), model.spec.data === undefined]);
+  #select(model: CharterModel, call: Pick<Call, 'verb' | 'version' | 'cid'>): Selection {
+    const served = this.#served(model);
+    if (typeof served === 'string') return withoutBase(served, call.cid);
+    if (call.verb !== 'status') served.markAsked();
+    return served.select(model, call);
+  }
+
+  /** A text says why the base of the model is not here. */
+  #served(model: CharterModel): ServedModel | string {
+    const base = isPretrained(model) ? this.#options.pretrained.base(model.uid) : undefined;
     const known = this.#models.get(model.uid);
-    if (known !== undefined && this.#uses.get(known) === use) return known;
-    known?.unload();
+    if (typeof base !== 'string' && known?.fits(model, base) === true) return known;
+    this.#remove(model.uid);
+    if (typeof base === 'string') return base;
     const served = new ServedModel(model, this.#options, base);
-    this.#uses.set(served, use);
     this.#models.set(model.uid, served);
     return served;
+  }
+
+  #remove(uid: string): void {
+    this.#models.get(uid)?.unload();
+    this.#models.delete(uid);
   }
 }
 

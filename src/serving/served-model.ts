@@ -3,8 +3,8 @@ import type { Clock, Log } from '../base/index.ts';
 import type { BaseModel, ModelCache } from '../learning/index.ts';
 import type { CharterModel } from '../membership/index.ts';
 import type { ProblemReport } from '../overlay/index.ts';
-import { labelOf } from './answers.ts';
 import { LoadedVersions } from './loaded-versions.ts';
+import type { ModelWeights } from './model-weights.ts';
 import { PretrainedWeights } from './pretrained/pretrained-weights.ts';
 import type { PretrainedOptions } from './pretrained/types.ts';
 import { TrainingWeights } from './training-weights.ts';
@@ -41,6 +41,15 @@ export interface Unavailable {
   readonly fallback?: Servable | undefined;
 }
 
+/** The base of a pretrained model is missing, or cannot be loaded. */
+export const withoutBase = (message: string, cid?: string): Unavailable => ({
+  kind: 'unavailable',
+  status: 503,
+  message,
+  isTransient: false,
+  cid,
+});
+
 /** What answers a call. */
 export type Selection =
   | { readonly kind: 'ready'; readonly servable: Servable }
@@ -57,40 +66,44 @@ export type Selection =
 export class ServedModel {
   readonly #options: ServedModelOptions;
   readonly #versions: LoadedVersions;
-  readonly #training: TrainingWeights | PretrainedWeights;
-  readonly #pretrained: PretrainedWeights | undefined;
+  readonly #weights: ModelWeights;
   /** CID of the version that has last answered requests without a version. It answers until the next one is loaded. */
   #current: string | undefined;
   #askedAt = Number.NEGATIVE_INFINITY;
   /** When the learner was last seen loaded, or else when the model was first seen. */
   #learnerSeenAt: number;
 
-  /** @param base of a pretrained model, if it is on this validator */
+  /** @param base of a pretrained model */
   constructor(model: CharterModel, options: ServedModelOptions, base?: BaseModel) {
     const { name, uid } = model;
     const log = options.log.child({ model: name });
     this.#options = options;
     this.#learnerSeenAt = options.clock.monotonic();
-    this.#pretrained = base && new PretrainedWeights(model, base, options.pretrained.cache, options.clock, log);
-    const weights = this.#pretrained ?? new TrainingWeights(name, options.cache, log);
-    this.#training = weights;
+    this.#weights =
+      base === undefined
+        ? new TrainingWeights(name, options.cache, log)
+        : new PretrainedWeights(model, base, options.pretrained.cache, options.clock, log);
     this.#versions = new LoadedVersions({
       ...options,
       name,
-      load: (stored) => weights.load(stored),
-      presentDescription: () =>
-        weights instanceof TrainingWeights ? weights.servable(options.training(uid))?.description : undefined,
+      load: (stored) => this.#weights.load(stored),
+      presentDescription: () => this.#weights.description(options.training(uid)),
       log,
     });
   }
 
   /** Why its base cannot be loaded. */
   get problem(): ProblemReport | undefined {
-    return this.#pretrained?.check.problem;
+    return this.#weights.problem;
   }
 
   get isIdle(): boolean {
     return this.#options.clock.monotonic() - this.#askedAt > IDLE_MS;
+  }
+
+  /** False if it must be replaced, since the model has another base or uses it in another way. */
+  fits(model: CharterModel, base: BaseModel | undefined): boolean {
+    return this.#weights.fits(model, base);
   }
 
   /** Keeps the served weights loaded and up to date for a while. */
@@ -99,8 +112,9 @@ export class ServedModel {
   }
 
   select(model: CharterModel, { version, cid }: Pick<Call, 'version' | 'cid'> = {}): Selection {
-    const ofBase = model.spec.architecture.pretrained && this.#byBase(model, { version, cid });
-    if (ofBase !== undefined) return ofBase;
+    if (this.problem !== undefined) return withoutBase(this.problem.message, cid);
+    const servable = this.#weights.named?.(model, { version, cid });
+    if (servable !== undefined) return { kind: 'ready', servable };
     if (version === undefined && cid === undefined) return this.#byPolicy(model);
     const stored = this.#options.store.list(model.uid);
     if (cid !== undefined) {
@@ -121,8 +135,8 @@ export class ServedModel {
   refresh(model: CharterModel): void {
     const { store, training, clock } = this.#options;
     if (training(model.uid)?.learner !== undefined) this.#learnerSeenAt = clock.monotonic();
-    void this.#pretrained?.check.runIfDue();
-    if (this.isIdle || (model.spec.architecture.pretrained !== undefined && this.#pretrained === undefined)) {
+    this.#weights.check?.();
+    if (this.isIdle) {
       this.unload();
       return;
     }
@@ -131,31 +145,17 @@ export class ServedModel {
     const isNew = wanted !== undefined && wanted.cid !== this.#current;
     if (isNew && this.#versions.loading < MAX_LOADING) void this.#versions.load(wanted);
     const selection = this.#byPolicy(model);
-    const servable = selection.kind === 'ready' ? selection.servable : undefined;
-    if (servable !== undefined && 'training' in servable.version) void this.#training.refresh(training(model.uid));
-    else this.#training.unload();
-    if (servable !== undefined && labelOf(servable.version) !== this.#pretrained?.baseCid)
-      this.#pretrained?.unloadBase();
+    void this.#weights.refresh(
+      training(model.uid),
+      selection.kind === 'ready' ? selection.servable.version : undefined,
+    );
     this.#versions.drop((_cid, idleMs) => idleMs > IDLE_MS);
   }
 
   unload(): void {
     this.#current = undefined;
     this.#versions.drop(() => true);
-    this.#training.unload();
-    this.#pretrained?.unloadBase();
-  }
-
-  /** The selection for a pretrained model whose base is missing, or is itself asked for; else undefined. */
-  #byBase(model: CharterModel, { version, cid }: Pick<Call, 'version' | 'cid'>): Selection | undefined {
-    const policy = servingPolicyOf(model.spec);
-    const pinned = version === undefined && policy.kind === 'pinned' ? policy.cid : undefined;
-    const state = this.#options.pretrained.base(model.uid);
-    const message = typeof state === 'string' ? state : this.problem?.message;
-    if (message !== undefined) return { kind: 'unavailable', status: 503, message, isTransient: false, cid };
-    const servable = this.#pretrained?.base;
-    const isAsked = servable !== undefined && (version === '0' || (cid ?? pinned) === labelOf(servable.version));
-    return isAsked ? { kind: 'ready', servable } : undefined;
+    this.#weights.unload();
   }
 
   #byPolicy(model: CharterModel): Selection {
@@ -172,7 +172,7 @@ export class ServedModel {
     }
     const current = this.#current === undefined ? undefined : this.#versions.get(this.#current);
     if (current !== undefined) return { kind: 'ready', servable: current };
-    const fallback = this.#training.servable(this.#options.training(model.uid), model);
+    const fallback = this.#weights.servable(this.#options.training(model.uid), model);
     if (wanted !== undefined) return this.#notLoaded(model, wanted, { fallback });
     if (fallback === undefined || this.#options.store.list(model.uid).length === 0) return this.#inTraining(model);
     const message = `The manifest of the newest version of model "${model.name}" has not arrived yet. Try again later.`;
@@ -206,7 +206,7 @@ export class ServedModel {
 
   #inTraining(model: CharterModel): Selection {
     const training = this.#options.training(model.uid);
-    const servable = this.#training.servable(training, model);
+    const servable = this.#weights.servable(training, model);
     if (servable !== undefined) return { kind: 'ready', servable };
     const { problem, progress } = training ?? {};
     const message =

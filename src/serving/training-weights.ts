@@ -1,8 +1,16 @@
 import { errorMessage, type Log } from '../base/index.ts';
 import { BadInputError } from '../data/index.ts';
-import { describeModel, type ModelCache, type ModelDescription, type Predictor } from '../learning/index.ts';
+import {
+  type BaseModel,
+  describeModel,
+  type ModelCache,
+  type ModelDescription,
+  type Predictor,
+} from '../learning/index.ts';
+import type { CharterModel } from '../membership/index.ts';
 import type { LoadedVersion, StoredWeights } from './loaded-versions.ts';
-import type { LayersServable, Training } from './types.ts';
+import type { ModelWeights } from './model-weights.ts';
+import type { LayersServable, Training, VersionName } from './types.ts';
 
 /** Larger weights are not copied every second: that would cost too much time and memory. The training worker answers with them. */
 const MAX_COPIED_BYTES = 8 * 1024 * 1024;
@@ -10,7 +18,7 @@ const MAX_COPIED_BYTES = 8 * 1024 * 1024;
 type Learner = NonNullable<Training['learner']>;
 
 /** Answers with the weights in training. A recent copy in the inference worker answers if there is one, so that a training step does not block. */
-export class TrainingWeights {
+export class TrainingWeights implements ModelWeights {
   readonly #name: string;
   readonly #cache: Pick<ModelCache, 'load'>;
   readonly #log: Log;
@@ -25,7 +33,14 @@ export class TrainingWeights {
     this.#log = log;
   }
 
-  /** Undefined while the model is not loaded. */
+  fits(_model: CharterModel, base: BaseModel | undefined): boolean {
+    return base === undefined;
+  }
+
+  description(training: Training | undefined): ModelDescription | undefined {
+    return this.servable(training)?.description;
+  }
+
   servable(training: Training | undefined): LayersServable | undefined {
     const learner = training?.learner;
     if (training === undefined || learner?.input === undefined) return undefined;
@@ -57,10 +72,10 @@ export class TrainingWeights {
     };
   }
 
-  /** Replaces the copy. Never rejects. */
-  async refresh(training: Training | undefined): Promise<void> {
+  async refresh(training: Training | undefined, answering: VersionName | undefined): Promise<void> {
+    if (answering === undefined || 'cid' in answering) return this.unload();
     const learner = training?.learner;
-    const description = this.servable(training)?.description;
+    const description = this.description(training);
     if (learner === undefined || description === undefined || learner.maxMessageBytes > MAX_COPIED_BYTES) {
       return this.unload();
     }

@@ -1,29 +1,35 @@
 import { servingPolicyOf } from '../../api/index.ts';
-import { type Clock, errorMessage, type Log } from '../../base/index.ts';
+import { type Clock, deepEqual, errorMessage, type Log } from '../../base/index.ts';
 import { type BaseModel, type BaseUse, describeModel, type TrainedWeights } from '../../learning/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
+import type { ProblemReport } from '../../overlay/index.ts';
+import { labelOf } from '../answers.ts';
 import type { LoadedVersion, StoredWeights } from '../loaded-versions.ts';
-import type { Opened, PretrainedServable, Training, VersionName } from '../types.ts';
+import type { ModelWeights } from '../model-weights.ts';
+import type { Call, Opened, PretrainedServable, Training, VersionName } from '../types.ts';
 import { BaseCheck } from './base-check.ts';
 import type { PretrainedOptions } from './types.ts';
 
 type Learner = NonNullable<Training['learner']>;
 
 /** How the spec of a model uses its base. */
-export function useOf({ spec: { task, data, architecture } }: CharterModel, base: BaseModel): BaseUse {
+function useOf({ spec: { task, data, architecture } }: CharterModel, base: BaseModel): BaseUse {
   const { quantize, lora } = architecture.pretrained ?? {};
   const output = task === 'generation' ? 'text' : task === 'embedding' || data !== undefined ? 'embeddings' : 'logits';
   return { base, output, quantize, lora };
 }
 
+/** A classifier that is trained means nothing without its head. */
+const answersAlone = ({ spec }: CharterModel): boolean => spec.data === undefined || spec.task === 'generation';
+
 /** The weights of one model whose base is on this validator: the base alone, with a version, or with a copy of the weights in training. */
-export class PretrainedWeights {
-  readonly check: BaseCheck;
+export class PretrainedWeights implements ModelWeights {
+  readonly #check: BaseCheck;
   readonly #use: BaseUse;
   readonly #cache: PretrainedOptions['cache'];
   readonly #log: Log;
-  /** A classifier that is trained means nothing without its head. */
-  readonly #answersAlone: boolean;
+  /** The last one that was found to fit. */
+  #model: CharterModel;
   #alone: Opened | undefined;
   #copy: (Opened & { readonly learner: Learner }) | undefined;
   #copying: { readonly learner: Learner; readonly done: Promise<Opened> } | undefined;
@@ -32,33 +38,41 @@ export class PretrainedWeights {
     this.#use = useOf(model, base);
     this.#cache = cache;
     this.#log = log;
-    this.#answersAlone = model.spec.data === undefined || model.spec.task === 'generation';
-    this.check = new BaseCheck(() => cache.predictor(this.#use), clock, log);
+    this.#model = model;
+    this.#check = new BaseCheck(() => cache.predictor(this.#use), clock, log);
   }
 
-  get baseCid(): string {
-    return this.#use.base.cid;
+  get problem(): ProblemReport | undefined {
+    return this.#check.problem;
   }
 
-  /** The base alone, as version 0; undefined if it cannot answer for this model. */
-  get base(): PretrainedServable | undefined {
-    if (!this.#answersAlone) return undefined;
-    const version = { cid: this.#use.base.cid, age: 0, updates: 0 };
-    return this.#servable(version, () => {
-      this.#alone ??= { version, predictor: this.#cache.predictor({ ...this.#use, lora: undefined }) };
-      return this.#alone;
-    });
+  fits(model: CharterModel, base: BaseModel | undefined): boolean {
+    if (base === undefined || !deepEqual(base, this.#use.base)) return false;
+    // The object is the same until the charter changes.
+    if (model === this.#model) return true;
+    if (!deepEqual(useOf(model, base), this.#use) || answersAlone(model) !== answersAlone(this.#model)) return false;
+    this.#model = model;
+    return true;
+  }
+
+  named(model: CharterModel, { version, cid }: Pick<Call, 'version' | 'cid'>): PretrainedServable | undefined {
+    const policy = servingPolicyOf(model.spec);
+    const pinned = version === undefined && policy.kind === 'pinned' ? policy.cid : undefined;
+    return version === '0' || (cid ?? pinned) === this.#use.base.cid ? this.#base() : undefined;
   }
 
   /** What answers while no version does. For generation that is the base, unless the policy asks for the weights in training. */
   servable(training: Training | undefined, model: CharterModel): PretrainedServable | undefined {
     const learner = training?.learner;
-    const prefersBase = this.#answersAlone && servingPolicyOf(model.spec).kind !== 'latest';
-    if (prefersBase || training === undefined || learner?.input === undefined) return this.base;
+    const prefersBase = answersAlone(model) && servingPolicyOf(model.spec).kind !== 'latest';
+    if (prefersBase || training === undefined || learner?.input === undefined) return this.#base();
     return this.#servable({ training: true, age: training.age }, () =>
       this.#copy?.learner === learner ? this.#copy : this.#copyOf(training, learner),
     );
   }
+
+  /** Versions of pretrained models always have their own. */
+  description(): undefined {}
 
   /** @throws ModelError, or an Error if the version belongs to another base */
   load({ version, manifest, description, tensors }: StoredWeights): LoadedVersion {
@@ -70,8 +84,13 @@ export class PretrainedWeights {
     return { servable: this.#servable(version, () => opened), isLoaded: () => true, unload: opened.predictor.unload };
   }
 
-  /** Replaces the copy of the weights in training, if there is one and it is old. Never rejects. */
-  async refresh(training: Training | undefined): Promise<void> {
+  check(): void {
+    void this.#check.runIfDue();
+  }
+
+  async refresh(given: Training | undefined, answering: VersionName | undefined): Promise<void> {
+    if (answering !== undefined && labelOf(answering) !== this.#use.base.cid) this.#unloadBase();
+    const training = answering !== undefined && 'training' in answering ? given : undefined;
     if (training?.learner === undefined || training.learner !== this.#copy?.learner)
       return this.#dropCopyOfOthers(training);
     if (training.age === this.#copy.version.age) return;
@@ -80,12 +99,22 @@ export class PretrainedWeights {
     );
   }
 
-  /** Unloads the copy of the weights in training. */
   unload(): void {
     this.#dropCopyOfOthers(undefined);
+    this.#unloadBase();
   }
 
-  unloadBase(): void {
+  /** The base alone, as version 0; undefined if it cannot answer for this model. */
+  #base(): PretrainedServable | undefined {
+    if (!answersAlone(this.#model)) return undefined;
+    const version = { cid: this.#use.base.cid, age: 0, updates: 0 };
+    return this.#servable(version, () => {
+      this.#alone ??= { version, predictor: this.#cache.predictor({ ...this.#use, lora: undefined }) };
+      return this.#alone;
+    });
+  }
+
+  #unloadBase(): void {
     this.#alone?.predictor.unload();
     this.#alone = undefined;
   }
@@ -131,9 +160,9 @@ export class PretrainedWeights {
       version,
       open: async () => {
         const opened = await get();
-        return { ...opened, info: this.check.info ?? (await opened.predictor.load()) };
+        return { ...opened, info: this.#check.info ?? (await opened.predictor.load()) };
       },
-      onUnusable: () => this.check.doubt(),
+      onUnusable: () => this.#check.doubt(),
     };
   }
 }
