@@ -138,10 +138,10 @@ export function answerForwarded(
     maxConcurrentPerPeer: 2 * MAX_CALLS_PER_PEER,
     isFrequent: true,
   };
-  overlay.handle(PREDICT_PROTOCOL, options, async (request, from) => {
+  overlay.handle(PREDICT_PROTOCOL, options, async (request, from, signal) => {
     if (!isValidator(from)) throw new Refusal('not-allowed', 'only validators may forward requests');
     const { model, ...call } = decodeCall(request);
-    const given = await answer(model, call);
+    const given = await answer(model, { ...call, signal });
     const fits = given !== undefined && Buffer.byteLength(given.body) < MAX_MESSAGE_BYTES - 1024;
     // No refusal, which would count against the reputation of a validator that is only loading.
     return encodeChecked(fits ? { v: 1, answer: given } : { v: 1 }, replySchema, REPLY);

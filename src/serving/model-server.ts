@@ -6,7 +6,7 @@ import { answerWith } from './answer-with.ts';
 import { errorAnswer, labelOf, statusAnswer } from './answers.ts';
 import { PRETRAINED_ATTEMPT_MS } from './forwarding.ts';
 import { type Selection, ServedModel, type ServedModelOptions, type Unavailable, withoutBase } from './served-model.ts';
-import type { Answer, Call } from './types.ts';
+import type { Answer, Call, Servable } from './types.ts';
 import { wrongRoute } from './verbs.ts';
 import { waitAtMost } from './wait-at-most.ts';
 
@@ -88,7 +88,7 @@ export class ModelServer {
     const model = this.#options.models().find((one) => one.uid === uid);
     if (model === undefined || wrongRoute(model, call.verb) !== undefined) return undefined;
     // After this time the sender no longer waits.
-    const limit = deadline(this.#options.clock, [], limitsOf(model).attemptMs);
+    const limit = deadline(this.#options.clock, [call.signal], limitsOf(model).attemptMs);
     try {
       const answer = await this.#admitted(call, () => this.#answerHere(model, { ...call, signal: limit.signal }));
       return answer === undefined || 'kind' in answer || answer.status === 429 ? undefined : await collected(answer);
@@ -153,7 +153,9 @@ export class ModelServer {
   }
 
   async #giveUp(model: CharterModel, call: Call, { status, message, fallback }: Unavailable): Promise<Answer> {
-    const answer = fallback && (await answerWith(fallback, model, call, this.#options));
+    // It is selected again: the weights may have been replaced meanwhile, and nothing would unload the old ones once they are opened.
+    const servable = fallback && servableOf(this.#select(model, call));
+    const answer = servable && (await answerWith(servable, model, call, this.#options));
     if (answer !== undefined && !('kind' in answer)) return answer;
     if (call.verb !== 'status' || status === 404) return errorAnswer(status, message);
     return statusAnswer(this.#options.training(model.uid)?.age ?? 0, undefined, message);
@@ -195,6 +197,12 @@ export class ModelServer {
     this.#models.get(uid)?.unload();
     this.#models.delete(uid);
   }
+}
+
+/** What can answer without waiting. */
+function servableOf(selection: Selection): Servable | undefined {
+  if (selection.kind === 'ready') return selection.servable;
+  return (selection.kind === 'unloaded' ? selection.meanwhile : selection).fallback;
 }
 
 /** A stream crosses the overlay in one piece. Undefined if it fails. */

@@ -54,8 +54,7 @@ export function servePredictions(server: FastifyInstance, options: RoutesOptions
       const admitted = admit(request);
       if ('status' in admitted) return send(reply, admitted);
       const body = typeof request.body === 'string' ? request.body : '';
-      // Other models answer too quickly to be cancelled.
-      const signal = admitted.spec.architecture.pretrained && closeSignalOf(reply);
+      const signal = signalFor(admitted, reply);
       return send(reply, await answer(admitted, { verb: 'predict', version: targetOf(request).version, body, signal }));
     },
     onResponse: (request: Request, reply: FastifyReply, done: () => void): void => {
@@ -69,7 +68,7 @@ export function servePredictions(server: FastifyInstance, options: RoutesOptions
     const { name = '', version } = request.params;
     const model = find(name);
     if (model === undefined) return send(reply, errorAnswer(404, noSuchModel(name)));
-    const given = await answer(model, { verb, version, body: '' });
+    const given = await answer(model, { verb, version, body: '', signal: signalFor(model, reply) });
     if (verb !== 'status' || given.status !== 200 || model.spec.architecture.pretrained === undefined)
       return send(reply, given);
     return send(reply, { ...given, body: JSON.stringify({ ...JSON.parse(given.body), ...openAiModelOf(name) }) });
@@ -116,6 +115,10 @@ export function closeSignalOf({ raw }: FastifyReply): AbortSignal {
   else raw.once('close', () => closed.abort());
   return closed.signal;
 }
+
+/** Only for a pretrained model. Others answer too quickly to be cancelled. */
+const signalFor = ({ spec }: CharterModel, reply: FastifyReply): AbortSignal | undefined =>
+  spec.architecture.pretrained && closeSignalOf(reply);
 
 function targetOf({ params: { name, call = '' } }: Request): {
   readonly name: string;

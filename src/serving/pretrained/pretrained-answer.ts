@@ -36,7 +36,7 @@ export async function pretrainedAnswer(
 ): Promise<Answer> {
   const startedAt = clock.monotonic();
   try {
-    const opened = await waitAtMost(servable.open(), FIRST_LOAD_MS, clock);
+    const opened = await waitAtMost(servable.open(), FIRST_LOAD_MS, clock, call.signal);
     if (opened === undefined) throw new InferenceUnavailableError(`Model "${name}" is being loaded.`);
     const answering = { ...opened, name, call, usage, random, clock, startedAt };
     if (call.verb === 'embeddings') return await embeddingsAnswer(answering);

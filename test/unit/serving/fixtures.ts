@@ -1,11 +1,12 @@
 import { onTestFinished } from 'vitest';
 import { type Clock, silent, systemClock } from '../../../src/base/index.ts';
 import { type Manifest, manifestCid } from '../../../src/chunks/manifest.ts';
-import {
-  type ModelCache,
-  type ModelDescription,
-  type ModelInput,
-  PretrainedCache,
+import type {
+  BaseModel,
+  ModelCache,
+  ModelDescription,
+  ModelInput,
+  PretrainedPredictor,
 } from '../../../src/learning/index.ts';
 import type { CharterModel } from '../../../src/membership/index.ts';
 import {
@@ -48,6 +49,9 @@ export class Stand {
   fetch: (age: number) => Promise<void> = async () => undefined;
   format: 1 | 2 = 2;
   neighbour: (call: Call, signal: AbortSignal) => Promise<undefined> | Answer | undefined = () => undefined;
+  /** For a pretrained model. */
+  base: BaseModel | string = 'There is no base.';
+  predictor?: () => PretrainedPredictor;
   /** Ages of the loaded weights. */
   readonly loaded = new Set<number>();
   readonly server: ModelServer;
@@ -66,8 +70,8 @@ export class Stand {
       forward: async (_model, call, signal) => this.neighbour(call, signal),
       cache: { load: async (weights) => this.#load(weights) },
       pretrained: {
-        base: () => 'There is no base.',
-        cache: new PretrainedCache({ clock, log: silent }),
+        base: () => this.base,
+        cache: { predictor: () => this.predictor!() },
         usage: { tokens: () => undefined, firstToken: () => undefined },
         random: Math.random,
       },

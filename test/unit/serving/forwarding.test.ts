@@ -55,6 +55,16 @@ describe('forwarding', () => {
     expect(seen).toMatchObject(['uid', call]);
   });
 
+  it('cancels the call when the sender has left', async () => {
+    const left = new AbortController();
+    const handler = handlerOf((_uid, { signal }) => {
+      left.abort();
+      expect(signal?.aborted).toBe(true);
+      return undefined;
+    });
+    await handler(encode({ v: 1, model: 'uid', ...call }), 'validator', left.signal);
+  });
+
   it('asks those that serve the model, then those without a report, and no others', async () => {
     const handler = handlerOf(() => undefined);
     const { forward, asked } = setUp({

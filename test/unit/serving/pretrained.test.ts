@@ -1,0 +1,87 @@
+import { describe, expect, it } from 'vitest';
+import { ModelSpec } from '../../../src/api/index.ts';
+import { InferenceUnavailableError, type PretrainedPredictor } from '../../../src/learning/index.ts';
+import { ManualClock, settled } from '../chunks/manual-clock.ts';
+import { Stand } from './fixtures.ts';
+
+const call = { verb: 'completions', body: '{"model": "digits", "prompt": "Once"}' } as const;
+const base = { cid: 'base', folder: 'folder', cache: 'cache' };
+
+/** A language model with simulated predictors. `held` has those that are not unloaded. */
+function setUp(more: Partial<PretrainedPredictor> = {}) {
+  const stand = new Stand(new ManualClock());
+  const held = new Set<PretrainedPredictor>();
+  const setSpec = (pretrained: object = {}) => {
+    const architecture = { pretrained: { hub: 'a/b', ...pretrained } };
+    stand.model = { ...stand.model, spec: ModelSpec.parse({ network: 'default', task: 'generation', architecture }) };
+  };
+  setSpec();
+  stand.base = base;
+  stand.predictor = () => {
+    const predictor: PretrainedPredictor = {
+      load: async () => ({ modality: 'text', contextLength: 8 }),
+      encode: () => Promise.reject(new Error('it is a decoder')),
+      generate: async () => ({ text: ' upon', promptTokens: 1, completionTokens: 1, finishReason: 'stop' }),
+      unload: () => void held.delete(predictor),
+      ...more,
+    };
+    held.add(predictor);
+    return predictor;
+  };
+  return { stand, held, setSpec };
+}
+
+describe('a pretrained model', () => {
+  it('is loaded again only if its base or the use of it changes', async () => {
+    const { stand, held, setSpec } = setUp();
+    const isReplacedBy = async (change: () => void) => {
+      const [before] = held;
+      change();
+      await stand.ask(call);
+      expect(held.size).toBe(1);
+      return !held.has(before!);
+    };
+    await stand.ask(call);
+    expect(await isReplacedBy(() => setSpec())).toBe(false);
+    expect(await isReplacedBy(() => Object.assign(stand, { base: { ...base } }))).toBe(false);
+    expect(await isReplacedBy(() => setSpec({ quantize: 'int8' }))).toBe(true);
+    expect(await isReplacedBy(() => Object.assign(stand, { base: { ...base, cid: 'other' } }))).toBe(true);
+  });
+
+  it('stops generating for a neighbour that has left', async () => {
+    let given: AbortSignal | undefined;
+    const left = new AbortController();
+    const { stand } = setUp({
+      generate: async (_request, _onPiece, signal) => {
+        given = signal;
+        left.abort();
+        throw new InferenceUnavailableError('The request was cancelled.');
+      },
+    });
+    await stand.server.answerForwarded(stand.model.uid, { ...call, signal: left.signal });
+    expect(given?.aborted).toBe(true);
+  });
+
+  it('does not keep the request of a client that leaves while the base is being loaded', async () => {
+    const { stand } = setUp({ load: () => new Promise(() => undefined) });
+    const left = new AbortController();
+    const answer = stand.ask({ ...call, signal: left.signal });
+    await settled();
+    left.abort();
+    expect(await Promise.race([answer, settled()])).toMatchObject({ status: 503 });
+  });
+
+  it('frees a base that was replaced while a request waited for a neighbour', async () => {
+    const { stand, held } = setUp();
+    Object.assign(stand, { stored: [200], selected: 200, fetch: () => Promise.reject(new Error('it is lost')) });
+    stand.neighbour = () => {
+      stand.base = { ...base, cid: 'other' };
+      stand.server.refresh();
+      return undefined;
+    };
+    expect((await stand.ask(call)).status).toBe(200);
+    stand.server.close();
+    await settled();
+    expect(held.size).toBe(0);
+  });
+});
