@@ -126,9 +126,9 @@ export class ModelServer {
   }
 
   async #answerSomewhere(asked: CharterModel, call: Call): Promise<Answer> {
-    const { clock, models } = this.#options;
+    const { clock } = this.#options;
     const end = clock.monotonic() + RETRY_FOR_MS;
-    for (let model = asked; ; model = models().find(({ uid }) => uid === asked.uid) ?? model) {
+    for (let model = asked; ; model = this.#latest(model)) {
       const here = await this.#answerHere(model, call);
       if (!('kind' in here)) return here;
       if (call.signal?.aborted === true) return errorAnswer(here.status, here.message);
@@ -154,7 +154,7 @@ export class ModelServer {
 
   async #giveUp(model: CharterModel, call: Call, { status, message, fallback }: Unavailable): Promise<Answer> {
     // It is selected again: the weights may have been replaced meanwhile, and nothing would unload the old ones once they are opened.
-    const servable = fallback && servableOf(this.#select(model, call));
+    const servable = fallback && servableOf(this.#select(this.#latest(model), call));
     const answer = servable && (await answerWith(servable, model, call, this.#options));
     if (answer !== undefined && !('kind' in answer)) return answer;
     if (call.verb !== 'status' || status === 404) return errorAnswer(status, message);
@@ -168,10 +168,15 @@ export class ModelServer {
       if (call.verb === 'status') return statusAnswer(selection.version.age, selection.version.cid);
       loading = selection.load();
       await waitAtMost(loading, LOAD_WAIT_MS, this.#options.clock);
-      selection = this.#select(model, call);
+      selection = this.#select(this.#latest(model), call);
     }
     if (selection.kind === 'ready') return answerWith(selection.servable, model, call, this.#options);
     return selection.kind === 'unloaded' ? { ...selection.meanwhile, loading } : selection;
+  }
+
+  /** After a wait. A model of an earlier charter would replace the weights of the present one. */
+  #latest(model: CharterModel): CharterModel {
+    return this.#options.models().find(({ uid }) => uid === model.uid) ?? model;
   }
 
   #select(model: CharterModel, call: Pick<Call, 'verb' | 'version' | 'cid'>): Selection {

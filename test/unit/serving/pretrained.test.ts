@@ -13,7 +13,8 @@ function setUp(more: Partial<PretrainedPredictor> = {}) {
   const held = new Set<PretrainedPredictor>();
   const setSpec = (pretrained: object = {}) => {
     const architecture = { pretrained: { hub: 'a/b', ...pretrained } };
-    stand.model = { ...stand.model, spec: ModelSpec.parse({ network: 'default', task: 'generation', architecture }) };
+    const spec = { network: 'default', task: 'generation', architecture, serving: { version: 'best' } };
+    stand.model = { ...stand.model, spec: ModelSpec.parse(spec) };
   };
   setSpec();
   stand.base = base;
