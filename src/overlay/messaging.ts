@@ -114,7 +114,8 @@ export class Messaging {
 
   async request(peer: string, protocol: string, bytes: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
     const { connect, onInteraction } = this.#options;
-    const direct = this.#directRequests.get(protocol)?.transport(peer, bytes);
+    const direct =
+      options.isCancellable === true ? undefined : this.#directRequests.get(protocol)?.transport(peer, bytes);
     return sendRequest({
       peer,
       protocol,

@@ -96,6 +96,8 @@ export interface RequestOptions {
   readonly timeoutMs: number;
   readonly maxReplyBytes: number;
   readonly signal?: AbortSignal;
+  /** The peer works long for it, and should stop when it is aborted. It gets a stream, since a direct channel cannot tell the peer that. */
+  readonly isCancellable?: boolean;
 }
 
 /** The peer-to-peer layer of one network. */

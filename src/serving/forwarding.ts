@@ -105,7 +105,12 @@ export class Forwarder {
     this.#open.set(peer, open + 1);
     const limit = deadline(clock, [signal], attemptMs);
     try {
-      const options = { timeoutMs: PROTOCOL_TIMEOUT_MS, maxReplyBytes: MAX_MESSAGE_BYTES, signal: limit.signal };
+      const options = {
+        timeoutMs: PROTOCOL_TIMEOUT_MS,
+        maxReplyBytes: MAX_MESSAGE_BYTES,
+        signal: limit.signal,
+        isCancellable: attemptMs > ATTEMPT_MS,
+      };
       return decodeChecked(await overlay.request(peer, PREDICT_PROTOCOL, bytes, options), replySchema, REPLY).answer;
     } catch (error) {
       if (!(error instanceof RequestError || error instanceof MalformedError)) throw error;

@@ -25,8 +25,8 @@ function setUp(neighbours: Record<string, { report?: { serves?: string }; handle
   const asked: string[] = [];
   const forwarder = new Forwarder({
     overlay: {
-      request: (peer, _protocol, bytes, { signal }) => {
-        asked.push(peer);
+      request: (peer, _protocol, bytes, { signal, isCancellable }) => {
+        asked.push(isCancellable ? `${peer}, cancellable` : peer);
         return neighbours[peer]!.handler(bytes, 'validator', signal!);
       },
     },
@@ -39,8 +39,8 @@ function setUp(neighbours: Record<string, { report?: { serves?: string }; handle
   return {
     clock,
     asked,
-    forward: (more: Partial<Call> = {}) =>
-      forwarder.forward({ uid: 'uid' }, { ...call, ...more }, new AbortController().signal),
+    forward: (more: Partial<Call> = {}, attemptMs?: number) =>
+      forwarder.forward({ uid: 'uid' }, { ...call, ...more }, new AbortController().signal, attemptMs),
   };
 }
 
@@ -53,6 +53,12 @@ describe('forwarding', () => {
     const handler = handlerOf((...asked) => (seen.push(...asked) ? answerOf('training') : undefined));
     expect(await setUp({ one: { report, handler } }).forward()).toEqual(answerOf('training'));
     expect(seen).toMatchObject(['uid', call]);
+  });
+
+  it('sends a long call so that it can be cancelled', async () => {
+    const { forward, asked } = setUp({ good });
+    await forward({}, 55_000);
+    expect(asked).toEqual(['good, cancellable']);
   });
 
   it('cancels the call when the sender has left', async () => {

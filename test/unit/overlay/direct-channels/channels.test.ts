@@ -51,6 +51,29 @@ async function ends(size: number, more: Partial<ChannelOptions> = {}): Promise<r
 
 const bytes = (length: number, value = 1) => new Uint8Array(length).fill(value);
 
+it('a request that is cancellable stops its handler, although its protocol has a direct channel', async () => {
+  const giveUp = new AbortController();
+  let handling: AbortSignal | undefined;
+  const [a, b] = await fleet.flock(2, (overlay) =>
+    overlay.handle(
+      protocol,
+      { maxRequestBytes: 1, timeoutMs: 600_000, isFrequent: true },
+      async (body, _from, signal) => {
+        if (body.length === 0) return body;
+        handling = signal;
+        giveUp.abort();
+        return new Promise(() => undefined);
+      },
+    ),
+  );
+  const ask = (length: number, more = {}) =>
+    a!.overlay.request(b!.key.peerId, protocol, bytes(length), { timeoutMs: 600_000, maxReplyBytes: 1, ...more });
+  // The first one opens the channel.
+  for (let i = 0; i < 10; i++) await ask(0);
+  await expect(ask(1, { signal: giveUp.signal, isCancellable: true })).rejects.toThrow();
+  await eventually('the handler was told to stop', 2000, () => handling?.aborted === true);
+});
+
 describe('a channel', () => {
   it('carries frames of all sizes in order, in both directions over one socket', async () => {
     const [a, b] = (await ends(2)) as [End, End];
