@@ -1176,6 +1176,9 @@ spec:
                 - rule: "!((has(self.architecture) && has(self.architecture.pretrained)) && has(self.architecture.pretrained.lora)) || has(self.data)"
                   message: "architecture.pretrained.lora needs data to train the adapters on: set data, or remove lora."
                   fieldPath: .data
+                - rule: "!((has(self.architecture) && has(self.architecture.pretrained)) && has(self.architecture.pretrained.lora)) || !(has(self.learning) && has(self.learning.clip)) || self.learning.clip == 'auto'"
+                  message: "learning.clip cannot be used with architecture.pretrained.lora, which has its own checks of received adapters: remove it."
+                  fieldPath: .learning.clip
                 - rule: "!(has(self.task) && self.task == 'generation') || !has(self.data) || ((has(self.architecture) && has(self.architecture.pretrained)) && has(self.architecture.pretrained.lora))"
                   message: "task: generation is trained with adapters only: set architecture.pretrained.lora to {rank: 8}, or remove data."
                   fieldPath: .architecture

@@ -84,6 +84,12 @@ export const pretrainedRules: readonly Rule<PretrainedFields>[] = [
     holds: ({ data, architecture }) => architecture.pretrained?.lora === undefined || data !== undefined,
   },
   {
+    cel: `!${HAS_LORA} || !${has('learning.clip')} || self.learning.clip == 'auto'`,
+    says: 'learning.clip cannot be used with architecture.pretrained.lora, which has its own checks of received adapters: remove it.',
+    at: '.learning.clip',
+    holds: ({ learning, architecture }) => architecture.pretrained?.lora === undefined || learning.clip === 'auto',
+  },
+  {
     cel: `!${isTask('generation')} || !has(self.data) || ${HAS_LORA}`,
     says: 'task: generation is trained with adapters only: set architecture.pretrained.lora to {rank: 8}, or remove data.',
     at: '.architecture',

@@ -1,10 +1,11 @@
 import { randomInt } from 'node:crypto';
-import { DataError, fileNameOf, readRawExamples, splitRows } from '../../data/index.ts';
-import { type EncoderModel, openCheckpoint, openEncoder } from '../../pretrained/index.ts';
+import { fileNameOf, readRawExamples, splitRows } from '../../data/index.ts';
+import { openCheckpoint, openEncoder } from '../../pretrained/index.ts';
 import { embedExamples } from '../head/embed-examples.ts';
 import { Embedder } from '../head/embedder.ts';
 import { headSettings } from '../head/head-settings.ts';
 import type { Backend } from '../runtime/tensorflow/backend.ts';
+import { checkModality } from './check-modality.ts';
 import { fitTask } from './fit-task.ts';
 import { heldOutRows } from './held-out-rows.ts';
 import { prepareLayers } from './prepare-layers.ts';
@@ -47,14 +48,4 @@ export async function prepareHead(
     shared.close();
     own?.close();
   }
-}
-
-function checkModality({ modality }: EncoderModel, text: readonly string[] | undefined): void {
-  if ((modality === 'text') === (text !== undefined)) return;
-  throw new DataError(
-    'DataShapeMismatch',
-    modality === 'text'
-      ? 'The model of architecture.pretrained reads texts. Set data.text to the columns with text, or use a model for images.'
-      : 'The model of architecture.pretrained reads images. Remove data.text, or use a model for texts.',
-  );
 }

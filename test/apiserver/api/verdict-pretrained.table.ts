@@ -72,6 +72,10 @@ export const PRETRAINED_CASES: readonly Case[] = [
     ([field, value]) => generation({ [field]: value }, {}, `data.${field} cannot be used with task: generation`),
   ),
   generation({}, { classWeights: { balanced: true } }, 'learning.classWeights cannot be used with task: generation'),
+  ...['ball', 'none'].map((clip) =>
+    generation({}, { clip }, 'learning.clip cannot be used with architecture.pretrained.lora'),
+  ),
+  model('with a head and clipping', { data: TEXTS, learning: { clip: 'ball' } }),
   generation({ partition: 'byLabel' }, {}, 'data.partition byLabel cannot be used'),
   generation({}, { target: { value: '0.9' } }, 'does not fit task: generation'),
 

@@ -14,12 +14,10 @@ import {
   type Tables,
 } from '../../../data/index.ts';
 import type { DecoderModel, EncoderModel } from '../../../pretrained/index.ts';
+import { checkModality } from '../check-modality.ts';
 import type { EngineOptions } from '../prepared.ts';
 import { maxTokensOf, PIECE_TOKENS, tokenize } from './sequences.ts';
 import { writeTokens } from './token-rows.ts';
-
-/** Fields of `data` that describe labels or features. */
-const UNUSED_FIELDS = ['label', 'labels', 'classes', 'shape', 'categories', 'scale'] as const;
 
 /** A table of tokens or pixels. */
 interface InputTable {
@@ -43,15 +41,6 @@ export async function decoderTables(
   context: ReadContext,
 ): Promise<LoraTables> {
   const { data } = options.model.spec;
-  const unused = UNUSED_FIELDS.find((field) => data[field] !== undefined);
-  if (unused !== undefined)
-    throw new DataError('DataMalformed', `data.${unused} cannot be used with task: generation. Remove it.`);
-  if (data.partition === 'byLabel') {
-    throw new DataError(
-      'DataMalformed',
-      'data.partition byLabel cannot be used with task: generation, which has no labels. Use iid or own.',
-    );
-  }
   const read = (file: DataFile | undefined, name: string): Promise<InputTable> => {
     if (file === undefined) throw noOwnData();
     return sequenceTable(model, readConversations(file, name, data, context), name, context);
@@ -108,14 +97,7 @@ export async function encoderTables(
   context: ReadContext,
 ): Promise<LoraTables> {
   const { data, task } = options.model.spec;
-  if ((data.text !== undefined) !== (model.modality === 'text')) {
-    throw new DataError(
-      'DataMalformed',
-      model.modality === 'text'
-        ? 'The pretrained model reads texts. Name the columns that have them in data.text.'
-        : 'The pretrained model reads images, not texts. Remove data.text, or use another model.',
-    );
-  }
+  checkModality(model, data.text);
   const { shared, own } = await readRawExamples(options, context);
   const read = async (examples: RawExamples, file: string): Promise<InputTable> => {
     const { rows, labels, classes, schema, notes } = examples;

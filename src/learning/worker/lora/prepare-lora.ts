@@ -6,7 +6,7 @@ import {
   servingPolicyOf,
 } from '../../../api/index.ts';
 import { seeded, seedOf } from '../../../base/index.ts';
-import { ModelError, splitRows } from '../../../data/index.ts';
+import { splitRows } from '../../../data/index.ts';
 import {
   type AdapterNetwork,
   type Checkpoint,
@@ -40,15 +40,8 @@ interface Kind<Example> {
 
 /** Tokenizes the data, and loads the base with a new adapter. @throws DataError, ModelError, PretrainedError */
 export async function prepareLora(options: EngineOptions, lora: Lora, context: PretrainedContext): Promise<Prepared> {
-  const { spec } = options.model;
-  if (spec.data.users !== undefined)
-    throw new ModelError('data.users cannot be used with architecture.pretrained.lora. Remove it.');
-  if (spec.learning.clip !== 'auto')
-    throw new ModelError('learning.clip cannot be used with architecture.pretrained.lora. Remove it.');
   const checkpoint = await openCheckpoint(context.base.folder);
-  if (spec.task !== 'generation') return prepareEncoder(checkpoint, options, lora, context);
-  if (spec.learning.classWeights !== undefined)
-    throw new ModelError('learning.classWeights cannot be used with task: generation. Remove it.');
+  if (options.model.spec.task !== 'generation') return prepareEncoder(checkpoint, options, lora, context);
   const model = await openDecoder(checkpoint);
   return assemble(options, context, {
     tables: await decoderTables(model, options, context),

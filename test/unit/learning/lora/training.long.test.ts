@@ -88,13 +88,8 @@ describe('LoRA of a language model', () => {
     expect(shared.evaluate().loss).toBeLessThan(engine.evaluate().loss);
   });
 
-  it.each([
-    [{ data: { partition: 'byLabel' } }, /data.partition byLabel cannot be used/],
-    [{ data: { partition: 'own' } }, /no data of its own/],
-    [{ learning: { clip: 'none' } }, /learning.clip cannot be used/],
-    [{ data: { label: 'text' } }, /data.label cannot be used/],
-  ])('refuses %j by name', async (changes, message) => {
-    await expect(start('gpt2', changes)).rejects.toThrow(message);
+  it('refuses partition: own on a validator without data', async () => {
+    await expect(start('gpt2', { data: { partition: 'own' } })).rejects.toThrow(/no data of its own/);
   });
 
   it('names the row that the chat template refuses', async () => {
