@@ -46,7 +46,9 @@ export async function runFleet(
   const model = { uid: `${table.name}-${seed}`, name: table.name, spec, probeSeed: seed };
   const engines: Engine[] = [];
   for (let index = 0; index < VALIDATORS; index++)
-    engines.push(await Engine.create(backend, { model, partition: { index, of: VALIDATORS }, data: table.bytes }));
+    engines.push(
+      await Engine.create(async () => backend, { model, partition: { index, of: VALIDATORS }, data: table.bytes }),
+    );
   const random = seeded(seed);
   const engineAt = (at: number): Engine => engines[Math.floor(at) % VALIDATORS] as Engine;
   const first = engineAt(0);

@@ -468,7 +468,7 @@ spec:
                   type: string
                   maxLength: 128
                 backend:
-                  description: "Backend that it trains with: tensorflow-gpu, tensorflow, wasm or cpu."
+                  description: "Backend that it trains with: tensorflow-gpu, tensorflow, wasm, cpu, or onnxruntime for LoRA. With several Models, that of the first."
                   type: string
                   maxLength: 64
                 volumeSize:

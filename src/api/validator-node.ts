@@ -264,7 +264,9 @@ const nodeStatus = z.object({
     .string()
     .max(64)
     .optional()
-    .describe('Backend that it trains with: tensorflow-gpu, tensorflow, wasm or cpu.'),
+    .describe(
+      'Backend that it trains with: tensorflow-gpu, tensorflow, wasm, cpu, or onnxruntime for LoRA. With several Models, that of the first.',
+    ),
   volumeSize: z.string().max(32).optional().describe('Last requested size of its volume.'),
   peers: count.optional().describe('Number of validators that it is connected to.'),
   updates: count.optional().describe('Age of its model: the number of training updates in it.'),

@@ -53,6 +53,7 @@ export type {
   Snapshot,
   StartModel,
   TargetScaling,
+  TrainingBackend,
   ValidatedSnapshot,
 } from './types.ts';
 export { type CheckpointOptions, CheckpointStore } from './worker/checkpoint.ts';

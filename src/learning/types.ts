@@ -112,6 +112,9 @@ export type LearnerLog = (
 /** 'tensorflow-gpu' | 'tensorflow' | 'wasm' | 'cpu', in order of preference. */
 export type BackendName = 'tensorflow-gpu' | 'tensorflow' | 'wasm' | 'cpu';
 
+/** What trains a model: a backend of TensorFlow.js, or onnxruntime for LoRA. */
+export type TrainingBackend = BackendName | 'onnxruntime';
+
 export interface ModelInit {
   /** The Model's uid. It seeds the first weights, so that all validators start with the same ones, and messages carry it. */
   readonly uid: string;
@@ -181,7 +184,7 @@ export interface LearnerInit {
  */
 export interface Learner {
   /** The backend in use; 'cpu' before `ready` has resolved. */
-  readonly backend: BackendName;
+  readonly backend: TrainingBackend;
   /** Size of the largest message that `merge` can accept: nothing longer needs to be read. 0 before `ready` has resolved. */
   readonly maxMessageBytes: number;
   /** The input of `predict`; undefined before `ready` has resolved. */

@@ -52,6 +52,7 @@ export type { EngineOptions };
  * Every method is synchronous. The training worker runs it; see Learner for what the methods do.
  */
 export class Engine {
+  readonly backend: Prepared['backend'];
   readonly #model: ModelInit;
   readonly #compiled: Compiled;
   readonly #evaluator: Evaluator;
@@ -73,6 +74,7 @@ export class Engine {
     const { shared, own, scale } = tables;
     const { spec, uid, probeSeed } = options.model;
     const { oversight = fullOversight(compiled, spec) } = prepared;
+    this.backend = prepared.backend;
     this.#input = input;
     this.#tables = tables;
     this.#model = options.model;
@@ -132,9 +134,9 @@ export class Engine {
     if (options.resume !== undefined) this.load(options.resume);
   }
 
-  /** @throws DataError, ModelError, PretrainedError */
-  static async create(backend: Backend, given: EngineOptions): Promise<Engine> {
-    const prepared = await prepare(backend, given);
+  /** @throws BackendUnavailableError, DataError, ModelError, PretrainedError */
+  static async create(loadBackend: () => Promise<Backend>, given: EngineOptions): Promise<Engine> {
+    const prepared = await prepare(loadBackend, given);
     try {
       return new Engine(prepared);
     } catch (error) {

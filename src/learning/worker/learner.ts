@@ -6,7 +6,7 @@ import { StallTimer } from '../../data/index.ts';
 import { startComputeThread } from '../../graph/index.ts';
 import { LearnerStoppedError } from '../errors.ts';
 import type { EmbeddingKeeper } from '../head/embedding-keeper.ts';
-import type { BackendName, Learner, LearnerInit, LearnerLog, ModelInput } from '../types.ts';
+import type { Learner, LearnerInit, LearnerLog, ModelInput, TrainingBackend } from '../types.ts';
 import {
   type Arguments,
   fromWire,
@@ -85,7 +85,7 @@ class WorkerClient implements Omit<Learner, Operation> {
   readonly #onProgress: LearnerInit['onProgress'];
   /** What is being read, for messages. */
   #reading: DataProgress | undefined;
-  #backend: BackendName = 'cpu';
+  #backend: TrainingBackend = 'cpu';
   #maxMessageBytes = 0;
   #input: ModelInput | undefined;
   #isReady = false;
@@ -119,7 +119,7 @@ class WorkerClient implements Omit<Learner, Operation> {
     });
   }
 
-  get backend(): BackendName {
+  get backend(): TrainingBackend {
     return this.#backend;
   }
 

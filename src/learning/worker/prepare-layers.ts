@@ -24,7 +24,7 @@ export async function prepareLayers(backend: Backend, given: EngineOptions, tabl
     const model = await buildModel(backend, spec.architecture, record, task, seedOf(uid));
     compiled = new CompiledModel(backend, model, spec, shared.columns, task);
     if (start !== undefined) compiled.write(start.flat(compiled.layout));
-    return { options: init, tables, split, compiled };
+    return { options: init, tables, split, compiled, backend: backend.name };
   } catch (error) {
     compiled?.dispose();
     closeTables(tables);

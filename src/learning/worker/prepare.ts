@@ -9,18 +9,20 @@ import type { EngineOptions, Prepared } from './prepared.ts';
 
 /**
  * Reads the data and builds the model: layers, a head on frozen embeddings, or a LoRA adapter.
- * @throws DataError, ModelError, PretrainedError
+ * @param loadBackend loads TensorFlow.js. It is called at most once, and not for an adapter that onnxruntime trains
+ * @throws BackendUnavailableError, DataError, ModelError, PretrainedError
  */
-export async function prepare(backend: Backend, given: EngineOptions): Promise<Prepared> {
+export async function prepare(loadBackend: () => Promise<Backend>, given: EngineOptions): Promise<Prepared> {
   const { limits = DEFAULT_DATA_LIMITS, scratch = tmpdir(), onProgress, base, log = () => {} } = given;
   const reading = { limits, scratch, onProgress };
   const { model } = given;
   const { pretrained } = model.spec.architecture;
-  if (pretrained === undefined) return prepareLayers(backend, given, await prepareData(given, reading));
+  if (pretrained === undefined) return prepareLayers(await loadBackend(), given, await prepareData(given, reading));
 
   if (base === undefined) throw new ModelError('The model of architecture.pretrained was not loaded. Restart the pod.');
-  const executor = await chooseExecutor(given.wantedBackend, async () => backend, log);
+  let backend: Backend | undefined;
+  const executor = await chooseExecutor(given.wantedBackend, async () => (backend = await loadBackend()), log);
   const context = { ...reading, base, load: loadOptionsOf(executor, base, pretrained.quantize) };
-  if (pretrained.lora !== undefined) return prepareLora(given, pretrained.lora, context);
-  return prepareHead(backend, given, context);
+  if (pretrained.lora === undefined) return prepareHead(backend ?? (await loadBackend()), given, context);
+  return { ...(await prepareLora(given, pretrained.lora, context)), backend: backend?.name ?? 'onnxruntime' };
 }

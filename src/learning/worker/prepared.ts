@@ -8,7 +8,7 @@ import {
 } from '../../data/index.ts';
 import type { LoadModelOptions } from '../../pretrained/index.ts';
 import type { Compiled } from '../runtime/compiled-model.ts';
-import type { BackendName, BaseModel, LearnerInit, LearnerLog, ModelInput } from '../types.ts';
+import type { BackendName, BaseModel, LearnerInit, LearnerLog, ModelInput, TrainingBackend } from '../types.ts';
 import type { Oversight } from './oversight.ts';
 
 /** See LearnerInit. */
@@ -50,6 +50,7 @@ export interface Prepared {
   readonly tables: Tables;
   readonly split: ReturnType<typeof splitRows>;
   readonly compiled: Compiled;
+  readonly backend: TrainingBackend;
   /** Default: what the tables describe. */
   readonly input?: ModelInput;
   /** Default: fullOversight. */

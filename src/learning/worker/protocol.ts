@@ -4,7 +4,7 @@ import type { DataProgress } from '../../data/index.ts';
 import { BadInputError, DataError, type DataReason, ModelError } from '../../data/index.ts';
 import { PretrainedError } from '../../pretrained/index.ts';
 import { BackendUnavailableError, LearnerStoppedError, TrainingDivergedError } from '../errors.ts';
-import type { BackendName, Evaluation, Learner, LearnerInit, LearnerLog, ModelInput, Snapshot } from '../types.ts';
+import type { Evaluation, Learner, LearnerInit, LearnerLog, ModelInput, Snapshot, TrainingBackend } from '../types.ts';
 
 /** The methods of Learner that the worker runs. Each calls the method of Engine with the same name. */
 export const OPERATIONS = [
@@ -51,7 +51,7 @@ export type Request = {
 export type Report =
   | {
       readonly kind: 'ready';
-      readonly backend: BackendName;
+      readonly backend: TrainingBackend;
       readonly maxMessageBytes: number;
       readonly input: ModelInput;
     }

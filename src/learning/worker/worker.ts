@@ -61,8 +61,7 @@ function progressReporter(): OnDataProgress {
 
 try {
   const init = workerData as WorkerOptions;
-  const backend = await loadBackend(init.backend, log);
-  const engine = await Engine.create(backend, {
+  const engine = await Engine.create(() => loadBackend(init.backend, log), {
     ...init,
     wantedBackend: init.backend,
     embeddings: init.keeperPort && remoteKeeper(init.keeperPort),
@@ -91,7 +90,7 @@ try {
       answers.flatMap((given) => (given.kind === 'done' ? memoryOf(given.result) : [])),
     );
   });
-  report({ kind: 'ready', backend: backend.name, maxMessageBytes: engine.maxMessageBytes, input: engine.input });
+  report({ kind: 'ready', backend: engine.backend, maxMessageBytes: engine.maxMessageBytes, input: engine.input });
 } catch (error) {
   report({ kind: 'unready', error: toWire(error) });
   port.close();

@@ -112,7 +112,7 @@ export interface Report {
   readonly sent?: { readonly run: number; readonly number: number };
   readonly charterSeq: number;
   readonly peers: number;
-  /** Tensor backend, such as `wasm` or `tensorflow`. */
+  /** What trains its first model, such as `wasm`, `tensorflow` or `onnxruntime`. All releases accept any name. */
   readonly backend: string;
   /** Bytes that chunks use, and bytes that are still free for them. */
   readonly disk: { readonly usedBytes: number; readonly freeBytes: number };

@@ -4,12 +4,12 @@ import { backoffMs } from '../../base/index.ts';
 import { DataError, type DataProgress, ModelError, type OnDataProgress, type PartitionSlot } from '../../data/index.ts';
 import { isVolumeFull } from '../../disk/index.ts';
 import {
-  type BackendName,
   BackendUnavailableError,
   type CheckpointStore,
   type Learner,
   LearnerStoppedError,
   type Snapshot,
+  type TrainingBackend,
   TrainingDivergedError,
 } from '../../learning/index.ts';
 import type { TrainingModel } from '../../membership/index.ts';
@@ -67,7 +67,7 @@ export interface ModelProgress {
   readonly metrics?: Metrics | undefined;
   readonly divergence?: number | undefined;
   readonly problem?: ProblemReport | undefined;
-  readonly backend?: BackendName | undefined;
+  readonly backend?: TrainingBackend | undefined;
   /** How far the data are read, until the model can be trained. */
   readonly data?: DataProgress | undefined;
 }

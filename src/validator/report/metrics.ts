@@ -35,7 +35,7 @@ export function createValidatorMetrics(release?: string) {
     certification: new CertificationTime(certificationSeconds),
     backend: gauge(registry, {
       name: 'murmuration_backend_info',
-      help: 'Always 1. The label backend is the one that trains the model here: tensorflow-gpu, tensorflow, wasm or cpu.',
+      help: 'Always 1. The label backend is the one that trains the model here: tensorflow-gpu, tensorflow, wasm, cpu or onnxruntime.',
       labels: ['model', 'backend'],
     }),
     predictionSeconds: new Histogram({

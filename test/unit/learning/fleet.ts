@@ -61,7 +61,7 @@ export interface EngineOptions {
 }
 
 export async function engine(options: EngineOptions = {}): Promise<Engine> {
-  return Engine.create(await wasm(), {
+  return Engine.create(wasm, {
     model: { uid: options.uid ?? 'uid-1', name: 'digits', spec: options.spec ?? digitsSpec(), probeSeed: 7 },
     partition: options.partition ?? { index: 0, of: 4 },
     data: options.data ?? DIGITS,

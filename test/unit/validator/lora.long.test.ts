@@ -23,6 +23,7 @@ test('validators exchange the adapter of a language model, and certify a version
     const isDone = seen?.best !== undefined && seen.metrics !== undefined && typeof seen.divergence === 'number';
     return isDone ? seen : undefined;
   });
+  expect(status.backend).toBe('onnxruntime');
   expect(status.certified.age % 100).toBe(0);
   expect(status.metrics.perplexity).toBeCloseTo(Math.exp(status.metrics.loss));
 });

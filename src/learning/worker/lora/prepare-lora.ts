@@ -29,6 +29,8 @@ import { loraOversight } from './lora-oversight.ts';
 import { decoderTables, encoderTables, type LoraTables } from './lora-tables.ts';
 import { readTokens } from './token-rows.ts';
 
+type PreparedLora = Omit<Prepared, 'backend'>;
+
 /** What differs between encoders and decoders. */
 interface Kind<Example> {
   readonly tables: LoraTables;
@@ -39,7 +41,11 @@ interface Kind<Example> {
 }
 
 /** Tokenizes the data, and loads the base with a new adapter. @throws DataError, ModelError, PretrainedError */
-export async function prepareLora(options: EngineOptions, lora: Lora, context: PretrainedContext): Promise<Prepared> {
+export async function prepareLora(
+  options: EngineOptions,
+  lora: Lora,
+  context: PretrainedContext,
+): Promise<PreparedLora> {
   const checkpoint = await openCheckpoint(context.base.folder);
   if (options.model.spec.task !== 'generation') return prepareEncoder(checkpoint, options, lora, context);
   const model = await openDecoder(checkpoint);
@@ -57,7 +63,7 @@ async function prepareEncoder(
   options: EngineOptions,
   lora: Lora,
   context: PretrainedContext,
-): Promise<Prepared> {
+): Promise<PreparedLora> {
   const { spec } = options.model;
   const model = await openEncoder(checkpoint);
   const tables = await encoderTables(model, options, context);
@@ -83,7 +89,7 @@ async function assemble<Example>(
   options: EngineOptions,
   { load }: PretrainedContext,
   kind: Kind<Example>,
-): Promise<Prepared> {
+): Promise<PreparedLora> {
   const { tables } = kind;
   const { rows, columns, classes, schema, notes = [] } = tables.shared;
   const { spec, uid } = options.model;

@@ -20,7 +20,7 @@ const specOf = (data: object = { text: ['text'] }, more: object = {}) =>
   });
 
 async function head(spec = specOf(), options: Partial<EngineOptions> = {}, family: 'bert' | 'vit' = 'bert') {
-  const engine = await Engine.create(await wasm(), {
+  const engine = await Engine.create(wasm, {
     model: { uid: 'uid-1', name: 'tickets', spec, probeSeed: 7 },
     partition: { index: 0, of: 1 },
     data: ticketsCsv(60),
@@ -28,6 +28,7 @@ async function head(spec = specOf(), options: Partial<EngineOptions> = {}, famil
     ...options,
   });
   onTestFinished(() => engine.dispose());
+  expect(engine.backend).toBe('wasm');
   return engine;
 }
 

@@ -37,8 +37,9 @@ export async function loraEngine(
   cache: string,
   changes: Changes,
   options: Partial<EngineOptions> = {},
+  backend = wasm,
 ): Promise<Engine> {
-  return Engine.create(await wasm(), {
+  return Engine.create(backend, {
     model: { uid: 'uid', name: 'helper', probeSeed: 1, spec: loraSpec(changes) },
     partition: { index: 0, of: 1 },
     data: jsonLines(TEXTS),

@@ -15,7 +15,7 @@ import {
   readSafetensorsHeader,
 } from '../../../../src/pretrained/index.ts';
 import { scratchFolder } from '../../graph/executors.ts';
-import { digitsSpec } from '../fleet.ts';
+import { digitsSpec, wasm } from '../fleet.ts';
 import { jsonLines, loraEngine, loraSpec, modelFolder, TEXTS } from './engines.ts';
 
 const cache = scratchFolder();
@@ -86,6 +86,16 @@ describe('LoRA of a language model', () => {
     train(engine, 10);
     train(shared, 10);
     expect(shared.evaluate().loss).toBeLessThan(engine.evaluate().loss);
+  });
+
+  it.each([
+    [undefined, 'onnxruntime', 0],
+    ['wasm', 'wasm', 1],
+  ] as const)('with MURMURATION_BACKEND %s, names and loads only %s', async (wantedBackend, name, loads) => {
+    const load = vi.fn(wasm);
+    const engine = await loraEngine('gpt2', cache, {}, { wantedBackend }, load);
+    onTestFinished(() => engine.dispose());
+    expect([engine.backend, load.mock.calls.length]).toEqual([name, loads]);
   });
 
   it('refuses partition: own on a validator without data', async () => {
