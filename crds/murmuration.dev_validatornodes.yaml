@@ -536,6 +536,10 @@ spec:
                         description: Accuracy on the held-out rows, from 0 to 1.
                         type: string
                         maxLength: 32
+                      loading:
+                        description: 'Progress with the data before training starts: loading, reading, embedding or preparing, such as "embedding train.csv, 40 %".'
+                        type: string
+                        maxLength: 128
                     required:
                       - name
                       - age

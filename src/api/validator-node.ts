@@ -286,6 +286,13 @@ const nodeStatus = z.object({
         age: count.describe('Number of training updates in its model.'),
         loss: measured.optional().describe('Loss on the held-out rows.'),
         accuracy: measured.optional().describe('Accuracy on the held-out rows, from 0 to 1.'),
+        loading: z
+          .string()
+          .max(128)
+          .optional()
+          .describe(
+            'Progress with the data before training starts: loading, reading, embedding or preparing, such as "embedding train.csv, 40 %".',
+          ),
       }),
     )
     .max(64)

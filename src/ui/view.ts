@@ -136,7 +136,7 @@ function modelOf(
     task: spec.task ?? 'classification',
     pretrained: pretrainedOf(model),
     isServingOnly: spec.data === undefined || undefined,
-    loading: spec.data === undefined || (status?.updates ?? 0) > 0 ? undefined : loadingIn(nodes),
+    loading: (status?.updates ?? 0) > 0 ? undefined : loadingOf(model, nodes),
     mainMetric: mainMetricOf(spec),
     metrics: trainingMetricsOf(model),
     plateau:
@@ -179,10 +179,10 @@ function pretrainedOf({ spec, status }: Model): ShownModel['pretrained'] {
     : defined({ source, commit, license, base: base?.cid, download: download?.summary });
 }
 
-const loadingIn = (nodes: readonly ValidatorNode[]): string | undefined =>
+const loadingOf = ({ metadata }: Model, nodes: readonly ValidatorNode[]): string | undefined =>
   nodes
-    .map((node) => /: the validator is (.+)\.$/.exec(findCondition(node, NODE_CONDITIONS.Learning)?.message ?? '')?.[1])
-    .find((loading) => loading !== undefined);
+    .flatMap(({ status }) => status?.models ?? [])
+    .find(({ name, loading }) => name === metadata.name && loading !== undefined)?.loading;
 
 function shardOf({ spec, status }: ModelShard): ShownShard {
   return {

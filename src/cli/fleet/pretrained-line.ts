@@ -1,11 +1,5 @@
 /** Summarises the pretrained model of a Model. Pure. */
-import {
-  findCondition,
-  type Model,
-  NODE_CONDITIONS,
-  type PretrainedStatus,
-  type ValidatorNode,
-} from '../../api/index.ts';
+import type { Model, PretrainedStatus } from '../../api/index.ts';
 
 export interface PretrainedLine {
   /** The repository, or the claim with the path in it. */
@@ -33,9 +27,3 @@ export function pretrainedLine({ spec, status }: Model): PretrainedLine | undefi
     ...(download && { download }),
   };
 }
-
-/** What a validator is doing with the data of a model, such as `embedding train.csv, 40 %`. */
-export const loadingOf = (node: ValidatorNode): string | undefined =>
-  /: the validator is ((?:loading|reading|embedding|preparing) .{1,120})\.$/.exec(
-    findCondition(node, NODE_CONDITIONS.Learning)?.message ?? '',
-  )?.[1];

@@ -23,7 +23,7 @@ import {
 } from '../../api/index.ts';
 import { compareNames } from '../text.ts';
 import type { Listed } from './listed.ts';
-import { loadingOf, type PretrainedLine, pretrainedLine } from './pretrained-line.ts';
+import { type PretrainedLine, pretrainedLine } from './pretrained-line.ts';
 import { type Problem, problemsOf } from './problems.ts';
 
 /** One ValidatorFleet. */
@@ -257,7 +257,7 @@ function validatorLine(node: ValidatorNode): ValidatorLine {
     network: node.spec.network,
     ready: isReady(node),
     readyText: ready === undefined ? 'no: not seen yet' : readyText(ready),
-    ...optionalField('loading', loadingOf(node)),
+    ...optionalField('loading', status?.models?.find(({ loading }) => loading !== undefined)?.loading),
     ...optionalField('podName', status?.podName),
     ...optionalField('nodeName', status?.nodeName),
     ...optionalField('peerId', status?.peerId),

@@ -199,7 +199,7 @@ export class NetworkReports {
 const withoutNumbers = ({ backend, peers, models, held, problems }: Report): unknown => [
   backend,
   peers > 0,
-  models.map(({ uid, age, certified, problem }) => [uid, age > 0, certified, problem]),
+  models.map(({ uid, age, certified, problem, loading }) => [uid, age > 0, certified, problem, loading]),
   held,
   problems,
 ];

@@ -113,6 +113,7 @@ const importantFields = (status: ValidatorNodeStatus): unknown => [
   status.volumeSize,
   status.stake,
   status.chunks?.assigned,
+  status.models?.flatMap(({ name, loading }) => (loading === undefined ? [] : [name, loading])) ?? [],
   status.evidence?.id,
 ];
 

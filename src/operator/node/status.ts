@@ -108,7 +108,8 @@ function releaseOf(image: string | undefined): string | undefined {
 
 function previousMeasurements(before: ValidatorNodeStatus | undefined): Partial<ValidatorNodeStatus> {
   if (before === undefined) return {};
-  const { backend, peers, updates, models, reputation } = before;
+  const { backend, peers, updates, reputation } = before;
+  const models = before.models?.map(({ loading: _, ...measured }) => measured);
   const kept = { backend, peers, updates, models, reputation };
   return Object.fromEntries(Object.entries(kept).filter(([, value]) => value !== undefined));
 }
@@ -124,12 +125,14 @@ function reportedMeasurements(
       const name = names.get(model.uid);
       if (name === undefined) return [];
       const [loss, accuracy] = [formatMeasurement(model.loss), formatMeasurement(model.accuracy)];
+      const loading = isFresh(received, now) && model.problem === undefined ? model.loading : undefined;
       return [
         {
           name,
           age: model.age,
           ...(loss === undefined ? {} : { loss }),
           ...(accuracy === undefined ? {} : { accuracy }),
+          ...(loading === undefined ? {} : { loading }),
         },
       ];
     })

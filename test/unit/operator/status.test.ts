@@ -451,6 +451,16 @@ describe('the status of a ValidatorNode', () => {
     const condition = judgeNode({ received: loading }).status.conditions?.find(({ type }) => type === 'Learning');
     expect(condition?.message).toBe('Training has not started yet: the validator is reading train.csv, 40 %.');
   });
+
+  it('has the progress of the data of a model in a field, also while another model is trained', () => {
+    const loading = 'embedding train.csv, 40 %';
+    const models = said(0.9)!.report.models.map((one) => ({ ...one, loading }));
+    const received = { ...fresh, trainedAt: new Map([['other', NOW]]), report: { ...fresh.report, models } };
+    const { status } = judgeNode({ received });
+    expect(status.models).toMatchObject([{ name: 'digits', loading }]);
+    for (const silent of [undefined, { ...received, at: NOW - 60 * SECOND }])
+      expect(judgeNode({ received: silent }, status).status.models?.[0]).not.toHaveProperty('loading');
+  });
 });
 
 describe('the status of a ModelShard', () => {

@@ -35,6 +35,15 @@ describe('the view of a namespace', () => {
     expect(networks[0]?.models[0]?.shards).toHaveLength(1);
   });
 
+  it('shows the progress of data only for the Model that they belong to', () => {
+    const loading = 'embedding a.csv, 40 %';
+    const shownFor = (name: string) => {
+      const nodes = [readyNode('flock-0', { models: [{ name, age: 0, loading }] })];
+      return view({ nodes, models: [model({})] }).networks[0]?.models[0]?.loading;
+    };
+    expect([shownFor('digits'), shownFor('other')]).toEqual([loading, undefined]);
+  });
+
   it('leaves out what was not measured, instead of showing zero', () => {
     const [validator] = view({ nodes: [node('flock-0')] }).networks[0]?.validators ?? [];
     expect(validator).toStrictEqual({ name: 'flock-0', health: 'waiting', models: [] });

@@ -45,19 +45,7 @@ const listed = (...models: Model[]): Listed => ({ models, fleets: [], nodes: [re
 const textOf = (of: Listed) => fleetText(fleetState(of, now), 200).join('\n');
 const embedding = (percent: number): Listed => ({
   ...listed(pretrained({ pretrained: stored }, HEAD)),
-  nodes: [
-    readyNode('flock-0', {
-      conditions: [
-        condition(
-          'Learning',
-          'False',
-          'Pending',
-          9,
-          `Training has not started yet: the validator is embedding a.csv, ${percent} %.`,
-        ),
-      ],
-    }),
-  ],
+  nodes: [readyNode('flock-0', { models: [{ name: 'minilm', age: 0, loading: `embedding a.csv, ${percent} %` }] })],
 });
 
 /** Follows a cluster that shows what `at` returns for each second. */
