@@ -14,13 +14,14 @@ export interface FileFetcher {
 /**
  * Fetches files as servers store them, through the proxy that `HTTP_PROXY`, `HTTPS_PROXY` and `NO_PROXY` name (also in lower
  * case). User name and password of an address are sent as basic authentication.
- * @throws Error if a proxy's address cannot be used
  */
 export function fileFetcher(env: Environment = {}): FileFetcher {
-  const agent = agentFor(env);
-  const dispatcher = agent.compose(interceptors.redirect({ maxRedirections: MAX_REDIRECTS }));
+  let agent: EnvHttpProxyAgent | undefined;
   return {
     async fetch(address, { signal }) {
+      // Only now, so that a proxy that cannot be used does not stop models that download nothing.
+      agent ??= agentFor(env);
+      const dispatcher = agent.compose(interceptors.redirect({ maxRedirections: MAX_REDIRECTS }));
       const url = new URL(address);
       const { username, password } = url;
       url.username = '';
@@ -44,17 +45,20 @@ export function fileFetcher(env: Environment = {}): FileFetcher {
         size: Number.isSafeInteger(size) ? size : undefined,
       };
     },
-    close: () => agent.destroy(),
+    close: async () => agent?.destroy(),
   };
 }
 
 /** Connects through the proxy that the environment names. @throws Error if a proxy's address cannot be used */
 export function agentFor(env: Environment): EnvHttpProxyAgent {
   const of = (name: string): string => env[name.toLowerCase()] ?? env[name] ?? '';
+  // As for curl and kubectl, `host:port` is an HTTP proxy.
+  const urlOf = (address: string): string =>
+    address === '' || address.includes('://') ? address : `http://${address}`;
   try {
     return new EnvHttpProxyAgent({
-      httpProxy: of('HTTP_PROXY'),
-      httpsProxy: of('HTTPS_PROXY'),
+      httpProxy: urlOf(of('HTTP_PROXY')),
+      httpsProxy: urlOf(of('HTTPS_PROXY')),
       noProxy: of('NO_PROXY'),
     });
   } catch {

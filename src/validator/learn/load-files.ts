@@ -1,19 +1,11 @@
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { errorMessage } from '../../base/index.ts';
-import {
-  DataError,
-  dataFingerprint,
-  loadData,
-  loadLocalData,
-  type OnDataProgress,
-  type SourceContext,
-} from '../../data/index.ts';
+import { dataFingerprint, loadData, loadLocalData, type OnDataProgress, type SourceContext } from '../../data/index.ts';
 import { loadStart } from '../../learning/index.ts';
 import type { TrainingModel } from '../../membership/index.ts';
 import type { ValidatorOptions } from '../start/options.ts';
 import { DataWatch } from './data-watch.ts';
-import { type Environment, type FileFetcher, fileFetcher } from './fetch-file.ts';
+import { fileFetcher } from './fetch-file.ts';
 import type { LoadedData } from './start-learner.ts';
 
 export interface LoadFilesOptions extends Pick<ValidatorOptions, 'mounts' | 'ownData' | 'dataDir' | 'scratch' | 'env'> {
@@ -30,7 +22,7 @@ export async function loadFiles(
   options: LoadFilesOptions,
   signal: AbortSignal,
 ): Promise<LoadedData> {
-  const fetcher = openFetcher(options.env);
+  const fetcher = fileFetcher(options.env);
   try {
     return await load(model, options, { fetch: fetcher.fetch, signal });
   } finally {
@@ -65,15 +57,6 @@ function mountsOf({ spec }: TrainingModel, { mounts }: LoadFilesOptions): NonNul
     ...(configMap === undefined ? {} : { configMap: path.join(mounts, 'configmap', configMap.name) }),
     ...(claim === undefined ? {} : { claim: path.join(mounts, 'claim', claim.claimName) }),
   };
-}
-
-function openFetcher(env: Environment | undefined): FileFetcher {
-  try {
-    return fileFetcher(env);
-  } catch (error) {
-    const why = errorMessage(error);
-    throw new DataError('DataUnreachable', `Data cannot be downloaded: ${why}. Fix it in podTemplate.`);
-  }
 }
 
 async function load(

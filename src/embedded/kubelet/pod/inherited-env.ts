@@ -1,4 +1,6 @@
-/** Environment variables of this process that are passed to pods: only those that any process needs on this machine. */
+type Environment = Readonly<Record<string, string | undefined>>;
+
+/** Only the variables that any process needs on this machine. */
 const INHERITED: ReadonlySet<string> = new Set([
   'PATH',
   'LANG',
@@ -14,7 +16,23 @@ const INHERITED: ReadonlySet<string> = new Set([
   'SSL_CERT_DIR',
 ]);
 
-export const inheritedEnv = (env: Readonly<Record<string, string | undefined>>): Readonly<Record<string, string>> =>
-  Object.fromEntries(
-    Object.entries(env).filter((entry): entry is [string, string] => INHERITED.has(entry[0]) && entry[1] !== undefined),
-  );
+/** A proxy cannot reach this machine or the services of its cluster. */
+const LOCAL_HOSTS = ['localhost', '127.0.0.1', '::1', '.svc', '.cluster.local'];
+
+/** The environment variables of this process that are passed to pods. */
+export function inheritedEnv(env: Environment): Readonly<Record<string, string>> {
+  const plain = Object.entries(env).filter(([name]) => INHERITED.has(name));
+  const all = [...plain, ...Object.entries(proxiesOf(env))];
+  return Object.fromEntries(all.filter((entry): entry is [string, string] => entry[1] !== undefined));
+}
+
+/**
+ * The proxies that validators download through. The names are in upper case, which has the lower priority, so that a pod spec overrides
+ * them in either spelling. NODE_USE_ENV_PROXY is not passed on: it would apply the proxy to other requests too.
+ */
+function proxiesOf(env: Environment): Environment {
+  const of = (name: string): string | undefined => env[name.toLowerCase()] || env[name] || undefined;
+  const proxies = { HTTP_PROXY: of('HTTP_PROXY'), HTTPS_PROXY: of('HTTPS_PROXY') };
+  if ((proxies.HTTP_PROXY ?? proxies.HTTPS_PROXY) === undefined) return {};
+  return { ...proxies, NO_PROXY: [of('NO_PROXY') ?? [], LOCAL_HOSTS].flat().join(',') };
+}

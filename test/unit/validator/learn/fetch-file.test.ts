@@ -1,10 +1,13 @@
 import { createHash } from 'node:crypto';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { text } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { expect, it, onTestFinished } from 'vitest';
 import type { DataFile } from '../../../../src/data/index.ts';
+import { inheritedEnv } from '../../../../src/embedded/kubelet/pod/inherited-env.ts';
 import { type LoadFilesOptions, loadFiles } from '../../../../src/validator/learn/load-files.ts';
+import { hubFetcher } from '../../../../src/validator/pretrained/sources.ts';
 import { digits } from '../flock.ts';
 
 const csv = Buffer.from('a,label\n1,0\n2,1\n');
@@ -92,4 +95,27 @@ it('names a proxy that cannot be used, without its password', async () => {
   const loading = load(url, sha256(csv), { env: { HTTP_PROXY: 'http://ann:hunter2@:x' } });
   await expect(loading).rejects.toThrow('HTTP_PROXY or HTTPS_PROXY is not the address of a proxy');
   await expect(loading).rejects.not.toThrow('hunter2');
+});
+
+it('needs no usable proxy for data that are not downloaded', async () => {
+  const options = { mounts: '/nowhere', env: { HTTPS_PROXY: 'ftp://127.0.0.1' } };
+  const { data, release } = await loadFiles(digits(), options, new AbortController().signal);
+  await release?.();
+  expect(data).toBeDefined();
+});
+
+it('reaches a hub through the proxy of the machine in the embedded cluster, and the machine itself directly', async () => {
+  const proxy = await serve((_, response) => response.end('proxy'));
+  const local = await serve((_, response) => response.end('direct'));
+  // The same server, under an address that is not known as local.
+  const hub = local.replace('127.0.0.1', '[::ffff:7f00:1]');
+  const answer = async (url: string, env: Record<string, string>): Promise<string> => {
+    await using fetcher = hubFetcher(env);
+    return text((await fetcher.fetch(new URL(url), { headers: {}, signal: new AbortController().signal })).body);
+  };
+  const env = inheritedEnv({ http_proxy: new URL(proxy).host, no_proxy: 'example.org' });
+  expect([await answer(hub, env), await answer(local, env)]).toEqual(['proxy', 'direct']);
+  expect(env.NO_PROXY?.split(',')).toEqual(expect.arrayContaining(['example.org', '.svc', '.cluster.local']));
+  const ofPod = await serve((_, response) => response.end('proxy of the pod'));
+  expect(await answer(hub, { ...env, HTTP_PROXY: ofPod })).toBe('proxy of the pod');
 });
