@@ -74,14 +74,20 @@ const shardStatus = z.object({
   ...statusBase,
   ready,
   versionCid: z.string().max(128).optional().describe('CID of the version that the shard belongs to.'),
-  chunks: count.optional().describe('Number of chunks in the shard.'),
-  firstChunk: count
+  chunks: count.optional().describe('Number of chunks in the shard: of the version, and of its pretrained model.'),
+  base: z
+    .object({
+      cid: z.string().max(128).describe('CID of the version with the files of the pretrained model.'),
+      firstChunk: count.describe('Index of the first chunk. Shards are cut between layers.'),
+      chunks: count.describe('Number of chunks.'),
+      bytes: count.describe('Size in bytes.'),
+    })
     .optional()
-    .describe('Index of its first chunk, if the version is a pretrained model. These are cut between layers.'),
+    .describe('The part of the shard that belongs to a pretrained model. It is included in chunks and bytes.'),
   retainedChunks: count
     .optional()
     .describe(
-      'Number of chunks of the best version, the pinned version and the pretrained model that holders keep in addition. Absent if there are none.',
+      'Number of chunks of the best and the pinned version that holders keep in addition. Absent if there are none.',
     ),
   bytes: count.optional().describe('Size of one copy, in bytes.'),
   holders: z

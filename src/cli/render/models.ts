@@ -13,6 +13,13 @@ const labelsText = ({ labels }: FoundModel): string =>
 /** The newest certified version. A pretrained model that has none is listed with its base. */
 const stored = ({ version, base }: FoundModel) => version ?? base;
 
+/** What is stored for a model: that version and its base. Undefined while the size of the version is not known. */
+function sizeOf({ version, base }: FoundModel, unit: 'bytes' | 'chunks'): number | undefined {
+  if (version === undefined) return base?.[unit];
+  const own = version[unit];
+  return own === undefined ? undefined : own + (base?.[unit] ?? 0);
+}
+
 type Columns = readonly Column<FoundModel>[];
 
 const columns = (metrics: Columns): Columns => [
@@ -22,7 +29,7 @@ const columns = (metrics: Columns): Columns => [
   ...metrics,
   { head: 'UPDATES', cell: (model) => count(model.updates) },
   { head: 'VERSION', cell: (model) => stored(model)?.short ?? '-' },
-  { head: 'SIZE', cell: (model) => bytes(stored(model)?.bytes) },
+  { head: 'SIZE', cell: (model) => bytes(sizeOf(model, 'bytes')) },
   { head: 'HOLDERS', cell: ({ holders }) => count(holders.validators) },
 ];
 
@@ -34,8 +41,8 @@ const wideColumns = (metrics: Columns): Columns => [
   { head: 'LABELS', cell: labelsText },
   ...metrics,
   { head: 'UPDATES', cell: (model) => count(model.updates) },
-  { head: 'SIZE', cell: (model) => bytes(stored(model)?.bytes) },
-  { head: 'CHUNKS', cell: (model) => count(stored(model)?.chunks) },
+  { head: 'SIZE', cell: (model) => bytes(sizeOf(model, 'bytes')) },
+  { head: 'CHUNKS', cell: (model) => count(sizeOf(model, 'chunks')) },
   { head: 'COPIES', cell: ({ holders }) => count(holders.everyChunk) },
   { head: 'HOLDERS', cell: ({ holders }) => holders.names.join(',') || '-' },
   { head: 'CERTIFIED', cell: ({ version }) => (version === undefined ? '-' : `at ${count(version.updates)} updates`) },

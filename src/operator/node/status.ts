@@ -6,8 +6,6 @@ import {
   readyText,
   type ValidatorNodeStatus,
 } from '../../api/index.ts';
-import { shardRange } from '../../chunks/index.ts';
-import type { ModelShard } from '../kinds.ts';
 import { EARLY_STOPPED } from '../model/improving.ts';
 import { isFresh, type ReceivedReport, STUCK_MS } from '../network/received-report.ts';
 import {
@@ -20,7 +18,7 @@ import {
 } from '../reconcile/conditions.ts';
 import { formatMeasurement } from '../reconcile/numbers.ts';
 import { knownReason, unchangedCondition } from '../reconcile/reported-conditions.ts';
-import { heldOf } from '../shard/held-chunks.ts';
+import { countChunks } from './assigned-chunks.ts';
 import { backendCondition } from './backend-state.ts';
 import { isReservedFor } from './children/reservation.ts';
 import { connectedCondition, isReporterGone } from './connection-state.ts';
@@ -67,7 +65,7 @@ export function nodeStatus(
     trustedCondition(evidence, node.metadata.name, node.spec.stake.keySecretRef !== undefined),
   ];
   const conditions = updateConditions(before?.conditions, desiredConditions, node.metadata.generation, now);
-  const chunks = chunksOf(world);
+  const chunks = received === undefined ? before?.chunks : countChunks(world.holding, received.report);
   const report = received?.report;
   const release = releaseOf(validatorImage(pod));
   return {
@@ -152,29 +150,6 @@ function reportedMeasurements(
           },
         }),
   };
-}
-
-/** How many chunks of the shard's current version the validator reports. */
-function heldChunks(shard: ModelShard, received: ReceivedReport | undefined): number {
-  const { versionCid, firstChunk, chunks = 0 } = shard.status ?? {};
-  if (versionCid === undefined || chunks === 0) return 0;
-  const map = received === undefined ? undefined : heldOf(received.report, versionCid);
-  if (map === undefined) return 0;
-  if (firstChunk !== undefined) return map.count(firstChunk, firstChunk + chunks);
-  const [from, to] = shardRange(map.chunks, shard.spec.index, shard.spec.of);
-  return map.count(from, to);
-}
-
-function chunksOf({ node, holding, received }: NodeWorld): ValidatorNodeStatus['chunks'] {
-  if (received === undefined) return node.status?.chunks;
-  const assigned = holding.reduce((sum, shard) => sum + (shard.status?.chunks ?? 0), 0);
-  const parts = holding.map((shard) => ({ shard, held: heldChunks(shard, received) }));
-  const held = parts.reduce((sum, part) => sum + part.held, 0);
-  const bytes = parts.reduce((sum, { shard, held: count }) => {
-    const { chunks = 0, bytes: whole = 0 } = shard.status ?? {};
-    return sum + (chunks === 0 ? 0 : Math.round((whole * count) / chunks));
-  }, 0);
-  return { held, assigned, bytes, summary: `${held}/${assigned}` };
 }
 
 /** Every condition of a ValidatorNode, Ready first. */
@@ -276,7 +251,7 @@ function waitingForData({ received, now }: NodeWorld): DesiredCondition | undefi
 function shardsHeldCondition(world: NodeWorld): DesiredCondition {
   const { received, now, holding } = world;
   if (!isFresh(received, now)) return withoutReports(world, 'ShardsHeld', 'The validator is not reporting.');
-  const missing = holding.filter((shard) => heldChunks(shard, received) < (shard.status?.chunks ?? 0));
+  const missing = holding.filter((shard) => countChunks([shard], received.report).held < (shard.status?.chunks ?? 0));
   if (missing.length === 0)
     return trueCondition('ShardsHeld', REASONS.Reconciled, 'The validator holds every chunk assigned to it.');
   const before = findCondition(world.node, NODE_CONDITIONS.ShardsHeld);

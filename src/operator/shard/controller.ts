@@ -36,8 +36,9 @@ const MAX_CONCURRENT_WRITES = 16;
 export function shardController(deps: Dependencies): Controller<ConfigMap> {
   const writer = new StatusWriter<ModelShard, ModelShardStatus>(
     // The charter names the holders, so they are written at once. Numbers of chunks change with every version.
-    ({ versionCid, holders, repair, retainedChunks }) => [
+    ({ versionCid, base, holders, repair, retainedChunks }) => [
       versionCid,
+      base,
       retainedChunks,
       holders?.map((one) => [one.node, isWanted(one)]),
       repair,
@@ -59,7 +60,15 @@ export function shardController(deps: Dependencies): Controller<ConfigMap> {
         networkKey(metadata.namespace, spec.network),
         networkKey(metadata.namespace, NO_NETWORK),
       ],
-      { ...watched.models, on: (model) => [relevant.version(model), model.status?.lostVersion, retainedCids(model)] },
+      {
+        ...watched.models,
+        on: (model) => [
+          relevant.version(model),
+          model.status?.lostVersion,
+          model.status?.pretrained?.base,
+          retainedCids(model),
+        ],
+      },
     )
     .watches(ValidatorNode, ({ metadata, spec }) => [networkKey(metadata.namespace, spec.network)], {
       ...watched.nodes,

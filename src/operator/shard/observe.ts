@@ -7,10 +7,11 @@ import { areAllStopped } from '../node/stopped.ts';
 import { type Eligibility, eligibilityOf, type Reception } from './candidates.ts';
 import { heldOf } from './held-chunks.ts';
 import { type Copy, isWanted, type Location } from './holders.ts';
+import { reportedChunks, type ShardVersion, sizeOf } from './parts.ts';
 import type { Demand, Place, planShards, ShardAssignment } from './plan.ts';
 import { type Retained, retainedOf } from './retained.ts';
-import { baseOf, type Room, replicaBytes, roomOf, sizeOf } from './sizes.ts';
-import { chunksOfShard, placementKey, type ShardVersion, type ShardWorld, shardStatus } from './status.ts';
+import { baseOf, type Room, replicaBytes, roomOf } from './sizes.ts';
+import { placementKey, type ShardWorld, shardStatus } from './status.ts';
 
 const GIB = 2 ** 30;
 /** Zone label of a Kubernetes node. */
@@ -153,7 +154,7 @@ function contextOf<S extends ModelShard>(
   const holders = shard.status?.holders ?? [];
   const live = holders.filter(({ node }) => {
     const copy = copyOf(network, node, shard, version, eligibilities);
-    return copy?.live && copy.trusted && version !== undefined && copy.chunks >= sizeOf(shard, version);
+    return copy?.live && copy.trusted && version !== undefined && copy.chunks >= sizeOf(shard, version).chunks;
   }).length;
   const retained = retainedOf(shard, model, sources);
   const { replicas, placement } = shard.spec;
@@ -183,7 +184,9 @@ function versionOf({ nodes, received }: NetworkShards, shard: ModelShard, model:
   if (pinned === undefined || pinned === newest?.cid) {
     if (newest === undefined) return undefined;
     const { cid, chunks, bytes } = newest;
-    return { cid, chunks, bytes, certifiedAt: Date.parse(newest.certifiedAt) };
+    const version = { cid, chunks, bytes, certifiedAt: Date.parse(newest.certifiedAt) };
+    // A pinned shard holds that version only.
+    return base === undefined || pinned !== undefined ? version : { ...version, base };
   }
   const sizes = new Map<number, number>();
   for (const { metadata } of nodes) {
@@ -221,10 +224,7 @@ function copyOf(
 ): Copy | undefined {
   const what = received(node);
   if (what === undefined || version === undefined) return undefined;
-  const held = heldOf(what.report, version.cid);
-  const [from, to] = chunksOfShard(shard, version);
-  // A report with another number of chunks is about a different division of the bytes, and cannot be used.
-  const chunks = held?.chunks === version.chunks ? held.count(from, to) : 0;
+  const chunks = reportedChunks(what.report, shard, version);
   return { chunks, live: isFresh(what, now), trusted: eligibilities.get(node)?.trusted ?? false };
 }
 

@@ -6,7 +6,7 @@ import { type Held, heldOf } from './held-chunks.ts';
 
 /** A shard's part of the versions that stay replicated besides the newest one. */
 export interface Retained {
-  /** Number of the trained ones. */
+  /** Number of these versions. */
   readonly versions: number;
   /** Number of their chunks that some validator has. Nobody waits for the others. */
   readonly chunks: number;
@@ -14,17 +14,16 @@ export interface Retained {
   lackedBy(report: Report): number;
 }
 
-/** CIDs of the best, the served and the pinned version and of the base, unless they are the newest. */
+/** CIDs of the best, the served and the pinned version, unless they are the newest or the base. */
 export function retainedCids({ spec, status }: Model): readonly string[] {
   const policy = servingPolicyOf(spec);
   const cids = [
     status?.bestVersion?.cid,
     status?.servedVersion?.cid,
     policy.kind === 'pinned' ? policy.cid : undefined,
-    status?.pretrained?.base?.cid,
   ];
-  const newest = status?.version ?? status?.pretrained?.base;
-  return [...new Set(cids)].filter((cid) => cid !== undefined).filter((cid) => cid !== newest?.cid);
+  const inShards = [status?.version?.cid, status?.pretrained?.base?.cid];
+  return [...new Set(cids)].filter((cid) => cid !== undefined).filter((cid) => !inShards.includes(cid));
 }
 
 /**
@@ -32,19 +31,18 @@ export function retainedCids({ spec, status }: Model): readonly string[] {
  * @param reports of the validators from which chunks can be fetched, now or after a restart
  */
 export function retainedOf({ spec }: ModelShard, model: Model, reports: readonly Report[]): Retained {
-  const base = model.status?.pretrained?.base;
   const versions = (spec.versionCid === undefined ? retainedCids(model) : []).flatMap((cid) => {
     const all = reports.flatMap((report) => heldOf(report, cid) ?? []);
     // Validators that report another number of chunks than most are wrong.
     const [copies = []] = [...Map.groupBy(all, ({ chunks }) => chunks).values()].sort((a, b) => b.length - a.length);
     const size = copies[0]?.chunks;
     if (size === undefined) return [];
-    const [from, to] = shardRange(size, spec.index, spec.of, cid === base?.cid ? base.layerStarts : []);
+    const [from, to] = shardRange(size, spec.index, spec.of);
     const indexes = Array.from({ length: to - from }, (_, at) => from + at);
     return [{ cid, size, existing: indexes.filter((index) => copies.some((held) => has(held, index))) }];
   });
   return {
-    versions: versions.filter(({ cid }) => cid !== base?.cid).length,
+    versions: versions.length,
     chunks: versions.reduce((sum, { existing }) => sum + existing.length, 0),
     lackedBy: (report) =>
       versions.reduce((sum, { cid, size, existing }) => {

@@ -1,18 +1,12 @@
 import { isTraining } from '../../api/index.ts';
 import type { Model, ModelShard } from '../kinds.ts';
+import { partOf, type ShardVersion } from './parts.ts';
 import type { Retained } from './retained.ts';
-import { bytesOf, chunksOfShard, type ShardVersion } from './status.ts';
 
 /** The version with the files of a Model's pretrained model, once it is stored. */
 export function baseOf({ status }: Model): ShardVersion | undefined {
   const base = status?.pretrained?.base;
   return base && { ...base, certifiedAt: 0 };
-}
-
-/** Number of chunks of a version in a shard. */
-export function sizeOf(shard: ModelShard, version: ShardVersion): number {
-  const [from, to] = chunksOfShard(shard, version);
-  return to - from;
 }
 
 /** Size of one replica of a shard for all versions that are kept. A base counts for each Model that has it, since their holders differ. */
@@ -22,11 +16,10 @@ export function replicaBytes(
   version: ShardVersion | undefined,
   retained: Retained,
 ): number {
-  const partOf = (whole: ShardVersion): number => bytesOf(whole, sizeOf(shard, whole));
-  const bytes = version === undefined ? (shard.status?.bytes ?? 0) : partOf(version);
   const base = baseOf(model);
+  const bytes = version === undefined ? (shard.status?.bytes ?? 0) : partOf(shard, version).bytes;
   if (shard.spec.versionCid !== undefined || (base !== undefined && version?.cid === base.cid)) return bytes;
-  return bytes * (model.spec.versions.keep + retained.versions) + (base === undefined ? 0 : partOf(base));
+  return bytes * (model.spec.versions.keep + retained.versions) + (base === undefined ? 0 : partOf(shard, base).bytes);
 }
 
 /** Bytes that each validator needs besides its shards. */

@@ -1,5 +1,4 @@
 import { findCondition, type ModelShardStatus, REASONS, readyText } from '../../api/index.ts';
-import { shardRange } from '../../chunks/index.ts';
 import type { Model, ModelShard } from '../kinds.ts';
 import {
   type DesiredCondition,
@@ -10,22 +9,12 @@ import {
   updateConditions,
 } from '../reconcile/conditions.ts';
 import { availableReplicas, type Copy, type HoldersInput, type Location, nextHolders, progressOf } from './holders.ts';
+import { partsOf, type ShardVersion, sizeOf } from './parts.ts';
 import type { ShardAssignment, Shortage } from './plan.ts';
 import { nextRepair, type Repair } from './repair.ts';
 
 /** FullyReplicated stays True for this long after a new version was certified, so that it does not flap. */
 const FETCH_GRACE_MS = 30_000;
-
-/** A version that a shard is a part of. */
-export interface ShardVersion {
-  readonly cid: string;
-  readonly chunks: number;
-  readonly bytes: number;
-  /** Unix ms. */
-  readonly certifiedAt: number;
-  /** Where the shards of a pretrained model are cut. */
-  readonly layerStarts?: readonly number[];
-}
 
 /** Everything known about one shard at one moment. Its status depends on nothing else. */
 export interface ShardWorld {
@@ -46,17 +35,13 @@ export interface ShardWorld {
   readonly locations: ReadonlyMap<string, Location>;
   /** The operator has listened for long enough to call a validator silent. */
   readonly listening: boolean;
-  /** Number of chunks of the best version, the pinned version and the base that holders keep in addition. */
+  /** Number of chunks of the best and the pinned version that holders keep in addition. */
   readonly retainedChunks?: number;
   /** No validator has the shard's version any more. */
   readonly isLost?: boolean;
   /** All validators of the network are stopped, and keep their volumes. */
   readonly isScaledToZero?: boolean;
 }
-
-/** The range of the version's chunks that the shard consists of; `to` is exclusive. */
-export const chunksOfShard = ({ spec }: ModelShard, version: ShardVersion): readonly [from: number, to: number] =>
-  shardRange(version.chunks, spec.index, spec.of, version.layerStarts);
 
 /**
  * Whether the shard's version was known before, but is not known at this moment. This happens if the cache of Models is behind
@@ -111,10 +96,7 @@ export function shardStatus(world: ShardWorld): ModelShardStatus {
     ...(shard.metadata.generation === undefined ? {} : { observedGeneration: shard.metadata.generation }),
     ready: readyText(conditions.find(({ type }) => type === 'Ready')),
     conditions,
-    ...(version === undefined || chunks === undefined
-      ? {}
-      : { versionCid: version.cid, chunks, bytes: bytesOf(version, chunks), copied: `${held}/${wanted}` }),
-    ...(version?.layerStarts === undefined ? {} : { firstChunk: chunksOfShard(shard, version)[0] }),
+    ...(version === undefined ? {} : { ...contentOf(shard, version), copied: `${held}/${wanted}` }),
     ...(retainedChunks === 0 ? {} : { retainedChunks }),
     holders: [...holders],
     availableReplicas: available,
@@ -123,9 +105,19 @@ export function shardStatus(world: ShardWorld): ModelShardStatus {
   };
 }
 
+function contentOf(
+  shard: ModelShard,
+  version: ShardVersion,
+): Pick<ModelShardStatus, 'versionCid' | 'chunks' | 'bytes' | 'base'> {
+  const content = { versionCid: version.cid, ...sizeOf(shard, version) };
+  const base = partsOf(shard, version).find((part) => part.version.layerStarts !== undefined);
+  if (base === undefined) return content;
+  const { firstChunk, chunks, bytes } = base;
+  return { ...content, base: { cid: base.version.cid, firstChunk, chunks, bytes } };
+}
+
 function holdersInput(world: ShardWorld): HoldersInput {
   const { shard, version, assignment, copies, existing, failed, listening, locations } = world;
-  const [from, to] = version === undefined ? [0, 0] : chunksOfShard(shard, version);
   const { holders = [], retainedChunks = 0 } = shard.status ?? {};
   return {
     before: holders,
@@ -134,14 +126,10 @@ function holdersInput(world: ShardWorld): HoldersInput {
     wanted: assignment.wanted,
     isPlaced: assignment.isPlaced,
     replicas: shard.spec.replicas,
-    chunks: version === undefined ? undefined : to - from,
+    chunks: version === undefined ? undefined : sizeOf(shard, version).chunks,
     ...{ copies, existing, failed, listening, locations },
   };
 }
-
-/** Approximate size of this many chunks of a version. */
-export const bytesOf = (version: ShardVersion, chunks: number): number =>
-  version.chunks === 0 ? 0 : Math.round((version.bytes * chunks) / version.chunks);
 
 /**
  * The hash key that determines the shard's holders. It does not contain the uid, so a shard that is created again gets the

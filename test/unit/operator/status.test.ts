@@ -444,6 +444,23 @@ describe('the status of a ValidatorNode', () => {
     expect(judged.status).not.toHaveProperty('evidence');
   });
 
+  it('counts the chunks of a base beside those of trained versions, once for all Models that have it', () => {
+    const base = { cid: 'base', firstChunk: 2, chunks: 4, bytes: 4000 };
+    const shard = (name: string, status: object) =>
+      ({ metadata: { name }, spec: { index: 0, of: 1 }, status: { ...status, base } }) as never;
+    const holding = [
+      shard('head-0', { versionCid: 'head', chunks: 6, bytes: 4020 }),
+      shard('stored-0', { versionCid: 'base', chunks: 4, bytes: 4000 }),
+    ];
+    const held = [
+      { model: UID, cid: 'head', chunks: 2, bitmap: Uint8Array.of(0b11) },
+      { model: UID, cid: 'base', chunks: 8, bitmap: Uint8Array.of(0b0001_1111) },
+    ];
+    const judged = judgeNode({ holding, received: { ...fresh, report: { ...fresh.report, held } } });
+    expect(judged.status.chunks).toEqual({ held: 5, assigned: 6, bytes: 3020, summary: '5/6' });
+    expect(judged).toMatchObject({ ShardsHeld: 'False InProgress' });
+  });
+
   it('shows how far the data are read before training starts', () => {
     const loaded = said(0.9);
     const models = loaded?.report.models.map((one) => ({ ...one, loading: 'reading train.csv, 40 %' })) ?? [];

@@ -216,17 +216,40 @@ spec:
                   type: string
                   maxLength: 128
                 chunks:
-                  description: Number of chunks in the shard.
+                  description: "Number of chunks in the shard: of the version, and of its pretrained model."
                   type: integer
                   minimum: 0
                   format: int64
-                firstChunk:
-                  description: Index of its first chunk, if the version is a pretrained model. These are cut between layers.
-                  type: integer
-                  minimum: 0
-                  format: int64
+                base:
+                  description: The part of the shard that belongs to a pretrained model. It is included in chunks and bytes.
+                  type: object
+                  properties:
+                    cid:
+                      type: string
+                      maxLength: 128
+                      description: CID of the version with the files of the pretrained model.
+                    firstChunk:
+                      type: integer
+                      minimum: 0
+                      description: Index of the first chunk. Shards are cut between layers.
+                      format: int64
+                    chunks:
+                      type: integer
+                      minimum: 0
+                      description: Number of chunks.
+                      format: int64
+                    bytes:
+                      type: integer
+                      minimum: 0
+                      description: Size in bytes.
+                      format: int64
+                  required:
+                    - cid
+                    - firstChunk
+                    - chunks
+                    - bytes
                 retainedChunks:
-                  description: Number of chunks of the best version, the pinned version and the pretrained model that holders keep in addition. Absent if there are none.
+                  description: Number of chunks of the best and the pinned version that holders keep in addition. Absent if there are none.
                   type: integer
                   minimum: 0
                   format: int64

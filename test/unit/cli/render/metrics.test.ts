@@ -88,3 +88,14 @@ it('search results have columns for the metrics of their tasks', () => {
   ]);
   expect(cells([found('classification', {})])).toEqual([['ACCURACY'], ['-']]);
 });
+
+it('search results count the base and the trained version of a pretrained model', () => {
+  const found: FoundModel = {
+    ...{ namespace: 'default', network: 'default', name: 'one', task: 'generation', architecture: 'gpt2' },
+    ...{ labels: {}, updates: 9, holders: { validators: 0, everyChunk: 0, names: [] } },
+    version: { cid: 'adapter', short: 'adapter', updates: 9, certifiedBy: 1, bytes: 100, chunks: 2 },
+    base: { cid: 'base', short: 'base', bytes: 700, chunks: 40 },
+  };
+  expect(modelsText([found], true, 200)[1]).toMatch(/ 800 B +42 .* adapter$/);
+  expect(modelsText([found], false, 200)[1]).toMatch(/ adapter +800 B /);
+});

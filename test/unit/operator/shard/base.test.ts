@@ -29,9 +29,20 @@ describe('the shards of a pretrained model', () => {
     hold(flock, 'b', [0, 1, 2, 5]);
     flock.look();
     expect(flock.shards.map(({ status }) => status)).toMatchObject([
-      { versionCid: BASE, firstChunk: 0, chunks: 5, availableReplicas: 1 },
-      { versionCid: BASE, firstChunk: 5, chunks: 1, availableReplicas: 1 },
+      { versionCid: BASE, base: { firstChunk: 0 }, chunks: 5, availableReplicas: 1 },
+      { versionCid: BASE, base: { firstChunk: 5 }, chunks: 1, availableReplicas: 1 },
     ]);
+  });
+
+  it('count the base and the trained version, and are complete only with both', () => {
+    const flock = flockWith(HEAD, 600_000, true);
+    for (const node of ['a', 'b']) hold(flock, node, [0, 1, 5]);
+    flock.look();
+    expect(flock.shards.map(({ status }) => status)).toMatchObject([
+      { chunks: 3 + 5, bytes: 3000 + 500_000, copied: '5/8', availableReplicas: 0, holders: [{ chunks: 5 }] },
+      { chunks: 3 + 1, bytes: 3000 + 100_000, copied: '4/4', availableReplicas: 1, holders: [{ chunks: 4 }] },
+    ]);
+    expect(findCondition(flock.shard('songs-0'), 'FullyReplicated')?.status).toBe('False');
   });
 
   it('keep a holder that is drained until the next one has the base beside the trained version', () => {
