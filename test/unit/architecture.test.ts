@@ -8,7 +8,7 @@ import { describe, expect, it } from 'vitest';
 /** The layers of src, lowest first. A module imports only modules of lower layers. */
 const layers = [
   ['base'],
-  ['api', 'codec', 'disk', 'metrics'],
+  ['api', 'codec', 'disk', 'metrics', 'simd'],
   ['chunks', 'data', 'graph', 'kube', 'membership', 'trust'],
   ['pretrained'],
   ['learning', 'overlay'],
@@ -26,7 +26,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
 const allowedImports: Readonly<Record<string, readonly string[]>> = {
   kube: [],
   chunks: ['codec', 'disk'],
-  graph: ['codec', 'disk'],
+  graph: ['codec', 'disk', 'simd'],
   trust: ['codec', 'disk'],
   embedded: ['api'],
   // A library for programs outside of a cluster.

@@ -3,13 +3,12 @@ import { numberOf } from '../attributes.ts';
 import { type Executor, ExecutorLimitError, type Graph, type Session } from '../graph.ts';
 import type { OnnxNode } from '../onnx-protobuf.ts';
 import { elementsOf, readRows, type StoredTensor } from '../stored-tensor.ts';
-import { type Operand, operatorsOf } from './operators.ts';
+import { type Operand, type Operators, operatorsOf } from './operators.ts';
 import { SharedWeights, type WeightForm } from './shared-weights.ts';
+import { WasmKernels } from './wasm-kernels.ts';
 
 /** When the 4 GiB of wasm are full, it overwrites tensors without an error. The rest is left for single operators and fragmentation. */
 const MAX_WASM_BYTES = 3 * 2 ** 30;
-/** XNNPACK keeps a packed copy of each matrix. */
-const WASM_COPIES = 2;
 
 /** A graph as TensorFlow.js runs it. */
 interface Plan {
@@ -26,12 +25,12 @@ interface Plan {
  */
 export function tensorFlowExecutor(tf: typeof Core, backend: string, maxWasmBytes = MAX_WASM_BYTES): Executor {
   const isWasm = backend === 'wasm';
-  const copies = isWasm ? WASM_COPIES : 1;
-  const shared = new SharedWeights(tf);
-  /** Bytes of packed copies, which TensorFlow.js does not count. */
-  let packed = 0;
+  const kernels = isWasm ? WasmKernels.load(tf) : undefined;
+  const isPacking = kernels !== undefined;
+  const operators = operatorsOf(tf, kernels);
+  const shared = new SharedWeights(tf, kernels);
   const checkMemory = (more: number): void => {
-    if (!isWasm || tf.memory().numBytes + packed + more <= maxWasmBytes) return;
+    if (!isWasm || tf.memory().numBytes + more <= maxWasmBytes) return;
     throw new ExecutorLimitError(
       'memory',
       'The model and its input need more than the 4 GiB that WebAssembly can address. Use an image with onnxruntime or native TensorFlow.',
@@ -39,7 +38,7 @@ export function tensorFlowExecutor(tf: typeof Core, backend: string, maxWasmByte
   };
   return {
     name: backend,
-    weightBytes: (graph) => copies * bytesOf([...planOf(graph, isWasm).resident.values()]),
+    weightBytes: (graph) => bytesOf([...planOf(graph, isPacking).resident.values()]),
     async load(graph, { quantize }) {
       if (quantize !== undefined) {
         throw new ExecutorLimitError(
@@ -47,20 +46,16 @@ export function tensorFlowExecutor(tf: typeof Core, backend: string, maxWasmByte
           `quantize: ${quantize} needs onnxruntime, but this validator computes with TensorFlow.js (${backend}). Use the default image, or remove quantize.`,
         );
       }
-      const plan = planOf(graph, isWasm);
+      const plan = planOf(graph, isPacking);
       const forms = [...plan.resident.values()];
-      const added = bytesOf(forms.filter((form) => !shared.has(form)));
-      checkMemory(copies * added);
+      checkMemory(bytesOf(forms.filter((form) => !shared.has(form))));
       const fixed = new Map<string, Operand>();
       const constants: Core.Tensor[] = [];
       const dispose = (): void => {
-        const before = tf.memory().numBytes;
         for (const [name, form] of plan.resident) if (fixed.delete(name)) shared.release(form);
-        packed -= (copies - 1) * (before - tf.memory().numBytes);
         tf.dispose(constants);
       };
       try {
-        packed += (copies - 1) * added;
         for (const [name, form] of plan.resident) fixed.set(name, shared.acquire(form));
       } catch (error) {
         dispose();
@@ -71,7 +66,7 @@ export function tensorFlowExecutor(tf: typeof Core, backend: string, maxWasmByte
         if (!Array.isArray(value)) constants.push(value);
         fixed.set(name, value);
       }
-      return { run: interpreter(tf, graph, plan, fixed, () => checkMemory(0)), dispose };
+      return { run: interpreter(tf, operators, graph, plan, fixed, () => checkMemory(0)), dispose };
     },
   };
 }
@@ -79,8 +74,8 @@ export function tensorFlowExecutor(tf: typeof Core, backend: string, maxWasmByte
 const bytesOf = (forms: readonly WeightForm[]): number =>
   forms.reduce((sum, { tensor }) => sum + 4 * elementsOf(tensor.shape), 0);
 
-/** @param isWasm wasm multiplies fast only by a matrix that is not transposed, so weights are transposed once, when they are loaded */
-function planOf(graph: Graph, isWasm: boolean): Plan {
+/** @param isPacking packs the weights of Gemm once, when they are loaded. Such a node gets the attribute `packedColumns`. */
+function planOf(graph: Graph, isPacking: boolean): Plan {
   const resident = new Map<string, WeightForm>();
   const tables = new Map<string, StoredTensor>();
   const nodes = graph.nodes.map((node) => {
@@ -92,10 +87,14 @@ function planOf(graph: Graph, isWasm: boolean): Plan {
         tables.set(node.outputs[0] ?? '', tensor);
         return name;
       }
-      const isTransposed = isWasm && node.op === 'Gemm' && index === 1 && numberOf(node, 'transB') === 1;
-      if (isTransposed) attributes = { ...attributes, transB: 0 };
-      const form = isTransposed ? `${name}:transposed` : name;
-      resident.set(form, { tensor, isTransposed });
+      if (!isPacking || node.op !== 'Gemm' || index !== 1) {
+        resident.set(name, { tensor });
+        return name;
+      }
+      const isTransposed = numberOf(node, 'transB') === 1;
+      attributes = { ...attributes, packedColumns: tensor.shape[isTransposed ? 0 : 1] ?? 0 };
+      const form = `${name}:${isTransposed ? 'transposed' : 'packed'}`;
+      resident.set(form, { tensor, packed: { isTransposed } });
       return form;
     });
     return { ...node, inputs, attributes };
@@ -105,12 +104,12 @@ function planOf(graph: Graph, isWasm: boolean): Plan {
 
 function interpreter(
   tf: typeof Core,
+  operators: Operators,
   graph: Graph,
   { nodes, tables }: Plan,
   fixed: ReadonlyMap<string, Operand>,
   checkMemory: () => void,
 ): Session['run'] {
-  const operators = operatorsOf(tf);
   const lastUse = new Map(nodes.flatMap((node) => [...node.outputs, ...node.inputs].map((name) => [name, node])));
   for (const name of graph.outputs.values()) lastUse.delete(name);
 

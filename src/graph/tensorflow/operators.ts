@@ -1,6 +1,7 @@
 import type * as Core from '@tensorflow/tfjs-core';
 import { GELU_TANH, intsOf, numberOf } from '../attributes.ts';
 import type { OnnxNode } from '../onnx-protobuf.ts';
+import type { WasmKernels } from './wasm-kernels.ts';
 
 /** A tensor, or a list of int64, such as a shape. Those stay in JavaScript. */
 export type Operand = Core.Tensor | number[];
@@ -13,9 +14,10 @@ export interface Inputs {
 }
 
 type Operator = (inputs: Inputs, node: OnnxNode) => Operand | { readonly outputs: readonly Core.Tensor[] };
+export type Operators = Readonly<Record<string, Operator>>;
 
 /** The operators that GraphBuilder writes, in TensorFlow.js. They have only the attributes and defaults that it uses. */
-export function operatorsOf(tf: typeof Core): Readonly<Record<string, Operator>> {
+export function operatorsOf(tf: typeof Core, wasm?: WasmKernels): Operators {
   const unary =
     (compute: (x: Core.Tensor) => Core.Tensor): Operator =>
     (x) =>
@@ -28,8 +30,10 @@ export function operatorsOf(tf: typeof Core): Readonly<Record<string, Operator>>
     (compute: (x: Core.Tensor, axes: number[], keepDims: boolean) => Core.Tensor): Operator =>
     (x) =>
       compute(x.tensor(0), x.ints(1), true);
+  const erf = (x: Core.Tensor): Core.Tensor => (wasm ?? tf).erf(x);
+  const epsilonOf = (node: OnnxNode): number => numberOf(node, 'epsilon') ?? 0;
   const byRms = (x: Core.Tensor, node: OnnxNode): Core.Tensor =>
-    tf.mul(x, tf.rsqrt(tf.add(tf.mean(tf.square(x), -1, true), numberOf(node, 'epsilon') ?? 0)));
+    tf.mul(x, tf.rsqrt(tf.add(tf.mean(tf.square(x), -1, true), epsilonOf(node))));
 
   return {
     Add: binary(tf.add),
@@ -37,7 +41,7 @@ export function operatorsOf(tf: typeof Core): Readonly<Record<string, Operator>>
     Mul: binary(tf.mul),
     Div: binary(tf.div),
     Exp: unary(tf.exp),
-    Erf: unary(tf.erf),
+    Erf: unary(erf),
     Sqrt: unary(tf.sqrt),
     Tanh: unary(tf.tanh),
     Sigmoid: unary(tf.sigmoid),
@@ -52,16 +56,24 @@ export function operatorsOf(tf: typeof Core): Readonly<Record<string, Operator>>
     Cast: unary(tf.clone),
     Gelu: ({ tensor }, { attributes }) => {
       const x = tensor(0);
-      if (attributes.approximate !== 'tanh') return tf.mul(tf.mul(x, 0.5), tf.add(tf.erf(tf.mul(x, Math.SQRT1_2)), 1));
+      if (attributes.approximate !== 'tanh') return tf.mul(tf.mul(x, 0.5), tf.add(erf(tf.mul(x, Math.SQRT1_2)), 1));
       // (1 + tanh(u)) / 2 = sigmoid(2u)
       const { scale, cubic } = GELU_TANH;
       return tf.mul(x, tf.sigmoid(tf.mul(x, tf.add(tf.mul(tf.square(x), 2 * scale * cubic), 2 * scale))));
     },
     Gemm: ({ all, tensor }, node) => {
-      const product = tf.matMul(tensor(0), tensor(1), numberOf(node, 'transA') === 1, numberOf(node, 'transB') === 1);
-      return all.length > 2 ? tf.add(product, tensor(2)) : product;
+      const [a, b, bias] = [tensor(0), tensor(1), all.length > 2 ? tensor(2) : undefined];
+      const [transA, transB] = [numberOf(node, 'transA') === 1, numberOf(node, 'transB') === 1];
+      if (wasm === undefined) {
+        const product = tf.matMul(a, b, transA, transB);
+        return bias === undefined ? product : tf.add(product, bias);
+      }
+      const packedColumns = numberOf(node, 'packedColumns');
+      const strips = packedColumns === undefined ? wasm.pack(b, transB) : b;
+      return wasm.multiply(transA ? tf.transpose(a) : a, strips, packedColumns ?? b.shape[transB ? 0 : 1] ?? 0, bias);
     },
     MatMul: binary((a, b) => {
+      if (wasm !== undefined) return wasm.multiply(a, wasm.pack(b, false), b.shape.at(-1) ?? 0);
       const flat = (x: Core.Tensor): Core.Tensor => tf.reshape(x, [-1, ...x.shape.slice(-2)]);
       return tf.reshape(tf.matMul(flat(a), flat(b)), [...a.shape.slice(0, -1), ...b.shape.slice(-1)]);
     }),
@@ -83,12 +95,15 @@ export function operatorsOf(tf: typeof Core): Readonly<Record<string, Operator>>
       return tf.slice(x, x.shape.map(() => 0).with(axis, start), x.shape.with(axis, end - start));
     },
     LayerNormalization: ({ tensor }, node) => {
+      if (wasm !== undefined) return wasm.normalize(tensor(0), epsilonOf(node), tensor(1), tensor(2));
       const centred = tf.sub(tensor(0), tf.mean(tensor(0), -1, true));
       return tf.add(tf.mul(byRms(centred, node), tensor(1)), tensor(2));
     },
-    RMSNormalization: ({ tensor }, node) => tf.mul(byRms(tensor(0), node), tensor(1)),
+    RMSNormalization: ({ tensor }, node) =>
+      wasm?.normalize(tensor(0), epsilonOf(node), tensor(1)) ?? tf.mul(byRms(tensor(0), node), tensor(1)),
     LpNormalization: unary((x) => tf.mul(x, tf.rsqrt(tf.maximum(tf.sum(tf.square(x), -1, true), 1e-24)))),
     RotaryEmbedding: ({ tensor }) => {
+      if (wasm !== undefined) return wasm.rotate(tensor(0), tensor(1), tensor(2));
       const [first, second] = tf.split(tensor(0), 2, 3) as [Core.Tensor, Core.Tensor];
       const [cos, sin] = [tf.expandDims(tensor(1), 1), tf.expandDims(tensor(2), 1)];
       const rotated = [

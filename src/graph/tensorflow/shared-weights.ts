@@ -1,21 +1,24 @@
 import type * as Core from '@tensorflow/tfjs-core';
-import { readFloats, readTransposed, type StoredTensor } from '../stored-tensor.ts';
+import { readFloats, type StoredTensor } from '../stored-tensor.ts';
+import type { WasmKernels } from './wasm-kernels.ts';
 
-/** A stored tensor, or its transpose. */
+/** A stored tensor, or a matrix that is packed for {@link WasmKernels}. */
 export interface WeightForm {
   readonly tensor: StoredTensor;
-  readonly isTransposed: boolean;
+  readonly packed?: { readonly isTransposed: boolean };
 }
 
-const keyOf = ({ tensor: { file, offset }, isTransposed }: WeightForm): string => `${isTransposed} ${offset} ${file}`;
+const keyOf = ({ tensor: { file, offset }, packed }: WeightForm): string => `${packed?.isTransposed} ${offset} ${file}`;
 
 /** The weights that the sessions of one thread use. Each is loaded once. */
 export class SharedWeights {
   readonly #tf: typeof Core;
+  readonly #kernels: WasmKernels | undefined;
   readonly #loaded = new Map<string, { readonly value: Core.Tensor; users: number }>();
 
-  constructor(tf: typeof Core) {
+  constructor(tf: typeof Core, kernels?: WasmKernels) {
     this.#tf = tf;
+    this.#kernels = kernels;
   }
 
   has(form: WeightForm): boolean {
@@ -38,8 +41,8 @@ export class SharedWeights {
     this.#loaded.delete(keyOf(form));
   }
 
-  #read({ tensor, isTransposed }: WeightForm): Core.Tensor {
-    if (isTransposed) return this.#tf.tensor(readTransposed(tensor), tensor.shape.toReversed());
+  #read({ tensor, packed }: WeightForm): Core.Tensor {
+    if (packed && this.#kernels) return this.#kernels.read(tensor, packed.isTransposed);
     return this.#tf.tensor(readFloats(tensor), [...tensor.shape]);
   }
 }

@@ -109,6 +109,43 @@ describe.each(EXECUTORS)('a graph on %s', (_name, executorOf) => {
     session.dispose();
   });
 
+  it.each([
+    [1, 5, 77, true],
+    [7, 3, 41, false],
+    [6, 20_000, 3, true],
+  ])('multiplies [%i, %i] by %i columns, with transB %s', async (rows, inner, columns, transB) => {
+    // Sums of small integers are exact.
+    const whole = ({ shape, data }: Tensor): Tensor => ({ shape, data: data.map((value) => Math.ceil(3 * value + 3)) });
+    const [a, bias] = [whole(draw(rows, inner)), whole(draw(columns))];
+    const b = whole(transB ? draw(columns, inner) : draw(inner, columns));
+    const g = new GraphBuilder();
+    const left = g.input('a', 'float32', a.shape);
+    const by = (matrix: Value) => g.gemm(left, matrix, { transB, bias: g.constant(bias) });
+    const graph = g.build({ stored: by(g.weight(store(b))), given: by(g.input('b', 'float32', b.shape)) });
+    const session = await (await executorOf()).load(graph, { cache });
+    const data = Float32Array.from({ length: rows * columns }, (_, at) => {
+      const [row, column] = [Math.floor(at / columns), at % columns];
+      return a.data
+        .subarray(row * inner, (row + 1) * inner)
+        .reduce(
+          (sum, x, k) => sum + x * b.data[transB ? column * inner + k : k * columns + column]!,
+          bias.data[column]!,
+        );
+    });
+    const product = { shape: [rows, columns], data };
+    expect(session.run({ a, b })).toEqual({ stored: product, given: product });
+    session.dispose();
+  });
+
+  it('computes erf for any number of values, also for large ones', async () => {
+    const g = new GraphBuilder();
+    const graph = g.build({ y: g.elementwise('Erf', g.input('x', 'float32', ['n'])) });
+    const session = await (await executorOf()).load(graph, { cache });
+    const { y } = session.run({ x: { shape: [6], data: Float32Array.of(-1e9, -2, 0, 50, 0.5, 1) } });
+    expect([...y!.data]).toEqual(close([-1, -0.9953223, 0, 1, 0.5204999, 0.8427008], 6));
+    session.dispose();
+  });
+
   it('joins an empty tensor with another', async () => {
     const g = new GraphBuilder();
     const joined = g.concat([g.input('a', 'float32', [2, 'n']), g.input('b', 'float32', [2, 1])], 1);
@@ -196,7 +233,7 @@ describe('TensorFlow.js on wasm', () => {
 
   it('refuses weights and inputs that would fill its memory', async () => {
     const { core } = await wasm();
-    const executor = tensorFlowExecutor(core, 'wasm', core.memory().numBytes + 50_000);
+    const executor = tensorFlowExecutor(core, 'wasm', core.memory().numBytes + 30_000);
     const session = await executor.load(product(store(draw(64, 64))), { cache });
     await expect(executor.load(product(store(draw(64, 64))), { cache })).rejects.toThrow('4 GiB');
     expect(() => session.run({ x: draw(100, 64) })).toThrow('4 GiB');

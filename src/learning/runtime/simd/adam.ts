@@ -1,7 +1,14 @@
-import { type Elementwise, type ElementwiseKernel, loadElementwise } from './elementwise.ts';
+import type { WasmMemory } from '../../../simd/index.ts';
+import {
+  type Elementwise,
+  type ElementwiseKernel,
+  f32x4,
+  flushToZero,
+  loadElementwise,
+  local,
+  v128,
+} from '../../../simd/index.ts';
 import { FLUSH_THRESHOLD, type Optimizer, type OptimizerMemory } from './optimizer.ts';
-import { f32x4, flushToZero, local, v128 } from './wasm-code.ts';
-import type { WasmMemory } from './wasm-engine.ts';
 
 /** Constants of Adam (Kingma and Ba 2015), as in TensorFlow.js. */
 const BETA_1 = 0.9;

@@ -1,10 +1,17 @@
+import type { WasmMemory } from '../../../simd/index.ts';
+import {
+  type Elementwise,
+  type ElementwiseKernel,
+  f32x4,
+  flushToZero,
+  loadElementwise,
+  local,
+  v128,
+} from '../../../simd/index.ts';
 import type { MomentumOptions } from '../momentum.ts';
-import { type Elementwise, type ElementwiseKernel, loadElementwise } from './elementwise.ts';
 import { FLUSH_THRESHOLD, type Optimizer, type OptimizerMemory } from './optimizer.ts';
 import { eachRange, type Placement } from './placement.ts';
 import { loadSumOfSquares, type SumOfSquares } from './sum-of-squares.ts';
-import { f32x4, flushToZero, local, v128 } from './wasm-code.ts';
-import type { WasmMemory } from './wasm-engine.ts';
 
 const ADD_GRADIENTS: Elementwise = {
   arrays: 2,

@@ -1,5 +1,15 @@
-import { assemble, type Code, f32x4, i32, type Local, local, repeat, v128 } from './wasm-code.ts';
-import { instantiate, type WasmMemory } from './wasm-engine.ts';
+import {
+  assemble,
+  type Code,
+  f32x4,
+  i32,
+  instantiate,
+  type Local,
+  local,
+  repeat,
+  v128,
+  type WasmMemory,
+} from '../../../simd/index.ts';
 
 const BYTES = Float32Array.BYTES_PER_ELEMENT;
 export const PAIR = 3;

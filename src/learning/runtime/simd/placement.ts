@@ -1,5 +1,5 @@
+import { COLUMNS, ROWS } from '../../../simd/index.ts';
 import type { Layer, PoolingLayer, WeightedLayer } from './layers.ts';
-import { COLUMNS, ROWS } from './multiply.ts';
 import { MAX_SCALARS } from './optimizer.ts';
 import type { Shape } from './window.ts';
 import { windowIndexSize } from './window-index.ts';

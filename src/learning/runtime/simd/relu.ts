@@ -1,6 +1,5 @@
-import { type Elementwise, type ElementwiseKernel, loadElementwise } from './elementwise.ts';
-import { f32x4, v128 } from './wasm-code.ts';
-import type { WasmMemory } from './wasm-engine.ts';
+import type { WasmMemory } from '../../../simd/index.ts';
+import { type Elementwise, type ElementwiseKernel, f32x4, loadElementwise, v128 } from '../../../simd/index.ts';
 
 export interface ReluKernels {
   /** Zeroes negative values, in place. */

@@ -1,4 +1,4 @@
-import type { MultiplyAdd } from './multiply.ts';
+import type { MultiplyAdd } from '../../../simd/index.ts';
 import type { PixelKernels } from './pixels.ts';
 import type { ReluKernels } from './relu.ts';
 

@@ -1,4 +1,5 @@
 import type { Labels } from '../../../data/index.ts';
+import { createMemory, loadMultiplyAdd, ROWS, type WasmMemory } from '../../../simd/index.ts';
 import { allFinite, mergeInto } from '../../model/weight-layout.ts';
 import type { MomentumOptions } from '../momentum.ts';
 import type { Trainer } from '../trainer.ts';
@@ -6,14 +7,12 @@ import { Adam } from './adam.ts';
 import type { Layer } from './layers.ts';
 import type { SimdLoss } from './losses.ts';
 import { Momentum } from './momentum.ts';
-import { loadMultiplyAdd, ROWS } from './multiply.ts';
 import type { Optimizer } from './optimizer.ts';
 import { loadPixelKernels } from './pixels.ts';
 import { eachRange, type PlacedLayer, type Placement, placementOf } from './placement.ts';
 import { SimdPooling } from './pooling-layer.ts';
 import { loadRelu } from './relu.ts';
 import type { SimdLayer, Workspace } from './simd-layer.ts';
-import { createMemory, type WasmMemory } from './wasm-engine.ts';
 import { WeightDecay } from './weight-decay.ts';
 import { SimdWeighted } from './weighted-layer.ts';
 

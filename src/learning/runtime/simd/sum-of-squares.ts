@@ -1,6 +1,5 @@
-import { loadElementwise, VECTOR } from './elementwise.ts';
-import { f32x4, i32, local, v128 } from './wasm-code.ts';
-import type { WasmMemory } from './wasm-engine.ts';
+import type { WasmMemory } from '../../../simd/index.ts';
+import { f32x4, i32, loadElementwise, local, VECTOR, v128 } from '../../../simd/index.ts';
 
 /** For fewer values, a plain loop is faster than calling the kernel. */
 const MIN_VECTORIZED = 64;

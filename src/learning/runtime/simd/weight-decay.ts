@@ -1,7 +1,14 @@
-import { type Elementwise, type ElementwiseKernel, loadElementwise } from './elementwise.ts';
+import type { WasmMemory } from '../../../simd/index.ts';
+import {
+  type Elementwise,
+  type ElementwiseKernel,
+  f32x4,
+  flushToZero,
+  loadElementwise,
+  local,
+  v128,
+} from '../../../simd/index.ts';
 import { FLUSH_THRESHOLD } from './optimizer.ts';
-import { f32x4, flushToZero, local, v128 } from './wasm-code.ts';
-import type { WasmMemory } from './wasm-engine.ts';
 
 /** Weights of dead units only decay. They are flushed to zero, because subnormal numbers are slow. */
 const SHRINK: Elementwise = {

@@ -1,4 +1,4 @@
-import { type Matrix, ROWS } from './multiply.ts';
+import { type Matrix, ROWS } from '../../../simd/index.ts';
 import { type PlacedWeighted, padded } from './placement.ts';
 import type { SimdLayer, UpdateWeights, Workspace } from './simd-layer.ts';
 import { type Lines, WindowIndex } from './window-index.ts';

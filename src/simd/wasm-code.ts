@@ -50,6 +50,8 @@ export const v128 = {
 };
 
 export const f32x4 = {
+  /** `v128.const` with `value` in each lane. */
+  const: (value: number): Code => [...simd(0x0c), ...new Uint8Array(new Float32Array(4).fill(value).buffer)],
   eq: (a: Code, b: Code): Code => [...a, ...b, ...simd(0x41)],
   gt: (a: Code, b: Code): Code => [...a, ...b, ...simd(0x44)],
   abs: (a: Code): Code => [...a, ...simd(0xe0)],
@@ -58,6 +60,9 @@ export const f32x4 = {
   mul: (a: Code, b: Code): Code => [...a, ...b, ...simd(0xe6)],
   div: (a: Code, b: Code): Code => [...a, ...b, ...simd(0xe7)],
   max: (a: Code, b: Code): Code => [...a, ...b, ...simd(0xe9)],
+  /** These two are single instructions on x64. They return `a` if an operand is NaN. */
+  pmin: (a: Code, b: Code): Code => [...a, ...b, ...simd(0xea)],
+  pmax: (a: Code, b: Code): Code => [...a, ...b, ...simd(0xeb)],
   /** a * b + c, fused or not, depending on the processor. */
   relaxed_madd: (a: Code, b: Code, c: Code): Code => [...a, ...b, ...c, ...simd(0x105)],
 };
