@@ -8,7 +8,7 @@ import { differenceFromRecord, type EncoderRecord } from '../unit/pretrained/rec
 import { download, hubIsReachable } from './hub.ts';
 
 const TITLE = 'real models on onnxruntime';
-const TOLERANCE = 1e-3;
+const TOLERANCE = 1e-4;
 
 const RECORDED = join(import.meta.dirname, 'recorded');
 const records: readonly (DecoderRecord | EncoderRecord)[] = await Promise.all(
