@@ -30,6 +30,8 @@ export interface LoadOptions {
   readonly cache: string;
   /** Multiplies by 8-bit copies of the stored matrices. The graph must have no gradients. */
   readonly quantize?: 'int8' | undefined;
+  /** Lets onnxruntime pack the matrices. That is faster for few rows, but other sessions cannot share their memory. */
+  readonly isPacked?: boolean;
 }
 
 /** A loaded graph. */

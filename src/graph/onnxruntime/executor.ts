@@ -54,8 +54,8 @@ export function loadOnnxRuntime(threads = Math.min(availableParallelism(), MAX_T
           session: {
             model_external_initializers_file_folder_path: ROOT,
             intra_op: { allow_spinning: '0' },
-            // Packed float32 weights would be a private copy for each session. 8-bit weights are slow unless they are packed.
-            disable_prepacking: options.quantize === undefined ? '1' : '0',
+            // 8-bit weights are very slow unless they are packed.
+            disable_prepacking: options.isPacked || options.quantize !== undefined ? '0' : '1',
           },
         },
       };

@@ -87,6 +87,9 @@ export async function onnxModelOf(graph: Graph, { cache, quantize }: LoadOptions
     }
     nodes.push(...written);
   }
+  // onnxruntime sorts the nodes itself, but packs weights in the given order, and has each twice meanwhile. The largest should not be last.
+  const bytesOf = ({ inputs: [, matrix = ''] }: OnnxNode): number => externals.get(matrix)?.length ?? 0;
+  const largest = nodes.reduce((a, b) => (bytesOf(b) > bytesOf(a) ? b : a));
   return encodeOnnx({
     irVersion: 10,
     opset: 23,
@@ -95,7 +98,7 @@ export async function onnxModelOf(graph: Graph, { cache, quantize }: LoadOptions
     metadata: {},
     graph: {
       name: 'graph',
-      nodes,
+      nodes: [largest, ...nodes.filter((node) => node !== largest)],
       initializers: [...graph.constants, ...externals.values()],
       inputs: graph.inputs,
       outputs: [...new Set(graph.outputs.values())].map((name) => ({ name, type: 'float32' })),

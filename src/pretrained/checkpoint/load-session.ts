@@ -23,7 +23,8 @@ export interface LoadModelOptions extends LoadOptions {
  */
 export async function loadSession(graph: Graph, options: LoadModelOptions, moreBytes = 0): Promise<Session> {
   const { executor, memoryLimit } = options;
-  const needed = memoryFor(executor.weightBytes(graph, options)) + moreBytes;
+  const weightBytes = executor.weightBytes(graph, options);
+  const needed = memoryFor(weightBytes) + moreBytes;
   if (needed > memoryLimit) {
     throw new PretrainedError(
       'InsufficientMemory',
@@ -31,7 +32,9 @@ export async function loadSession(graph: Graph, options: LoadModelOptions, moreB
         `Set resources.limits.memory of the validators to at least ${Math.ceil(needed / MIB / 64) * 64}Mi.`,
     );
   }
-  const session = await executor.load(graph, options).catch(translate);
+  // Another thread may load the same weights, and cannot share them if they are packed.
+  const isPacked = options.isPacked === true && needed + weightBytes <= memoryLimit;
+  const session = await executor.load(graph, { ...options, isPacked }).catch(translate);
   return {
     run(feeds) {
       try {

@@ -13,7 +13,9 @@ export async function loadDecoder(
 ): Promise<Decoder> {
   const { network } = model;
   const { heads, layers } = network.architecture;
-  const session = await loadSession(network.cachedGraph(options.lora), options);
+  const { lora } = options;
+  // With an adapter, the weights are shared with its training.
+  const session = await loadSession(network.cachedGraph(lora), { ...options, isPacked: lora === undefined });
   return {
     cacheBytesPerToken: 2 * layers * heads.keys * heads.size * FLOAT_BYTES.float32,
     generate: (prompt, sampling, adapter = []) =>

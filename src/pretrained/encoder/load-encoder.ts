@@ -29,7 +29,8 @@ export async function loadEncoder(model: EncoderModel, options: LoadEncoderOptio
   }
   const width = output === 'logits' ? (model.classifier?.labels.length ?? 0) : model.dimensions;
   const beyondBatch = Math.max(0, model.activationBytes(model.maxTokens) - BATCH_BYTES);
-  const session = await loadSession(g.build({ result }), options, beyondBatch);
+  // With an adapter, the weights are shared with its training.
+  const session = await loadSession(g.build({ result }), { ...options, isPacked: lora === undefined }, beyondBatch);
   return {
     run(inputs, adapter = []) {
       const results = new Float32Array(inputs.length * width);
