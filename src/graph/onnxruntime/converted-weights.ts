@@ -5,10 +5,13 @@ import { join } from 'node:path';
 import { isVolumeFull, VolumeFullError } from '../../disk/index.ts';
 import { elementsOf, readFloats, readTransposed, type StoredTensor } from '../stored-tensor.ts';
 
-/** Number of consecutive 8-bit weights that share one scale. */
-export const BLOCK_SIZE = 32;
+/** Numbers of consecutive 8-bit weights that may share one scale. The larger is faster, and needs less memory. */
+const BLOCK_SIZES = [64, 32] as const;
 /** Elements that are converted at a time. */
-const PIECE = 8192 * BLOCK_SIZE;
+const PIECE = 4096 * BLOCK_SIZES[0];
+
+/** Undefined if a matrix with this number of inputs cannot be quantized. */
+export const blockSizeOf = (inputs: number): number | undefined => BLOCK_SIZES.find((size) => inputs % size === 0);
 
 /** The tensor itself if it is aligned float32, else such a copy. @throws VolumeFullError */
 export async function asFloat32(tensor: StoredTensor, cache: string): Promise<StoredTensor> {
@@ -23,25 +26,25 @@ export async function asFloat32(tensor: StoredTensor, cache: string): Promise<St
  * @param isTransposed whether the stored matrix has one row for each input
  * @throws VolumeFullError
  */
-export function asInt8(tensor: StoredTensor, cache: string, isTransposed: boolean): Promise<string> {
-  return convertOnce(tensor, cache, isTransposed ? 'int8-transposed' : 'int8', function* () {
-    const scales = new Float32Array(elementsOf(tensor.shape) / BLOCK_SIZE);
+export function asInt8(tensor: StoredTensor, cache: string, isTransposed: boolean, blockSize: number): Promise<string> {
+  return convertOnce(tensor, cache, `int8-${blockSize}${isTransposed ? '-transposed' : ''}`, function* () {
+    const scales = new Float32Array(elementsOf(tensor.shape) / blockSize);
     let block = 0;
     for (const piece of isTransposed ? [readTransposed(tensor)] : piecesOf(tensor)) {
-      yield quantize(piece, scales.subarray(block));
-      block += piece.length / BLOCK_SIZE;
+      yield quantize(piece, scales.subarray(block), blockSize);
+      block += piece.length / blockSize;
     }
     yield scales;
   });
 }
 
-function quantize(values: Float32Array, scales: Float32Array): Uint8Array {
+function quantize(values: Float32Array, scales: Float32Array, blockSize: number): Uint8Array {
   const bytes = new Uint8Array(values.length);
-  for (let from = 0; from < values.length; from += BLOCK_SIZE) {
+  for (let from = 0; from < values.length; from += blockSize) {
     let largest = 1e-20;
-    for (let at = from; at < from + BLOCK_SIZE; at++) largest = Math.max(largest, Math.abs(values[at] ?? 0));
-    scales[from / BLOCK_SIZE] = largest / 127;
-    for (let at = from; at < from + BLOCK_SIZE; at++) bytes[at] = ((values[at] ?? 0) * 127) / largest + 128.5;
+    for (let at = from; at < from + blockSize; at++) largest = Math.max(largest, Math.abs(values[at] ?? 0));
+    scales[from / blockSize] = largest / 127;
+    for (let at = from; at < from + blockSize; at++) bytes[at] = ((values[at] ?? 0) * 127) / largest + 128.5;
   }
   return bytes;
 }

@@ -4,20 +4,20 @@ import { numberOf } from '../attributes.ts';
 import type { Graph, LoadOptions } from '../graph.ts';
 import { type ExternalTensor, encodeOnnx, ONNX_TYPES, type OnnxNode } from '../onnx-protobuf.ts';
 import { elementsOf, FLOAT_BYTES, type StoredTensor } from '../stored-tensor.ts';
-import { asFloat32, asInt8, BLOCK_SIZE } from './converted-weights.ts';
+import { asFloat32, asInt8, blockSizeOf } from './converted-weights.ts';
 
 /** Files of weights are named relative to this folder. onnxruntime maps them into memory. */
 export const ROOT = '/';
 const MICROSOFT = 'com.microsoft';
 
-/** How a node reads a weight: only some rows, in 8 bits, or all of it in float32. */
-type Form = 'rows' | 'int8' | 'float32';
+/** How a node reads a weight: only some rows, all of it in float32, or in blocks of 8-bit numbers. */
+type Form = 'rows' | 'float32' | { readonly blockSize: number };
 
 function formOf(node: OnnxNode, index: number, { shape }: StoredTensor, quantize: LoadOptions['quantize']): Form {
   if (node.op === 'Gather' && index === 0) return 'rows';
   const isProduct = node.op === 'Gemm' && index === 1 && numberOf(node, 'transA') === 0;
-  const inputs = shape[numberOf(node, 'transB') ?? 0] ?? 1;
-  return quantize !== undefined && isProduct && inputs % BLOCK_SIZE === 0 ? 'int8' : 'float32';
+  const blockSize = blockSizeOf(shape[numberOf(node, 'transB') ?? 0] ?? 1);
+  return quantize !== undefined && isProduct && blockSize !== undefined ? { blockSize } : 'float32';
 }
 
 /** See Executor.weightBytes. Embedding tables count in full, although only the rows in use are read. */
@@ -27,8 +27,11 @@ export function weightBytes(graph: Graph, { quantize }: Pick<LoadOptions, 'quant
     node.inputs.forEach((name, index) => {
       const tensor = graph.weights.get(name);
       if (tensor === undefined) return;
-      const perElement = { rows: FLOAT_BYTES[tensor.dtype], int8: 1 + 4 / BLOCK_SIZE, float32: 4 };
-      const bytes = elementsOf(tensor.shape) * perElement[formOf(node, index, tensor, quantize)];
+      const form = formOf(node, index, tensor, quantize);
+      // onnxruntime keeps a scale and a sum for each block.
+      const perElement =
+        typeof form === 'object' ? 1 + 8 / form.blockSize : FLOAT_BYTES[form === 'rows' ? tensor.dtype : form];
+      const bytes = elementsOf(tensor.shape) * perElement;
       sizes.set(name, Math.max(bytes, sizes.get(name) ?? 0));
     });
   }
@@ -46,21 +49,21 @@ export async function onnxModelOf(graph: Graph, { cache, quantize }: LoadOptions
     declare({ name, type, shape, offset, length: elementsOf(shape) * FLOAT_BYTES[type] }, file);
 
   /** MatMulNBits is an operator of onnxruntime, since ONNX has none for weights in blocks. */
-  const quantized = async (node: OnnxNode, tensor: StoredTensor): Promise<OnnxNode> => {
+  const quantized = async (node: OnnxNode, tensor: StoredTensor, blockSize: number): Promise<OnnxNode> => {
     const [x = '', name = '', bias] = node.inputs;
     const isTransposed = numberOf(node, 'transB') === 0;
     const [N = 0, K = 0] = isTransposed ? tensor.shape.toReversed() : tensor.shape;
-    const file = await asInt8(tensor, cache, isTransposed);
-    const shape = [N, K / BLOCK_SIZE];
+    const file = await asInt8(tensor, cache, isTransposed, blockSize);
+    const shape = [N, K / blockSize];
     const scaleBytes = 4 * elementsOf(shape);
     const inputs = [
       x,
-      declare({ name: `${name}:int8`, type: 'uint8', shape: [...shape, BLOCK_SIZE], offset: 0, length: N * K }, file),
+      declare({ name: `${name}:int8`, type: 'uint8', shape: [...shape, blockSize], offset: 0, length: N * K }, file),
       declare({ name: `${name}:scales`, type: 'float32', shape, offset: N * K, length: scaleBytes }, file),
       ...(bias === undefined ? [] : ['', '', bias]),
     ];
     // Accuracy level 4 quantizes the activations too, so that integers are multiplied.
-    const attributes = { K, N, bits: 8, block_size: BLOCK_SIZE, accuracy_level: 4 };
+    const attributes = { K, N, bits: 8, block_size: blockSize, accuracy_level: 4 };
     return { op: 'MatMulNBits', domain: MICROSOFT, inputs, outputs: node.outputs, attributes };
   };
 
@@ -81,7 +84,7 @@ export async function onnxModelOf(graph: Graph, { cache, quantize }: LoadOptions
       const tensor = graph.weights.get(name);
       if (tensor === undefined) continue;
       const form = formOf(node, index, tensor, quantize);
-      if (form === 'int8') written = [await quantized(node, tensor)];
+      if (typeof form === 'object') written = [await quantized(node, tensor, form.blockSize)];
       else if (form === 'rows' && tensor.dtype !== 'float32') written = gathered(node, tensor);
       else stored(name, await asFloat32(tensor, cache));
     }
