@@ -18,19 +18,22 @@ export async function loadDecoder(
   const session = await loadSession(network.cachedGraph(lora), { ...options, isPacked: lora === undefined });
   return {
     cacheBytesPerToken: 2 * layers * heads.keys * heads.size * FLOAT_BYTES.float32,
-    generate: (prompt, sampling, adapter = []) =>
-      startGeneration(model, prompt, sampling, sequenceReader(network, session, adapterFeeds(adapter))),
+    generate(prompt, sampling, adapter = []) {
+      const length = Math.min(model.contextLength, prompt.length + (sampling.maxTokens ?? model.contextLength));
+      return startGeneration(model, prompt, sampling, sequenceReader(network, session, adapterFeeds(adapter), length));
+    },
     dispose: () => session.dispose(),
   };
 }
 
-/** Starts a sequence. The function adds tokens to it, and returns the logits of the next one. */
+/** Starts a sequence of at most `maxTokens`. The function adds tokens to it, and returns the logits of the next one. */
 export function sequenceReader(
   network: Network,
   session: Session,
   adapter: Feeds,
+  maxTokens = network.architecture.contextLength,
 ): (tokens: readonly number[]) => Float32Array {
-  const cache = network.emptyCache();
+  const cache = network.emptyCache(maxTokens);
   return (tokens) => {
     const outputs = session.run({ ...adapter, ...network.cachedFeeds(tokens, cache) });
     if (outputs.logits === undefined) throw new TypeError('the output logits is missing');

@@ -57,8 +57,8 @@ export class Network {
     return { ...this.#feeds(Int32Array.from(tokens), 1, cache), ...cache.feeds() };
   }
 
-  emptyCache(): KeyValueCache {
-    return new KeyValueCache(this.architecture.heads, [...Array(this.architecture.layers).keys()]);
+  emptyCache(maxTokens: number): KeyValueCache {
+    return new KeyValueCache(this.architecture.heads, [...Array(this.architecture.layers).keys()], maxTokens);
   }
 
   #pass(g: GraphBuilder, lora: Lora | undefined, isCached: boolean): Pass {
