@@ -1,3 +1,6 @@
+import { spawn } from 'node:child_process';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { elementsOf } from '../../src/graph/index.ts';
 import { AdamW } from '../../src/learning/worker/lora/adamw.ts';
 import {
@@ -10,55 +13,108 @@ import {
   openEncoder,
 } from '../../src/pretrained/index.ts';
 import { grid, median, round } from '../figures.ts';
+import { ENVIRONMENT } from '../learning/processes/flower.ts';
 import type { Context } from './context.ts';
 import { EXECUTORS, type ExecutorName, loadOptions, viewsOf } from './executor.ts';
 
 export const SPEED_RUNS = ['pytorch', ...EXECUTORS] as const;
-const WORK = { batch: 16, tokens: 48, rank: 8, classes: 77, prompt: 16, generated: 32, repeats: 3 } as const;
+const WORK = { batch: 16, tokens: 48, rank: 8, classes: 77, prompt: 16, generated: 32 } as const;
+const ROUNDS = { embedding: 15, lora: 11, decoding: 5 } as const;
 const TITLES = {
   embedding: 'MiniLM embedding, texts/s',
   lora: 'MiniLM LoRA step, texts/s',
   decoding: 'SmolLM2-135M decoding, tokens/s',
 } as const;
-type Rates = Partial<Record<keyof typeof TITLES, number>>;
+type Work = keyof typeof TITLES;
+type Run = (typeof SPEED_RUNS)[number];
+const WORKS = Object.keys(TITLES) as readonly Work[];
+type Results = Partial<Record<Run, Partial<Record<Work, number>>>>;
+/** Does some work once, and returns its rate. */
+type Measure = () => number | Promise<number>;
+type Measures = Partial<Record<Work, Measure>>;
 
 /** Compares the executors with PyTorch, each with one thread. */
 export async function speed(context: Context): Promise<string> {
-  const seconds = context.options.isTiny ? 0.1 : 5;
-  for (const run of SPEED_RUNS.filter((name) => context.isWanted(name))) {
-    const given = { ...WORK, seconds, encoder: context.model('minilm'), decoder: context.model('smollm2') };
-    await context.measure<Rates>(`speed-${run}`, async () =>
-      run === 'pytorch'
-        ? context.script('speed.py', given)
-        : { ...(await encoderRates(context, run, seconds)), decoding: await decodingRate(context, run, seconds) },
-    );
-  }
-  const peer = context.saved<Rates>('speed-pytorch');
+  const runs = SPEED_RUNS.filter((name) => context.isWanted(name));
+  if (runs.length > 0) await context.measure<Results>('speed', () => inTurns(context, runs));
+  const results = context.saved<Results>('speed') ?? {};
   const cell = (rate?: number, other?: number): string =>
     rate === undefined ? '' : `${round(rate)}${other === undefined ? '' : ` (${(rate / other).toFixed(2)} x)`}`;
-  const lines = SPEED_RUNS.map((run) => {
-    const rates = context.saved<Rates>(`speed-${run}`);
-    return [run, ...(['embedding', 'lora', 'decoding'] as const).map((key) => cell(rates?.[key], peer?.[key]))];
-  });
+  const lines = SPEED_RUNS.map((run) => [
+    run,
+    ...WORKS.map((work) => cell(results[run]?.[work], results.pytorch?.[work])),
+  ]);
   return grid(['executor', ...Object.values(TITLES)], lines);
+}
+
+/** The speed of a shared machine changes by up to half within seconds. So the runs take turns, after one round to warm up. */
+async function inTurns(context: Context, runs: readonly Run[]): Promise<Results> {
+  using loaded = new DisposableStack();
+  const all = new Map<Run, Measures>();
+  for (const run of runs) {
+    all.set(
+      run,
+      run === 'pytorch'
+        ? inPyTorch(context, loaded)
+        : { ...(await encoding(context, run, loaded)), decoding: await decoding(context, run, loaded) },
+    );
+  }
+  const results: Results = {};
+  for (const work of WORKS) {
+    const rates = new Map(runs.map((run): [Run, number[]] => [run, []]));
+    for (let round = 0; round <= (context.options.isTiny ? 1 : ROUNDS[work]); round++) {
+      for (const run of runs) {
+        const rate = await all.get(run)?.[work]?.();
+        if (rate !== undefined && round > 0) rates.get(run)?.push(rate);
+      }
+    }
+    for (const [run, some] of rates) if (some.length > 0) results[run] = { ...results[run], [work]: median(some) };
+  }
+  return results;
+}
+
+function inPyTorch(context: Context, loaded: DisposableStack): Measures {
+  const given = { ...WORK, encoder: context.model('minilm'), decoder: context.model('smollm2') };
+  const python = spawn(context.python, [join(import.meta.dirname, 'speed.py')], {
+    env: { ...process.env, ...ENVIRONMENT, HF_HUB_DISABLE_TELEMETRY: '1' },
+  });
+  loaded.defer(() => python.kill());
+  let errors = '';
+  for (const source of [python, python.stdin])
+    source.on('error', (error) => {
+      errors += `\n${error}`;
+    });
+  python.stderr.on('data', (text) => {
+    errors += text;
+  });
+  const lines = createInterface(python.stdout)[Symbol.asyncIterator]();
+  python.stdin.write(`${JSON.stringify(given)}\n`);
+  const measure = (work: Work) => async (): Promise<number> => {
+    python.stdin.write(`${work}\n`);
+    for (let line = await lines.next(); line.done !== true; line = await lines.next())
+      if (line.value.startsWith('{"rate"')) return (JSON.parse(line.value) as { rate: number }).rate;
+    throw new Error(`speed.py has ended: ${errors.slice(-2000)}`);
+  };
+  return Object.fromEntries(WORKS.map((work) => [work, measure(work)]));
 }
 
 /** The same token ids as in speed.py. */
 const tokensOf = (row: number, length: number): Int32Array => Int32Array.from({ length }, (_, at) => 5 + row + at);
 
-async function encoderRates(context: Context, name: ExecutorName, seconds: number): Promise<Rates> {
+async function encoding(context: Context, name: ExecutorName, loaded: DisposableStack): Promise<Measures> {
   const model = await openEncoder(await openCheckpoint(context.model('minilm')));
   const options = await loadOptions(name, context.folder());
   const length = Math.min(WORK.tokens, model.maxTokens);
   const inputs = Array.from({ length: WORK.batch }, (_, row) => tokensOf(row, length));
   const encoder = await loadEncoder(model, options);
-  const embedding = medianRate(seconds, () => rateOf(WORK.batch, () => encoder.run(inputs)));
-  encoder.dispose();
+  loaded.defer(() => encoder.dispose());
+  const embedding = () => rateOf(WORK.batch, () => encoder.run(inputs));
   // Adapters are always trained in float32.
   if (name === 'int8') return { embedding };
 
   const network = encoderNetwork(model, { rank: WORK.rank }, { units: WORK.classes, loss: 'crossEntropy' });
   const session = await loadAdapterSession(network, length, options);
+  loaded.defer(() => session.dispose());
   const size = network.parameters.reduce((sum, { shape }) => sum + elementsOf(shape), 0);
   const weights = Float32Array.from({ length: size }, (_, at) => Math.sin(at) / 100);
   const tensors = viewsOf(weights, network.parameters);
@@ -68,38 +124,26 @@ async function encoderRates(context: Context, name: ExecutorName, seconds: numbe
     const { flat, weight } = session.gradients(examples, tensors);
     optimizer.step(weights, flat, weight, [{ offset: 0, length: size, rate: 0.001, isDecayed: true }]);
   };
-  const lora = medianRate(seconds, () => rateOf(WORK.batch, step));
-  session.dispose();
-  return { embedding, lora };
+  return { embedding, lora: () => rateOf(WORK.batch, step) };
 }
 
-async function decodingRate(context: Context, name: ExecutorName, seconds: number): Promise<number> {
+async function decoding(context: Context, name: ExecutorName, loaded: DisposableStack): Promise<Measure> {
   const model = await openDecoder(await openCheckpoint(context.model('smollm2')));
   // Without end tokens, every completion has the full length.
   const decoder = await loadDecoder({ ...model, endTokens: [] }, await loadOptions(name, context.folder()));
-  const rate = medianRate(seconds, () => {
+  loaded.defer(() => decoder.dispose());
+  return () => {
     const sampling = { maxTokens: WORK.generated + 1, temperature: 0, seed: 1 };
     const generation = decoder.generate([...tokensOf(0, WORK.prompt)], sampling);
     while (generation.tokens.length === 0) generation.next();
     return rateOf(WORK.generated, () => {
       while (generation.tokens.length <= WORK.generated) generation.next();
     });
-  });
-  decoder.dispose();
-  return rate;
+  };
 }
 
 function rateOf(count: number, act: () => unknown): number {
   const started = performance.now();
   act();
   return (1000 * count) / (performance.now() - started);
-}
-
-/** Repeats a measurement for some seconds, after one to warm up. */
-function medianRate(seconds: number, measure: () => number): number {
-  measure();
-  const rates: number[] = [];
-  const end = performance.now() + 1000 * seconds;
-  while (rates.length < WORK.repeats || performance.now() < end) rates.push(measure());
-  return median(rates);
 }
