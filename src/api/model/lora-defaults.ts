@@ -13,12 +13,19 @@ const STORED = {
   testRows: DEFAULT_TEST_ROWS,
 } as const;
 
-/** A row of a language model has up to hundreds of tokens that count, and that of an encoder has one label. */
-const DECODER = { learningRate: 0.002, batchSize: 1, localSteps: 2 } as const;
-const ENCODER = { learningRate: 0.001, batchSize: 16, localSteps: 2 } as const;
+/**
+ * A row of a language model has up to hundreds of tokens that count, and that of an encoder has one label.
+ *
+ * Averaging removes noise, so a fleet can take longer steps. Adam divides each step by the noise of the validator's own batch, not by that
+ * of the fleet's. So with batches of one row, where noise limits the rate, the rate grows linearly, as with SGD.
+ */
+const DECODER = { learningRate: (n: number): number => 0.002 * Math.min(n, 4), batchSize: 1, localSteps: 2 } as const;
+const ENCODER = {
+  learningRate: (n: number): number => 0.001 * Math.sqrt(Math.min(n, 8)),
+  batchSize: 16,
+  localSteps: 2,
+} as const;
 const EVERY_AGE = 100;
-/** Averaging removes noise, so a fleet can take longer steps. Beyond this number of validators, they become unstable. */
-const MAX_SCALED_VALIDATORS = 8;
 
 interface LoraSpec {
   readonly task?: TaskName | undefined;
@@ -52,10 +59,7 @@ export function loraSettingsOf({ task, learning, data, versions }: LoraSpec): Lo
     learningRate === STORED.learningRate ||
     (name === DEFAULT_OPTIMIZER.name && learningRate === DEFAULT_OPTIMIZER.learningRate);
   return {
-    learningRate: (validators) =>
-      isDefaultRate
-        ? defaults.learningRate * Math.sqrt(Math.min(validators, MAX_SCALED_VALIDATORS))
-        : Number(learningRate),
+    learningRate: isDefaultRate ? defaults.learningRate : () => Number(learningRate),
     momentum: Number(momentum),
     maxNorm: Number(maxVelocity),
     weightDecay: Number(weightDecay),

@@ -152,7 +152,7 @@ describe('LoRA of an encoder', () => {
 describe('the defaults of LoRA', () => {
   it('replace those that the API server has stored, and are shown in a note', async () => {
     const { learningRate } = loraSettingsOf(loraSpec());
-    expect(learningRate(4)).toBeGreaterThan(learningRate(1));
+    expect([1, 2, 4, 16].map(learningRate)).toEqual([0.002, 0.004, 0.008, 0.008]);
     expect(everyAgeOf(loraSpec())).toBe(100);
     const [note] = (await start('gpt2', {})).input.notes!;
     expect(note).toMatch(/AdamW, learningRate 0.00\d.*everyAge 100, testRows 6\./);
