@@ -39,9 +39,9 @@ export interface IndexedModel {
   /** The version with the files of a pretrained model, as the charter names it. */
   readonly base?: BaseVersion & { readonly holders: readonly Holder[] };
   readonly holders: {
-    /** Validators that hold at least one chunk of the newest certified version, or of the base if the model has no data. */
+    /** Validators that hold at least one chunk of the newest certified version or of the base. */
     readonly validators: number;
-    /** Copies of its rarest chunk. */
+    /** Copies of their rarest chunk. */
     readonly everyChunk: number;
     /** Names of the ValidatorNodes. */
     readonly names: readonly string[];
@@ -170,8 +170,9 @@ export class Catalog {
     );
     const { base } = model;
     const ofBase = base === undefined ? [] : this.#holders(base.cid);
-    const ofCertified = certified === undefined ? [] : this.#holders(certified.cid);
-    const holders = model.spec.data === undefined ? ofBase : ofCertified;
+    const parts = [...(certified ? [this.#holders(certified.cid)] : []), ...(base ? [ofBase] : [])];
+    const names = [...new Set(parts.flat().map(({ member }) => member.name))];
+    const copies = parts.map((holders) => leastCopies(holders.map(({ map }) => map)));
     return {
       name: model.name,
       uid: model.uid,
@@ -183,11 +184,7 @@ export class Catalog {
       ...(certified === undefined ? {} : { certified }),
       ...this.#served(model),
       ...(base && { base: { ...base, holders: ofBase.map(({ member, map }) => holder(member, map)) } }),
-      holders: {
-        validators: holders.length,
-        everyChunk: leastCopies(holders.map(({ map }) => map)),
-        names: holders.map(({ member }) => member.name),
-      },
+      holders: { validators: names.length, everyChunk: copies.length === 0 ? 0 : Math.min(...copies), names },
     };
   }
 

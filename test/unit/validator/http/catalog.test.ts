@@ -157,6 +157,22 @@ describe('the search index', () => {
     expect(found?.holders).toEqual({ validators: 3, everyChunk: 2, names: ['flock-0', 'flock-1', 'flock-2'] });
   });
 
+  it('counts the chunks of the base too', () => {
+    const [trained, base] = [version(1, 200), version(2, 0)];
+    const model = { ...digits(), base: { cid: base.cid.toString(), bytes: 2048, chunks: 2, layerStarts: [] } };
+    const one = catalog({
+      models: [model],
+      latest: certify(trained, stakers),
+      here: [[trained, [0]]],
+      reports: { [anna]: { held: [heldOf(trained, [0])] }, [bert]: { held: [heldOf(base, [0, 1])] } },
+    });
+    expect(one.find('')[0]?.holders).toEqual({
+      validators: 3,
+      everyChunk: 1,
+      names: ['flock-0', 'flock-1', 'flock-2'],
+    });
+  });
+
   it('does not count validators that hold nothing, report another number of chunks, or have left', () => {
     const built = version(4, 200);
     const one = catalog({
