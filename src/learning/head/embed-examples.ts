@@ -1,5 +1,4 @@
-import { endianness } from 'node:os';
-import { littleEndian } from '../../codec/index.ts';
+import { fromLittleEndian, littleEndian } from '../../codec/index.ts';
 import {
   type Dataset,
   identitiesOf,
@@ -92,8 +91,4 @@ async function tableOf(examples: RawExamples, parts: readonly Part[], context: E
 }
 
 /** Copies the bytes, since they need not be aligned. */
-function floatsOf(bytes: Uint8Array): Float32Array {
-  const { buffer } = new Uint8Array(bytes);
-  if (endianness() === 'BE') Buffer.from(buffer).swap32();
-  return new Float32Array(buffer);
-}
+const floatsOf = (bytes: Uint8Array): Float32Array => fromLittleEndian(new Uint8Array(bytes).buffer);
