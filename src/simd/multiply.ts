@@ -36,7 +36,7 @@ export interface Size {
 export type MultiplyAdd = (c: Matrix, a: Matrix | Transposed, b: Matrix, size: Size) => void;
 
 /** Assembles the GEMM kernel. Its parameters are addresses and strides in bytes, and counts of tiles. */
-function program(isTransposed: boolean): Uint8Array<ArrayBuffer> {
+function program(isTransposed: boolean, tileRows: number): Uint8Array<ArrayBuffer> {
   const [a, aStep, b, bRow, c, cRow, strip, rows, inner, blocks, rest, columns] = [
     0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11,
   ] as const;
@@ -45,12 +45,12 @@ function program(isTransposed: boolean): Uint8Array<ArrayBuffer> {
   const several = (count: number): Local[] => Array.from({ length: count }, () => last++);
   const [rowsLeft, innerLeft, nextA, nextC] = several(4) as [Local, Local, Local, Local];
   const [fromB, intoStrip, isWide, source] = several(4) as [Local, Local, Local, Local];
-  const fromA = several(isTransposed ? 1 : ROWS);
-  const intoC = several(ROWS);
+  const fromA = several(isTransposed ? 1 : tileRows);
+  const intoC = several(tileRows);
   const integers = last - parameters;
   const factor = several(1)[0] as Local;
   const factors = several(VECTORS);
-  const sums = Array.from({ length: ROWS }, () => several(VECTORS));
+  const sums = Array.from({ length: tileRows }, () => several(VECTORS));
   const vectors = last - parameters - integers;
 
   const move = (pointer: Local, distance: Code): Code => local.set(pointer, i32.add(local.get(pointer), distance));
@@ -62,7 +62,7 @@ function program(isTransposed: boolean): Uint8Array<ArrayBuffer> {
   const rowsOfBlock = [
     ...fromA.flatMap((from) => [
       ...local.set(from, local.get(nextA)),
-      ...move(nextA, isTransposed ? i32.const(ROWS * BYTES) : local.get(aStep)),
+      ...move(nextA, isTransposed ? i32.const(tileRows * BYTES) : local.get(aStep)),
     ]),
     ...intoC.flatMap((into) => [...local.set(into, local.get(nextC)), ...move(nextC, local.get(cRow))]),
   ];
@@ -134,17 +134,18 @@ function program(isTransposed: boolean): Uint8Array<ArrayBuffer> {
 /**
  * Returns undefined if the processor lacks WebAssembly SIMD.
  * @param strip position of scratch space for COLUMNS columns of any `b`
+ * @param tileRows replaces ROWS. At most 6 fit into the registers of x64
  */
-export function loadMultiplyAdd(memory: WasmMemory, strip: number): MultiplyAdd | undefined {
+export function loadMultiplyAdd(memory: WasmMemory, strip: number, tileRows = ROWS): MultiplyAdd | undefined {
   const load = (isTransposed: boolean) =>
-    instantiate(program(isTransposed), memory) as ((...parameters: readonly number[]) => void) | undefined;
+    instantiate(program(isTransposed, tileRows), memory) as ((...parameters: readonly number[]) => void) | undefined;
   const [upright, transposed] = [load(false), load(true)];
   if (upright === undefined || transposed === undefined) return undefined;
   return (c, a, b, { rows, inner, columns }) => {
     const [run, step] = 'column' in a ? [transposed, a.column] : [upright, a.row];
     const [fromA, fromB, intoC] = [a.at * BYTES, b.at * BYTES, c.at * BYTES];
     const [blocks, rest] = [Math.floor(inner / STEPS), inner % STEPS];
-    const sizes = [rows / ROWS, inner, blocks, rest, columns / COLUMNS] as const;
+    const sizes = [rows / tileRows, inner, blocks, rest, columns / COLUMNS] as const;
     run(fromA, step * BYTES, fromB, b.row * BYTES, intoC, c.row * BYTES, strip * BYTES, ...sizes);
   };
 }

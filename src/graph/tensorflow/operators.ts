@@ -30,7 +30,6 @@ export function operatorsOf(tf: typeof Core, wasm?: WasmKernels): Operators {
     (compute: (x: Core.Tensor, axes: number[], keepDims: boolean) => Core.Tensor): Operator =>
     (x) =>
       compute(x.tensor(0), x.ints(1), true);
-  const erf = (x: Core.Tensor): Core.Tensor => (wasm ?? tf).erf(x);
   const epsilonOf = (node: OnnxNode): number => numberOf(node, 'epsilon') ?? 0;
   const byRms = (x: Core.Tensor, node: OnnxNode): Core.Tensor =>
     tf.mul(x, tf.rsqrt(tf.add(tf.mean(tf.square(x), -1, true), epsilonOf(node))));
@@ -41,7 +40,7 @@ export function operatorsOf(tf: typeof Core, wasm?: WasmKernels): Operators {
     Mul: binary(tf.mul),
     Div: binary(tf.div),
     Exp: unary(tf.exp),
-    Erf: unary(erf),
+    Erf: unary((x) => wasm?.map('erf', x) ?? tf.erf(x)),
     Sqrt: unary(tf.sqrt),
     Tanh: unary(tf.tanh),
     Sigmoid: unary(tf.sigmoid),
@@ -56,7 +55,8 @@ export function operatorsOf(tf: typeof Core, wasm?: WasmKernels): Operators {
     Cast: unary(tf.clone),
     Gelu: ({ tensor }, { attributes }) => {
       const x = tensor(0);
-      if (attributes.approximate !== 'tanh') return tf.mul(tf.mul(x, 0.5), tf.add(erf(tf.mul(x, Math.SQRT1_2)), 1));
+      if (attributes.approximate !== 'tanh')
+        return wasm?.map('gelu', x) ?? tf.mul(tf.mul(x, 0.5), tf.add(tf.erf(tf.mul(x, Math.SQRT1_2)), 1));
       // (1 + tanh(u)) / 2 = sigmoid(2u)
       const { scale, cubic } = GELU_TANH;
       return tf.mul(x, tf.sigmoid(tf.mul(x, tf.add(tf.mul(tf.square(x), 2 * scale * cubic), 2 * scale))));

@@ -7,13 +7,14 @@ import {
   instantiate,
   loadMultiplyAdd,
   local,
-  ROWS,
   repeat,
   v128,
   type WasmMemory,
 } from '../../simd/index.ts';
 
 const BYTES = Float32Array.BYTES_PER_ELEMENT;
+/** Rows of a tile. More rows need fewer loads. */
+const ROWS = 6;
 /** So many numbers of the left matrix stay in the processor's cache while all strips pass. */
 const BLOCK = 65_536;
 /** A single row waits for memory, which is faster with several strips at once. */
@@ -25,7 +26,7 @@ export type MultiplyByStrips = (c: number, a: number, b: number, rows: number, i
 /** Returns undefined if the processor lacks WebAssembly SIMD. */
 export function loadMultiplyByStrips(memory: WasmMemory): MultiplyByStrips | undefined {
   // Strips need no scratch space.
-  const tiles = loadMultiplyAdd(memory, 0);
+  const tiles = loadMultiplyAdd(memory, 0, ROWS);
   const oneRow = instantiate(rowProgram(), memory) as ((...parameters: readonly number[]) => void) | undefined;
   if (tiles === undefined || oneRow === undefined) return undefined;
   return (c, a, b, rows, inner, strips) => {

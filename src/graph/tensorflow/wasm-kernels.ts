@@ -1,17 +1,7 @@
 import type * as Core from '@tensorflow/tfjs-core';
-import {
-  COLUMNS,
-  type Code,
-  type Elementwise,
-  type ElementwiseKernel,
-  f32x4,
-  loadElementwise,
-  local,
-  VECTOR,
-  v128,
-  type WasmMemory,
-} from '../../simd/index.ts';
+import { COLUMNS, type ElementwiseKernel, loadElementwise, VECTOR, type WasmMemory } from '../../simd/index.ts';
 import { elementsOf, readFloats, type StoredTensor } from '../stored-tensor.ts';
+import { ERF, GELU } from './erf.ts';
 import { loadMultiplyByStrips, type MultiplyByStrips, packRows } from './strips.ts';
 
 /** The part of tfjs-backend-wasm that is used here. */
@@ -33,7 +23,7 @@ export class WasmKernels {
   readonly #tf: typeof Core;
   readonly #backend: WasmBackend;
   readonly #multiply: MultiplyByStrips;
-  readonly #erf: ElementwiseKernel;
+  readonly #maps: Readonly<Record<'erf' | 'gelu', ElementwiseKernel>>;
 
   /** Undefined if the processor lacks WebAssembly SIMD. The backend in use must be wasm. */
   static load(tf: typeof Core): WasmKernels | undefined {
@@ -46,7 +36,8 @@ export class WasmKernels {
     this.#tf = tf;
     this.#backend = backend;
     this.#multiply = multiply;
-    this.#erf = loadElementwise(backend.wasm.asm.memory, ERF);
+    const { memory } = backend.wasm.asm;
+    this.#maps = { erf: loadElementwise(memory, ERF), gelu: loadElementwise(memory, GELU) };
   }
 
   /** Packs a stored matrix, or its transpose. */
@@ -89,12 +80,13 @@ export class WasmKernels {
     return width === columns ? c : this.#tf.slice(c, 0, c.shape.with(-1, columns));
   }
 
-  erf(x: Core.Tensor): Core.Tensor {
-    if (x.size < VECTOR) return this.#tf.erf(x);
+  /** Undefined for fewer numbers than a vector has. */
+  map(name: 'erf' | 'gelu', x: Core.Tensor): Core.Tensor | undefined {
+    if (x.size < VECTOR) return undefined;
     const y = this.#empty(x.shape);
     const [from, into, last] = [this.#position(x), this.#position(y), x.size - VECTOR];
-    this.#erf([from, into], x.size - (x.size % VECTOR));
-    this.#erf([from + last, into + last], VECTOR);
+    this.#maps[name]([from, into], x.size - (x.size % VECTOR));
+    this.#maps[name]([from + last, into + last], VECTOR);
     return y;
   }
 
@@ -173,27 +165,3 @@ function normalizeRow(
   for (let at = 0; at < width; at++)
     into[start + at] = ((from[start + at] as number) - mean) * factor * (scales[at] as number) + (biases[at] as number);
 }
-
-/** erf(x) is about x p(x²) / q(x²), as in Eigen. Beyond ±4 it is ±1 in float32. The highest power comes first. */
-const P = [
-  -2.72614226e-10, 2.77068142e-8, -2.10102402e-6, -5.69250639e-5, -7.3499063e-4, -2.95459981e-3, -1.60960333e-2,
-];
-const Q = [-1.45660718e-5, -2.13374055e-4, -1.68282697e-3, -7.37332917e-3, -1.42647391e-2];
-
-const polynomial = (coefficients: readonly number[], x: Code): Code =>
-  coefficients.map(f32x4.const).reduce((sum, coefficient) => f32x4.relaxed_madd(sum, x, coefficient));
-
-const ERF: Elementwise = {
-  arrays: 2,
-  scalars: 0,
-  variables: 2,
-  body: ([from = [], into = []], _scalars, [x = 0, square = 0]) => [
-    ...local.set(x, f32x4.pmin(f32x4.pmax(v128.load(from, 0), f32x4.const(-4)), f32x4.const(4))),
-    ...local.set(square, f32x4.mul(local.get(x), local.get(x))),
-    ...v128.store(
-      into,
-      0,
-      f32x4.div(f32x4.mul(local.get(x), polynomial(P, local.get(square))), polynomial(Q, local.get(square))),
-    ),
-  ],
-};

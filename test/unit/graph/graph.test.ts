@@ -111,8 +111,8 @@ describe.each(EXECUTORS)('a graph on %s', (_name, executorOf) => {
 
   it.each([
     [1, 5, 77, true],
-    [7, 3, 41, false],
-    [6, 20_000, 3, true],
+    [8, 3, 41, false],
+    [13, 11_000, 3, true],
   ])('multiplies [%i, %i] by %i columns, with transB %s', async (rows, inner, columns, transB) => {
     // Sums of small integers are exact.
     const whole = ({ shape, data }: Tensor): Tensor => ({ shape, data: data.map((value) => Math.ceil(3 * value + 3)) });
