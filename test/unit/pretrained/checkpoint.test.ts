@@ -2,7 +2,9 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { encodeSafetensors, openCheckpoint, readSafetensorsHeader } from '../../../src/pretrained/index.ts';
+import { type Executor, GraphBuilder } from '../../../src/graph/index.ts';
+import { loadSession } from '../../../src/pretrained/checkpoint/index.ts';
+import { encodeSafetensors, memoryFor, openCheckpoint, readSafetensorsHeader } from '../../../src/pretrained/index.ts';
 import { scratchFolder } from '../graph/executors.ts';
 import { type Edits, editedCheckpoint, tensorsOf } from './edited-checkpoint.ts';
 
@@ -108,4 +110,21 @@ describe('a checkpoint', () => {
     mkdirSync(join(folder, 'model.safetensors'));
     await expect(openCheckpoint(folder)).rejects.toThrow('has no model.safetensors');
   });
+});
+
+it('packs weights only if the memory limit has room for a second copy', async () => {
+  const packed: unknown[] = [];
+  const executor: Executor = {
+    name: 'onnxruntime',
+    weightBytes: () => 1000,
+    async load(_graph, { isPacked }) {
+      packed.push(isPacked);
+      return { run: () => ({}), dispose: () => undefined };
+    },
+  };
+  for (const room of [999, 1000]) {
+    const options = { executor, cache: '', isPacked: true, memoryLimit: memoryFor(1000) + room };
+    await loadSession(new GraphBuilder().build({}), options);
+  }
+  expect(packed).toEqual([false, true]);
 });
