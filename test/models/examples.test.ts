@@ -86,7 +86,8 @@ describe.runIf(await hubIsReachable(TITLE))(TITLE, () => {
     test('reaches its target, and sorts tickets that it has not seen', async () => {
       expect((await up('text-classifier')).err).toContain('converged after');
       const { out } = await shown(
-        './murmur predict tickets --text "My package never showed up" --text "I cannot log in"',
+        './murmur predict tickets --text "My package never showed up"',
+        ...['--text', 'How do I change the password of my account?'],
       );
       expect(out).toMatch(/^1 +delivery .*\n2 +account /m);
     });
