@@ -8,7 +8,7 @@ export { type ListenAddress, listenHost, parseListenAddress } from './listen-add
 export { FILE_PATH, ObjectMeta, OwnerReference } from './metadata.ts';
 export { type Architecture, type ArchitectureSource, LAYERS, Layers, PRESETS } from './model/architecture.ts';
 export type { ClassWeights } from './model/class-weights.ts';
-export { BUILTIN_DATA, type DataSource, DEFAULT_TEST_ROWS, type ModelData } from './model/data.ts';
+export { BUILTIN_DATA, type DataSource, DEFAULT_TEST_ROWS, type ModelData, probeOf } from './model/data.ts';
 export { DEFAULT_PATIENCE, type Learning, type Target } from './model/learning.ts';
 export { everyAgeOf, type LoraSettings, loraSettingsOf } from './model/lora-defaults.ts';
 export * from './model/metrics.ts';
@@ -25,6 +25,7 @@ export {
   type PretrainedStatus,
   pinOf,
 } from './model/pretrained.ts';
+export type { DataSchema } from './model/schema.ts';
 export { type ServingPolicy, servingPolicyOf } from './model/serving.ts';
 export { mainMetricOf, parseMetrics, trainingMetricsOf } from './model/status-metrics.ts';
 export { isClearlyShort, judgeTarget, meets, SHORT_FOR_MS, type TargetState } from './model/target.ts';

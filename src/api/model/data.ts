@@ -1,11 +1,19 @@
 import { z } from 'zod';
 import { fileDigest, filePath, fileUrl, objectName } from '../metadata.ts';
 import { decimal } from '../quantity.ts';
-import { exactlyOne, integer, text, withRules } from '../rules.ts';
+import { atMostOne, integer, setCount, text, withRules } from '../rules.ts';
+import { dataSchema } from './schema.ts';
 import { users } from './users.ts';
 
 /** Data sets that are part of the release. */
 export const BUILTIN_DATA = ['digits', 'spambase'] as const;
+
+const SOURCES = ['builtin', 'url', 'configMap', 'claim'] as const;
+const HAS_SOURCE = `(has(self.source) && (${SOURCES.map((field) => `has(self.source.${field})`).join(' || ')}))`;
+
+/** Where the rows for validation, testing and judging models come from: the shared file, or each validator's own data. */
+export const probeOf = ({ source }: { readonly source?: object | undefined }): 'source' | 'own' =>
+  source !== undefined && setCount(source, SOURCES) === 0 ? 'own' : 'source';
 
 const source = withRules(
   z.object({
@@ -30,12 +38,7 @@ const source = withRules(
       .optional()
       .describe('A file or folder in a PersistentVolumeClaim that all validators can mount.'),
   }),
-  [
-    exactlyOne(
-      ['builtin', 'url', 'configMap', 'claim'],
-      'data.source must set exactly one of builtin, url, configMap and claim.',
-    ),
-  ],
+  [atMostOne(SOURCES, 'data.source must set exactly one of builtin, url, configMap and claim.')],
 );
 
 /** Number of test rows if the spec does not set it. */
@@ -82,7 +85,7 @@ const dialect = z.object({
 /** Labelled records, and which validator trains on which of them. */
 export const data = withRules(
   z.object({
-    source: source.describe('Where the data are.'),
+    source: source.prefault({}).describe('Where the data are. Without it, each validator has only its own data.'),
     sha256: fileDigest('data.sha256')
       .optional()
       .describe('SHA-256 of the file as stored. A file with another digest is refused.'),
@@ -186,13 +189,41 @@ export const data = withRules(
       .describe(
         'Which rows a validator trains on. iid: equal random parts. byLabel: parts with few labels each. With both, every ' +
           'validator reads the whole file. ' +
-          "own: the validator's local data; then data.source is used for validation and testing only.",
+          "own: the validator's local data; then data.source, if set, is used for validation and testing only.",
+      ),
+    schema: dataSchema
+      .optional()
+      .describe('Columns, classes and scaling. Default: inferred from data.source. murmur data --schema suggests one.'),
+    probe: z
+      .enum(['source', 'own'])
+      .optional()
+      .describe(
+        'Where the rows for validation, testing and judging models come from. source: data.source. own: each validator holds them ' +
+          'out of its local data and never sends them; this requires partition: own and data.schema. Default: own without data.source.',
       ),
     users: users
       .optional()
       .describe('Allows users of the network to send data and models (murmur user join). Default: not allowed.'),
   }),
   [
+    {
+      cel: `${HAS_SOURCE} || (has(self.partition) && self.partition == 'own')`,
+      says: 'data.source must set exactly one of builtin, url, configMap and claim. Without shared data, set data.partition: own and data.schema.',
+      at: '.source',
+      holds: (self) => probeOf(self) === 'source' || self.partition === 'own',
+    },
+    {
+      cel: `!has(self.probe) || (self.probe == 'source') == ${HAS_SOURCE}`,
+      says: 'data.probe must be source with data.source, and own without it: remove data.probe, or change data.source.',
+      at: '.probe',
+      holds: (self) => self.probe === undefined || self.probe === probeOf(self),
+    },
+    {
+      cel: `${HAS_SOURCE} || !(has(self.sha256) || (has(self.labels) && has(self.labels.sha256)))`,
+      says: 'data.sha256 and data.labels.sha256 cannot be used without data.source, since each validator has other files: remove them.',
+      at: '.sha256',
+      holds: (self) => probeOf(self) === 'source' || (self.sha256 ?? self.labels?.sha256) === undefined,
+    },
     {
       cel: '!has(self.source.url) || has(self.sha256)',
       says: 'data.sha256 is required with data.source.url: run sha256sum on the file and set it.',

@@ -216,6 +216,12 @@ export const learning = withRules(
       })
       .optional()
       .describe('Stop training when it no longer lowers the loss on the validation rows. Default: training goes on.'),
+    baseline: z
+      .boolean()
+      .optional()
+      .describe(
+        'true: each validator also trains a copy of the model on its rows only, and status.alone shows its metrics. Default: false.',
+      ),
     stopAtTarget: z
       .boolean()
       .optional()

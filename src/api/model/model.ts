@@ -9,6 +9,7 @@ import { learning } from './learning.ts';
 import { METRIC_NAMES, type MetricName, TASK_NAMES } from './metrics.ts';
 import { pretrainedStatus } from './pretrained.ts';
 import { architectureTransitions, pretrainedRules } from './pretrained-rules.ts';
+import { schemaRules } from './schema-rules.ts';
 import { serving } from './serving.ts';
 import { taskRules } from './task-rules.ts';
 
@@ -87,6 +88,7 @@ export const ModelSpec = withRules(
     },
     ...taskRules,
     ...pretrainedRules,
+    ...schemaRules,
   ],
   modelTransitions,
 );
@@ -201,6 +203,11 @@ const modelStatus = z.object({
   metrics: metrics
     .optional()
     .describe('Metrics of the weights in training on the test rows: the worst of all validators.'),
+  alone: metrics
+    .optional()
+    .describe(
+      'With learning.baseline: metrics that validators reach without each other, on the test rows: the median.',
+    ),
   divergence: measured
     .optional()
     .describe("How far the validators' weights are apart: the mean distance, relative to the norm of the weights."),

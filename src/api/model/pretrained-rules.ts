@@ -5,7 +5,7 @@ import type { Learning } from './learning.ts';
 import type { TaskName } from './metrics.ts';
 
 /** The fields of a Model's spec that must fit `architecture.pretrained`. */
-interface PretrainedFields {
+export interface PretrainedFields {
   readonly task?: TaskName | undefined;
   readonly architecture: Architecture;
   readonly data?: ModelData | undefined;
@@ -13,19 +13,19 @@ interface PretrainedFields {
   readonly serving?: { readonly version?: string | undefined } | undefined;
 }
 
-const IS_PRETRAINED = '(has(self.architecture) && has(self.architecture.pretrained))';
+export const IS_PRETRAINED = '(has(self.architecture) && has(self.architecture.pretrained))';
 const HAS_LORA = `(${IS_PRETRAINED} && has(self.architecture.pretrained.lora))`;
-const isTask = (task: TaskName): string => `(has(self.task) && self.task == '${task}')`;
+export const isTask = (task: TaskName): string => `(has(self.task) && self.task == '${task}')`;
 
 /** CEL expression for whether a field and its parents are set. @param path such as `data.source.builtin` */
-const has = (path: string, of = 'self'): string =>
+export const has = (path: string, of = 'self'): string =>
   `(${path
     .split('.')
     .map((_, at, steps) => `has(${of}.${steps.slice(0, at + 1).join('.')})`)
     .join(' && ')})`;
 
 /** A kind of Model, in CEL, in TypeScript and in words. */
-interface Circumstance {
+export interface Circumstance {
   readonly cel: string;
   readonly applies: (spec: PretrainedFields) => boolean;
   readonly words: string;
@@ -48,7 +48,7 @@ const WITHOUT_DATA: Circumstance = {
 };
 
 /** Refuses fields that would have no effect. @param then the end of the message */
-const refuse = (paths: readonly string[], when: Circumstance, then: string): readonly Rule<PretrainedFields>[] =>
+export const refuse = (paths: readonly string[], when: Circumstance, then: string): readonly Rule<PretrainedFields>[] =>
   paths.map((path) => ({
     cel: `!${when.cel} || !${has(path)}`,
     says: `${path} cannot be used ${when.words}${then}`,

@@ -15,7 +15,9 @@ export type TrainingRun = Pick<Provenance, 'description' | 'sha256' | 'base'>;
  * @param base CID of the pretrained model, if there is one
  */
 export function trainingRunOf(spec: TrainingSpec, input: ModelInput, dataSha256: string, base?: string): TrainingRun {
-  const { task, architecture, data, learning } = spec;
+  const { task, architecture, data } = spec;
+  // The baseline is a local choice that changes no version.
+  const { baseline, ...learning } = spec.learning;
   const { source, sha256, users, partition, ...reading } = data;
   const { classWeights } = learning;
   return {

@@ -76,6 +76,32 @@ const PRETRAINED: Readonly<Record<string, Sample>> = {
   'lora.targetModules': { valid: [['query', 'value']], nonsense: [[], ['']], alongside: withLora },
 };
 
+const withSchema = {
+  data: { partition: 'own', schema: { columns: [{ name: 'age' }], classes: ['ill', 'well'] } },
+  architecture: { preset: 'logistic' },
+};
+const withTarget = {
+  ...withSchema,
+  task: 'regression',
+  'learning.target': undefined,
+  'data.schema': { columns: [{ name: 'age' }], target: { offset: '0', factor: '1' } },
+};
+const signed = { valid: ['-2.5', '3'], nonsense: ['1e3', 'much', ''] };
+
+const SCHEMA: Readonly<Record<string, Sample>> = {
+  columns: { valid: [[{ name: 'ward', categories: ['a', 'b'] }]], nonsense: [[], [{}]], alongside: withSchema },
+  'columns.0.name': { valid: ['weight'], nonsense: [''], alongside: withSchema },
+  'columns.0.kind': { valid: ['date'], nonsense: ['category'], alongside: withSchema },
+  'columns.0.categories': { valid: [['young', 'old']], nonsense: [[], ['']], alongside: withSchema },
+  'columns.0.unit': { valid: ['%'], nonsense: [''], alongside: withSchema },
+  'columns.0.fill': { valid: ['40'], nonsense: [''], alongside: withSchema },
+  'columns.0.offset': { ...signed, alongside: withSchema },
+  'columns.0.factor': { ...signed, alongside: withSchema },
+  classes: { valid: [['a', 'b', 'c']], nonsense: [['a'], ['a', '']], alongside: withSchema },
+  'target.offset': { ...signed, alongside: withTarget },
+  'target.factor': { ...signed, alongside: withTarget },
+};
+
 /** Samples by kind and path. */
 export const SAMPLES: Readonly<Record<string, Sample>> = {
   'ValidatorNode.network': { valid: ['other'], nonsense: ['Flock', 'a.b', '9'] },
@@ -278,6 +304,7 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
   ...Object.fromEntries(
     Object.entries(PRETRAINED).map(([field, sample]) => [`Model.architecture.pretrained.${field}`, sample]),
   ),
+  ...Object.fromEntries(Object.entries(SCHEMA).map(([field, sample]) => [`Model.data.schema.${field}`, sample])),
   'Model.data.text': { valid: [['title', 'body']], nonsense: [[], ['']], alongside: withHub },
   'Model.data.source.builtin': { valid: ['spambase'], alongside: source('builtin') },
   'Model.data.source.url': {

@@ -395,6 +395,8 @@ spec:
                   type: object
                   properties:
                     source:
+                      description: Where the data are. Without it, each validator has only its own data.
+                      default: {}
                       type: object
                       properties:
                         builtin:
@@ -452,9 +454,8 @@ spec:
                             - claimName
                             - path
                       x-kubernetes-validations:
-                        - rule: "(has(self.builtin) ? 1 : 0) + (has(self.url) ? 1 : 0) + (has(self.configMap) ? 1 : 0) + (has(self.claim) ? 1 : 0) == 1"
+                        - rule: "(has(self.builtin) ? 1 : 0) + (has(self.url) ? 1 : 0) + (has(self.configMap) ? 1 : 0) + (has(self.claim) ? 1 : 0) <= 1"
                           message: data.source must set exactly one of builtin, url, configMap and claim.
-                      description: Where the data are.
                     sha256:
                       description: SHA-256 of the file as stored. A file with another digest is refused.
                       type: string
@@ -634,11 +635,112 @@ spec:
                           format: int32
                     partition:
                       default: iid
-                      description: "Which rows a validator trains on. iid: equal random parts. byLabel: parts with few labels each. With both, every validator reads the whole file. own: the validator's local data; then data.source is used for validation and testing only."
+                      description: "Which rows a validator trains on. iid: equal random parts. byLabel: parts with few labels each. With both, every validator reads the whole file. own: the validator's local data; then data.source, if set, is used for validation and testing only."
                       type: string
                       enum:
                         - iid
                         - byLabel
+                        - own
+                    schema:
+                      description: "Columns, classes and scaling. Default: inferred from data.source. murmur data --schema suggests one."
+                      type: object
+                      properties:
+                        columns:
+                          description: The feature columns of a table. Files may have them in any order, and other columns are not used.
+                          minItems: 1
+                          maxItems: 1000
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                type: string
+                                minLength: 1
+                                maxLength: 253
+                                description: Name of the column in the header of each file.
+                              kind:
+                                description: "What the cells are. A date counts as days since 1970. Default: category with categories, else number."
+                                type: string
+                                enum:
+                                  - number
+                                  - boolean
+                                  - date
+                                  - category
+                              categories:
+                                description: All values of the column. Each becomes a feature that is 0 or 1.
+                                minItems: 1
+                                maxItems: 1000
+                                type: array
+                                items:
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 253
+                              unit:
+                                description: A currency or percent sign that the numbers have.
+                                type: string
+                                minLength: 1
+                                maxLength: 8
+                              fill:
+                                description: "For data.missing: fill. The number or category that an empty cell gets. Default: none may be empty."
+                                type: string
+                                minLength: 1
+                                maxLength: 253
+                              offset:
+                                description: 'Subtracted from each number: about the mean. Default: "0".'
+                                type: string
+                                maxLength: 40
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^-?(0|[1-9][0-9]{0,17})(\.[0-9]{1,18})?$')
+                                    message: data.schema.columns.offset must be a decimal number in quotes such as "-2.5".
+                              factor:
+                                description: 'The difference is multiplied by it: about 1 / standard deviation. Default: "1".'
+                                type: string
+                                maxLength: 40
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^-?(0|[1-9][0-9]{0,17})(\.[0-9]{1,18})?$')
+                                    message: data.schema.columns.factor must be a decimal number in quotes such as "0.05".
+                            required:
+                              - name
+                            x-kubernetes-validations:
+                              - rule: "!has(self.kind) || (self.kind == 'category') == has(self.categories)"
+                                message: "data.schema.columns.categories is required with kind: category and must not be set otherwise: remove kind."
+                              - rule: "!has(self.categories) || !(has(self.offset) || has(self.factor) || has(self.unit))"
+                                message: "data.schema.columns.categories cannot be used with offset, factor or unit: remove them."
+                        classes:
+                          description: "For task: classification. Names of all classes."
+                          minItems: 2
+                          maxItems: 10000
+                          type: array
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 253
+                        target:
+                          description: "For task: regression. How labels are scaled."
+                          type: object
+                          properties:
+                            offset:
+                              type: string
+                              maxLength: 40
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^-?(0|[1-9][0-9]{0,17})(\.[0-9]{1,18})?$')
+                                  message: data.schema.target.offset must be a decimal number in quotes such as "-2.5".
+                              description: "Subtracted from each label: about their mean."
+                            factor:
+                              type: string
+                              maxLength: 40
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^-?(0|[1-9][0-9]{0,17})(\.[0-9]{1,18})?$')
+                                  message: data.schema.target.factor must be a decimal number in quotes such as "0.05".
+                              description: "The difference is multiplied by it: about 1 / standard deviation."
+                          required:
+                            - offset
+                            - factor
+                    probe:
+                      description: "Where the rows for validation, testing and judging models come from. source: data.source. own: each validator holds them out of its local data and never sends them; this requires partition: own and data.schema. Default: own without data.source."
+                      type: string
+                      enum:
+                        - source
                         - own
                     users:
                       description: "Allows users of the network to send data and models (murmur user join). Default: not allowed."
@@ -669,9 +771,16 @@ spec:
                         - rule: self.maxRowsPerUser <= self.maxRows
                           message: "data.users.maxRowsPerUser must not be more than data.users.maxRows: lower it, or raise maxRows."
                           fieldPath: .maxRowsPerUser
-                  required:
-                    - source
                   x-kubernetes-validations:
+                    - rule: (has(self.source) && (has(self.source.builtin) || has(self.source.url) || has(self.source.configMap) || has(self.source.claim))) || (has(self.partition) && self.partition == 'own')
+                      message: "data.source must set exactly one of builtin, url, configMap and claim. Without shared data, set data.partition: own and data.schema."
+                      fieldPath: .source
+                    - rule: "!has(self.probe) || (self.probe == 'source') == (has(self.source) && (has(self.source.builtin) || has(self.source.url) || has(self.source.configMap) || has(self.source.claim)))"
+                      message: "data.probe must be source with data.source, and own without it: remove data.probe, or change data.source."
+                      fieldPath: .probe
+                    - rule: (has(self.source) && (has(self.source.builtin) || has(self.source.url) || has(self.source.configMap) || has(self.source.claim))) || !(has(self.sha256) || (has(self.labels) && has(self.labels.sha256)))
+                      message: "data.sha256 and data.labels.sha256 cannot be used without data.source, since each validator has other files: remove them."
+                      fieldPath: .sha256
                     - rule: "!has(self.source.url) || has(self.sha256)"
                       message: "data.sha256 is required with data.source.url: run sha256sum on the file and set it."
                       fieldPath: .sha256
@@ -1014,6 +1123,9 @@ spec:
                           minimum: 1
                           maximum: 1000000000
                           format: int32
+                    baseline:
+                      description: "true: each validator also trains a copy of the model on its rows only, and status.alone shows its metrics. Default: false."
+                      type: boolean
                     stopAtTarget:
                       description: "true: stop training when every validator has reached the target, and resume if one is clearly below it for 30 seconds. Validators keep serving predictions, voting and holding chunks. Default: false."
                       type: boolean
@@ -1239,6 +1351,39 @@ spec:
                 - rule: "!((has(self.architecture) && has(self.architecture.pretrained)) && !has(self.data)) || !(has(self.serving) && has(self.serving.version)) || self.serving.version == 'best' || self.serving.version == 'latest'"
                   message: "serving.version cannot name a version without data, since there is only the pretrained model: remove it."
                   fieldPath: .serving.version
+                - rule: "!(has(self.data) && !((has(self.data) && has(self.data.source) && has(self.data.source.builtin)) || (has(self.data) && has(self.data.source) && has(self.data.source.url)) || (has(self.data) && has(self.data.source) && has(self.data.source.configMap)) || (has(self.data) && has(self.data.source) && has(self.data.source.claim)))) || !(has(self.data) && has(self.data.partition)) || self.data.partition != 'own' || (has(self.data) && has(self.data.schema)) || (has(self.task) && self.task == 'generation')"
+                  message: "data.schema is required without data.source, so that all validators encode their rows alike: murmur data FILE --schema suggests one."
+                  fieldPath: .data.schema
+                - rule: "!(has(self.data) && has(self.data.schema)) || (!has(self.task) || self.task == 'classification') == has(self.data.schema.classes)"
+                  message: "data.schema.classes is required with task: classification and must not be set otherwise: list the classes, or change task."
+                  fieldPath: .data.schema
+                - rule: "!(has(self.data) && has(self.data.schema)) || (has(self.task) && self.task == 'regression') == has(self.data.schema.target)"
+                  message: "data.schema.target is required with task: regression and must not be set otherwise: set its offset and factor, or change task."
+                  fieldPath: .data.schema
+                - rule: "!(has(self.data) && has(self.data.schema)) || (has(self.architecture) && has(self.architecture.pretrained)) || has(self.data.schema.columns) || has(self.data.shape)"
+                  message: "data.schema.columns is required for a table: list the columns. For images and arrays, set data.shape."
+                  fieldPath: .data.schema
+                - rule: "!(has(self.data) && has(self.data.schema) && has(self.data.schema.classes)) || !has(self.data.classes) || self.data.classes == size(self.data.schema.classes)"
+                  message: "data.classes must be the number of data.schema.classes: correct or remove it."
+                  fieldPath: .data.classes
+                - rule: "!(has(self.data) && has(self.data.schema) && has(self.data.schema.columns)) || !(has(self.data) && has(self.data.scale))"
+                  message: "data.scale cannot be used with data.schema.columns, which replaces it: remove it."
+                  fieldPath: .data.scale
+                - rule: "!(has(self.data) && has(self.data.schema) && has(self.data.schema.columns)) || !(has(self.data) && has(self.data.categories))"
+                  message: "data.categories cannot be used with data.schema.columns, which replaces it: remove it."
+                  fieldPath: .data.categories
+                - rule: "!(has(self.data) && has(self.data.schema) && has(self.data.schema.columns)) || !(has(self.data) && has(self.data.ignore))"
+                  message: "data.ignore cannot be used with data.schema.columns, which replaces it: remove it."
+                  fieldPath: .data.ignore
+                - rule: "!(has(self.data) && has(self.data.schema) && has(self.data.schema.columns)) || !(has(self.architecture) && has(self.architecture.pretrained))"
+                  message: "architecture.pretrained cannot be used with data.schema.columns, since it reads texts or images: remove the columns."
+                  fieldPath: .architecture.pretrained
+                - rule: "!(has(self.data) && has(self.data.schema)) || !(has(self.task) && self.task == 'generation')"
+                  message: "data.schema cannot be used with task: generation, which has neither columns nor labels: remove it."
+                  fieldPath: .data.schema
+                - rule: "!(has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.lora)) || !(has(self.learning) && has(self.learning.baseline)) || !self.learning.baseline"
+                  message: "learning.baseline cannot be used with architecture.pretrained.lora, since a second adapter would double the cost: remove it."
+                  fieldPath: .learning.baseline
                 - rule: has(self.network) == has(oldSelf.network) && (!has(self.network) || self.network == oldSelf.network)
                   message: network cannot be changed once set. Create a new Model in the other network.
                   fieldPath: .network
@@ -1666,6 +1811,37 @@ spec:
                   maxLength: 32
                 metrics:
                   description: "Metrics of the weights in training on the test rows: the worst of all validators."
+                  type: object
+                  properties:
+                    accuracy:
+                      type: string
+                      maxLength: 32
+                    loss:
+                      type: string
+                      maxLength: 32
+                    balancedAccuracy:
+                      type: string
+                      maxLength: 32
+                    f1:
+                      type: string
+                      maxLength: 32
+                    auc:
+                      type: string
+                      maxLength: 32
+                    rmse:
+                      type: string
+                      maxLength: 32
+                    mae:
+                      type: string
+                      maxLength: 32
+                    r2:
+                      type: string
+                      maxLength: 32
+                    perplexity:
+                      type: string
+                      maxLength: 32
+                alone:
+                  description: "With learning.baseline: metrics that validators reach without each other, on the test rows: the median."
                   type: object
                   properties:
                     accuracy:

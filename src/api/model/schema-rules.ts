@@ -1,0 +1,71 @@
+import type { Rule } from '../rules.ts';
+import { probeOf } from './data.ts';
+import { type Circumstance, has, IS_PRETRAINED, isTask, type PretrainedFields, refuse } from './pretrained-rules.ts';
+
+const HAS_SCHEMA = has('data.schema');
+const IS_OWN_PROBE = `(has(self.data) && !(${['builtin', 'url', 'configMap', 'claim'].map((field) => has(`data.source.${field}`)).join(' || ')}))`;
+const IS_CLASSIFICATION = `(!has(self.task) || self.task == 'classification')`;
+
+const WITH_SCHEMA: Circumstance = {
+  cel: HAS_SCHEMA,
+  applies: ({ data }) => data?.schema !== undefined,
+  words: 'with data.schema',
+};
+const WITH_COLUMNS: Circumstance = {
+  cel: has('data.schema.columns'),
+  applies: ({ data }) => data?.schema?.columns !== undefined,
+  words: 'with data.schema.columns',
+};
+
+/** Refuses a schema that leaves a part of the encoding open, and fields that it would override. */
+export const schemaRules: readonly Rule<PretrainedFields>[] = [
+  {
+    cel: `!${IS_OWN_PROBE} || !${has('data.partition')} || self.data.partition != 'own' || ${HAS_SCHEMA} || ${isTask('generation')}`,
+    says: 'data.schema is required without data.source, so that all validators encode their rows alike: murmur data FILE --schema suggests one.',
+    at: '.data.schema',
+    holds: ({ data, task }) =>
+      data?.partition !== 'own' || probeOf(data) !== 'own' || data.schema !== undefined || task === 'generation',
+  },
+  {
+    cel: `!${HAS_SCHEMA} || ${IS_CLASSIFICATION} == has(self.data.schema.classes)`,
+    says: 'data.schema.classes is required with task: classification and must not be set otherwise: list the classes, or change task.',
+    at: '.data.schema',
+    holds: ({ data, task = 'classification' }) =>
+      data?.schema === undefined || (task === 'classification') === (data.schema.classes !== undefined),
+  },
+  {
+    cel: `!${HAS_SCHEMA} || ${isTask('regression')} == has(self.data.schema.target)`,
+    says: 'data.schema.target is required with task: regression and must not be set otherwise: set its offset and factor, or change task.',
+    at: '.data.schema',
+    holds: ({ data, task }) =>
+      data?.schema === undefined || (task === 'regression') === (data.schema.target !== undefined),
+  },
+  {
+    cel: `!${HAS_SCHEMA} || ${IS_PRETRAINED} || has(self.data.schema.columns) || has(self.data.shape)`,
+    says: 'data.schema.columns is required for a table: list the columns. For images and arrays, set data.shape.',
+    at: '.data.schema',
+    holds: ({ data, architecture }) =>
+      data?.schema === undefined || (architecture.pretrained ?? data.schema.columns ?? data.shape) !== undefined,
+  },
+  {
+    cel: `!${has('data.schema.classes')} || !has(self.data.classes) || self.data.classes == size(self.data.schema.classes)`,
+    says: 'data.classes must be the number of data.schema.classes: correct or remove it.',
+    at: '.data.classes',
+    holds: ({ data }) =>
+      data?.schema?.classes === undefined || data.classes === undefined || data.classes === data.schema.classes.length,
+  },
+  ...refuse(['data.scale', 'data.categories', 'data.ignore'], WITH_COLUMNS, ', which replaces it: remove it.'),
+  ...refuse(['architecture.pretrained'], WITH_COLUMNS, ', since it reads texts or images: remove the columns.'),
+  {
+    cel: `!${WITH_SCHEMA.cel} || !${isTask('generation')}`,
+    says: 'data.schema cannot be used with task: generation, which has neither columns nor labels: remove it.',
+    at: '.data.schema',
+    holds: (spec) => !WITH_SCHEMA.applies(spec) || spec.task !== 'generation',
+  },
+  {
+    cel: `!${has('architecture.pretrained.lora')} || !${has('learning.baseline')} || !self.learning.baseline`,
+    says: 'learning.baseline cannot be used with architecture.pretrained.lora, since a second adapter would double the cost: remove it.',
+    at: '.learning.baseline',
+    holds: ({ architecture, learning }) => architecture.pretrained?.lora === undefined || learning.baseline !== true,
+  },
+];
