@@ -99,12 +99,14 @@ export const placementsSchema = z
 
 /**
  * Prepares models for encoding: fields of a spec that are undefined are removed, as in JSON. Releases up to 0.2.0 ignore
- * `architecture.pretrained`, and would train another model. So such a spec is put into the field `v2`, where they cannot read it.
+ * `architecture.pretrained` and `data.schema`, and would train another model. So such a spec is put into the field `v2`, where they
+ * cannot read it.
  */
 export function encodedModels(models: readonly CharterModel[]): z.input<typeof modelsSchema> {
   return models.map((m) => {
     const spec = JSON.parse(JSON.stringify(m.spec)) as Record<string, unknown>;
-    return { ...m, spec: m.spec.architecture.pretrained === undefined ? spec : { v2: spec } };
+    const isNew = (m.spec.architecture.pretrained ?? m.spec.data?.schema) !== undefined;
+    return { ...m, spec: isNew ? { v2: spec } : spec };
   });
 }
 

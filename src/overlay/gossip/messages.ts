@@ -57,6 +57,8 @@ export interface ModelReport {
   readonly divergence: number | null;
   /** All metrics of the weights in training, on the test rows. */
   readonly metrics?: Metrics;
+  /** With `learning.baseline`: the same metrics of a copy that is trained without the other validators. */
+  readonly alone?: Metrics;
   readonly certified?: CertifiedReport;
   /** The best version, as the newest certified one names it. */
   readonly best?: VersionReport;
@@ -190,6 +192,7 @@ const report = z.object({
           .object({ cid: cidText, age: count, bytes: count, chunks: count, voters: count, at: count })
           .exactOptional(),
         metrics: metrics.exactOptional(),
+        alone: metrics.exactOptional(),
         best: version.exactOptional(),
         pinned: version.exactOptional(),
         serves: z.union([cidText, z.literal('training')]).exactOptional(),
