@@ -17,6 +17,7 @@ import type {
   ChannelEvents,
   ChannelOptions,
   Channels,
+  ForeignSeat,
   HandleOptions,
   Interaction,
   Overlay,
@@ -210,6 +211,12 @@ class Peer implements Overlay {
   async publish(topic: Topic, bytes: Uint8Array): Promise<void> {
     if (topic === 'reports') await this.#reports.publish(bytes);
     else await this.#gossip.publish(topic, bytes);
+  }
+
+  async publishJointReport(_bytes: Uint8Array): Promise<void> {}
+
+  foreignSeats(): readonly ForeignSeat[] {
+    return [];
   }
 
   subscribe<T extends Topic>(topic: T, f: (payload: Spoken[T], from: string) => void): () => void {

@@ -27,6 +27,8 @@ export interface OverlayOptions {
   readonly listen: readonly string[];
   /** Port for direct channels. Default: the port of the first address in `listen`, plus one. */
   readonly directPort?: number | undefined;
+  /** Multiaddr on which the joint node listens while this peer is a seat of a joint network. Absent: it is never a seat. */
+  readonly jointListen?: string | undefined;
   readonly charters: CharterStore;
   readonly log: Logger;
   /** Unix milliseconds. Default: Date.now. */
@@ -51,6 +53,8 @@ export interface HandleOptions {
    * `maxRequestBytes`.
    */
   readonly isFrequent?: boolean;
+  /** Seats of other owners may use the protocol too. */
+  readonly isJoint?: boolean;
 }
 
 export interface ChannelOptions {
@@ -61,6 +65,8 @@ export interface ChannelOptions {
   readonly maxFramesPerSecond: number;
   /** `send` returns false when more bytes than this wait for one peer (at least what its socket buffers). At four times as much the channel is closed. */
   readonly maxBufferedBytes: number;
+  /** Seats of other owners may use the protocol too. */
+  readonly isJoint?: boolean;
 }
 
 /** Events of the channels of a protocol. */
@@ -100,7 +106,18 @@ export interface RequestOptions {
   readonly isCancellable?: boolean;
 }
 
-/** The peer-to-peer layer of one network. */
+/** What a seat knows of its link to a seat of another owner. */
+export interface ForeignSeat {
+  readonly peerId: string;
+  readonly owner: string;
+  readonly isConnected: boolean;
+  /** Unix milliseconds of its last message, also one that another seat passed on. Absent if none came since the start. */
+  readonly lastContact?: number;
+  /** Why it is not connected, and how to fix that. */
+  readonly problem?: string;
+}
+
+/** The peer-to-peer layer of one network. On a seat of a joint network, peers, requests, channels and votes include the seats of other owners. */
 export interface Overlay {
   readonly peerId: string;
   readonly charter: Charter | undefined;
@@ -117,12 +134,16 @@ export interface Overlay {
   adopt(signed: SignedCharter): Promise<'adopted' | 'known' | 'older'>;
   /** Called after each new charter. Returns a function that unsubscribes. */
   onCharter(f: (charter: Charter) => void): () => void;
-  /** Peer ids of members that are connected and have payload hello. */
+  /** Peer ids of members that are connected and have said hello. */
   peers(): readonly string[];
   /** Called when `peers()` changes. */
   onPeers(f: (peers: readonly string[]) => void): () => void;
   /** Publish a message. It is no error when no peer is connected. @throws RangeError when it has 16 KiB or more */
   publish(topic: Topic, bytes: Uint8Array): Promise<void>;
+  /** Publish a report to the seats of a joint network; `publish` never sends one to other owners. Does nothing unless this peer is a seat. */
+  publishJointReport(bytes: Uint8Array): Promise<void>;
+  /** The seats of other owners. Empty unless this peer is a seat. */
+  foreignSeats(): readonly ForeignSeat[];
   /** Listen to a topic. `from` is the verified signer, who is a member. Own messages are left out. */
   subscribe<T extends Topic>(topic: T, f: (payload: Spoken[T], from: string) => void): () => void;
   /** Answer requests of members for a protocol, `/murmuration/<name>/1.0.0`. */

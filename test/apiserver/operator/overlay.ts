@@ -100,6 +100,12 @@ export class ScriptedOverlay implements Overlay {
 
   async publish(): Promise<void> {}
 
+  async publishJointReport(): Promise<void> {}
+
+  foreignSeats(): readonly never[] {
+    return [];
+  }
+
   subscribe<T extends Topic>(topic: T, f: (said: Spoken[T], from: string) => void): () => void {
     if (topic === 'reports') this.#reports = f as (report: Report, from: string) => void;
     return () => undefined;
