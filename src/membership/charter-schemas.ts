@@ -2,7 +2,18 @@ import { CID } from 'multiformats/cid';
 import { z } from 'zod';
 import { BaseVersion, ModelSpec, PretrainedPin } from '../api/index.ts';
 import { type CharterModel, MAX_MODEL_LABELS, type UnreadableModel } from './charter.ts';
-import { addressText, cidText, count, nameText, networkText, peerIdText, uidText } from './schemas.ts';
+import {
+  addressText,
+  cidText,
+  count,
+  digestText,
+  MAX_OWNERS,
+  nameText,
+  networkText,
+  ownerText,
+  peerIdText,
+  uidText,
+} from './schemas.ts';
 import { MAX_VOTING_ENTRIES } from './voting.ts';
 
 /** Schemas of the blocks of a charter. Besides these limits, a whole charter has at most 1 MiB. */
@@ -17,6 +28,9 @@ export const rootSchema = z.object({
   members: cidLink,
   models: cidLink,
   placements: cidLink,
+  joint: z
+    .object({ id: digestText, owner: ownerText, number: count, blocked: z.array(ownerText).max(MAX_OWNERS) })
+    .exactOptional(),
 });
 
 const member = z
@@ -31,6 +45,7 @@ const member = z
     since: count.exactOptional(),
     storage: count.exactOptional(),
     addresses: z.array(addressText).max(8),
+    owner: ownerText.exactOptional(),
   })
   .refine((m) => m.weight === 0 || m.stakeKey !== '', 'has a weight but no stake key');
 
@@ -100,9 +115,10 @@ export const placementsSchema = z
 /**
  * Prepares models for encoding: fields of a spec that are undefined are removed, as in JSON. Releases up to 0.2.0 ignore
  * `architecture.pretrained` and `data.schema`, and would train another model. So such a spec is put into the field `v2`, where they
- * cannot read it.
+ * cannot read it. So are all
+ * specs of a joint network, whose votes they would sign under another name.
  */
-export function encodedModels(models: readonly CharterModel[]): z.input<typeof modelsSchema> {
+export function encodedModels(models: readonly CharterModel[], isJoint = false): z.input<typeof modelsSchema> {
   return models.map((m) => {
     const spec = JSON.parse(JSON.stringify(m.spec)) as Record<string, unknown>;
     const isNew = (m.spec.architecture.pretrained ?? m.spec.data?.schema) !== undefined;

@@ -26,6 +26,23 @@ export interface Member {
   readonly storage?: number;
   /** Multiaddrs to dial, such as `/dns4/flock-0.ns.svc/tcp/4001`; empty for a member that only dials. */
   readonly addresses: readonly string[];
+  /**
+   * In a joint network, the owner whose seat this is. Absent for all other members, which have no weight there. A seat of another owner is
+   * named `<owner>.<index>`, and has the addresses of its joint port.
+   */
+  readonly owner?: string;
+}
+
+/** The agreement under which a network of several owners runs. */
+export interface JointCharter {
+  /** Digest of the first agreement, 64 hex digits. */
+  readonly id: string;
+  /** The owner whose authority signed the charter. */
+  readonly owner: string;
+  /** Number of the newest complete agreement. */
+  readonly number: number;
+  /** Owners to whose seats nobody connects. They remain members, and their votes count when others pass them on. */
+  readonly blocked: readonly string[];
 }
 
 /** A model that the network learns, with one generation of its spec. */
@@ -95,9 +112,25 @@ export interface Charter {
   readonly members: readonly Member[];
   readonly models: readonly CharterModel[];
   readonly placements: readonly Placement[];
+  /** Absent in a network of one owner. */
+  readonly joint?: JointCharter;
   /** Models that `openCharter` left out of `models`, to be reported. Not part of the signed charter. */
   readonly unreadable?: readonly UnreadableModel[];
 }
+
+/** Whether a member is a seat of a joint network, of any owner. */
+export const isSeat = (member: Pick<Member, 'owner'>): boolean => member.owner !== undefined;
+
+/** Whether a member is a seat of another owner. */
+export const isForeign = (charter: Pick<Charter, 'joint'>, member: Pick<Member, 'owner'>): boolean =>
+  member.owner !== undefined && member.owner !== charter.joint?.owner;
+
+/** The members without the seats of other owners. */
+export const localMembers = (charter: Pick<Charter, 'joint' | 'members'>): readonly Member[] =>
+  charter.joint === undefined ? charter.members : charter.members.filter((member) => !isForeign(charter, member));
+
+/** The name of the network in votes, certificates and manifests. All owners of a joint network use the same one. */
+export const wireName = (charter: Pick<Charter, 'joint' | 'network'>): string => charter.joint?.id ?? charter.network;
 
 /** Whether the membership has not ended at `nowSeconds` (unix seconds). */
 export function isCurrent(member: Member, nowSeconds: number): boolean {

@@ -20,6 +20,20 @@ export const networkText = z
   .string()
   .regex(/^[a-z0-9.-]{1,253}\/[a-z0-9.-]{1,253}$/, 'is not of the form namespace/network');
 
+/** A SHA-256 digest in hex. */
+export const digestText = z.string().regex(/^[0-9a-f]{64}$/, 'is not a digest of 64 hex digits');
+
+/** The name of a network in votes and manifests: `namespace/network`, or the id of a joint network. */
+export const wireNameText = z.union([networkText, digestText]);
+
+/** The name of an owner of a joint network: a DNS label. */
+export const ownerText = z
+  .string()
+  .regex(/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/, 'is not a name of up to 63 lower-case letters, digits and hyphens');
+
+/** Maximum number of owners of a joint network. */
+export const MAX_OWNERS = 16;
+
 /** A CID, read as its canonical spelling, so that equal CIDs are equal texts. `CID.parse` alone keeps the spelling. */
 export const cidText = z
   .string()

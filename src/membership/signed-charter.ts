@@ -21,7 +21,7 @@ export const MAX_CHARTER_BYTES = (1024 - 16) * 1024;
 
 /** A charter as it is sent and stored: a small signed root that names three blocks by CID, and the blocks. */
 export interface SignedCharter {
-  /** DAG-CBOR `{v: 1, network, seq, issuedAt, members: CID, models: CID, placements: CID}`. */
+  /** DAG-CBOR `{v: 1, network, seq, issuedAt, members: CID, models: CID, placements: CID, joint?}`. */
   readonly root: Uint8Array;
   /** ed25519 over `murmuration/charter/1\0` followed by `root`. */
   readonly signature: Uint8Array;
@@ -64,7 +64,11 @@ export async function signCharter(charter: Charter, authorityKey: Uint8Array): P
   const { privateKey } = parseIdentity(authorityKey);
   return refusing(async () => {
     const members = encodeChecked(charter.members, membersSchema, block('members'));
-    const models = encodeChecked(encodedModels(charter.models), modelsSchema, block('models'));
+    const models = encodeChecked(
+      encodedModels(charter.models, charter.joint !== undefined),
+      modelsSchema,
+      block('models'),
+    );
     const placements = encodeChecked(charter.placements, placementsSchema, block('placements'));
     const [membersCid, modelsCid, placementsCid] = await Promise.all([members, models, placements].map(cidOf));
     const root = encodeChecked(
@@ -76,6 +80,7 @@ export async function signCharter(charter: Charter, authorityKey: Uint8Array): P
         members: membersCid,
         models: modelsCid,
         placements: placementsCid,
+        ...(charter.joint === undefined ? {} : { joint: charter.joint }),
       },
       rootSchema,
       { what: 'charter root', maxBytes: MAX_ROOT_BYTES },
@@ -118,6 +123,7 @@ export async function openCharter(
       members: decodeChecked(blockOf('members'), membersSchema, block('members')),
       models,
       placements: decodeChecked(blockOf('placements'), placementsSchema, block('placements')),
+      ...(root.joint === undefined ? {} : { joint: root.joint }),
       unreadable,
     };
   });
