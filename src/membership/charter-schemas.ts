@@ -115,13 +115,12 @@ export const placementsSchema = z
 /**
  * Prepares models for encoding: fields of a spec that are undefined are removed, as in JSON. Releases up to 0.2.0 ignore
  * `architecture.pretrained` and `data.schema`, and would train another model. So such a spec is put into the field `v2`, where they
- * cannot read it. So are all
- * specs of a joint network, whose votes they would sign under another name.
+ * cannot read it. So are all specs of a joint network, whose votes they would sign under another name.
  */
 export function encodedModels(models: readonly CharterModel[], isJoint = false): z.input<typeof modelsSchema> {
   return models.map((m) => {
     const spec = JSON.parse(JSON.stringify(m.spec)) as Record<string, unknown>;
-    const isNew = (m.spec.architecture.pretrained ?? m.spec.data?.schema) !== undefined;
+    const isNew = isJoint || (m.spec.architecture.pretrained ?? m.spec.data?.schema) !== undefined;
     return { ...m, spec: isNew ? { v2: spec } : spec };
   });
 }
