@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { BaseVersion, METRIC_NAMES, type Metrics, PretrainedPin } from '../../api/index.ts';
 import { bytesUpTo, decodeChecked, encodeChecked } from '../../codec/index.ts';
-import { cidText, count, nameText, peerIdText, uidText } from '../../membership/index.ts';
+import { cidText, count, MAX_OWNERS, nameText, peerIdText, uidText } from '../../membership/index.ts';
 import { MAX_GOSSIP_BYTES } from '../limits.ts';
 
 /** The newest certified version of a model on one validator. */
@@ -103,6 +103,27 @@ export interface ClosedReport {
   readonly from: number;
 }
 
+/** What another owner says of one model. Nobody can check it, since the rows stay with that owner. */
+export interface OwnerModelReport {
+  readonly uid: string;
+  /** On that owner's test rows. */
+  readonly metrics?: Metrics;
+  /** What it reaches with its own rows only. */
+  readonly alone?: Metrics;
+}
+
+/** What a seat of a joint network knows of another owner. */
+export interface OwnerReport {
+  readonly name: string;
+  /** Number of its seats that are connected to the sender. */
+  readonly connected: number;
+  /** Unix milliseconds on the sender's clock. Relayed messages count too. */
+  readonly lastContact?: number;
+  /** Why none of its seats is connected. */
+  readonly problem?: string;
+  readonly models: readonly OwnerModelReport[];
+}
+
 /** The regular report of a validator about itself. */
 export interface Report {
   readonly v: 1;
@@ -129,6 +150,10 @@ export interface Report {
   readonly closed?: readonly ClosedReport[];
   /** Encoded evidence of double votes by members. Receivers verify it; it may be different in each report. */
   readonly evidence?: readonly Uint8Array[];
+  /** The other owners of a joint network. Only seats send it, and only to their own owner's members. */
+  readonly owners?: readonly OwnerReport[];
+  /** Changes whenever the agreements in the mailbox of a seat change, so that the operator knows when to exchange them. */
+  readonly mail?: string;
 }
 
 /** Maximum number of entries of each list in a report, and its other limits. The whole report must have less than 16 KiB. */
@@ -145,6 +170,8 @@ export const reportLimits = {
   loading: 128,
   notes: 8,
   note: 200,
+  owners: MAX_OWNERS,
+  ownerProblem: 300,
 } as const;
 
 const unit = z.number().min(0).max(1);
@@ -169,6 +196,16 @@ const pretrained = z.object({
 const held = z
   .object({ model: uidText, cid: cidText, chunks: count, bitmap: bytesUpTo(reportLimits.bitmapBytes) })
   .refine((h) => h.bitmap.byteLength === Math.ceil(h.chunks / 8), 'the bitmap does not have one bit for each chunk');
+
+const owner = z.object({
+  name: nameText,
+  connected: count,
+  lastContact: count.exactOptional(),
+  problem: z.string().max(reportLimits.ownerProblem).exactOptional(),
+  models: z
+    .array(z.object({ uid: uidText, metrics: metrics.exactOptional(), alone: metrics.exactOptional() }))
+    .max(reportLimits.models),
+});
 
 const report = z.object({
   v: z.literal(1),
@@ -216,6 +253,8 @@ const report = z.object({
     .max(reportLimits.closed)
     .exactOptional(),
   evidence: z.array(bytesUpTo(reportLimits.evidenceBytes)).max(reportLimits.evidence).exactOptional(),
+  owners: z.array(owner).max(reportLimits.owners).exactOptional(),
+  mail: z.string().max(64).exactOptional(),
 });
 
 // One byte below the limit of gossip, so that every valid report can be published.
