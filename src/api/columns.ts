@@ -83,6 +83,15 @@ export const COLUMNS: Readonly<Record<KindName, readonly Column[]>> = {
     wide(number('Chunks', '.status.chunks', 'chunks in one copy')),
     wide(text('Version', '.status.versionCid')),
   ],
+  Network: [
+    text('Owner', '.spec.owner'),
+    number('Agreement', '.status.agreement.number', 'number of the agreement in force'),
+    text('Connected', '.status.connected', 'owners that we hear from / all owners'),
+    number('Pending', '.status.pendingCount', 'agreements that lack signatures'),
+    text('Ready', '.status.ready', 'yes, or no and the reason; kubectl describe has the fix'),
+    AGE,
+    wide(text('ID', '.status.agreement.id', 'digest of the first agreement')),
+  ],
   StakeKeyReservation: [
     text('Namespace', '.spec.nodeRef.namespace'),
     text('Validator', '.spec.nodeRef.name'),

@@ -94,6 +94,24 @@ export const SHARD_CONDITIONS = {
 } as const;
 export type ShardConditionType = (typeof SHARD_CONDITIONS)[keyof typeof SHARD_CONDITIONS];
 
+/** Condition types of a Network. */
+export const NETWORK_CONDITIONS = {
+  ...COMMON_CONDITIONS,
+  /** Every seat has its keys and its address, and runs with the keys that the agreement names. */
+  SeatsReady: 'SeatsReady',
+  /** An agreement that lists us has all its signatures. */
+  Agreed: 'Agreed',
+  /** No other agreement waits for signatures. */
+  Settled: 'Settled',
+  /** Every model of the agreement has its Model object, with the agreed spec. */
+  ModelsCreated: 'ModelsCreated',
+  /** Our seats hear from every owner that is not blocked. */
+  Connected: 'Connected',
+  /** The seats that we hear from have enough weight to certify versions. */
+  QuorumReachable: 'QuorumReachable',
+} as const;
+export type NetworkConditionType = (typeof NETWORK_CONDITIONS)[keyof typeof NETWORK_CONDITIONS];
+
 /** Reasons of conditions. They are part of the API and never change their meaning, since scripts and alerts match on them. */
 export const REASONS = {
   /** Everything is as the spec says. */
@@ -251,6 +269,25 @@ export const REASONS = {
   UpgradeRolledBack: 'UpgradeRolledBack',
   /** Some validators are not ready. */
   ValidatorsNotReady: 'ValidatorsNotReady',
+
+  /** The ValidatorNode of a seat does not exist, is stopped, or is in another network. */
+  SeatMissing: 'SeatMissing',
+  /** Our seats have other keys than the agreement names. */
+  SeatChanged: 'SeatChanged',
+  /** A seat has a Service, but the address at which other owners reach it is not known. */
+  AddressMissing: 'AddressMissing',
+  /** No agreement has been proposed or approved yet. */
+  NoAgreement: 'NoAgreement',
+  /** An agreement lacks the signatures of some owners. */
+  WaitingForSignatures: 'WaitingForSignatures',
+  /** The operator does not sign an approved agreement. The message says why. */
+  AgreementRefused: 'AgreementRefused',
+  /** Several agreements compete to succeed the one in force. */
+  AgreementsConflict: 'AgreementsConflict',
+  /** The agreement in force does not list us, or does not have this model. */
+  NotInAgreement: 'NotInAgreement',
+  /** Our seats do not hear from an owner. */
+  OwnerUnreachable: 'OwnerUnreachable',
 } as const;
 export type Reason = (typeof REASONS)[keyof typeof REASONS];
 

@@ -10,6 +10,7 @@ const DESCRIPTIONS: Readonly<Record<KindName, string>> = {
   Model: 'A model that validators train together: its architecture, its data and how to train it.',
   ModelShard:
     'A part of a model version, and the validators that hold copies of it. Created by the operator; create one yourself to keep a version.',
+  Network: 'Our part in a joint network, in which several owners train together. It has the name of the network.',
   StakeKeyReservation: 'A lock that keeps two validators from using the same stake key. Created by the operator.',
 };
 

@@ -33,6 +33,7 @@ export type { ModelUsers } from './model/users.ts';
 export { hasValidationRows, isPlateau, patienceOf } from './model/validation.ts';
 export * from './model-shard.ts';
 export * from './names.ts';
+export * from './network.ts';
 export {
   CHARTER_FILE,
   FILES,

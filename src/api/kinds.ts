@@ -2,6 +2,7 @@ import type { z } from 'zod';
 import { Model, modelTransitions } from './model/model.ts';
 import { ModelShard, shardTransitions } from './model-shard.ts';
 import { API_VERSION } from './names.ts';
+import { Network, networkTransitions } from './network.ts';
 import type { Transition } from './rules.ts';
 import { reservationTransitions, StakeKeyReservation } from './stake-key-reservation.ts';
 import { fleetObjectTransitions, fleetTransitions, ValidatorFleet } from './validator-fleet.ts';
@@ -44,6 +45,7 @@ export const KINDS = {
   ValidatorFleet: kind('ValidatorFleet', 'vf', true, ValidatorFleet, [...fleetTransitions, ...fleetObjectTransitions]),
   Model: kind('Model', 'mdl', true, Model, modelTransitions),
   ModelShard: kind('ModelShard', 'ms', true, ModelShard, shardTransitions),
+  Network: kind('Network', 'net', true, Network, networkTransitions),
   StakeKeyReservation: kind('StakeKeyReservation', 'skr', false, StakeKeyReservation, reservationTransitions),
 } as const;
 export type KindName = keyof typeof KINDS;

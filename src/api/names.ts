@@ -52,6 +52,10 @@ export const DEFAULT_NETWORK = 'default';
 
 /** Name of the ConfigMap that a network's charter is recorded in. */
 export const charterName = (network: string): string => `${network}-charter`;
+/** Name of the ConfigMap in which the operator records the agreements of a joint network, with all signatures that it knows. */
+export const agreementsName = (network: string): string => `${network}-agreements`;
+/** Key of its data. */
+export const AGREEMENTS_FILE = 'agreements.json';
 /** Name of the ConfigMap, in the operator's namespace, that records which key signs charters. */
 export const AUTHORITY_RECORD = 'murmuration-authority-record';
 /** Keys of its data: the peer ids of the authority and of the operator. */
@@ -80,6 +84,9 @@ export const shardName = (model: string, index: number): string => `${model}-${i
 
 /** Name of the Service of a Model: `digits-serving`. The Services of a fleet's validators end with a number instead. */
 export const serviceName = (model: string): string => `${model}-serving`;
+
+/** Name of the Service by which other owners reach a seat: `flock-0-seat`. */
+export const seatServiceName = (node: string): string => `${node}-seat`;
 
 /**
  * Name of the StakeKeyReservation of a key: SHA-256 of the public key in lower-case hex (64 characters). Two validators with

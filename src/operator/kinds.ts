@@ -4,6 +4,7 @@ import {
   type KindName,
   type Model as ModelObject,
   type ModelShard as ModelShardObject,
+  type Network as NetworkObject,
   type StakeKeyReservation as StakeKeyReservationObject,
   type ValidatorFleet as ValidatorFleetObject,
   type ValidatorNode as ValidatorNodeObject,
@@ -28,10 +29,12 @@ export type ValidatorNode = ValidatorNodeObject;
 export type ValidatorFleet = ValidatorFleetObject;
 export type Model = ModelObject;
 export type ModelShard = ModelShardObject;
+export type Network = NetworkObject;
 export type StakeKeyReservation = StakeKeyReservationObject;
 
 export const ValidatorNode = ours<ValidatorNode>('ValidatorNode');
 export const ValidatorFleet = ours<ValidatorFleet>('ValidatorFleet');
 export const Model = ours<Model>('Model');
 export const ModelShard = ours<ModelShard>('ModelShard');
+export const Network = ours<Network>('Network');
 export const StakeKeyReservation = ours<StakeKeyReservation>('StakeKeyReservation');

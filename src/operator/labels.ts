@@ -1,4 +1,4 @@
-import { charterName, LABELS } from '../api/index.ts';
+import { agreementsName, charterName, LABELS } from '../api/index.ts';
 import type { ValidatorNode } from './kinds.ts';
 
 /** Value of `app.kubernetes.io/managed-by` on everything that the operator creates. */
@@ -74,4 +74,5 @@ export const names = {
   stake: (node: string): string => `${node}-stake`,
   volume: (node: string): string => `${node}-data`,
   charter: charterName,
+  agreements: agreementsName,
 } as const;

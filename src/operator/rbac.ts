@@ -13,7 +13,9 @@ const READ = ['get', 'list', 'watch'] as const;
  * `watchNamespaces`. A test checks that the chart has the same rules.
  */
 export const NAMESPACED_RULES: readonly PolicyRule[] = [
-  { apiGroups: ['murmuration.dev'], resources: ['validatorfleets', 'models'], verbs: [...READ] },
+  { apiGroups: ['murmuration.dev'], resources: ['validatorfleets', 'networks'], verbs: [...READ] },
+  // For the models of an agreement.
+  { apiGroups: ['murmuration.dev'], resources: ['models'], verbs: [...READ, 'create', 'patch'] },
   {
     apiGroups: ['murmuration.dev'],
     resources: ['validatornodes', 'modelshards'],
@@ -21,13 +23,19 @@ export const NAMESPACED_RULES: readonly PolicyRule[] = [
   },
   {
     apiGroups: ['murmuration.dev'],
-    resources: ['validatorfleets/status', 'validatornodes/status', 'models/status', 'modelshards/status'],
+    resources: [
+      'validatorfleets/status',
+      'validatornodes/status',
+      'models/status',
+      'modelshards/status',
+      'networks/status',
+    ],
     verbs: ['patch'],
   },
   // For blockOwnerDeletion in owner references, if the cluster has OwnerReferencesPermissionEnforcement enabled.
   {
     apiGroups: ['murmuration.dev'],
-    resources: ['validatorfleets/finalizers', 'validatornodes/finalizers', 'models/finalizers'],
+    resources: ['validatorfleets/finalizers', 'validatornodes/finalizers', 'models/finalizers', 'networks/finalizers'],
     verbs: ['update'],
   },
   { apiGroups: [''], resources: ['pods'], verbs: [...READ, 'create', 'delete'] },

@@ -13,20 +13,24 @@ metadata:
   {{- . | nindent 2 }}
   {{- end }}
 rules:
-  # Fleets and models are created by users. The operator reads them and updates their status.
+  # Fleets and networks are created by users. The operator reads them and updates their status.
   - apiGroups: [murmuration.dev]
-    resources: [validatorfleets, models]
+    resources: [validatorfleets, networks]
     verbs: [get, list, watch]
+  # Created by users, or by the operator for the agreement of a joint network. It never deletes a model.
+  - apiGroups: [murmuration.dev]
+    resources: [models]
+    verbs: [get, list, watch, create, patch]
   # Created by users, or by the operator for a fleet or a model.
   - apiGroups: [murmuration.dev]
     resources: [validatornodes, modelshards]
     verbs: [get, list, watch, create, update, patch, delete]
   - apiGroups: [murmuration.dev]
-    resources: [validatornodes/status, validatorfleets/status, models/status, modelshards/status]
+    resources: [validatornodes/status, validatorfleets/status, models/status, modelshards/status, networks/status]
     verbs: [get, update, patch]
   # Needed for owner references if the admission plugin OwnerReferencesPermissionEnforcement is enabled.
   - apiGroups: [murmuration.dev]
-    resources: [validatornodes/finalizers, validatorfleets/finalizers, models/finalizers, modelshards/finalizers]
+    resources: [validatornodes/finalizers, validatorfleets/finalizers, models/finalizers, modelshards/finalizers, networks/finalizers]
     verbs: [update]
   # Pods, Services, volumes and charters of validators, and Services of models.
   - apiGroups: [""]

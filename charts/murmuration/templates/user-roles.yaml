@@ -21,10 +21,10 @@ metadata:
   {{- end }}
 rules:
   - apiGroups: [murmuration.dev]
-    resources: [validatorfleets, validatornodes, models, modelshards, stakekeyreservations]
+    resources: [validatorfleets, validatornodes, models, modelshards, networks, stakekeyreservations]
     verbs: [get, list, watch]
 ---
-# For people who run fleets and models. No Secrets, and no stake key reservations, which are locks.
+# For people who run fleets and models. No Secrets, no stake key reservations, which are locks, and no changes of Networks.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -40,7 +40,7 @@ metadata:
   {{- end }}
 rules:
   - apiGroups: [murmuration.dev]
-    resources: [validatorfleets, validatornodes, models, modelshards, stakekeyreservations]
+    resources: [validatorfleets, validatornodes, models, modelshards, networks, stakekeyreservations]
     verbs: [get, list, watch]
   - apiGroups: [murmuration.dev]
     resources: [validatorfleets, validatornodes, models, modelshards]
@@ -49,7 +49,7 @@ rules:
     resources: [validatorfleets/scale]
     verbs: [get, update, patch]
 ---
-# For people who manage keys with `murmur key`. Whoever has this role can read every Secret where it is bound.
+# For people who manage keys with `murmur key`, and agreements with `murmur network`. Whoever has this role can read every Secret where it is bound.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -66,6 +66,10 @@ rules:
   - apiGroups: [murmuration.dev]
     resources: [stakekeyreservations]
     verbs: [get, list, watch, create, patch, delete]
+  # Whoever can change a Network can have the authority key sign agreements with other owners.
+  - apiGroups: [murmuration.dev]
+    resources: [networks]
+    verbs: [get, list, watch, create, update, patch, delete]
   - apiGroups: [""]
     resources: [secrets]
     verbs: [get, create, update, patch]

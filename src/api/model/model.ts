@@ -111,6 +111,8 @@ const metrics = z.object(
   >,
 );
 
+export { metrics as statusMetrics };
+
 /** A certified version with its metrics. */
 const measuredVersion = z.object({
   cid: z.string().max(128).describe('CID of the version.'),
@@ -123,6 +125,11 @@ const measuredVersion = z.object({
 const modelStatus = z.object({
   ...statusBase,
   ready,
+  agreedUid: z
+    .string()
+    .max(64)
+    .optional()
+    .describe('In a joint network: the uid of the model in the agreement. Validators know the model by it.'),
   version: z
     .object({
       cid: z.string().max(128).describe('CID of the version.'),
@@ -270,3 +277,10 @@ const modelStatus = z.object({
 export const Model = object('Model', ModelSpec, modelStatus, [plainName('Model', NAME_MAX)]);
 export type Model = z.output<typeof Model>;
 export type ModelStatus = z.output<typeof modelStatus>;
+
+/**
+ * The uid by which validators know a model: in charters, reports, votes and manifests. It is unique only within a network, since
+ * all owners of a joint network use the agreement's. Only the operator can write the status.
+ */
+export const modelUid = ({ metadata, status }: Pick<Model, 'metadata' | 'status'>): string =>
+  status?.agreedUid ?? metadata.uid ?? '';

@@ -1,6 +1,7 @@
 import {
   type FleetConditionType,
   type ModelConditionType,
+  type NetworkConditionType,
   type NodeConditionType,
   PRETRAINED_REASONS,
   REASONS,
@@ -113,6 +114,7 @@ const fleet: Readonly<Record<FleetConditionType, ConditionReasons>> = {
 const model: Readonly<Record<ModelConditionType, ConditionReasons>> = {
   Ready: {
     reasons: [
+      REASONS.NotInAgreement,
       REASONS.Pending,
       REASONS.InProgress,
       REASONS.Deleting,
@@ -209,12 +211,31 @@ const shard: Readonly<Record<ShardConditionType, ConditionReasons>> = {
   },
 };
 
+const network: Readonly<Record<NetworkConditionType, ConditionReasons>> = {
+  Ready: {
+    reasons: [REASONS.Pending, ...REFUSALS],
+    or: 'that of `SeatsReady`, `Agreed`, `ModelsCreated` or `QuorumReachable`',
+  },
+  ...kstatus,
+  SeatsReady: {
+    reasons: [REASONS.Pending, REASONS.SeatMissing, REASONS.SeatChanged, REASONS.AddressMissing, REASONS.NameTaken],
+  },
+  Agreed: {
+    reasons: [REASONS.NoAgreement, REASONS.WaitingForSignatures, REASONS.AgreementRefused, REASONS.NotInAgreement],
+  },
+  Settled: { reasons: [REASONS.WaitingForSignatures, REASONS.AgreementRefused, REASONS.AgreementsConflict] },
+  ModelsCreated: { reasons: [REASONS.NoAgreement, REASONS.InProgress, REASONS.NameTaken, REASONS.SpecInvalid] },
+  Connected: { reasons: [REASONS.NoAgreement, REASONS.NoReports, REASONS.OwnerUnreachable] },
+  QuorumReachable: { reasons: [REASONS.NoAgreement, REASONS.NoReports, REASONS.QuorumLost] },
+};
+
 /** Reasons by kind and condition, for the reference. */
 export const CONDITION_REASONS: Readonly<Record<KindName, Readonly<Record<string, ConditionReasons>>>> = {
   ValidatorNode: node,
   ValidatorFleet: fleet,
   Model: model,
   ModelShard: shard,
+  Network: network,
   StakeKeyReservation: {
     Ready: { reasons: [REASONS.InProgress, REASONS.NodeLost, REASONS.KeyRevoked] },
     ...kstatus,

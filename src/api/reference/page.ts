@@ -12,6 +12,7 @@ const CONSTANTS: Readonly<Partial<Record<KindName, string>>> = {
   ValidatorFleet: 'FLEET_CONDITIONS',
   Model: 'MODEL_CONDITIONS',
   ModelShard: 'SHARD_CONDITIONS',
+  Network: 'NETWORK_CONDITIONS',
 };
 
 /** Fields with the fields of another kind. */

@@ -231,7 +231,8 @@ describe.runIf(helm.found)('the chart', () => {
       await mustNot(watched, '', 'secrets', ['update', 'patch']);
       await mustNot(watched, '', 'pods/exec', ['create', 'get']);
       await mustNot(watched, 'apps', 'deployments', ['create', 'get']);
-      await mustNot(watched, GROUP, 'models', ['delete', 'create', 'patch']);
+      await mustNot(watched, GROUP, 'models', ['delete']);
+      await mustNot(watched, GROUP, 'networks', ['delete', 'create', 'patch']);
       await mustNot(undefined, '', 'nodes', ['patch', 'delete']);
       await mustNot(undefined, 'rbac.authorization.k8s.io', 'clusterroles', ['create', 'bind', 'escalate']);
       await mustNot(undefined, 'apiextensions.k8s.io', 'customresourcedefinitions', ['create', 'delete']);

@@ -21,6 +21,8 @@ export function homeSpec(kind: KindName): Spec {
       return { data: { source: { builtin: 'digits' }, classes: 10 }, shards: { count: 2, replicas: 2 } };
     case 'ModelShard':
       return { modelRef: { name: MODEL }, index: 0, of: 4, replicas: 2 };
+    case 'Network':
+      return { owner: 'clinic-a', seats: [{ node: SOLO }] };
     case 'StakeKeyReservation':
       return { publicKey: '03'.padEnd(66, 'b'), nodeRef: { namespace: HERE, name: 'nobody', uid: 'no-uid' } };
   }

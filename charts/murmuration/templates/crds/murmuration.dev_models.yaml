@@ -1451,6 +1451,10 @@ spec:
                   description: '"yes", or "no: " and the reason of condition Ready.'
                   type: string
                   maxLength: 128
+                agreedUid:
+                  description: "In a joint network: the uid of the model in the agreement. Validators know the model by it."
+                  type: string
+                  maxLength: 64
                 version:
                   description: "The newest certified version. For a Model without data: its pretrained model, once that is stored."
                   type: object

@@ -1,0 +1,171 @@
+import { z } from 'zod';
+import { ready, statusBase } from './conditions.ts';
+import { annotations, label, object, objectName, plainName } from './metadata.ts';
+import { statusMetrics } from './model/model.ts';
+import { immutable, integer, type Transition, text, withRules } from './rules.ts';
+
+const MAX_OWNERS = 16;
+const MAX_SEATS = 3;
+/** Length of an agreement file. */
+const MAX_AGREEMENTS_LENGTH = 512 * 1024;
+/** Number of pending agreements that a status lists. */
+export const MAX_PENDING = 16;
+
+const PORT = '([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])';
+const HOST_PORT = new RegExp(`^([a-z0-9]([-a-z0-9.]*[a-z0-9])?|\\[[0-9a-f:]+\\]):${PORT}$`);
+
+const address = (field: string) =>
+  text(HOST_PORT, 260, `${field} must be a host and a port in lower case, such as "seat.example.org:4003".`);
+
+const digest = (field: string) =>
+  text(/^[0-9a-f]{64}$/, 64, `${field} must be digests of agreements: 64 lower-case hex digits.`);
+
+const service = z.object({
+  type: z.enum(['NodePort', 'LoadBalancer']).describe('Type of the Service.'),
+  nodePort: integer(1, 65_535).optional().describe('Port on the nodes. Default: the cluster chooses one.'),
+  annotations: annotations.optional().describe('Annotations of the Service, such as settings of a load balancer.'),
+});
+
+const seat = z.object({
+  node: objectName('seats.node').describe('Name of a ValidatorNode of this network.'),
+  address: address('seats.address')
+    .optional()
+    .describe('Where other owners reach the seat. Default: the address of its load balancer, or none.'),
+  service: service.optional().describe('Service for port 4003 of the seat. Default: none.'),
+});
+
+/** Rules about changes of a Network's spec. */
+export const networkTransitions: readonly Transition[] = [
+  immutable('owner', 'Delete the Network, and join again under the other name.'),
+];
+
+/** Spec of a Network. */
+export const NetworkSpec = withRules(
+  z.object({
+    owner: label('owner').describe('Our name among the owners.'),
+    seats: withRules(z.array(seat).min(1).max(MAX_SEATS), [
+      {
+        cel: 'self.all(a, self.exists_one(b, a.node == b.node))',
+        says: 'seats must name each ValidatorNode only once.',
+        holds: (self) => new Set(self.map(({ node }) => node)).size === self.length,
+      },
+    ]).describe('Our validators that vote and connect to other owners.'),
+    agreements: z
+      .string()
+      .max(MAX_AGREEMENTS_LENGTH)
+      .optional()
+      .describe('Content of an agreement file. The operator adds it to its record.'),
+    approved: z
+      .array(digest('approved'))
+      .max(256)
+      .optional()
+      .describe('Digests of the agreements that the operator signs. A signature cannot be taken back.'),
+    blocked: z
+      .array(label('blocked'))
+      .max(MAX_OWNERS)
+      .optional()
+      .describe('Owners that our seats do not connect to. They keep their weight.'),
+    addresses: z
+      .array(
+        z.object({
+          owner: label('addresses.owner').describe('Name of another owner.'),
+          addresses: z
+            .array(address('addresses.addresses'))
+            .min(1)
+            .max(MAX_SEATS)
+            .describe('Where its seats are reached. Each address is tried for each seat.'),
+        }),
+      )
+      .max(MAX_OWNERS)
+      .optional()
+      .describe('Addresses that replace those in the agreement, for our seats only.'),
+  }),
+  [
+    {
+      cel: '!has(self.blocked) || !(self.owner in self.blocked)',
+      says: 'blocked must not contain our own name: remove it.',
+      at: '.blocked',
+      holds: (self) => self.blocked?.includes(self.owner) !== true,
+    },
+  ],
+  networkTransitions,
+);
+export type NetworkSpec = z.output<typeof NetworkSpec>;
+
+const count = z.int().min(0);
+const name = z.string().max(63);
+const names = z.array(name).max(2 * MAX_OWNERS);
+const hex = z.string().max(66);
+const peerId = z.string().max(128);
+
+const card = z.object({
+  owner: name.describe('Our name.'),
+  authority: peerId.describe('Peer id of the key that signs agreements and charters.'),
+  seats: z
+    .array(
+      z.object({
+        peerId: peerId.describe('Peer id of the seat.'),
+        stakeKey: hex.describe('Its public stake key.'),
+        addresses: z.array(z.string().max(512)).max(8).describe('Its multiaddrs. Empty if it only dials out.'),
+      }),
+    )
+    .max(MAX_SEATS)
+    .describe('Our seats.'),
+});
+
+const pending = z.object({
+  digest: hex.describe('Digest of the agreement, for spec.approved.'),
+  number: count.describe('Its number.'),
+  signedBy: names.describe('Owners that have signed it.'),
+  missing: names.describe('Owners whose signatures are missing.'),
+  conflictsWith: z.array(hex).max(MAX_PENDING).describe('Other agreements that compete with it.'),
+  refusal: z.string().max(1024).optional().describe('Why the operator does not sign it, although it is approved.'),
+});
+
+const owner = z.object({
+  name: name.describe('Name of the owner.'),
+  weight: count.describe('Its weight in the agreement.'),
+  seats: count.describe('Number of its seats.'),
+  connected: count.describe('Number of its seats that ours are connected to. For us: seats that report.'),
+  lastContact: z
+    .string()
+    .max(64)
+    .meta({ format: 'date-time' })
+    .optional()
+    .describe('When our seats last heard from it, also through others. To the minute.'),
+  blocked: z.boolean().optional().describe('Whether it is in spec.blocked.'),
+  problem: z.string().max(1024).optional().describe('Why it cannot be reached.'),
+  models: z
+    .array(
+      z.object({
+        name: name.describe('Name of the model.'),
+        metrics: statusMetrics.optional().describe('Metrics on its own test rows, as it reports them.'),
+        alone: statusMetrics.optional().describe('Metrics that it reaches alone, if it measures them.'),
+      }),
+    )
+    .max(64)
+    .describe('Its results for the models of the agreement.'),
+});
+
+const networkStatus = z.object({
+  ...statusBase,
+  ready,
+  card: card.optional().describe('What other owners need to propose an agreement with us. It has no secrets.'),
+  agreement: z
+    .object({
+      id: hex.describe('Digest of the first agreement, which identifies the joint network.'),
+      number: count.describe('Number of the agreement.'),
+      digest: hex.describe('Its digest.'),
+    })
+    .optional()
+    .describe('The agreement in force.'),
+  pending: z.array(pending).max(MAX_PENDING).optional().describe('Agreements that lack signatures.'),
+  pendingCount: count.optional().describe('Number of agreements that lack signatures.'),
+  owners: z.array(owner).max(MAX_OWNERS).optional().describe('The owners of the agreement in force, including us.'),
+  connected: z.string().max(16).optional().describe('Owners that we hear from and all owners, such as "2/3".'),
+});
+
+/** Our part in a network of several owners. It has the name of the network. */
+export const Network = object('Network', NetworkSpec, networkStatus, [plainName('Network', 63)]);
+export type Network = z.output<typeof Network>;
+export type NetworkStatus = z.output<typeof networkStatus>;
