@@ -54,7 +54,7 @@ describe('the package, installed into an empty folder', () => {
     const script = `
       const { chooseExecutor } = await import('${runtime}/executor.js');
       const { loadBackend } = await import('${runtime}/tensorflow/backend.js');
-      console.log((await chooseExecutor(undefined, () => loadBackend(undefined, () => {}), () => {})).name);`;
+      console.log((await chooseExecutor(undefined, () => loadBackend(undefined, () => {}), () => {})).executor.name);`;
     const executor = () => folder.printed(process.execPath, '--input-type=module', '-e', script);
     expect(await executor()).toBe('onnxruntime\n');
     // The following tests run without it too.

@@ -6,6 +6,7 @@ import { elementsOf, readRows, type StoredTensor } from '../stored-tensor.ts';
 import { type Operand, type Operators, operatorsOf } from './operators.ts';
 import { SharedWeights, type WeightForm } from './shared-weights.ts';
 import { WasmKernels } from './wasm-kernels.ts';
+import { wasmOperatorsOf } from './wasm-operators.ts';
 
 /** When the 4 GiB of wasm are full, it overwrites tensors without an error. The rest is left for single operators and fragmentation. */
 const MAX_WASM_BYTES = 3 * 2 ** 30;
@@ -27,7 +28,7 @@ export function tensorFlowExecutor(tf: typeof Core, backend: string, maxWasmByte
   const isWasm = backend === 'wasm';
   const kernels = isWasm ? WasmKernels.load(tf) : undefined;
   const isPacking = kernels !== undefined;
-  const operators = operatorsOf(tf, kernels);
+  const operators = { ...operatorsOf(tf), ...(kernels && wasmOperatorsOf(tf, kernels)) };
   const shared = new SharedWeights(tf, kernels);
   const checkMemory = (more: number): void => {
     if (!isWasm || tf.memory().numBytes + more <= maxWasmBytes) return;

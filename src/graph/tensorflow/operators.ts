@@ -1,7 +1,6 @@
 import type * as Core from '@tensorflow/tfjs-core';
 import { GELU_TANH, intsOf, numberOf } from '../attributes.ts';
 import type { OnnxNode } from '../onnx-protobuf.ts';
-import type { WasmKernels } from './wasm-kernels.ts';
 
 /** A tensor, or a list of int64, such as a shape. Those stay in JavaScript. */
 export type Operand = Core.Tensor | number[];
@@ -16,8 +15,16 @@ export interface Inputs {
 type Operator = (inputs: Inputs, node: OnnxNode) => Operand | { readonly outputs: readonly Core.Tensor[] };
 export type Operators = Readonly<Record<string, Operator>>;
 
+export const epsilonOf = (node: OnnxNode): number => numberOf(node, 'epsilon') ?? 0;
+
+export function tanhGelu(tf: typeof Core, x: Core.Tensor): Core.Tensor {
+  // (1 + tanh(u)) / 2 = sigmoid(2u)
+  const { scale, cubic } = GELU_TANH;
+  return tf.mul(x, tf.sigmoid(tf.mul(x, tf.add(tf.mul(tf.square(x), 2 * scale * cubic), 2 * scale))));
+}
+
 /** The operators that GraphBuilder writes, in TensorFlow.js. They have only the attributes and defaults that it uses. */
-export function operatorsOf(tf: typeof Core, wasm?: WasmKernels): Operators {
+export function operatorsOf(tf: typeof Core): Operators {
   const unary =
     (compute: (x: Core.Tensor) => Core.Tensor): Operator =>
     (x) =>
@@ -30,7 +37,6 @@ export function operatorsOf(tf: typeof Core, wasm?: WasmKernels): Operators {
     (compute: (x: Core.Tensor, axes: number[], keepDims: boolean) => Core.Tensor): Operator =>
     (x) =>
       compute(x.tensor(0), x.ints(1), true);
-  const epsilonOf = (node: OnnxNode): number => numberOf(node, 'epsilon') ?? 0;
   const byRms = (x: Core.Tensor, node: OnnxNode): Core.Tensor =>
     tf.mul(x, tf.rsqrt(tf.add(tf.mean(tf.square(x), -1, true), epsilonOf(node))));
 
@@ -40,7 +46,7 @@ export function operatorsOf(tf: typeof Core, wasm?: WasmKernels): Operators {
     Mul: binary(tf.mul),
     Div: binary(tf.div),
     Exp: unary(tf.exp),
-    Erf: unary((x) => wasm?.map('erf', x) ?? tf.erf(x)),
+    Erf: unary(tf.erf),
     Sqrt: unary(tf.sqrt),
     Tanh: unary(tf.tanh),
     Sigmoid: unary(tf.sigmoid),
@@ -55,25 +61,14 @@ export function operatorsOf(tf: typeof Core, wasm?: WasmKernels): Operators {
     Cast: unary(tf.clone),
     Gelu: ({ tensor }, { attributes }) => {
       const x = tensor(0);
-      if (attributes.approximate !== 'tanh')
-        return wasm?.map('gelu', x) ?? tf.mul(tf.mul(x, 0.5), tf.add(tf.erf(tf.mul(x, Math.SQRT1_2)), 1));
-      // (1 + tanh(u)) / 2 = sigmoid(2u)
-      const { scale, cubic } = GELU_TANH;
-      return tf.mul(x, tf.sigmoid(tf.mul(x, tf.add(tf.mul(tf.square(x), 2 * scale * cubic), 2 * scale))));
+      if (attributes.approximate === 'tanh') return tanhGelu(tf, x);
+      return tf.mul(tf.mul(x, 0.5), tf.add(tf.erf(tf.mul(x, Math.SQRT1_2)), 1));
     },
     Gemm: ({ all, tensor }, node) => {
-      const [a, b, bias] = [tensor(0), tensor(1), all.length > 2 ? tensor(2) : undefined];
-      const [transA, transB] = [numberOf(node, 'transA') === 1, numberOf(node, 'transB') === 1];
-      if (wasm === undefined) {
-        const product = tf.matMul(a, b, transA, transB);
-        return bias === undefined ? product : tf.add(product, bias);
-      }
-      const packedColumns = numberOf(node, 'packedColumns');
-      const strips = packedColumns === undefined ? wasm.pack(b, transB) : b;
-      return wasm.multiply(transA ? tf.transpose(a) : a, strips, packedColumns ?? b.shape[transB ? 0 : 1] ?? 0, bias);
+      const product = tf.matMul(tensor(0), tensor(1), numberOf(node, 'transA') === 1, numberOf(node, 'transB') === 1);
+      return all.length > 2 ? tf.add(product, tensor(2)) : product;
     },
     MatMul: binary((a, b) => {
-      if (wasm !== undefined) return wasm.multiply(a, wasm.pack(b, false), b.shape.at(-1) ?? 0);
       const flat = (x: Core.Tensor): Core.Tensor => tf.reshape(x, [-1, ...x.shape.slice(-2)]);
       return tf.reshape(tf.matMul(flat(a), flat(b)), [...a.shape.slice(0, -1), ...b.shape.slice(-1)]);
     }),
@@ -95,15 +90,12 @@ export function operatorsOf(tf: typeof Core, wasm?: WasmKernels): Operators {
       return tf.slice(x, x.shape.map(() => 0).with(axis, start), x.shape.with(axis, end - start));
     },
     LayerNormalization: ({ tensor }, node) => {
-      if (wasm !== undefined) return wasm.normalize(tensor(0), epsilonOf(node), tensor(1), tensor(2));
       const centred = tf.sub(tensor(0), tf.mean(tensor(0), -1, true));
       return tf.add(tf.mul(byRms(centred, node), tensor(1)), tensor(2));
     },
-    RMSNormalization: ({ tensor }, node) =>
-      wasm?.normalize(tensor(0), epsilonOf(node), tensor(1)) ?? tf.mul(byRms(tensor(0), node), tensor(1)),
+    RMSNormalization: ({ tensor }, node) => tf.mul(byRms(tensor(0), node), tensor(1)),
     LpNormalization: unary((x) => tf.mul(x, tf.rsqrt(tf.maximum(tf.sum(tf.square(x), -1, true), 1e-24)))),
     RotaryEmbedding: ({ tensor }) => {
-      if (wasm !== undefined) return wasm.rotate(tensor(0), tensor(1), tensor(2));
       const [first, second] = tf.split(tensor(0), 2, 3) as [Core.Tensor, Core.Tensor];
       const [cos, sin] = [tf.expandDims(tensor(1), 1), tf.expandDims(tensor(2), 1)];
       const rotated = [

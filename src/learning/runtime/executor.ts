@@ -5,26 +5,32 @@ import type { LoadModelOptions } from '../../pretrained/index.ts';
 import type { BackendName, BaseModel, LearnerLog } from '../types.ts';
 import type { Backend } from './tensorflow/backend.ts';
 
+export interface ChosenExecutor {
+  readonly executor: Executor;
+  /** TensorFlow.js, if the executor computes with it. */
+  readonly backend?: Backend;
+}
+
 /**
  * Chooses what runs pretrained models in this thread: onnxruntime if it is installed, and else TensorFlow.js. The images with native
  * TensorFlow do not have onnxruntime.
  * @param wanted a backend that MURMURATION_BACKEND names is used even if onnxruntime is installed
- * @param backend loads TensorFlow.js, and is called only if that is needed
+ * @param loadBackend loads TensorFlow.js, and is called only if that is needed
  */
 export async function chooseExecutor(
   wanted: BackendName | undefined,
-  backend: () => Promise<Backend>,
+  loadBackend: () => Promise<Backend>,
   log: LearnerLog,
-): Promise<Executor> {
+): Promise<ChosenExecutor> {
   if (wanted === undefined) {
     try {
-      return loadOnnxRuntime();
+      return { executor: loadOnnxRuntime() };
     } catch (error) {
       log('info', 'onnxruntime is not available', { why: errorMessage(error).split('\n')[0] });
     }
   }
-  const { core, name } = await backend();
-  return tensorFlowExecutor(core, name);
+  const backend = await loadBackend();
+  return { executor: tensorFlowExecutor(backend.core, backend.name), backend };
 }
 
 /** How a base is loaded in this process. */

@@ -20,8 +20,7 @@ export async function prepare(loadBackend: () => Promise<Backend>, given: Engine
   if (pretrained === undefined) return prepareLayers(await loadBackend(), given, await prepareData(given, reading));
 
   if (base === undefined) throw new ModelError('The model of architecture.pretrained was not loaded. Restart the pod.');
-  let backend: Backend | undefined;
-  const executor = await chooseExecutor(given.wantedBackend, async () => (backend = await loadBackend()), log);
+  const { executor, backend } = await chooseExecutor(given.wantedBackend, loadBackend, log);
   const context = { ...reading, base, load: loadOptionsOf(executor, base, pretrained.quantize) };
   if (pretrained.lora === undefined) return prepareHead(backend ?? (await loadBackend()), given, context);
   return { ...(await prepareLora(given, pretrained.lora, context)), backend: backend?.name ?? 'onnxruntime' };

@@ -1,8 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { parentPort, workerData } from 'node:worker_threads';
-import type { Executor } from '../../../graph/index.ts';
-import { chooseExecutor } from '../../runtime/executor.ts';
+import { type ChosenExecutor, chooseExecutor } from '../../runtime/executor.ts';
 import { loadBackend } from '../../runtime/tensorflow/backend.ts';
 import type { LearnerLog } from '../../types.ts';
 import { PretrainedEngine } from './engine.ts';
@@ -15,9 +14,12 @@ if (port === null) throw new Error('worker.ts runs as a worker thread only: use 
 const { backend, memoryLimit } = workerData as PretrainedWorkerOptions;
 const send = (notice: Notice): void => port.postMessage(notice);
 const log: LearnerLog = (...entry) => send({ kind: 'log', entry });
-let executor: Promise<Executor> | undefined;
+let chosen: Promise<ChosenExecutor> | undefined;
 const engine = new PretrainedEngine({
-  executor: () => (executor ??= chooseExecutor(backend, () => loadBackend(backend, log), log)),
+  async executor() {
+    chosen ??= chooseExecutor(backend, () => loadBackend(backend, log), log);
+    return (await chosen).executor;
+  },
   memoryLimit: memoryLimit ?? Math.min(process.constrainedMemory() || totalmem(), totalmem()),
   usedBytes,
   now: () => performance.now(),
