@@ -42,6 +42,13 @@ export class BestWeights {
     return this.#best;
   }
 
+  /** The validation loss. That of the best weights is known, which saves their proposer an evaluation when it votes on them. */
+  lossOf(weights: Float32Array): number {
+    const best = this.#best;
+    const isBest = best?.flat.length === weights.length && best.flat.every((value, at) => value === weights[at]);
+    return isBest ? best.loss : this.#lossOf(weights);
+  }
+
   /** Validates the weights if that is due at this age. */
   observe(weights: Float32Array, age: number): void {
     if (age < this.#dueAge) return;

@@ -61,7 +61,7 @@ export class Engine {
   readonly #test: Sample;
   readonly #reference: Sample;
   /** Absent if no rows are held out for validation. */
-  readonly #validation: { readonly sample: Sample; readonly weights: BestWeights } | undefined;
+  readonly #validation: BestWeights | undefined;
   readonly #tables: Tables;
   /** Present if the rows of the tables are not the model's input. */
   readonly #input: ModelInput | undefined;
@@ -92,13 +92,12 @@ export class Engine {
     if (validation.length > 0) {
       const sample = new Sample(shared, validation, this.#scaling);
       const lossOf = (weights: Float32Array): number => evaluator.evaluate(weights, sample).loss;
-      const weights = new BestWeights({
+      this.#validation = new BestWeights({
         lossOf,
         rows: sample.size,
         batchSize: spec.learning.batchSize,
         gap: oversight.validationGap,
       });
-      this.#validation = { sample, weights };
     }
     const reference = referenceRows(train, probeSeed);
     const sampleOf = (rows: Rows): Sample => new Sample(shared, rows, this.#scaling);
@@ -170,7 +169,7 @@ export class Engine {
   update(): { readonly age: number; readonly loss: number } {
     this.#evaluation = undefined;
     const updated = this.#participant.update();
-    this.#validation?.weights.observe(this.#participant.average, updated.age);
+    this.#validation?.observe(this.#participant.average, updated.age);
     return updated;
   }
 
@@ -204,11 +203,11 @@ export class Engine {
 
   validate(snapshot?: Snapshot): number | undefined {
     const weights = snapshot === undefined ? this.#participant.average : this.#flat(snapshot);
-    return this.#validation && this.#evaluator.evaluate(weights, this.#validation.sample).loss;
+    return this.#validation?.lossOf(weights);
   }
 
   best(limit: number): ValidatedSnapshot | undefined {
-    const best = this.#validation?.weights.best;
+    const best = this.#validation?.best;
     if (best === undefined || best.loss >= limit) return undefined;
     return { age: best.age, tensors: toTensors(best.flat, this.#compiled.layout), validationLoss: best.loss };
   }

@@ -17,3 +17,11 @@ it('validates a young model after each update, and later for about a tenth of th
   expect(ages.slice(0, 5)).toEqual([10, 20, 30, 40, 50]);
   expect(ages.at(-1)! - ages.at(-2)!).toBe(100);
 });
+
+it('does not validate the best weights a second time', () => {
+  let evaluations = 0;
+  const tracker = new BestWeights({ lossOf: () => ++evaluations, rows: 1, batchSize: 32 });
+  tracker.observe(Float32Array.of(1, 2), 1);
+  expect(tracker.lossOf(Float32Array.of(1, 2))).toBe(1);
+  expect(tracker.lossOf(Float32Array.of(1, 3))).toBe(2);
+});
