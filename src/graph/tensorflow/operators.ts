@@ -17,7 +17,8 @@ export type Operators = Readonly<Record<string, Operator>>;
 
 export const epsilonOf = (node: OnnxNode): number => numberOf(node, 'epsilon') ?? 0;
 
-export function tanhGelu(tf: typeof Core, x: Core.Tensor): Core.Tensor {
+export function gelu(tf: typeof Core, x: Core.Tensor, { attributes }: OnnxNode): Core.Tensor {
+  if (attributes.approximate !== 'tanh') return tf.mul(tf.mul(x, 0.5), tf.add(tf.erf(tf.mul(x, Math.SQRT1_2)), 1));
   // (1 + tanh(u)) / 2 = sigmoid(2u)
   const { scale, cubic } = GELU_TANH;
   return tf.mul(x, tf.sigmoid(tf.mul(x, tf.add(tf.mul(tf.square(x), 2 * scale * cubic), 2 * scale))));
@@ -59,11 +60,7 @@ export function operatorsOf(tf: typeof Core): Operators {
     Gather: binary(tf.gather),
     // Only labels are cast, and they stay int32.
     Cast: unary(tf.clone),
-    Gelu: ({ tensor }, { attributes }) => {
-      const x = tensor(0);
-      if (attributes.approximate === 'tanh') return tanhGelu(tf, x);
-      return tf.mul(tf.mul(x, 0.5), tf.add(tf.erf(tf.mul(x, Math.SQRT1_2)), 1));
-    },
+    Gelu: ({ tensor }, node) => gelu(tf, tensor(0), node),
     Gemm: ({ all, tensor }, node) => {
       const product = tf.matMul(tensor(0), tensor(1), numberOf(node, 'transA') === 1, numberOf(node, 'transB') === 1);
       return all.length > 2 ? tf.add(product, tensor(2)) : product;

@@ -1,13 +1,13 @@
 import type * as Core from '@tensorflow/tfjs-core';
 import { numberOf } from '../attributes.ts';
-import { epsilonOf, type Operators, tanhGelu } from './operators.ts';
+import { epsilonOf, gelu, type Operators } from './operators.ts';
 import type { WasmKernels } from './wasm-kernels.ts';
 
 /** The operators that have a faster kernel on wasm. They replace the plain ones. */
 export const wasmOperatorsOf = (tf: typeof Core, wasm: WasmKernels): Operators => ({
-  Erf: ({ tensor }) => wasm.map('erf', tensor(0)),
-  Gelu: ({ tensor }, { attributes }) =>
-    attributes.approximate === 'tanh' ? tanhGelu(tf, tensor(0)) : wasm.map('gelu', tensor(0)),
+  Erf: ({ tensor }) => wasm.map('erf', tensor(0)) ?? tf.erf(tensor(0)),
+  Gelu: ({ tensor }, node) =>
+    (node.attributes.approximate === 'tanh' ? undefined : wasm.map('gelu', tensor(0))) ?? gelu(tf, tensor(0), node),
   Gemm: ({ all, tensor }, node) => {
     const [a, b, bias] = [tensor(0), tensor(1), all.length > 2 ? tensor(2) : undefined];
     const [transA, transB] = [numberOf(node, 'transA') === 1, numberOf(node, 'transB') === 1];
