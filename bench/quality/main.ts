@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { readTable } from '../../src/data/index.ts';
+import { readTable, tableSpecOf } from '../../src/data/index.ts';
 import type { Evaluation } from '../../src/learning/index.ts';
 import { loadBackend } from '../../src/learning/runtime/tensorflow/backend.ts';
 import { grid } from '../figures.ts';
@@ -48,7 +48,7 @@ const table: Table = {
   data: { label: values.label, ignore: values.ignore, missing: 'drop' },
   ...(values.regression ? { task: 'regression' } : {}),
 };
-const dataset = await readTable(table.bytes, table.name, { ...specOf(table, 0, 1).data, task: table.task });
+const dataset = await readTable(table.bytes, table.name, tableSpecOf(specOf(table, 0, 1).data, table.task));
 const python = values.reference ? installScikitLearn() : undefined;
 const backend = await loadBackend('wasm', () => undefined);
 const scoreOf = ({ accuracy, metrics }: Evaluation): number => metrics?.r2 ?? accuracy;

@@ -8,7 +8,14 @@ export { type ListenAddress, listenHost, parseListenAddress } from './listen-add
 export { FILE_PATH, ObjectMeta, OwnerReference } from './metadata.ts';
 export { type Architecture, type ArchitectureSource, LAYERS, Layers, PRESETS } from './model/architecture.ts';
 export type { ClassWeights } from './model/class-weights.ts';
-export { BUILTIN_DATA, type DataSource, DEFAULT_TEST_ROWS, type ModelData, probeOf } from './model/data.ts';
+export {
+  BUILTIN_DATA,
+  type DataSource,
+  DEFAULT_TEST_ROWS,
+  hasOwnProbe,
+  type ModelData,
+  probeOf,
+} from './model/data.ts';
 export { DEFAULT_PATIENCE, type Learning, type Target } from './model/learning.ts';
 export { everyAgeOf, type LoraSettings, loraSettingsOf } from './model/lora-defaults.ts';
 export * from './model/metrics.ts';

@@ -153,7 +153,7 @@ export class ClassNames {
     throw new DataError(
       'LabelOutOfRange',
       `Row ${this.#rows[this.#ids.get(text) ?? 0]} of ${file} has class "${text.slice(0, 100)}", but the classes of the model's data ` +
-        `are ${preview(names)}. Fix the row, or add the class to the model's data.`,
+        `are ${preview(names)}. Fix the row, or add the class to the model's data or data.schema.`,
     );
   }
 

@@ -48,6 +48,7 @@ export {
   readTable,
   type TableSpec,
   type Tables,
+  tableSpecOf,
 } from './tables.ts';
 export {
   type ModelInputs,

@@ -1,10 +1,12 @@
 import { tmpdir } from 'node:os';
-import type { ModelData, TaskName } from '../api/index.ts';
+import { hasOwnProbe, type ModelData, type TaskName } from '../api/index.ts';
 import { readIdx } from './arrays/idx.ts';
 import { readNpy, readNpz } from './arrays/npz.ts';
 import { BUILTIN_DATASETS } from './builtin.ts';
 import type { Dataset, ReadContext } from './dataset.ts';
+import { declaredScaling, declaredSchema } from './declared-schema.ts';
 import { DataError } from './errors.ts';
+import { featuresIn } from './features.ts';
 import { readArchivedTable } from './files/archived-table.ts';
 import { type ByteSource, diskSource, memorySource, watchedSource } from './files/byte-source.ts';
 import type { DataBytes, DataFile } from './files/data-file.ts';
@@ -14,18 +16,25 @@ import { redactedUrl } from './files/shown-address.ts';
 import type { ImageSource } from './images/image-files.ts';
 import { readImages } from './images/images.ts';
 import type { TableSchema } from './schema.ts';
+import type { InputScaling } from './split.ts';
 import type { CellTable } from './text/cell-table.ts';
 import { type CsvOptions, readCells } from './text/csv.ts';
 import { readSeparateLabels } from './text/separate-labels.ts';
+import { allBut } from './text/text-columns.ts';
 import { openTable } from './typed/open-table.ts';
 import { type IsIgnored, ignoring } from './typed/typed-table.ts';
 
-/** The tables of a model: the shared one and, for partition `own`, the validator's own to train on. */
+/**
+ * The tables of a model: the shared one and, for partition `own`, the validator's own to train on. With `data.probe: own`, the
+ * validator's own table takes the place of the shared one.
+ */
 export interface Tables {
   readonly shared: Dataset;
   readonly own?: Dataset;
   /** Divisor of features; undefined: they are standardised. */
   readonly scale: number | undefined;
+  /** From `data.schema.columns`. It replaces `scale`. */
+  readonly scaling?: InputScaling;
 }
 
 /** How the data of a model are read and split. `source` is absent for a file that is given directly, such as a user's. */
@@ -70,13 +79,24 @@ export const noOwnData = (): DataError =>
 export async function prepareData(init: DataInit, context: ReadContext): Promise<Tables> {
   const { data, task } = init.model.spec;
   const facts = data.source?.builtin === undefined ? undefined : BUILTIN_DATASETS[data.source.builtin];
-  const spec = { ...data, task, missing: data.missing ?? facts?.missing, schema: init.schema };
-  const shared = await readTable(init.data, init.dataName ?? fileNameOf(spec.source), spec, context);
+  const spec = tableSpecOf({ ...data, missing: data.missing ?? facts?.missing }, task, init.schema);
+  const shared = await readTable(init.data, init.dataName ?? fileNameOf(data.source), spec, context);
   try {
     const defaultScale = shared.scale ?? (shared.kind === 'uint8' ? BYTE_SCALE : Number.NaN);
-    const scale = Number(spec.scale ?? facts?.scale ?? defaultScale);
-    const tables = { shared, scale: Number.isNaN(scale) ? undefined : scale };
-    if (spec.partition !== 'own') return tables;
+    const scale = Number(data.scale ?? facts?.scale ?? defaultScale);
+    const columns = data.schema?.columns;
+    if (data.schema !== undefined && columns === undefined && Number.isNaN(scale)) {
+      throw new DataError(
+        'DataMalformed',
+        'The features are not bytes, and data.schema does not say how to scale them. Set data.scale, or data.schema.columns.',
+      );
+    }
+    const tables = {
+      shared,
+      scale: Number.isNaN(scale) ? undefined : scale,
+      ...(columns && { scaling: declaredScaling(columns) }),
+    };
+    if (data.partition !== 'own' || hasOwnProbe(data)) return tables;
     if (init.ownData === undefined) throw noOwnData();
     const own = await readTable(
       init.ownData,
@@ -97,6 +117,30 @@ export async function prepareData(init: DataInit, context: ReadContext): Promise
     throw error;
   }
 }
+
+/**
+ * How the files of a model are read.
+ * @param inferred columns and classes of the model's table, if the file is a different one. `data.schema` comes first
+ * @throws DataError if `data.schema` contradicts itself
+ */
+export function tableSpecOf(data: DataSpec, task: TaskName | undefined, inferred?: TableSchema): TableSpec {
+  if (data.schema === undefined) return { ...data, task, schema: inferred };
+  return {
+    ...data,
+    task,
+    schema: declaredSchema(data.schema, data),
+    classes: data.schema.classes?.length,
+    isDeclared: true,
+  };
+}
+
+/** A table with the schema that the spec declares, and not with names as its file spells them. */
+export const asDeclared = <T extends Pick<Dataset, 'schema'>>(table: T, { isDeclared, schema }: TableSpec): T => {
+  const image = table.schema?.image;
+  return isDeclared === true && schema !== undefined
+    ? { ...table, schema: { ...schema, ...(image && { image }) } }
+    : table;
+};
 
 /** How the validator's own table is read: its columns and classes are matched with those of the shared table. */
 export function ownSpec(spec: TableSpec, schema: TableSchema | undefined): TableSpec {
@@ -121,6 +165,8 @@ export interface TableSpec
   readonly classes?: number | undefined;
   /** Columns and classes, if another table defines them. */
   readonly schema?: TableSchema | undefined;
+  /** Whether `schema` is that of `data.schema`. Then other columns are left out. */
+  readonly isDeclared?: boolean | undefined;
 }
 
 const DEFAULT_CONTEXT: ReadContext = { limits: DEFAULT_DATA_LIMITS, scratch: tmpdir() };
@@ -130,17 +176,26 @@ const DEFAULT_CONTEXT: ReadContext = { limits: DEFAULT_DATA_LIMITS, scratch: tmp
  * @param name name of the file, for messages
  * @throws DataError that names the row and the fix
  */
-export function readTable(
+export async function readTable(
   file: DataFile,
   name: string,
   spec: TableSpec,
   context: ReadContext = DEFAULT_CONTEXT,
 ): Promise<Dataset> {
-  return readFile(file, name, spec, context, {
+  const { columns = [], label = 'last' } = spec.schema ?? {};
+  const isListed = spec.isDeclared === true && columns.length > 0;
+  const table = await readFile(file, name, spec, context, {
+    isIgnored: isListed ? allBut([...columns.flatMap((column) => column.name ?? []), label]) : undefined,
     table: (table, wanted) => readCells(table, { ...wanted, text: undefined }, context),
     images: (source, labels) => readImages(source, labels, spec, context),
     arrays: (read) => read(),
   });
+  if (!isListed || table.columns === featuresIn(columns)) return asDeclared(table, spec);
+  table.close();
+  throw new DataError(
+    'DataShapeMismatch',
+    `The records of ${name} have ${table.columns} numbers, but data.schema.columns describes ${featuresIn(columns)}. Use a table with these columns.`,
+  );
 }
 
 /** What is made of each kind of file. */

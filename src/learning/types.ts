@@ -29,6 +29,8 @@ export interface Evaluation {
   readonly accuracy: number;
   /** All metrics of the task. Only evaluations on the test rows have them. */
   readonly metrics?: Metrics;
+  /** With `learning.baseline`: the same of the copy that is trained alone. Only for the weights in training. */
+  readonly alone?: Metrics;
 }
 
 /** Weights and their loss on the validation rows. */

@@ -15,6 +15,11 @@ const HAS_SOURCE = `(has(self.source) && (${SOURCES.map((field) => `has(self.sou
 export const probeOf = ({ source }: { readonly source?: object | undefined }): 'source' | 'own' =>
   source !== undefined && setCount(source, SOURCES) === 0 ? 'own' : 'source';
 
+/** Whether each validator has only its own data, and holds its test rows and its probe out of them. */
+export const hasOwnProbe = (
+  data: { readonly source?: object | undefined; readonly partition: string } | undefined,
+): boolean => data?.partition === 'own' && probeOf(data) === 'own';
+
 const source = withRules(
   z.object({
     builtin: z.enum(BUILTIN_DATA).optional().describe('A data set that is part of the release.'),

@@ -54,6 +54,13 @@ export const schemaRules: readonly Rule<PretrainedFields>[] = [
     holds: ({ data }) =>
       data?.schema?.classes === undefined || data.classes === undefined || data.classes === data.schema.classes.length,
   },
+  {
+    cel: `!${WITH_COLUMNS.cel} || (has(self.data.missing) && self.data.missing == 'fill') || self.data.schema.columns.all(c, !has(c.fill))`,
+    says: 'data.schema.columns.fill has no effect without data.missing: fill: set that, or remove the fill values.',
+    at: '.data.missing',
+    holds: ({ data }) =>
+      data?.missing === 'fill' || (data?.schema?.columns ?? []).every(({ fill }) => fill === undefined),
+  },
   ...refuse(['data.scale', 'data.categories', 'data.ignore'], WITH_COLUMNS, ', which replaces it: remove it.'),
   ...refuse(['architecture.pretrained'], WITH_COLUMNS, ', since it reads texts or images: remove the columns.'),
   {

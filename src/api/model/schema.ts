@@ -16,7 +16,7 @@ const column = withRules(
       .enum(['number', 'boolean', 'date', 'category'])
       .optional()
       .describe(
-        'What the cells are. A date counts as days since 1970. Default: category with categories, else number.',
+        'What the cells are. A date counts as seconds since 1970. Default: category with categories, else number.',
       ),
     categories: z
       .array(name)
@@ -27,7 +27,7 @@ const column = withRules(
     unit: z.string().min(1).max(8).optional().describe('A currency or percent sign that the numbers have.'),
     fill: name
       .optional()
-      .describe('For data.missing: fill. The number or category that an empty cell gets. Default: none may be empty.'),
+      .describe('For data.missing: fill. The value that an empty cell gets. Default: none may be empty.'),
     offset: number('data.schema.columns.offset', '-2.5')
       .optional()
       .describe('Subtracted from each number: about the mean. Default: "0".'),

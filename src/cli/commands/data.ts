@@ -121,7 +121,7 @@ function specOf(flags: DataFlags): TableSpec {
       'See murmur data --help and kubectl explain model.spec.data',
     );
   }
-  const { source: _, split: __, partition: ___, ...spec } = parsed.data.data;
+  const { source: _, split: __, partition: ___, schema: ____, ...spec } = parsed.data.data;
   return { ...spec, task };
 }
 

@@ -1,7 +1,18 @@
+import { hasOwnProbe } from '../../api/index.ts';
 import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import type { DataFile } from '../files/data-file.ts';
-import { type DataInit, fileNameOf, noOwnData, OWN_DATA, ownSpec, readFile, type TableSpec } from '../tables.ts';
+import {
+  asDeclared,
+  type DataInit,
+  fileNameOf,
+  noOwnData,
+  OWN_DATA,
+  ownSpec,
+  readFile,
+  type TableSpec,
+  tableSpecOf,
+} from '../tables.ts';
 import { allBut } from '../text/text-columns.ts';
 import { readImageExamples } from './image-examples.ts';
 import { readTextExamples } from './text-examples.ts';
@@ -19,9 +30,12 @@ export interface RawExampleSets {
  */
 export async function readRawExamples(init: DataInit, context: ReadContext): Promise<RawExampleSets> {
   const { data, task } = init.model.spec;
-  const spec = { ...data, task, schema: init.schema };
-  const shared = await readExamples(init.data, init.dataName ?? fileNameOf(data.source), spec, context);
-  if (data.partition !== 'own') return { shared };
+  const spec = tableSpecOf(data, task, init.schema);
+  const shared = asDeclared(
+    await readExamples(init.data, init.dataName ?? fileNameOf(data.source), spec, context),
+    spec,
+  );
+  if (data.partition !== 'own' || hasOwnProbe(data)) return { shared };
   try {
     if (init.ownData === undefined) throw noOwnData();
     const own = ownSpec({ ...spec, classes: shared.classes }, shared.schema);

@@ -35,6 +35,8 @@ export interface CsvOptions extends LabelOptions {
   /** Texts that mean a missing cell; absent: the usual ones. */
   readonly missingValues?: readonly string[] | undefined;
   readonly dialect?: DialectSpec | undefined;
+  /** Whether `schema` is that of `data.schema`. */
+  readonly isDeclared?: boolean | undefined;
   /** The labels, if they are in another file. */
   readonly beside?: SeparateLabels | undefined;
   /** Names of the columns, if they are in another file. A header overrides them. */

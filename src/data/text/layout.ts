@@ -25,6 +25,8 @@ export interface ColumnOptions {
   readonly header?: 'present' | 'absent' | undefined;
   /** The columns of the model's table, if this is a different table. */
   readonly schema?: TableSchema | undefined;
+  /** Whether `schema` is that of `data.schema`. Then other columns are left out. */
+  readonly isDeclared?: boolean | undefined;
   /** Whether the labels are in another file. */
   readonly hasLabelsBeside?: boolean | undefined;
   /** Names of the columns, if they are in another file. */
@@ -115,7 +117,7 @@ export function layoutOf(
     }
     return { above, width, standard, names, features, labelAt, notes, sample: below };
   }
-  const matched = matchedColumns(schema, columns, features);
+  const matched = matchedColumns(schema, columns, features, options.isDeclared === true);
   return { above, width, standard, names, features: matched, labelAt, notes, sample: below };
 }
 
@@ -200,7 +202,7 @@ function countingNote(at: number, names: readonly string[] | undefined, below: r
 }
 
 function labelOf(
-  { label, schema, classes, task }: ColumnOptions,
+  { label, schema, classes, task, isDeclared }: ColumnOptions,
   columns: Columns & { readonly given: readonly string[] | undefined },
   candidates: readonly number[],
   below: readonly TableRecord[],
@@ -227,6 +229,15 @@ function labelOf(
       `Column "${label}" of ${file} is left out, but data.label is set to it. Set data.label to another column.`,
     );
   }
+  if (isDeclared === true && names !== undefined) {
+    const features = new Set(schema?.columns.map(({ name = '' }) => indexOfColumn(names, name)));
+    const [only, ...more] = candidates.filter((at) => !features.has(at));
+    if (only !== undefined && more.length === 0) return only;
+    throw new DataError(
+      'DataMalformed',
+      `It is not clear which column of ${file} has the labels; its columns are ${listed(names)}. Set data.label to its name.`,
+    );
+  }
   if (schema !== undefined) {
     if (schema.label === undefined || names === undefined) return candidates[schema.labelAt ?? -1] ?? last;
     const at = indexOfColumn(names, schema.label);
@@ -249,6 +260,7 @@ function matchedColumns(
   schema: TableSchema,
   { file, names }: { readonly file: string; readonly names: readonly string[] | undefined },
   features: readonly number[],
+  mayHaveOthers: boolean,
 ): readonly number[] {
   const wanted = schema.columns;
   if (names === undefined || wanted.every(({ name }) => name === undefined)) {
@@ -269,7 +281,7 @@ function matchedColumns(
     return [];
   });
   const taken = new Set(places);
-  for (const unknown of features.filter((at) => !taken.has(at))) {
+  for (const unknown of features.filter((at) => !mayHaveOthers && !taken.has(at))) {
     problems.addOne({
       message: `There is a column "${names[unknown] || unknown + 1}" in ${file} that the model's data do not have. Remove it, or add it to data.ignore.`,
     });

@@ -17,6 +17,8 @@ export interface EmbedContext extends ReadContext {
   readonly embedder: Embedder;
   /** Absent: everything is computed, and nothing is kept. */
   readonly keeper: EmbeddingKeeper | undefined;
+  /** With `data.probe: own`, the shared examples are the validator's own. Their embeddings are neither sent nor asked for. */
+  readonly isPrivate?: boolean;
 }
 
 /**
@@ -29,14 +31,17 @@ export async function embedExamples(
   context: EmbedContext,
 ): Promise<{ readonly shared: Dataset; readonly own?: Dataset }> {
   const { embedder, keeper } = context;
-  const sharedParts = embedder.partsOf(examples.shared, 'shared');
-  const ownParts = examples.own === undefined ? [] : embedder.partsOf(examples.own, 'own');
+  const { isPrivate = false } = context;
+  const mine = isPrivate ? examples.shared : examples.own;
+  const sharedParts = isPrivate ? [] : embedder.partsOf(examples.shared, 'shared');
+  const ownParts = mine === undefined ? [] : embedder.partsOf(mine, 'own');
   const plain = ({ key, bytes }: Part): EmbeddingPart => ({ key, bytes });
   await keeper?.begin({ shared: sharedParts.map(plain), own: ownParts.map(plain) });
   await gather(sharedParts, false, context);
-  const own = examples.own && (await tableOf(examples.own, ownParts, { ...context, file: OWN_DATA }));
+  const own = mine && (await tableOf(mine, ownParts, { ...context, file: OWN_DATA }));
   try {
     await gather(sharedParts, true, context);
+    if (isPrivate && own !== undefined) return { shared: own };
     return { shared: await tableOf(examples.shared, sharedParts, context), ...(own && { own }) };
   } catch (error) {
     own?.close();

@@ -1,4 +1,10 @@
-import { DEFAULT_OPTIMIZER, DEFAULT_TEST_ROWS, hasValidationRows, servingPolicyOf } from '../../api/index.ts';
+import {
+  DEFAULT_OPTIMIZER,
+  DEFAULT_TEST_ROWS,
+  hasOwnProbe,
+  hasValidationRows,
+  servingPolicyOf,
+} from '../../api/index.ts';
 import { deepEqual } from '../../base/index.ts';
 import { REFERENCE_ROWS } from '../../data/index.ts';
 import type { LearnableModelSpec } from '../spec.ts';
@@ -56,6 +62,7 @@ function optimizerOf(given: Optimizer): Optimizer {
 
 function splitOf(spec: LearnableModelSpec, rows: number): LearnableModelSpec['data']['split'] {
   const { split, partition } = spec.data;
+  if (hasOwnProbe(spec.data)) return split;
   const most = Math.ceil(rows * MAX_TEST_SHARE[partition === 'own' ? 'own' : 'shared']);
   const testRows = split.testRows === DEFAULT_TEST_ROWS ? Math.min(DEFAULT_TEST_ROWS, most) : split.testRows;
   const left = rows - testRows;

@@ -1,3 +1,4 @@
+import { hasOwnProbe } from '../../api/index.ts';
 import { seeded, seedOf } from '../../base/index.ts';
 import type { PartitionSlot } from '../../data/index.ts';
 import {
@@ -10,7 +11,6 @@ import {
   originsOf,
   overflowMessage,
   type Rows,
-  referenceRows,
   Sample,
   type Scaling,
   scalingOf,
@@ -35,6 +35,7 @@ import type {
   Snapshot,
   ValidatedSnapshot,
 } from '../types.ts';
+import { Baseline } from './baseline.ts';
 import { BestWeights } from './best-weights.ts';
 import { divergedMessage } from './diverged-message.ts';
 import { Evaluator } from './evaluator.ts';
@@ -66,6 +67,8 @@ export class Engine {
   /** Present if the rows of the tables are not the model's input. */
   readonly #input: ModelInput | undefined;
   readonly #trainingRows: TrainingRows;
+  /** Present with `learning.baseline`. */
+  readonly #baseline: Baseline | undefined;
   readonly #participant: Participant;
   /** Evaluation of the present weights; undefined once they have changed. */
   #evaluation: Evaluation | undefined;
@@ -83,14 +86,15 @@ export class Engine {
     const evaluator = new Evaluator(compiled);
     this.#evaluator = evaluator;
 
+    const given = options.scaling ?? tables.scaling;
     this.#scaling =
-      options.scaling === undefined
+      given === undefined
         ? scalingOf(withProgress(shared, options), split.train, this.#vocabulary === undefined ? scale : 1)
-        : givenScaling(options.scaling, shared.columns, options.model.name, originsOf(shared.schema));
+        : givenScaling(given, shared.columns, options.model.name, originsOf(shared.schema));
     this.#test = new Sample(shared, split.test, this.#scaling);
-    const { train, validation } = heldOutRows(withProgress(shared, options), split.train, spec);
-    if (validation.length > 0) {
-      const sample = new Sample(shared, validation, this.#scaling);
+    const { train, validation, reference } = heldOutRows(withProgress(shared, options), split.train, spec, probeSeed);
+    const sample = validation.length > 0 ? new Sample(shared, validation, this.#scaling) : undefined;
+    if (sample !== undefined) {
       const lossOf = (weights: Float32Array): number => evaluator.evaluate(weights, sample).loss;
       this.#validation = new BestWeights({
         lossOf,
@@ -99,7 +103,6 @@ export class Engine {
         gap: oversight.validationGap,
       });
     }
-    const reference = referenceRows(train, probeSeed);
     const sampleOf = (rows: Rows): Sample => new Sample(shared, rows, this.#scaling);
     this.#reference = sampleOf(reference.subarray(0, oversight.referenceRows));
     const trained = {
@@ -116,6 +119,12 @@ export class Engine {
 
     const start = new Float32Array(compiled.layout.size);
     compiled.read(start);
+    this.#baseline =
+      prepared.copy &&
+      new Baseline({
+        ...{ compiled: prepared.copy, start, test: this.#test, validation: sample, learning: spec.learning },
+        rows: new TrainingRows({ ...trained, random: seeded(seedOf(`${uid}/baseline`)) }, options.partition),
+      });
     this.#participant = new Participant({
       uid,
       start,
@@ -140,6 +149,7 @@ export class Engine {
       return new Engine(prepared);
     } catch (error) {
       prepared.compiled.dispose();
+      prepared.copy?.dispose();
       closeTables(prepared.tables);
       throw error;
     }
@@ -158,7 +168,13 @@ export class Engine {
     return this.#participant.maxMessageBytes;
   }
 
+  /** What others may see. With `data.probe: own` it has no notes, since they can quote rows. */
   get input(): ModelInput {
+    const { notes, ownNotes, ...input } = this.inputWithNotes;
+    return hasOwnProbe(this.#model.spec.data) ? input : this.inputWithNotes;
+  }
+
+  get inputWithNotes(): ModelInput {
     if (this.#input !== undefined) return this.#input;
     const { task, notes } = this.#compiled;
     const input = modelInputOf(this.#tables, this.#model.spec.architecture, this.#scaling, task.output.scaling);
@@ -169,6 +185,9 @@ export class Engine {
   update(): { readonly age: number; readonly loss: number } {
     this.#evaluation = undefined;
     const updated = this.#participant.update();
+    this.#baseline?.follow(updated.age);
+    // With an own probe, only certified versions are validated.
+    if (hasOwnProbe(this.#model.spec.data)) return updated;
     this.#validation?.observe(this.#participant.average, updated.age);
     return updated;
   }
@@ -198,7 +217,8 @@ export class Engine {
   evaluate(snapshot?: Snapshot): Evaluation {
     if (snapshot !== undefined) return this.#evaluator.evaluateFully(this.#flat(snapshot), this.#test);
     this.#evaluation ??= this.#evaluator.evaluateFully(this.#participant.average, this.#test);
-    return this.#evaluation;
+    const alone = this.#baseline?.metrics();
+    return alone === undefined ? this.#evaluation : { ...this.#evaluation, alone };
   }
 
   validate(snapshot?: Snapshot): number | undefined {
@@ -251,6 +271,7 @@ export class Engine {
 
   repartition(slot: PartitionSlot): void {
     this.#trainingRows.repartition(slot);
+    this.#baseline?.repartition(slot);
   }
 
   lend(rows: LentRows | undefined): void {
@@ -259,6 +280,7 @@ export class Engine {
 
   dispose(): void {
     this.#compiled.dispose();
+    this.#baseline?.dispose();
     closeTables(this.#tables);
   }
 

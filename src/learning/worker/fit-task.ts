@@ -8,7 +8,7 @@ import type { TargetScaling } from '../types.ts';
 
 /**
  * The task of a model, with the target scaling or class weights that follow from its labels. They are computed from the shared rows that
- * are not test rows, so all validators get the same result.
+ * are not test rows, so all validators get the same result. With `data.probe: own`, balanced class weights differ between validators.
  * @param given the scaling of another learner of the same model
  * @throws ModelError if the spec does not fit the classes of the data
  */
@@ -16,8 +16,13 @@ export function fitTask(spec: LearnableModelSpec, table: Dataset, rows: Rows, gi
   const { task, architecture, learning } = spec;
   const { classes, schema } = table;
   const labels = labelsAt(table.labels, rows);
-  if (task === 'regression')
-    return taskOf({ task, architecture, classes, targetScaling: given ?? targetScalingOf(labels) });
+  if (task === 'regression') {
+    const target = spec.data.schema?.target;
+    const declared = target && { offset: Number(target.offset), factor: Number(target.factor) };
+    if (declared?.factor === 0)
+      throw new ModelError('data.schema.target.factor is 0. Set it to 1 / standard deviation of the labels.');
+    return taskOf({ task, architecture, classes, targetScaling: given ?? declared ?? targetScalingOf(labels) });
+  }
   if (learning.target?.metric === 'auc' && classes !== 2) {
     throw new ModelError(
       `learning.target.metric auc needs two classes, but the data have ${classes}. Use balancedAccuracy or f1.`,

@@ -1,5 +1,6 @@
 import { randomInt } from 'node:crypto';
-import { fileNameOf, readRawExamples, splitRows } from '../../data/index.ts';
+import { hasOwnProbe } from '../../api/index.ts';
+import { fileNameOf, readRawExamples } from '../../data/index.ts';
 import { openCheckpoint, openEncoder } from '../../pretrained/index.ts';
 import { embedExamples } from '../head/embed-examples.ts';
 import { Embedder } from '../head/embedder.ts';
@@ -7,7 +8,7 @@ import { headSettings } from '../head/head-settings.ts';
 import type { Backend } from '../runtime/tensorflow/backend.ts';
 import { checkModality } from './check-modality.ts';
 import { fitTask } from './fit-task.ts';
-import { heldOutRows } from './held-out-rows.ts';
+import { heldOutRows, testSplitOf } from './held-out-rows.ts';
 import { prepareLayers } from './prepare-layers.ts';
 import type { EngineOptions, Prepared, PretrainedContext } from './prepared.ts';
 
@@ -30,13 +31,13 @@ export async function prepareHead(
   try {
     const { spec, scale, notes } = headSettings(given.model.spec, shared.rows);
     // These throw if the spec does not fit the data, which should be known before the long work.
-    const { train } = splitRows(shared.rows, spec.data.split);
-    heldOutRows(shared.digests, train, spec);
+    const { train } = testSplitOf(shared.rows, spec);
+    heldOutRows(shared.digests, train, spec, given.model.probeSeed);
     fitTask(spec, shared.digests, train);
     const file = given.dataName ?? fileNameOf(spec.data.source);
     const tables = await embedExamples(
       { ...examples, shared: { ...shared, notes: [...notes, ...(shared.notes ?? [])] } },
-      { ...context, file, embedder, keeper: given.embeddings },
+      { ...context, file, embedder, keeper: given.embeddings, isPrivate: hasOwnProbe(spec.data) },
     );
     embedder.dispose();
     const prepared = await prepareLayers(backend, { ...given, model: { ...given.model, spec } }, { ...tables, scale });

@@ -1,5 +1,5 @@
 import { seedOf } from '../../base/index.ts';
-import { ModelError, splitRows, type Tables } from '../../data/index.ts';
+import { ModelError, type Tables } from '../../data/index.ts';
 import { checkTokens } from '../model/check-tokens.ts';
 import { type Start, startOf } from '../model/start-model.ts';
 import { CompiledModel } from '../runtime/compiled-model.ts';
@@ -7,6 +7,7 @@ import type { Backend } from '../runtime/tensorflow/backend.ts';
 import { buildModel } from '../runtime/tensorflow/build-model.ts';
 import type { ModelInput } from '../types.ts';
 import { fitTask } from './fit-task.ts';
+import { testSplitOf } from './held-out-rows.ts';
 import { closeTables, type EngineOptions, type Prepared, withProgress } from './prepared.ts';
 
 /** Builds a model of layers for tables of numbers. It closes the tables if it fails. @throws DataError, ModelError */
@@ -14,17 +15,21 @@ export async function prepareLayers(backend: Backend, given: EngineOptions, tabl
   let compiled: CompiledModel | undefined;
   try {
     const { shared } = tables;
-    const split = splitRows(shared.rows, given.model.spec.data.split);
+    const split = testSplitOf(shared.rows, given.model.spec);
     const task = fitTask(given.model.spec, shared, split.train, given.targetScaling);
     const { init, start } = withStart(given, shared.columns, task.output.scaling);
     const { spec, uid } = init.model;
     checkTokens({ ...tables, shared: withProgress(shared, init) }, spec);
     // An existing model defines the shape of its records itself.
     const record = start === undefined ? shared : { columns: shared.columns };
-    const model = await buildModel(backend, spec.architecture, record, task, seedOf(uid));
-    compiled = new CompiledModel(backend, model, spec, shared.columns, task);
+    const compile = async (): Promise<CompiledModel> => {
+      const model = await buildModel(backend, spec.architecture, record, task, seedOf(uid));
+      return new CompiledModel(backend, model, spec, shared.columns, task);
+    };
+    compiled = await compile();
     if (start !== undefined) compiled.write(start.flat(compiled.layout));
-    return { options: init, tables, split, compiled, backend: backend.name };
+    const copy = spec.learning.baseline === true ? await compile() : undefined;
+    return { options: init, tables, split, compiled, copy, backend: backend.name };
   } catch (error) {
     compiled?.dispose();
     closeTables(tables);

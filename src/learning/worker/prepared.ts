@@ -50,6 +50,8 @@ export interface Prepared {
   readonly tables: Tables;
   readonly split: ReturnType<typeof splitRows>;
   readonly compiled: Compiled;
+  /** A second instance of the model, for `learning.baseline`. */
+  readonly copy?: Compiled | undefined;
   readonly backend: TrainingBackend;
   /** Default: what the tables describe. */
   readonly input?: ModelInput;

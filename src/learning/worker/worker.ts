@@ -70,7 +70,7 @@ try {
   });
   init.keeperPort?.close();
   log('debug', 'runtime selected', { model: init.model.name, runtime: engine.runtime });
-  const { notes = [], ownNotes = [] } = engine.input;
+  const { notes = [], ownNotes = [] } = engine.inputWithNotes;
   for (const note of [...notes, ...ownNotes.map((own) => `Own data: ${own}`)]) {
     log('info', note, { model: init.model.name });
   }

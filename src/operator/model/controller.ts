@@ -47,7 +47,9 @@ export function modelController(deps: Dependencies): Controller<Model> {
       bestVersion,
       serving,
       pretrained,
+      alone,
     }) => [
+      alone === undefined,
       version?.cid,
       servedVersion?.cid,
       bestVersion?.cid,

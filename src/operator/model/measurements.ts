@@ -1,5 +1,6 @@
 import { METRIC_NAMES, type Metrics, type ModelStatus, metricOf, worstOf } from '../../api/index.ts';
 import type { ModelReport } from '../../overlay/index.ts';
+import { median } from '../../trust/index.ts';
 import { formatMeasurement } from '../reconcile/numbers.ts';
 
 /** For each metric that a validator reports, the worst value of all. */
@@ -8,6 +9,16 @@ export function worstMetrics(reports: readonly ModelReport[]): Metrics {
     METRIC_NAMES.flatMap((name) => {
       const values = reports.flatMap((report) => metricOf(report, name) ?? []);
       return values.length === 0 ? [] : [[name, worstOf(name, values)]];
+    }),
+  );
+}
+
+/** For each metric, the median of what validators reach alone (`learning.baseline`). */
+export function aloneMetrics(reports: readonly ModelReport[]): Metrics {
+  return Object.fromEntries(
+    METRIC_NAMES.flatMap((name) => {
+      const values = reports.flatMap(({ alone }) => alone?.[name] ?? []).map((value) => ({ value, weight: 1 }));
+      return values.length === 0 ? [] : [[name, median(values)]];
     }),
   );
 }

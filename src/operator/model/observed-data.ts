@@ -18,7 +18,7 @@ export function dataInUse(world: Reported): DataInUse {
   const { metadata, spec, status } = world.model;
   // Who may send rows does not change what is measured. Regression reads the same labels as quantities.
   const task = spec.task === 'regression' ? spec.task : undefined;
-  const specDigest = digestOf({ ...spec.data, users: undefined, task });
+  const specDigest = digestOf({ ...spec.data, users: undefined, probe: undefined, task });
   const before = status?.observedData;
   // Within one generation only new defaults can change the digest. Earlier releases recorded none.
   const isOtherSpec =

@@ -1,6 +1,7 @@
 import {
   isHigherBetter,
   isTraining,
+  type ModelSpec,
   type ModelStatus,
   metricOf,
   readyText,
@@ -18,7 +19,7 @@ import { defaultVersionOf, effectiveSpec } from './default-version.ts';
 import { improvingCondition } from './improving.ts';
 import type { Point } from './learning-curve.ts';
 import { majorityAmong } from './majority.ts';
-import { formatMetrics, worstMetrics } from './measurements.ts';
+import { aloneMetrics, formatMetrics, worstMetrics } from './measurements.ts';
 import { dataInUse } from './observed-data.ts';
 import { pretrainedStatus } from './pretrained-status.ts';
 import { servedBase, servedStatus } from './served-version.ts';
@@ -75,7 +76,13 @@ export function modelStatus(world: ModelWorld, refused: readonly Refusal[] = [])
     ...(warnings.length === 0 ? {} : { warnings: [...warnings] }),
     ...(pretrained === undefined ? {} : { pretrained }),
     ...(isTrained
-      ? { ...toleranceOf(world), observedData, ...numbers(reports, before), ...dataStatus(reports, before), ...goal }
+      ? {
+          ...toleranceOf(world),
+          observedData,
+          ...numbers(model.spec, reports, before),
+          ...dataStatus(reports, before),
+          ...goal,
+        }
       : {}),
     shards: { ready, total, summary: `${ready}/${total}` },
   };
@@ -138,7 +145,11 @@ export function convergence(reports: readonly ModelReport[]): {
   };
 }
 
-function numbers(reports: readonly RecentReport[], before: ModelStatus | undefined): Partial<ModelStatus> {
+function numbers(
+  { learning }: ModelSpec,
+  reports: readonly RecentReport[],
+  before: ModelStatus | undefined,
+): Partial<ModelStatus> {
   const all = reports.map(({ report }) => report);
   const now = convergence(all);
   const kept = {
@@ -146,6 +157,7 @@ function numbers(reports: readonly RecentReport[], before: ModelStatus | undefin
     accuracy: formatMeasurement(now.accuracy) ?? before?.accuracy,
     loss: formatMeasurement(now.loss) ?? before?.loss,
     metrics: formatMetrics(worstMetrics(all)) ?? before?.metrics,
+    alone: learning.baseline === true ? (formatMetrics(aloneMetrics(all)) ?? before?.alone) : undefined,
     divergence: formatMeasurement(now.divergence) ?? before?.divergence,
   };
   return Object.fromEntries(Object.entries(kept).filter(([, value]) => value !== undefined));

@@ -60,7 +60,9 @@ export interface ModelReport {
   /** With `learning.baseline`: the same metrics of a copy that is trained without the other validators. */
   readonly alone?: Metrics;
   readonly certified?: CertifiedReport;
-  /** The best version, as the newest certified one names it. */
+  /** With `data.probe: own`: losses of the best and the newest versions on the sender's validation rows. */
+  readonly losses?: readonly { readonly cid: string; readonly loss: number }[];
+  /** The best version, as the newest certified one names it, or as the owner's validators have chosen it by `losses`. */
   readonly best?: VersionReport;
   /** The version that the spec pins, if it is known to be certified. */
   readonly pinned?: VersionReport;
@@ -168,6 +170,7 @@ export const reportLimits = {
   bitmapBytes: 4096,
   message: 512,
   loading: 128,
+  losses: 5,
   notes: 8,
   note: 200,
   owners: MAX_OWNERS,
@@ -230,6 +233,10 @@ const report = z.object({
           .exactOptional(),
         metrics: metrics.exactOptional(),
         alone: metrics.exactOptional(),
+        losses: z
+          .array(z.object({ cid: cidText, loss: z.number() }))
+          .max(reportLimits.losses)
+          .exactOptional(),
         best: version.exactOptional(),
         pinned: version.exactOptional(),
         serves: z.union([cidText, z.literal('training')]).exactOptional(),

@@ -35,7 +35,9 @@ export function buildLearning(context: ValidatorContext, links: LearningLinks): 
   const { state, overlay, roster, neighbours, world, log } = context;
   const hasStopped = (uid: string): boolean => {
     const task = tasks.get(uid);
-    return task !== undefined && stopsEarly(task.model.spec, task.run, links.versions().stored.newest(uid)?.manifest);
+    if (task === undefined) return false;
+    const { stored } = links.versions();
+    return stopsEarly(task.model.spec, task.run, stored.newest(uid)?.manifest, stored.best(uid));
   };
   const options = modelTaskOptions(
     context,

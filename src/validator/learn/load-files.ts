@@ -1,6 +1,15 @@
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { dataFingerprint, loadData, loadLocalData, type OnDataProgress, type SourceContext } from '../../data/index.ts';
+import { hasOwnProbe } from '../../api/index.ts';
+import {
+  dataFingerprint,
+  loadData,
+  loadLocalData,
+  noOwnData,
+  type OnDataProgress,
+  OWN_DATA,
+  type SourceContext,
+} from '../../data/index.ts';
 import { loadStart } from '../../learning/index.ts';
 import type { TrainingModel } from '../../membership/index.ts';
 import type { ValidatorOptions } from '../start/options.ts';
@@ -70,11 +79,22 @@ async function load(
   const { from } = spec.architecture;
   const startClaim = from?.claim && path.join(mounts, 'claim', from.claim.claimName);
   const start = from && (await loadStart(from, { fetch, signal, claim: startClaim }));
+  const loadOwn = (location: string) =>
+    loadLocalData(location, spec.data.labels?.file, 'Put the file into the volume in spec.data of the ValidatorNode.', {
+      ...common,
+      // The progress is reported to other validators.
+      onProgress: (progress) => onProgress?.({ ...progress, file: OWN_DATA }),
+    });
+  if (hasOwnProbe(spec.data)) {
+    if (ownFile === undefined) throw noOwnData();
+    // Without its digest, which is not compared, and by which others could confirm a guess of the file.
+    const { file, release } = await loadOwn(ownFile);
+    return { data: file, release, start };
+  }
   const { file: data, digest, release } = await loadData(spec.data, { ...common, mounts: mountsOf(model, options) });
   if (spec.data.partition !== 'own' || ownFile === undefined) return { data, digest, release, start };
   try {
-    const fix = 'Put the file into the volume in spec.data of the ValidatorNode.';
-    const own = await loadLocalData(ownFile, spec.data.labels?.file, fix, common);
+    const own = await loadOwn(ownFile);
     const releaseBoth = async () => {
       await release();
       await own.release();

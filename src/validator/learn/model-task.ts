@@ -65,6 +65,8 @@ export interface ModelProgress {
   readonly loss?: number | undefined;
   readonly accuracy?: number | undefined;
   readonly metrics?: Metrics | undefined;
+  /** The metrics of `learning.baseline`. */
+  readonly alone?: Metrics | undefined;
   readonly divergence?: number | undefined;
   readonly problem?: ProblemReport | undefined;
   readonly backend?: TrainingBackend | undefined;
@@ -293,8 +295,8 @@ export class ModelTask {
 
   async #evaluate(learner: Learner): Promise<number> {
     this.sameData.check();
-    const { loss, accuracy, metrics, milliseconds } = await learner.evaluate();
-    this.#progress = { ...this.#progress, loss: reportedLoss(loss), accuracy, metrics };
+    const { loss, accuracy, metrics, alone, milliseconds } = await learner.evaluate();
+    this.#progress = { ...this.#progress, loss: reportedLoss(loss), accuracy, metrics, alone };
     if (this.#divergedAt !== undefined && this.#options.isPaused?.(this.model.uid) === true) this.#clearProblem();
     return Math.max(EVALUATE_MS, milliseconds / EVALUATE_SHARE - milliseconds);
   }

@@ -1,5 +1,6 @@
 import type { Logger } from 'pino';
-import { type DataFile, ModelError, type OnDataProgress, type PartitionSlot } from '../../data/index.ts';
+import { hasOwnProbe } from '../../api/index.ts';
+import { type DataFile, ModelError, type OnDataProgress, OWN_DATA, type PartitionSlot } from '../../data/index.ts';
 import {
   type BackendName,
   type BaseModel,
@@ -14,7 +15,7 @@ import type { TrainingModel } from '../../membership/index.ts';
 
 /** The data files of a model, as stored. */
 export interface LoadedData {
-  /** The shared file, for training and testing; for `partition: own` for testing only. */
+  /** The shared file, for training and testing; for `partition: own` for testing only. With `data.probe: own`, the validator's own. */
   readonly data: DataFile;
   /** Digest of the shared file, if it can change. */
   readonly digest?: string | undefined;
@@ -63,6 +64,7 @@ export async function startLearner(
     model,
     partition: slot,
     data: loaded.data,
+    dataName: hasOwnProbe(model.spec.data) ? OWN_DATA : undefined,
     ownData: loaded.ownData,
     start: loaded.start,
     base: loaded.base,

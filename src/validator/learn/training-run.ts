@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { CID } from 'multiformats/cid';
-import type { TrainingSpec } from '../../api/index.ts';
+import { hasOwnProbe, type TrainingSpec } from '../../api/index.ts';
 import { deepEqual } from '../../base/index.ts';
 import type { Provenance } from '../../chunks/index.ts';
 import { encode } from '../../codec/index.ts';
@@ -15,7 +15,9 @@ export type TrainingRun = Pick<Provenance, 'description' | 'sha256' | 'base'>;
  * @param base CID of the pretrained model, if there is one
  */
 export function trainingRunOf(spec: TrainingSpec, input: ModelInput, dataSha256: string, base?: string): TrainingRun {
-  const { task, architecture, data } = spec;
+  const { task, architecture } = spec;
+  // `probe` only repeats whether there is a source.
+  const { probe, ...data } = spec.data;
   // The baseline is a local choice that changes no version.
   const { baseline, ...learning } = spec.learning;
   const { source, sha256, users, partition, ...reading } = data;
@@ -40,8 +42,9 @@ export const isComparable = (a: TrainingRun, b: TrainingRun): boolean =>
 
 export const hasSameBase = (a: TrainingRun, b: TrainingRun): boolean => a.base?.toString() === b.base?.toString();
 
-/** The digest of the shared data. */
+/** The digest of the shared data. If there are none, it is the same on all validators and says nothing about their rows. */
 export function dataSha256Of({ data: spec }: TrainingSpec, { digest, data }: LoadedData): string {
+  if (hasOwnProbe(spec)) return digestOf(spec.source);
   // Only a built-in dataset has neither, and it is in memory.
   const known = digest ?? spec.sha256?.toLowerCase();
   if (known !== undefined) return known;

@@ -56,8 +56,8 @@ function smallerThan(report: Report): Report | undefined {
     };
   }
   if (reputation.length > 0) return { ...report, reputation: reputation.slice(0, Math.floor(reputation.length / 2)) };
-  if (models.some(({ metrics }) => metrics !== undefined)) {
-    return { ...report, models: models.map(({ metrics, ...model }) => model) };
+  if (models.some(({ metrics, alone }) => (metrics ?? alone) !== undefined)) {
+    return { ...report, models: models.map(({ metrics, alone, ...model }) => model) };
   }
   if (held.length > 0) return { ...report, held: held.slice(0, -1) };
   if (report.evidence !== undefined) {

@@ -30,7 +30,7 @@ export interface ReportOptions {
   readonly tasks: () => readonly ModelTask[];
   readonly bases?: Pick<Bases, 'models' | 'report' | 'list'>;
   readonly latest: (uid: string) => Certificate | undefined;
-  readonly selected: (model: CharterModel) => Pick<ModelReport, 'best' | 'pinned'>;
+  readonly selected: (model: CharterModel) => Pick<ModelReport, 'best' | 'pinned' | 'losses'>;
   /** When this validator learned that a version is certified, in unix milliseconds; 0 if that is not known. */
   readonly certifiedAt: (version: string) => number;
   /** See ModelReport.serves. */
@@ -141,7 +141,8 @@ function heldReports(options: ReportOptions): readonly HeldReport[] {
 
 /** Held versions, most important first: the newest certified one of each model, best and pinned ones, then the others by age. */
 function byImportance({ holdings, latest, selected, tasks }: ReportOptions): readonly Holding[] {
-  const isSelected = new Set(tasks().flatMap(({ model }) => Object.values(selected(model)).map(({ cid }) => cid)));
+  const roles = tasks().map(({ model }) => selected(model));
+  const isSelected = new Set(roles.flatMap(({ best, pinned }) => [best?.cid, pinned?.cid]));
   const ranks = new Map<string, number>();
   return holdings
     .list()
@@ -172,6 +173,7 @@ function modelReport(
     accuracy: known(progress.accuracy),
     divergence: known(progress.divergence),
     ...(progress.metrics === undefined ? {} : { metrics: progress.metrics }),
+    ...(progress.alone === undefined ? {} : { alone: progress.alone }),
     ...selected(model),
     ...(certificate === undefined || manifest === undefined
       ? {}

@@ -1,5 +1,6 @@
 import path from 'node:path';
 import { everyAgeOf } from '../../api/index.ts';
+import { isForeign } from '../../membership/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
 import type { ValidatorContext } from '../start/context.ts';
@@ -87,6 +88,11 @@ export function buildVersions(
     certificates: state.certificates,
     stored,
     embeddings: state.embeddings,
+    colleagues: (uid) =>
+      roster
+        .others()
+        .filter((member) => !isForeign(overlay.charter ?? {}, member))
+        .map(({ peerId }) => neighbours.report(peerId)?.models.find((one) => one.uid === uid)),
     manifestFormat: () => neighbours.manifestFormat(),
     times: state.times,
     evidence: state.evidence,

@@ -1,4 +1,5 @@
 import type { Logger } from 'pino';
+import { hasOwnProbe } from '../../api/index.ts';
 import { deepEqual } from '../../base/index.ts';
 import { type BestVersion, FetchStalledError, type Manifest, WrongBytesError } from '../../chunks/index.ts';
 import { MalformedError } from '../../codec/index.ts';
@@ -70,7 +71,10 @@ export async function judge(proposal: Proposal, options: JudgeOptions): Promise<
     if (!describes(manifest, proposal)) return 'reject';
     // The certificate of the version that it names as the best has not arrived yet.
     if (manifest.v === 2 && (manifest.best?.age ?? 0) > context.certifiedAge) return 'later';
-    const objection = checkManifest(manifest, context) ?? (await checkWeights(opened, learner, context, model.spec));
+    const objection =
+      checkClaims(manifest, model.spec) ??
+      checkManifest(manifest, context) ??
+      (await checkWeights(opened, learner, context, model.spec));
     if (objection === undefined) return 'accept';
     const { why, ...numbers } = objection;
     const { age, proposer } = proposal;
@@ -87,6 +91,13 @@ export async function judge(proposal: Proposal, options: JudgeOptions): Promise<
 
 const describes = (manifest: Manifest, { model, network, age }: Proposal): boolean =>
   manifest.model === model && manifest.network === network && manifest.age === age;
+
+/** With `data.probe: own`, nobody can check a validation loss of another validator. */
+function checkClaims(manifest: Manifest, { data }: CharterModel['spec']): Objection | undefined {
+  if (!hasOwnProbe(data) || manifest.v === 1) return undefined;
+  const isPlain = (manifest.validationLoss ?? manifest.best) === undefined && manifest.updates === manifest.age;
+  return isPlain ? undefined : { why: 'it says which version is the best, which each owner decides on its own rows' };
+}
 
 function checkManifest(manifest: Manifest, context: VoterContext): Objection | undefined {
   const { run, incumbent, lostBest, needsFormat1, hasFormat2 } = context;

@@ -1,5 +1,5 @@
 import type { CID } from 'multiformats/cid';
-import { servingPolicyOf } from '../../api/index.ts';
+import { hasOwnProbe, servingPolicyOf } from '../../api/index.ts';
 import {
   assemble,
   type BestVersion,
@@ -28,6 +28,9 @@ export interface StoredVersionsOptions {
   readonly isFleetComplete: () => boolean;
 }
 
+/** The best version. Its validation loss is absent if each validator measures another one. */
+type Best = Omit<BestVersion, 'validationLoss'> & Partial<Pick<BestVersion, 'validationLoss'>>;
+
 /** A version and its manifest. */
 export interface KnownVersion {
   readonly cid: CID;
@@ -36,12 +39,15 @@ export interface KnownVersion {
 
 /**
  * The certified versions that are kept: the newest ones, the best, and the one that the spec pins. Which is the best is written in the
- * manifest of the newest, so all validators agree on it without the operator; see docs/adr/0024.
+ * manifest of the newest, so all validators agree on it without the operator; see docs/adr/0024. With `data.probe: own`, it is chosen
+ * by the owner's validators instead; see own-best.ts.
  */
 export class StoredVersions {
   readonly #options: StoredVersionsOptions;
   /** By uid of the model: the newest certified version whose manifest has arrived. */
   readonly #newest = new Map<string, KnownVersion>();
+  /** By uid of the model: the best version by the owner's own rows. */
+  readonly #chosen = new Map<string, Best>();
   /** Versions that could not be fetched although all validators were there. */
   readonly #lost = new Set<string>();
   /** Blocks of the versions that are being read. */
@@ -54,7 +60,7 @@ export class StoredVersions {
   /** The kept versions of a model, newest first. */
   list(uid: string): readonly CertifiedVersion[] {
     const { holdings } = this.#options;
-    const certified = this.#certified(uid);
+    const certified = this.certified(uid);
     const others = this.#selected(uid).flatMap((cid) => {
       const manifest = holdings.get(cid)?.manifest;
       const isListed = certified.some((version) => version.cid.equals(cid));
@@ -75,7 +81,7 @@ export class StoredVersions {
 
   /** The newest certified version whose manifest is here. */
   newest(uid: string): KnownVersion | undefined {
-    for (const { cid, age } of this.#certified(uid)) {
+    for (const { cid, age } of this.certified(uid)) {
       const known = this.#newest.get(uid);
       if (known?.cid.equals(cid) === true) break;
       const manifest = this.#options.holdings.get(cid)?.manifest;
@@ -87,9 +93,17 @@ export class StoredVersions {
   }
 
   /** The best version, as the newest names it; undefined if versions are not compared. */
-  best(uid: string): BestVersion | undefined {
+  best(uid: string): Best | undefined {
+    if (hasOwnProbe(this.#model(uid)?.spec.data)) return this.#chosen.get(uid);
     const newest = this.newest(uid);
     return newest && bestVersionOf(newest.cid, newest.manifest);
+  }
+
+  /** Sets the best version of a model with `data.probe: own`. Such a version has the weights that were in training at its age. */
+  choose(uid: string, version: { readonly cid: string; readonly age: number } | undefined): void {
+    const cid = version && parseBlockCid(version.cid);
+    if (version === undefined || cid === undefined) this.#chosen.delete(uid);
+    else this.#chosen.set(uid, { cid, age: version.age, updates: version.age });
   }
 
   /** The version that the spec pins, once its manifest is here. */
@@ -160,12 +174,13 @@ export class StoredVersions {
   prune(): void {
     const uids = this.#uids();
     for (const uid of this.#newest.keys()) if (!uids.includes(uid)) this.#newest.delete(uid);
+    for (const uid of this.#chosen.keys()) if (!uids.includes(uid)) this.#chosen.delete(uid);
     const selected = this.selected().map(({ cid }) => cid.toString());
     for (const cid of this.#lost) if (!selected.includes(cid)) this.#lost.delete(cid);
   }
 
   /** Versions that are known by a certificate or named in the charter, newest first. */
-  #certified(uid: string): readonly CertifiedVersion[] {
+  certified(uid: string): readonly CertifiedVersion[] {
     const proven = this.#options.certificates.list(uid);
     const vouchedFor = this.#model(uid)?.certified;
     const isNewer = vouchedFor !== undefined && vouchedFor.age > (proven[0]?.age ?? -1);

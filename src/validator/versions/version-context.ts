@@ -36,7 +36,9 @@ export async function versionContext(
   const run = task(uid)?.run;
   if (run === undefined) return undefined;
   const newest = stored.newest(uid)?.manifest;
-  const best = newest?.v === 2 && isComparable(newest, run) ? stored.best(uid) : undefined;
+  const named = newest?.v === 2 && isComparable(newest, run) ? stored.best(uid) : undefined;
+  // A version that was chosen on the owner's own rows is not named in manifests.
+  const best = named?.validationLoss === undefined ? undefined : { ...named, validationLoss: named.validationLoss };
   const isLost = best !== undefined && stored.isLost(best.cid);
   return {
     run,

@@ -7,6 +7,7 @@ import type { CharterModel } from '../../membership/index.ts';
 import type { ModelReport, VersionReport } from '../../overlay/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import { isComparable } from '../learn/training-run.ts';
+import type { OwnBest } from './own-best.ts';
 import type { StoredVersions } from './stored-versions.ts';
 
 /** Metrics of this many versions are remembered. */
@@ -14,6 +15,7 @@ const MAX_MEASURED = 1024;
 
 export interface VersionReportsOptions {
   readonly stored: Pick<StoredVersions, 'best' | 'pinned' | 'manifest' | 'read'>;
+  readonly ownBest?: Pick<OwnBest, 'losses' | 'update'>;
   readonly task: (uid: string) => Pick<ModelTask, 'learner' | 'run'> | undefined;
   readonly log: Logger;
 }
@@ -28,10 +30,12 @@ export class VersionReports {
     this.#options = options;
   }
 
-  of(model: CharterModel): Pick<ModelReport, 'best' | 'pinned'> {
-    const { stored } = this.#options;
+  of(model: CharterModel): Pick<ModelReport, 'best' | 'pinned' | 'losses'> {
+    const { stored, ownBest } = this.#options;
+    const losses = ownBest?.losses(model.uid) ?? [];
     const [best, pinned] = [stored.best(model.uid), stored.pinned(model)];
     return {
+      ...(losses.length > 0 && { losses }),
       ...(best && { best: this.#report(best.cid, best.age, best.updates) }),
       ...(pinned && { pinned: this.#report(pinned.cid, pinned.manifest.age, updatesOf(pinned.manifest)) }),
     };
@@ -39,8 +43,9 @@ export class VersionReports {
 
   /** Measures the versions that have no metrics yet. Never rejects; what fails is tried again in the next call. */
   async measure(models: readonly CharterModel[], signal: AbortSignal): Promise<void> {
-    const { stored, log } = this.#options;
+    const { stored, ownBest, log } = this.#options;
     for (const model of models) {
+      await ownBest?.update(model, signal);
       for (const { cid } of [stored.best(model.uid) ?? [], stored.pinned(model) ?? []].flat()) {
         if (this.#metrics.has(cid.toString())) continue;
         await this.#measure(model.uid, cid, signal).catch((error: unknown) =>

@@ -40,13 +40,14 @@ import type { CertificateStore } from './certificates.ts';
 import type { CertifiedTimes } from './certified-times.ts';
 import { NotVotingError } from './doppelganger.ts';
 import { JUDGE_MS, judge, type OpenedVersion, type VoterContext } from './judge-version.ts';
+import { OwnBest, type OwnBestOptions } from './own-best.ts';
 import { contentOf } from './propose-version.ts';
 import { ProtectedBlocks } from './protected-blocks.ts';
 import type { StoredVersions } from './stored-versions.ts';
 import { versionContext } from './version-context.ts';
 import { VersionReports } from './version-reports.ts';
 
-export interface VersionsOptions {
+export interface VersionsOptions extends Pick<OwnBestOptions, 'colleagues'> {
   readonly overlay: Overlay;
   readonly network: string;
   /** Stake public key of this validator in the active charter; empty while it is not a member. */
@@ -97,7 +98,7 @@ export class Versions {
   constructor(options: VersionsOptions) {
     this.#options = options;
     this.stored = options.stored;
-    this.reports = new VersionReports(options);
+    this.reports = new VersionReports({ ...options, ownBest: new OwnBest(options) });
     const { overlay, network, stakeKey, sign, validators, certificates, world, log } = options;
     this.#certifier = new Certifier({
       network,

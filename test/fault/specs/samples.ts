@@ -94,7 +94,7 @@ const SCHEMA: Readonly<Record<string, Sample>> = {
   'columns.0.kind': { valid: ['date'], nonsense: ['category'], alongside: withSchema },
   'columns.0.categories': { valid: [['young', 'old']], nonsense: [[], ['']], alongside: withSchema },
   'columns.0.unit': { valid: ['%'], nonsense: [''], alongside: withSchema },
-  'columns.0.fill': { valid: ['40'], nonsense: [''], alongside: withSchema },
+  'columns.0.fill': { valid: ['40'], nonsense: [''], alongside: { ...withSchema, 'data.missing': 'fill' } },
   'columns.0.offset': { ...signed, alongside: withSchema },
   'columns.0.factor': { ...signed, alongside: withSchema },
   classes: { valid: [['a', 'b', 'c']], nonsense: [['a'], ['a', '']], alongside: withSchema },

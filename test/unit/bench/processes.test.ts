@@ -154,7 +154,10 @@ describe('MNIST', () => {
     const few = { pixels: pixels.subarray(0, 3 * 784), labels: Uint8Array.of(0, 7, 9) };
     const records = idxFile(few.pixels, [3, 28, 28]);
     const { spec } = modelOf(runOf('mnist/cnn'));
-    const read = await readTable({ records, labels: idxFile(few.labels, [3]) }, 'images', spec.data);
+    const read = await readTable({ records, labels: idxFile(few.labels, [3]) }, 'images', {
+      ...spec.data,
+      schema: undefined,
+    });
     expect(read).toMatchObject({ rows: 3, columns: 784, shape: [28, 28], kind: 'uint8' });
     expect([...read.labels]).toEqual([0, 7, 9]);
     // The package has .992 for a stroke of 253.

@@ -659,7 +659,7 @@ spec:
                                 maxLength: 253
                                 description: Name of the column in the header of each file.
                               kind:
-                                description: "What the cells are. A date counts as days since 1970. Default: category with categories, else number."
+                                description: "What the cells are. A date counts as seconds since 1970. Default: category with categories, else number."
                                 type: string
                                 enum:
                                   - number
@@ -681,7 +681,7 @@ spec:
                                 minLength: 1
                                 maxLength: 8
                               fill:
-                                description: "For data.missing: fill. The number or category that an empty cell gets. Default: none may be empty."
+                                description: "For data.missing: fill. The value that an empty cell gets. Default: none may be empty."
                                 type: string
                                 minLength: 1
                                 maxLength: 253
@@ -1366,6 +1366,9 @@ spec:
                 - rule: "!(has(self.data) && has(self.data.schema) && has(self.data.schema.classes)) || !has(self.data.classes) || self.data.classes == size(self.data.schema.classes)"
                   message: "data.classes must be the number of data.schema.classes: correct or remove it."
                   fieldPath: .data.classes
+                - rule: "!(has(self.data) && has(self.data.schema) && has(self.data.schema.columns)) || (has(self.data.missing) && self.data.missing == 'fill') || self.data.schema.columns.all(c, !has(c.fill))"
+                  message: "data.schema.columns.fill has no effect without data.missing: fill: set that, or remove the fill values."
+                  fieldPath: .data.missing
                 - rule: "!(has(self.data) && has(self.data.schema) && has(self.data.schema.columns)) || !(has(self.data) && has(self.data.scale))"
                   message: "data.scale cannot be used with data.schema.columns, which replaces it: remove it."
                   fieldPath: .data.scale

@@ -1,3 +1,4 @@
+import { hasOwnProbe } from '../../../api/index.ts';
 import {
   BadInputError,
   DataError,
@@ -46,7 +47,8 @@ export async function decoderTables(
     return sequenceTable(model, readConversations(file, name, data, context), name, context);
   };
   const shared = await read(options.data, options.dataName ?? fileNameOf(data.source));
-  return withOwn(shared, async () => (data.partition === 'own' ? read(options.ownData, OWN_DATA) : undefined));
+  const hasBoth = data.partition === 'own' && !hasOwnProbe(data);
+  return withOwn(shared, async () => (hasBoth ? read(options.ownData, OWN_DATA) : undefined));
 }
 
 async function sequenceTable(

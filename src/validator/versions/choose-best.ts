@@ -1,0 +1,61 @@
+/** Chooses the best version where validators have different validation rows (`data.probe: own`). Pure. */
+
+/** A version replaces the best one only if it lowers a validator's loss by this share. Less is noise, and would reload all servers. */
+const MIN_GAIN = 0.001;
+
+export interface Candidate {
+  readonly cid: string;
+  readonly age: number;
+}
+
+/** What one validator of the owner says. */
+export interface Ballot {
+  readonly best: Candidate | undefined;
+  /** Losses on its validation rows. They can be compared with each other, but not with those of another validator. */
+  readonly losses: readonly { readonly cid: string; readonly loss: number }[];
+}
+
+export interface Election {
+  /** Of this validator, and of the owner's other validators that have reported lately. */
+  readonly ballots: readonly Ballot[];
+  /** Number of the owner's validators. */
+  readonly validators: number;
+  /** The kept versions that are known to be certified, newest first. */
+  readonly certified: readonly Candidate[];
+  /** False for a version that is lost, or that was trained with another schema. */
+  readonly isUsable: (cid: string) => boolean;
+}
+
+/**
+ * The version to beat: the one that most validators name as the best, so that they agree again after they have differed. Without a
+ * certificate it counts only if more than half of all validators name it. If none is named, as after a restart of all, it is the
+ * oldest that is kept, since the best version is kept whatever its age.
+ */
+export function incumbentOf({ ballots, validators, certified, isUsable }: Election): Candidate | undefined {
+  const named = ballots.flatMap(({ best }) => (best !== undefined && isUsable(best.cid) ? [best] : []));
+  const [first] = [...Map.groupBy(named, ({ cid, age }) => `${cid} ${age}`).values()]
+    .flatMap(([version, ...others]) => (version === undefined ? [] : [{ version, votes: 1 + others.length }]))
+    .filter(
+      ({ version, votes }) =>
+        2 * votes > validators || certified.some(({ cid, age }) => cid === version.cid && age === version.age),
+    )
+    .sort((a, b) => b.votes - a.votes || b.version.age - a.version.age);
+  return first?.version ?? certified.findLast(({ cid }) => isUsable(cid));
+}
+
+/** A later version replaces the incumbent when more than half of the ballots have a lower loss for it. */
+export function chooseBest(election: Election): Candidate | undefined {
+  const { ballots, certified, isUsable } = election;
+  const beats = (later: Candidate, earlier: Candidate): boolean => {
+    const convinced = ballots.filter(({ losses }) => {
+      const lossOf = ({ cid }: Candidate): number => losses.find((one) => one.cid === cid)?.loss ?? Number.NaN;
+      return lossOf(later) < lossOf(earlier) * (1 - MIN_GAIN);
+    });
+    return 2 * convinced.length > ballots.length;
+  };
+  let best = incumbentOf(election);
+  for (const version of certified.toReversed()) {
+    if (best !== undefined && version.age > best.age && isUsable(version.cid) && beats(version, best)) best = version;
+  }
+  return best;
+}

@@ -1,0 +1,103 @@
+import type { Logger } from 'pino';
+import { hasOwnProbe, hasValidationRows, servingPolicyOf } from '../../api/index.ts';
+import { parseBlockCid } from '../../chunks/index.ts';
+import type { CharterModel } from '../../membership/index.ts';
+import { type ModelReport, reportLimits } from '../../overlay/index.ts';
+import type { ModelTask } from '../learn/model-task.ts';
+import { isComparable, type TrainingRun } from '../learn/training-run.ts';
+import { type Ballot, type Candidate, chooseBest, type Election, incumbentOf } from './choose-best.ts';
+import type { StoredVersions } from './stored-versions.ts';
+
+/** This many of the newest versions are compared with the best. Validators measure them at slightly different times. */
+const CHALLENGERS = reportLimits.losses - 2;
+/** The loss of weights that overflow. A report cannot carry infinity. */
+const MAX_LOSS = 1e12;
+
+export interface OwnBestOptions {
+  readonly stored: Pick<StoredVersions, 'certified' | 'best' | 'choose' | 'isLost' | 'manifest' | 'read'>;
+  readonly task: (uid: string) => Pick<ModelTask, 'learner' | 'run'> | undefined;
+  /** What each other validator of the same owner has lately reported of a model. Other owners have no say. */
+  readonly colleagues: (uid: string) => readonly (ModelReport | undefined)[];
+  readonly log: Logger;
+}
+
+/** Validation losses by CID; undefined for a version that cannot be compared with the local model. */
+type Losses = Map<string, number | undefined>;
+
+/** For `data.probe: own`: measures certified versions on this validator's validation rows, and chooses the best with its colleagues. */
+export class OwnBest {
+  readonly #options: OwnBestOptions;
+  /** A new run may have other rows. */
+  readonly #losses = new WeakMap<TrainingRun, Losses>();
+
+  constructor(options: OwnBestOptions) {
+    this.#options = options;
+  }
+
+  /** What this validator has measured, for its report. */
+  losses(uid: string): Ballot['losses'] {
+    const run = this.#options.task(uid)?.run;
+    const measured = [...((run && this.#losses.get(run)) ?? [])];
+    return measured.flatMap(([cid, loss]) => (loss === undefined ? [] : [{ cid, loss }])).slice(-reportLimits.losses);
+  }
+
+  /** Measures what is new, and chooses again. Never rejects; what fails is tried again in the next call. */
+  async update({ uid, spec }: CharterModel, signal: AbortSignal): Promise<void> {
+    const { stored, task, log } = this.#options;
+    if (spec.data === undefined || !hasOwnProbe(spec.data) || !hasValidationRows(spec, servingPolicyOf(spec))) {
+      stored.choose(uid, undefined);
+      return;
+    }
+    const { learner, run } = task(uid) ?? {};
+    const losses: Losses = (run && this.#losses.get(run)) ?? new Map();
+    // Also without a learner, so that the best version is served and kept while the data are read.
+    const choose = () => stored.choose(uid, chooseBest(this.#election(uid, losses)));
+    choose();
+    if (learner === undefined || run === undefined) return;
+    this.#losses.set(run, losses);
+    const election = this.#election(uid, losses);
+    const wanted = [incumbentOf(election), election.ballots[0]?.best, ...election.certified.slice(0, CHALLENGERS)];
+    for (const text of new Set(wanted.flatMap((version) => version?.cid ?? []))) {
+      const cid = parseBlockCid(text);
+      if (cid === undefined || losses.has(text) || stored.isLost(cid)) continue;
+      try {
+        const manifest = await stored.manifest(cid, signal);
+        const isMeasurable = manifest.v === 2 && manifest.model === uid && isComparable(manifest, run);
+        const tensors = isMeasurable ? (await stored.read(cid, signal)).tensors : undefined;
+        const loss = tensors && (await learner.validate({ age: manifest.age, tensors }));
+        losses.set(text, loss === undefined || loss < MAX_LOSS ? loss : MAX_LOSS);
+      } catch (error) {
+        log.debug({ err: error, version: text }, 'a version cannot be validated yet');
+      }
+    }
+    for (const [cid, loss] of losses) {
+      const known = loss === undefined ? election.certified : wanted;
+      if (!known.some((version) => version?.cid === cid)) losses.delete(cid);
+    }
+    choose();
+  }
+
+  #election(uid: string, losses: Losses): Election {
+    const { stored, colleagues } = this.#options;
+    const others = colleagues(uid);
+    const own = stored.best(uid);
+    const plain = ({ cid, age }: { readonly cid: unknown; readonly age: number }): Candidate => ({
+      cid: String(cid),
+      age,
+    });
+    return {
+      ballots: [
+        { best: own && plain(own), losses: this.losses(uid) },
+        ...others.flatMap((report) =>
+          report?.losses === undefined ? [] : [{ best: report.best, losses: report.losses }],
+        ),
+      ],
+      validators: others.length + 1,
+      certified: stored.certified(uid).map(plain),
+      isUsable(text) {
+        const cid = parseBlockCid(text);
+        return cid !== undefined && !stored.isLost(cid) && (!losses.has(text) || losses.get(text) !== undefined);
+      },
+    };
+  }
+}
