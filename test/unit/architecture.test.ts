@@ -10,7 +10,7 @@ const layers = [
   ['base'],
   ['api', 'codec', 'disk', 'metrics', 'simd'],
   ['chunks', 'data', 'graph', 'kube', 'membership', 'trust'],
-  ['pretrained'],
+  ['joint', 'pretrained'],
   ['learning', 'overlay'],
   ['serving', 'user'],
   ['operator', 'validator', 'embedded', 'ui'],
@@ -29,6 +29,7 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
   graph: ['codec', 'disk', 'simd'],
   trust: ['codec', 'disk'],
   embedded: ['api'],
+  joint: ['api', 'codec', 'membership', 'trust'],
   // A library for programs outside of a cluster.
   user: ['api', 'codec', 'data', 'learning', 'membership', 'overlay'],
 };
