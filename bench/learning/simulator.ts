@@ -224,7 +224,7 @@ export class Fleet {
     const slow: SimulatedLearner = {
       message: (way) => inTurn(() => learner.message(way)),
       merge: (message, sender) => inTurn(() => learner.merge(message, sender)),
-      update: () => inTurn(() => this.#after(takes).then(learner.update)),
+      update: () => inTurn(() => this.#after(takes).then(() => learner.update())),
     };
     return new ExchangeLoop({
       learner: takes === 0 ? learner : slow,

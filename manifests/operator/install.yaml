@@ -2407,6 +2407,58 @@ spec:
                           minimum: 1
                           maximum: 3600
                           format: int32
+                    privacy:
+                      description: "Differential privacy for the rows of data.partition: own, by DP-SGD. Training stops when the budget is spent. Default: none, and weights reveal information about the rows."
+                      type: object
+                      properties:
+                        epsilon:
+                          type: string
+                          maxLength: 25
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
+                              message: learning.privacy.epsilon must be a decimal number in quotes such as "3".
+                            - rule: "!self.matches(r'^[0-9]+([.][0-9]+)?$') || (double(self) >= double('0.1') && double(self) <= double('100'))"
+                              message: learning.privacy.epsilon must be from "0.1" to "100" such as "3".
+                          description: The privacy budget, as decimal text. Less means more privacy and more noise. Usual values are "1" to "8".
+                        delta:
+                          default: "0.00001"
+                          description: Probability that the bound of epsilon fails, as decimal text. Keep it well below 1 / number of rows.
+                          type: string
+                          maxLength: 25
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
+                              message: learning.privacy.delta must be a decimal number in quotes such as "0.00001".
+                            - rule: "!self.matches(r'^[0-9]+([.][0-9]+)?$') || (double(self) >= double('0.000000000001') && double(self) <= double('0.01'))"
+                              message: learning.privacy.delta must be from "0.000000000001" to "0.01" such as "0.00001".
+                        clip:
+                          default: "1"
+                          description: Maximum norm of the gradient of one row, as decimal text. The noise grows with it.
+                          type: string
+                          maxLength: 25
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
+                              message: learning.privacy.clip must be a decimal number in quotes such as "1".
+                            - rule: "!self.matches(r'^0([.]0*)?$')"
+                              message: learning.privacy.clip must be more than zero such as "1".
+                        steps:
+                          default: 1000
+                          description: Training steps that the budget is spread over, for all validators of this cluster together.
+                          type: integer
+                          minimum: 1
+                          maximum: 1000000
+                          format: int32
+                        samplingRate:
+                          default: "0.02"
+                          description: Probability that a row takes part in a step, as decimal text. It replaces learning.batchSize.
+                          type: string
+                          maxLength: 25
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
+                              message: learning.privacy.samplingRate must be a decimal number in quotes such as "0.02".
+                            - rule: "!self.matches(r'^[0-9]+([.][0-9]+)?$') || (double(self) >= double('0.00001') && double(self) <= double('1'))"
+                              message: learning.privacy.samplingRate must be from "0.00001" to "1" such as "0.02".
+                      required:
+                        - epsilon
                     target:
                       description: Metric that every validator is to reach. Condition Converged is True once all have.
                       type: object
@@ -2716,6 +2768,30 @@ spec:
                 - rule: "!(has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.lora)) || !(has(self.learning) && has(self.learning.baseline)) || !self.learning.baseline"
                   message: "learning.baseline cannot be used with architecture.pretrained.lora, since a second adapter would double the cost: remove it."
                   fieldPath: .learning.baseline
+                - rule: "!(has(self.learning) && has(self.learning.privacy)) || !(!has(self.data) || !has(self.data.partition) || self.data.partition != 'own')"
+                  message: "learning.privacy needs data.partition: own, since the rows of data.source are public: set it, and give validators the private rows in spec.data."
+                  fieldPath: .learning.privacy
+                - rule: "!(has(self.learning) && has(self.learning.privacy)) || !(has(self.data) && !(has(self.data.source) && (has(self.data.source.builtin) || has(self.data.source.url) || has(self.data.source.configMap) || has(self.data.source.claim))))"
+                  message: "data.probe: own cannot be used with learning.privacy, since merges, votes and metrics would reveal those rows: set data.source to public rows."
+                  fieldPath: .data.source
+                - rule: "!(has(self.learning) && has(self.learning.privacy)) || !(has(self.learning.baseline) && self.learning.baseline)"
+                  message: "learning.baseline cannot be used with learning.privacy, since its metrics come from training without noise: remove it."
+                  fieldPath: .learning.baseline
+                - rule: "!(has(self.learning) && has(self.learning.privacy)) || !(has(self.data) && has(self.data.users))"
+                  message: "data.users cannot be used with learning.privacy, since users train without noise: remove it."
+                  fieldPath: .data.users
+                - rule: "!(has(self.learning) && has(self.learning.privacy)) || !(has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.lora))"
+                  message: "architecture.pretrained.lora cannot be used with learning.privacy: remove it, to train a head on the frozen model."
+                  fieldPath: .architecture.pretrained.lora
+                - rule: "!(has(self.learning) && has(self.learning.privacy)) || !(has(self.architecture) && ((has(self.architecture.layers) && self.architecture.layers.exists(l, l.class_name == 'BatchNormalization')) || (has(self.architecture.keras) && self.architecture.keras.contains('\"BatchNormalization\"'))))"
+                  message: "BatchNormalization cannot be used with learning.privacy, since it mixes the rows of a batch: use LayerNormalization."
+                  fieldPath: .architecture
+                - rule: "!(has(self.learning) && has(self.learning.privacy)) || !(has(self.learning.strategy) && self.learning.strategy != 'gossip')"
+                  message: "learning.strategy must be gossip with learning.privacy, since the others need steps in every round: remove it."
+                  fieldPath: .learning.strategy
+                - rule: "!(has(self.learning) && has(self.learning.privacy)) || !(has(self.learning.batchSize) && self.learning.batchSize != 32)"
+                  message: "learning.batchSize cannot be used with learning.privacy: remove it, and set learning.privacy.samplingRate."
+                  fieldPath: .learning.batchSize
                 - rule: has(self.network) == has(oldSelf.network) && (!has(self.network) || self.network == oldSelf.network)
                   message: network cannot be changed once set. Create a new Model in the other network.
                   fieldPath: .network
@@ -2725,6 +2801,9 @@ spec:
                 - rule: "!(has(self.architecture) && has(self.architecture.pretrained)) || !(has(oldSelf.architecture) && has(oldSelf.architecture.pretrained)) || has(self.data) == has(oldSelf.data)"
                   message: "data cannot be added or removed later. Create a new Model: it shares the stored files of the pretrained model."
                   fieldPath: .data
+                - rule: (has(self.learning) && has(self.learning.privacy)) == (has(oldSelf.learning) && has(oldSelf.learning.privacy)) && (!(has(self.learning) && has(self.learning.privacy)) || (self.learning.privacy.epsilon == oldSelf.learning.privacy.epsilon && self.learning.privacy.delta == oldSelf.learning.privacy.delta && self.learning.privacy.steps == oldSelf.learning.privacy.steps && self.learning.privacy.samplingRate == oldSelf.learning.privacy.samplingRate))
+                  message: "learning.privacy cannot be added, removed or changed later, except for its clip. Create a new Model: its epsilon adds to what this one has spent on the same rows."
+                  fieldPath: .learning.privacy
             status:
               type: object
               properties:
@@ -3132,6 +3211,27 @@ spec:
                       maxLength: 64
                   required:
                     - specDigest
+                privacy:
+                  description: How much of the budget of learning.privacy is spent.
+                  type: object
+                  properties:
+                    spentEpsilon:
+                      type: string
+                      maxLength: 32
+                      description: Epsilon of the spent steps, at learning.privacy.delta.
+                    spentSteps:
+                      type: integer
+                      minimum: 0
+                      description: Steps that were leased to validators, whether they have taken them or not.
+                      format: int64
+                    noiseMultiplier:
+                      type: string
+                      maxLength: 32
+                      description: Standard deviation of the noise, as a multiple of clip.
+                  required:
+                    - spentEpsilon
+                    - spentSteps
+                    - noiseMultiplier
                 updates:
                   description: Largest number of training updates on any validator.
                   type: integer

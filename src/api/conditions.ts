@@ -249,6 +249,8 @@ export const REASONS = {
   Plateau: 'Plateau',
   /** Training has stopped at a plateau, since learning.earlyStopping is set. */
   EarlyStopped: 'EarlyStopped',
+  /** Training has stopped for good, since all steps of learning.privacy are spent. */
+  PrivacyBudgetSpent: 'PrivacyBudgetSpent',
   /** The network has fewer validators than versions.minimumVoters, or none. */
   TooFewValidators: 'TooFewValidators',
   /** The validators that are reporting have too little stake to certify a version. */

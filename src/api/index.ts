@@ -32,6 +32,7 @@ export {
   type PretrainedStatus,
   pinOf,
 } from './model/pretrained.ts';
+export { BATCH_NORMALIZATION_REFUSED, BUDGET_FIELDS, type Privacy } from './model/privacy.ts';
 export type { DataSchema } from './model/schema.ts';
 export { type ServingPolicy, servingPolicyOf } from './model/serving.ts';
 export { mainMetricOf, parseMetrics, trainingMetricsOf } from './model/status-metrics.ts';

@@ -61,6 +61,15 @@ export interface MergeOutcome {
   readonly gain: number;
 }
 
+/** The outcome of an update. */
+export interface Updated {
+  readonly age: number;
+  /** NaN with `learning.privacy`, since it would reveal the rows. */
+  readonly loss: number;
+  /** With `learning.privacy`: how many of the leased steps were not taken. */
+  readonly unused?: number;
+}
+
 /** The sender of a message. */
 export interface Sender {
   readonly relation: Relation;
@@ -196,8 +205,9 @@ export interface Learner {
   /**
    * Trains `localSteps` mini-batches on this validator's part of the data, unless the strategy has nothing to train now. The age
    * grows by `localSteps`; the loss is their mean.
+   * @param leased with `learning.privacy`, the most steps to take instead. Default: none
    */
-  update(): Promise<{ readonly age: number; readonly loss: number }>;
+  update(leased?: number): Promise<Updated>;
   /** The strategy's compressed message in this direction (default: to an equal peer); undefined if it has nothing to send. */
   message(way?: Way): Promise<Uint8Array | undefined>;
   /**

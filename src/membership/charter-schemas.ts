@@ -1,12 +1,13 @@
 import { CID } from 'multiformats/cid';
 import { z } from 'zod';
 import { BaseVersion, ModelSpec, PretrainedPin } from '../api/index.ts';
-import { type CharterModel, MAX_MODEL_LABELS, type UnreadableModel } from './charter.ts';
+import { type CharterModel, MAX_LEASES, MAX_MODEL_LABELS, type UnreadableModel } from './charter.ts';
 import {
   addressText,
   cidText,
   count,
   digestText,
+  holderText,
   MAX_OWNERS,
   nameText,
   networkText,
@@ -92,6 +93,16 @@ export const modelsSchema = z
         .regex(/^[0-9a-f]{64}$/)
         .exactOptional(),
       voting: votingEntries.exactOptional(),
+      privacy: z
+        .object({
+          terms: z.string().max(128),
+          spent: count,
+          leases: z
+            .array(z.object({ holder: holderText, from: count, to: count }))
+            .max(MAX_LEASES)
+            .readonly(),
+        })
+        .exactOptional(),
     }),
   )
   .max(256)
@@ -114,13 +125,14 @@ export const placementsSchema = z
 
 /**
  * Prepares models for encoding: fields of a spec that are undefined are removed, as in JSON. Releases up to 0.2.0 ignore
- * `architecture.pretrained` and `data.schema`, and would train another model. So such a spec is put into the field `v2`, where they
- * cannot read it. So are all specs of a joint network, whose votes they would sign under another name.
+ * `architecture.pretrained`, `data.schema` and `learning.privacy`, and would train another model. So such a spec is put into the field
+ * `v2`, where they cannot read it. So are all specs of a joint network, whose votes they would sign under another name.
  */
 export function encodedModels(models: readonly CharterModel[], isJoint = false): z.input<typeof modelsSchema> {
   return models.map((m) => {
     const spec = JSON.parse(JSON.stringify(m.spec)) as Record<string, unknown>;
-    const isNew = isJoint || (m.spec.architecture.pretrained ?? m.spec.data?.schema) !== undefined;
+    const isNew =
+      isJoint || (m.spec.architecture.pretrained ?? m.spec.data?.schema ?? m.spec.learning.privacy) !== undefined;
     return { ...m, spec: isNew ? { v2: spec } : spec };
   });
 }

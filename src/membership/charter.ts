@@ -68,7 +68,22 @@ export interface CharterModel {
   readonly apiKeyDigest?: string;
   /** The voting sets of its heights, ascending by `from`. Absent, and for heights below the first entry: the members vote. */
   readonly voting?: readonly VotingEntry[];
+  /** Present if the spec has `learning.privacy`. */
+  readonly privacy?: PrivacyLedger;
 }
+
+/** The spent steps of DP-SGD of this owner's validators. Steps are numbered from 0. */
+export interface PrivacyLedger {
+  /** Identifies the budget that they count in. */
+  readonly terms: string;
+  /** Number of steps that were ever leased. */
+  readonly spent: number;
+  /** The newest leases: `holder` may take the steps from `from` to below `to`. */
+  readonly leases: readonly { readonly holder: string; readonly from: number; readonly to: number }[];
+}
+
+/** Maximum number of leases of a model in a charter. */
+export const MAX_LEASES = 256;
 
 /** Whether the charter names this version as certified. */
 export const isVouchedFor = (

@@ -20,6 +20,9 @@ export const networkText = z
   .string()
   .regex(/^[a-z0-9.-]{1,253}\/[a-z0-9.-]{1,253}$/, 'is not of the form namespace/network');
 
+/** The random name under which one process holds leases of `learning.privacy`. */
+export const holderText = z.string().regex(/^[0-9a-f]{32}$/, 'is not 32 hex digits');
+
 /** A SHA-256 digest in hex. */
 export const digestText = z.string().regex(/^[0-9a-f]{64}$/, 'is not a digest of 64 hex digits');
 

@@ -20,7 +20,7 @@ const layers = [
 const folders: Readonly<Record<string, readonly string[]>> = {
   kube: ['objects', 'client', 'cache', 'manager'],
   pretrained: ['checkpoint', 'hub', 'encoder', 'decoder', 'lora'],
-  learning: ['task', 'model', 'export', 'runtime', 'head', 'exchange', 'worker', 'inference'],
+  learning: ['task', 'model', 'export', 'runtime', 'privacy', 'head', 'exchange', 'worker', 'inference'],
 };
 /** Modules that may import fewer modules than their layer allows, besides `base`. */
 const allowedImports: Readonly<Record<string, readonly string[]>> = {
@@ -35,8 +35,10 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
 };
 /** The users' library computes reputation, but must not load signers and votes. */
 const reputation = 'src/trust/reputation/reputation.ts';
+/** The operator computes the spent epsilon, but must not load the rest of learning. */
+const privacyBudget = 'src/learning/privacy/budget.ts';
 /** Entries besides a module's index.ts. The command line uses the first two to answer --help without loading the kinds. */
-const otherEntries = ['src/api/pod-layout.ts', 'src/api/listen-address.ts', reputation];
+const otherEntries = ['src/api/pod-layout.ts', 'src/api/listen-address.ts', reputation, privacyBudget];
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 const files = execFileSync('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], {

@@ -28,7 +28,7 @@ export class UpdateLimiter {
         allowed = this.#raised.promise;
         this.#onPaused();
       }
-      const result = await allowed.then(update);
+      const result = await allowed.then(() => update());
       this.#updates++;
       return result;
     };

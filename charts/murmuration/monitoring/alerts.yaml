@@ -201,7 +201,7 @@ groups:
     rules:
       - alert: MurmurationModelNotLearning
         expr: >-
-          max by (namespace, network, model) (delta(murmuration_model_updates[15m])) <= 0 unless max by (namespace, network, model) (murmuration_model_converged_bool) == 1 unless max by (namespace, network, model) (murmuration_model_early_stopped_bool) == 1 unless on (namespace, network) max_over_time(murmuration_network_scaled_to_zero_bool[5m]) == 1
+          max by (namespace, network, model) (delta(murmuration_model_updates[15m])) <= 0 unless max by (namespace, network, model) (murmuration_model_converged_bool) == 1 unless max by (namespace, network, model) (murmuration_model_early_stopped_bool) == 1 unless max by (namespace, network, model) (murmuration_model_privacy_budget_spent_bool) == 1 unless on (namespace, network) max_over_time(murmuration_network_scaled_to_zero_bool[5m]) == 1
         for: 15m
         labels:
           severity: warning
@@ -209,6 +209,16 @@ groups:
           summary: "Model {{ $labels.namespace }}/{{ $labels.model }} has got no training update for 15 minutes."
           description: "No validator trains it."
           runbook: docs/runbooks.md#murmurationmodelnotlearning
+      - alert: MurmurationPrivacyBudgetSpent
+        expr: >-
+          max by (namespace, network, model) (murmuration_model_privacy_budget_spent_bool) == 1 unless max by (namespace, network, model) (murmuration_model_converged_bool) == 1 unless max by (namespace, network, model) (murmuration_model_privacy_budget_spent_bool offset 1d) == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Model {{ $labels.namespace }}/{{ $labels.model }} has spent its privacy budget."
+          description: "It is still served, but the rows of this cluster no longer train it."
+          runbook: docs/runbooks.md#murmurationprivacybudgetspent
       - alert: MurmurationAccuracyFell
         expr: >-
           max by (namespace, network, model) (max_over_time(murmuration_model_accuracy_ratio{network!=""}[1d])) - max by (namespace, network, model) (murmuration_model_accuracy_ratio{network!=""}) > 0.05 unless on (namespace, network) max_over_time(murmuration_network_scaled_to_zero_bool[5m]) == 1

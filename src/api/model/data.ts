@@ -8,7 +8,7 @@ import { users } from './users.ts';
 /** Data sets that are part of the release. */
 export const BUILTIN_DATA = ['digits', 'spambase'] as const;
 
-const SOURCES = ['builtin', 'url', 'configMap', 'claim'] as const;
+export const SOURCES = ['builtin', 'url', 'configMap', 'claim'] as const;
 const HAS_SOURCE = `(has(self.source) && (${SOURCES.map((field) => `has(self.source.${field})`).join(' || ')}))`;
 
 /** Where the rows for validation, testing and judging models come from: the shared file, or each validator's own data. */

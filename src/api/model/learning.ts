@@ -4,6 +4,7 @@ import { atMostOne, integer, type Rule, withRules } from '../rules.ts';
 import { classWeights } from './class-weights.ts';
 import { isHigherBetter, METRIC_NAMES } from './metrics.ts';
 import { DEFAULT_OPTIMIZER, optimizer } from './optimizer.ts';
+import { privacy } from './privacy.ts';
 
 /** Metrics besides accuracy that are at most 1. */
 const SCORES = METRIC_NAMES.filter((name) => name !== 'accuracy' && isHigherBetter(name));
@@ -205,6 +206,12 @@ export const learning = withRules(
     compression: compression.prefault({}).describe('How models are compressed when they are sent.'),
     outer: outer.optional().describe('For strategy: outer. Parameters of the outer step.'),
     aggregator: aggregator.optional().describe('For strategy: federated or grouped. Parameters of aggregators.'),
+    privacy: privacy
+      .optional()
+      .describe(
+        'Differential privacy for the rows of data.partition: own, by DP-SGD. Training stops when the budget is spent. ' +
+          'Default: none, and weights reveal information about the rows.',
+      ),
     target: target
       .optional()
       .describe('Metric that every validator is to reach. Condition Converged is True once all have.'),

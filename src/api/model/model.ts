@@ -9,6 +9,7 @@ import { learning } from './learning.ts';
 import { METRIC_NAMES, type MetricName, TASK_NAMES } from './metrics.ts';
 import { pretrainedStatus } from './pretrained.ts';
 import { architectureTransitions, pretrainedRules } from './pretrained-rules.ts';
+import { privacyRules, privacyStatus, privacyTransition } from './privacy.ts';
 import { schemaRules } from './schema-rules.ts';
 import { serving } from './serving.ts';
 import { taskRules } from './task-rules.ts';
@@ -49,6 +50,7 @@ const shards = z.object({
 export const modelTransitions: readonly Transition[] = [
   immutable('network', 'Create a new Model in the other network.'),
   ...architectureTransitions,
+  privacyTransition,
 ];
 
 /** Spec of a learning task. */
@@ -89,6 +91,7 @@ export const ModelSpec = withRules(
     ...taskRules,
     ...pretrainedRules,
     ...schemaRules,
+    ...privacyRules,
   ],
   modelTransitions,
 );
@@ -204,6 +207,7 @@ const modelStatus = z.object({
     })
     .optional()
     .describe('The data that accuracy, loss and target were measured on. These start again when the data change.'),
+  privacy: privacyStatus.optional().describe('How much of the budget of learning.privacy is spent.'),
   updates: count.optional().describe('Largest number of training updates on any validator.'),
   accuracy: measured.optional().describe('Accuracy on the held-out rows, from 0 to 1: the lowest of all validators.'),
   loss: measured.optional().describe('Loss on the held-out rows: the mean of all validators.'),

@@ -37,6 +37,7 @@ const normalReasons: ReadonlySet<string> = new Set<string>([
   REASONS.Drained,
   REASONS.BelowTarget,
   REASONS.TargetReached,
+  REASONS.PrivacyBudgetSpent,
   REASONS.NoVersion,
   REASONS.ValidatorsNotReady,
 ]);

@@ -58,6 +58,8 @@ export interface ModelLine {
   readonly improving?: boolean;
   /** Set while `learning.earlyStopping` pauses the training. */
   readonly earlyStopped?: true;
+  /** The budget of `learning.privacy`, and how much of it is spent. */
+  readonly privacy?: Readonly<Record<'epsilon' | 'delta' | 'steps' | 'spentEpsilon' | 'spentSteps', number>>;
   /** The certified version that answers requests for predictions. */
   readonly servedVersion?: {
     readonly cid: string;
@@ -171,6 +173,13 @@ function fleetLine(fleet: ValidatorFleet): FleetLine {
   };
 }
 
+function privacyOf({ spec, status }: Model): ModelLine['privacy'] {
+  if (spec.learning.privacy === undefined) return undefined;
+  const { epsilon, delta, steps } = spec.learning.privacy;
+  const { spentEpsilon = '0', spentSteps = 0 } = status?.privacy ?? {};
+  return { epsilon: Number(epsilon), delta: Number(delta), steps, spentEpsilon: Number(spentEpsilon), spentSteps };
+}
+
 function modelLine(model: Model, shards: readonly ModelShard[]): ModelLine {
   // Until the operator has seen a changed spec, the status is about the earlier one.
   const isCurrent = (model.status?.observedGeneration ?? Number.POSITIVE_INFINITY) >= (model.metadata.generation ?? 0);
@@ -193,6 +202,7 @@ function modelLine(model: Model, shards: readonly ModelShard[]): ModelLine {
     metrics: trainingMetricsOf(model),
     ...optionalField('improving', improving === 'Unknown' ? undefined : improving === 'True'),
     ...optionalField('earlyStopped', isStopped || undefined),
+    ...optionalField('privacy', privacyOf(model)),
     ...optionalField(
       'servedVersion',
       served && {

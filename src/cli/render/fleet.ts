@@ -74,6 +74,11 @@ function detailsText(model: ModelLine, width: number): readonly string[] {
   } else if (serving !== undefined && updates > 0 && pretrained === undefined) {
     lines.push('  serving   the weights in training');
   }
+  if (model.privacy !== undefined) {
+    const { epsilon, delta, steps, spentEpsilon, spentSteps } = model.privacy;
+    const used = spentSteps < steps ? `${count(spentSteps)} of ${plural(steps, 'step')}` : 'the budget is spent';
+    lines.push(`  privacy   epsilon ${spentEpsilon} of ${epsilon} at delta ${delta}  (${used})`);
+  }
   // A URL that is cut cannot be copied.
   return [
     ...lines.map((line) => cut(line, width)),

@@ -1,4 +1,4 @@
-import { stepSizeOf } from '../../api/index.ts';
+import { BATCH_NORMALIZATION_REFUSED, stepSizeOf } from '../../api/index.ts';
 import { type Labels, ModelError } from '../../data/index.ts';
 import { type Layout, layoutOf } from '../model/weight-layout.ts';
 import type { LearnableModelSpec } from '../spec.ts';
@@ -8,7 +8,7 @@ import { followedShare } from './momentum.ts';
 import { createTrainer } from './runtimes.ts';
 import type { Backend } from './tensorflow/backend.ts';
 import type { BuiltModel } from './tensorflow/build-model.ts';
-import type { Trainer } from './trainer.ts';
+import type { ClippingTrainer, Trainer } from './trainer.ts';
 
 /** What an Engine needs of a model: a CompiledModel, or a LoRA adapter. */
 export type Compiled = Pick<CompiledModel, keyof CompiledModel>;
@@ -24,6 +24,8 @@ export class CompiledModel implements Omit<Trainer, 'follow'> {
   readonly isConvolutional: boolean;
   /** Sentences for the user about parts of the architecture that have no effect. */
   readonly notes: readonly string[];
+  /** Present if the spec has `learning.privacy`. Then `step` must not be used. */
+  readonly clipping?: ClippingTrainer;
   readonly #trainer: Trainer;
   readonly #followed: number;
 
@@ -56,6 +58,12 @@ export class CompiledModel implements Omit<Trainer, 'follow'> {
         'learning.optimizer.weightDecay has no effect, because the model has no trainable kernel or embedding. Remove it.',
       );
     }
+    const isPrivate = learning.privacy !== undefined;
+    // The API server does not see the layers of architecture.from.
+    if (isPrivate && model.graph.layers.some(({ className }) => className === 'BatchNormalization')) {
+      model.dispose();
+      throw new ModelError(BATCH_NORMALIZATION_REFUSED);
+    }
     const { runtime, trainer } = createTrainer({
       backend,
       architecture,
@@ -64,6 +72,7 @@ export class CompiledModel implements Omit<Trainer, 'follow'> {
       task: this.task,
       columns,
       batchSize: learning.batchSize,
+      isPrivate,
       optimizer: learning.optimizer.name,
       momentum,
       maxVelocity,
@@ -72,6 +81,7 @@ export class CompiledModel implements Omit<Trainer, 'follow'> {
     });
     this.runtime = runtime;
     this.#trainer = trainer;
+    if (isPrivate) this.clipping = trainer;
     this.#followed = followedShare(momentum, learning.localSteps);
   }
 

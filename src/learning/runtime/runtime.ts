@@ -4,7 +4,7 @@ import type { Task } from '../task/task.ts';
 import type { MomentumOptions } from './momentum.ts';
 import type { Backend } from './tensorflow/backend.ts';
 import type { BuiltModel } from './tensorflow/build-model.ts';
-import type { Trainer } from './trainer.ts';
+import type { ClippingTrainer, Trainer } from './trainer.ts';
 
 /** A model and its hyperparameters. */
 export interface TrainerOptions extends MomentumOptions {
@@ -17,6 +17,8 @@ export interface TrainerOptions extends MomentumOptions {
   /** Number of features in a record. */
   readonly columns: number;
   readonly batchSize: number;
+  /** Whether the model is trained with DP-SGD. */
+  readonly isPrivate: boolean;
   readonly optimizer: 'sgd' | 'adam';
   /** Each step multiplies kernels and embeddings by 1 - rate * weightDecay. */
   readonly weightDecay: number;
@@ -28,5 +30,5 @@ export interface TrainerOptions extends MomentumOptions {
 export interface Runtime {
   readonly name: string;
   /** Returns undefined, and leaves the model as it is, if this runtime does not support it. */
-  createTrainer(options: TrainerOptions): Trainer | undefined;
+  createTrainer(options: TrainerOptions): (Trainer & ClippingTrainer) | undefined;
 }

@@ -6,17 +6,20 @@ import { TensorFlowTrainer } from './tensorflow/tensorflow-trainer.ts';
 
 /**
  * Computes models that have only dense layers, convolutions and pooling with WebAssembly SIMD. It is faster than the WebAssembly backend
- * of TensorFlow.js at all sizes that were measured. It is not used if native TensorFlow is installed.
+ * of TensorFlow.js at all sizes that were measured. It is not used if native TensorFlow is installed,
+ * except with DP-SGD, for which TensorFlow.js computes one row at a time.
  */
 export const simdRuntime: Runtime = {
   name: 'simd',
   createTrainer(options) {
-    const { backend, model, layout, task, optimizer, momentum, maxVelocity, weightDecay, rate, batchSize } = options;
+    const { backend, model, layout, task, isPrivate } = options;
+    const { optimizer, momentum, maxVelocity, weightDecay, rate, batchSize } = options;
     const loss = simdLossOf(task);
-    if (loss === undefined || backend.name.startsWith('tensorflow')) return undefined;
+    if (loss === undefined || (backend.name.startsWith('tensorflow') && !isPrivate)) return undefined;
     const layers = layersOf(model);
     const trainer =
-      layers && SimdTrainer.create(layers, { loss, optimizer, momentum, maxVelocity, weightDecay, rate, batchSize });
+      layers &&
+      SimdTrainer.create(layers, { loss, optimizer, momentum, maxVelocity, weightDecay, rate, batchSize, isPrivate });
     if (trainer === undefined) return undefined;
     // TensorFlow.js has initialized the weights, so they are the same in every runtime.
     const initial = new TensorFlowTrainer(options);

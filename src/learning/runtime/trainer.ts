@@ -19,3 +19,18 @@ export interface Trainer {
   logits(features: Float32Array): Float32Array;
   dispose(): void;
 }
+
+/** The two halves of a step of DP-SGD. Gradients have the layout of the weights. */
+export interface ClippingTrainer {
+  /**
+   * Adds the gradient of each row to `sum`, scaled down to a norm of at most `clip`. No row influences the gradient of another one, and
+   * a gradient that is not finite is left out. Weights and optimizer do not change.
+   */
+  addClipped(features: Float32Array, labels: Labels, clip: number, sum: Float64Array): void;
+  /** Takes a step of the optimizer with this gradient; `age` is the model's age after it. */
+  descend(gradient: Float32Array, age: number): void;
+}
+
+/** The factor that clips a gradient; 0 if it is not finite. */
+export const clipFactor = (squaredNorm: number, clip: number): number =>
+  Number.isFinite(squaredNorm) ? Math.min(1, clip / Math.sqrt(squaredNorm)) : 0;

@@ -49,9 +49,9 @@ export class BestWeights {
     return isBest ? best.loss : this.#lossOf(weights);
   }
 
-  /** Validates the weights if that is due at this age. */
-  observe(weights: Float32Array, age: number): void {
-    if (age < this.#dueAge) return;
+  /** Validates the weights if that is due at this age, or is forced. */
+  observe(weights: Float32Array, age: number, isForced = false): void {
+    if (age < this.#dueAge && !isForced) return;
     const gap = this.#gap;
     this.#dueAge = age + (gap === undefined ? Math.min(this.#maxGap, age * GROWTH) : gap - (age % gap));
     const loss = this.#lossOf(weights);

@@ -22,6 +22,7 @@ import { createStrategy, packingOf } from '../exchange/strategies.ts';
 import type { Way } from '../exchange/strategy.ts';
 import { vocabularyOf } from '../model/topology.ts';
 import { allFinite, fromTensors, toTensors } from '../model/weight-layout.ts';
+import type { DpSgd } from '../privacy/dp-sgd.ts';
 import type { Compiled } from '../runtime/compiled-model.ts';
 import type { Backend } from '../runtime/tensorflow/backend.ts';
 import type {
@@ -33,6 +34,7 @@ import type {
   ModelInput,
   Sender,
   Snapshot,
+  Updated,
   ValidatedSnapshot,
 } from '../types.ts';
 import { Baseline } from './baseline.ts';
@@ -44,6 +46,7 @@ import { modelInputOf } from './model-input.ts';
 import { fullOversight } from './oversight.ts';
 import { prepare } from './prepare.ts';
 import { closeTables, type EngineOptions, type Prepared, withProgress } from './prepared.ts';
+import { dpSgdOf } from './private-training.ts';
 import { TrainingRows } from './training-rows.ts';
 
 export type { EngineOptions };
@@ -69,6 +72,10 @@ export class Engine {
   readonly #trainingRows: TrainingRows;
   /** Present with `learning.baseline`. */
   readonly #baseline: Baseline | undefined;
+  /** With `learning.privacy`, it trains instead of `#trainingRows`. */
+  readonly #dpSgd: DpSgd | undefined;
+  /** Steps that the next update takes with it. */
+  #leased = 0;
   readonly #participant: Participant;
   /** Evaluation of the present weights; undefined once they have changed. */
   #evaluation: Evaluation | undefined;
@@ -116,6 +123,7 @@ export class Engine {
       random: seeded(seedOf(`${uid}/${options.partition.index}/${options.resume?.age ?? 0}`)),
     };
     this.#trainingRows = new TrainingRows(trained, options.partition);
+    this.#dpSgd = dpSgdOf(spec, compiled, tables, this.#scaling);
 
     const start = new Float32Array(compiled.layout.size);
     compiled.read(start);
@@ -182,14 +190,17 @@ export class Engine {
   }
 
   /** See Learner.update. @throws TrainingDivergedError; weights and age are then as before the call */
-  update(): { readonly age: number; readonly loss: number } {
+  update(leased = 0): Updated {
     this.#evaluation = undefined;
+    this.#leased = Math.min(leased, this.#dpSgd?.maxSteps ?? 0);
     const updated = this.#participant.update();
     this.#baseline?.follow(updated.age);
     // With an own probe, only certified versions are validated.
     if (hasOwnProbe(this.#model.spec.data)) return updated;
-    this.#validation?.observe(this.#participant.average, updated.age);
-    return updated;
+    const isPrivate = this.#dpSgd !== undefined;
+    // Without steps, the age at which the next validation is due may never come.
+    this.#validation?.observe(this.#participant.average, updated.age, isPrivate && leased === 0);
+    return isPrivate ? { ...updated, loss: Number.NaN, unused: leased - this.#leased } : updated;
   }
 
   message(way?: Way): Uint8Array | undefined {
@@ -290,12 +301,14 @@ export class Engine {
   }
 
   #train(weights: Float32Array, age: number): { readonly steps: number; readonly loss: number } {
-    const { localSteps } = this.#model.spec.learning;
+    const localSteps = this.#dpSgd === undefined ? this.#model.spec.learning.localSteps : this.#leased;
     this.#compiled.write(weights);
     let sum = 0;
     for (let step = 0; step < localSteps; step++) {
-      const { features, labels } = this.#trainingRows.next();
-      sum += this.#compiled.step(features, labels, age + step + 1);
+      if (this.#dpSgd === undefined) {
+        const { features, labels } = this.#trainingRows.next();
+        sum += this.#compiled.step(features, labels, age + step + 1);
+      } else this.#dpSgd.step(age + step + 1);
     }
     if (!Number.isFinite(sum) || !this.#compiled.read(weights)) {
       throw new TrainingDivergedError(divergedMessage(this.#model, age));

@@ -77,6 +77,15 @@ export function modelMetrics(gauges: Gauges) {
     'murmuration_model_early_stopped_bool',
     '1 if training is paused by learning.earlyStopping, else 0.',
   );
+  const epsilon = gauges.add({
+    name: 'murmuration_model_privacy_epsilon',
+    help: 'Epsilon of a model with learning.privacy, by state: spent, or budget.',
+    labels: [...ofModel, 'state'],
+  });
+  const budgetSpent = ofAll(
+    'murmuration_model_privacy_budget_spent_bool',
+    '1 if all steps of learning.privacy are spent, else 0. Absent without learning.privacy.',
+  );
 
   const unmet = gauges.facts({ name: 'murmuration_model_unmet_condition', help: `Models' ${UNMET_HELP}` }, ofModel, [
     'condition',
@@ -146,6 +155,10 @@ export function modelMetrics(gauges: Gauges) {
       const isCompared = improving !== undefined && improving.status !== 'Unknown';
       set(plateau, labels, isCompared ? Number(improving.status === 'False') : undefined);
       set(earlyStopped, labels, Number(isEarlyStopped(model, improving)));
+      const [budget, spent] = [model.spec.learning.privacy, status.privacy];
+      set(epsilon, { ...labels, state: 'budget' }, budget && Number(budget.epsilon));
+      set(epsilon, { ...labels, state: 'spent' }, spent && Number(spent.spentEpsilon));
+      set(budgetSpent, labels, budget && spent && Number(spent.spentSteps >= budget.steps));
       set(versionUpdates, labels, version?.age);
       set(versionTime, labels, version === undefined ? undefined : Date.parse(version.certifiedAt) / 1000);
     },
@@ -153,7 +166,8 @@ export function modelMetrics(gauges: Gauges) {
     forgetModel({ metadata, spec }: Model): void {
       const labels = { namespace: metadata.namespace ?? '', network: spec.network, model: metadata.name };
       const all = [accuracy, loss, divergence, updates, converged, timeToTarget, timeLeft, versionUpdates, versionTime];
-      for (const one of [...all, quorum, servedUpdates, plateau, earlyStopped]) one.remove(labels);
+      for (const one of [...all, quorum, servedUpdates, plateau, earlyStopped, budgetSpent]) one.remove(labels);
+      for (const state of ['budget', 'spent']) epsilon.remove({ ...labels, state });
       for (const metric of METRIC_NAMES)
         for (const one of [testMetric, servedMetric]) one.remove({ ...labels, metric });
       for (const state of ['total', 'reporting']) stake.remove({ ...labels, state });

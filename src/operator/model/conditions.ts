@@ -15,6 +15,7 @@ import { differingData } from './data-status.ts';
 import type { Findings } from './findings.ts';
 import { EARLY_STOPPED, isEarlyStopped } from './improving.ts';
 import { notStored, reportedProblem } from './pretrained-condition.ts';
+import { budgetSpent, waitsForLease } from './privacy-status.ts';
 import { reportingVotes } from './reporting-votes.ts';
 import { servingCondition, WRONG_SERVING } from './serving-condition.ts';
 import { storedCondition } from './stored-condition.ts';
@@ -120,6 +121,8 @@ function learningCondition(found: Findings): DesiredCondition {
       ? unknownCondition('Learning', REASONS.Pending, 'No validator has loaded the current spec yet.')
       : unknownCondition('Learning', REASONS.NoReports, 'No validator is reporting on this model.');
   }
+  const spent = budgetSpent(found, reports);
+  if (spent !== undefined) return spent;
   const growing = reports.filter(({ trainedAt }) => trainedAt !== undefined && now - trainedAt < STUCK_MS).length;
   if (growing > 0)
     return trueCondition(
@@ -134,6 +137,8 @@ function learningCondition(found: Findings): DesiredCondition {
       'Training has stopped because the target is reached and learning.stopAtTarget is true.',
     );
   if (isEarlyStopped(model, found.improving)) return falseCondition('Learning', REASONS.EarlyStopped, EARLY_STOPPED);
+  const waiting = waitsForLease(reports);
+  if (waiting !== undefined) return waiting;
   const began = reports.some(({ trainedAt }) => trainedAt !== undefined);
   return began
     ? falseCondition(

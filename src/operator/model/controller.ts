@@ -48,8 +48,10 @@ export function modelController(deps: Dependencies): Controller<Model> {
       serving,
       pretrained,
       alone,
+      privacy,
     }) => [
       alone === undefined,
+      privacy,
       version?.cid,
       servedVersion?.cid,
       bestVersion?.cid,
@@ -127,6 +129,7 @@ async function reconcileModel(
     shards: shards().filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => uid === model.metadata.uid)),
     version: deps.reports.version(overlay, model.metadata.uid),
     voters: deps.reports.voters(overlay, model.metadata.uid),
+    leasedSteps: deps.reports.leasedSteps(overlay, model.metadata.uid),
     listening: deps.reports.isListening(overlay),
   };
   const status = modelStatus(world, refused);

@@ -63,7 +63,8 @@ export const isEarlyStopped = (
 ): boolean => spec.learning.earlyStopping !== undefined && improving?.reason === REASONS.Plateau;
 
 /** Why validators have paused the training of a Model, according to its status; undefined if they have not. */
-export function whyPaused(model: Model): 'TargetReached' | 'EarlyStopped' | undefined {
+export function whyPaused(model: Model): 'TargetReached' | 'EarlyStopped' | 'PrivacyBudgetSpent' | undefined {
+  if (findCondition(model, 'Learning')?.reason === REASONS.PrivacyBudgetSpent) return REASONS.PrivacyBudgetSpent;
   if (isTrainingStopped(model, model.status ?? {})) return REASONS.TargetReached;
   return isEarlyStopped(model, findCondition(model, 'Improving')) ? REASONS.EarlyStopped : undefined;
 }

@@ -58,16 +58,19 @@ const isAboutPretrained = ({ model }: Findings, { reason }: DesiredCondition): b
 function outdatedValidators({ model, policy, learners, now }: Findings): DesiredCondition | undefined {
   const hasKey = model.spec.serving?.apiKeySecretRef !== undefined;
   const isPretrained = model.spec.architecture.pretrained !== undefined;
-  if (!hasKey && !isPretrained && policy.kind !== 'pinned') return undefined;
+  const isPrivate = model.spec.learning.privacy !== undefined;
+  if (!hasKey && !isPretrained && !isPrivate && policy.kind !== 'pinned') return undefined;
   const old = learners
     .filter(counts)
     .filter(({ received }) => isFresh(received, now) && received.report.manifests === undefined);
   if (old.length === 0) return undefined;
   const effect = isPretrained
     ? 'cannot load pretrained models'
-    : hasKey
-      ? 'answer requests without the API key'
-      : 'do not answer with the pinned version';
+    : isPrivate
+      ? 'cannot load models with learning.privacy'
+      : hasKey
+        ? 'answer requests without the API key'
+        : 'do not answer with the pinned version';
   return falseCondition(
     'Serving',
     REASONS.ValidatorsOutdated,

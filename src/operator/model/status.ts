@@ -22,6 +22,7 @@ import { majorityAmong } from './majority.ts';
 import { aloneMetrics, formatMetrics, worstMetrics } from './measurements.ts';
 import { dataInUse } from './observed-data.ts';
 import { pretrainedStatus } from './pretrained-status.ts';
+import { privacyStatus } from './privacy-status.ts';
 import { servedBase, servedStatus } from './served-version.ts';
 import { predictUrl } from './service.ts';
 import { startedAt, type TargetProgress, targetProgress } from './target-progress.ts';
@@ -72,6 +73,7 @@ export function modelStatus(world: ModelWorld, refused: readonly Refusal[] = [])
     conditions,
     ...versions,
     ...served,
+    ...privacyStatus(world),
     serving: { policy: policy.kind, defaultVersion, ...address },
     ...(warnings.length === 0 ? {} : { warnings: [...warnings] }),
     ...(pretrained === undefined ? {} : { pretrained }),

@@ -32,6 +32,8 @@ export interface ModelWorld {
   /** Who votes on the next version, with the weights that count in its certificate; undefined while that is not known. */
   readonly voters?: readonly VotingMember[] | undefined;
   readonly listening: boolean;
+  /** The spent steps of `learning.privacy` in the charter. */
+  readonly leasedSteps?: number | undefined;
   /** How the value of the worst validator has changed. */
   readonly curve: readonly Point[];
   /** What an unset `serving.version` means. Default: what the Model itself says. */

@@ -15,7 +15,7 @@ import { type Charter, signCharter, untilRenewal } from '../../membership/index.
 import type { Dependencies } from '../dependencies.ts';
 import { Model, ModelShard, StakeKeyReservation, ValidatorNode } from '../kinds.ts';
 import { isOwnKey, keySecretName } from '../node/children/key-secret.ts';
-import { areAllStopped } from '../node/stopped.ts';
+import { areAllStopped, isStopped } from '../node/stopped.ts';
 import { throttled } from '../reconcile/throttle.ts';
 import { lookup, relevant, watched } from '../watch/watched.ts';
 import type { Authority } from './authority-keeper.ts';
@@ -23,6 +23,7 @@ import { buildRecord, type CharterRecord, isCharterRecord, readRecord } from './
 import { labelledNetwork, networkKey, networkOfKey } from './network-key.ts';
 import { DIAL_MS, type PublishedCharter } from './overlays.ts';
 import { dialable, type NetworkWorld, planCharter } from './plan.ts';
+import { isFresh, modelReport } from './received-report.ts';
 import { HOUR_MS, untilNextEnd } from './users.ts';
 import { voterStates } from './voter-states.ts';
 
@@ -94,6 +95,11 @@ async function reconcileNetwork(context: ReconcileContext, deps: Dependencies): 
     recordedContent: record.content,
     recorded: lastCharter(record, deps.overlays.peerCharter(network)),
     voters: voterStates(network, nodes, stores, deps.reports, deps.stoppedSigners),
+    reportsOn: (uid) =>
+      nodes
+        .filter((node) => node.metadata.deletionTimestamp === undefined && !isStopped(node))
+        .map(({ metadata }) => deps.reports.received(network, metadata.name))
+        .map((received) => (isFresh(received, deps.now()) ? modelReport(received, uid) : undefined)),
     recordedSeq: record.seq,
     peerSeq: deps.overlays.peerSeq(network),
   };

@@ -18,6 +18,7 @@ import { isPodReady } from '../node/pod-state.ts';
 import { withdrawn } from '../node/stopped.ts';
 import { digestOf } from '../reconcile/digest.ts';
 import { certifiedOf, startingAgain } from './lost-versions.ts';
+import { type LeaseWorld, type RecordedLeases, withLeases } from './privacy-leases.ts';
 import { MAX_USERS, usersOf } from './users.ts';
 import { planVoting, type RecordedVoting, type VoterStates, type VotingPlan } from './voting-sets.ts';
 
@@ -54,9 +55,11 @@ export interface NetworkWorld {
   /** Digest of the recorded charter's content; undefined if that charter is damaged or has another signature. */
   readonly recordedContent: string | undefined;
   /** The recorded charter; undefined if it cannot be read. */
-  readonly recorded: (RecordedCharter & RecordedVoting) | undefined;
+  readonly recorded: (RecordedCharter & RecordedVoting & RecordedLeases) | undefined;
   /** What is known of the stake keys that vote. */
   readonly voters: VoterStates;
+  /** What the running validators report of a model. Absent: no steps of `learning.privacy` are leased. */
+  readonly reportsOn?: (uid: string) => LeaseWorld['reports'];
   /** Number of the recorded charter, even if the charter itself cannot be read; 0 if there is none. */
   readonly recordedSeq: number;
   /** Highest number of a charter that peers have and that was signed by the operator's key. */
@@ -82,7 +85,9 @@ export type CharterPlan = { readonly isVotingChanging: boolean } & (
  */
 export function planCharter(world: NetworkWorld): CharterPlan {
   const { recorded, nowSeconds } = world;
-  const next = charterContent(world);
+  const planned = charterContent(world);
+  const { reportsOn = () => [] } = world;
+  const next = { ...planned, models: withLeases(planned.models, recorded, world.models, reportsOn) };
   const again = startingAgain(world.models, next.members, recorded);
   const last = recorded && {
     ...recorded,

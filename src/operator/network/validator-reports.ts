@@ -102,7 +102,8 @@ export class ValidatorReports {
     if (state === undefined || received === undefined) return;
     // The voting sets in the charter depend on these.
     const isAboutVotes = before?.votes !== report.votes || !isDeepStrictEqual(before?.closed, report.closed);
-    if (isAboutVotes) this.#wakeups.add(this.networks, state.key);
+    if (isAboutVotes || mayNeedLease(report, before, state.reports.charter))
+      this.#wakeups.add(this.networks, state.key);
     const { namespace } = state;
     if (received.isDue) this.#wakeups.add(this.nodes, { namespace, name: received.from.name });
     for (const { name } of received.convicted) this.#wakeups.add(this.nodes, { namespace, name });
@@ -165,6 +166,11 @@ export class ValidatorReports {
     return digest === undefined ? [...state.reports.validators] : state.sets.get(digest)?.voters;
   }
 
+  /** The spent steps of `learning.privacy` in the stored charter. @param uid of the Model */
+  leasedSteps(network: string, uid: string): number | undefined {
+    return this.#networks.get(network)?.reports.charter.models.find((one) => one.uid === uid)?.privacy?.spent;
+  }
+
   #now(): Moment {
     return { wall: this.#clock.now(), monotonic: this.#clock.monotonic() };
   }
@@ -202,4 +208,13 @@ export class ValidatorReports {
     state.isSettled = true;
     this.#wakeups.add(this.networks, key);
   }
+}
+
+/** Whether a validator waits for steps of `learning.privacy`, or is using them up. */
+function mayNeedLease({ models }: Report, before: Report | undefined, charter: Charter): boolean {
+  return models.some(({ uid, privacy: lease }) => {
+    const model = lease && charter.models.find((one) => one.uid === uid);
+    if (lease === undefined || (model?.privacy?.spent ?? 0) >= (model?.spec.learning.privacy?.steps ?? 0)) return false;
+    return lease.left === 0 || lease.left !== before?.models.find((one) => one.uid === uid)?.privacy?.left;
+  });
 }

@@ -7,6 +7,7 @@ import {
   type ValidatorNodeStatus,
 } from '../../api/index.ts';
 import { EARLY_STOPPED } from '../model/improving.ts';
+import { BUDGET_SPENT } from '../model/privacy-status.ts';
 import { isFresh, type ReceivedReport, STUCK_MS } from '../network/received-report.ts';
 import {
   type DesiredCondition,
@@ -42,7 +43,10 @@ const FETCH_GRACE_MS = 20_000;
 export type ModelNames = ReadonlyMap<string, string>;
 
 /** Why models are not being trained, by uid. */
-export type PausedModels = ReadonlyMap<string, 'TargetReached' | 'EarlyStopped' | 'NoData' | undefined>;
+export type PausedModels = ReadonlyMap<
+  string,
+  'TargetReached' | 'EarlyStopped' | 'PrivacyBudgetSpent' | 'NoData' | undefined
+>;
 
 /**
  * The status of a ValidatorNode. A recorded peer id and public key are never removed.
@@ -277,6 +281,10 @@ function learningCondition(world: NodeWorld, paused: PausedModels): DesiredCondi
   if (problem !== undefined)
     return falseCondition('Learning', knownReason(problem.reason, REASONS.Stuck), problem.message);
   if (models.length === 0) return falseCondition('Learning', REASONS.Pending, 'There is no Model in this network yet.');
+  const pauses = models.map(({ uid }) => paused.get(uid));
+  // Before the other cases, since a validator that has joined later never trains.
+  if (pauses.every((why) => why !== undefined) && pauses.includes(REASONS.PrivacyBudgetSpent))
+    return falseCondition('Learning', REASONS.PrivacyBudgetSpent, BUDGET_SPENT);
   const trainedAt = received.trainedAt.size === 0 ? undefined : Math.max(...received.trainedAt.values());
   if (trainedAt === undefined) {
     const loading = models.map((model) => model.loading).find((one) => one !== undefined);
@@ -288,7 +296,6 @@ function learningCondition(world: NodeWorld, paused: PausedModels): DesiredCondi
   if (now - trainedAt < STUCK_MS) {
     return trueCondition('Learning', REASONS.Reconciled, 'The validator is training.');
   }
-  const pauses = models.map(({ uid }) => paused.get(uid));
   if (pauses.every((why) => why !== undefined) && pauses.includes(REASONS.EarlyStopped))
     return falseCondition('Learning', REASONS.EarlyStopped, EARLY_STOPPED);
   if (pauses.every((why) => why === REASONS.TargetReached))

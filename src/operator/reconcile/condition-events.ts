@@ -24,6 +24,7 @@ const ASKED_FOR: ReadonlySet<string> = new Set<Reason>([
   'TargetReached',
   'Plateau',
   'EarlyStopped',
+  'PrivacyBudgetSpent',
 ]);
 
 /** Reasons that a normal start passes through: a Warning only if the condition was True before. */

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { BaseVersion, METRIC_NAMES, type Metrics, PretrainedPin } from '../../api/index.ts';
 import { bytesUpTo, decodeChecked, encodeChecked } from '../../codec/index.ts';
-import { cidText, count, MAX_OWNERS, nameText, peerIdText, uidText } from '../../membership/index.ts';
+import { cidText, count, holderText, MAX_OWNERS, nameText, peerIdText, uidText } from '../../membership/index.ts';
 import { MAX_GOSSIP_BYTES } from '../limits.ts';
 
 /** The newest certified version of a model on one validator. */
@@ -44,6 +44,16 @@ export interface PretrainedReport {
   readonly chat?: true;
 }
 
+/** The steps of `learning.privacy` that a validator has. */
+export interface LeaseReport {
+  /** Random, and new after each start. */
+  readonly holder: string;
+  /** Steps that it may still take. */
+  readonly left: number;
+  /** The highest number of spent steps in any charter that it has seen. */
+  readonly seen: number;
+}
+
 /** State of one model on one validator. Numbers that are not known yet are null, because DAG-CBOR has no NaN. */
 export interface ModelReport {
   readonly uid: string;
@@ -69,6 +79,8 @@ export interface ModelReport {
   /** CID of the version that answers requests here, or `training` for the weights in training. Absent if none can. */
   readonly serves?: string;
   readonly pretrained?: PretrainedReport;
+  /** Present while it can train a model with `learning.privacy`. */
+  readonly privacy?: LeaseReport;
   readonly problem?: ProblemReport;
   /** How far its data are read, while it is being loaded: `reading train.csv, 40 %`. */
   readonly loading?: string;
@@ -241,6 +253,7 @@ const report = z.object({
         pinned: version.exactOptional(),
         serves: z.union([cidText, z.literal('training')]).exactOptional(),
         pretrained: pretrained.exactOptional(),
+        privacy: z.object({ holder: holderText, left: count, seen: count }).exactOptional(),
         problem: problem.exactOptional(),
         loading: z.string().max(reportLimits.loading).exactOptional(),
         notes: z.array(z.string().max(reportLimits.note)).max(reportLimits.notes).exactOptional(),

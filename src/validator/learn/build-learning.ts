@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import { CheckpointStore } from '../../learning/index.ts';
 import { trustInModels } from '../../trust/index.ts';
 import { encodeLearn, LEARN_PROTOCOL } from '../member-protocols.ts';
@@ -13,6 +14,7 @@ import { loadFiles, watchFiles } from './load-files.ts';
 import { ModelTask, type ModelTaskOptions } from './model-task.ts';
 import { ModelTasks } from './model-tasks.ts';
 import { TrainingPause } from './pause-training.ts';
+import { StepLeases } from './step-leases.ts';
 
 /** How long a neighbour may take to receive a model. */
 const SEND_MS = 10_000;
@@ -74,6 +76,9 @@ function modelTaskOptions(
   isPaused: (uid: string) => boolean,
 ): ModelTaskOptions {
   const { reputation } = state;
+  // Not from `world`: two processes with one holder would take the same steps.
+  const leases = new StepLeases(() => randomBytes(16).toString('hex'));
+  overlay.onCharter(({ models }) => leases.follow(models));
   return {
     loadData: async (model, signal, onProgress) => {
       const base = model.spec.architecture.pretrained && (await bases.ready(model, signal));
@@ -111,6 +116,7 @@ function modelTaskOptions(
     judged: (peer, gain) => reputation.mergeEffect(peer, gain),
     aged: ({ model: { uid }, progress }) => versions().advance(uid, progress.age),
     isPaused,
+    privacy: { lease: (uid) => leases.of(uid), certifyAt: (uid, height) => versions().advance(uid, height) },
     users: { rows: (uid) => userRows.of(uid), discard: (uid) => userRows.dropInvalid(uid) },
     random: world.random,
     sleep: world.sleep,

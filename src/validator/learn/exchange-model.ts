@@ -1,9 +1,13 @@
 import type { Logger } from 'pino';
+import { everyAgeOf } from '../../api/index.ts';
 import { createRouting, type Learner, type MergeOutcome, STEADY, TokenAccount } from '../../learning/index.ts';
 import type { TrainingModel } from '../../membership/index.ts';
+import type { ModelReport } from '../../overlay/index.ts';
 import type { ValidatorMetrics } from '../report/metrics.ts';
 import type { Deliveries } from './deliveries.ts';
 import { ExchangeLoop } from './exchange-loop.ts';
+import { privateUpdates } from './private-updates.ts';
+import type { StepLease } from './step-leases.ts';
 
 /** What an exchange of models with neighbours needs; the same for all models of a validator. */
 export interface NeighbourOptions {
@@ -22,6 +26,14 @@ export interface NeighbourOptions {
   readonly judged: (peer: string, gain: number) => void;
   /** Whether training of a model is paused. */
   readonly isPaused?: (uid: string) => boolean;
+  /** What the other validators report of a model. */
+  readonly reports: (uid: string) => readonly ModelReport[];
+  /** Absent: models with `learning.privacy` take no steps. */
+  readonly privacy?: {
+    readonly lease: (uid: string) => StepLease;
+    /** Has the last weights certified at this height, which no update will reach. */
+    readonly certifyAt: (uid: string, height: number) => void;
+  };
   readonly random: () => number;
   readonly sleep: (milliseconds: number, signal: AbortSignal) => Promise<void>;
   /** Milliseconds, never going back. */
@@ -52,12 +64,13 @@ export function exchangeLoopOf(
   const { uid, name } = model;
   const { learning } = model.spec;
   const { waitMilliseconds, tokens } = learning;
+  const leased = leasedUpdatesOf(model, learner, options);
   return new ExchangeLoop({
-    learner,
+    learner: leased?.learner ?? learner,
     routing: createRouting(learning, { self, uid, random, waitMilliseconds }),
     sendPolicy: tokens === undefined ? STEADY : new TokenAccount(tokens, random),
     waitMilliseconds,
-    isPaused: () => options.isPaused?.(uid) ?? false,
+    isPaused: () => options.isPaused?.(uid) === true || leased?.isPaused?.() === true,
     members,
     neighbours,
     trust,
@@ -89,5 +102,19 @@ export function exchangeLoopOf(
         updated(age);
       },
     },
+  });
+}
+
+function leasedUpdatesOf({ uid, spec }: TrainingModel, learner: Learner, { privacy, reports }: NeighbourOptions) {
+  const { localSteps, privacy: budget } = spec.learning;
+  if (budget === undefined || privacy === undefined) return undefined;
+  const everyAge = everyAgeOf(spec);
+  return privateUpdates({
+    learner,
+    lease: () => privacy.lease(uid),
+    steps: budget.steps,
+    localSteps,
+    reports: () => reports(uid),
+    finished: (age) => privacy.certifyAt(uid, Math.ceil(age / everyAge) * everyAge),
   });
 }

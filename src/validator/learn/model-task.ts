@@ -13,7 +13,7 @@ import {
   TrainingDivergedError,
 } from '../../learning/index.ts';
 import type { TrainingModel } from '../../membership/index.ts';
-import type { ModelReport, ProblemReport } from '../../overlay/index.ts';
+import type { LeaseReport, ProblemReport } from '../../overlay/index.ts';
 import { PretrainedError } from '../../pretrained/index.ts';
 import type { Problems } from '../problems.ts';
 import { type DataWatch, POLL_MS } from './data-watch.ts';
@@ -39,6 +39,10 @@ const MAX_BACKOFF_MS = 15 * second;
 /** How soon a checkpoint that could not be written is written again, if that is sooner than the next. */
 const SAVE_RETRY_MS = 15 * second;
 
+/** Errors in data quote cells, and reports go to peers. */
+const PRIVATE_DATA_ERROR =
+  'The data cannot be used. With learning.privacy, the cause is only in the log of the validator: see murmur logs.';
+
 /** What a model task needs; shared by all tasks of a validator. */
 export interface ModelTaskOptions
   extends Omit<StartLearnerOptions, 'resume' | 'onUnusable' | 'onProgress'>,
@@ -52,8 +56,6 @@ export interface ModelTaskOptions
   readonly catchUp: (model: TrainingModel, age: number, signal: AbortSignal) => Promise<Snapshot | undefined>;
   /** The age has grown; called after every update. */
   readonly aged: (task: ModelTask) => void;
-  /** What the other validators report of a model. */
-  readonly reports: (uid: string) => readonly ModelReport[];
   /** User rows that the model is trained on too. */
   readonly users?: UserRowsSource;
   readonly problems: Problems;
@@ -130,6 +132,12 @@ export class ModelTask {
   /** What the learner trains, while the model is loaded. */
   get run(): TrainingRun | undefined {
     return this.#learner && this.#run;
+  }
+
+  /** The steps that it has, while a model with `learning.privacy` is loaded. */
+  get lease(): LeaseReport | undefined {
+    const { uid, spec } = this.model;
+    return this.#learner && spec.learning.privacy && this.#options.privacy?.lease(uid).report;
   }
 
   get origin(): Origin | undefined {
@@ -302,7 +310,10 @@ export class ModelTask {
   }
 
   #report(error: unknown): void {
-    if (error instanceof DataError || error instanceof PretrainedError) {
+    if (error instanceof DataError && error.reason !== 'DataUnreachable' && this.model.spec.learning.privacy) {
+      if (this.#progress.problem?.reason !== error.reason) this.#log.error({ reason: error.reason }, error.message);
+      this.#setProblem({ reason: error.reason, message: PRIVATE_DATA_ERROR });
+    } else if (error instanceof DataError || error instanceof PretrainedError) {
       this.#setProblem({ reason: error.reason, message: error.message });
     } else if (isVolumeFull(error)) {
       this.#setProblem({ reason: REASONS.VolumeFull, message: error.message });

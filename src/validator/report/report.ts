@@ -160,7 +160,7 @@ function byImportance({ holdings, latest, selected, tasks }: ReportOptions): rea
 }
 
 function modelReport(
-  { model, progress, learner, sameData }: ModelTask,
+  { model, progress, learner, sameData, lease }: ModelTask,
   { latest, selected, certifiedAt, holdings }: ReportOptions,
 ): ModelReport {
   const certificate = latest(model.uid);
@@ -175,6 +175,7 @@ function modelReport(
     ...(progress.metrics === undefined ? {} : { metrics: progress.metrics }),
     ...(progress.alone === undefined ? {} : { alone: progress.alone }),
     ...selected(model),
+    ...(lease === undefined ? {} : { privacy: lease }),
     ...(certificate === undefined || manifest === undefined
       ? {}
       : {

@@ -18,7 +18,7 @@ export function describeStatus(
     peers: parts.peers(),
     chunks: replicas.standing(),
     models: [
-      ...parts.tasks().map(({ model, progress, origin, partition }) => {
+      ...parts.tasks().map(({ model, progress, origin, partition, lease }) => {
         const certificate = parts.latest(model.uid);
         return {
           name: model.name,
@@ -28,6 +28,7 @@ export function describeStatus(
           ...parts.bases?.report(model),
           ...parts.selected(model),
           partition,
+          privacy: lease,
           userRows: parts.userRows.count(model.uid),
           serves: parts.serves?.(model.uid),
           startedFrom: origin?.from,

@@ -4,6 +4,7 @@ import { API_VERSION, KINDS, type Kind } from '../../../src/api/index.ts';
 import { apiServer } from '../harness.ts';
 import { CASES, type Case } from './verdict.table.ts';
 import { PRETRAINED_CASES } from './verdict-pretrained.table.ts';
+import { PRIVACY_CASES } from './verdict-privacy.table.ts';
 
 const api = apiServer();
 let namespace: string;
@@ -56,20 +57,21 @@ async function byApiServer(of: Case, index: number): Promise<Verdict> {
 }
 
 describe('zod and the API server agree on', () => {
-  test.each([...CASES, ...PRETRAINED_CASES].map((of, index) => [`a ${of.kind} ${of.title}`, of, index] as const))(
-    '%s',
-    async (_, of, index) => {
-      const zod = byZod(of, index);
-      const server = await byApiServer(of, index);
-      const said = JSON.stringify({ zod, server });
-      expect([zod.valid, server.valid], said).toEqual([of.says === undefined, of.says === undefined]);
-      if (zod.valid && server.valid) {
-        // compare the defaults too
-        expect(zod.spec).toEqual(server.spec);
-      }
-      if (!server.valid && of.says !== undefined) expect(server.messages).toContain(of.says);
-    },
-  );
+  test.each(
+    [...CASES, ...PRETRAINED_CASES, ...PRIVACY_CASES].map(
+      (of, index) => [`a ${of.kind} ${of.title}`, of, index] as const,
+    ),
+  )('%s', async (_, of, index) => {
+    const zod = byZod(of, index);
+    const server = await byApiServer(of, index);
+    const said = JSON.stringify({ zod, server });
+    expect([zod.valid, server.valid], said).toEqual([of.says === undefined, of.says === undefined]);
+    if (zod.valid && server.valid) {
+      // compare the defaults too
+      expect(zod.spec).toEqual(server.spec);
+    }
+    if (!server.valid && of.says !== undefined) expect(server.messages).toContain(of.says);
+  });
 });
 
 test('the error for an invalid document starts with the field', async () => {

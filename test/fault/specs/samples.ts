@@ -58,6 +58,13 @@ const withFolder = { ...withHub, architecture: { pretrained: { claim: { claimNam
 const withToken = { ...withHub, 'architecture.pretrained.tokenSecretRef.name': BROUGHT.shapeless };
 const withLora = { ...withHub, 'architecture.pretrained.lora.rank': 8 };
 
+/** A Model with differential privacy, whatever it was before. */
+const withPrivacy: Readonly<Record<string, unknown>> = {
+  architecture: { preset: 'mlp' },
+  data: { source: { builtin: 'digits' }, partition: 'own' },
+  learning: { privacy: { epsilon: '3' } },
+};
+
 const PRETRAINED: Readonly<Record<string, Sample>> = {
   hub: { valid: ['gpt2', 'birds/songs-1.5'], nonsense: ['a/b/c', '../up', 'a b'], alongside: withHub },
   'claim.claimName': { valid: [BROUGHT.claim], nonsense: [NOTHING, 'a b'], alongside: withFolder },
@@ -374,6 +381,11 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
   'Model.learning.aggregator.groups': { valid: [2], alongside: { 'learning.strategy': 'grouped' } },
   'Model.learning.aggregator.waitSeconds': { valid: [5], alongside: { 'learning.strategy': 'federated' } },
   'Model.learning.aggregator.silentSeconds': { valid: [5], alongside: { 'learning.strategy': 'federated' } },
+  'Model.learning.privacy.epsilon': { valid: ['0.5', '8'], nonsense: ['0', '101', 'inf'], alongside: withPrivacy },
+  'Model.learning.privacy.delta': { valid: ['0.000001'], nonsense: ['0', '0.5', '1e-5'], alongside: withPrivacy },
+  'Model.learning.privacy.clip': { ...decimalText, alongside: withPrivacy },
+  'Model.learning.privacy.steps': { valid: [500], alongside: withPrivacy },
+  'Model.learning.privacy.samplingRate': { valid: ['0.1', '1'], nonsense: ['0', '2', '1%'], alongside: withPrivacy },
   'Model.learning.stopAtTarget': { valid: [true], alongside: { 'learning.target': { value: '0.5' } } },
   'Model.learning.target.metric': { valid: ['loss'], alongside: { 'learning.target.value': '0.5' } },
   'Model.learning.target.value': { valid: ['0.5', '1'], nonsense: ['1.5', 'all', '', '95%'] },

@@ -64,6 +64,7 @@ export function metricsIn(expr: string): readonly string[] {
   const bare = expr
     .replace(/"(\\.|[^"\\])*"/g, '')
     .replace(/\{[^}]*\}|\[[^\]]*\]/g, '')
+    .replace(/\boffset \w+/g, '')
     .replace(/\b(by|without|on|ignoring|group_left|group_right)\s*\([^)]*\)/g, ' ');
   const words = [...bare.matchAll(/[a-z_:][\w:]*(?!\w)(?!\s*\()/gi)].map(([word]) => word);
   return words.filter((word) => !/^(and|or|unless|bool|by|sum|min|max|count)$/.test(word));

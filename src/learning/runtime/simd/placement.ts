@@ -74,6 +74,8 @@ export interface Placement {
   readonly scalars: number;
   /** Position of the two scalars of weight decay. */
   readonly decay: number;
+  /** For DP-SGD: position of one float for each weight. */
+  readonly sum: number;
   /** Number of records that are computed at once. */
   readonly records: number;
   readonly size: number;
@@ -86,8 +88,9 @@ const largest = (counts: readonly number[]): number => Math.max(0, ...counts);
  * Allocates the buffers of all layers.
  * @param batchSize maximum number of records in a step
  * @param slots number of floats of optimizer state for each weight
+ * @param isPrivate whether there is space for DP-SGD, which needs the gradients of all layers at once
  */
-export function placementOf(layers: readonly Layer[], batchSize: number, slots: number): Placement {
+export function placementOf(layers: readonly Layer[], batchSize: number, slots: number, isPrivate = false): Placement {
   let size = 0;
   const allocate = (count: number): number => {
     const start = size;
@@ -104,13 +107,16 @@ export function placementOf(layers: readonly Layer[], batchSize: number, slots: 
   const weights = size;
   const [state, scalars, ones] = [allocate(slots * weights), allocate(MAX_SCALARS), allocate(ROWS)];
   const decay = allocate(2);
+  const sum = allocate(isPrivate ? weights : 0);
   const own = weighted.filter((layer) => layer.kind === 'weighted');
   const block = allocate(largest(own.map((layer) => layer.block * layer.width)));
   const rows = ({ lines, window }: (typeof own)[0]): number => lines * window.outputShape.width;
   const patches = allocate(largest(own.map((layer) => (layer.isPatch ? 0 : rows(layer) * layer.height))));
   const strip = allocate(COLUMNS * largest(own.flatMap((layer) => [rows(layer), layer.height, layer.width])));
   // Two buffers alternate, since a gradient is needed only until that of the previous layer is known.
-  const gradients = [0, 1].map(() => allocate(records * largest(results)));
+  const gradients = isPrivate
+    ? results.map((count) => allocate(records * count))
+    : [0, 1].map(() => allocate(records * largest(results)));
 
   const first = (layers[0] as Layer).window.inputShape;
   let input: Images = {
@@ -125,14 +131,14 @@ export function placementOf(layers: readonly Layer[], batchSize: number, slots: 
       ...outputShape,
       pixel: padded(outputShape.channels, COLUMNS),
       at: allocate(records * (results[i] as number)),
-      gradient: gradients[i % 2] as number,
+      gradient: gradients[i % gradients.length] as number,
     };
     const windowIndex = allocate(layer.kind === 'weighted' && layer.isPatch ? 0 : windowIndexSize(layer.window));
     const found = { ...layer, input, output, windowIndex };
     input = output;
     return found;
   });
-  return { layers: placed, weights, block, patches, strip, ones, state, scalars, decay, records, size };
+  return { layers: placed, weights, block, patches, strip, ones, state, scalars, decay, sum, records, size };
 }
 
 function withWeights(

@@ -27,6 +27,8 @@ export type UpdateWeights = (
 export interface SimdLayer {
   /** The forward pass for the first `records` records. */
   forward(records: number): void;
-  /** The backward pass: computes the input gradient, overwrites the output gradient, and updates the weights. */
-  backward(records: number, update: UpdateWeights): void;
+  /** The backward pass: computes the input gradient, and overwrites the output gradient. */
+  backward(records: number): void;
+  /** Updates the weights, after `backward`. Absent in a layer that has none. */
+  update?(records: number, update: UpdateWeights): void;
 }

@@ -2,7 +2,7 @@ import type { Labels } from '../../../data/index.ts';
 import { createMemory, loadMultiplyAdd, ROWS, type WasmMemory } from '../../../simd/index.ts';
 import { allFinite, mergeInto } from '../../model/weight-layout.ts';
 import type { MomentumOptions } from '../momentum.ts';
-import type { Trainer } from '../trainer.ts';
+import { type ClippingTrainer, clipFactor, type Trainer } from '../trainer.ts';
 import { Adam } from './adam.ts';
 import type { Layer } from './layers.ts';
 import type { SimdLoss } from './losses.ts';
@@ -28,6 +28,8 @@ export interface SimdOptions extends MomentumOptions {
   readonly rate: (age: number) => number;
   /** Maximum number of rows in a step. */
   readonly batchSize: number;
+  /** Whether `addClipped` and `descend` are used, which need more memory. */
+  readonly isPrivate: boolean;
 }
 
 /**
@@ -35,7 +37,7 @@ export interface SimdOptions extends MomentumOptions {
  * TensorFlow.js, but much faster for small models, because no operation allocates tensors or records a gradient function. See ADR
  * 23.
  */
-export class SimdTrainer implements Trainer {
+export class SimdTrainer implements Trainer, ClippingTrainer {
   readonly #options: SimdOptions;
   readonly #placement: Placement;
   readonly #first: PlacedLayer;
@@ -71,7 +73,7 @@ export class SimdTrainer implements Trainer {
   static create(layers: readonly Layer[], options: SimdOptions): SimdTrainer | undefined {
     const isAdam = options.optimizer === 'adam';
     const hasMomentum = !isAdam && options.momentum > 0;
-    const placement = placementOf(layers, options.batchSize, isAdam ? 2 : Number(hasMomentum));
+    const placement = placementOf(layers, options.batchSize, isAdam ? 2 : Number(hasMomentum), options.isPrivate);
     const memory = createMemory(placement.size * FLOAT_BYTES);
     if (memory === undefined) return undefined;
     const multiplyAdd = loadMultiplyAdd(memory, placement.strip);
@@ -119,13 +121,50 @@ export class SimdTrainer implements Trainer {
     const loss = this.#options.loss(this.#heap, this.#last.output, labels, scale);
     this.#optimizer?.begin(rate);
     for (const layer of this.#layers.toReversed()) {
-      layer.backward(rows, (kind, weights, count, addGradients) => {
+      layer.backward(rows);
+      layer.update?.(rows, (kind, weights, count, addGradients) => {
         if (kind === 'kernel') this.#decay?.apply(weights, count, rate);
         this.#update(weights, count, addGradients);
       });
     }
     this.#optimizer?.end?.(rate);
     return loss / rows;
+  }
+
+  addClipped(features: Float32Array, labels: Labels, clip: number, sum: Float64Array): void {
+    const { layers, weights, sum: at } = this.#placement;
+    const [heap, rows] = [this.#heap, labels.length];
+    const weighted = this.#layers.filter((layer) => layer instanceof SimdWeighted);
+    this.#forward(features, rows);
+    this.#options.loss(heap, this.#last.output, labels, 1);
+    for (const layer of this.#layers.toReversed()) layer.backward(rows);
+    const norms = new Float64Array(rows);
+    for (const layer of weighted) layer.addSquaredNorms(norms);
+    const factors = norms.map((squaredNorm) => clipFactor(squaredNorm, clip));
+    heap.fill(0, at, at + weights);
+    for (const layer of weighted) {
+      layer.scaleGradients(factors);
+      layer.update(rows, (_kind, position, _count, addGradients) => addGradients(at + position));
+    }
+    eachRange(layers, (position, start, end) => {
+      for (let i = start, from = at + position; i < end; i++) sum[i] = (sum[i] as number) + (heap[from++] as number);
+    });
+  }
+
+  descend(gradient: Float32Array, age: number): void {
+    const { layers, weights, sum: at } = this.#placement;
+    const [heap, rate] = [this.#heap, this.#options.rate(age)];
+    heap.fill(0, at, at + weights);
+    eachRange(layers, (position, start, end) => heap.set(gradient.subarray(start, end), at + position));
+    for (const layer of layers)
+      if (layer.kind === 'weighted') this.#decay?.apply(layer.kernel, layer.height * layer.width, rate);
+    if (this.#optimizer === undefined) {
+      for (let i = 0; i < weights; i++) heap[i] = (heap[i] as number) - rate * (heap[at + i] as number);
+      return;
+    }
+    this.#optimizer.begin(rate);
+    this.#optimizer.update(0, at, weights);
+    this.#optimizer.end?.(rate);
   }
 
   logits(features: Float32Array): Float32Array {

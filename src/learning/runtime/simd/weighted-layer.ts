@@ -10,6 +10,12 @@ interface Part extends Lines {
   readonly rows: number;
 }
 
+function squares(heap: Float32Array, at: number, count: number): number {
+  let sum = 0;
+  for (let i = at; i < at + count; i++) sum += (heap[i] as number) * (heap[i] as number);
+  return sum;
+}
+
 /** A convolution or dense layer, computed as the product of the patches (im2col) and the kernel. */
 export class SimdWeighted implements SimdLayer {
   readonly #placement: PlacedWeighted;
@@ -41,12 +47,17 @@ export class SimdWeighted implements SimdLayer {
     });
   }
 
-  backward(records: number, update: UpdateWeights): void {
-    const { multiplyAdd, relu, ones } = this.#space;
-    const { input, output, kernel, bias, hasBias, inputs, width, block, isRectified } = this.#placement;
+  backward(records: number): void {
+    const { relu } = this.#space;
+    const { input, output, width, isRectified } = this.#placement;
     const count = records * output.height * output.width * width;
     if (isRectified) relu.backward([output.at, output.gradient], count);
     if (input.gradient !== undefined) this.#inputGradient(records, input.gradient);
+  }
+
+  update(records: number, update: UpdateWeights): void {
+    const { multiplyAdd, ones } = this.#space;
+    const { output, kernel, bias, hasBias, inputs, width, block } = this.#placement;
     for (let start = 0; start < inputs; start += block) {
       const rows = Math.min(block, padded(inputs - start, ROWS));
       update('kernel', kernel + start * width, rows * width, (into) =>
@@ -71,6 +82,63 @@ export class SimdWeighted implements SimdLayer {
         multiplyAdd({ at: into, row: 0 }, { at: ones, column: 0 }, gradient, size);
       }),
     );
+  }
+
+  /** Adds the squared norm of each record's gradient of kernel and bias, after `backward`. */
+  addSquaredNorms(norms: Float64Array): void {
+    const { heap } = this.#space;
+    const { output, hasBias, inputs, width } = this.#placement;
+    if (output.height * output.width > 1) {
+      for (const [record, norm] of norms.entries()) norms[record] = norm + this.#squaredNormOfConvolution(record);
+      return;
+    }
+    // The gradient of a dense layer is an outer product, whose norm is the product of two norms (Goodfellow 2015).
+    this.#eachPart(norms.length, (part) => {
+      const patches = this.#patches(part);
+      for (let row = 0; row < part.rows; row++) {
+        const ofInput = squares(heap, patches.at + row * patches.row, inputs) + Number(hasBias);
+        const ofOutput = squares(heap, output.gradient + part.at + row * width, output.channels);
+        norms[part.first + row] = (norms[part.first + row] as number) + ofInput * ofOutput;
+      }
+    });
+  }
+
+  /** Multiplies the gradient of each record by its factor, between `backward` and `update`. */
+  scaleGradients(factors: Float64Array): void {
+    const { heap } = this.#space;
+    const { input, output, width } = this.#placement;
+    const [ins, outs] = [input.height * input.width * input.pixel, output.height * output.width * width];
+    for (const [record, factor] of factors.entries()) {
+      const from = output.gradient + record * outs;
+      if (factor > 0) for (let i = from; i < from + outs; i++) heap[i] = (heap[i] as number) * factor;
+      else {
+        // Zero times infinity would be NaN.
+        heap.fill(0, from, from + outs);
+        heap.fill(0, input.at + record * ins, input.at + (record + 1) * ins);
+      }
+    }
+  }
+
+  #squaredNormOfConvolution(record: number): number {
+    const { heap, multiplyAdd, ones, block } = this.#space;
+    const { output, hasBias, inputs, width } = this.#placement;
+    /** Of the product of a matrix and the record's output gradient. */
+    const squaredNorm = (rows: number, matrixOf: (part: Part) => { at: number; column: number }): number => {
+      heap.fill(0, block, block + padded(rows, ROWS) * width);
+      const add = (part: Part): void => {
+        const size = { rows: padded(rows, ROWS), inner: part.rows, columns: width };
+        multiplyAdd({ at: block, row: width }, matrixOf(part), { at: output.gradient + part.at, row: width }, size);
+      };
+      this.#eachPart(record + 1, add, record);
+      let sum = 0;
+      for (let row = 0; row < rows; row++) sum += squares(heap, block + row * width, output.channels);
+      return sum;
+    };
+    const ofKernel = squaredNorm(inputs, (part) => {
+      const { at, row } = this.#patches(part);
+      return { at, column: row };
+    });
+    return ofKernel + (hasBias ? squaredNorm(1, () => ({ at: ones, column: 0 })) : 0);
   }
 
   /** Computes the input gradient: the output gradient times the transposed kernel. */
@@ -107,11 +175,11 @@ export class SimdWeighted implements SimdLayer {
     }
   }
 
-  /** Iterates over the output in parts that fit the scratch space. */
-  #eachPart(records: number, use: (part: Part) => void): void {
+  /** Iterates over the output of the records from `start` to `records`, in parts that fit the scratch space. */
+  #eachPart(records: number, use: (part: Part) => void, start = 0): void {
     const { output, lines, width } = this.#placement;
     const all = records * output.height;
-    for (let first = 0; first < all; first += lines) {
+    for (let first = start * output.height; first < all; first += lines) {
       const count = Math.min(lines, all - first);
       use({ first, count, at: first * output.width * width, rows: count * output.width });
     }

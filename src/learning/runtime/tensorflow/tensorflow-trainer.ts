@@ -1,10 +1,10 @@
-import type { Optimizer, Tensor, Variable } from '@tensorflow/tfjs-core';
+import type { NamedTensorMap, Optimizer, Tensor, Variable } from '@tensorflow/tfjs-core';
 import type { LayersModel } from '@tensorflow/tfjs-layers';
 import type { Labels } from '../../../data/index.ts';
 import { allFinite, type Layout, mergeInto, type Slot } from '../../model/weight-layout.ts';
 import type { Task } from '../../task/task.ts';
 import type { Runtime, TrainerOptions } from '../runtime.ts';
-import type { Trainer } from '../trainer.ts';
+import { type ClippingTrainer, clipFactor, type Trainer } from '../trainer.ts';
 import type { Backend } from './backend.ts';
 import { Regularization } from './regularization.ts';
 import { TensorFlowMomentum } from './tensorflow-momentum.ts';
@@ -16,7 +16,7 @@ export const tensorFlowRuntime: Runtime = {
 };
 
 /** Computes with TensorFlow.js. All tensors besides the variables of the model are disposed of. */
-export class TensorFlowTrainer implements Trainer {
+export class TensorFlowTrainer implements Trainer, ClippingTrainer {
   readonly #backend: Backend;
   readonly #model: LayersModel;
   readonly #layout: Layout;
@@ -80,26 +80,43 @@ export class TensorFlowTrainer implements Trainer {
   }
 
   step(features: Float32Array, labels: Labels, age: number): number {
-    const { core } = this.#backend;
-    const rows = labels.length;
-    return core.tidy(() => {
-      const inputs = core.tensor2d(features, [rows, this.#columns]);
-      const targets = core.tensor2d(this.#task.targets(labels), [rows, this.#task.output.units]);
-      const { value, grads } = core.variableGrads(() => {
-        const logits = this.#model.apply(inputs, { training: true }) as Tensor;
-        return this.#task.batchLoss(core, logits, targets);
-      }, this.#trainable);
-      this.#regularization.penalize(grads);
-      this.#regularization.decay(1 - this.#rate(age) * this.#weightDecay);
-      if (this.#optimizer instanceof Pegasos) this.#optimizer.step(this.#trainable, grads, age);
-      else if (this.#optimizer instanceof TensorFlowMomentum)
-        this.#optimizer.step(this.#trainable, grads, this.#rate(age));
-      else {
-        this.#setRate(this.#optimizer, age);
-        this.#optimizer.applyGradients(grads);
-      }
-      this.#regularization.constrain();
+    return this.#backend.core.tidy(() => {
+      const { value, grads } = this.#gradients(features, labels);
+      this.#apply(grads, age);
       return value.dataSync()[0] ?? Number.NaN;
+    });
+  }
+
+  /** Computes one row at a time, which works for every layer. */
+  addClipped(features: Float32Array, labels: Labels, clip: number, sum: Float64Array): void {
+    for (let row = 0; row < labels.length; row++) {
+      this.#backend.core.tidy(() => {
+        const record = features.slice(row * this.#columns, (row + 1) * this.#columns);
+        const { grads } = this.#gradients(record, labels.subarray(row, row + 1));
+        const parts = this.#variables.map(({ name }) => grads[name]?.dataSync() ?? []);
+        let squares = 0;
+        for (const part of parts) for (let i = 0; i < part.length; i++) squares += (part[i] as number) ** 2;
+        const factor = clipFactor(squares, clip);
+        if (factor === 0) return;
+        for (const [nth, { offset }] of this.#layout.slots.entries()) {
+          const part = parts[nth] ?? [];
+          for (let i = 0; i < part.length; i++)
+            sum[offset + i] = (sum[offset + i] as number) + factor * (part[i] as number);
+        }
+      });
+    }
+  }
+
+  descend(gradient: Float32Array, age: number): void {
+    const { core } = this.#backend;
+    core.tidy(() => {
+      const gradients: NamedTensorMap = {};
+      for (const [nth, { offset, length, shape }] of this.#layout.slots.entries()) {
+        const variable = this.#variables[nth] as Variable;
+        if (this.#trainable.includes(variable))
+          gradients[variable.name] = core.tensor(gradient.slice(offset, offset + length), [...shape]);
+      }
+      this.#apply(gradients, age);
     });
   }
 
@@ -117,6 +134,32 @@ export class TensorFlowTrainer implements Trainer {
   dispose(): void {
     if (!(this.#optimizer instanceof Pegasos)) this.#optimizer.dispose();
     this.#model.dispose();
+  }
+
+  /** The mean loss of the rows, and its gradients. To be called within `tidy`. */
+  #gradients(features: Float32Array, labels: Labels): { readonly value: Tensor; readonly grads: NamedTensorMap } {
+    const { core } = this.#backend;
+    const rows = labels.length;
+    const inputs = core.tensor2d(features, [rows, this.#columns]);
+    const targets = core.tensor2d(this.#task.targets(labels), [rows, this.#task.output.units]);
+    return core.variableGrads(() => {
+      const logits = this.#model.apply(inputs, { training: true }) as Tensor;
+      return this.#task.batchLoss(core, logits, targets);
+    }, this.#trainable);
+  }
+
+  /** Updates the weights. To be called within `tidy`. */
+  #apply(gradients: NamedTensorMap, age: number): void {
+    this.#regularization.penalize(gradients);
+    this.#regularization.decay(1 - this.#rate(age) * this.#weightDecay);
+    if (this.#optimizer instanceof Pegasos) this.#optimizer.step(this.#trainable, gradients, age);
+    else if (this.#optimizer instanceof TensorFlowMomentum)
+      this.#optimizer.step(this.#trainable, gradients, this.#rate(age));
+    else {
+      this.#setRate(this.#optimizer, age);
+      this.#optimizer.applyGradients(gradients);
+    }
+    this.#regularization.constrain();
   }
 
   /** Gives each variable new values. */

@@ -1,0 +1,145 @@
+import { z } from 'zod';
+import { decimal, positiveDecimal } from '../quantity.ts';
+import { integer, pick, type Rule, type Transition, withRules } from '../rules.ts';
+import { type ModelData, probeOf, SOURCES } from './data.ts';
+
+/** A decimal number from `min` to `max`. Texts that are no numbers get only the message of `decimal`. */
+const between = (field: string, example: string, min: string, max: string) =>
+  withRules(decimal(`learning.privacy.${field}`, example), [
+    {
+      cel: `!self.matches(r'^[0-9]+([.][0-9]+)?$') || (double(self) >= double('${min}') && double(self) <= double('${max}'))`,
+      says: `learning.privacy.${field} must be from "${min}" to "${max}" such as "${example}".`,
+      holds: (self) => !/^[0-9]+([.][0-9]+)?$/.test(self) || (+self >= +min && +self <= +max),
+    },
+  ]);
+
+/** Differential privacy by DP-SGD (Abadi et al. 2016). The noise follows from these fields alone, and not from the data. */
+export const privacy = z.object({
+  epsilon: between('epsilon', '3', '0.1', '100').describe(
+    'The privacy budget, as decimal text. Less means more privacy and more noise. Usual values are "1" to "8".',
+  ),
+  delta: between('delta', '0.00001', '0.000000000001', '0.01')
+    .default('0.00001')
+    .describe('Probability that the bound of epsilon fails, as decimal text. Keep it well below 1 / number of rows.'),
+  clip: positiveDecimal('learning.privacy.clip', '1')
+    .default('1')
+    .describe('Maximum norm of the gradient of one row, as decimal text. The noise grows with it.'),
+  steps: integer(1, 1_000_000)
+    .default(1000)
+    .describe('Training steps that the budget is spread over, for all validators of this cluster together.'),
+  samplingRate: between('samplingRate', '0.02', '0.00001', '1')
+    .default('0.02')
+    .describe('Probability that a row takes part in a step, as decimal text. It replaces learning.batchSize.'),
+});
+export type Privacy = z.output<typeof privacy>;
+
+/** The fields that the noise is computed from. Steps that were taken with other values cannot be counted. */
+export const BUDGET_FIELDS = ['epsilon', 'delta', 'steps', 'samplingRate'] as const;
+
+export const privacyStatus = z.object({
+  spentEpsilon: z.string().max(32).describe('Epsilon of the spent steps, at learning.privacy.delta.'),
+  spentSteps: z.int().min(0).describe('Steps that were leased to validators, whether they have taken them or not.'),
+  noiseMultiplier: z.string().max(32).describe('Standard deviation of the noise, as a multiple of clip.'),
+});
+
+/** The fields of a Model's spec that must fit `learning.privacy`. */
+interface PrivacyFields {
+  readonly architecture: {
+    readonly layers?: readonly { readonly class_name: string }[] | undefined;
+    readonly keras?: string | undefined;
+    readonly pretrained?: { readonly lora?: object | undefined } | undefined;
+  };
+  readonly data?: ModelData | undefined;
+  readonly learning: {
+    readonly privacy?: Privacy | undefined;
+    readonly strategy: string;
+    readonly batchSize: number;
+    readonly baseline?: boolean | undefined;
+  };
+}
+
+const isPrivate = (of: string): string => `(has(${of}.learning) && has(${of}.learning.privacy))`;
+
+/** Refuses a spec with privacy for which the condition is true. */
+const refuse = (at: string, cel: string, is: (spec: PrivacyFields) => boolean, says: string): Rule<PrivacyFields> => ({
+  cel: `!${isPrivate('self')} || !(${cel})`,
+  says,
+  at,
+  holds: (spec) => spec.learning.privacy === undefined || !is(spec),
+});
+
+/** Why a layer cannot be trained with DP-SGD. */
+export const BATCH_NORMALIZATION_REFUSED =
+  'BatchNormalization cannot be used with learning.privacy, since it mixes the rows of a batch: use LayerNormalization.';
+
+/** Refuses what would break the guarantee of `learning.privacy`, or would have no effect with it. */
+export const privacyRules: readonly Rule<PrivacyFields>[] = [
+  refuse(
+    '.learning.privacy',
+    `!has(self.data) || !has(self.data.partition) || self.data.partition != 'own'`,
+    ({ data }) => data?.partition !== 'own',
+    'learning.privacy needs data.partition: own, since the rows of data.source are public: set it, and give validators ' +
+      'the private rows in spec.data.',
+  ),
+  refuse(
+    '.data.source',
+    `has(self.data) && !(has(self.data.source) && (${SOURCES.map((field) => `has(self.data.source.${field})`).join(' || ')}))`,
+    ({ data }) => data !== undefined && probeOf(data) === 'own',
+    'data.probe: own cannot be used with learning.privacy, since merges, votes and metrics would reveal those rows: set ' +
+      'data.source to public rows.',
+  ),
+  refuse(
+    '.learning.baseline',
+    'has(self.learning.baseline) && self.learning.baseline',
+    ({ learning }) => learning.baseline === true,
+    'learning.baseline cannot be used with learning.privacy, since its metrics come from training without noise: remove it.',
+  ),
+  refuse(
+    '.data.users',
+    'has(self.data) && has(self.data.users)',
+    ({ data }) => data?.users !== undefined,
+    'data.users cannot be used with learning.privacy, since users train without noise: remove it.',
+  ),
+  refuse(
+    '.architecture.pretrained.lora',
+    'has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.lora)',
+    ({ architecture }) => architecture.pretrained?.lora !== undefined,
+    'architecture.pretrained.lora cannot be used with learning.privacy: remove it, to train a head on the frozen model.',
+  ),
+  refuse(
+    '.architecture',
+    `has(self.architecture) && ((has(self.architecture.layers) && self.architecture.layers.exists(l, l.class_name == 'BatchNormalization')) || ` +
+      `(has(self.architecture.keras) && self.architecture.keras.contains('"BatchNormalization"')))`,
+    ({ architecture: { layers = [], keras = '' } }) =>
+      layers.some(({ class_name }) => class_name === 'BatchNormalization') || keras.includes('"BatchNormalization"'),
+    BATCH_NORMALIZATION_REFUSED,
+  ),
+  refuse(
+    '.learning.strategy',
+    `has(self.learning.strategy) && self.learning.strategy != 'gossip'`,
+    ({ learning }) => learning.strategy !== 'gossip',
+    'learning.strategy must be gossip with learning.privacy, since the others need steps in every round: remove it.',
+  ),
+  refuse(
+    '.learning.batchSize',
+    'has(self.learning.batchSize) && self.learning.batchSize != 32',
+    ({ learning }) => learning.batchSize !== 32,
+    'learning.batchSize cannot be used with learning.privacy: remove it, and set learning.privacy.samplingRate.',
+  ),
+];
+
+const budgetOf = (spec: unknown): string =>
+  BUDGET_FIELDS.map((field) => pick(spec, ['learning', 'privacy', field])).join();
+const IS_SAME_BUDGET = BUDGET_FIELDS.map(
+  (field) => `self.learning.privacy.${field} == oldSelf.learning.privacy.${field}`,
+).join(' && ');
+
+/** The budget belongs to the Model: weights that exist already would not meet another one. */
+export const privacyTransition: Transition = {
+  cel: `${isPrivate('self')} == ${isPrivate('oldSelf')} && (!${isPrivate('self')} || (${IS_SAME_BUDGET}))`,
+  says:
+    'learning.privacy cannot be added, removed or changed later, except for its clip. Create a new Model: its epsilon adds to ' +
+    'what this one has spent on the same rows.',
+  at: '.learning.privacy',
+  holds: (spec, before) => budgetOf(spec) === budgetOf(before),
+};

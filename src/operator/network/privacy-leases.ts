@@ -1,0 +1,77 @@
+import type { Privacy } from '../../api/index.ts';
+import { termsOf } from '../../learning/privacy/budget.ts';
+import { type CharterModel, MAX_LEASES, type PrivacyLedger } from '../../membership/index.ts';
+import type { ModelReport } from '../../overlay/index.ts';
+import type { Model } from '../kinds.ts';
+
+/** A validator gets its share of the budget in this many leases. More lose fewer steps in a restart, but need more charters. */
+const LEASES_PER_VALIDATOR = 8;
+
+/** What the last charter says of the budgets. */
+export interface RecordedLeases {
+  readonly models: readonly Pick<CharterModel, 'uid' | 'privacy'>[];
+}
+
+/** What is known of the budget of one model. */
+export interface LeaseWorld {
+  readonly privacy: Privacy;
+  /** In the last charter. */
+  readonly recorded: PrivacyLedger | undefined;
+  /** In the status of the Model, which outlasts the charter. */
+  readonly spentInStatus: number;
+  /** One for each running validator of this cluster: its recent report on the model, if there is one. */
+  readonly reports: readonly (Pick<ModelReport, 'privacy' | 'problem'> | undefined)[];
+}
+
+/**
+ * Leases steps of DP-SGD to validators that are running out. Steps are numbered, and each number is leased once. Pure.
+ *
+ * Guarantees
+ * - A step counts as spent in the charter that leases it, and that charter is stored before it is sent. Nothing is ever given back.
+ * - The count is the highest of the charter, the status, and what validators have seen. One of them is enough to keep it.
+ * - All validators share the budget, since nobody knows whether their files have rows in common.
+ */
+export function planLeases({ privacy, recorded, spentInStatus, reports }: LeaseWorld): PrivacyLedger {
+  const { steps } = privacy;
+  const terms = termsOf(privacy);
+  // The API server refuses such a change, but an agreement between owners could make it.
+  if (recorded !== undefined && recorded.terms !== terms) return { terms, spent: steps, leases: [] };
+  const ready = reports.flatMap((report) => report?.privacy ?? []);
+  let spent = Math.min(steps, Math.max(recorded?.spent ?? 0, spentInStatus, ...ready.map(({ seen }) => seen)));
+  const before = recorded?.leases ?? [];
+  // The first validator to read its data must not use up the budget alone.
+  const isLoading = reports.some((report) => report !== undefined && (report.privacy ?? report.problem) === undefined);
+  if (isLoading || 2 * ready.length <= reports.length) return { terms, spent, leases: before };
+
+  const size = Math.ceil(steps / (LEASES_PER_VALIDATOR * reports.length));
+  const onTheWay = before.filter(({ holder, to }) => ready.some((one) => one.holder === holder && one.seen < to));
+  const leases = [...onTheWay];
+  for (const { holder, left } of ready) {
+    if (spent === steps || leases.length === MAX_LEASES) break;
+    if (2 * left > size || leases.some((lease) => lease.holder === holder)) continue;
+    const to = Math.min(steps, spent + size);
+    leases.push({ holder, from: spent, to });
+    spent = to;
+  }
+  return { terms, spent, leases: leases.length === onTheWay.length ? before : leases };
+}
+
+/** Adds a ledger to each model with `learning.privacy`. @param reportsOn see LeaseWorld.reports */
+export function withLeases(
+  models: readonly CharterModel[],
+  recorded: RecordedLeases | undefined,
+  objects: readonly Model[],
+  reportsOn: (uid: string) => LeaseWorld['reports'],
+): readonly CharterModel[] {
+  return models.map((model) => {
+    const { privacy } = model.spec.learning;
+    if (privacy === undefined) return model;
+    const ledger = planLeases({
+      privacy,
+      recorded: recorded?.models.find(({ uid }) => uid === model.uid)?.privacy,
+      spentInStatus: objects.find(({ metadata }) => metadata.name === model.name)?.status?.privacy?.spentSteps ?? 0,
+      reports: reportsOn(model.uid),
+    });
+    return { ...model, privacy: ledger };
+  });
+}

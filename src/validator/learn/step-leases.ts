@@ -1,0 +1,68 @@
+import type { CharterModel, PrivacyLedger } from '../../membership/index.ts';
+import type { LeaseReport } from '../../overlay/index.ts';
+
+/**
+ * The steps of DP-SGD that this process may still take for one model. The operator has recorded them as spent before they arrive.
+ *
+ * Nothing is kept on the volume. A lease names a random holder that exists only in this object, so after a restart, a lost volume or a
+ * restored one, no old lease can be used again.
+ */
+export class StepLease {
+  readonly #holder: string;
+  #terms: string | undefined;
+  #left = 0;
+  /** Steps below this number are not accepted any more. It never falls, even if the operator is restored from a backup. */
+  #seen = 0;
+
+  constructor(holder: string) {
+    this.#holder = holder;
+  }
+
+  get report(): LeaseReport {
+    return { holder: this.#holder, left: this.#left, seen: this.#seen };
+  }
+
+  /** Takes the new steps that a charter has for this holder. */
+  follow({ terms, spent, leases }: PrivacyLedger): void {
+    // They were counted with another noise.
+    if (terms !== this.#terms) this.#left = 0;
+    this.#terms = terms;
+    const own = leases.find(({ holder }) => holder === this.#holder);
+    if (own !== undefined) this.#left += Math.max(0, own.to - Math.max(own.from, this.#seen));
+    this.#seen = Math.max(this.#seen, spent);
+  }
+
+  /** Removes up to `most` steps, before they are taken. @returns their number */
+  take(most: number): number {
+    const steps = Math.min(most, this.#left);
+    this.#left -= steps;
+    return steps;
+  }
+
+  /** Returns steps that the worker says it has not taken. */
+  giveBack(steps: number): void {
+    this.#left += steps;
+  }
+}
+
+/** The leases of all models. They outlast a change of the spec and a crash of the training worker. */
+export class StepLeases {
+  readonly #leases = new Map<string, StepLease>();
+  readonly #newHolder: () => string;
+
+  /** @param newHolder gives 32 random hex digits */
+  constructor(newHolder: () => string) {
+    this.#newHolder = newHolder;
+  }
+
+  of(uid: string): StepLease {
+    const lease = this.#leases.get(uid) ?? new StepLease(this.#newHolder());
+    this.#leases.set(uid, lease);
+    return lease;
+  }
+
+  follow(models: readonly Pick<CharterModel, 'uid' | 'privacy'>[]): void {
+    for (const uid of this.#leases.keys()) if (!models.some((model) => model.uid === uid)) this.#leases.delete(uid);
+    for (const { uid, privacy } of models) if (privacy !== undefined) this.of(uid).follow(privacy);
+  }
+}

@@ -1,0 +1,98 @@
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { Model } from '../../../../src/api/index.ts';
+import type { PrivacyLedger } from '../../../../src/membership/index.ts';
+import { budgetSpent, privacyStatus } from '../../../../src/operator/model/privacy-status.ts';
+import type { ModelWorld, RecentReport } from '../../../../src/operator/model/world.ts';
+import { type LeaseWorld, planLeases } from '../../../../src/operator/network/privacy-leases.ts';
+import { StepLease } from '../../../../src/validator/learn/step-leases.ts';
+
+const model = Model.parse({
+  apiVersion: 'murmuration.dev/v1alpha1',
+  kind: 'Model',
+  metadata: { name: 'mail' },
+  spec: {
+    data: { source: { builtin: 'spambase' }, partition: 'own' },
+    learning: { privacy: { epsilon: '3', steps: 48 } },
+  },
+});
+const privacy = model.spec.learning.privacy!;
+const waiting = (holder: string, seen = 0, left = 0) => ({ privacy: { holder, left, seen } });
+const plan = (world: Partial<LeaseWorld>): PrivacyLedger =>
+  planLeases({ privacy, recorded: undefined, spentInStatus: 0, reports: [waiting('a'), waiting('b')], ...world });
+
+describe('leases of steps', () => {
+  it('are not repeated while they are on their way, or while enough steps are left', () => {
+    const recorded = plan({});
+    expect(recorded.leases).toEqual([
+      { holder: 'a', from: 0, to: 3 },
+      { holder: 'b', from: 3, to: 6 },
+    ]);
+    expect(plan({ recorded })).toEqual(recorded);
+    expect(plan({ recorded, reports: [waiting('a', 6, 3), waiting('b', 6, 2)] })).toEqual(recorded);
+  });
+
+  it('wait for validators that read their data, but not for a minority that fails', () => {
+    const spentWith = (...others: LeaseWorld['reports']) => plan({ reports: [waiting('a'), ...others] }).spent;
+    expect(spentWith(waiting('b'), {})).toBe(0);
+    expect(spentWith(undefined)).toBe(0);
+    expect(spentWith(waiting('b'), undefined)).toBe(4);
+    expect(spentWith(waiting('b'), { problem: { reason: 'DataMalformed', message: '' } })).toBe(4);
+  });
+
+  it('go on from the status, or from what validators have seen, if the charter is lost', () => {
+    expect(plan({ spentInStatus: 47 })).toMatchObject({ spent: 48, leases: [{ from: 47, to: 48 }] });
+    expect(plan({ reports: [waiting('a'), waiting('b', 48)] })).toMatchObject({ spent: 48, leases: [] });
+  });
+
+  it('end if the terms of the budget change', () => {
+    const [lease, recorded] = [new StepLease('a'), plan({})];
+    const changed = plan({ recorded, privacy: { ...privacy, steps: 100 } });
+    for (const ledger of [recorded, changed]) lease.follow(ledger);
+    expect([changed.spent, lease.take(10)]).toEqual([100, 0]);
+  });
+
+  it('never allow more steps than are counted, with restarts, late reports and old charters', () => {
+    const event = fc.tuple(fc.constantFrom('plan', 'report', 'follow', 'old', 'train', 'restart'), fc.nat(1), fc.nat());
+    fc.assert(
+      fc.property(fc.array(event, { minLength: 300, maxLength: 400 }), (events) => {
+        const leases = [new StepLease('a'), new StepLease('b')];
+        const reports = leases.map(({ report }) => ({ privacy: report }));
+        const ledgers = [plan({})];
+        let taken = 0;
+        for (const [at, [what, who, number]] of events.entries()) {
+          const lease = leases[who]!;
+          if (what === 'plan') ledgers.push(plan({ recorded: ledgers.at(-1), reports }));
+          else if (what === 'report') reports[who] = { privacy: lease.report };
+          else if (what === 'train') taken += lease.take(10);
+          else if (what === 'restart') leases[who] = number % 4 === 0 ? new StepLease(`${at}`) : lease;
+          else lease.follow(ledgers.at(what === 'old' ? number % ledgers.length : -1)!);
+          if (taken > Math.min(privacy.steps, ledgers.at(-1)!.spent)) return false;
+        }
+        return true;
+      }),
+      { numRuns: 30 },
+    );
+  });
+});
+
+describe('the status of a Model with privacy', () => {
+  const worldOf = (leasedSteps: number | undefined, spentSteps = 0) =>
+    ({ model: { ...model, status: { privacy: { spentSteps } } }, leasedSteps }) as unknown as ModelWorld;
+
+  it('has the epsilon of the leased steps, which never falls', () => {
+    const epsilon = (...given: Parameters<typeof worldOf>) =>
+      Number(privacyStatus(worldOf(...given)).privacy?.spentEpsilon);
+    expect(epsilon(undefined)).toBe(0);
+    expect(epsilon(10)).toBeLessThan(2.9);
+    expect(epsilon(3, 10)).toBe(epsilon(10));
+    expect(epsilon(48)).toBeCloseTo(3, 1);
+  });
+
+  it('says that the budget is spent once the last leased step is taken', () => {
+    const reason = (leased: number, seen: number, left: number) =>
+      budgetSpent(worldOf(leased), [{ report: waiting('a', seen, left) } as RecentReport])?.reason;
+    expect([reason(45, 45, 0), reason(48, 45, 0), reason(48, 48, 3)]).toEqual([undefined, undefined, undefined]);
+    expect(reason(48, 48, 0)).toBe('PrivacyBudgetSpent');
+  });
+});
