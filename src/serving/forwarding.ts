@@ -3,10 +3,11 @@ import { type Clock, deadline, errorMessage, isRecord, type Log, type Random } f
 import { decodeChecked, encodeChecked, MalformedError } from '../codec/index.ts';
 import { type CharterModel, cidText, uidText } from '../membership/index.ts';
 import { type Overlay, Refusal, RequestError } from '../overlay/index.ts';
+import { errorAnswer } from './answers.ts';
 import type { Answer, Call } from './types.ts';
 import { VERBS } from './verbs.ts';
 
-/** A client's call that the sender cannot answer: `{v, model, verb, version?, cid?, body}` in, `{v, answer?: {status, body, served?}}` back. */
+/** A client's call that the sender cannot answer: `{v, model, verb, version?, cid?, body}` in, `{v, answer?: {status, body, served}, busy?}` back. */
 export const PREDICT_PROTOCOL = '/murmuration/predict/1.0.0';
 
 const mib = 1024 * 1024;
@@ -21,6 +22,7 @@ const PROTOCOL_TIMEOUT_MS = 60_000;
 /** Neighbours that are asked for one call, one after another. */
 const MAX_ATTEMPTS = 3;
 const MAX_CALLS_PER_PEER = 64;
+const BUSY = 'The validators that have this model have too many requests. Try again later, or add validators.';
 
 const callSchema = z.object({
   v: z.literal(1),
@@ -40,6 +42,8 @@ const replySchema = z.object({
       served: z.union([cidText, z.literal('training')]),
     })
     .optional(),
+  // Not a status of `answer`, which older validators would take for a malformed reply.
+  busy: z.boolean().optional(),
 });
 const CALL = { what: 'a forwarded request', maxBytes: MAX_MESSAGE_BYTES };
 const REPLY = { what: 'the answer to a forwarded request', maxBytes: MAX_MESSAGE_BYTES };
@@ -65,7 +69,7 @@ export class Forwarder {
     this.#options = options;
   }
 
-  /** The first answer of a neighbour; undefined if none gives one. */
+  /** The first answer of a neighbour. If none gives one: status 429 if one has too many requests, and else undefined. */
   async forward(
     { uid }: Pick<CharterModel, 'uid'>,
     call: Call,
@@ -77,11 +81,13 @@ export class Forwarder {
     const { verb, version, cid, body } = call;
     const fields = { ...(version === undefined ? {} : { version: version.slice(0, 128) }), ...(cid && { cid }) };
     const bytes = encodeChecked({ v: 1, model: uid, verb, body, ...fields }, callSchema, CALL);
+    let busy: Answer | undefined;
     for (const peer of peers) {
       const answer = signal.aborted ? undefined : await this.#ask(peer, bytes, signal, attemptMs);
-      if (answer !== undefined && (cid === undefined || answer.served === cid)) return answer;
+      if (answer?.status === 429) busy = answer;
+      else if (answer !== undefined && (cid === undefined || answer.served === cid)) return answer;
     }
-    return undefined;
+    return busy;
   }
 
   /** Peers that serve the version come first, then those that serve the model. A validator that has just started has no reports yet. */
@@ -111,7 +117,8 @@ export class Forwarder {
         signal: limit.signal,
         isCancellable: attemptMs > ATTEMPT_MS,
       };
-      return decodeChecked(await overlay.request(peer, PREDICT_PROTOCOL, bytes, options), replySchema, REPLY).answer;
+      const reply = decodeChecked(await overlay.request(peer, PREDICT_PROTOCOL, bytes, options), replySchema, REPLY);
+      return reply.busy === true ? errorAnswer(429, BUSY) : reply.answer;
     } catch (error) {
       if (!(error instanceof RequestError || error instanceof MalformedError)) throw error;
       log.debug({ peer, reason: errorMessage(error) }, 'a neighbour did not answer a forwarded request');
@@ -147,6 +154,7 @@ export function answerForwarded(
     if (!isValidator(from)) throw new Refusal('not-allowed', 'only validators may forward requests');
     const { model, ...call } = decodeCall(request);
     const given = await answer(model, { ...call, signal });
+    if (given?.status === 429) return encodeChecked({ v: 1, busy: true }, replySchema, REPLY);
     const fits = given !== undefined && Buffer.byteLength(given.body) < MAX_MESSAGE_BYTES - 1024;
     // No refusal, which would count against the reputation of a validator that is only loading.
     return encodeChecked(fits ? { v: 1, answer: given } : { v: 1 }, replySchema, REPLY);

@@ -29,6 +29,7 @@ interface Limits {
 const limitsOf = (model: CharterModel): Limits =>
   isPretrained(model) ? { busy: 429, attemptMs: PRETRAINED_ATTEMPT_MS } : { busy: 503 };
 
+const BUSY = 'This validator has too many requests. Try again later, or add validators.';
 const NEVER = new AbortController().signal;
 
 export interface ModelServerOptions extends ServedModelOptions {
@@ -77,10 +78,7 @@ export class ModelServer {
     const refusal = wrongRoute(model, call.verb);
     if (refusal !== undefined) return errorAnswer(400, refusal);
     const answer = await this.#admitted(call, () => this.#answerSomewhere(model, call));
-    return (
-      answer ??
-      errorAnswer(limitsOf(model).busy, 'This validator has too many requests. Try again later, or add validators.')
-    );
+    return answer ?? errorAnswer(limitsOf(model).busy, BUSY);
   }
 
   /** Answers the call of a neighbour, without forwarding it again; undefined if that is not possible. */
@@ -91,7 +89,8 @@ export class ModelServer {
     const limit = deadline(this.#options.clock, [call.signal], limitsOf(model).attemptMs);
     try {
       const answer = await this.#admitted(call, () => this.#answerHere(model, { ...call, signal: limit.signal }));
-      return answer === undefined || 'kind' in answer || answer.status === 429 ? undefined : await collected(answer);
+      if (answer === undefined) return limitsOf(model).busy === 429 ? errorAnswer(429, BUSY) : undefined;
+      return 'kind' in answer ? undefined : await collected(answer);
     } finally {
       limit.done();
     }
@@ -128,14 +127,16 @@ export class ModelServer {
   async #answerSomewhere(asked: CharterModel, call: Call): Promise<Answer> {
     const { clock } = this.#options;
     const end = clock.monotonic() + RETRY_FOR_MS;
+    let busy: Answer | undefined;
     for (let model = asked; ; model = this.#latest(model)) {
       const here = await this.#answerHere(model, call);
       if (!('kind' in here)) return here;
       if (call.signal?.aborted === true) return errorAnswer(here.status, here.message);
-      if (clock.monotonic() >= end) return this.#giveUp(model, call, here);
+      if (clock.monotonic() >= end) return this.#giveUp(model, call, here, busy);
       const forwarded = await this.#forward(model, call, here, end - clock.monotonic());
-      if (forwarded !== undefined) return forwarded;
-      if (call.verb === 'status' || !here.isTransient) return this.#giveUp(model, call, here);
+      if (forwarded?.status === 429) busy = forwarded;
+      else if (forwarded !== undefined) return forwarded;
+      if (call.verb === 'status' || !here.isTransient) return this.#giveUp(model, call, here, busy);
       await sleep(clock, RETRY_MS, NEVER);
     }
   }
@@ -152,12 +153,14 @@ export class ModelServer {
     return answer !== undefined && (call.verb === 'chat' || call.verb === 'completions') ? streamed(answer) : answer;
   }
 
-  async #giveUp(model: CharterModel, call: Call, { status, message, fallback }: Unavailable): Promise<Answer> {
+  /** @param busy the refusal of a neighbour that could answer, but has too many requests */
+  async #giveUp(model: CharterModel, call: Call, here: Unavailable, busy: Answer | undefined): Promise<Answer> {
+    const { status, message, fallback } = here;
     // It is selected again: the weights may have been replaced meanwhile, and nothing would unload the old ones once they are opened.
     const servable = fallback && servableOf(this.#select(this.#latest(model), call));
     const answer = servable && (await answerWith(servable, model, call, this.#options));
     if (answer !== undefined && !('kind' in answer)) return answer;
-    if (call.verb !== 'status' || status === 404) return errorAnswer(status, message);
+    if (call.verb !== 'status' || status === 404) return busy ?? errorAnswer(status, message);
     return statusAnswer(this.#options.training(model.uid)?.age ?? 0, undefined, message);
   }
 

@@ -55,6 +55,13 @@ describe('forwarding', () => {
     expect(seen).toMatchObject(['uid', call]);
   });
 
+  it('answers 429 if a neighbour is busy and no other one answers', async () => {
+    const busy = { report, handler: handlerOf(() => ({ status: 429, body: '{}' })) };
+    const unable = { report, handler: handlerOf(() => undefined) };
+    expect(await setUp({ busy, good }).forward()).toEqual(answerOf('training'));
+    expect(await setUp({ busy, unable }).forward()).toMatchObject({ status: 429 });
+  });
+
   it('sends a long call so that it can be cancelled', async () => {
     const { forward, asked } = setUp({ good });
     await forward({}, 55_000);

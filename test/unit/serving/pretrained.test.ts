@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { ModelSpec } from '../../../src/api/index.ts';
-import { InferenceUnavailableError, type PretrainedPredictor } from '../../../src/learning/index.ts';
+import { InferenceUnavailableError, OverloadedError, type PretrainedPredictor } from '../../../src/learning/index.ts';
 import { ManualClock, settled } from '../chunks/manual-clock.ts';
 import { Stand } from './fixtures.ts';
 
@@ -61,6 +61,14 @@ describe('a pretrained model', () => {
     });
     await stand.server.answerForwarded(stand.model.uid, { ...call, signal: left.signal });
     expect(given?.aborted).toBe(true);
+  });
+
+  it('passes on the 429 of a neighbour while its base is missing', async () => {
+    const other = setUp({ generate: () => Promise.reject(new OverloadedError('Send fewer.')) }).stand;
+    const refusal = await other.server.answerForwarded(other.model.uid, call);
+    const { stand } = setUp();
+    Object.assign(stand, { base: '40 % of 90 MB', neighbour: () => refusal });
+    expect((await stand.ask(call)).status).toBe(429);
   });
 
   it('does not keep the request of a client that leaves while the base is being loaded', async () => {
