@@ -3,8 +3,9 @@ import { join } from 'node:path';
 import { freePort } from '../../test/free-port.ts';
 import { MockHub } from '../../test/unit/pretrained/mock-hub.ts';
 import { grid } from '../figures.ts';
-import { Fleet } from '../learning/processes/fleet.ts';
+import { Fleet, type RunningValidator } from '../learning/processes/fleet.ts';
 import { monotonicMs } from '../learning/processes/messages.ts';
+import { samplesOf, sum } from '../operator/parse-metrics.ts';
 import { libtorrent } from '../swarm/engines.ts';
 import type { PeerConfig } from '../swarm/messages.ts';
 import { PeerProcess } from '../swarm/process.ts';
@@ -30,6 +31,8 @@ interface FleetTransfer extends Transfer {
   readonly hubBytes: number;
   /** Until the first validator has stored the base. */
   readonly firstSeconds: number;
+  /** Of all validators together. It includes loading the model in those that have it. */
+  readonly cpuSeconds: number;
   /** What the killed validator had received from its peers. Absent if the transfer was over before. */
   readonly killedAtBytes: number | undefined;
   /** From the deletion of a volume to a completion by that validator. */
@@ -53,6 +56,7 @@ export async function download(context: Context): Promise<string> {
       ['seconds until all have it', ...both(({ seconds }) => seconds.toFixed(1))],
       ['MB/s for each receiver', ...both(({ bytes, seconds }) => mb(bytes / seconds))],
       ['MB/s for all receivers', ...both(({ bytes, seconds, receivers }) => mb((receivers * bytes) / seconds))],
+      ['seconds of CPU, all validators', ours?.cpuSeconds.toFixed(0) ?? '', ''],
       ['peak RSS, MB', ...both(({ peakBytes }) => mb(peakBytes))],
       ['one is killed after MB', ours ? mb(ours.killedAtBytes) || 'none was killed' : '', ''],
       ['seconds from a lost volume to a completion, without the hub', ours?.recoverySeconds?.toFixed(1) ?? '', ''],
@@ -71,6 +75,8 @@ async function toFleet(context: Context): Promise<FleetTransfer> {
   const options = fleetOptions(context, { validators: VALIDATORS, model, claims: {}, signal });
   await using fleet = await Fleet.start(options, async () => undefined);
   const pin = await reportedByAll(fleet, signal, ({ pretrained }) => pretrained?.pin);
+  const cpu = async (): Promise<number> => (await fleet.cpuTime()).all;
+  let cpuSeconds = -(await cpu());
   await fleet.amend({ ...model, pin });
   let started = monotonicMs();
   const elapsed = (): number => (monotonicMs() - started) / 1000;
@@ -92,13 +98,27 @@ async function toFleet(context: Context): Promise<FleetTransfer> {
       if (!peaks.has(one) || !baseOf(all[at] ?? {})) peaks.set(one, peakRssOf(one));
   };
   notePeaks([]);
-  if (victim >= 0) await fleet.restart(victim, 'kept');
+  const killed = fleet.validators[victim];
+  if (killed !== undefined) {
+    cpuSeconds += await cpuSecondsOf(killed);
+    await fleet.restart(victim, 'kept');
+  }
   const base = await reported(fleet, signal, (all) => {
     notePeaks(all);
     return all.every(baseOf) ? all[0]?.pretrained?.base : undefined;
   });
   const [seconds, peakBytes, hubBytes] = [elapsed(), Math.max(...peaks.values()), hub.weightBytes];
-  const transfer = { bytes, receivers: VALIDATORS, seconds, peakBytes, hubBytes, firstSeconds, killedAtBytes };
+  cpuSeconds += await cpu();
+  const transfer = {
+    bytes,
+    receivers: VALIDATORS,
+    seconds,
+    peakBytes,
+    hubBytes,
+    firstSeconds,
+    cpuSeconds,
+    killedAtBytes,
+  };
   context.save('download-fleet', transfer);
 
   await fleet.amend({ ...model, pin, base });
@@ -114,6 +134,10 @@ async function toFleet(context: Context): Promise<FleetTransfer> {
   const after = await answerOfFirst();
   if (after !== before) throw new Error(`The completion has changed from "${before}" to "${after}".`);
   return { ...transfer, recoverySeconds: elapsed() };
+}
+
+async function cpuSecondsOf({ url }: RunningValidator): Promise<number> {
+  return sum(samplesOf(await (await fetch(`${url}/metrics`)).text(), 'process_cpu_seconds_total'));
 }
 
 async function withLibtorrent(context: Context): Promise<Transfer> {

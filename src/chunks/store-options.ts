@@ -28,6 +28,11 @@ export interface PutOptions {
   readonly cache?: boolean;
 }
 
+export interface PutNewOptions extends PutOptions {
+  /** Gets the CID before the block is written, so that the caller can keep it from being deleted. */
+  readonly onHashed?: (cid: CID) => void;
+}
+
 /** Why a block is gone: it was deleted; its bytes did not match its CID; or the disk could not sync it after it was written. */
 export type Loss = 'deleted' | 'corrupt' | 'not durable';
 

@@ -8,7 +8,7 @@ import { type Codec, cidOf, isBlockCid, parseBlockCid, RAW } from './cid.ts';
 import { WrongBytesError } from './errors.ts';
 import { Hasher } from './hasher.ts';
 import { type CheckResult, Scrub, type ScrubCounts, type Verification } from './scrub.ts';
-import type { ChunkStoreEvents, ChunkStoreOptions, Loss, PutOptions } from './store-options.ts';
+import type { ChunkStoreEvents, ChunkStoreOptions, Loss, PutNewOptions, PutOptions } from './store-options.ts';
 
 export type { ScrubCounts, Verification } from './scrub.ts';
 export type { ChunkStoreEvents, ChunkStoreOptions, Loss } from './store-options.ts';
@@ -129,10 +129,13 @@ export class ChunkStore {
     return () => this.#listeners.delete(events);
   }
 
-  /** Store bytes and return their CID. Resolves when the block is durable. Throws VolumeFullError. */
-  async put(bytes: Uint8Array, codec: Codec = RAW): Promise<CID> {
+  /** Store bytes and return their CID. By default it resolves when the block is durable. Throws VolumeFullError. */
+  async put(bytes: Uint8Array, codec: Codec = RAW, options: PutNewOptions = {}): Promise<CID> {
+    const { durable = true, cache = true, onHashed } = options;
     const cid = cidOf(bytes, codec);
-    await this.#untilDurable([await this.#write(cid, { bytes, checksum: this.#checksums.of(bytes), cache: true })]);
+    onHashed?.(cid);
+    const entry = await this.#write(cid, { bytes, checksum: this.#checksums.of(bytes), cache });
+    if (durable) await this.#untilDurable([entry]);
     return cid;
   }
 

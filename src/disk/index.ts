@@ -5,3 +5,4 @@ export { GroupSync } from './group-sync.ts';
 export { Headroom } from './headroom.ts';
 export * from './replace-file.ts';
 export { isVolumeFull, VolumeFullError } from './volume-full.ts';
+export { WriteBehind } from './write-behind.ts';

@@ -22,6 +22,14 @@ export function readFloats(tensor: StoredTensor, from = 0, to = elementsOf(tenso
   return withFile(tensor, (file) => read(file, tensor, from, to));
 }
 
+/** Reads all elements as float32, this many at a time. A piece may be overwritten by the next. */
+export function* readPieces(tensor: StoredTensor, elements: number): Iterable<Float32Array> {
+  const length = elementsOf(tensor.shape);
+  const memory = new Uint8Array(Math.min(elements, length) * FLOAT_BYTES[tensor.dtype]);
+  for (let from = 0; from < length; from += elements)
+    yield withFile(tensor, (file) => read(file, tensor, from, Math.min(from + elements, length), memory));
+}
+
 /** Reads these rows of a matrix as float32. @throws RangeError for a row that it does not have */
 export function readRows(tensor: StoredTensor, rows: Int32Array): Float32Array {
   const [count = 0, width = 1] = tensor.shape;
@@ -59,17 +67,19 @@ function withFile<T>({ file }: StoredTensor, use: (descriptor: number) => T): T 
   }
 }
 
-function read(descriptor: number, { name, dtype, file, offset }: StoredTensor, from: number, to: number): Float32Array {
-  const bytes = new Uint8Array((to - from) * FLOAT_BYTES[dtype]);
+function read(descriptor: number, tensor: StoredTensor, from: number, to: number, memory?: Uint8Array): Float32Array {
+  const { name, dtype, file, offset } = tensor;
+  const length = to - from;
+  const bytes = memory?.subarray(0, length * FLOAT_BYTES[dtype]) ?? new Uint8Array(length * FLOAT_BYTES[dtype]);
   for (let at = 0; at < bytes.length; ) {
     const count = readSync(descriptor, bytes, at, bytes.length - at, offset + from * FLOAT_BYTES[dtype] + at);
     if (count === 0) throw new RangeError(`${file} ends inside the tensor ${name}`);
     at += count;
   }
-  if (dtype === 'float32') return new Float32Array(bytes.buffer);
-  if (dtype === 'float16') return new Float32Array(new Float16Array(bytes.buffer));
+  if (dtype === 'float32') return new Float32Array(bytes.buffer, 0, length);
+  if (dtype === 'float16') return new Float32Array(new Float16Array(bytes.buffer, 0, length));
   // A bfloat16 is the upper half of a float32.
-  const wide = new Uint32Array(new Uint16Array(bytes.buffer));
+  const wide = new Uint32Array(new Uint16Array(bytes.buffer, 0, length));
   for (let at = 0; at < wide.length; at++) wide[at] = (wide[at] ?? 0) << 16;
   return new Float32Array(wide.buffer);
 }

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, open, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isVolumeFull, VolumeFullError } from '../../disk/index.ts';
-import { elementsOf, readFloats, readTransposed, type StoredTensor } from '../stored-tensor.ts';
+import { elementsOf, readPieces, readTransposed, type StoredTensor } from '../stored-tensor.ts';
 
 /** Numbers of consecutive 8-bit weights that may share one scale. The larger is faster, and needs less memory. */
 const BLOCK_SIZES = [64, 32] as const;
@@ -16,7 +16,7 @@ export const blockSizeOf = (inputs: number): number | undefined => BLOCK_SIZES.f
 /** The tensor itself if it is aligned float32, else such a copy. @throws VolumeFullError */
 export async function asFloat32(tensor: StoredTensor, cache: string): Promise<StoredTensor> {
   if (tensor.dtype === 'float32' && tensor.offset % 4 === 0) return tensor;
-  const file = await convertOnce(tensor, cache, 'float32', () => piecesOf(tensor));
+  const file = await convertOnce(tensor, cache, 'float32', () => readPieces(tensor, PIECE));
   return { ...tensor, dtype: 'float32', file, offset: 0 };
 }
 
@@ -30,7 +30,7 @@ export function asInt8(tensor: StoredTensor, cache: string, isTransposed: boolea
   return convertOnce(tensor, cache, `int8-${blockSize}${isTransposed ? '-transposed' : ''}`, function* () {
     const scales = new Float32Array(elementsOf(tensor.shape) / blockSize);
     let block = 0;
-    for (const piece of isTransposed ? [readTransposed(tensor)] : piecesOf(tensor)) {
+    for (const piece of isTransposed ? [readTransposed(tensor)] : readPieces(tensor, PIECE)) {
       yield quantize(piece, scales.subarray(block), blockSize);
       block += piece.length / blockSize;
     }
@@ -47,11 +47,6 @@ function quantize(values: Float32Array, scales: Float32Array, blockSize: number)
     for (let at = from; at < from + blockSize; at++) bytes[at] = ((values[at] ?? 0) * 127) / largest + 128.5;
   }
   return bytes;
-}
-
-function* piecesOf(tensor: StoredTensor): Iterable<Float32Array> {
-  const length = elementsOf(tensor.shape);
-  for (let from = 0; from < length; from += PIECE) yield readFloats(tensor, from, Math.min(from + PIECE, length));
 }
 
 /** Several threads may convert a tensor at once, so each writes a file of its own, and renames it. */

@@ -1,9 +1,11 @@
 import { mkdir, open, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { PinnedFile, PretrainedPin } from '../../api/index.ts';
+import { WriteBehind } from '../../disk/index.ts';
 import { PretrainedError } from '../errors.ts';
 import { checkPin, type PretrainedSource } from './choose-files.ts';
 import { digestMismatch, hasDigest, hashFile, hashFor, matchesPin } from './digest.ts';
+import { noteGarbage } from './garbage.ts';
 
 export interface DownloadOptions {
   /** Gets the files once they are verified. */
@@ -56,14 +58,18 @@ async function append(
   const resumed = (await hashFile(hash, path, signal)) ?? 0;
   let at = resumed;
   await using handle = await open(path, 'a', 0o600);
+  const behind = new WriteBehind(handle);
   while (at < file.bytes) {
     const before = at;
     try {
       for await (const part of read(at)) {
         at += part.length;
         if (at > file.bytes) break;
+        const written = handle.appendFile(part);
         hash.update(part);
-        await handle.appendFile(part);
+        await written;
+        behind.wrote(part.length);
+        noteGarbage(part.length);
         onProgress(at, part.length);
       }
       break;
@@ -73,7 +79,7 @@ async function append(
     }
   }
   if (at === file.bytes && hasDigest(hash, file)) {
-    await handle.sync();
+    await behind.sync();
     return 'verified';
   }
   await rm(path);

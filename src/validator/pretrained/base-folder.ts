@@ -1,10 +1,10 @@
 import { constants, type Stats } from 'node:fs';
-import { mkdir, open, rm, stat } from 'node:fs/promises';
+import { type FileHandle, mkdir, open, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { PretrainedPin } from '../../api/index.ts';
 import { decodeManifest, manifestCid } from '../../chunks/index.ts';
 import { MalformedError } from '../../codec/index.ts';
-import { type Disk, errorCode, readIfThere, replaceFile } from '../../disk/index.ts';
+import { type Disk, errorCode, readIfThere, replaceFile, WriteBehind } from '../../disk/index.ts';
 import { matchesPin } from '../../pretrained/index.ts';
 import { type Extent, encodeBase, type KnownBase, layoutOfFiles, layoutOfManifest } from './base-format.ts';
 
@@ -74,9 +74,13 @@ export class BaseFolder {
     return stats.reduce((sum, one) => sum + (one === undefined ? 0 : Math.min(one.size, one.blocks * 512)), 0);
   }
 
-  /** The bytes of a chunk, unchecked. What the files lack is zeros. */
-  async read(extents: readonly Extent[]): Promise<Uint8Array> {
-    const chunk = new Uint8Array(extents.reduce((sum, { bytes }) => sum + bytes, 0));
+  /**
+   * The bytes of a chunk, unchecked. What the files lack is zeros.
+   * @param memory has room for a chunk, and is overwritten. New memory for each of many chunks makes V8 collect its whole heap often
+   */
+  async read(extents: readonly Extent[], memory?: Uint8Array): Promise<Uint8Array> {
+    const length = extents.reduce((sum, { bytes }) => sum + bytes, 0);
+    const chunk = memory?.subarray(0, length).fill(0) ?? new Uint8Array(length);
     for (const { path, offset, at, bytes } of extents) {
       if (path === undefined) continue;
       await using handle = await open(join(this.files, path)).catch(ifMissing);
@@ -88,24 +92,26 @@ export class BaseFolder {
   /** Gives all files their size, and opens them to write chunks into them. Disposing syncs them. */
   async openToWrite(): Promise<ChunkWriter> {
     await using opened = new AsyncDisposableStack();
-    const handles = new Map<string, Awaited<ReturnType<typeof open>>>();
+    const targets = new Map<string, { readonly handle: FileHandle; readonly behind: WriteBehind }>();
     for (const { path, bytes } of this.pin.files) {
       const file = join(this.files, path);
       await mkdir(dirname(file), { recursive: true });
       const handle = opened.use(await open(file, constants.O_RDWR | constants.O_CREAT, 0o600));
-      opened.defer(() => handle.sync());
+      const behind = new WriteBehind(handle);
+      opened.defer(() => behind.sync());
       await handle.truncate(bytes);
-      handles.set(path, handle);
+      targets.set(path, { handle, behind });
     }
     const kept = opened.move();
     return {
       async write(extents, chunk) {
         if (chunk.length !== extents.reduce((sum, { bytes }) => sum + bytes, 0)) return false;
         for (const { path, offset, at, bytes } of extents) {
-          const handle = path === undefined ? undefined : handles.get(path);
-          if (handle === undefined && chunk.subarray(at, at + bytes).some((byte) => byte !== 0)) return false;
-          for (let done = 0; handle !== undefined && done < bytes; )
-            done += (await handle.write(chunk, at + done, bytes - done, offset + done)).bytesWritten;
+          const target = path === undefined ? undefined : targets.get(path);
+          if (target === undefined && chunk.subarray(at, at + bytes).some((byte) => byte !== 0)) return false;
+          for (let done = 0; target !== undefined && done < bytes; )
+            done += (await target.handle.write(chunk, at + done, bytes - done, offset + done)).bytesWritten;
+          target?.behind.wrote(bytes);
         }
         return true;
       },

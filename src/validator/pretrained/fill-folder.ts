@@ -3,19 +3,28 @@ import {
   type ChunkFetcher,
   type ChunkStore,
   chunkLength,
-  cidOf,
   DAG_CBOR,
   decodeManifest,
   FetchStalledError,
   matches,
+  RAW,
 } from '../../chunks/index.ts';
 import { MalformedError } from '../../codec/index.ts';
 import { VolumeFullError } from '../../disk/index.ts';
 import { downloadFiles, filesBytes, PretrainedError, type PretrainedSource } from '../../pretrained/index.ts';
 import type { BaseFolder } from './base-folder.ts';
-import { encodeBase, extentsOf, type KnownBase, layoutOfFiles, layoutOfManifest } from './base-format.ts';
+import {
+  type BaseLayout,
+  encodeBase,
+  extentsOf,
+  type KnownBase,
+  layoutOfFiles,
+  layoutOfManifest,
+} from './base-format.ts';
 
 const MIB = 2 ** 20;
+/** Chunks that are cut at a time, so that one is hashed while others are read or written. */
+const CUTTERS = 4;
 
 export interface FillOptions {
   readonly folder: BaseFolder;
@@ -39,20 +48,32 @@ export async function fillFromSource(source: PretrainedSource, options: FillOpti
   await downloadFiles(source, pin, { folder: files, partial, signal, onProgress });
   if (saved !== undefined) return saved;
   const layout = await layoutOfFiles(files, pin);
-  const chunks: CID[] = [];
-  for (const extents of extentsOf(layout)) {
-    signal.throwIfAborted();
-    const bytes = await folder.read(extents);
-    const cid = cidOf(bytes);
-    chunks.push(cid);
-    protect(cid);
-    await store.putVerified(cid, bytes, { durable: false, cache: false });
-  }
-  const block = encodeBase(layout, chunks);
-  const cid = cidOf(block, DAG_CBOR);
-  protect(cid);
-  await store.putVerified(cid, block);
+  const block = encodeBase(layout, await cutIntoChunks(layout, options));
+  const cid = await store.put(block, DAG_CBOR, { onHashed: protect });
   return { cid, manifest: decodeManifest(block), layout };
+}
+
+async function cutIntoChunks(layout: BaseLayout, { folder, store, signal, protect }: FillOptions): Promise<CID[]> {
+  const chunks: CID[] = [];
+  const rest = extentsOf(layout).entries();
+  let hasFailed = false;
+  const cut = async (): Promise<void> => {
+    const memory = new Uint8Array(layout.chunkBytes);
+    try {
+      for (const [index, extents] of rest) {
+        signal.throwIfAborted();
+        if (hasFailed) return;
+        const bytes = await folder.read(extents, memory);
+        chunks[index] = await store.put(bytes, RAW, { durable: false, cache: false, onHashed: protect });
+      }
+    } catch (error) {
+      hasFailed = true;
+      throw error;
+    }
+  };
+  for (const one of await Promise.allSettled(Array.from({ length: CUTTERS }, cut)))
+    if (one.status === 'rejected') throw one.reason;
+  return chunks;
 }
 
 export interface PeersOptions extends FillOptions {
@@ -89,9 +110,10 @@ async function fetchIntoFiles({ cid, manifest, layout }: KnownBase, options: Pee
   const extents = extentsOf(layout);
   const wanted: number[] = [];
   const absent = new Set<number>();
+  const memory = new Uint8Array(manifest.chunkBytes);
   for (const [index, chunk] of manifest.chunks.entries()) {
     signal.throwIfAborted();
-    if (saved !== undefined && matches(chunk, await folder.read(extents[index] ?? []))) continue;
+    if (saved !== undefined && matches(chunk, await folder.read(extents[index] ?? [], memory))) continue;
     wanted.push(index);
     if (!(await store.check(chunk))) absent.add(index);
   }
@@ -104,7 +126,6 @@ async function fetchIntoFiles({ cid, manifest, layout }: KnownBase, options: Pee
   progress(0);
   await using writer = await folder.openToWrite();
   // Chunks are written as they arrive, one at a time. The queue holds only their numbers.
-  const memory = new Uint8Array(manifest.chunkBytes);
   let written = Promise.resolve(true);
   const onChunk = (index: number, chunk: CID): void => {
     if (absent.has(index)) progress(chunkLength(manifest, index));

@@ -87,11 +87,11 @@ export class StoredBase {
     this.#fromPeers.reset();
   }
 
-  /** A chunk of the verified version, from the files. Undefined if they turn out to be damaged. */
-  async chunk(index: number): Promise<Uint8Array | undefined> {
+  /** A chunk of the verified version, from the files. Undefined if they turn out to be damaged. @param memory see {@link BaseFolder.read} */
+  async chunk(index: number, memory?: Uint8Array): Promise<Uint8Array | undefined> {
     const cid = this.verified?.manifest.chunks[index];
     if (cid === undefined) return undefined;
-    const bytes = await this.#options.folder.read(this.#extents[index] ?? []);
+    const bytes = await this.#options.folder.read(this.#extents[index] ?? [], memory);
     if (matches(cid, bytes)) return bytes;
     this.#isSuspect = true;
     return undefined;

@@ -116,9 +116,10 @@ export class BaseReplicas {
       return;
     }
     await store.checkSpace([...missing.keys()].reduce((sum, index) => sum + chunkLength(manifest, index), 0));
+    const memory = new Uint8Array(manifest.chunkBytes);
     for (const [index, chunk] of missing) {
       signal.throwIfAborted();
-      const bytes = await stored.chunk(index);
+      const bytes = await stored.chunk(index, memory);
       if (bytes !== undefined) await store.putVerified(chunk, bytes, { durable: false, cache: false });
     }
     await store.flush();

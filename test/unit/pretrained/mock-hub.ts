@@ -1,9 +1,10 @@
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { readdirSync, readFileSync } from 'node:fs';
+import { createReadStream, readdirSync, readFileSync, statSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import path from 'node:path';
+import { pipeline } from 'node:stream';
 
 const PAGE_SIZE = 3;
 
@@ -110,10 +111,17 @@ export class MockHub implements AsyncDisposable {
     if (origin === 'hub' && token !== undefined && authorization !== `Bearer ${token}`)
       return refuse(authorization === undefined ? 401 : 403, 'GatedRepo');
     if (!entries.some((entry) => entry.path === file)) return refuse(404, 'EntryNotFound');
-    const content = readFileSync(path.join(folder, file));
-    if (!file.endsWith('.safetensors')) return response.end(content);
+    const source = path.join(folder, file);
+    if (!file.endsWith('.safetensors')) return response.end(readFileSync(source));
     if (origin === 'hub') return response.writeHead(302, { location: `${urlOf(this.#cdn)}${url.pathname}` }).end();
-    return this.#sendWeights(content, request, response);
+    // Reading a large file at once would delay its first byte by seconds.
+    if (Object.keys(this.faults).length === 0 && request.headers.range === undefined) {
+      const { size } = statSync(source);
+      this.weightBytes += size;
+      response.writeHead(200, { 'content-length': size });
+      return pipeline(createReadStream(source, { highWaterMark: 2 ** 20 }), response, () => undefined);
+    }
+    return this.#sendWeights(readFileSync(source), request, response);
   }
 
   #sendWeights(content: Buffer, request: IncomingMessage, response: ServerResponse): void {

@@ -79,6 +79,13 @@ describe('a base version', () => {
     });
   });
 
+  it('has zeros as padding, also in memory that was used before', async () => {
+    const { base, seeder } = await stage();
+    const [extents] = extentsOf(base.layout);
+    const chunk = await seeder.folder.read(extents!, new Uint8Array(8192).fill(7));
+    expect(cidOf(chunk)).toEqual(base.manifest.chunks[0]);
+  });
+
   it('is not built from a file with a lying header', async () => {
     await expect(stage(WEIGHTS.subarray(0, -4))).rejects.toMatchObject({ reason: 'PretrainedMalformed' });
   });

@@ -1,0 +1,23 @@
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+
+const COLLECT_BYTES = 2 * 1024 * 1024;
+
+let collect: ((options: { readonly type: 'minor' }) => void) | undefined;
+let waitingBytes = 0;
+
+/**
+ * Notes that a buffer from a stream is no longer used, and collects young garbage after a few of them. Buffers are outside the heap,
+ * so V8 would instead collect the whole heap after every 8 MB, which takes longer than the download and its hash together.
+ */
+export function noteGarbage(bytes: number): void {
+  waitingBytes += bytes;
+  if (waitingBytes < COLLECT_BYTES) return;
+  waitingBytes = 0;
+  if (collect === undefined) {
+    // Contexts that are created from now on have the function.
+    setFlagsFromString('--expose-gc');
+    collect = runInNewContext('gc') as typeof collect;
+  }
+  collect?.({ type: 'minor' });
+}
