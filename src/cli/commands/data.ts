@@ -1,7 +1,7 @@
 import { type FileHandle, open, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, resolve } from 'node:path';
-import { stringify } from 'yaml';
+import { Document, stringify, visit } from 'yaml';
 import { TrainingSpec } from '../../api/index.ts';
 import {
   DataError,
@@ -16,9 +16,11 @@ import {
 } from '../../data/index.ts';
 import { type DataSummary, specFor, storedName, summarize } from '../data/describe.ts';
 import { summarizeTexts, type TextSummary } from '../data/describe-texts.ts';
+import { suggestSchema } from '../data/suggest-schema.ts';
 import { failed, fileReason, usageError } from '../errors.ts';
 import type { OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
+import { printable } from '../pod/exchange.ts';
 import { printJson } from '../render/json.ts';
 import { readingText } from '../render/reading.ts';
 
@@ -38,6 +40,7 @@ export interface DataFlags extends OutputFlags {
   /** `decimal=comma` and the like. */
   readonly dialect?: readonly string[];
   readonly own?: string;
+  readonly schema?: boolean;
 }
 
 /** What the Model gets with --text: a small encoder of English sentences. */
@@ -54,6 +57,7 @@ export async function data(flags: DataFlags, io: Io): Promise<void> {
   const spec = specOf(flags);
   const shared = await readFile(flags.file, spec, io, flags.labels);
   try {
+    if (flags.schema === true) return printSchema(shared, spec, flags, io);
     const reading = withName(await summaryOf(shared, spec), basename(flags.file));
     const size = await sizeOf(resolve(io.folder, flags.file));
     const model = {
@@ -77,6 +81,39 @@ export async function data(flags: DataFlags, io: Io): Promise<void> {
   } finally {
     shared.close();
   }
+}
+
+/** Prints the fields of a Model without shared data. Warnings can quote rows, so they stay out of the YAML. */
+function printSchema(table: Table, spec: TableSpec, { output }: DataFlags, io: Io): void {
+  const { warnings, ...declared } =
+    'digests' in table ? suggestSchema(table.digests, true) : suggestSchema(table, false);
+  const { task, text, labels, missing, missingValues } = spec;
+  const label = table.schema?.label ?? spec.label;
+  const model = {
+    ...(task === 'regression' ? { task } : {}),
+    ...(text && { architecture: TEXT_ARCHITECTURE }),
+    data: { partition: 'own', text, label, labels, missing, missingValues, ...declared },
+  };
+  const [issue] = TrainingSpec.safeParse(model).error?.issues ?? [];
+  if (issue !== undefined) {
+    throw failed(
+      `This table does not fit into a schema. ${issue.path.join('.')}: ${issue.message}`,
+      'Leave out columns with --ignore, or use a shared file as data.source.',
+    );
+  }
+  if (output === 'json') {
+    printJson(io.out, 'DataSchema', { ...model, warnings });
+    return;
+  }
+  const document = new Document(model);
+  // One line for each column.
+  visit(document, {
+    Map(key, node) {
+      node.flow = typeof key === 'number';
+    },
+  });
+  io.out.write(document.toString({ lineWidth: 0 }));
+  for (const warning of warnings) io.err.write(`! ${printable(warning)}\n`);
 }
 
 /** Adds a warning if a volume cannot have a file of this name. */

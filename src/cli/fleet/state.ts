@@ -54,6 +54,8 @@ export interface ModelLine {
   readonly mainMetric: MetricName;
   /** Of the weights in training: the mean loss, and the worst value of all validators for the others. */
   readonly metrics: Metrics;
+  /** With `learning.baseline`: what validators reach without each other. */
+  readonly alone?: Metrics;
   /** Whether training still finds better versions. Absent while versions are not compared. */
   readonly improving?: boolean;
   /** Set while `learning.earlyStopping` pauses the training. */
@@ -200,6 +202,7 @@ function modelLine(model: Model, shards: readonly ModelShard[]): ModelLine {
     ...optionalField('servingOnly', model.spec.data === undefined || undefined),
     mainMetric: mainMetricOf(model.spec),
     metrics: trainingMetricsOf(model),
+    ...optionalField('alone', status?.alone && parseMetrics(status.alone)),
     ...optionalField('improving', improving === 'Unknown' ? undefined : improving === 'True'),
     ...optionalField('earlyStopped', isStopped || undefined),
     ...optionalField('privacy', privacyOf(model)),

@@ -77,13 +77,17 @@ export function addData(program: Command, io: Io): void {
           .filter((text) => text !== ''),
     )
     .option('--dialect <field=value...>', 'how the table is written, such as decimal=comma')
-    .option('--own <file>', 'another table, read by the columns and classes of the first, as data of one validator');
+    .option('--own <file>', 'another table, read by the columns and classes of the first, as data of one validator')
+    .addOption(
+      new Option('--schema', 'suggest data.schema as YAML, for validators that share no data').conflicts('own'),
+    );
   withExamples(withOutput(data), [
     ['murmur data iris.csv', 'columns, classes, first rows, and the section for the Model'],
     ['murmur data wine.data --label first -o json', 'labels in the first column; as JSON'],
     ['murmur data houses.csv --task regression --label price', 'a label that is a quantity'],
     ['murmur data tickets.csv --text body --label team', 'texts for a pretrained model'],
     ['murmur data shared.csv --own mine.csv', 'whether a private table fits the shared one'],
+    ['murmur data mine.csv --schema', 'a schema with rounded values, to review and share'],
   ]).action(async (file, flags) => (await import('../commands/data.ts')).data({ ...flags, file }, io));
 }
 

@@ -1,10 +1,10 @@
 /** Finds the version that was asked for, or the one that answers predictions, and the proof that it is certified. */
-import { servingPolicyOf } from '../../api/index.ts';
+import { hasOwnProbe, servingPolicyOf } from '../../api/index.ts';
 import { bestVersionOf, parseBlockCid } from '../../chunks/index.ts';
 import { type CommandError, failed, usageError } from '../errors.ts';
 import type { Certified } from './check-certificate.ts';
 import { cidOf, type FetchedManifest, type PullContext, readManifest } from './fetch-version.ts';
-import { type Answers, type AskOptions, findCertificate, findStored } from './find-certificate.ts';
+import { type Answers, type AskOptions, findCertificate, findChosen, findStored } from './find-certificate.ts';
 
 /** Maximum number of versions with the same number whose certificates are asked for. */
 const MAX_CANDIDATES = 8;
@@ -44,6 +44,8 @@ export async function chooseVersion(
   const choice = wanted ?? servingPolicyOf(from.model.spec);
   if (choice.kind === 'number') return byNumber(choice.age, from, context);
   if ('cid' in choice) return byCid(choice.cid, from, context);
+  const chosen = choice.kind === 'best' && hasOwnProbe(from.model.spec.data) ? await findChosen(from) : undefined;
+  if (chosen !== undefined) return byCid(chosen, from, context);
   const answers = await findCertificate(from);
   const newest = await verified(answers, from, context);
   if (newest === undefined) {

@@ -90,6 +90,20 @@ export async function findStored(from: AskOptions): Promise<readonly StoredVersi
     .flatMap((same) => same.slice(0, 1));
 }
 
+const bestSchema = z.object({
+  models: z
+    .array(z.object({ name: printableText(253), best: z.object({ cid: printableText(128) }).optional() }))
+    .max(4096),
+});
+
+/** The CID that most validators name as the best version. With `data.probe: own`, no manifest names it. */
+export async function findChosen(from: AskOptions): Promise<string | undefined> {
+  const named = (await askAll(from, '/status', bestSchema)).flatMap(({ response }) =>
+    'value' in response ? (response.value.models.find(({ name }) => name === from.model.name)?.best?.cid ?? []) : [],
+  );
+  return [...Map.groupBy(named, (cid) => cid).values()].sort((a, b) => b.length - a.length)[0]?.[0];
+}
+
 function askAll<S extends z.ZodType>({ transport, namespace, pods, signal }: AskOptions, path: string, schema: S) {
   return Promise.all(
     [...pods.values()].slice(0, MAX_ASKED).map(async (pod) => ({

@@ -65,6 +65,7 @@ function detailsText(model: ModelLine, width: number): readonly string[] {
   const lines = pretrained === undefined ? [] : [...pretrainedText(pretrained)];
   const hasMore = Object.keys(metrics).some((name) => name !== 'accuracy' && name !== 'loss');
   if (hasMore) lines.push(`  training  ${metricsText(metrics)}`);
+  if (model.alone !== undefined) lines.push(`  alone     ${metricsText(model.alone)}`);
   if (servedVersion !== undefined && servedVersion.cid === pretrained?.base) {
     if (!model.servingOnly) lines.push('  serving   the base');
   } else if (servedVersion !== undefined) {

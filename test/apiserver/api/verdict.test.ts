@@ -5,6 +5,7 @@ import { apiServer } from '../harness.ts';
 import { CASES, type Case } from './verdict.table.ts';
 import { PRETRAINED_CASES } from './verdict-pretrained.table.ts';
 import { PRIVACY_CASES } from './verdict-privacy.table.ts';
+import { SCHEMA_CASES } from './verdict-schema.table.ts';
 
 const api = apiServer();
 let namespace: string;
@@ -58,7 +59,7 @@ async function byApiServer(of: Case, index: number): Promise<Verdict> {
 
 describe('zod and the API server agree on', () => {
   test.each(
-    [...CASES, ...PRETRAINED_CASES, ...PRIVACY_CASES].map(
+    [...CASES, ...PRETRAINED_CASES, ...SCHEMA_CASES, ...PRIVACY_CASES].map(
       (of, index) => [`a ${of.kind} ${of.title}`, of, index] as const,
     ),
   )('%s', async (_, of, index) => {

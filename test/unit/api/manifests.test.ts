@@ -16,6 +16,7 @@ describe('the manifests', () => {
     expect(files.sort()).toEqual([
       'embeddings.yaml',
       'lora.yaml',
+      'own-data.yaml',
       'text-classifier.yaml',
       'validator-by-label.yaml',
       'validator-gpu.yaml',
@@ -59,8 +60,8 @@ describe('the manifests', () => {
 
   test('do not share names or networks where they would disturb each other', () => {
     const models = files.filter((file) => only(file, 'Model')).map((file) => Model.parse(only(file, 'Model')));
-    expect(new Set(models.map(({ metadata }) => metadata.name)).size).toBe(6);
-    expect(new Set(models.map(({ spec }) => spec.network)).size).toBe(6);
+    expect(new Set(models.map(({ metadata }) => metadata.name)).size).toBe(models.length);
+    expect(new Set(models.map(({ spec }) => spec.network)).size).toBe(models.length);
   });
 
   test('show a single node, and a GPU', () => {

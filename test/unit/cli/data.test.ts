@@ -21,6 +21,36 @@ const json = async (text: string, flags: Partial<DataFlags> = {}) =>
 
 const PETS = 'colour,weight,kind\nred,5.1,dog\nblue,4.9,cat\n';
 
+describe('murmur data --schema', () => {
+  const rows = Array.from(
+    { length: 40 },
+    (_, i) => `${i === 0 ? 'teal' : 'red'},${1234.5 + i},${i % 2 ? 'dog' : 'cat'}`,
+  );
+  const table = ['colour,weight,kind', ...rows].join('\n');
+
+  it('prints a valid spec with rounded values, and warns of rare categories beside it', async () => {
+    writeFileSync(join(folder, 'train.csv'), table);
+    const io = fakeIo({ folder });
+    await data({ file: 'train.csv', schema: true, missing: 'fill' }, io);
+    expect(TrainingSpec.parse(parse(io.written.out())).data).toMatchObject({ partition: 'own', label: 'kind' });
+    expect(parse(io.written.out()).data.schema).toEqual({
+      columns: [
+        { name: 'colour', categories: ['red', 'teal'], fill: 'red' },
+        { name: 'weight', offset: '1250', factor: '0.09', fill: '1250' },
+      ],
+      classes: ['cat', 'dog'],
+    });
+    expect(io.written.err()).toMatch(/^! Column colour has rare categories, with fewer than 10 rows: teal \(1\)\./);
+  });
+
+  it('scales the labels of a regression, and has only classes for texts', async () => {
+    const { data: ofWeights } = await json(table, { schema: true, task: 'regression', label: 'weight' });
+    expect(ofWeights.schema.target).toEqual({ offset: '1250', factor: '0.09' });
+    const { data: ofTexts } = await json(table, { schema: true, text: ['colour'], label: 'kind' });
+    expect(ofTexts.schema).toEqual({ classes: ['cat', 'dog'] });
+  });
+});
+
 describe('murmur data', () => {
   it('shows columns, classes and first rows as JSON', async () => {
     expect(await json(PETS)).toMatchObject({

@@ -10,6 +10,7 @@ import { MalformedError } from '../../../../src/codec/index.ts';
 import { ModelError } from '../../../../src/data/index.ts';
 import type { Proposal } from '../../../../src/trust/index.ts';
 import { type JudgeOptions, judge, type VoterContext } from '../../../../src/validator/versions/judge-version.ts';
+import { WARD_DATA } from '../../learning/wards.ts';
 import { keptLog, peer, version } from '../fixtures.ts';
 import { digits } from '../flock.ts';
 
@@ -177,5 +178,22 @@ describe('a proposal with a manifest of format 2', () => {
     const verdictOf = (needsFormat1: boolean) =>
       judged(ours, { context: async () => ({ ...context, hasFormat2: true, needsFormat1 }) }).verdict;
     expect([await verdictOf(true), await verdictOf(false)]).toEqual(['accept', 'reject']);
+  });
+});
+
+describe('a proposal for a model with own probes', () => {
+  const model = () => digits({ data: WARD_DATA });
+  const verdictOf = (loss: number, claims: Partial<Provenance>) => {
+    const provenance = { ...run, updates: 200, ...claims };
+    const { manifest } = buildVersion({ ...proposal, tensors: [], chunkBytes: 1024, provenance });
+    return judged(loss, { model }, manifest).verdict;
+  };
+
+  it('is judged on the local probe', async () => {
+    expect([await verdictOf(ours, {}), await verdictOf(10, {})]).toEqual(['accept', 'reject']);
+  });
+
+  it('is rejected if it claims a validation loss, even one that is measured here too', async () => {
+    expect(await verdictOf(ours, { validationLoss: ours })).toBe('reject');
   });
 });
