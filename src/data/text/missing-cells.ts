@@ -13,6 +13,8 @@ export class MissingCells {
   readonly #counts = new Map<number, number>();
   /** The first cell that may also be a category or class. */
   #doubtful: { readonly cell: string; readonly at: number } | undefined;
+  /** The first cell that is none of the model's categories. */
+  #unknown: { readonly cell: string; readonly at: number } | undefined;
 
   constructor(names: readonly string[] | undefined) {
     this.#names = names;
@@ -22,6 +24,11 @@ export class MissingCells {
   add(cell: string, at: number, isText: boolean): void {
     this.#counts.set(at, (this.#counts.get(at) ?? 0) + 1);
     if (isText && mayBeCategory(cell)) this.#doubtful ??= { cell, at };
+  }
+
+  /** A cell counts as missing because the model does not have this category. */
+  addUnknown(cell: string, at: number): void {
+    this.#unknown ??= { cell, at };
   }
 
   /** @param rows number of rows that were kept */
@@ -34,7 +41,13 @@ export class MissingCells {
     const each = counts.slice(0, SHOWN_COLUMNS).map(([at, count]) => `${count} of ${all} in ${name(at)}`);
     const list = each.join(', ') + (counts.length > SHOWN_COLUMNS ? `, ... (${counts.length} columns)` : '');
     const doubtful = this.#doubtful;
+    const unknown = this.#unknown;
     return [
+      ...(unknown === undefined
+        ? []
+        : [
+            `${quotedCell(unknown.cell)} in ${name(unknown.at)} is none of the model's categories, and is read as missing.`,
+          ]),
       ...(doubtful === undefined
         ? []
         : [`${quotedCell(doubtful.cell)} in ${name(doubtful.at)} is read as missing. ${keepAdvice(doubtful.cell)}`]),

@@ -180,6 +180,7 @@ export class RowWriter {
     const mayBeValue = isText && missingValues === undefined;
     if (isAbsent && (missing === 'drop' || (missing === 'fill' && writeFill(column, into, start)))) {
       this.#missing.add(cell, at, mayBeValue);
+      if (problem === 'invalid' && !isInferred) this.#missing.addUnknown(cell, at);
       return missing === 'drop' ? 'dropped' : undefined;
     }
     if (!isKept) return undefined;

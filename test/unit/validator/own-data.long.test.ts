@@ -76,6 +76,12 @@ test('validators with different private files certify versions, agree on the bes
   // The schema in a manifest, and a field of reports.
   for (const known of ['north', 'charterSeq']) expect(sent.includes(known), known).toBe(true);
   const digests = FILES.map((file) => createHash('sha256').update(file).digest());
-  for (const mark of ['secret', 'own.csv', ...digests, ...digests.map((digest) => digest.toString('hex'))])
+  for (const mark of [
+    'missing cells',
+    'secret',
+    'own.csv',
+    ...digests,
+    ...digests.map((digest) => digest.toString('hex')),
+  ])
     expect(sent.includes(mark), String(mark)).toBe(false);
 });
