@@ -1,9 +1,10 @@
 // The peer-to-peer layer of validators and the operator: connections, gossip, requests, DHT. Everything that a peer
 // sends is checked, every read has a limit and a deadline, and only members of the charter can use any protocol.
-// It imports base, codec and membership. Other modules import this file only.
+// It imports api, base, codec and membership. Other modules import this file only.
 export * from './dht/provider-keys.ts';
 export * from './gossip/messages.ts';
 export * from './gossip/models-in-turn.ts';
+export { jointAddress } from './joint/seats.ts';
 export * from './overlay.ts';
 export * from './peers/raters.ts';
 export * from './requests/request-error.ts';

@@ -11,6 +11,8 @@ export const MAX_HELLO_BYTES = 4 * kib;
 /** Deadline of a hello. A connection without one is closed after this time. */
 export const HELLO_TIMEOUT_MS = 10 * second;
 
+export const HELLO_LIMITS = { maxRequestBytes: MAX_HELLO_BYTES, timeoutMs: HELLO_TIMEOUT_MS } as const;
+
 /** Deadline for getting a charter: enough for 1 MiB over a slow link. */
 export const CHARTER_TIMEOUT_MS = 20 * second;
 

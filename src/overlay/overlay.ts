@@ -1,11 +1,12 @@
 import { multiaddr } from '@multiformats/multiaddr';
 import { shortErrorMessage } from '../base/index.ts';
 import type { Charter, SignedCharter } from '../membership/index.ts';
-import { type ActiveCharter, CharterKeeper, parseIdentity } from '../membership/index.ts';
+import { type ActiveCharter, CharterKeeper, localMembers, parseIdentity } from '../membership/index.ts';
 import { Providers } from './dht/providers.ts';
 import { Gossip, topicName, topics } from './gossip/gossip.ts';
 import { Reports, reportChannel, reportProtocol } from './gossip/reports.ts';
-import { CHARTER_TIMEOUT_MS, HELLO_TIMEOUT_MS, MAX_HELLO_BYTES } from './limits.ts';
+import { JointPeer } from './joint/joint-peer.ts';
+import { CHARTER_TIMEOUT_MS, HELLO_LIMITS } from './limits.ts';
 import { Listeners } from './listeners.ts';
 import { Messaging } from './messaging.ts';
 import { CharterSync, charterProtocol } from './peers/charter-sync.ts';
@@ -52,6 +53,7 @@ class Peer implements Overlay {
   readonly #gossip: Gossip;
   readonly #reports: Reports;
   readonly #providers: Providers;
+  readonly #joint: JointPeer;
   readonly #onCharter: Listeners<[Charter]>;
   readonly #onPeers: Listeners<[readonly string[]]>;
   readonly #onInteraction: Listeners<[string, Interaction]>;
@@ -88,7 +90,7 @@ class Peer implements Overlay {
     });
     this.#connections = new Connections({
       self,
-      network,
+      network: () => network,
       membership,
       head: () => this.#charters.active?.head,
       heard: (peer, head) => this.#sync.heard(peer, head),
@@ -114,17 +116,28 @@ class Peer implements Overlay {
       self,
       channels: (events) => this.channels(reportProtocol, reportChannel, events),
       gossip: (bytes) => this.#gossip.publish('reports', bytes),
-      peers: () => this.peers(),
+      peers: () => this.#connections.peers(),
       members: () => membership.all(),
       member,
       onReport: (report, peer) => {
-        this.#connections.heardReport(peer, report.charterSeq);
+        this.#connections.heardFrom(peer, report.charterSeq);
         this.#gossip.deliverReport(report, peer);
       },
     });
     this.#providers = new Providers({ network, isMember, log });
-    const hello = { maxRequestBytes: MAX_HELLO_BYTES, timeoutMs: HELLO_TIMEOUT_MS };
-    this.#messaging.answer(helloProtocol, hello, (bytes, from) => this.#connections.answerHello(bytes, from));
+    this.#joint = new JointPeer({
+      self,
+      privateKey: this.#identity.privateKey,
+      listen: init.jointListen,
+      onVotes: (bytes, from) => this.#gossip.deliver('votes', bytes, from),
+      onReport: (report, from) => this.#gossip.deliver('reports', report, from),
+      onInteraction,
+      changed: () => this.#onPeers.emit(this.peers()),
+      log: log.child({ link: 'joint' }),
+      clock,
+      random,
+    });
+    this.#messaging.answer(helloProtocol, HELLO_LIMITS, (bytes, from) => this.#connections.answerHello(bytes, from));
     const charter = { maxRequestBytes: 0, timeoutMs: CHARTER_TIMEOUT_MS, maxConcurrentPerPeer: 2 };
     this.#messaging.answer(charterProtocol, charter, () => this.#sync.answer());
   }
@@ -170,6 +183,7 @@ class Peer implements Overlay {
     this.#gossip.join();
     this.#providers.start(node.services.dht);
     await this.#connections.start();
+    await this.#joint.start();
     this.#timer = setInterval(() => this.#check(), CHECK_EVERY_MS);
     log.info({ peer: this.peerId, network, addresses: this.addresses, seq: this.charter?.seq }, 'overlay started');
   }
@@ -182,7 +196,7 @@ class Peer implements Overlay {
     this.#providers.stop();
     this.#gossip.detach();
     this.#messaging.stop();
-    await node.stop();
+    await Promise.all([node.stop(), this.#joint.stop()]);
     this.#connections.detach();
     this.#node = undefined;
     await this.#charters.retrySave();
@@ -197,7 +211,7 @@ class Peer implements Overlay {
   }
 
   peers(): readonly string[] {
-    return this.#connections.peers();
+    return [...this.#connections.peers(), ...this.#joint.peers()];
   }
 
   onPeers(f: (peers: readonly string[]) => void): () => void {
@@ -210,13 +224,15 @@ class Peer implements Overlay {
 
   async publish(topic: Topic, bytes: Uint8Array): Promise<void> {
     if (topic === 'reports') await this.#reports.publish(bytes);
-    else await this.#gossip.publish(topic, bytes);
+    else await Promise.all([this.#gossip.publish(topic, bytes), this.#joint.publish(topic, bytes)]);
   }
 
-  async publishJointReport(_bytes: Uint8Array): Promise<void> {}
+  async publishJointReport(bytes: Uint8Array): Promise<void> {
+    await this.#joint.publish('reports', bytes);
+  }
 
   foreignSeats(): readonly ForeignSeat[] {
-    return [];
+    return this.#joint.foreignSeats();
   }
 
   subscribe<T extends Topic>(topic: T, f: (payload: Spoken[T], from: string) => void): () => void {
@@ -225,14 +241,16 @@ class Peer implements Overlay {
 
   handle(protocol: string, options: HandleOptions, f: RequestHandler): void {
     this.#messaging.handle(protocol, options, f);
+    if (options.isJoint === true) this.#joint.handle(protocol, options, f);
   }
 
   channels(protocol: string, options: ChannelOptions, events: ChannelEvents): Channels {
-    return this.#messaging.channels(protocol, options, events);
+    const internal = this.#messaging.channels(protocol, options, events);
+    return options.isJoint === true ? this.#joint.channels(protocol, options, events, internal) : internal;
   }
 
   async request(peer: string, protocol: string, bytes: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
-    return this.#messaging.request(peer, protocol, bytes, options);
+    return (this.#joint.isForeign(peer) ? this.#joint : this.#messaging).request(peer, protocol, bytes, options);
   }
 
   async dial(address: string): Promise<void> {
@@ -254,7 +272,8 @@ class Peer implements Overlay {
   /** A charter becomes active: first disconnect removed members, then tell everyone else. */
   #applyCharter({ charter, head }: ActiveCharter): void {
     const { log } = this.#options;
-    this.#membership.apply(charter);
+    this.#membership.apply({ members: localMembers(charter) });
+    this.#joint.apply(charter);
     const disconnected = this.#connections.disconnectNonMembers();
     log.info(
       { seq: head.seq, members: charter.members.length, models: charter.models.length, cutOff: disconnected },
@@ -274,6 +293,7 @@ class Peer implements Overlay {
 
   #check(): void {
     this.#connections.check();
+    this.#joint.check();
     this.#askForReports();
     void this.#charters.retrySave();
   }

@@ -1,4 +1,4 @@
-import type { TLSSocket } from 'node:tls';
+import type { Duplex } from 'node:stream';
 import type { Logger } from 'pino';
 import { shortErrorMessage, toError } from '../../base/index.ts';
 import { plain } from '../../codec/index.ts';
@@ -12,7 +12,7 @@ export interface ChannelsOptions {
   readonly options: ChannelOptions;
   readonly events: ChannelEvents;
   /** Opens a socket to a member, and connects to it first if needed. */
-  readonly open: (peer: string, signal: AbortSignal) => Promise<TLSSocket>;
+  readonly open: (peer: string, signal: AbortSignal) => Promise<Duplex>;
   readonly isMember: (peer: string) => boolean;
   readonly onInteraction: (peer: string, event: Interaction) => void;
   readonly log: Logger;
@@ -54,7 +54,7 @@ export class ChannelSet implements Channels {
   }
 
   /** A member has opened a socket. */
-  add(peer: string, socket: TLSSocket): void {
+  add(peer: string, socket: Duplex): void {
     this.#channel(peer).add(socket);
   }
 
@@ -72,7 +72,7 @@ export class ChannelSet implements Channels {
 }
 
 interface Outlet {
-  readonly socket: TLSSocket;
+  readonly socket: Duplex;
   readonly writer: FrameWriter;
 }
 
@@ -121,7 +121,7 @@ class Channel {
     if (this.#sockets.length === 0) this.#opening();
   }
 
-  add(socket: TLSSocket): void {
+  add(socket: Duplex): void {
     const { options, events, isMember, log } = this.#options;
     socket.on('error', (error) =>
       log.debug({ peer: this.#peer, reason: error.message }, 'socket error on a direct channel'),

@@ -1,4 +1,4 @@
-import type { TLSSocket } from 'node:tls';
+import type { Duplex } from 'node:stream';
 import { toError } from '../../base/index.ts';
 import { FrameReader, FrameTooLargeError } from '../requests/frame-reader.ts';
 import type { ChannelEvents, ChannelOptions, Interaction } from '../types.ts';
@@ -17,7 +17,7 @@ export class Incoming {
 
   /** @param onFrame returns whether to read more frames */
   constructor(
-    socket: TLSSocket,
+    socket: Duplex,
     options: ChannelOptions & Pick<ChannelEvents, 'allocate'>,
     onFrame: (frame: Uint8Array) => boolean,
     fail: (error: Error, event: Interaction) => void,
@@ -71,7 +71,7 @@ function free({ buffer, byteLength }: Uint8Array): void {
 
 /** Stops reading a socket for the rest of a second in which too many frames arrived. Small frames would cost more CPU than their size suggests. */
 class FrameRateLimit {
-  readonly #socket: TLSSocket;
+  readonly #socket: Duplex;
   readonly #maxFrames: number;
   /** Frames since `#since`, which is at most a second ago. */
   #count = 0;
@@ -79,7 +79,7 @@ class FrameRateLimit {
   /** Runs while the socket is paused. */
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(socket: TLSSocket, maxFrames: number) {
+  constructor(socket: Duplex, maxFrames: number) {
     this.#socket = socket;
     this.#maxFrames = maxFrames;
   }

@@ -5,13 +5,14 @@ import { shortErrorMessage } from '../../base/index.ts';
 import { plain } from '../../codec/index.ts';
 import type { Member } from '../../membership/index.ts';
 import { MAX_GOSSIP_BYTES } from '../limits.ts';
+import type { RateLimit } from '../rate-limit.ts';
 import type { Interaction, Spoken, Topic } from '../types.ts';
 import { decodeReport, type Report } from './messages.ts';
 import { ReportOrder } from './report-order.ts';
 
 export const topics: readonly Topic[] = ['reports', 'votes'];
 
-/** Full name of a topic in a network (`namespace/network`). */
+/** Full name of a topic in a network (`namespace/network`, or the id of a joint network). */
 export function topicName(network: string, topic: Topic): string {
   return `/murmuration/${network}/${topic}/1`;
 }
@@ -21,6 +22,8 @@ export interface GossipOptions {
   readonly network: string;
   /** The member with this peer id, if its membership has not ended. */
   readonly member: (peer: string) => Member | undefined;
+  /** Limits the messages of each signer that one neighbour brings. Absent: no limit. */
+  readonly rate?: RateLimit;
   readonly onInteraction: (peer: string, event: Interaction) => void;
   readonly log: Logger;
 }
@@ -55,7 +58,7 @@ export class Gossip {
       if (topic === undefined || detail.type !== 'signed') return;
       const from = detail.from.toString();
       const report = this.#decoded.get(detail);
-      if (report === undefined) this.#deliver(topic, plain(detail.data), from);
+      if (report === undefined) this.deliver(topic, plain(detail.data), from);
       else this.deliverReport(report, from);
     });
   }
@@ -85,12 +88,14 @@ export class Gossip {
   }
 
   #validate(topic: Topic, relay: PeerId, message: Message): TopicValidatorResult {
-    const { self, member, onInteraction, log } = this.#options;
+    const { self, member, rate, onInteraction, log } = this.#options;
     if (message.type !== 'signed') return TopicValidatorResult.Reject;
     const from = message.from.toString();
     // The relay may have another charter, in which the signer is a member, so it is not blamed.
     const signer = member(from);
     if (from === self || signer === undefined || signer.role === 'user') return TopicValidatorResult.Ignore;
+    // For each neighbour, so that one cannot use up the rate of a signer by repeating its old messages.
+    if (rate?.take(`${relay} ${from}`) === false) return TopicValidatorResult.Ignore;
     if (message.data.byteLength >= MAX_GOSSIP_BYTES) {
       onInteraction(relay.toString(), 'oversize');
       return TopicValidatorResult.Reject;
@@ -112,10 +117,11 @@ export class Gossip {
 
   /** Call the subscribers of reports, unless this one came before or is older than the last one. Also used for those that did not come by gossip. */
   deliverReport(report: Report, from: string): void {
-    if (this.#order.isNew(from, report)) this.#deliver('reports', report, from);
+    if (this.#order.isNew(from, report)) this.deliver('reports', report, from);
   }
 
-  #deliver(topic: Topic, payload: Spoken[Topic], from: string): void {
+  /** Call the subscribers of a topic. */
+  deliver<T extends Topic>(topic: T, payload: Spoken[T], from: string): void {
     for (const f of this.#listeners.get(topic) ?? []) {
       try {
         f(payload, from);

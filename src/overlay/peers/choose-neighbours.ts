@@ -54,8 +54,9 @@ export function planDials(
   states: ReadonlyMap<string, DialState>,
   connected: ReadonlySet<string>,
   now: number,
+  isFullMesh = false,
 ): DialPlan {
-  const enough = ranked.length <= MAX_FULL_MESH_PEERS ? ranked.length : TARGET_NEIGHBOURS;
+  const enough = isFullMesh || ranked.length <= MAX_FULL_MESH_PEERS ? ranked.length : TARGET_NEIGHBOURS;
   const dial: Member[] = [];
   let had = 0;
   let nextPlanAt: number | undefined;

@@ -1,10 +1,9 @@
-import type { Connection, Libp2pEvents } from '@libp2p/interface';
+import type { Connection, Libp2p, Libp2pEvents } from '@libp2p/interface';
 import type { Logger } from 'pino';
 import type { Head, Member } from '../../membership/index.ts';
 import type { Interaction } from '../types.ts';
 import { MemberDialer } from './dial-members.ts';
 import { Greeter } from './greeter.ts';
-import type { OverlayNode } from './libp2p-node.ts';
 import { Liveness } from './liveness.ts';
 import { hostOf, type Membership } from './membership.ts';
 import { PeerKeeper } from './peer-keeper.ts';
@@ -16,8 +15,11 @@ const CHECKS_PER_ADDRESS_BOOK = 180;
 
 export interface ConnectionsOptions {
   readonly self: string;
-  readonly network: string;
+  /** The name of the network in hellos. */
+  readonly network: () => string;
   readonly membership: Membership;
+  /** Connect to all members, however many they are. */
+  readonly isFullMesh?: boolean;
   /** The active charter. */
   readonly head: () => Head | undefined;
   /** A peer said which charter it uses. */
@@ -26,6 +28,8 @@ export interface ConnectionsOptions {
   readonly changed: () => void;
   /** The last connection to a peer is closed. */
   readonly lost: (peer: string) => void;
+  /** A member could not be dialed, or its hello failed. */
+  readonly dialFailed?: (member: Member, error: unknown) => void;
   readonly onInteraction: (peer: string, event: Interaction) => void;
   readonly log: Logger;
   /** Unix milliseconds. */
@@ -41,7 +45,7 @@ export class Connections {
   readonly #dialer: MemberDialer;
   readonly #keeper: PeerKeeper;
   readonly #liveness = new Liveness(() => performance.now());
-  #node: OverlayNode | undefined;
+  #node: Libp2p | undefined;
   #checks = 0;
 
   constructor(options: ConnectionsOptions) {
@@ -68,7 +72,7 @@ export class Connections {
       log,
       clock,
     });
-    const node = (): OverlayNode => {
+    const node = (): Libp2p => {
       if (this.#node === undefined) throw new Error('cannot connect to a peer: the overlay is not started');
       return this.#node;
     };
@@ -78,8 +82,14 @@ export class Connections {
       members: () => membership.all(),
       connected: () => this.#greeter.peers(),
       dial: async (member: Member) => {
-        await this.#dialer.member(member);
+        try {
+          await this.#dialer.member(member);
+        } catch (error) {
+          options.dialFailed?.(member, error);
+          throw error;
+        }
       },
+      isFullMesh: options.isFullMesh === true,
       log,
       // Not the wall clock: if that is set back, nobody would be dialed until it has caught up.
       now: () => performance.now(),
@@ -88,7 +98,7 @@ export class Connections {
   }
 
   /** Call it before the node starts. */
-  attach(node: OverlayNode): void {
+  attach(node: Libp2p): void {
     this.#node = node;
     node.addEventListener('connection:open', this.#opened);
     node.addEventListener('connection:close', this.#closed);
@@ -140,8 +150,8 @@ export class Connections {
     return this.#greeter.answer(request, connection);
   }
 
-  /** A report of a peer came. @param seq of the charter that the peer uses */
-  heardReport(peer: string, seq: number): void {
+  /** A peer has sent something, such as a report. @param seq of the charter that the peer uses */
+  heardFrom(peer: string, seq: number): void {
     this.#liveness.heard(peer, seq);
   }
 

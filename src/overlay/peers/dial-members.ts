@@ -1,11 +1,10 @@
-import type { Connection } from '@libp2p/interface';
+import type { Connection, Libp2p } from '@libp2p/interface';
 import { peerIdFromString } from '@libp2p/peer-id';
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr';
 import type { Logger } from 'pino';
 import { shortErrorMessage } from '../../base/index.ts';
 import type { Member } from '../../membership/index.ts';
 import type { Greeter } from './greeter.ts';
-import type { OverlayNode } from './libp2p-node.ts';
 import { type Membership, peerOf } from './membership.ts';
 
 export interface MemberDialerOptions {
@@ -13,7 +12,7 @@ export interface MemberDialerOptions {
   readonly membership: Membership;
   readonly greeter: Greeter;
   /** The running node. @throws when there is none */
-  readonly node: () => OverlayNode;
+  readonly node: () => Libp2p;
   readonly log: Logger;
 }
 

@@ -16,8 +16,17 @@ const MAX_CONNECTIONS_PER_PEER = 4;
 /** Time for a refused peer to read the reason before its connection is closed. */
 const CLOSE_DELAY_MS = 1000;
 
+/** A peer closed a new connection before the hello, as it does with those that it does not admit. */
+export class ClosedBeforeHelloError extends Error {
+  override readonly name = 'ClosedBeforeHelloError';
+
+  constructor() {
+    super('the peer closed the connection; check that this peer is in its charter');
+  }
+}
+
 export interface GreeterOptions {
-  readonly network: string;
+  readonly network: () => string;
   /** The active charter; undefined when there is none yet. */
   readonly head: () => Head | undefined;
   readonly isMember: (peer: string) => boolean;
@@ -91,7 +100,7 @@ export class Greeter {
     if (greeting === undefined) return;
     this.#greetings.delete(connection);
     clearTimeout(greeting.timer);
-    greeting.greeted.reject(new Error('the peer closed the connection; check that this peer is in its charter'));
+    greeting.greeted.reject(new ClosedBeforeHelloError());
     const peer = connection.remotePeer.toString();
     const others = [...this.#greetings.keys()].filter((c) => c.remotePeer.toString() === peer);
     if (others.length === 0) this.#options.lost(peer);
@@ -104,7 +113,7 @@ export class Greeter {
   /** Resolves when the connection is greeted, and rejects when it is closed before. */
   async untilGreeted(connection: Connection): Promise<void> {
     const greeting = this.#greetings.get(connection);
-    if (greeting === undefined) throw new Error('the connection is closed');
+    if (greeting === undefined) throw new ClosedBeforeHelloError();
     await greeting.greeted.promise;
   }
 
@@ -220,7 +229,7 @@ export class Greeter {
     const mine = head();
     // Without a charter there are no members to greet.
     if (mine === undefined) throw new Error('this peer has no charter yet');
-    return { versions: wireVersions, network, seq: mine.seq, charter: mine.charter, clock: clock() };
+    return { versions: wireVersions, network: network(), seq: mine.seq, charter: mine.charter, clock: clock() };
   }
 
   #connections(state: Greeting['state']): readonly Connection[] {

@@ -1,4 +1,4 @@
-import { type GossipSub, gossipsub, StrictSign } from '@libp2p/gossipsub';
+import { type GossipSub, type GossipsubOpts, gossipsub, StrictSign } from '@libp2p/gossipsub';
 import { type Identify, identify } from '@libp2p/identify';
 import type { ConnectionGater, Libp2p, PrivateKey } from '@libp2p/interface';
 import { type KadDHT, kadDHT } from '@libp2p/kad-dht';
@@ -22,6 +22,23 @@ const kadProtocol = '/murmuration/kad/1.0.0';
 /** How long provider records are valid. Short, because peers come and go with their pods. */
 export const PROVIDER_VALIDITY_MS = 15 * minute;
 
+export const NODE_INFO = { name: 'murmuration', userAgent: 'murmuration' } as const;
+
+export const connectionSettings = {
+  // The default of 5 per second and IP is too low for fleets behind one address (hostNetwork, SNAT, tests).
+  inboundConnectionThreshold: 64,
+  maxIncomingPendingConnections: 64,
+  maxConnections: 1000,
+  // The default is 10 s. Dials to other members should not wait that long for one.
+  dialTimeout: 8 * second,
+  addressDialTimeout: 5 * second,
+  inboundUpgradeTimeout: 8 * second,
+  // Many Noise handshakes at the same time block a small machine for seconds.
+  maxParallelDials: 8,
+  // PeerKeeper reconnects, with the addresses of the charter.
+  reconnectRetries: 0,
+} as const;
+
 export type OverlayNode = Libp2p<{ identify: Identify; ping: Ping; pubsub: GossipSub; dht: KadDHT }>;
 
 export interface NodeOptions {
@@ -42,55 +59,19 @@ export async function createNode(options: NodeOptions): Promise<OverlayNode> {
     start: false,
     privateKey: options.privateKey,
     datastore: new RecordStore(),
-    nodeInfo: { name: 'murmuration', userAgent: 'murmuration' },
+    nodeInfo: NODE_INFO,
     addresses: { listen: [...everyFamily(options.listen)] },
     transports: [tcp()],
     connectionEncrypters: [encryption()],
     streamMuxers: [yamux()],
     connectionGater: options.gater,
-    connectionManager: {
-      // The default of 5 per second and IP is too low for fleets behind one address (hostNetwork, SNAT, tests).
-      inboundConnectionThreshold: 64,
-      maxIncomingPendingConnections: 64,
-      maxConnections: 1000,
-      // The default is 10 s. Dials to other members should not wait that long for one.
-      dialTimeout: 8 * second,
-      addressDialTimeout: 5 * second,
-      inboundUpgradeTimeout: 8 * second,
-      // Many Noise handshakes at the same time block a small machine for seconds.
-      maxParallelDials: 8,
-      // PeerKeeper reconnects, with the addresses of the charter.
-      reconnectRetries: 0,
-    },
+    connectionManager: connectionSettings,
     // The overlay checks silent peers itself. Pings to all peers would cost more than all other messages.
     connectionMonitor: { enabled: false },
     services: {
       identify: identify(),
       ping: ping(),
-      pubsub: gossipsub({
-        globalSignaturePolicy: StrictSign,
-        allowedTopics: [...options.topics],
-        allowPublishToZeroTopicPeers: true,
-        // Enough for several messages of 16 KiB. The default is 4 MiB.
-        maxInboundDataLength: mib,
-        maxOutboundBufferSize: 8 * mib,
-        // Without this, the signature of every copy of a message is verified again.
-        fastMsgIdFn,
-        // Receiving a second copy costs less than telling others not to send it.
-        idontwantMinDataSize: Number.POSITIVE_INFINITY,
-        // A peer publishes to all its connections, so few relays are needed to reach the others.
-        D: 3,
-        Dlo: 2,
-        Dhi: 4,
-        Dout: 1,
-        Dscore: 2,
-        ...(options.listen.length === 0 ? listener : {}),
-        scoreParams: {
-          // Validators may share an IP address. By default, more than 10 of them would be removed from the mesh.
-          IPColocationFactorWeight: 0,
-          topics: Object.fromEntries(options.topics.map((topic) => [topic, topicScore])),
-        },
-      }),
+      pubsub: gossipService(options.topics, options.listen.length === 0 ? listener : {}),
       dht: kadDHT({
         protocol: kadProtocol,
         // Pods have no public addresses, and by default a peer becomes a server only when it has one.
@@ -111,6 +92,34 @@ export async function createNode(options: NodeOptions): Promise<OverlayNode> {
             preserveExistingMetrics: true,
           }),
         }),
+  });
+}
+
+/** Signed gossip on some topics. @param mesh settings that replace those for a validator */
+export function gossipService(topics: readonly string[], mesh: Partial<GossipsubOpts>): ReturnType<typeof gossipsub> {
+  return gossipsub({
+    globalSignaturePolicy: StrictSign,
+    allowedTopics: [...topics],
+    allowPublishToZeroTopicPeers: true,
+    // Enough for several messages of 16 KiB. The default is 4 MiB.
+    maxInboundDataLength: mib,
+    maxOutboundBufferSize: 8 * mib,
+    // Without this, the signature of every copy of a message is verified again.
+    fastMsgIdFn,
+    // Receiving a second copy costs less than telling others not to send it.
+    idontwantMinDataSize: Number.POSITIVE_INFINITY,
+    // A peer publishes to all its connections, so few relays are needed to reach the others.
+    D: 3,
+    Dlo: 2,
+    Dhi: 4,
+    Dout: 1,
+    Dscore: 2,
+    ...mesh,
+    scoreParams: {
+      // Validators may share an IP address. By default, more than 10 of them would be removed from the mesh.
+      IPColocationFactorWeight: 0,
+      topics: Object.fromEntries(topics.map((topic) => [topic, topicScore])),
+    },
   });
 }
 

@@ -20,7 +20,7 @@ export class Membership {
     this.#now = now;
   }
 
-  apply(charter: Charter): void {
+  apply(charter: Pick<Charter, 'members'>): void {
     this.#members = new Map(charter.members.map((m) => [m.peerId, m]));
     this.#addresses = new Map(
       charter.members.map((m) => [m.peerId, new Set(m.addresses.map((a) => withoutPeer(multiaddr(a))))]),

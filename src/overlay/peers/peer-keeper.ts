@@ -17,6 +17,8 @@ export interface PeerKeeperOptions {
   readonly connected: () => ReadonlySet<string>;
   /** Dials the member and says hello; rejects when either fails. */
   readonly dial: (member: Member) => Promise<void>;
+  /** All members are neighbours, however many they are. */
+  readonly isFullMesh?: boolean;
   readonly log: Logger;
   /** Monotonic time in milliseconds. */
   readonly now: () => number;
@@ -116,7 +118,7 @@ export class PeerKeeper {
       this.#timer = setTimeout(() => this.#reconcile(), Math.max(10, this.#pausedUntil - now));
       return;
     }
-    const plan = planDials(this.#rank(others), this.#states, connected(), now);
+    const plan = planDials(this.#rank(others), this.#states, connected(), now, this.#options.isFullMesh);
     for (const member of plan.dial) void this.#dial(member);
     if (plan.nextPlanAt !== undefined) {
       this.#timer = setTimeout(() => this.#reconcile(), Math.max(10, plan.nextPlanAt - now));

@@ -1,7 +1,6 @@
-import type { Connection } from '@libp2p/interface';
+import type { Connection, Libp2p } from '@libp2p/interface';
 import type { Logger } from 'pino';
 import { shortErrorMessage } from '../../base/index.ts';
-import type { OverlayNode } from '../peers/libp2p-node.ts';
 import type { HandleOptions, Interaction } from '../types.ts';
 import { answerStreams, maxStreams, Responder } from './answer.ts';
 
@@ -26,7 +25,7 @@ interface Served {
 export class Protocols {
   readonly #options: ProtocolsOptions;
   readonly #served = new Map<string, Served>();
-  #node: OverlayNode | undefined;
+  #node: Libp2p | undefined;
 
   constructor(options: ProtocolsOptions) {
     this.#options = options;
@@ -46,7 +45,7 @@ export class Protocols {
   }
 
   /** Call it before the node starts. */
-  async attach(node: OverlayNode): Promise<void> {
+  async attach(node: Libp2p): Promise<void> {
     this.#node = node;
     for (const [protocol, served] of this.#served) await this.#register(node, protocol, served);
   }
@@ -55,7 +54,7 @@ export class Protocols {
     this.#node = undefined;
   }
 
-  async #register(node: OverlayNode, protocol: string, { options, answer, answers }: Served): Promise<void> {
+  async #register(node: Libp2p, protocol: string, { options, answer, answers }: Served): Promise<void> {
     await node.handle(protocol, answerStreams(answers, options, answer), {
       maxInboundStreams: maxStreams(options),
       maxOutboundStreams: MAX_REQUESTS_PER_PEER,

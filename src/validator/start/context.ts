@@ -1,7 +1,7 @@
 import path from 'node:path';
 import type { Logger } from 'pino';
 import type { BackendName } from '../../learning/index.ts';
-import { createOverlay, type Overlay } from '../../overlay/index.ts';
+import { createOverlay, jointAddress, type Overlay } from '../../overlay/index.ts';
 import type { SignerClient } from '../../trust/index.ts';
 import { Neighbours } from '../neighbours.ts';
 import { Problems } from '../problems.ts';
@@ -57,6 +57,7 @@ export async function openContext(
       authority: options.authority,
       listen: [options.listen],
       directPort: options.directPort,
+      jointListen: jointAddress(options.listen),
       charters: state.charters,
       log: log.child({ room: 'overlay' }),
       clock: world.now,

@@ -46,6 +46,7 @@ export class Fleet {
       key?: Key;
       store?: CharterStore;
       listen?: readonly string[];
+      jointListen?: string;
       network?: string;
       /** Runs before the peer is started. */
       setUp?: (overlay: Overlay) => void;
@@ -58,6 +59,7 @@ export class Fleet {
       identity: key.key,
       authority: this.authority.peerId,
       listen: more.listen ?? ['/ip4/127.0.0.1/tcp/0'],
+      jointListen: more.jointListen,
       charters: store,
       log: log.child({ peer: name }),
     });

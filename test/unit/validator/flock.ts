@@ -1,6 +1,5 @@
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { pino } from 'pino';
@@ -19,6 +18,7 @@ import { generateStakeKey, publicKeyOf, type Signer, startSigner } from '../../.
 import { type RunningValidator, startValidator } from '../../../src/validator/index.ts';
 import type { World } from '../../../src/validator/world.ts';
 import { limit } from '../../time-limits.ts';
+import { freePorts } from '../overlay/ports.ts';
 
 const NETWORK = 'test/default';
 
@@ -40,7 +40,6 @@ export class Flock implements AsyncDisposable {
   readonly charterFile: string;
   readonly birds = new Map<string, Bird>();
   #seq = 0;
-  #ports = 0;
 
   private constructor(folder: string, authority: { readonly key: Uint8Array; readonly peerId: string }) {
     this.#folder = folder;
@@ -57,7 +56,7 @@ export class Flock implements AsyncDisposable {
     return new Flock(await mkdtemp(path.join(tmpdir(), 'flock-')), await generateIdentity());
   }
 
-  /** Makes keys and a member entry; it runs after `start`. */
+  /** Makes keys and a member entry; it runs after `start`. As a seat it listens on `jointAddress` of its address too. */
   async hatch(name: string): Promise<Omit<Bird, 'running' | 'signer' | 'stop'>> {
     const folder = path.join(this.#folder, name);
     const { key, peerId } = await generateIdentity();
@@ -65,7 +64,7 @@ export class Flock implements AsyncDisposable {
     await mkdir(folder, { recursive: true });
     await writeFile(path.join(folder, 'identity.key'), key);
     await writeFile(path.join(folder, 'stake.key'), stake);
-    const port = await freePort(20_000 + (process.pid % 1200) * 10 + this.#ports++ * 2);
+    const port = await freePorts();
     const member: Member = {
       peerId,
       name,
@@ -152,21 +151,6 @@ export class Flock implements AsyncDisposable {
     await Promise.all([...this.birds.keys()].map((name) => this.stop(name)));
     await rm(this.#folder, { recursive: true, force: true });
   }
-}
-
-/** Two ports in a row that nobody listens on, from `first` on; below those that the system gives to clients. */
-async function freePort(first: number): Promise<number> {
-  for (let port = first; port < 32_768; port += 2) if ((await isFree(port)) && (await isFree(port + 1))) return port;
-  throw new Error(`no ports from ${first} on are free`);
-}
-
-async function isFree(port: number): Promise<boolean> {
-  const server = createServer();
-  const listens = await new Promise<boolean>((resolve) => {
-    server.once('error', () => resolve(false)).listen(port, '127.0.0.1', () => resolve(true));
-  });
-  if (listens) await new Promise((resolve) => server.close(resolve));
-  return listens;
 }
 
 /** The bundled digits with small chunks and frequent versions. */

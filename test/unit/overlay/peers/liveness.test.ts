@@ -27,7 +27,7 @@ it('disconnects a peer that does not answer, but not one that is busy', async ()
   const { peerId } = await generateIdentity();
   const charter = CID.parse('bafyreidykglsfhoixmivffc5uwhcgshx4j465xwqntbmu43nb2dzqwfvae').toString();
   const greeter = new Greeter({
-    network,
+    network: () => network,
     head: () => ({ seq: 1, charter }),
     isMember: () => true,
     heard: () => undefined,

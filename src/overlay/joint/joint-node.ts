@@ -1,0 +1,62 @@
+import type { GossipSub } from '@libp2p/gossipsub';
+import { type Identify, identify } from '@libp2p/identify';
+import type { ConnectionGater, Libp2p, PrivateKey } from '@libp2p/interface';
+import { tcp } from '@libp2p/tcp';
+import { yamux } from '@libp2p/yamux';
+import { createLibp2p } from 'libp2p';
+import { encryption } from '../peers/encryption.ts';
+import { connectionSettings, everyFamily, gossipService, NODE_INFO } from '../peers/libp2p-node.ts';
+import { MAX_PENDING_HANDSHAKES } from './handshake-gate.ts';
+
+/** More than an agreement can have: 16 owners with 3 each. */
+const MAX_SEATS = 64;
+/** Open streams that the other end of a connection has started. */
+const MAX_STREAMS_PER_CONNECTION = 64;
+/** Bytes of one stream that may be under way or unread. At 50 ms between two owners, this allows 40 MB/s. */
+const MAX_STREAM_WINDOW_BYTES = 2 * 1024 * 1024;
+
+export type JointNode = Libp2p<{ identify: Identify; pubsub: GossipSub }>;
+
+export interface JointNodeOptions {
+  readonly privateKey: PrivateKey;
+  readonly listen: string;
+  readonly gater: ConnectionGater;
+  /** Full names of the gossip topics. Others are ignored. */
+  readonly topics: readonly string[];
+}
+
+/** Creates the libp2p node that seats of other owners connect to. It has no DHT, and no protocol besides identify and gossip yet. */
+export async function createJointNode({ privateKey, listen, gater, topics }: JointNodeOptions): Promise<JointNode> {
+  return createLibp2p({
+    start: false,
+    privateKey,
+    nodeInfo: NODE_INFO,
+    // Identify would tell other owners the addresses of the pod.
+    addresses: { listen: [...everyFamily([listen])], announceFilter: () => [] },
+    transports: [tcp()],
+    connectionEncrypters: [encryption()],
+    streamMuxers: [
+      yamux({
+        maxInboundStreams: MAX_STREAMS_PER_CONNECTION,
+        streamOptions: { maxStreamWindowSize: MAX_STREAM_WINDOW_BYTES, maxReadBufferLength: MAX_STREAM_WINDOW_BYTES },
+      }),
+    ],
+    connectionGater: gater,
+    connectionManager: {
+      ...connectionSettings,
+      // HandshakeGate limits these. libp2p refuses new connections when its slots are taken, so that idle strangers would keep seats out.
+      inboundConnectionThreshold: Number.MAX_SAFE_INTEGER,
+      maxIncomingPendingConnections: 4 * MAX_PENDING_HANDSHAKES,
+      // A dial that a firewall drops takes seconds, and must not delay the others.
+      maxParallelDials: MAX_SEATS,
+    },
+    // Hellos find silent peers, and keep the entries of NAT devices alive.
+    connectionMonitor: { enabled: false },
+    services: {
+      // Gossip learns from it which peers take part.
+      identify: identify(),
+      // An exposed seat may be the only link between the others, so it never removes one from its mesh.
+      pubsub: gossipService(topics, { D: 4, Dlo: 4, Dhi: MAX_SEATS }),
+    },
+  });
+}
