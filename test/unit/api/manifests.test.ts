@@ -17,6 +17,7 @@ describe('the manifests', () => {
       'embeddings.yaml',
       'lora.yaml',
       'own-data.yaml',
+      'privacy.yaml',
       'text-classifier.yaml',
       'validator-by-label.yaml',
       'validator-gpu.yaml',
