@@ -5,9 +5,11 @@ import { LAYERS, Model, PRESETS, REASONS } from '../../../src/api/index.ts';
 import { DATA_FORMATS } from '../../../src/api/model/data.ts';
 
 const page = readFileSync('docs/models.md', 'utf8');
-const examples = [...(page + readFileSync('docs/own-data.md', 'utf8')).matchAll(/```yaml\n([\s\S]*?)```/g)].map(
-  ([, text]) => parse(text ?? ''),
-);
+const examples = [
+  ...(page + readFileSync('docs/own-data.md', 'utf8') + readFileSync('docs/privacy.md', 'utf8')).matchAll(
+    /```yaml\n([\s\S]*?)```/g,
+  ),
+].map(([, text]) => parse(text ?? ''));
 
 describe('docs/models.md', () => {
   it.each(examples.map((example) => [example.metadata.name, example]))(
