@@ -21,6 +21,8 @@ export const LABELS = {
   shard: 'murmuration.dev/shard',
   /** Hash of the fleet's template that a ValidatorNode was made from. */
   templateHash: 'murmuration.dev/template-hash',
+  /** `true` on the pod of a seat that other owners connect to, so that a NetworkPolicy can open its port. */
+  exposedSeat: 'murmuration.dev/exposed-seat',
 } as const;
 
 /** Annotations that the operator reads or writes. */
@@ -41,6 +43,8 @@ export const ANNOTATIONS = {
    * status.upgrade.since, so that it counts only for what the user has seen.
    */
   resumeUpgrade: 'murmuration.dev/resume-upgrade',
+  /** On a Model, from its creation: the uid of the model of an agreement that it stands for. */
+  agreedUid: 'murmuration.dev/agreed-uid',
 } as const;
 
 /** Finalizer of ValidatorNodes: they are drained and release their stake key before they are removed. */

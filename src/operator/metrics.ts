@@ -2,6 +2,7 @@ import { Registry } from 'prom-client';
 import { processMetrics } from '../metrics/index.ts';
 import { fleetMetrics } from './metrics/fleet-metrics.ts';
 import { Gauges } from './metrics/gauges.ts';
+import { jointMetrics } from './metrics/joint-metrics.ts';
 import { modelMetrics } from './metrics/model-metrics.ts';
 import { nodeMetrics } from './metrics/node-metrics.ts';
 import { shardMetrics } from './metrics/shard-metrics.ts';
@@ -20,6 +21,7 @@ export function operatorMetrics(registry: Registry = new Registry(), release?: s
     ...models,
     ...shardMetrics(gauges, registry),
     ...fleetMetrics(gauges),
+    ...jointMetrics(gauges),
     /** Removes all series of objects, since another process leads now and has the current values. */
     forgetAll(): void {
       gauges.reset();

@@ -18,6 +18,7 @@ import { generateStakeKey } from '../trust/index.ts';
 import type { Dependencies } from './dependencies.ts';
 import { fleetController } from './fleet/controller.ts';
 import { serveHttp } from './http.ts';
+import { jointController } from './joint/controller.ts';
 import { Model, StakeKeyReservation, ValidatorNode } from './kinds.ts';
 import { operatorMetrics } from './metrics.ts';
 import { ApiKeys } from './model/api-keys.ts';
@@ -162,6 +163,7 @@ export async function startOperator(options: OperatorOptions): Promise<RunningOp
     .add(modelController(deps))
     .add(shardController(deps))
     .add(networkController(deps))
+    .add(jointController(deps))
     .add(reservationController(deps, served))
     .addTask({ name: 'overlays', run: (term) => leaveAtEnd(deps, term) })
     .addTask({ name: 'metrics', run: (term) => forgetMetrics(manager.caches, metrics, term) });
@@ -278,6 +280,7 @@ function wakeAll(manager: Manager, reports: ValidatorReports): void {
     const key = keyOf(node);
     reports.nodes.wake(key);
     reports.networks.wake(networkKey(key.namespace, node.spec.network));
+    reports.joint.wake({ namespace: key.namespace, name: node.spec.network });
   }
 }
 

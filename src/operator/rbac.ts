@@ -38,7 +38,8 @@ export const NAMESPACED_RULES: readonly PolicyRule[] = [
     resources: ['validatorfleets/finalizers', 'validatornodes/finalizers', 'models/finalizers', 'networks/finalizers'],
     verbs: ['update'],
   },
-  { apiGroups: [''], resources: ['pods'], verbs: [...READ, 'create', 'delete'] },
+  // Only the label of an exposed seat is patched.
+  { apiGroups: [''], resources: ['pods'], verbs: [...READ, 'create', 'patch', 'delete'] },
   { apiGroups: [''], resources: ['services'], verbs: [...READ, 'create', 'patch', 'delete'] },
   // Watched by the operator's label, and otherwise read by name. Rules cannot select by label.
   { apiGroups: [''], resources: ['secrets'], verbs: [...READ, 'create', 'delete'] },

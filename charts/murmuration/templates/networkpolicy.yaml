@@ -117,6 +117,26 @@ spec:
     {{- with $.Values.networkPolicy.validators.extraIngress }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
+---
+# Seats of joint networks that have an address or a Service. They admit only the seats of the agreement.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ include "murmuration.fullname" $ }}-seats
+  namespace: {{ . }}
+  labels:
+    {{- include "murmuration.labels" $ | nindent 4 }}
+  {{- with include "murmuration.annotations" (dict "root" $) }}
+  {{- . | nindent 2 }}
+  {{- end }}
+spec:
+  podSelector:
+    matchLabels:
+      murmuration.dev/exposed-seat: "true"
+  policyTypes: [Ingress]
+  ingress:
+    - ports:
+        - port: 4003
 {{- end }}
 {{- end }}
 {{- end }}

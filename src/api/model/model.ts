@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { ready, statusBase } from '../conditions.ts';
 import { label, object, plainName } from '../metadata.ts';
-import { DEFAULT_NETWORK, NAME_MAX } from '../names.ts';
+import { ANNOTATIONS, DEFAULT_NETWORK, NAME_MAX } from '../names.ts';
 import { immutable, integer, type Transition, text, withRules } from '../rules.ts';
 import { architecture } from './architecture.ts';
 import { data, type ModelData } from './data.ts';
@@ -283,8 +283,13 @@ export type Model = z.output<typeof Model>;
 export type ModelStatus = z.output<typeof modelStatus>;
 
 /**
- * The uid by which validators know a model: in charters, reports, votes and manifests. It is unique only within a network, since
- * all owners of a joint network use the agreement's. Only the operator can write the status.
+ * The uid that a Model has in the agreement of its network; undefined for other Models. The annotation counts only until the first status, so a
+ * Model never changes its uid. It gives no rights: a charter has such a Model only if the agreement of that very network has its name and uid.
  */
-export const modelUid = ({ metadata, status }: Pick<Model, 'metadata' | 'status'>): string =>
-  status?.agreedUid ?? metadata.uid ?? '';
+export function agreedUidOf({ metadata, status }: Pick<Model, 'metadata' | 'status'>): string | undefined {
+  return status === undefined ? metadata.annotations?.[ANNOTATIONS.agreedUid]?.slice(0, 64) : status.agreedUid;
+}
+
+/** The uid by which validators know a model: in charters, reports, votes and manifests. It is unique only within a network. */
+export const modelUid = (model: Pick<Model, 'metadata' | 'status'>): string =>
+  agreedUidOf(model) ?? model.metadata.uid ?? '';

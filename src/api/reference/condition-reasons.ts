@@ -226,7 +226,7 @@ const network: Readonly<Record<NetworkConditionType, ConditionReasons>> = {
     reasons: [REASONS.NoAgreement, REASONS.WaitingForSignatures, REASONS.AgreementRefused, REASONS.NotInAgreement],
   },
   Settled: { reasons: [REASONS.WaitingForSignatures, REASONS.AgreementRefused, REASONS.AgreementsConflict] },
-  ModelsCreated: { reasons: [REASONS.NoAgreement, REASONS.InProgress, REASONS.NameTaken, REASONS.SpecInvalid] },
+  ModelsCreated: { reasons: [REASONS.NoAgreement, REASONS.InProgress, REASONS.NameTaken] },
   Connected: { reasons: [REASONS.NoAgreement, REASONS.NoReports, REASONS.OwnerUnreachable] },
   QuorumReachable: { reasons: [REASONS.NoAgreement, REASONS.NoReports, REASONS.QuorumLost] },
 };

@@ -1,5 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
+import { modelUid } from '../../api/index.ts';
 import { showEvidence } from '../../trust/index.ts';
 import { type Connection, withConnection } from '../cluster/connection.ts';
 import { failed, fileReason, usageError } from '../errors.ts';
@@ -106,5 +107,5 @@ const namesOf = ({ nodes, models }: Listed): Names => ({
       return keys.flatMap((key) => (key === undefined ? [] : [[key, metadata.name] as const]));
     }),
   ),
-  models: new Map(models.map(({ metadata }) => [metadata.uid ?? '', metadata.name])),
+  models: new Map(models.map((model) => [modelUid(model), model.metadata.name])),
 });

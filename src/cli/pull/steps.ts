@@ -2,7 +2,7 @@
  * The steps of `murmur pull`: check the charter, check signatures, download chunks, write the folder. Each waits for
  * the one before.
  */
-import { shortCid, type TaskName } from '../../api/index.ts';
+import { modelUid, shortCid, type TaskName } from '../../api/index.ts';
 import { type Manifest, updatesOf } from '../../chunks/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import type { Connection } from '../cluster/connection.ts';
@@ -213,7 +213,7 @@ export async function choose(pullOptions: PullOptions, connection: Connection, s
     authority: pullOptions.authority,
     signal,
   });
-  const model = trusted.charter.models.find(({ uid }) => uid === chosen.metadata.uid);
+  const model = trusted.charter.models.find(({ uid }) => uid === modelUid(chosen));
   if (model === undefined) {
     throw failed(
       `Model ${pullOptions.model} is not yet in the charter of network ${network} (number ${trusted.charter.seq}).`,

@@ -1,5 +1,5 @@
 /** Collects diagnostics of a fleet. It never reads Secrets or ConfigMaps. */
-import { isTrue, NODE_CONDITIONS, PORTS, type ValidatorNode } from '../../api/index.ts';
+import { isTrue, KINDS, NODE_CONDITIONS, PORTS, type ValidatorNode } from '../../api/index.ts';
 import {
   type AnyKind,
   defineKind,
@@ -15,7 +15,7 @@ import type { Connection } from '../cluster/connection.ts';
 import { examine } from '../doctor/examine.ts';
 import { networkPolicies, readFacts, resourceQuotas, storageClasses } from '../doctor/read-facts.ts';
 import { reasonOf } from '../errors.ts';
-import { listedKinds } from '../fleet/read.ts';
+import { clientKind, listedKinds } from '../fleet/read.ts';
 import type { Io } from '../io.ts';
 import { readLines } from '../logs/read-lines.ts';
 import { exchange, MAX_JSON_BYTES, printable, refusalOf } from '../pod/exchange.ts';
@@ -40,6 +40,7 @@ const CONCURRENCY = 4;
 /** Kinds whose objects are collected: in the namespace, or of the whole cluster. */
 const kinds: readonly AnyKind[] = [
   ...Object.values(listedKinds),
+  clientKind(KINDS.Network),
   ...[Pod, Service, PersistentVolumeClaim, PodDisruptionBudget, Event, Node],
   resourceQuotas,
   defineKind({ group: '', version: 'v1', kind: 'LimitRange', plural: 'limitranges', namespaced: true }),

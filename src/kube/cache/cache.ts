@@ -12,6 +12,8 @@ export interface WatchDeclaration<T extends KubeObject> {
   readonly selector?: Selector | undefined;
   readonly trim?: ((object: Existing<T>) => Existing<T>) | undefined;
   readonly indexes?: Readonly<Record<string, IndexFunction<T>>> | undefined;
+  /** The kind may be missing in the cluster. Its cache is empty until it is installed. The first declaration decides. */
+  readonly isOptional?: boolean | undefined;
 }
 
 /** The caches that a reconcile can read. */
@@ -73,6 +75,7 @@ export class Caches implements Stores {
           kind,
           namespace,
           selector: declaration.selector,
+          isOptional: declaration.isOptional,
           clock,
           random,
           log,

@@ -2,7 +2,17 @@ import type { Log } from '../../base/index.ts';
 import { Backoff, type Clock, errorMessage, type Random, sleep } from '../../base/index.ts';
 import type { RawWatchEvent } from '../client/calls.ts';
 import type { Client } from '../client/client.ts';
-import { BadRequest, errorFor, Gone, Invalid, KubeError, ServerTimeout, type StatusBody } from '../errors.ts';
+import {
+  BadRequest,
+  errorFor,
+  Forbidden,
+  Gone,
+  Invalid,
+  KubeError,
+  NotFound,
+  ServerTimeout,
+  type StatusBody,
+} from '../errors.ts';
 import { apiVersionOf, type Kind, kindText } from '../objects/kinds.ts';
 import { compareVersions, type Existing, type KubeObject, type Selector } from '../objects/objects.ts';
 import type { Delta } from './store.ts';
@@ -42,6 +52,8 @@ export interface ReflectorOptions<T extends KubeObject> {
   /** Empty for all namespaces. */
   readonly namespace: string;
   readonly selector?: Selector | undefined;
+  /** While the server does not know the kind, or has never let it be listed, there are no objects. */
+  readonly isOptional?: boolean | undefined;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
@@ -97,6 +109,7 @@ export class Reflector<T extends KubeObject> {
   /** Another server may be answering now, or the same one with older data. So its state is checked first. */
   #mustCheckVersion = false;
   #problem: string | undefined;
+  #isAbsent = false;
 
   constructor(options: ReflectorOptions<T>) {
     this.#options = options;
@@ -132,6 +145,13 @@ export class Reflector<T extends KubeObject> {
         this.#state = await this.#step(this.#state, signal);
       } catch (error) {
         if (signal.aborted) break;
+        if (
+          this.#options.isOptional &&
+          (error instanceof NotFound || (error instanceof Forbidden && this.#newest === ''))
+        ) {
+          await this.#waitForKind(error, signal);
+          continue;
+        }
         this.#mustCheckVersion = true;
         const from = this.#state.state;
         if (from === 'watching' && clock.monotonic() - this.#openedAt > BACKOFF_RESET_MS) this.#backoff.forget();
@@ -159,6 +179,20 @@ export class Reflector<T extends KubeObject> {
       }
     }
     await this.#close(this.#state);
+  }
+
+  async #waitForKind(error: unknown, signal: AbortSignal): Promise<void> {
+    const { clock, log, kind, namespace } = this.#options;
+    await this.#close(this.#state);
+    this.#state = { state: 'empty' };
+    this.#progressed();
+    if (!this.#isAbsent) {
+      const fields = { kind: kindText(kind), namespace, err: errorMessage(error) };
+      log.warn(fields, 'this kind is left out until its CRD is installed and may be watched');
+      this.#replaced([], this.#newest);
+      this.#isAbsent = true;
+    }
+    await sleep(clock, this.#backoff.next(), signal).catch(() => undefined);
   }
 
   async #step(state: ReflectorState<T>, signal: AbortSignal): Promise<ReflectorState<T>> {
@@ -347,6 +381,7 @@ export class Reflector<T extends KubeObject> {
     this.#newest = resourceVersion;
     this.#behindSince = undefined;
     this.#mustCheckVersion = false;
+    this.#isAbsent = false;
     this.#options.onDelta({ type: 'replaced', objects, resourceVersion });
   }
 

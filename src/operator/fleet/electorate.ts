@@ -1,7 +1,7 @@
 import { findCondition, isTraining, LABELS, maxUnavailableOf, NODE_CONDITIONS } from '../../api/index.ts';
 import { type Existing, Pod, type Stores } from '../../kube/index.ts';
 import { cappedWeights } from '../../trust/index.ts';
-import { ValidatorFleet, ValidatorNode } from '../kinds.ts';
+import { type Network, ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { REPLACE_POD } from '../labels.ts';
 import { isConvicted, minimumVotersOf, trustedVoters } from '../network/weights.ts';
 import { podHashOf } from '../node/children/pod.ts';
@@ -38,7 +38,12 @@ export function electorateOf(
   now: number,
 ): Electorate {
   const members = lookup.nodesOf(stores, namespace, network).filter(hasVote);
-  const weighted = members.map((node) => ({ node, weight: node.spec.stake.amount }));
+  const seats = seatKeysOf(lookup.network(stores, namespace, network));
+  // In a joint network only seats vote, with equal weights. Others may need them all, so they stop one at a time.
+  const weighted = members.map((node) => ({
+    node,
+    weight: seats === undefined ? node.spec.stake.amount : Number(seats.has(node.status?.stake?.publicKey)),
+  }));
   const minimumVoters = minimumVotersOf(
     lookup.modelsOf(stores, namespace, network).filter(({ spec }) => isTraining(spec)),
   );
@@ -59,6 +64,10 @@ export function electorateOf(
     ),
   };
 }
+
+/** The stake keys of our seats; undefined unless the network is joint. */
+const seatKeysOf = (network: Network | undefined): ReadonlySet<string | undefined> | undefined =>
+  network?.status?.agreement && new Set(network.status.card?.seats.map(({ stakeKey }) => stakeKey));
 
 /** A validator that is silent for longer counts as long as its pod is ready: an update may be what repairs it. */
 const SILENCE_MS = 5 * 60_000;

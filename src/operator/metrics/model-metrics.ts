@@ -1,4 +1,4 @@
-import { findCondition, isTraining, isTrue, METRIC_NAMES, type ModelStatus } from '../../api/index.ts';
+import { findCondition, isTraining, isTrue, METRIC_NAMES, type ModelStatus, modelUid } from '../../api/index.ts';
 import type { Model } from '../kinds.ts';
 import { isEarlyStopped } from '../model/improving.ts';
 import { worstMetrics } from '../model/measurements.ts';
@@ -115,7 +115,8 @@ export function modelMetrics(gauges: Gauges) {
     /** Called after each reconcile of a Model. */
     observeModel(world: ModelWorld, status: ModelStatus): void {
       const { model, learners, now } = world;
-      const { namespace = '', name, uid = '' } = model.metadata;
+      const { namespace = '', name } = model.metadata;
+      const uid = modelUid(model);
       const labels = { namespace, network: model.spec.network, model: name };
       unmet.set(labels, unmetConditions(status.conditions));
       // The other metrics are about training and votes, and so are their alerts.

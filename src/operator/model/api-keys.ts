@@ -1,4 +1,4 @@
-import { REASONS } from '../../api/index.ts';
+import { modelUid, REASONS } from '../../api/index.ts';
 import { errorMessage } from '../../base/index.ts';
 import { type Client, KubeError, Secret } from '../../kube/index.ts';
 import { apiKeyDigestOf, type CharterModel } from '../../membership/index.ts';
@@ -57,7 +57,7 @@ export class ApiKeys {
     const left = (last?.dueAt ?? 0) - this.#monotonic();
     if (last !== undefined && left > 0) return { state: last.state, isChanged: false, againInMs: Math.ceil(left) };
     const state = await client.find(Secret, { namespace, name: ref.name }).then(
-      (secret) => checkKey(uid, ref, secret),
+      (secret) => checkKey(modelUid(model), ref, secret),
       (error: unknown) => unreadable(ref, error),
     );
     const againInMs = state.is === 'valid' ? READ_EVERY_MS : RETRY_MS;
@@ -71,11 +71,14 @@ export class ApiKeys {
    */
   digests(models: readonly Model[], recorded: readonly CharterModel[]): ReadonlyMap<string, string> {
     return new Map(
-      models.flatMap(({ metadata: { uid = '' }, spec }) => {
-        const ref = spec.serving?.apiKeySecretRef;
+      models.flatMap((model) => {
+        const { uid = '' } = model.metadata;
+        const ref = model.spec.serving?.apiKeySecretRef;
         const state = ref && this.#readingOf(uid, ref)?.state;
         if (ref === undefined || state?.is === 'wrong') return [];
-        const last = recorded.find((one) => one.uid === uid && isSameRef(one.spec.serving?.apiKeySecretRef, ref));
+        const last = recorded.find(
+          (one) => one.uid === modelUid(model) && isSameRef(one.spec.serving?.apiKeySecretRef, ref),
+        );
         const digest = state?.is === 'valid' ? state.digest : last?.apiKeyDigest;
         return digest === undefined ? [] : [[uid, digest] as const];
       }),

@@ -1,5 +1,6 @@
-import { type ModelStatus, serviceName } from '../../api/index.ts';
+import { LABELS, type ModelStatus, modelUid,  serviceName  } from '../../api/index.ts';
 import {
+  ConfigMap,
   Controller,
   type Existing,
   Namespace,
@@ -8,7 +9,9 @@ import {
   Service,
 } from '../../kube/index.ts';
 import type { Dependencies } from '../dependencies.ts';
-import { Model, ModelShard, ValidatorNode } from '../kinds.ts';
+import { readTerms } from '../joint/read-terms.ts';
+import { leftWarning, notAgreed } from '../joint/terms.ts';
+import { Model, ModelShard, Network, ValidatorNode } from '../kinds.ts';
 import { networkKey } from '../network/network-key.ts';
 import { isStopped } from '../node/stopped.ts';
 import { checkUnchanged } from '../reconcile/check-unchanged.ts';
@@ -77,6 +80,13 @@ export function modelController(deps: Dependencies): Controller<Model> {
       ({ metadata, spec }, stores) => keysOf(lookup.modelsOf(stores, metadata.namespace ?? '', spec.network)),
       { ...watched.nodes, on: (node) => [node.metadata.deletionTimestamp, node.spec, isStopped(node)] },
     )
+    .watches(
+      ConfigMap,
+      ({ metadata }, stores) => keysOf(lookup.modelsOf(stores, metadata.namespace ?? '', metadata.labels?.[LABELS.network] ?? '')),
+      watched.agreements,
+    )
+    .reads(Network, watched.networks)
+    .reads(ConfigMap, watched.charters)
     .owns(Service, watched.services)
     .reads(Namespace)
     .on(deps.reports.models)
@@ -98,7 +108,10 @@ async function reconcileModel(
   const seen = { model, shards: shards(), namespaceTerminating };
   const actions = planModel(seen);
   if (actions.length > 0) await checkUnchanged(context, Model, model);
+  const authority = deps.authority.current;
+  const terms = authority && (await readTerms(stores, deps, authority, namespace, model.spec.network));
   const refused = [
+    ...(authority === undefined ? [] : notAgreed(model, terms)),
     ...(await perform(context, actions)),
     ...takenNames(seen),
     ...tooLarge(model, lookup.modelsOf(stores, namespace, model.spec.network)),
@@ -125,11 +138,12 @@ async function reconcileModel(
     ...received,
     ...serving,
     apiKey: apiKey?.state,
+    warning: leftWarning(terms),
     curve: target === undefined ? [] : curves.record(run, target, worstValue(received)),
     shards: shards().filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => uid === model.metadata.uid)),
-    version: deps.reports.version(overlay, model.metadata.uid),
-    voters: deps.reports.voters(overlay, model.metadata.uid),
-    leasedSteps: deps.reports.leasedSteps(overlay, model.metadata.uid),
+    version: deps.reports.version(overlay, modelUid(model)),
+    voters: deps.reports.voters(overlay, modelUid(model)),
+    leasedSteps: deps.reports.leasedSteps(overlay, modelUid(model)),
     listening: deps.reports.isListening(overlay),
   };
   const status = modelStatus(world, refused);

@@ -1,3 +1,4 @@
+import { agreedUidOf } from '../../api/index.ts';
 import { cappedWeights, quorumWeight, weightOf } from '../../trust/index.ts';
 import type { Model } from '../kinds.ts';
 
@@ -37,6 +38,9 @@ export function reportingVotes(
   const staying = learners.filter(({ leaving, stopped }) => !leaving && stopped !== true);
   const { minimumVoters, quorum } = model.spec.versions;
   const [total, reporting] = [sum(staying), sum(reports)];
+  // In a joint network the seats of all owners certify. The Network says whether they can.
+  if (agreedUidOf(model) !== undefined)
+    return { voters: staying.length, neededVoters: 1, total, reporting, isEnough: reports.length > 0 };
   // Certificates count capped weights.
   const capped = cappedWeights(staying);
   const cap = capped.reduce((most, { weight }) => Math.max(most, weight), 0);

@@ -1,4 +1,5 @@
 import {
+  agreedUidOf,
   isHigherBetter,
   isTraining,
   type ModelSpec,
@@ -64,18 +65,20 @@ export function modelStatus(world: ModelWorld, refused: readonly Refusal[] = [])
     serviceRefusal === undefined
       ? { service: serviceName(model.metadata.name), url: predictUrl(model, pretrained) }
       : {};
-  const warnings = specWarnings(model.spec);
+  const agreedUid = agreedUidOf(model);
+  const warnings = [...(world.warning === undefined ? [] : [world.warning]), ...specWarnings(model.spec)].slice(0, 8);
   const total = model.spec.shards.count;
   const ready = versions.version === undefined ? 0 : shards.filter((shard) => isReplicated(world, shard)).length;
   return {
     ...(generation === undefined ? {} : { observedGeneration: generation }),
     ready: readyText(conditions.find(({ type }) => type === 'Ready')),
     conditions,
+    ...(agreedUid === undefined ? {} : { agreedUid }),
     ...versions,
     ...served,
     ...privacyStatus(world),
     serving: { policy: policy.kind, defaultVersion, ...address },
-    ...(warnings.length === 0 ? {} : { warnings: [...warnings] }),
+    ...(warnings.length === 0 ? {} : { warnings: warnings }),
     ...(pretrained === undefined ? {} : { pretrained }),
     ...(isTrained
       ? {

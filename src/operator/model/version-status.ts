@@ -1,4 +1,4 @@
-import { type BaseVersion, type ModelStatus, shortCid } from '../../api/index.ts';
+import { type BaseVersion, type ModelStatus, modelUid, shortCid } from '../../api/index.ts';
 import type { ModelReport } from '../../overlay/index.ts';
 import type { CertifiedVersion } from '../network/certified-versions.ts';
 import { isFresh, modelReport } from '../network/received-report.ts';
@@ -48,7 +48,7 @@ const lacks =
   ({ model, now }: ModelWorld, { cid, age }: Version) =>
   ({ received }: Learner): boolean => {
     if (!isFresh(received, now)) return false;
-    const report = modelReport(received, model.metadata.uid ?? '');
+    const report = modelReport(received, modelUid(model));
     if (report === undefined || report.loss === null) return false;
     return (
       report.age < age && (report.certified?.age ?? 0) < age && !received.report.held.some((one) => one.cid === cid)
@@ -56,9 +56,7 @@ const lacks =
   };
 
 const isReportedNow = ({ model, learners, version }: ModelWorld): boolean =>
-  learners.some(
-    ({ received }) => received && modelReport(received, model.metadata.uid ?? '')?.certified?.cid === version?.cid,
-  );
+  learners.some(({ received }) => received && modelReport(received, modelUid(model))?.certified?.cid === version?.cid);
 
 function newest(
   world: ModelWorld,

@@ -1,3 +1,4 @@
+import { modelUid } from '../../api/index.ts';
 import type { ModelReport } from '../../overlay/index.ts';
 import type { VotingMember } from '../../trust/index.ts';
 import type { Model, ModelShard } from '../kinds.ts';
@@ -40,6 +41,8 @@ export interface ModelWorld {
   readonly defaultVersion?: DefaultVersion;
   /** Absent if the spec names no API key. */
   readonly apiKey?: ApiKeyState | undefined;
+  /** For `status.warnings`, besides those about the spec. */
+  readonly warning?: string | undefined;
   /** Why the Model has no Service. */
   readonly serviceRefusal?: Refusal | undefined;
 }
@@ -73,7 +76,7 @@ export const isCurrent = ({ metadata }: Model, { generation }: ModelReport): boo
 export function recentReports({ model, learners, now }: Reported): readonly RecentReport[] {
   return learners.filter(counts).flatMap(({ node, weight, received }) => {
     if (!isFresh(received, now)) return [];
-    const report = modelReport(received, model.metadata.uid ?? '');
+    const report = modelReport(received, modelUid(model));
     return report === undefined ? [] : [{ node, weight, trainedAt: received.trainedAt.get(report.uid), report }];
   });
 }

@@ -1,4 +1,4 @@
-import { type Charter, type CharterModel, type Member, votingRuleAt } from '../../membership/index.ts';
+import { type Charter, type CharterModel, type Member, votingRuleAt, wireName } from '../../membership/index.ts';
 import type { CertifiedReport, Report } from '../../overlay/index.ts';
 import {
   type Certificate,
@@ -51,13 +51,14 @@ export class CertifiedVersions {
    */
   add(
     certificate: Certificate,
-    { network, models, members }: Charter,
+    charter: Charter,
     sets: ReadonlyMap<string, VotingSet>,
     now: number,
   ): CharterModel | undefined {
+    const { models, members } = charter;
     const model = models.find(({ uid }) => uid === certificate.model);
     const known = this.#certificates.get(certificate.model);
-    if (model === undefined || certificate.network !== network) return undefined;
+    if (model === undefined || certificate.network !== wireName(charter)) return undefined;
     if (known !== undefined && known.age >= certificate.age) return undefined;
     const voting = votingRuleAt(model.voting, certificate.age);
     const digest = certificate.v === 2 ? certificate.set : undefined;
@@ -102,7 +103,8 @@ export class CertifiedVersions {
       candidates.set(id, candidate);
     }
     const certificate = this.#certificates.get(uid);
-    const { quorum } = model.spec.versions;
+    // The quorum of a joint network is about seats. Here our own validators count, by their stakes.
+    const quorum = charter.joint === undefined ? model.spec.versions.quorum : '2/3';
     const isProven = ({ cid, age }: CertifiedReport): boolean => certificate?.cid === cid && certificate.age === age;
     const isCertified = ({ version, reporters }: Candidate): boolean =>
       isProven(version) ||

@@ -11,9 +11,10 @@ import {
   type ReconcileResult,
   Secret,
 } from '../../kube/index.ts';
-import { type Charter, signCharter, untilRenewal } from '../../membership/index.ts';
+import { type Charter, localMembers, signCharter, untilRenewal } from '../../membership/index.ts';
 import type { Dependencies } from '../dependencies.ts';
-import { Model, ModelShard, StakeKeyReservation, ValidatorNode } from '../kinds.ts';
+import { readTerms } from '../joint/read-terms.ts';
+import { Model, ModelShard, Network, StakeKeyReservation, ValidatorNode } from '../kinds.ts';
 import { isOwnKey, keySecretName } from '../node/children/key-secret.ts';
 import { areAllStopped, isStopped } from '../node/stopped.ts';
 import { throttled } from '../reconcile/throttle.ts';
@@ -48,6 +49,11 @@ export function networkController(deps: Dependencies): Controller<ConfigMap> {
     )
     .watches(Pod, labelledNetwork, { ...watched.pods, on: relevant.address })
     .watches(ConfigMap, labelledNetwork, watched.users)
+    .watches(ConfigMap, labelledNetwork, watched.agreements)
+    .watches(Network, ({ metadata }) => [networkKey(metadata.namespace, metadata.name)], {
+      ...watched.networks,
+      on: 'spec',
+    })
     .reads(Namespace)
     .reads(StakeKeyReservation, watched.reservations)
     .on(deps.reports.networks)
@@ -78,9 +84,14 @@ async function reconcileNetwork(context: ReconcileContext, deps: Dependencies): 
   if (authority === undefined) return {};
   // A charter is needed only once there are validators.
   if (nodes.length === 0 && present === undefined) return {};
-  const record = await readRecord(present, { authority: authority.peerId, network });
+  const [record, terms] = await Promise.all([
+    readRecord(present, { authority: authority.peerId, network }),
+    readTerms(stores, deps, authority, namespace, name),
+  ]);
   const world: NetworkWorld = {
     network,
+    terms,
+    recordedModels: record.charter?.models ?? [],
     nodes: nodes.map((node) => ({
       node,
       pod: stores.of(Pod).get({ namespace, name: node.metadata.name }),
@@ -114,7 +125,8 @@ async function reconcileNetwork(context: ReconcileContext, deps: Dependencies): 
   }
   const { charter } = current;
   wakeNewMembers(deps, namespace, network, charter);
-  await deps.overlays.publish(network, current, authority);
+  const stakes = terms && new Map(nodes.map(({ spec, status }) => [status?.peerId ?? '', spec.stake.amount]));
+  await deps.overlays.publish(network, { ...current, stakes }, authority);
   deps.metrics.observeNetwork(namespace, name, charter.seq, charter.members.length);
   const shards = world.shards.map(({ metadata }) => metadata.name);
   deps.metrics.observeScaledToZero(namespace, name, areAllStopped(nodes) ? shards : undefined);
@@ -143,7 +155,7 @@ function lastCharter({ charter, sets }: CharterRecord, peerCharter: Charter | un
 /** Validators that are new in the recorded charter can get their pods now. */
 function wakeNewMembers(deps: Dependencies, namespace: string, network: string, charter: Charter): void {
   const added = deps.chartered.replace(network, charter);
-  for (const { name, peerId, role } of charter.members) {
+  for (const { name, peerId, role } of localMembers(charter)) {
     if (role === 'validator' && added.has(peerId)) deps.reports.nodes.wake({ namespace, name });
   }
 }

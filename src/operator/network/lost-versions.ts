@@ -1,3 +1,4 @@
+import { modelUid } from '../../api/index.ts';
 import type { CharterModel, Member, RecordedCharter } from '../../membership/index.ts';
 import type { Model } from '../kinds.ts';
 
@@ -30,12 +31,12 @@ export function startingAgain(
   members: readonly Member[],
   recorded: RecordedCharter | undefined,
 ): ReadonlySet<string> {
-  const isStartingAgain = ({ metadata, status }: Model): boolean => {
-    const lost = status?.lostVersion;
-    const named = recorded?.models.find(({ uid }) => uid === metadata.uid)?.certified;
+  const isStartingAgain = (model: Model): boolean => {
+    const lost = model.status?.lostVersion;
+    const named = recorded?.models.find(({ uid }) => uid === modelUid(model))?.certified;
     if (recorded === undefined || lost === undefined || named === undefined) return false;
     const isOfBefore = named.version === lost.cid || recorded.issuedAt * 1000 < Date.parse(lost.lostAt);
     return isOfBefore && areAllNewer(members, lost.certifiedAt);
   };
-  return new Set(models.filter(isStartingAgain).map(({ metadata }) => metadata.uid ?? ''));
+  return new Set(models.filter(isStartingAgain).map(modelUid));
 }

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Charter, Member } from '../../membership/index.ts';
+import { type Charter, localMembers, type Member } from '../../membership/index.ts';
 import { type FullReport, ModelsInTurn, type Report } from '../../overlay/index.ts';
 import { convicted, NEUTRAL, type VotingSet } from '../../trust/index.ts';
 import { statusIntervalMs } from '../reconcile/numbers.ts';
@@ -44,7 +44,10 @@ export interface ReportOutcome {
   readonly convicted: readonly Member[];
 }
 
-/** The validators of a charter. */
+/** Stakes by peer id. A joint charter does not have them, since its weights are those of the seats. */
+export type Stakes = ReadonlyMap<string, number>;
+
+/** The validators of a charter, without the seats of other owners, and with their stakes as weights. */
 interface Members {
   readonly charter: Charter;
   /** By peer id. */
@@ -53,8 +56,10 @@ interface Members {
   readonly peerIds: ReadonlyMap<string, string>;
 }
 
-function membersOf(charter: Charter): Members {
-  const validators = charter.members.filter(({ role }) => role === 'validator');
+function membersOf(charter: Charter, stakes?: Stakes): Members {
+  const validators = localMembers(charter)
+    .filter(({ role }) => role === 'validator')
+    .map((member) => (charter.joint === undefined ? member : { ...member, weight: stakes?.get(member.peerId) ?? 1 }));
   return {
     charter,
     validators: new Map(validators.map((member) => [member.peerId, member])),
@@ -75,8 +80,8 @@ export class NetworkReports {
   #members: Members;
   #specs: ReadonlyMap<string, SpecSince>;
 
-  constructor(charter: Charter) {
-    this.#members = membersOf(charter);
+  constructor(charter: Charter, stakes?: Stakes) {
+    this.#members = membersOf(charter, stakes);
     this.#specs = specsOf(charter);
     this.#reputations = new Reputations(this.#members.validators);
   }
@@ -90,10 +95,10 @@ export class NetworkReports {
   }
 
   /** Applies a new charter, and forgets the reports of validators that are not in it. */
-  adopt(charter: Charter): void {
+  adopt(charter: Charter, stakes?: Stakes): void {
     this.versions.forgetLost(this.charter, charter);
     this.#specs = specsOf(charter, this.#specs);
-    this.#members = membersOf(charter);
+    this.#members = membersOf(charter, stakes);
     this.#reputations.adopt(this.#members.validators);
     this.#evidence.adopt(charter);
     for (const peerId of this.#last.keys()) if (!this.#members.validators.has(peerId)) this.#last.delete(peerId);
@@ -150,7 +155,7 @@ export class NetworkReports {
     sets: ReadonlyMap<string, VotingSet>,
     { wall, monotonic }: Moment,
   ): CertifiedVersion | undefined {
-    return this.versions.newest(uid, this.charter, sets, (peerId) => {
+    return this.versions.newest(uid, { ...this.charter, members: [...this.validators] }, sets, (peerId) => {
       const last = this.#last.get(peerId);
       return last && { report: last.report, at: wall - monotonic + last.receivedAt };
     });

@@ -1,10 +1,13 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { Logger } from 'pino';
 import { errorMessage } from '../../base/index.ts';
+import { exchangeAgreements } from '../../joint/index.ts';
 import { type Charter, memoryCharterStore, type SignedCharter } from '../../membership/index.ts';
 import { createOverlay as createRealOverlay, type Overlay, type OverlayOptions } from '../../overlay/index.ts';
 import { answerVotingSet, VOTING_SET_LIMITS, VOTING_SET_PROTOCOL, type VotingSet } from '../../trust/index.ts';
 import type { Authority } from './authority-keeper.ts';
 import { networkKey } from './network-key.ts';
+import type { Stakes } from './network-reports.ts';
 import type { ValidatorReports } from './validator-reports.ts';
 
 /** Time between two attempts to connect to validators. */
@@ -26,6 +29,8 @@ export interface PublishedCharter {
   readonly signed: SignedCharter;
   readonly charter: Charter;
   readonly sets: ReadonlyMap<string, VotingSet>;
+  /** Only in a joint network. */
+  readonly stakes?: Stakes | undefined;
 }
 
 interface Joined {
@@ -36,6 +41,7 @@ interface Joined {
   published: SignedCharter | undefined;
   /** Its voting sets, by digest. Validators request them. */
   sets: PublishedCharter['sets'];
+  stakes?: Stakes | undefined;
   /** Number of dials so far. */
   dialed: number;
   /** Time of the last dials. Monotonic ms. */
@@ -71,12 +77,17 @@ export class Overlays {
    * Publishes a charter, after joining the network if necessary. Does not wait for any peer.
    * @throws InvalidCharterError when the charter breaks the overlay's rules
    */
-  async publish(network: string, { signed, charter, sets }: PublishedCharter, authority: Authority): Promise<void> {
+  async publish(
+    network: string,
+    { signed, charter, sets, stakes }: PublishedCharter,
+    authority: Authority,
+  ): Promise<void> {
     const { reports } = this.#options;
     const joined = this.#joined.get(network) ?? this.#join(network, signed, authority);
-    if (joined.published === signed) return;
+    if (joined.published === signed && isDeepStrictEqual(joined.stakes, stakes)) return;
     joined.sets = sets;
-    reports.join(network, charter, sets);
+    joined.stakes = stakes;
+    reports.join(network, charter, sets, stakes);
     try {
       await joined.started;
     } catch (error) {
@@ -120,6 +131,23 @@ export class Overlays {
         .finally(() => joined.dialing.delete(peer));
     }
     return false;
+  }
+
+  /**
+   * Gives our record of agreements to one of our seats, and returns the records of other owners that it has.
+   * @param address of its pod, since the operator is not connected to all validators
+   * @throws Error if the seat cannot be reached
+   */
+  async exchangeAgreements(
+    network: string,
+    seat: string,
+    address: string | undefined,
+    text: string,
+  ): Promise<readonly string[]> {
+    const overlay = this.#joined.get(network)?.overlay;
+    if (overlay === undefined) throw new Error(`the operator is not a peer of network ${network} yet`);
+    if (address !== undefined && !overlay.peers().includes(seat)) await overlay.dial(address);
+    return exchangeAgreements(overlay, seat, text);
   }
 
   /** Leaves a network. Nothing is sent or received from now on. Resolves when the last connection is closed. */

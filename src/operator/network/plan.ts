@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { isTraining, PORTS, pinOf } from '../../api/index.ts';
+import { agreedUidOf, isTraining, modelUid, PORTS, pinOf } from '../../api/index.ts';
 import { parseQuantity } from '../../base/index.ts';
 import type { ConfigMap, Pod } from '../../kube/index.ts';
 import {
@@ -12,22 +12,24 @@ import {
   type Placement,
   type RecordedCharter,
 } from '../../membership/index.ts';
+import type { Terms } from '../joint/terms.ts';
 import type { Model, ModelShard, ValidatorNode } from '../kinds.ts';
 import { effectiveSpec } from '../model/default-version.ts';
 import { isPodReady } from '../node/pod-state.ts';
 import { withdrawn } from '../node/stopped.ts';
 import { digestOf } from '../reconcile/digest.ts';
+import { agreedModels, awaitedModels, jointValidators } from './joint-charter.ts';
 import { certifiedOf, startingAgain } from './lost-versions.ts';
 import { type LeaseWorld, type RecordedLeases, withLeases } from './privacy-leases.ts';
 import { MAX_USERS, usersOf } from './users.ts';
 import { planVoting, type RecordedVoting, type VoterStates, type VotingPlan } from './voting-sets.ts';
 
 /** The content of a charter, without its number and date. */
-export type CharterContent = Pick<Charter, 'members' | 'models' | 'placements'>;
+export type CharterContent = Pick<Charter, 'members' | 'models' | 'placements' | 'joint'>;
 
 /** Digest of a charter's content. Certified versions are left out, since most of them need no new charter, see renewal.ts. */
-export const contentDigest = ({ members, models, placements }: CharterContent): string =>
-  digestOf({ members, models: models.map(({ certified: _, ...model }) => model), placements });
+export const contentDigest = ({ members, models, placements, joint }: CharterContent): string =>
+  digestOf({ members, models: models.map(({ certified: _, ...model }) => model), placements, ...(joint && { joint }) });
 
 /** A validator of a network. */
 export interface NetworkNode {
@@ -41,6 +43,10 @@ export interface NetworkNode {
 export interface NetworkWorld {
   /** `namespace/network`. */
   readonly network: string;
+  /** Only in a joint network. */
+  readonly terms?: Terms | undefined;
+  /** The models of the recorded charter. */
+  readonly recordedModels?: readonly CharterModel[];
   readonly nodes: readonly NetworkNode[];
   readonly models: readonly Model[];
   /** Digests of the API keys that are known, by uid of the Model. */
@@ -93,13 +99,20 @@ export function planCharter(world: NetworkWorld): CharterPlan {
     ...recorded,
     models: recorded.models.map((model) => (again.has(model.uid) ? { uid: model.uid } : model)),
   };
-  const { content, sets, isVotingChanging } = withVoting(next, { ...world, recorded: last });
+  const { content, sets, isVotingChanging } =
+    world.terms === undefined ? withVoting(next, { ...world, recorded: last }) : withSeats(next, world.terms);
   const overtaken = world.peerSeq > world.recordedSeq;
   const isSame = again.size === 0 && world.recordedContent === contentDigest(content);
   const isCurrent = recorded === undefined || !isOutdated(recorded, content.models, nowSeconds);
   if (isSame && isCurrent && !overtaken) return { say: 'nothing', isVotingChanging };
   const seq = Math.max(world.recordedSeq, world.peerSeq) + 1;
   return { say: 'charter', seq, content, sets, overtaken, isVotingChanging };
+}
+
+/** In a joint network the seats of the newest agreement vote on all heights, which are never closed. */
+function withSeats(content: CharterContent, { joint, voting: { digest, set } }: Terms): ReturnType<typeof withVoting> {
+  const models = content.models.map((model) => ({ ...model, voting: [{ from: 0, set: digest }] }));
+  return { content: { ...content, models, joint }, sets: new Map(set && [[digest, set]]), isVotingChanging: false };
 }
 
 /** Adds the voting sets of each model to a charter. */
@@ -132,10 +145,18 @@ export function charterContent(world: NetworkWorld): CharterContent {
   // Users can have the same names as validators.
   const validators = members.filter(({ role }) => role === 'validator');
   const peers = new Map(validators.map(({ name, peerId }) => [name, peerId]));
-  const models = fittingModels(world.models).toSorted(byName);
+  const { terms, recordedModels = [] } = world;
+  const wanted =
+    terms === undefined
+      ? world.models.filter((model) => agreedUidOf(model) === undefined)
+      : agreedModels(world.models, terms);
+  const models = fittingModels(wanted).toSorted(byName);
   return {
     members,
-    models: models.map((model) => charterModel(model, members, world.apiKeyDigests?.get(model.metadata.uid ?? ''))),
+    models: [
+      ...models.map((model) => charterModel(model, members, world.apiKeyDigests?.get(model.metadata.uid ?? ''))),
+      ...(terms === undefined ? [] : awaitedModels(models, terms, recordedModels)),
+    ],
     placements: placementsOf({ ...world, models }, peers),
   };
 }
@@ -167,7 +188,7 @@ const byName = (a: { metadata: { name: string } }, b: { metadata: { name: string
 /** Maximum number of members that the charter schema allows, see src/membership. */
 const MAX_MEMBERS = 2000;
 
-function membersOf({ nodes, users, nowSeconds, operator }: NetworkWorld): readonly Member[] {
+function membersOf({ nodes, users, nowSeconds, operator, terms }: NetworkWorld): readonly Member[] {
   const seen = new Set<string>([operator]);
   const validators: Member[] = [];
   const stopped = withdrawn(nodes);
@@ -188,12 +209,11 @@ function membersOf({ nodes, users, nowSeconds, operator }: NetworkWorld): readon
     notAfter: 0,
     addresses: [],
   };
-  const room = Math.max(0, Math.min(MAX_USERS, MAX_MEMBERS - 1 - validators.length));
-  return [
-    observer,
-    ...validators.sort((a, b) => (a.name < b.name ? -1 : 1)),
-    ...usersOf(users, seen, nowSeconds, room),
-  ];
+  validators.sort((a, b) => (a.name < b.name ? -1 : 1));
+  const all = terms === undefined ? validators : jointValidators(validators, terms, operator);
+  for (const { peerId } of all) seen.add(peerId);
+  const room = Math.max(0, Math.min(MAX_USERS, MAX_MEMBERS - 1 - all.length));
+  return [observer, ...all, ...usersOf(users, seen, nowSeconds, room)];
 }
 
 /** If two ValidatorNodes have the same peer id, the older one keeps it. */
@@ -221,7 +241,8 @@ function memberOf(node: ValidatorNode, peerId: string, stakeKey: string, hasOwnK
 }
 
 function charterModel(model: Model, members: readonly Member[], apiKeyDigest: string | undefined): CharterModel {
-  const { uid = '', name, generation = 0 } = model.metadata;
+  const { name, generation = 0 } = model.metadata;
+  const uid = modelUid(model);
   const labels = labelsOf(model);
   const certified = isTraining(model.spec) ? certifiedOf(model, members) : undefined;
   return {
@@ -258,7 +279,7 @@ export const probeSeed = (uid: string): number =>
   createHash('sha256').update(uid).digest().readUInt32BE(0) & 0x7f_ff_ff_ff;
 
 function placementsOf({ models, shards }: NetworkWorld, peers: ReadonlyMap<string, string>): readonly Placement[] {
-  const uids = new Map(models.map(({ metadata }) => [metadata.name, metadata.uid ?? '']));
+  const uids = new Map(models.map((model) => [model.metadata.name, modelUid(model)]));
   return [...shards].sort(byName).flatMap((shard) => {
     const model = uids.get(shard.spec.modelRef.name);
     if (model === undefined || shard.metadata.deletionTimestamp !== undefined) return [];

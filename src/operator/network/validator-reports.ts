@@ -2,13 +2,13 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../base/index.ts';
 import type { ObjectKey } from '../../kube/index.ts';
 import { Wakeups } from '../../kube/index.ts';
-import type { Charter } from '../../membership/index.ts';
+import { type Charter, isSeat } from '../../membership/index.ts';
 import type { Report } from '../../overlay/index.ts';
 import { decodeVotesMessage, type VotingMember, type VotingSet } from '../../trust/index.ts';
 import { BatchedWakeups } from './batched-wakeups.ts';
 import type { CertifiedVersion } from './certified-versions.ts';
-import { networkKey } from './network-key.ts';
-import { type Moment, NetworkReports } from './network-reports.ts';
+import { networkKey, networkOfKey } from './network-key.ts';
+import { type Moment, NetworkReports, type Stakes } from './network-reports.ts';
 import type { DoubleVote } from './proven-evidence.ts';
 import type { ReceivedReport } from './received-report.ts';
 
@@ -42,6 +42,8 @@ export class ValidatorReports {
   /** By network: the shards of a network are reconciled together. */
   readonly shards = new Wakeups();
   readonly networks = new Wakeups();
+  /** By the key of the Network object. */
+  readonly joint = new Wakeups();
   readonly #clock: Clock;
   /** By `namespace/network`. */
   readonly #networks = new Map<string, Network>();
@@ -57,12 +59,12 @@ export class ValidatorReports {
    * @param network `namespace/network`
    * @param sets the voting sets that the charter names, by digest
    */
-  join(network: string, charter: Charter, sets: ReadonlyMap<string, VotingSet> = new Map()): void {
+  join(network: string, charter: Charter, sets: ReadonlyMap<string, VotingSet> = new Map(), stakes?: Stakes): void {
     const present = this.#networks.get(network);
     if (present !== undefined) {
       present.sets = sets;
       const isNew = present.reports.charter.seq !== charter.seq;
-      present.reports.adopt(charter);
+      present.reports.adopt(charter, stakes);
       // The fault tolerance of models depends on the voting sets.
       if (isNew)
         for (const { name } of charter.models) this.#wakeups.add(this.models, { namespace: present.namespace, name });
@@ -73,7 +75,7 @@ export class ValidatorReports {
     this.#networks.set(network, {
       namespace,
       key: networkKey(namespace, network.slice(slash + 1)),
-      reports: new NetworkReports(charter),
+      reports: new NetworkReports(charter, stakes),
       sets,
       since: this.#clock.monotonic(),
       isSettled: false,
@@ -105,6 +107,7 @@ export class ValidatorReports {
     if (isAboutVotes || mayNeedLease(report, before, state.reports.charter))
       this.#wakeups.add(this.networks, state.key);
     const { namespace } = state;
+    if (isSeat(received.from)) this.#wakeups.add(this.joint, { namespace, name: networkOfKey(state.key) });
     if (received.isDue) this.#wakeups.add(this.nodes, { namespace, name: received.from.name });
     for (const { name } of received.convicted) this.#wakeups.add(this.nodes, { namespace, name });
     const uids = new Set(report.models.map(({ uid }) => uid));

@@ -1,4 +1,4 @@
-import { type Condition, isTraining, NODE_CONDITIONS, type ValidatorNodeStatus } from '../../api/index.ts';
+import { type Condition, isTraining, modelUid, NODE_CONDITIONS, type ValidatorNodeStatus } from '../../api/index.ts';
 import {
   type AnyKind,
   Conflict,
@@ -265,7 +265,7 @@ function statusOf({ stores, key }: ReconcileContext, world: NodeWorld): Validato
   const models = lookup.modelsOf(stores, key.namespace, world.node.spec.network);
   return nodeStatus(
     world,
-    new Map(models.filter(({ spec }) => isTraining(spec)).map(({ metadata }) => [metadata.uid, metadata.name])),
-    new Map(models.map((model) => [model.metadata.uid, isTraining(model.spec) ? whyPaused(model) : 'NoData'])),
+    new Map(models.filter(({ spec }) => isTraining(spec)).map((model) => [modelUid(model), model.metadata.name])),
+    new Map(models.map((model) => [modelUid(model), isTraining(model.spec) ? whyPaused(model) : 'NoData'])),
   );
 }

@@ -63,6 +63,10 @@ const STALLED: ReadonlySet<string> = new Set<Reason>([
   REASONS.CapacityExceeded,
   REASONS.UpgradePaused,
   REASONS.UpgradeRolledBack,
+  REASONS.SeatMissing,
+  REASONS.SeatChanged,
+  REASONS.AgreementRefused,
+  REASONS.NotInAgreement,
 ]);
 
 /**

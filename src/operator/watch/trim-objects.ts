@@ -52,7 +52,7 @@ type Metadata = Existing<KubeObject>['metadata'];
 type Texts = Readonly<Record<string, string>> | undefined;
 
 /** Labels by which objects find their validator. */
-const OWNER_LABELS: readonly string[] = [LABELS.node, LABELS.network, LABELS.fleet];
+const OWNER_LABELS: readonly string[] = [LABELS.node, LABELS.network, LABELS.fleet, LABELS.exposedSeat];
 
 const only = (all: Texts, wanted: (name: string) => boolean): Texts => {
   const kept = Object.entries(all ?? {}).filter(([name]) => wanted(name));
@@ -191,6 +191,8 @@ export function trimPod(pod: Existing<Pod>): Existing<Pod> {
 
 /** Keeps every field that the operator sets, so that changes by others are noticed. */
 export function trimService(service: Existing<Service>): Existing<Service> {
+  // Those of seats are few, and their types, annotations and addresses are needed.
+  if (service.metadata.labels?.[LABELS.exposedSeat] !== undefined) return service;
   const { apiVersion, kind, spec } = service;
   const { labels, annotations } = service.metadata;
   const { clusterIP, publishNotReadyAddresses, selector, ports } = spec ?? {};

@@ -1,4 +1,4 @@
-import { findCondition, LABELS, USER_ENTRY_LABELS } from '../../api/index.ts';
+import { agreedUidOf, findCondition, LABELS, USER_ENTRY_LABELS } from '../../api/index.ts';
 import {
   ConfigMap,
   type KubeObject,
@@ -14,8 +14,8 @@ import {
   type Stores,
   type WatchDeclaration,
 } from '../../kube/index.ts';
-import { Model, ModelShard, type StakeKeyReservation, type ValidatorFleet, ValidatorNode } from '../kinds.ts';
-import { managed, STAKE_KEY } from '../labels.ts';
+import { Model, ModelShard, Network, type StakeKeyReservation, type ValidatorFleet, ValidatorNode } from '../kinds.ts';
+import { agreementsLabels, managed, names, STAKE_KEY } from '../labels.ts';
 import { defaultVersionOf } from '../model/default-version.ts';
 import { charterLabels } from '../network/charter-record.ts';
 import { isPodReady } from '../node/pod-state.ts';
@@ -68,6 +68,8 @@ export const watched = {
     trim: trimPod,
     indexes: {
       machine: (pod) => (pod.spec?.nodeName === undefined ? [] : [pod.spec.nodeName]),
+      exposedSeat: ({ metadata: { namespace, labels } }) =>
+        labels?.[LABELS.exposedSeat] === undefined ? [] : [networkIndex(namespace, labels[LABELS.network] ?? '')],
       stakeKey: ({ metadata: { annotations } }) => {
         const publicKey = annotations?.[STAKE_KEY];
         return publicKey === undefined ? [] : [publicKey];
@@ -87,6 +89,9 @@ export const watched = {
     indexes: { network: ({ metadata }) => [networkIndex(metadata.namespace, metadata.labels?.[LABELS.network] ?? '')] },
   } satisfies WatchDeclaration<ConfigMap>,
   charters: { selector: { labels: charterLabels } } satisfies WatchDeclaration<ConfigMap>,
+  /** Optional: the chart can be upgraded without its CRDs. */
+  networks: { isOptional: true } satisfies WatchDeclaration<Network>,
+  agreements: { selector: { labels: agreementsLabels } } satisfies WatchDeclaration<ConfigMap>,
   kubeNodes: { trim: trimKubeNode } satisfies WatchDeclaration<Node>,
 };
 
@@ -136,6 +141,7 @@ export const relevant = {
       metadata.deletionTimestamp,
       metadata.labels,
       spec,
+      agreedUidOf(model),
       defaultVersionOf(model),
       status?.version !== undefined,
       pretrained,
@@ -163,6 +169,9 @@ export const lookup = {
     stores.of(Model).byIndex('network', networkIndex(namespace, network)),
   usersOf: (stores: Stores, namespace: string, network: string) =>
     stores.of(ConfigMap, watched.users.selector).byIndex('network', networkIndex(namespace, network)),
+  network: (stores: Stores, namespace: string, name: string) => stores.of(Network).get({ namespace, name }),
+  agreementsOf: (stores: Stores, namespace: string, network: string) =>
+    stores.of(ConfigMap, watched.agreements.selector).get({ namespace, name: names.agreements(network) }),
   shardsOf: (stores: Stores, namespace: string, model: string) =>
     stores.of(ModelShard).byIndex('model', objectIndex(namespace, model)),
   heldBy: (stores: Stores, namespace: string, node: string) =>

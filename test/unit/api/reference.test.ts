@@ -14,6 +14,7 @@ const JUDGES = {
   ValidatorFleet: 'fleet',
   Model: 'model',
   ModelShard: 'shard',
+  Network: 'joint',
   StakeKeyReservation: 'reservation',
 } as const;
 

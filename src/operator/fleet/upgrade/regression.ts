@@ -1,7 +1,9 @@
 import {
+  agreedUidOf,
   everyAgeOf,
   findCondition,
   metricOf,
+  modelUid,
   NODE_CONDITIONS,
   REASONS,
   type ValidatorFleetStatus,
@@ -145,7 +147,7 @@ function reportsOf(
     const { name } = member.node.metadata;
     if (ageOf(member, now) < SETTLING_MS) return [];
     const last = received(name);
-    const report = isFresh(last, now) ? modelReport(last, model.metadata.uid ?? '') : undefined;
+    const report = isFresh(last, now) ? modelReport(last, modelUid(model)) : undefined;
     return report === undefined ? [] : [{ name, report }];
   });
 }
@@ -191,7 +193,8 @@ function divergenceOf(
 }
 
 function lateVersion(model: Model, { uncertified }: Earlier): Finding | undefined {
-  const now = uncertifiedOf(model);
+  // Any other owner could otherwise roll our update back, by not voting.
+  const now = agreedUidOf(model) === undefined ? uncertifiedOf(model) : undefined;
   if (uncertified === undefined || now === undefined) return undefined;
   if (now <= LATE_FACTOR * Math.max(everyAgeOf(model.spec), uncertified)) return undefined;
   return {

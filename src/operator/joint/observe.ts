@@ -1,0 +1,42 @@
+import { seatServiceName } from '../../api/index.ts';
+import { type Existing, Pod, type ReconcileContext, Service } from '../../kube/index.ts';
+import type { Dependencies } from '../dependencies.ts';
+import { Model, type Network, ValidatorNode } from '../kinds.ts';
+import type { Authority } from '../network/authority-keeper.ts';
+import { lookup } from '../watch/watched.ts';
+import { readAgreements } from './record.ts';
+import type { JointWorld, SeatWorld } from './world.ts';
+
+/** Reads the world of a Network from the caches and the reports. */
+export async function observe(
+  { stores, client, key }: ReconcileContext,
+  { reports, now }: Pick<Dependencies, 'reports' | 'now'>,
+  network: Existing<Network>,
+  authority: Authority,
+): Promise<JointWorld> {
+  const { namespace, name } = key;
+  const overlay = `${namespace}/${name}`;
+  const seatOf = async (spec: SeatWorld['spec']): Promise<SeatWorld> => {
+    const at = { namespace, name: seatServiceName(spec.node) };
+    // Foreign Services are not in the cache.
+    const service = spec.service && (stores.of(Service).get(at) ?? (await client.find(Service, at)));
+    return { spec, service, node: stores.of(ValidatorNode).get({ namespace, name: spec.node }) };
+  };
+  const stored = lookup.agreementsOf(stores, namespace, name);
+  return {
+    network,
+    stored,
+    authority: authority.peerId,
+    seats: await Promise.all(network.spec.seats.map(seatOf)),
+    record: await readAgreements(stored, network, authority),
+    now: now(),
+    validators: lookup.nodesOf(stores, namespace, name).map((node) => ({
+      node,
+      pod: stores.of(Pod).get({ namespace, name: node.metadata.name }),
+      received: reports.received(overlay, node.metadata.name),
+    })),
+    services: stores.of(Service).byOwner(network.metadata.uid),
+    models: stores.of(Model).list(namespace),
+    isListening: reports.isListening(overlay),
+  };
+}

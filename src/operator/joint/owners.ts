@@ -1,0 +1,145 @@
+import { METRIC_NAMES, type Metrics, type NetworkStatus, REASONS, worstOf } from '../../api/index.ts';
+import { type Agreement, type Owner, printable, quorumOf, seatsOf } from '../../joint/index.ts';
+import { quorumWeight, weightOf } from '../../trust/index.ts';
+import { formatMetrics, worstMetrics } from '../model/measurements.ts';
+import { isFresh, modelReport, type ReceivedReport } from '../network/received-report.ts';
+import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
+import { timeText } from '../reconcile/time-text.ts';
+import { seatedOf } from './seats.ts';
+import type { JointWorld } from './world.ts';
+
+/** An owner without a connection counts as present for this long after a message that others have passed on. */
+const HEARD_MS = 60_000;
+const MINUTE_MS = 60_000;
+
+type OwnerStatus = NonNullable<NetworkStatus['owners']>[number];
+
+/** What is known of an owner. */
+export interface OwnerState {
+  readonly status: OwnerStatus;
+  readonly isOurs: boolean;
+  readonly isHeard: boolean;
+  /** Unix ms on the operator's clock. */
+  readonly lastContact: number | undefined;
+}
+
+const freshOf = (validators: JointWorld['validators'], now: number): readonly ReceivedReport[] =>
+  validators.flatMap(({ received }) => (isFresh(received, now) ? [received] : []));
+
+/** The owners of an agreement, as our seats report them. */
+export const ownersOf = (world: JointWorld, agreement: Agreement): readonly OwnerState[] =>
+  agreement.owners.map((owner) =>
+    (owner.authority === world.authority ? ourState : foreignState)(world, agreement, owner),
+  );
+
+function ourState(world: JointWorld, { models }: Agreement, { owner, weight, seats }: Owner): OwnerState {
+  const connected = freshOf(seatedOf(world), world.now).length;
+  const all = freshOf(world.validators, world.now);
+  const results = models.map(({ uid, name }) => {
+    const reports = all.flatMap((received) => modelReport(received, uid) ?? []);
+    return result(name, worstMetrics(reports), worst(reports.map(({ alone }) => alone)));
+  });
+  const status = { name: owner, weight, seats: seats.length, connected, models: results };
+  return { status, isOurs: true, isHeard: connected > 0, lastContact: undefined };
+}
+
+function foreignState(world: JointWorld, { models }: Agreement, { owner, weight, seats }: Owner): OwnerState {
+  const { network, now } = world;
+  const said = freshOf(seatedOf(world), now)
+    .flatMap(({ report, at }) => {
+      const one = report.owners?.find(({ name }) => name === owner);
+      // Only differences of times on the seat's clock count, since that clock may be wrong.
+      return one === undefined
+        ? []
+        : [{ ...one, at: one.lastContact && at - Math.max(0, report.at - one.lastContact) }];
+    })
+    .sort((a, b) => (b.at ?? 0) - (a.at ?? 0));
+  const before = network.status?.owners?.find(({ name }) => name === owner);
+  const connected = Math.min(seats.length, Math.max(0, ...said.map((one) => one.connected)));
+  const heardAt = said[0]?.at;
+  const lastContact = heardAt ?? (before?.lastContact === undefined ? undefined : Date.parse(before.lastContact));
+  const isHeard = connected > 0 || (heardAt !== undefined && now - heardAt < HEARD_MS);
+  const problem = connected > 0 ? undefined : said.find((one) => one.problem !== undefined)?.problem;
+  const results = models.map(({ uid, name }) => {
+    const found = said.flatMap((one) => one.models).find((one) => one.uid === uid);
+    // Measured values stay until there are new ones.
+    return found === undefined
+      ? (before?.models.find((one) => one.name === name) ?? { name })
+      : result(name, found.metrics, found.alone);
+  });
+  const status = {
+    ...{ name: owner, weight, seats: seats.length, connected },
+    ...(lastContact === undefined ? {} : { lastContact: timeText(lastContact - (lastContact % MINUTE_MS)) }),
+    ...(network.spec.blocked?.includes(owner) ? { blocked: true } : {}),
+    ...(problem === undefined ? {} : { problem: printable(problem).slice(0, 1024) }),
+    models: results,
+  };
+  return { status, isOurs: false, isHeard, lastContact };
+}
+
+const worst = (all: readonly (Metrics | undefined)[]): Metrics =>
+  Object.fromEntries(
+    METRIC_NAMES.map((name) => [
+      name,
+      worstOf(
+        name,
+        all.flatMap((one) => one?.[name] ?? []),
+      ),
+    ]),
+  );
+
+function result(name: string, measured: Metrics = {}, measuredAlone: Metrics = {}): OwnerStatus['models'][number] {
+  // Another owner can send any number, and a status has no room for the longest.
+  const shown = (of: Metrics) =>
+    formatMetrics(Object.fromEntries(Object.entries(of).filter(([, value]) => Math.abs(value) < 1e15)));
+  const [metrics, alone] = [shown(measured), shown(measuredAlone)];
+  return { name, ...(metrics === undefined ? {} : { metrics }), ...(alone === undefined ? {} : { alone }) };
+}
+
+/** Conditions Connected and QuorumReachable. */
+export function ownerConditions(
+  { isListening }: Pick<JointWorld, 'isListening'>,
+  agreement: Agreement | undefined,
+  owners: readonly OwnerState[],
+): readonly [DesiredCondition, DesiredCondition] {
+  const both = (of: (type: string) => DesiredCondition) => [of('Connected'), of('QuorumReachable')] as const;
+  if (agreement === undefined)
+    return both((type) => unknownCondition(type, REASONS.NoAgreement, 'No agreement is in force.'));
+  if (!owners.some(({ isOurs, isHeard }) => isOurs && isHeard)) {
+    const message = 'None of our seats is reporting. See kubectl get vn.';
+    return both((type) => (isListening ? falseCondition : unknownCondition)(type, REASONS.NoReports, message));
+  }
+  return [connectedCondition(owners), quorumCondition(agreement, owners)];
+}
+
+function connectedCondition(owners: readonly OwnerState[]): DesiredCondition {
+  const silent = owners
+    .filter(({ isHeard, status }) => !isHeard && status.blocked !== true)
+    .map(({ status }) => status);
+  if (silent.length === 0)
+    return trueCondition('Connected', REASONS.Reconciled, 'Our seats hear from all owners that are not blocked.');
+  const first = silent.find(({ problem }) => problem !== undefined);
+  const why = first === undefined ? '' : ` ${first.name}: ${first.problem?.replace(/\.$/, '')}.`;
+  const message = `Our seats do not hear from ${silent.map(({ name }) => name).join(', ')}.${why} See murmur doctor.`;
+  return falseCondition('Connected', REASONS.OwnerUnreachable, message);
+}
+
+/** Another owner counts with all its seats if it is heard, since those that only dial out are not connected to ours. */
+function quorumCondition(agreement: Agreement, owners: readonly OwnerState[]): DesiredCondition {
+  const seats = seatsOf(agreement);
+  const present = owners.flatMap(({ status, isOurs, isHeard }) =>
+    seats.filter(({ owner }) => isHeard && owner === status.name).slice(0, isOurs ? status.connected : undefined),
+  );
+  const share = (weight: bigint): string => `${Math.round((100 * Number(weight)) / Number(weightOf(seats)))} %`;
+  const needed = quorumWeight(weightOf(seats), quorumOf(agreement));
+  const message = `The seats that we hear from have ${share(weightOf(present))} of the weight, and ${share(needed)} are needed.`;
+  if (weightOf(present) >= needed) return trueCondition('QuorumReachable', REASONS.Reconciled, message);
+  const absent = owners.filter(
+    ({ status }) => present.filter(({ owner }) => owner === status.name).length < status.seats,
+  );
+  return falseCondition(
+    'QuorumReachable',
+    REASONS.QuorumLost,
+    `No version can be certified. ${message} Seats of ${absent.map(({ status }) => status.name).join(', ')} are missing. Training and serving continue.`,
+  );
+}

@@ -1,0 +1,95 @@
+import { LABELS, REASONS } from '../../api/index.ts';
+import { controllerOf, keyOf, mergePatchOf, Pod, Service } from '../../kube/index.ts';
+import { Model } from '../kinds.ts';
+import { type Action, adoption, deletion } from '../reconcile/action.ts';
+import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
+import { buildModel } from './children/model.ts';
+import { buildSeatService, isOwnService } from './children/service.ts';
+import { agreementOf } from './seats.ts';
+import { modelsOf, specOf, standsFor, type TermsModel } from './terms.ts';
+import type { JointWorld } from './world.ts';
+
+/** Creates the Services of seats and the Models of the agreement. Models are never deleted, since their versions would go with them. */
+export const planJoint = (world: JointWorld): readonly Action[] => [
+  ...planServices(world),
+  ...planLabels(world),
+  ...modelStates(world).flatMap(({ action }) => action ?? []),
+];
+
+function planServices({ network, seats, services }: JointWorld): readonly Action[] {
+  const wanted = seats.flatMap(({ spec, service }) => {
+    const object = buildSeatService(network, spec);
+    return object === undefined ? [] : [{ object, service }];
+  });
+  const writes = wanted.flatMap(({ object, service }): readonly Action[] => {
+    if (service === undefined) return [{ do: 'apply', kind: Service, object }];
+    if (!isOwnService(service, network) || service.metadata.deletionTimestamp !== undefined) return [];
+    if (controllerOf(service)?.uid !== network.metadata.uid) return [adoption(Service, service, network)];
+    // Also finds annotations and a node port that the spec no longer has. Nothing is sent if all is as it should be.
+    return [{ do: 'apply', kind: Service, object }];
+  });
+  const unwanted = services.filter(
+    ({ metadata }) =>
+      metadata.deletionTimestamp === undefined && !wanted.some(({ object }) => object.metadata.name === metadata.name),
+  );
+  return [...writes, ...unwanted.map((service) => deletion(Service, service))];
+}
+
+/** The NetworkPolicy of the chart opens the joint port of pods with this label. It is patched, so that no pod is replaced. */
+function planLabels({ seats, validators }: JointWorld): readonly Action[] {
+  const exposed = new Set(
+    seats.flatMap(({ spec }) => ((spec.address ?? spec.service) === undefined ? [] : [spec.node])),
+  );
+  return validators.flatMap(({ pod }) => (pod === undefined ? [] : labelled(pod, exposed.has(pod.metadata.name))));
+}
+
+/** The action that adds or removes the label of an exposed seat, if that is needed. */
+export function labelled(pod: Pod, isExposed: boolean): readonly Action[] {
+  if (isExposed === (pod.metadata.labels?.[LABELS.exposedSeat] !== undefined)) return [];
+  const patch = { metadata: { labels: { [LABELS.exposedSeat]: isExposed ? 'true' : null } } };
+  return [{ do: 'patch', kind: Pod, key: keyOf(pod), patch }];
+}
+
+interface ModelState {
+  readonly agreed: TermsModel;
+  readonly is: 'current' | 'changing' | 'taken';
+  readonly action?: Action;
+}
+
+function modelStates(world: JointWorld): readonly ModelState[] {
+  const { network, models } = world;
+  const agreement = agreementOf(world);
+  return (agreement === undefined ? [] : modelsOf(agreement)).map((agreed): ModelState => {
+    const model = models.find(({ metadata }) => metadata.name === agreed.name);
+    if (model === undefined)
+      return { agreed, is: 'changing', action: { do: 'create', kind: Model, object: buildModel(network, agreed) } };
+    if (model.metadata.deletionTimestamp !== undefined) return { agreed, is: 'changing' };
+    if (!standsFor(model, agreed) || model.spec.network !== network.metadata.name) return { agreed, is: 'taken' };
+    const spec = mergePatchOf(model.spec, specOf(agreed, model.spec));
+    if (spec === undefined) return { agreed, is: 'current' };
+    return { agreed, is: 'changing', action: { do: 'patch', kind: Model, key: keyOf(model), patch: { spec } } };
+  });
+}
+
+/** Whether each agreed model has its Model. */
+export function modelsCondition(world: JointWorld): DesiredCondition {
+  if (agreementOf(world) === undefined)
+    return falseCondition('ModelsCreated', REASONS.NoAgreement, 'No agreement is in force.');
+  const states = modelStates(world);
+  const taken = states.find(({ is }) => is === 'taken')?.agreed.name;
+  if (taken !== undefined) {
+    return falseCondition(
+      'ModelsCreated',
+      REASONS.NameTaken,
+      `Model ${taken} exists, but is not the model of the agreement. Delete it with kubectl delete mdl ${taken}; the agreed one is then created.`,
+    );
+  }
+  const changing = states.find(({ is }) => is === 'changing')?.agreed.name;
+  return changing === undefined
+    ? trueCondition(
+        'ModelsCreated',
+        REASONS.Reconciled,
+        `All ${states.length} models of the agreement have their Models.`,
+      )
+    : falseCondition('ModelsCreated', REASONS.InProgress, `Model ${changing} is being created or changed.`);
+}

@@ -1,0 +1,153 @@
+import { agreedUidOf, findCondition, MAX_PENDING, type NetworkStatus, REASONS, readyText } from '../../api/index.ts';
+import type { PendingAgreement } from '../../joint/index.ts';
+import {
+  type DesiredCondition,
+  falseCondition,
+  kstatusOf,
+  trueCondition,
+  updateConditions,
+} from '../reconcile/conditions.ts';
+import type { Refusal } from '../reconcile/refusal.ts';
+import { unchangedCondition } from '../reconcile/reported-conditions.ts';
+import { type OwnerState, ownerConditions } from './owners.ts';
+import { modelsCondition } from './plan.ts';
+import { agreementOf, cardOf, seatsCondition } from './seats.ts';
+import { type Approval, cardIn, NOT_OURS } from './signing.ts';
+import type { JointWorld } from './world.ts';
+
+/** What a reconcile has found out besides its world. */
+export interface JointFindings {
+  readonly approvals: readonly Approval[];
+  readonly owners: readonly OwnerState[];
+  readonly refused: readonly Refusal[];
+}
+
+/** The status of a Network. */
+export function jointStatus(
+  world: JointWorld,
+  { approvals, owners, refused: [refusal] }: JointFindings,
+): NetworkStatus {
+  const { network, record, now, isListening } = world;
+  const { generation } = network.metadata;
+  const { id, digest, pending } = record.resolved;
+  const agreement = agreementOf(world);
+  const [seats, agreed, models] = [seatsCondition(world), agreedCondition(world, approvals), modelsCondition(world)];
+  // An operator that has just started has no reports yet.
+  const keep = (one: DesiredCondition): DesiredCondition =>
+    !isListening && one.reason === REASONS.NoReports && findCondition(network, one.type)?.status === 'True'
+      ? unchangedCondition(network, one.type)
+      : one;
+  const [connected, quorum] = ownerConditions(world, agreement, owners);
+  const needed = [seats, agreed, models, keep(quorum)];
+  const failed = refusal ?? needed.find(({ status }) => status !== 'True');
+  const ready =
+    failed === undefined
+      ? trueCondition(
+          'Ready',
+          REASONS.Reconciled,
+          `Agreement ${agreement?.number} is in force, and versions can be certified.`,
+        )
+      : falseCondition('Ready', failed.reason, failed.message);
+  const all = [ready, ...needed, settledCondition(world, approvals), keep(connected), ...kstatusOf(ready)];
+  const card = cardOf(world);
+  return {
+    ...(generation === undefined ? {} : { observedGeneration: generation }),
+    ready: readyText(ready),
+    conditions: updateConditions(network.status?.conditions, all, generation, now),
+    ...(card && { card: { ...card, seats: card.seats.map((seat) => ({ ...seat, addresses: [...seat.addresses] })) } }),
+    pending: pending.slice(-MAX_PENDING).map((one) => pendingStatus(one, approvals)),
+    pendingCount: pending.length,
+    ...(agreement === undefined || id === undefined || digest === undefined
+      ? {}
+      : {
+          agreement: { id, number: agreement.number, digest },
+          owners: owners.map(({ status }) => status),
+          connected: `${owners.filter(({ isHeard }) => isHeard).length}/${owners.length}`,
+        }),
+  };
+}
+
+function pendingStatus(
+  { digest, agreement, signedBy, missing, conflictsWith }: PendingAgreement,
+  approvals: readonly Approval[],
+) {
+  const approval = approvals.find((one) => one.digest === digest);
+  return {
+    ...{ digest, number: agreement.number, signedBy, missing, conflictsWith: conflictsWith.slice(-MAX_PENDING) },
+    ...(approval?.is === 'refused' ? { refusal: approval.message.slice(0, 1024) } : {}),
+  };
+}
+
+function agreedCondition(world: JointWorld, approvals: readonly Approval[]): DesiredCondition {
+  const { network, record, authority } = world;
+  const { current, pending } = record.resolved;
+  if (agreementOf(world) !== undefined)
+    return trueCondition('Agreed', REASONS.Reconciled, `Agreement ${current?.number} has all its signatures.`);
+  const listed = cardIn(current, authority);
+  if (listed !== undefined) {
+    const renamed = `Agreement ${current?.number} calls us ${listed.owner}. Create the Network again with this spec.owner.`;
+    return falseCondition('Agreed', REASONS.NotInAgreement, record.isSealed ? renamed : NOT_OURS);
+  }
+  const refusal = approvals.find(({ is }) => is === 'refused' || is === 'unknown');
+  if (refusal !== undefined && 'message' in refusal)
+    return falseCondition('Agreed', REASONS.AgreementRefused, refusal.message);
+  const offer = pending.findLast(({ agreement }) => cardIn(agreement, authority) !== undefined);
+  if (offer !== undefined) {
+    const others = world.models.filter(
+      (model) =>
+        model.spec.network === network.metadata.name &&
+        !offer.agreement.models.some(({ uid }) => uid === agreedUidOf(model)),
+    );
+    const names = others
+      .slice(0, 8)
+      .map(({ metadata }) => metadata.name)
+      .join(', ');
+    const loss =
+      others.length === 0
+        ? ''
+        : ` Validators will then drop the Models that it does not have: ${names}. Pull them first.`;
+    const message = `${waitingText(offer, world, approvals)} Pass the file with all signatures to murmur network join.${loss}`;
+    return falseCondition('Agreed', REASONS.WaitingForSignatures, message);
+  }
+  if (current !== undefined) {
+    const message = `Agreement ${current.number} does not list us. Models of earlier ones are kept and served until you delete them. Delete the Network, or have an owner propose us.`;
+    return falseCondition('Agreed', REASONS.NotInAgreement, message);
+  }
+  return falseCondition(
+    'Agreed',
+    REASONS.NoAgreement,
+    'No agreement lists us yet. Exchange cards with the other owners, then run murmur network propose.',
+  );
+}
+
+function settledCondition(world: JointWorld, approvals: readonly Approval[]): DesiredCondition {
+  const { pending } = world.record.resolved;
+  const refusal = approvals.find(({ is }) => is === 'refused');
+  if (refusal !== undefined && 'message' in refusal)
+    return falseCondition('Settled', REASONS.AgreementRefused, refusal.message);
+  const [first, ...others] = pending;
+  if (first === undefined) return trueCondition('Settled', REASONS.Reconciled, 'No agreement waits for signatures.');
+  if (others.length === 0)
+    return falseCondition('Settled', REASONS.WaitingForSignatures, waitingText(first, world, approvals));
+  const listed = pending
+    .slice(-MAX_PENDING)
+    .map(({ digest, agreement }) => `${digest.slice(0, 12)} (number ${agreement.number})`);
+  return falseCondition(
+    'Settled',
+    REASONS.AgreementsConflict,
+    `These agreements compete: ${listed.join(', ')}. Agree on one with the other owners. An owner signs each number once and never a lower one, so you may have to propose it again.`,
+  );
+}
+
+function waitingText(
+  { digest, agreement, missing }: PendingAgreement,
+  { network }: JointWorld,
+  approvals: readonly Approval[],
+): string {
+  const approval = approvals.find((one) => one.digest === digest);
+  const unapproved = missing.includes(network.spec.owner)
+    ? ' Review it with murmur network status, and sign it with murmur network approve.'
+    : '';
+  const ours = approval === undefined ? unapproved : 'message' in approval ? ` ${approval.message}` : '';
+  return `Agreement ${agreement.number} (${digest.slice(0, 12)}) lacks the signatures of ${missing.join(', ')}.${ours}`;
+}

@@ -1,0 +1,167 @@
+import { agreedUidOf, ModelSpec, type NetworkSpec, REASONS } from '../../api/index.ts';
+import {
+  type AgreedModel,
+  type AgreedSeat,
+  type Agreement,
+  quorumOf,
+  seatsOf,
+  votingSetOfAgreement,
+  withLocalFields,
+} from '../../joint/index.ts';
+import type { Charter, JointCharter } from '../../membership/index.ts';
+import { exactVotingSet, type VotingSet } from '../../trust/index.ts';
+import type { Model } from '../kinds.ts';
+import type { Refusal } from '../reconcile/refusal.ts';
+import { multiaddrsOf } from './addresses.ts';
+import type { AgreementRecord } from './record.ts';
+
+/** What makes a charter joint. */
+export interface Terms {
+  readonly joint: JointCharter;
+  /** Of all owners, with the addresses that our seats dial. */
+  readonly seats: readonly AgreedSeat[];
+  readonly models: readonly TermsModel[];
+  /** The voting set of the seats. Only its digest may be known after a restore from a backup. */
+  readonly voting: { readonly digest: string; readonly set: VotingSet | undefined };
+  /** We are no longer an owner. The models are kept and served, but nobody else is connected to. */
+  readonly hasLeft: boolean;
+}
+
+export interface TermsModel extends AgreedModel {
+  readonly quorum: string;
+}
+
+/** What the terms of a network depend on. */
+export interface TermsWorld {
+  /** Undefined if there is no Network object. */
+  readonly spec: NetworkSpec | undefined;
+  readonly record: AgreementRecord;
+  /** Peer id of our authority. */
+  readonly authority: string;
+  /** The Models of the network. */
+  readonly models: readonly Model[];
+  /** The last charter, and the voting sets that it names. */
+  readonly charter: Charter | undefined;
+  readonly sets: ReadonlyMap<string, VotingSet>;
+}
+
+/** The agreement in force, if it lists us. */
+export function ourAgreement({
+  spec,
+  record,
+  authority,
+}: Pick<TermsWorld, 'spec' | 'record' | 'authority'>): Agreement | undefined {
+  const { current } = record.resolved;
+  const isListed = current?.owners.some((one) => one.authority === authority && one.owner === spec?.owner);
+  return record.isSealed && isListed ? current : undefined;
+}
+
+/**
+ * The terms of a network; undefined if it has one owner. Validators drop the versions of a model that leaves the charter, so a network keeps
+ * its last terms without a Network, a record or a place in the agreement, until a user has deleted their Models.
+ */
+export function termsOf(world: TermsWorld): Terms | undefined {
+  const { spec, record, charter } = world;
+  const agreement = ourAgreement(world);
+  const { id } = record.resolved;
+  if (agreement === undefined || spec === undefined || id === undefined) return lastTerms(world);
+  // The record was lost, and the other owners have not sent the later agreements yet.
+  if (charter?.joint?.id === id && charter.joint.number > agreement.number)
+    return lastTerms(world) ?? agreedTerms(agreement, id, spec);
+  return agreedTerms(agreement, id, spec);
+}
+
+function agreedTerms(agreement: Agreement, id: string, spec: NetworkSpec): Terms {
+  const seats = withOverrides(seatsOf(agreement), spec);
+  const set = votingSetOfAgreement(agreement);
+  return {
+    joint: {
+      id,
+      owner: spec.owner,
+      number: agreement.number,
+      blocked: blockedOf(seats, spec.owner, spec.blocked ?? []),
+    },
+    seats,
+    models: modelsOf(agreement),
+    voting: { digest: set.digest, set },
+    hasLeft: false,
+  };
+}
+
+/** The models of an agreement that this release can read. */
+export const modelsOf = (agreement: Agreement): readonly TermsModel[] =>
+  agreement.models
+    .filter(({ spec }) => ModelSpec.safeParse(spec).success)
+    .map((model) => ({ ...model, quorum: quorumOf(agreement) }));
+
+function lastTerms({ spec, record, authority, models, charter, sets }: TermsWorld): Terms | undefined {
+  if (charter?.joint === undefined) return undefined;
+  const kept = charter.models.filter((one) => models.some((model) => standsFor(model, one)));
+  const digest = kept[0]?.voting?.[0]?.set;
+  if (digest === undefined) return undefined;
+  const { joint } = charter;
+  const { id, current } = record.resolved;
+  const isRemoved =
+    id === joint.id &&
+    current !== undefined &&
+    current.number > joint.number &&
+    !current.owners.some((one) => one.authority === authority);
+  const hasLeft =
+    spec?.owner !== joint.owner || isRemoved || (id ?? joint.id) !== joint.id || (id === undefined && isAlone(charter));
+  const seats = charter.members.flatMap(({ owner, name, peerId, stakeKey, weight, addresses }) =>
+    owner === undefined ? [] : [{ owner, name, peerId, stakeKey, weight, addresses }],
+  );
+  const blocked = hasLeft ? seats.map(({ owner }) => owner) : (spec?.blocked ?? []);
+  const set = [sets.get(digest), exactVotingSet(seats)].find((one) => one?.digest === digest);
+  return {
+    joint: { ...joint, blocked: blockedOf(seats, joint.owner, blocked) },
+    seats: spec === undefined ? seats : withOverrides(seats, spec),
+    models: kept.map(({ uid, name, spec: agreed }) => ({ uid, name, spec: agreed, quorum: agreed.versions.quorum })),
+    voting: { digest, set },
+    hasLeft,
+  };
+}
+
+/** Whether a charter blocks all other owners. A Network that is created again must not undo that before it has the agreement. */
+const isAlone = ({ members, joint }: Charter): boolean =>
+  members.every(({ owner }) => owner === undefined || owner === joint?.owner || joint?.blocked.includes(owner));
+
+const blockedOf = (seats: readonly AgreedSeat[], ours: string, wanted: readonly string[]): readonly string[] =>
+  [...new Set(seats.map(({ owner }) => owner))].filter((owner) => owner !== ours && wanted.includes(owner)).sort();
+
+const withOverrides = (seats: readonly AgreedSeat[], { addresses }: NetworkSpec): readonly AgreedSeat[] =>
+  seats.map((seat) => {
+    const override = addresses?.find(({ owner }) => owner === seat.owner);
+    return override === undefined ? seat : { ...seat, addresses: override.addresses.flatMap(multiaddrsOf) };
+  });
+
+/** Whether a Model is the object of an agreed model. */
+export const standsFor = (model: Model, { uid, name }: Pick<AgreedModel, 'uid' | 'name'>): boolean =>
+  model.metadata.name === name && agreedUidOf(model) === uid;
+
+/** The agreed fields of a model, with the local ones of its Model. */
+export function specOf({ spec, quorum }: TermsModel, local: object): ModelSpec {
+  const merged = withLocalFields(spec, local);
+  return { ...merged, versions: { ...merged.versions, quorum } };
+}
+
+/** The error for a Model that is left out of the charter, since the network has only the models of its agreement. */
+export function notAgreed(model: Model, terms: Terms | undefined): readonly Refusal[] {
+  const { network } = model.spec;
+  const isAgreed = agreedUidOf(model) !== undefined;
+  if (terms === undefined ? !isAgreed : terms.models.some((one) => standsFor(model, one))) return [];
+  const why =
+    terms === undefined
+      ? `This Model belongs to an agreement, but network ${network} has none. Join with murmur network join, or delete the Model.`
+      : terms.hasLeft
+        ? `Network ${network} still has the models of a joint network that it has left. Delete these, or create this Model in another network.`
+        : `Agreement ${terms.joint.number} of network ${network} does not have this model. Propose it with murmur network propose, or create it in another network.`;
+  return [{ reason: REASONS.NotInAgreement, message: `${why} Validators do not train, store or serve it.` }];
+}
+
+/** The warning for the Models of a joint network that we have left. */
+export const leftWarning = (terms: Terms | undefined): string | undefined =>
+  terms?.hasLeft
+    ? 'We have left the joint network of this model. Its versions are kept and served, but no new ones are certified. ' +
+      'Once all its Models are deleted, the network is an ordinary one again.'
+    : undefined;

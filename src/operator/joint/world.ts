@@ -1,0 +1,38 @@
+import type { NetworkSpec } from '../../api/index.ts';
+import type { ConfigMap, Existing, Pod, Service } from '../../kube/index.ts';
+import type { Model, Network, ValidatorNode } from '../kinds.ts';
+import type { ReceivedReport } from '../network/received-report.ts';
+import type { AgreementRecord } from './record.ts';
+
+/** One entry of `spec.seats`, and what the cluster has for it. */
+export interface SeatWorld {
+  readonly spec: NetworkSpec['seats'][number];
+  readonly node: ValidatorNode | undefined;
+  /** The Service with its name, whoever has created it. */
+  readonly service: Existing<Service> | undefined;
+}
+
+/** Everything known about one Network at one moment. Its plan and its status depend on nothing else. */
+export interface JointWorld {
+  readonly network: Existing<Network>;
+  /** Unix ms. */
+  readonly now: number;
+  /** Peer id of our authority. */
+  readonly authority: string;
+  readonly record: AgreementRecord;
+  /** The ConfigMap that the record was read from. */
+  readonly stored: Existing<ConfigMap> | undefined;
+  readonly seats: readonly SeatWorld[];
+  /** All validators of the network. */
+  readonly validators: readonly {
+    readonly node: ValidatorNode;
+    readonly pod: Existing<Pod> | undefined;
+    readonly received: ReceivedReport | undefined;
+  }[];
+  /** The Services that the Network controls. */
+  readonly services: readonly Existing<Service>[];
+  /** All Models of the namespace. */
+  readonly models: readonly Existing<Model>[];
+  /** Whether the operator has listened for long enough to call a seat or an owner silent. */
+  readonly isListening: boolean;
+}

@@ -1,0 +1,92 @@
+import type { Gauge } from 'prom-client';
+import { type NetworkStatus, parseMetrics } from '../../api/index.ts';
+import type { OwnerState } from '../joint/owners.ts';
+import type { Network } from '../kinds.ts';
+import type { Gauges } from './gauges.ts';
+import { UNMET_HELP, unmetConditions } from './unmet-conditions.ts';
+
+const NETWORK = ['namespace', 'network'] as const;
+const OWNER = [...NETWORK, 'owner'] as const;
+
+/** Metrics of joint networks and their owners. */
+export function jointMetrics(gauges: Gauges) {
+  const unmet = gauges.facts(
+    { name: 'murmuration_network_unmet_condition', help: `Networks' ${UNMET_HELP}` },
+    NETWORK,
+    ['condition', 'reason'],
+  );
+  const number = gauges.add({
+    name: 'murmuration_agreement_seq',
+    help: 'Number of the agreement in force in a joint network.',
+    labels: NETWORK,
+  });
+  const pending = gauges.add({
+    name: 'murmuration_agreements_pending',
+    help: 'Number of agreements that lack signatures.',
+    labels: NETWORK,
+  });
+  const seats = gauges.add({
+    name: 'murmuration_owner_seats',
+    help: 'Seats of an owner by state: agreed, or connected to ours. Our own count as connected while they report.',
+    labels: [...OWNER, 'state'],
+  });
+  const reachable = gauges.add({
+    name: 'murmuration_owner_reachable_bool',
+    help: '1 if our seats hear from another owner, directly or through others, else 0. Absent for blocked owners.',
+    labels: OWNER,
+  });
+  const contact = gauges.add({
+    name: 'murmuration_owner_last_contact_timestamp_seconds',
+    help: 'Unix time at which our seats last heard from another owner.',
+    labels: OWNER,
+  });
+  const measured = gauges.add({
+    name: 'murmuration_owner_test_metric',
+    help: 'Metrics that an owner reports on its own test rows, by metric and training: joint or alone.',
+    labels: [...OWNER, 'model', 'metric', 'training'],
+  });
+  /** Functions that remove the series of a network, by `namespace/network`. */
+  const shown = new Map<string, readonly (() => void)[]>();
+
+  function forgetJoint(namespace: string, network: string): void {
+    for (const remove of shown.get(`${namespace}/${network}`) ?? []) remove();
+    shown.delete(`${namespace}/${network}`);
+    unmet.set({ namespace, network }, []);
+  }
+
+  return {
+    /** Called after each reconcile of a Network. */
+    observeJoint({ metadata }: Network, status: NetworkStatus, owners: readonly OwnerState[]): void {
+      const of = { namespace: metadata.namespace ?? '', network: metadata.name };
+      forgetJoint(of.namespace, of.network);
+      const removers: (() => void)[] = [];
+      shown.set(`${of.namespace}/${of.network}`, removers);
+      const show = <L extends string>(gauge: Gauge<L>, labels: Record<L, string>, value: number | undefined): void => {
+        if (value === undefined) return;
+        gauge.set(labels, value);
+        removers.push(() => gauge.remove(labels));
+      };
+      unmet.set(of, unmetConditions(status.conditions));
+      show(number, of, status.agreement?.number);
+      show(pending, of, status.pendingCount);
+      for (const { status: owner, isOurs, isHeard, lastContact } of owners) {
+        const labels = { ...of, owner: owner.name };
+        show(seats, { ...labels, state: 'agreed' }, owner.seats);
+        show(seats, { ...labels, state: 'connected' }, owner.connected);
+        show(reachable, labels, isOurs || owner.blocked ? undefined : Number(isHeard));
+        show(contact, labels, lastContact && Math.floor(lastContact / 1000));
+        for (const { name: model, metrics, alone } of owner.models) {
+          for (const [training, texts] of [
+            ['joint', metrics],
+            ['alone', alone],
+          ] as const) {
+            for (const [metric, value] of Object.entries(parseMetrics(texts)))
+              show(measured, { ...labels, model, metric, training }, value);
+          }
+        }
+      }
+    },
+    /** Removes the series of a deleted Network. */
+    forgetJoint,
+  };
+}

@@ -1,0 +1,46 @@
+import type { CharterModel, Member } from '../../membership/index.ts';
+import { specOf, standsFor, type Terms } from '../joint/terms.ts';
+import type { Model } from '../kinds.ts';
+
+/** Our validators with the weights of their seats, or none, and after them the seats of the other owners. */
+export function jointValidators(
+  validators: readonly Member[],
+  { joint, seats }: Terms,
+  operator: string,
+): readonly Member[] {
+  const own = validators.map((member): Member => {
+    const seat = seats.find(
+      ({ owner, peerId, stakeKey }) =>
+        owner === joint.owner && peerId === member.peerId && stakeKey === member.stakeKey,
+    );
+    return seat === undefined ? { ...member, weight: 0 } : { ...member, weight: seat.weight, owner: seat.owner };
+  });
+  // Another owner can name any key as its seat. That must neither make the charter invalid nor turn one of ours into a foreigner.
+  const ours = new Set([operator, ...validators.flatMap(({ peerId, stakeKey }) => [peerId, stakeKey])]);
+  const foreign = seats
+    .filter(({ owner, peerId, stakeKey }) => owner !== joint.owner && !ours.has(peerId) && !ours.has(stakeKey))
+    .map(
+      ({ peerId, name, stakeKey, weight, addresses, owner }): Member => ({
+        ...{ peerId, name, stakeKey, weight },
+        ...{ role: 'validator', notAfter: 0, addresses, owner },
+      }),
+    );
+  return [...own, ...foreign];
+}
+
+/** The Models that stand for agreed models, with the agreed fields whatever their objects say. */
+export const agreedModels = (models: readonly Model[], terms: Terms): readonly Model[] =>
+  terms.models.flatMap((agreed) => {
+    const model = models.find((one) => standsFor(one, agreed) && one.metadata.deletionTimestamp === undefined);
+    return model === undefined ? [] : [{ ...model, spec: specOf(agreed, model.spec) }];
+  });
+
+/** Agreed models whose Model was deleted stay as they were until it is created again, so that validators keep their versions. */
+export const awaitedModels = (
+  present: readonly Model[],
+  terms: Terms,
+  before: readonly CharterModel[],
+): readonly CharterModel[] =>
+  before.filter(
+    (one) => terms.models.some(({ uid }) => uid === one.uid) && !present.some((model) => standsFor(model, one)),
+  );
