@@ -42,7 +42,7 @@ export class Mail {
   readonly #exchanged = new Map<string, Exchanged>();
   readonly #brought = new Map<string, readonly string[]>();
   #changes = 0;
-  /** The inputs of the last merge that is in the record. Signatures are checked only when they change. */
+  /** The result of the last merge, and its other inputs. Signatures are checked only when they change. */
   #merged: readonly unknown[] = [];
   #given: { readonly text: string; readonly decoded: List | MalformedError } = { text: '', decoded: [] };
 
@@ -100,16 +100,15 @@ export class Mail {
    * @param given `spec.agreements`. A malformed text has none
    */
   async merge(recorded: List, given: string): Promise<List> {
-    const inputs = [recorded, given, this.#changes];
-    if (inputs.every((one, at) => one === this.#merged[at])) return recorded;
+    const others = [given, this.#changes];
+    if ([encodeAgreements(recorded), ...others].every((one, at) => one === this.#merged[at])) return recorded;
     const listOf = (text: string): List => {
       const decoded = tryDecode(text);
       return decoded instanceof MalformedError ? [] : decoded;
     };
     const received = [...new Set([...this.#brought.values()].flat())].map(listOf);
     const merged = await mergeRecord({ own: [recorded, listOf(given)], received });
-    if (encodeAgreements(merged) !== encodeAgreements(recorded)) return merged;
-    this.#merged = inputs;
-    return recorded;
+    this.#merged = [encodeAgreements(merged), ...others];
+    return merged;
   }
 }

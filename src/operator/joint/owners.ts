@@ -1,7 +1,7 @@
-import { METRIC_NAMES, type Metrics, type NetworkStatus, REASONS, worstOf } from '../../api/index.ts';
+import { type Metrics, type NetworkStatus, REASONS } from '../../api/index.ts';
 import { type Agreement, type Owner, printable, quorumOf, seatsOf } from '../../joint/index.ts';
 import { quorumWeight, weightOf } from '../../trust/index.ts';
-import { formatMetrics, worstMetrics } from '../model/measurements.ts';
+import { aloneMetrics, formatMetrics, worstMetrics } from '../model/measurements.ts';
 import { isFresh, modelReport, type ReceivedReport } from '../network/received-report.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import { timeText } from '../reconcile/time-text.ts';
@@ -37,7 +37,7 @@ function ourState(world: JointWorld, { models }: Agreement, { owner, weight, sea
   const all = freshOf(world.validators, world.now);
   const results = models.map(({ uid, name }) => {
     const reports = all.flatMap((received) => modelReport(received, uid) ?? []);
-    return result(name, worstMetrics(reports), worst(reports.map(({ alone }) => alone)));
+    return result(name, worstMetrics(reports), aloneMetrics(reports));
   });
   const status = { name: owner, weight, seats: seats.length, connected, models: results };
   return { status, isOurs: true, isHeard: connected > 0, lastContact: undefined };
@@ -76,17 +76,6 @@ function foreignState(world: JointWorld, { models }: Agreement, { owner, weight,
   };
   return { status, isOurs: false, isHeard, lastContact };
 }
-
-const worst = (all: readonly (Metrics | undefined)[]): Metrics =>
-  Object.fromEntries(
-    METRIC_NAMES.map((name) => [
-      name,
-      worstOf(
-        name,
-        all.flatMap((one) => one?.[name] ?? []),
-      ),
-    ]),
-  );
 
 function result(name: string, measured: Metrics = {}, measuredAlone: Metrics = {}): OwnerStatus['models'][number] {
   // Another owner can send any number, and a status has no room for the longest.

@@ -1,4 +1,4 @@
-import { LABELS, type ModelStatus, modelUid,  serviceName  } from '../../api/index.ts';
+import { LABELS, type ModelStatus, modelUid, serviceName } from '../../api/index.ts';
 import {
   ConfigMap,
   Controller,
@@ -82,7 +82,8 @@ export function modelController(deps: Dependencies): Controller<Model> {
     )
     .watches(
       ConfigMap,
-      ({ metadata }, stores) => keysOf(lookup.modelsOf(stores, metadata.namespace ?? '', metadata.labels?.[LABELS.network] ?? '')),
+      ({ metadata }, stores) =>
+        keysOf(lookup.modelsOf(stores, metadata.namespace ?? '', metadata.labels?.[LABELS.network] ?? '')),
       watched.agreements,
     )
     .reads(Network, watched.networks)

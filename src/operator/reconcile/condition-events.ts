@@ -30,7 +30,13 @@ const ASKED_FOR: ReadonlySet<string> = new Set<Reason>([
 ]);
 
 /** Reasons that a normal start passes through: a Warning only if the condition was True before. */
-const STARTING: ReadonlySet<string> = new Set<Reason>(['NoReports', 'NoPeers', 'TooFewValidators', 'QuorumLost', 'OwnerUnreachable']);
+const STARTING: ReadonlySet<string> = new Set<Reason>([
+  'NoReports',
+  'NoPeers',
+  'TooFewValidators',
+  'QuorumLost',
+  'OwnerUnreachable',
+]);
 
 /** An event for each of these conditions whose status or reason changed, if people need to know. Only one for a common cause. */
 export function conditionEvents(

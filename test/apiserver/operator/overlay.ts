@@ -33,6 +33,8 @@ export class ScriptedOverlay implements Overlay {
   readonly spoken: Charter[] = [];
   charter: Charter | undefined;
   running = false;
+  /** What members reply to requests of the operator. */
+  answer: ((bytes: Uint8Array) => Uint8Array) | undefined;
   readonly #init: OverlayOptions;
   #reports: ((report: Report, from: string) => void) | undefined;
   readonly #charters = new Set<(charter: Charter) => void>();
@@ -117,8 +119,9 @@ export class ScriptedOverlay implements Overlay {
     return { send: () => true, open: () => undefined, isOpen: () => true, close: () => undefined };
   }
 
-  async request(): Promise<Uint8Array> {
-    throw new Error('nobody asks here');
+  async request(_peer: string, _protocol: string, bytes: Uint8Array): Promise<Uint8Array> {
+    if (this.answer === undefined) throw new Error('nobody answers here');
+    return this.answer(bytes);
   }
 
   async dial(address: string): Promise<void> {
