@@ -4490,6 +4490,27 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
+  name: murmuration-seats
+  namespace: default
+  labels:
+    app.kubernetes.io/component: operator
+    app.kubernetes.io/instance: murmuration
+    app.kubernetes.io/name: murmuration
+    app.kubernetes.io/part-of: murmuration
+    app.kubernetes.io/version: 0.3.0
+spec:
+  podSelector:
+    matchLabels:
+      murmuration.dev/exposed-seat: "true"
+  policyTypes:
+    - Ingress
+  ingress:
+    - ports:
+        - port: 4003
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
   name: murmuration-validators
   namespace: murmuration-system
   labels:
@@ -4524,6 +4545,27 @@ spec:
         - port: 4002
     - ports:
         - port: 8080
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: murmuration-seats
+  namespace: murmuration-system
+  labels:
+    app.kubernetes.io/component: operator
+    app.kubernetes.io/instance: murmuration
+    app.kubernetes.io/name: murmuration
+    app.kubernetes.io/part-of: murmuration
+    app.kubernetes.io/version: 0.3.0
+spec:
+  podSelector:
+    matchLabels:
+      murmuration.dev/exposed-seat: "true"
+  policyTypes:
+    - Ingress
+  ingress:
+    - ports:
+        - port: 4003
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
