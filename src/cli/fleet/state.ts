@@ -62,6 +62,8 @@ export interface ModelLine {
   readonly earlyStopped?: true;
   /** The budget of `learning.privacy`, and how much of it is spent. */
   readonly privacy?: Readonly<Record<'epsilon' | 'delta' | 'steps' | 'spentEpsilon' | 'spentSteps', number>>;
+  /** Set once validators have taken all of these steps. */
+  readonly budgetSpent?: true;
   /** The certified version that answers requests for predictions. */
   readonly servedVersion?: {
     readonly cid: string;
@@ -206,6 +208,10 @@ function modelLine(model: Model, shards: readonly ModelShard[]): ModelLine {
     ...optionalField('improving', improving === 'Unknown' ? undefined : improving === 'True'),
     ...optionalField('earlyStopped', isStopped || undefined),
     ...optionalField('privacy', privacyOf(model)),
+    ...optionalField(
+      'budgetSpent',
+      findCondition(model, MODEL_CONDITIONS.Learning)?.reason === REASONS.PrivacyBudgetSpent || undefined,
+    ),
     ...optionalField(
       'servedVersion',
       served && {

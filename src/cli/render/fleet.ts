@@ -77,7 +77,7 @@ function detailsText(model: ModelLine, width: number): readonly string[] {
   }
   if (model.privacy !== undefined) {
     const { epsilon, delta, steps, spentEpsilon, spentSteps } = model.privacy;
-    const used = spentSteps < steps ? `${count(spentSteps)} of ${plural(steps, 'step')}` : 'the budget is spent';
+    const used = `${count(spentSteps)} of ${plural(steps, 'step')}`;
     lines.push(`  privacy   epsilon ${spentEpsilon} of ${epsilon} at delta ${delta}  (${used})`);
   }
   // A URL that is cut cannot be copied.
@@ -162,8 +162,9 @@ function versionText({ version, servingOnly }: ModelLine): string {
   return `version ${version.short}${by}`;
 }
 
-/** Undefined unless training has stopped helping. */
-export function plateauText({ improving, earlyStopped }: ModelLine): string | undefined {
+/** Undefined unless training has stopped helping, or has ended. */
+export function plateauText({ improving, earlyStopped, budgetSpent }: ModelLine): string | undefined {
+  if (budgetSpent) return 'privacy budget spent';
   if (improving !== false) return undefined;
   return earlyStopped ? 'stopped early' : 'no longer improving';
 }

@@ -51,7 +51,11 @@ export async function follow(connection: Connection, wanted: FollowOptions, io: 
       const hasEnded = stoppedAt !== undefined && io.now() - stoppedAt >= SETTLE_MS;
       show(seen.state, missing.length === 0 || hasEnded);
       if (missing.length === 0) return seen.state;
-      if (hasEnded) throw stoppedError(missing);
+      if (hasEnded)
+        throw stoppedError(
+          missing,
+          stoppedShort(seen.state, wanted).some(({ budgetSpent }) => budgetSpent),
+        );
       if (io.now() - advancedAt >= wanted.timeout)
         throw timeoutError(missing, seen.state.problems, elapsed, connection.namespace);
     } else {
@@ -115,10 +119,13 @@ function inLines(io: Io): Show {
 const sameProblem = (a: Problem, b: Problem): boolean =>
   a.kind === b.kind && a.name === b.name && a.reason === b.reason;
 
-const stoppedError = (missing: readonly string[]): CommandError =>
+const stoppedError = (missing: readonly string[], isBudgetSpent: boolean): CommandError =>
   failed(
     `Training has ended below the target: ${missing.join('; ')}.`,
-    'Everything keeps running, and the model can be used. Change learning.target, or train on with a larger learning.earlyStopping.patience.',
+    'Everything keeps running, and the model can be used. Change learning.target, or ' +
+      (isBudgetSpent
+        ? 'create a new Model with more rows or a larger epsilon.'
+        : 'train on with a larger learning.earlyStopping.patience.'),
   );
 
 function timeoutError(

@@ -63,6 +63,19 @@ describe('the status of a model', () => {
     ]);
   });
 
+  it('shows the privacy budget, and that it is spent', () => {
+    const conditions = [condition('Learning', 'False', 'PrivacyBudgetSpent')];
+    const model = regressionModel({
+      conditions,
+      privacy: { spentEpsilon: '2.998', spentSteps: 100, noiseMultiplier: '1' },
+    });
+    const privacy = { epsilon: '3', delta: '0.00001', clip: '1', steps: 100, samplingRate: '0.02' };
+    const state = stateOf({ ...model, spec: { ...model.spec, learning: { ...model.spec.learning, privacy } } });
+    expect(fleetText(state, 200)[0]).toMatch(/privacy budget spent$/);
+    expect(fleetText(state, 200)).toContain('  privacy   epsilon 2.998 of 3 at delta 0.00001  (100 of 100 steps)');
+    expect(state.problems).toEqual([]);
+  });
+
   it('lists warnings, and a failure to serve as a problem', () => {
     const conditions = [condition('Serving', 'False', 'ApiKeyMissing', 1, 'Create the Secret.')];
     expect(

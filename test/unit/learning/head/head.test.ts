@@ -76,6 +76,14 @@ describe('a head on frozen embeddings', () => {
     expect(predictions[0]![1]).toBeCloseTo(engine.predict([[...rows.subarray(0, 32)]])[0]![1]!, 6);
   });
 
+  it('learns with differential privacy', async () => {
+    const privacy = { epsilon: '50', steps: 100, samplingRate: '1' };
+    const spec = specOf({ text: ['text'], partition: 'own' }, { learning: { privacy } });
+    const engine = await head(spec, { ownData: ticketsCsv(60) });
+    while (engine.age < privacy.steps) engine.update(2);
+    expect(engine.evaluate().accuracy).toBeGreaterThan(0.6);
+  });
+
   it('learns a quantity', async () => {
     const data = Buffer.from(['text,days', ...tickets(60).map(([text], i) => `${text},${100 * (i % 3)}`)].join('\n'));
     const engine = trained(await head(specOf(undefined, { task: 'regression' }), { data }));

@@ -62,14 +62,17 @@ function fakeLearner(init: LearnerInit, size: number, done: string[]): Learner {
 }
 
 /** A task whose sleeps never end by themselves; `begun` resolves when it has a learner. */
-function task(overrides: Partial<ModelTaskOptions> = {}, options: { checkpoint?: Snapshot; size?: number } = {}) {
+function task(
+  overrides: Partial<ModelTaskOptions> = {},
+  options: { checkpoint?: Snapshot; size?: number; spec?: Record<string, unknown> } = {},
+) {
   const done: string[] = [];
   const saved: Snapshot[] = [];
   const { log, lines } = keptLog();
   const problems = new Problems();
   const waits: number[] = [];
   const begun = gate();
-  const made = new ModelTask(digits(), part, {
+  const made = new ModelTask(digits(options.spec), part, {
     loadData: async () => ({ data: new Uint8Array() }),
     createLearner: (init) => fakeLearner(init, options.size ?? 4, done),
     checkpoints: () => ({ save: async (snapshot) => void saved.push(snapshot), load: async () => options.checkpoint }),
@@ -127,6 +130,21 @@ it('shows how far the data are read until the model can be trained, and logs it 
     { bytes: 20 },
     { bytes: 30 },
   ]);
+});
+
+it('keeps errors that quote cells out of the reports of a model with privacy', async () => {
+  const spec = { data: { source: { builtin: 'digits' }, partition: 'own' }, learning: { privacy: { epsilon: '3' } } };
+  const failing = task(
+    { loadData: () => Promise.reject(new DataError('DataMalformed', 'Row 7 has "Ada".')) },
+    { spec },
+  );
+  failing.task.start();
+  await failing.begun;
+  expect(failing.task.progress.problem).toEqual({
+    reason: 'DataMalformed',
+    message: expect.not.stringContaining('Ada'),
+  });
+  expect(failing.lines[0]?.msg).toContain('Ada');
 });
 
 it('waits while more validators have read other data, and reads its own again until they are the same', async () => {
