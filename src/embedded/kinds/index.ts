@@ -4,3 +4,4 @@ export { kubernetesResources } from './builtin.ts';
 export { definitionWarnings, resourcesOf } from './custom/custom-resources.ts';
 export { murmurationDefinitions } from './custom/murmuration-kinds.ts';
 export { openApiOf } from './schemas/openapi.ts';
+export { hasNodePorts, NODE_PORTS } from './service.ts';

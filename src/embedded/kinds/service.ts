@@ -1,6 +1,6 @@
 import { deepEqual } from '../../base/index.ts';
 import type { Cause } from '../cause.ts';
-import { duplicate, invalidValue, required, unsupported } from '../fields/schema/causes.ts';
+import { duplicate, forbiddenChange, invalidValue, required, unsupported } from '../fields/schema/causes.ts';
 import type { Fields, KubeObject } from '../json.ts';
 import type { Column } from '../resource.ts';
 import { AGE, as, NAME, text, wide } from './columns.ts';
@@ -32,6 +32,11 @@ const HEADLESS = 'None';
 const TYPES = ['ClusterIP', 'ExternalName', 'LoadBalancer', 'NodePort'];
 const PROTOCOLS = ['SCTP', 'TCP', 'UDP'];
 
+/** The default range of Kubernetes. */
+export const NODE_PORTS = { first: 30_000, last: 32_767 } as const;
+
+export const hasNodePorts = (type: string | undefined): boolean => type === 'NodePort' || type === 'LoadBalancer';
+
 /** Address fields that are kept if an update leaves them out. */
 const KEPT = ['clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy'];
 
@@ -40,7 +45,11 @@ export function setServiceDefaults(object: KubeObject, before: KubeObject | unde
   const isAlias = spec.type === 'ExternalName';
   const was: Fields = before === undefined || isAlias ? {} : as<Service>(before).spec;
   const kept = KEPT.filter((field) => was[field] !== undefined).map((field) => [field, was[field]]);
-  const ports = spec.ports?.map((port) => ({ ...port, targetPort: port.targetPort || port.port }));
+  const earlier = before === undefined ? [] : (as<Service>(before).spec.ports ?? []);
+  const ports = spec.ports?.map((port) => ({
+    ...withKeptNodePort(port, earlier, spec.type),
+    targetPort: port.targetPort || port.port,
+  }));
   return {
     ...object,
     spec: {
@@ -51,6 +60,14 @@ export function setServiceDefaults(object: KubeObject, before: KubeObject | unde
     },
     status: object.status ?? { loadBalancer: {} },
   };
+}
+
+/** A port keeps its node port if an update leaves that out, and loses it with a type that has none. */
+function withKeptNodePort({ nodePort: given, ...port }: Port, earlier: readonly Port[], type: string): Port {
+  const was = earlier.find(({ name }) => name === port.name)?.nodePort;
+  if (!hasNodePorts(type)) return given && given !== was ? { ...port, nodePort: given } : port;
+  const nodePort = given || was;
+  return nodePort === undefined ? port : { ...port, nodePort };
 }
 
 /** Sets the addresses of a new service. */
@@ -72,6 +89,7 @@ export function validateService(object: KubeObject, before: KubeObject | undefin
     causes.push(required('spec.ports'));
   ports.forEach((port, index) => {
     causes.push(...portCauses(port, `spec.ports[${index}]`, ports.slice(0, index), ports.length > 1));
+    causes.push(...nodePortCauses(port, `spec.ports[${index}].nodePort`, spec.type));
   });
   const was = before === undefined ? undefined : as<Service>(before).spec;
   if (was?.clusterIP !== undefined && spec.type !== 'ExternalName' && !deepEqual(was.clusterIP, spec.clusterIP)) {
@@ -97,6 +115,14 @@ function portCauses(port: Port, path: string, earlier: readonly Port[], isNamed:
   return causes;
 }
 
+function nodePortCauses({ nodePort = 0 }: Port, path: string, type: string): readonly Cause[] {
+  const { first, last } = NODE_PORTS;
+  if (nodePort === 0) return [];
+  if (!hasNodePorts(type)) return [forbiddenChange(path, `may not be used when \`type\` is '${type}'`)];
+  const range = `provided port is not in the valid range. The range of valid ports is ${first}-${last}`;
+  return nodePort < first || nodePort > last ? [invalidValue(path, nodePort, range)] : [];
+}
+
 const portText = ({ port, nodePort = 0, protocol }: Port): string =>
   nodePort > 0 ? `${port}:${nodePort}/${protocol}` : `${port}/${protocol}`;
 
@@ -110,7 +136,11 @@ const spec = (object: KubeObject): Service['spec'] => as<Service>(object).spec;
 
 export const serviceColumns: readonly Column[] = [
   NAME,
-  text('Type', 'Type of the service: ClusterIP or ExternalName.', (object) => spec(object).type),
+  text(
+    'Type',
+    'Type of the service: ClusterIP, NodePort, LoadBalancer or ExternalName.',
+    (object) => spec(object).type,
+  ),
   text(
     'Cluster-IP',
     'Address of the service; None for headless services.',

@@ -10,6 +10,7 @@ import { EventRecorder } from './events.ts';
 import type { Kinds } from './kinds.ts';
 import type { IpAllocator } from './network/addresses.ts';
 import { type Endpoint, NetworkFiles } from './network/files.ts';
+import { NodePorts } from './network/node-ports.ts';
 import { ServiceRegistry } from './network/services.ts';
 import { capacityOf } from './node.ts';
 import type { ApiAccess, KubeletOptions } from './options.ts';
@@ -41,6 +42,7 @@ export class Kubelet {
   readonly #options: KubeletRuntimeOptions;
   readonly #network: NetworkFiles;
   readonly #serviceRegistry: ServiceRegistry;
+  readonly #nodePorts: NodePorts;
   readonly #config: ConfigReader;
   readonly #events: EventRecorder;
   readonly #claims: ClaimController;
@@ -60,6 +62,8 @@ export class Kubelet {
     this.#serviceRegistry = new ServiceRegistry(this.#network);
     this.#config = new ConfigReader(objects, kinds, clock);
     this.#events = new EventRecorder({ ...options, events: kinds.events });
+    const locate = (at: Endpoint) => this.locate(at);
+    this.#nodePorts = new NodePorts({ ...options, events: this.#events, retries: this.#retries, locate });
     this.#claims = new ClaimController({
       objects,
       claims: kinds.claims,
@@ -110,6 +114,7 @@ export class Kubelet {
     });
     await Promise.all(ending);
     for (const end of this.#cleanups) end();
+    this.#nodePorts.close();
     this.#retries.stop();
     this.#options.addresses.close();
     this.#options.processes.close();
@@ -230,6 +235,7 @@ export class Kubelet {
       this.#isSyncScheduled = false;
       const { objects, kinds } = this.#options;
       this.#retries.run('bindings of pods', () => this.#scheduler.scheduleAll());
+      this.#retries.run('node ports of services', () => this.#nodePorts.update());
       this.#retries.run('names of services', () =>
         this.#serviceRegistry.update(
           objects.list(kinds.services).items,

@@ -3,14 +3,16 @@
 import type { Fields, KubeObject } from '../../json.ts';
 import type { Pod } from '../../pod.ts';
 import { isReady, isTerminal } from '../../pod.ts';
-import type { NetworkFiles } from './files.ts';
+import type { Endpoint, NetworkFiles } from './files.ts';
 
-interface ServicePort {
+export interface ServicePort {
   readonly port: number;
+  readonly protocol?: string;
+  readonly nodePort?: number;
   readonly targetPort?: number | string;
 }
 
-interface Service extends KubeObject {
+export interface Service extends KubeObject {
   readonly spec?: {
     readonly type?: string;
     readonly clusterIP?: string;
@@ -48,6 +50,13 @@ function portOf(pod: Pod, { port, targetPort = port }: ServicePort): number | un
   return ports.find(({ name }) => name === targetPort)?.containerPort;
 }
 
+/** The port of the pod that gets the connections to a port of a service. Undefined if there is no such pod. */
+export function endpointOf(service: Service, port: ServicePort, pods: readonly Pod[]): Endpoint | undefined {
+  const [first] = podsOf(service, pods);
+  const target = first && portOf(first, port);
+  return first === undefined || target === undefined ? undefined : { host: ipOf(first), port: target };
+}
+
 /** Computes the names and routes of all services. */
 export function serviceRecords(
   services: readonly Service[],
@@ -69,11 +78,9 @@ export function serviceRecords(
       continue;
     }
     names.set(full, [clusterIP]);
-    const [first] = endpoints;
-    for (const port of first === undefined ? [] : ports) {
-      const target = first === undefined ? undefined : portOf(first, port);
-      if (first !== undefined && target !== undefined)
-        routes.set(`${clusterIP}/${port.port}`, `${ipOf(first)}/${target}`);
+    for (const port of ports) {
+      const to = endpointOf(service, port, endpoints);
+      if (to !== undefined) routes.set(`${clusterIP}/${port.port}`, `${to.host}/${to.port}`);
     }
   }
   return { names, routes };
