@@ -310,3 +310,45 @@ groups:
           summary: "Predictions of model {{ $labels.namespace }}/{{ $labels.model }} take more than a second."
           description: "Training and predictions share the CPU of a validator."
           runbook: docs/runbooks.md#murmurationpredictionsslow
+  - name: murmuration-joint-networks
+    rules:
+      - alert: MurmurationOwnerUnreachable
+        expr: >-
+          max by (namespace, network, owner) (murmuration_owner_reachable_bool) == 0 unless on (namespace, network) max_over_time(murmuration_network_scaled_to_zero_bool[5m]) == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Network {{ $labels.namespace }}/{{ $labels.network }} does not hear from owner {{ $labels.owner }}."
+          description: "Its seats are down, or cannot be reached, directly or through other owners."
+          runbook: docs/runbooks.md#murmurationownerunreachable
+      - alert: MurmurationJointQuorumLost
+        expr: >-
+          max by (namespace, network) (murmuration_network_unmet_condition{condition="QuorumReachable", reason=~"QuorumLost|NoReports"}) == 1 unless on (namespace, network) max_over_time(murmuration_network_scaled_to_zero_bool[5m]) == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Joint network {{ $labels.namespace }}/{{ $labels.network }} cannot certify versions."
+          description: "The seats that ours hear from have too little weight. Training and serving continue."
+          runbook: docs/runbooks.md#murmurationjointquorumlost
+      - alert: MurmurationNetworkStalled
+        expr: >-
+          max by (namespace, network, reason) (murmuration_network_unmet_condition{reason=~"SeatMissing|SeatChanged|AddressMissing|AgreementRefused|AgreementsConflict|NotInAgreement|NameTaken|SpecInvalid|Forbidden"}) == 1 unless on (namespace, network) max_over_time(murmuration_network_scaled_to_zero_bool[5m]) == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Network {{ $labels.namespace }}/{{ $labels.network }} needs an administrator: {{ $labels.reason }}."
+          description: "A seat, an agreement or an agreed model has a problem that the operator cannot fix."
+          runbook: docs/runbooks.md#murmurationnetworkstalled
+      - alert: MurmurationAgreementPending
+        expr: >-
+          max by (namespace, network) (murmuration_agreements_pending) > 0
+        for: 1h
+        labels:
+          severity: info
+        annotations:
+          summary: "An agreement of network {{ $labels.namespace }}/{{ $labels.network }} is waiting for signatures."
+          description: "An owner has proposed a change, which takes effect only when it is signed."
+          runbook: docs/runbooks.md#murmurationagreementpending

@@ -17,8 +17,10 @@ export const planJoint = (world: JointWorld): readonly Action[] => [
 ];
 
 function planServices({ network, seats, services }: JointWorld): readonly Action[] {
-  const wanted = seats.flatMap(({ spec, service }) => {
-    const object = buildSeatService(network, spec);
+  const wanted = seats.flatMap(({ spec, node, service }) => {
+    // A Service outlasts its validator, so that it keeps its address.
+    const isEarly = service === undefined && node?.spec.network !== network.metadata.name;
+    const object = isEarly ? undefined : buildSeatService(network, spec);
     return object === undefined ? [] : [{ object, service }];
   });
   const writes = wanted.flatMap(({ object, service }): readonly Action[] => {

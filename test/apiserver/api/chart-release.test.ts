@@ -103,7 +103,7 @@ describe.runIf(helm.found)('a release of the chart', () => {
     await run('helm install murmuration charts/murmuration -n murmuration-system');
     // Read each kind, as the operator would. The API server's first attempt to delete a kind that was never read fails, and if its
     // retry then meets a conflict, it does not try again for minutes.
-    await run('kubectl get vf,vn,mdl,ms,stakekeyreservations --all-namespaces');
+    await run('kubectl get vf,vn,mdl,ms,net,stakekeyreservations --all-namespaces');
     const commands = await commandsOf('Uninstall');
     expect(commands).toHaveLength(5);
     // No controller runs here that would finish the deletion of a namespace.

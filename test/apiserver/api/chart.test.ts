@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { GROUP, KINDS } from '../../../src/api/index.ts';
+import { GROUP, KINDS, LABELS, PORTS } from '../../../src/api/index.ts';
 import { apiServer } from '../harness.ts';
 import { findHelm, lint, type Rendered, template } from './helm.ts';
 
@@ -143,6 +143,17 @@ describe.runIf(helm.found)('the chart', () => {
     const [, operators] = policies[0]!.spec.ingress[0].from;
     expect(operators.namespaceSelector.matchLabels['kubernetes.io/metadata.name']).toBe('murmuration-system');
     expect(operator).toMatchObject(operators.podSelector.matchLabels);
+  });
+
+  test('opens the joint port of exposed seats only', async () => {
+    const policies = of(await template(path, { 'networkPolicy.validators.namespaces': ['birds'] }), 'NetworkPolicy');
+    expect(policies.map(({ spec }) => spec).filter((spec) => JSON.stringify(spec).includes(`${PORTS.joint}`))).toEqual([
+      {
+        podSelector: { matchLabels: { [LABELS.exposedSeat]: 'true' } },
+        policyTypes: ['Ingress'],
+        ingress: [{ ports: [{ port: PORTS.joint }] }],
+      },
+    ]);
   });
 
   test('installs all CRDs, and keeps them on uninstall', async () => {

@@ -904,5 +904,37 @@ const RESERVATIONS: readonly Case[] = [
   ),
 ];
 
+const network = (title: string, spec: Fields, says?: string): Case => ({
+  ...node(title, { owner: 'clinic-a', seats: [{ node: 'flock-0' }], ...spec }, says),
+  kind: 'Network',
+});
+const seatAt = (address: string): Fields => ({ seats: [{ node: 'flock-0', address }] });
+
+const NETWORKS: readonly Case[] = [
+  network('with every field set', {
+    seats: [
+      {
+        node: 'flock-0',
+        address: '[::1]:65535',
+        service: { type: 'NodePort', nodePort: 30_403, annotations: { a: 'b' } },
+      },
+    ],
+    agreements: '{"agreements":[]}',
+    approved: [SHA],
+    blocked: ['clinic-b'],
+    addresses: [{ owner: 'clinic-b', addresses: ['b.example:4003'] }],
+  }),
+  network(
+    'with a seat twice',
+    { seats: [{ node: 'a' }, { node: 'a' }] },
+    'seats must name each ValidatorNode only once',
+  ),
+  network('with an address without a port', seatAt('a.example'), 'seats.address must be a host and a port'),
+  network('with too high a port', seatAt('a.example:65536'), 'seats.address must be a host and a port'),
+  network('that approves a short digest', { approved: ['abc'] }, 'approved must be digests of agreements'),
+  network('that blocks itself', { blocked: ['clinic-a'] }, 'blocked must not contain our own name'),
+  from(network('', {}), network('with another owner', { owner: 'clinic-b' }, 'owner cannot be changed once set')),
+];
+
 /** Valid and invalid objects of all kinds. */
-export const CASES: readonly Case[] = [...NODES, ...FLEETS, ...MODELS, ...SHARDS, ...RESERVATIONS];
+export const CASES: readonly Case[] = [...NODES, ...FLEETS, ...MODELS, ...SHARDS, ...NETWORKS, ...RESERVATIONS];

@@ -430,7 +430,7 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
     ...stringMap({ team: 'birds' }),
     alongside: { 'seats.0.service.type': 'NodePort' },
   },
-  'Network.agreements': { valid: ['[]'], nonsense: ['{', 'agreed'] },
+  'Network.agreements': { valid: ['{"agreements":[]}'], nonsense: ['{', 'agreed'] },
   'Network.approved': { valid: [[SHA]], nonsense: [['abc']] },
   'Network.blocked': { valid: [['clinic-b']], nonsense: [['clinic-a'], ['Upper']] },
   'Network.addresses': { valid: [[{ owner: 'clinic-b', addresses: ['b.example:4003'] }]], nonsense: [[{}]] },

@@ -11,6 +11,7 @@ export interface AlertCase {
 
 const node = { namespace: 'd', network: 'n', validator: 'v' };
 const model = { namespace: 'd', network: 'n', model: 'm' };
+const network = { namespace: 'd', network: 'n' };
 const shard = { namespace: 'd', shard: 's' };
 const fleet = { namespace: 'd', fleet: 'f' };
 const pod = { namespace: 'd', pod: 'v' };
@@ -174,4 +175,17 @@ export const cases: Readonly<Record<string, AlertCase>> = {
     { code: '200' },
   ),
   MurmurationPredictionsSlow: slow('murmuration_prediction_seconds', '1', { code: '200' }),
+  MurmurationOwnerUnreachable: one({ ...network, owner: 'b' }, 'murmuration_owner_reachable_bool', '0x120', '1x120'),
+  MurmurationJointQuorumLost: one(network, 'murmuration_network_unmet_condition', '1x120', '1x60 stale', {
+    condition: 'QuorumReachable',
+    reason: 'QuorumLost',
+  }),
+  MurmurationNetworkStalled: one(
+    { ...network, reason: 'SeatChanged' },
+    'murmuration_network_unmet_condition',
+    '1x120',
+    '1x60 stale',
+    unmet('SeatsReady'),
+  ),
+  MurmurationAgreementPending: one(network, 'murmuration_agreements_pending', '1x120', '0x120'),
 };

@@ -69,8 +69,9 @@ describe('the reflector', () => {
   });
 
   /** The watcher under test. A silent connection counts as dead after `idleMs`, and an older state is accepted after `behindMs`. */
-  function watch(idleMs: number, behindMs?: number): void {
+  function watch(idleMs: number, behindMs?: number, isOptional = false): void {
     watcher = new Reflector({
+      isOptional,
       client,
       kind: Widget,
       namespace: '',
@@ -109,6 +110,18 @@ describe('the reflector', () => {
   }
 
   const asked = (at: number) => Object.fromEntries(server.asked[at]?.url.searchParams ?? []);
+
+  it('has no objects of an optional kind until that is installed and may be watched', async () => {
+    watch(5000, undefined, true);
+    let wasSynced = false;
+    const installed = stream([added('a', 3), end(9)]);
+    server.play(status(404, 'NotFound'), status(403, 'Forbidden'), (...request) => {
+      wasSynced = store.hasSynced;
+      return installed(...request);
+    });
+    await follow(['a'], 3);
+    expect(wasSynced).toBe(true);
+  });
 
   it('gets the list from the watch if the server supports it', async () => {
     server.play(stream([added('a', 3), added('b', 4), end(9), modified('a', 11)]));

@@ -1,0 +1,257 @@
+import { beforeAll, describe, expect, it } from 'vitest';
+import { ANNOTATIONS, API_VERSION, findCondition, modelUid, Network } from '../../../../src/api/index.ts';
+import { type Agreement, agreementDigest, type SignedAgreement } from '../../../../src/joint/index.ts';
+import type { Charter, Member } from '../../../../src/membership/index.ts';
+import { buildModel } from '../../../../src/operator/joint/children/model.ts';
+import { ownersOf } from '../../../../src/operator/joint/owners.ts';
+import { planJoint } from '../../../../src/operator/joint/plan.ts';
+import { buildAgreements, readAgreements, recordOf } from '../../../../src/operator/joint/record.ts';
+import { cardOf, seatsCondition } from '../../../../src/operator/joint/seats.ts';
+import { approvalsOf, isOurs } from '../../../../src/operator/joint/signing.ts';
+import { jointStatus } from '../../../../src/operator/joint/status.ts';
+import { modelsOf, notAgreed, type TermsWorld, termsOf } from '../../../../src/operator/joint/terms.ts';
+import type { JointWorld } from '../../../../src/operator/joint/world.ts';
+import { jointValidators } from '../../../../src/operator/network/joint-charter.ts';
+import { NetworkReports } from '../../../../src/operator/network/network-reports.ts';
+import { charterContent } from '../../../../src/operator/network/plan.ts';
+import { agreementOf, DIGITS, signedBy, type TestOwner, testOwner } from './other-owners.ts';
+
+const NOW = Date.parse('2027-01-01T12:00:30Z');
+let [a, b, c, d] = [] as unknown as [TestOwner, TestOwner, TestOwner, TestOwner];
+let first: SignedAgreement;
+
+beforeAll(async () => {
+  [a, b, c, d] = await Promise.all([testOwner('a'), testOwner('b'), testOwner('c'), testOwner('d')]);
+  first = await signedBy(agreementOf([a.card, b.card, c.card]), a, b, c);
+});
+
+const successor = (change: Partial<Agreement> = {}): Agreement => ({
+  ...first.agreement,
+  ...{ number: 2, predecessor: agreementDigest(first.agreement) },
+  ...change,
+});
+
+interface Setting {
+  readonly list?: readonly SignedAgreement[];
+  readonly isSealed?: boolean;
+  readonly spec?: object;
+  /** Whose keys the validator has. */
+  readonly keys?: TestOwner;
+  readonly owners?: readonly object[];
+  readonly models?: readonly object[];
+}
+
+/** Owner a with one validator, which is its seat. */
+function world({
+  list = [first],
+  isSealed = true,
+  spec,
+  keys = a,
+  owners = [],
+  models = [],
+}: Setting = {}): JointWorld {
+  const metadata = { name: 'ward', namespace: 'garden', uid: 'network-1', resourceVersion: '1' };
+  const seats = [{ node: 'flock-0', address: 'a.example:4003' }];
+  const network = Network.parse({
+    apiVersion: API_VERSION,
+    kind: 'Network',
+    metadata,
+    spec: { owner: 'a', seats, ...spec },
+  });
+  const { peerId, stakeKey } = keys.card.seats[0]!;
+  const node = {
+    metadata: { name: 'flock-0', namespace: 'garden' },
+    spec: { network: 'ward', stake: { amount: 7 }, storage: { size: '1Gi' } },
+    status: { peerId, stake: { publicKey: stakeKey, reserved: true } },
+  };
+  // The clock of the seat is far behind.
+  const received = { at: NOW, report: { at: 500_000, models: [], owners } };
+  return {
+    ...{ network, now: NOW, authority: a.card.authority, record: recordOf(list, isSealed), stored: undefined },
+    seats: [{ spec: network.spec.seats[0], node, service: undefined }],
+    ...{ validators: [{ node, pod: undefined, received }], services: [], models, isListening: true },
+  } as never;
+}
+
+const agreedModel = () => buildModel(world().network, modelsOf(first.agreement)[0]!);
+const statusOf = (seen: JointWorld) =>
+  jointStatus(seen, { approvals: approvalsOf(seen, true), owners: ownersOf(seen, first.agreement), refused: [] });
+
+describe('signing', () => {
+  const judged = async (agreement: Agreement, setting: Setting = {}, isCaughtUp = true) => {
+    const list = [...(setting.list ?? [first]), await signedBy(agreement, b)];
+    return approvalsOf(world({ ...setting, list, spec: { approved: [agreementDigest(agreement)] } }), isCaughtUp);
+  };
+
+  it('refuses an agreement that has other keys or addresses for us', async () => {
+    const [seat] = a.card.seats;
+    expect(await judged(agreementOf([a.card, b.card]), { list: [] })).toMatchObject([{ is: 'signable' }]);
+    for (const seats of [d.card.seats, [{ ...seat!, addresses: ['/dns/b.example/tcp/1'] }]]) {
+      const approvals = await judged(agreementOf([{ ...a.card, seats }, b.card]), { list: [] });
+      expect(approvals).toMatchObject([{ is: 'refused', message: expect.stringContaining('status.card') }]);
+    }
+  });
+
+  it('refuses a model that reads a ConfigMap of ours', async () => {
+    const spec = { data: { source: { configMap: { name: 'rows' } }, partition: 'own' } };
+    const approvals = await judged(successor({ models: [{ uid: 'other', name: 'other', spec }] }));
+    expect(approvals).toMatchObject([{ is: 'refused', message: expect.stringContaining('data.source.configMap') }]);
+  });
+
+  it('waits for the records of the other owners, and then does not sign a number again', async () => {
+    const wanted = successor({ models: [] });
+    expect(await judged(wanted, {}, false)).toMatchObject([{ is: 'waiting' }]);
+    expect(await judged(wanted)).toMatchObject([{ is: 'signable' }]);
+    const forgotten = await signedBy(successor(), a);
+    expect(await judged(wanted, { list: [first, forgotten] })).toMatchObject([{ is: 'refused' }]);
+  });
+
+  it('does not let another namespace with a copy of the file take our place', async () => {
+    const copy = { isSealed: false, keys: d };
+    expect(isOurs(world({ isSealed: false }))).toBe(true);
+    expect(isOurs(world(copy))).toBe(false);
+    const takeover = successor(agreementOf([cardOf(world(copy))!, b.card, c.card], { number: 2 }));
+    expect(await judged(takeover, copy)).toMatchObject([
+      { is: 'refused', message: expect.stringContaining('no validator') },
+    ]);
+    expect(await judged(takeover, { keys: d })).toMatchObject([{ is: 'signable' }]);
+    expect(planJoint(world(copy))).toEqual([]);
+  });
+
+  it('trusts a record only in its own namespace, and only as far as its signatures are valid', async () => {
+    const { network, record } = world();
+    const authority = { peerId: a.card.authority, authorityKey: a.key } as never;
+    const stored = buildAgreements(network, record, authority);
+    expect((await readAgreements(stored, network, authority)).isSealed).toBe(true);
+    const copied = { ...stored, metadata: { ...stored.metadata, namespace: 'other' } };
+    expect((await readAgreements(copied, network, authority)).isSealed).toBe(false);
+    const forged = buildAgreements(
+      network,
+      recordOf([{ ...first, agreement: { ...first.agreement, name: 'x' } }], true),
+      authority,
+    );
+    expect((await readAgreements(forged, network, authority)).resolved.current).toBeUndefined();
+    const later = { ...network, metadata: { ...network.metadata, uid: 'network-2' } };
+    expect((await readAgreements(stored, later, authority)).list).toEqual([]);
+  });
+});
+
+describe('the Models of an agreement', () => {
+  it('are created without an owner, and then left alone', () => {
+    expect(planJoint(world())).toMatchObject([{ do: 'create', object: { spec: { network: 'ward' } } }]);
+    expect(agreedModel().metadata.ownerReferences).toBeUndefined();
+    expect(modelUid(agreedModel())).toBe(DIGITS.uid);
+    expect(planJoint(world({ models: [agreedModel()] }))).toEqual([]);
+  });
+
+  it('do not replace a Model with the same name, even if it is annotated later', () => {
+    const mine = { ...agreedModel(), status: {} };
+    expect(mine.metadata.annotations).toHaveProperty([ANNOTATIONS.agreedUid]);
+    expect(planJoint(world({ models: [mine] }))).toEqual([]);
+    expect(statusOf(world({ models: [mine] })).ready).toBe('no: NameTaken');
+  });
+});
+
+describe('the terms of a charter', () => {
+  const termsWorld = ({ network, record, authority }: JointWorld, charter?: Charter): TermsWorld => ({
+    ...{ spec: network.spec, record, authority, charter },
+    ...{ models: [agreedModel()], sets: new Map() },
+  });
+  const contentOf = (seen: JointWorld, models = [agreedModel()], recordedModels: Charter['models'] = []) => {
+    const nodes = seen.validators.map((one) => ({ ...one, hasOwnKey: true }));
+    const terms = termsOf(termsWorld(seen));
+    return charterContent({
+      terms,
+      nodes,
+      models,
+      recordedModels,
+      shards: [],
+      users: [],
+      operator: 'operator',
+    } as never);
+  };
+  const charterOf = (seen: JointWorld): Charter => {
+    const { joint, voting } = termsOf(termsWorld(seen))!;
+    const content = contentOf(seen);
+    const models = content.models.map((one) => ({ ...one, voting: [{ from: 0, set: voting.digest }] }));
+    return { ...content, models, joint, network: 'garden/ward', seq: 1, issuedAt: 0 };
+  };
+
+  it('have our overrides of addresses, and the blocked owners that exist', () => {
+    const spec = { blocked: ['c', 'nobody'], addresses: [{ owner: 'b', addresses: ['10.0.0.1:5', '[::1]:6'] }] };
+    const { joint, seats } = termsOf(termsWorld(world({ spec })))!;
+    expect(joint.blocked).toEqual(['c']);
+    expect(seats[1]?.addresses).toEqual(['/ip4/10.0.0.1/tcp/5', '/ip6/::1/tcp/6']);
+  });
+
+  it('stay when the record is lost, and block all others once we are removed', async () => {
+    const second = await signedBy(successor(), a, b, c);
+    const charter = charterOf(world({ list: [first, second] }));
+    for (const list of [[], [first]]) {
+      const terms = termsOf(termsWorld(world({ list }), charter));
+      expect(terms).toMatchObject({ joint: { number: 2, blocked: [] }, hasLeft: false });
+      expect(terms?.voting.set?.voters).toHaveLength(3);
+    }
+    const without = await signedBy(successor(agreementOf([b.card, c.card], { number: 3 })), a, b, c);
+    const terms = termsOf(termsWorld(world({ list: [first, without] }), charter));
+    expect(terms).toMatchObject({ joint: { blocked: ['b', 'c'] }, models: [{ uid: DIGITS.uid }], hasLeft: true });
+  });
+
+  it('keep a model whose Model was deleted, and leave an agreed Model out of an ordinary network', () => {
+    const { models } = contentOf(world());
+    expect(contentOf(world(), [], models).models).toEqual(models);
+    expect(contentOf(world({ list: [] })).models).toEqual([]);
+    expect(notAgreed(agreedModel(), undefined)).toMatchObject([{ reason: 'NotInAgreement' }]);
+  });
+
+  it('leave out a foreign seat that has the key of one of our validators', () => {
+    const ours = { ...b.card.seats[0], name: 'flock-1', weight: 7 } as Member;
+    const members = jointValidators([ours], termsOf(termsWorld(world()))!, 'operator');
+    expect(members.map(({ name, weight }) => [name, weight])).toEqual([
+      ['flock-1', 0],
+      ['c.0', 6],
+    ]);
+  });
+
+  it('let reports count for our validators only, by their stakes', () => {
+    const reports = new NetworkReports(charterOf(world({ keys: d })), new Map([[d.card.seats[0]!.peerId, 7]]));
+    expect([...reports.validators].map(({ name, weight }) => [name, weight])).toEqual([['flock-0', 7]]);
+  });
+});
+
+describe('the status of a Network', () => {
+  const heard = { name: 'b', connected: 1, lastContact: 500_000, models: [] };
+
+  it('counts an owner that is heard through others, and names one that is not', () => {
+    const relayed = { name: 'c', connected: 0, lastContact: 490_000, models: [] };
+    expect(statusOf(world({ owners: [heard, relayed], models: [agreedModel()] }))).toMatchObject({
+      ready: 'yes',
+      connected: '3/3',
+    });
+    const silent = { ...relayed, lastContact: 400_000, problem: 'the connection was refused' };
+    const status = statusOf(world({ owners: [heard, silent], models: [agreedModel()] }));
+    expect(status).toMatchObject({ ready: 'no: QuorumLost', connected: '2/3' });
+    expect(status.owners?.[2]?.lastContact).toBe('2027-01-01T11:58:00Z');
+    expect(findCondition({ status }, 'Connected')?.message).toContain('c: the connection was refused.');
+  });
+
+  it('shows competing successors', async () => {
+    const list = [first, await signedBy(successor(), b), await signedBy(successor({ models: [] }), c)];
+    expect(findCondition({ status: statusOf(world({ list })) }, 'Settled')?.reason).toBe('AgreementsConflict');
+  });
+
+  it('names the fix for a seat that has another key, is gone, or has no address', () => {
+    expect(seatsCondition(world({ keys: d }))).toMatchObject({
+      reason: 'SeatChanged',
+      message: expect.stringContaining('propose'),
+    });
+    const seen = world({ spec: { seats: [{ node: 'flock-0', service: { type: 'LoadBalancer' } }] } });
+    expect(seatsCondition({ ...seen, seats: [{ ...seen.seats[0]!, node: undefined }] }).reason).toBe('SeatMissing');
+    expect([seatsCondition(seen).reason, cardOf(seen)]).toEqual(['AddressMissing', undefined]);
+    const [created] = planJoint(seen) as unknown as [{ object: object }];
+    const service = { ...created.object, status: { loadBalancer: { ingress: [{ ip: '192.0.2.1' }] } } } as never;
+    expect(cardOf({ ...seen, seats: [{ ...seen.seats[0]!, service }] })?.seats[0]?.addresses).toEqual([
+      '/ip4/192.0.2.1/tcp/4003',
+    ]);
+  });
+});
