@@ -109,6 +109,8 @@ export function answerStreams(
         answer: (request, signal) => answer(request, connection, signal),
         send: (reply, signal) => writeFrame(stream, reply, signal),
       });
+      // A refused request was not read, and would stay in memory for as long as the peer keeps the stream open.
+      await stream.closeRead();
     } catch (error) {
       stream.abort(toError(error));
     } finally {

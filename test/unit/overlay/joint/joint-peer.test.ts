@@ -10,6 +10,8 @@ const [JOINT, INTERNAL, BULK] = ['joint', 'internal', 'bulk'].map((name) => `/mu
   string,
   string,
 ];
+/** More than the window of a stream. */
+const LARGE_BYTES = 3_000_000;
 const FRAME_BYTES = 300_000;
 
 interface Seen {
@@ -23,7 +25,7 @@ const seen = new Map<string, Seen>();
 const at = ({ id }: OwnedPeer): Seen => seen.get(id)!;
 
 function setUp(overlay: Overlay): void {
-  const limits = { maxRequestBytes: 64, timeoutMs: patient(10_000) };
+  const limits = { maxRequestBytes: LARGE_BYTES, timeoutMs: patient(10_000) };
   overlay.handle(JOINT, { ...limits, isJoint: true, isFrequent: true }, async (_, from) => Buffer.from(from));
   overlay.handle(INTERNAL, limits, async () => Buffer.from('secret'));
   const channels = overlay.channels(
@@ -43,9 +45,9 @@ function setUp(overlay: Overlay): void {
   overlay.subscribe('reports', ({ node }) => own.reports.push(node));
 }
 
-const ask = async (from: OwnedPeer, to: OwnedPeer, protocol: string): Promise<string> => {
+const ask = async (from: OwnedPeer, to: OwnedPeer, protocol: string, bytes = 1): Promise<string> => {
   const options = { timeoutMs: patient(10_000), maxReplyBytes: 64 };
-  return Buffer.from(await from.overlay.request(to.id, protocol, new Uint8Array(1), options)).toString();
+  return Buffer.from(await from.overlay.request(to.id, protocol, new Uint8Array(bytes), options)).toString();
 };
 
 /** Repeats a message until it has arrived, since a gossip mesh takes a moment to form. */
@@ -70,7 +72,7 @@ describe('three owners, of which one exposes one seat', () => {
   afterAll(() => owners[Symbol.asyncDispose]());
 
   it('answers requests in both directions over the connection of a seat that only dials', async () => {
-    expect([await ask(hub, b, JOINT), await ask(b, hub, JOINT)]).toEqual([hub.id, b.id]);
+    expect([await ask(hub, b, JOINT, LARGE_BYTES), await ask(b, hub, JOINT)]).toEqual([hub.id, b.id]);
   });
 
   it('offers other owners only the protocols that are meant for them', async () => {
@@ -86,7 +88,7 @@ describe('three owners, of which one exposes one seat', () => {
   });
 
   it('sends frames in order to a seat that only dials, and waits while it reads slowly', async () => {
-    const frames = Array.from({ length: 20 }, () => randomBytes(FRAME_BYTES));
+    const frames = Array.from({ length: 14 }, () => randomBytes(FRAME_BYTES));
     let waits = 0;
     for (const frame of frames) {
       if (at(hub).channels.send(b.id, [frame])) continue;
