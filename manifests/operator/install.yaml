@@ -4127,6 +4127,11 @@ spec:
                         minimum: 0
                         description: Number of its seats.
                         format: int64
+                      exposed:
+                        description: Number of its seats that have an address. The others only dial out.
+                        type: integer
+                        minimum: 0
+                        format: int64
                       connected:
                         type: integer
                         minimum: 0
@@ -4484,6 +4489,7 @@ spec:
       ports:
         - port: 4001
         - port: 4002
+        - port: 4003
     - ports:
         - port: 8080
 ---
@@ -4543,6 +4549,7 @@ spec:
       ports:
         - port: 4001
         - port: 4002
+        - port: 4003
     - ports:
         - port: 8080
 ---

@@ -126,6 +126,7 @@ const owner = z.object({
   name: name.describe('Name of the owner.'),
   weight: count.describe('Its weight in the agreement.'),
   seats: count.describe('Number of its seats.'),
+  exposed: count.optional().describe('Number of its seats that have an address. The others only dial out.'),
   connected: count.describe('Number of its seats that ours are connected to. For us: seats that report.'),
   lastContact: z
     .string()

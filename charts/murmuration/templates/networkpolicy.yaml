@@ -107,6 +107,8 @@ spec:
       ports:
         - port: 4001
         - port: 4002
+        # Seats of one owner pass on the gossip of a joint network to each other.
+        - port: 4003
     # Health, metrics and predictions.
     - ports:
         - port: 8080

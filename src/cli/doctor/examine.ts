@@ -4,6 +4,7 @@ import { checkModels } from './check-models.ts';
 import { checkPodSecurity, checkQuotas } from './check-namespace.ts';
 import { checkNetwork } from './check-network.ts';
 import { checkClocks, checkDns, checkGpus } from './check-nodes.ts';
+import { checkOwners } from './check-owners.ts';
 import { checkPermissions } from './check-permissions.ts';
 import { checkStakes } from './check-stakes.ts';
 import { checkVolumes } from './check-volumes.ts';
@@ -24,6 +25,7 @@ const checks: readonly ((facts: Facts) => readonly Finding[])[] = [
   checkClocks,
   checkStakes,
   checkModels,
+  checkOwners,
 ];
 
 export const examine = (facts: Facts): readonly Finding[] => checks.flatMap((check) => check(facts));

@@ -1,4 +1,5 @@
 /** What `murmur doctor` has read from the cluster. The checks are pure functions of it. */
+import type { Network } from '../../api/index.ts';
 import type { KubeObject, Lease, Namespace, Node, Pod } from '../../kube/index.ts';
 import type { Listed } from '../fleet/listed.ts';
 
@@ -97,6 +98,8 @@ export interface Facts {
   readonly leases: Read<readonly Lease[]>;
   readonly permissions: readonly Permission[];
   readonly listed: Read<Listed>;
+  /** The joint networks of the namespace. */
+  readonly networks: Read<readonly Network[]>;
   readonly storageClasses: Read<readonly StorageClass[]>;
   readonly nodes: Read<readonly Node[]>;
   /** The heartbeat leases of kubelets. */

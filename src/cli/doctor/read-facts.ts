@@ -1,4 +1,5 @@
 /** Reads what the checks of `murmur doctor` need. What the user may not read, or the cluster does not have, is noted as such. */
+import { KINDS, type Network } from '../../api/index.ts';
 import {
   defineKind,
   Forbidden,
@@ -12,7 +13,7 @@ import {
   Pod,
 } from '../../kube/index.ts';
 import type { Connection } from '../cluster/connection.ts';
-import { listFleets } from '../fleet/read.ts';
+import { clientKind, listFleets } from '../fleet/read.ts';
 import type { Io } from '../io.ts';
 import { parseJson, readBytes } from '../pod/exchange.ts';
 import { releaseVersion } from '../project.ts';
@@ -64,6 +65,7 @@ export async function readFacts(connection: Connection, io: Io): Promise<Facts> 
     awaitAll({
       definitions: list(definitions),
       permissions: readPermissions(connection, signal),
+      networks: list(clientKind<Network>(KINDS.Network), { namespace }),
       storageClasses: list(storageClasses),
       nodes: list(Node),
       nodeLeases: list(Lease, { namespace: 'kube-node-lease' }),

@@ -26,6 +26,8 @@ export interface OwnerState {
 const freshOf = (validators: JointWorld['validators'], now: number): readonly ReceivedReport[] =>
   validators.flatMap(({ received }) => (isFresh(received, now) ? [received] : []));
 
+const exposedOf = (seats: Owner['seats']): number => seats.filter(({ addresses }) => addresses.length > 0).length;
+
 /** The owners of an agreement, as our seats report them. */
 export const ownersOf = (world: JointWorld, agreement: Agreement): readonly OwnerState[] =>
   agreement.owners.map((owner) =>
@@ -39,7 +41,7 @@ function ourState(world: JointWorld, { models }: Agreement, { owner, weight, sea
     const reports = all.flatMap((received) => modelReport(received, uid) ?? []);
     return result(name, worstMetrics(reports), aloneMetrics(reports));
   });
-  const status = { name: owner, weight, seats: seats.length, connected, models: results };
+  const status = { name: owner, weight, seats: seats.length, exposed: exposedOf(seats), connected, models: results };
   return { status, isOurs: true, isHeard: connected > 0, lastContact: undefined };
 }
 
@@ -56,6 +58,9 @@ function foreignState(world: JointWorld, { models }: Agreement, { owner, weight,
     .sort((a, b) => (b.at ?? 0) - (a.at ?? 0));
   const before = network.status?.owners?.find(({ name }) => name === owner);
   const connected = Math.min(seats.length, Math.max(0, ...said.map((one) => one.connected)));
+  const exposed = network.spec.addresses?.some((one) => one.owner === owner)
+    ? Math.max(1, exposedOf(seats))
+    : exposedOf(seats);
   const heardAt = said[0]?.at;
   const lastContact = heardAt ?? (before?.lastContact === undefined ? undefined : Date.parse(before.lastContact));
   const isHeard = connected > 0 || (heardAt !== undefined && now - heardAt < HEARD_MS);
@@ -68,7 +73,7 @@ function foreignState(world: JointWorld, { models }: Agreement, { owner, weight,
       : result(name, found.metrics, found.alone);
   });
   const status = {
-    ...{ name: owner, weight, seats: seats.length, connected },
+    ...{ name: owner, weight, seats: seats.length, exposed, connected },
     ...(lastContact === undefined ? {} : { lastContact: timeText(lastContact - (lastContact % MINUTE_MS)) }),
     ...(network.spec.blocked?.includes(owner) ? { blocked: true } : {}),
     ...(problem === undefined ? {} : { problem: printable(problem).slice(0, 1024) }),

@@ -382,6 +382,11 @@ spec:
                         minimum: 0
                         description: Number of its seats.
                         format: int64
+                      exposed:
+                        description: Number of its seats that have an address. The others only dial out.
+                        type: integer
+                        minimum: 0
+                        format: int64
                       connected:
                         type: integer
                         minimum: 0

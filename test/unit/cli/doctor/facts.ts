@@ -59,6 +59,7 @@ export const healthy = (): Facts => ({
   leases: { value: [lease('murmuration-operator', 'operator-x_1f', -4000)] },
   permissions: [{ verb: 'list', resource: 'validatornodes.murmuration.dev', use: 'every command', isAllowed: true }],
   listed: { value: { fleets: [fleet(1, 1)], nodes: [readyNode('lone')], models: [], shards: [] } },
+  networks: { value: [] },
   storageClasses: { value: [storageClass('standard', true, true)] },
   nodes: { value: [node('worker')] },
   nodeLeases: { value: [lease('worker', 'worker', -7000)] },
