@@ -1,10 +1,9 @@
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { createReadStream, readdirSync, readFileSync, statSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import path from 'node:path';
-import { pipeline } from 'node:stream';
 
 const PAGE_SIZE = 3;
 
@@ -114,13 +113,6 @@ export class MockHub implements AsyncDisposable {
     const source = path.join(folder, file);
     if (!file.endsWith('.safetensors')) return response.end(readFileSync(source));
     if (origin === 'hub') return response.writeHead(302, { location: `${urlOf(this.#cdn)}${url.pathname}` }).end();
-    // Reading a large file at once would delay its first byte by seconds.
-    if (Object.keys(this.faults).length === 0 && request.headers.range === undefined) {
-      const { size } = statSync(source);
-      this.weightBytes += size;
-      response.writeHead(200, { 'content-length': size });
-      return pipeline(createReadStream(source, { highWaterMark: 2 ** 20 }), response, () => undefined);
-    }
     return this.#sendWeights(readFileSync(source), request, response);
   }
 
@@ -128,7 +120,7 @@ export class MockHub implements AsyncDisposable {
     const { ignoresRange, corrupts, appends, cutsAfter, stallsAfter } = this.faults;
     if (corrupts) content[content.length - 1]! ^= 1;
     const from = ignoresRange ? 0 : Number(/^bytes=(\d+)-$/.exec(request.headers.range ?? '')?.[1] ?? 0);
-    const body = Buffer.concat([content.subarray(from), Buffer.alloc(appends ? 100 : 0)]);
+    const body = appends ? Buffer.concat([content.subarray(from), Buffer.alloc(100)]) : content.subarray(from);
     const range = from === 0 ? {} : { 'content-range': `bytes ${from}-${content.length - 1}/${content.length}` };
     response.writeHead(from === 0 ? 200 : 206, { 'content-length': body.length, ...range });
     const sent = body.subarray(0, cutsAfter ?? stallsAfter);
