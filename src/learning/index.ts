@@ -11,6 +11,7 @@ export {
   LearnerStoppedError,
   TrainingDivergedError,
 } from './errors.ts';
+export { OwnerTurns, type SeatView } from './exchange/owner-turns.ts';
 export type { Routing, RoutingOptions, View } from './exchange/routing.ts';
 export { type SendPolicy, STEADY, TokenAccount } from './exchange/send-policy.ts';
 export { createRouting } from './exchange/strategies.ts';

@@ -79,6 +79,8 @@ export interface Sender {
   readonly trust: number;
   /** Ages of the model that the other validators report; without any, every age is believed. See believable-age.ts. */
   readonly ages?: readonly number[];
+  /** Present if it is a seat of another owner. Then `ages` does not count, but the highest age that is proven. */
+  readonly foreign?: { readonly provenAge: number };
 }
 
 /** The input of a model: rows of `columns` numbers, each scaled as `(x - offset) * factor` before the first layer. */

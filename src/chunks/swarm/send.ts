@@ -1,6 +1,6 @@
 import type { CID } from 'multiformats/cid';
 import type { Clock } from '../../base/index.ts';
-import { chunkLength } from '../manifest.ts';
+import { chunkLength, type Manifest } from '../manifest.ts';
 import type { ChunkStore } from '../store.ts';
 import type { BufferPool } from './buffer-pool.ts';
 import type { Link, Links, PeerVersion } from './links.ts';
@@ -25,8 +25,9 @@ export interface SenderOptions {
   readonly send: (peer: string, frame: readonly Uint8Array[], onWritten: () => void) => boolean;
   /** A peer's share of our uplink against others', above 0. */
   readonly weight: (peer: string) => number;
-  /** Whether a peer may have a chunk. */
-  readonly allowed: (peer: string, cid: CID) => boolean;
+  /** Whether a peer may have a chunk of a version. */
+  readonly allowed: (peer: string, cid: CID, version: Manifest) => boolean;
+  readonly isOutsider: (peer: string) => boolean;
 }
 
 /** Sends the chunks that peers request. */
@@ -70,7 +71,8 @@ export class Sender {
       const cid = version?.manifest.chunks[index];
       if (version === undefined || cid === undefined || !version.map.has(index))
         this.#refuse(link, theirs, index, 'not-here');
-      else if (!this.#options.allowed(link.peer, cid)) this.#refuse(link, theirs, index, 'not-allowed');
+      else if (!this.#options.allowed(link.peer, cid, version.manifest))
+        this.#refuse(link, theirs, index, 'not-allowed');
       else if (!this.#queue.want(link.peer, { version: theirs.key, n: theirs.n, index }))
         this.#refuse(link, theirs, index, 'busy');
     }
@@ -161,8 +163,10 @@ export class Sender {
 
   /** Other peers that hold a chunk. */
   #holders(requester: Link, key: string, index: number): readonly string[] {
-    return [...this.#options.links.following(key)]
-      .filter(([other, { map }]) => other !== requester && map.has(index))
+    const { links, isOutsider } = this.#options;
+    if (isOutsider(requester.peer)) return [];
+    return [...links.following(key)]
+      .filter(([other, { map }]) => other !== requester && map.has(index) && !isOutsider(other.peer))
       .slice(0, MAX_HOLDERS)
       .map(([{ peer }]) => peer);
   }

@@ -3,6 +3,7 @@ import { type Clock, sleep } from '../../base/index.ts';
 import { MalformedError } from '../../codec/index.ts';
 import { BufferMap } from '../buffer-map.ts';
 import type { Holding, Holdings } from '../holdings.ts';
+import type { Manifest } from '../manifest.ts';
 import type { FetchOutcome, Misbehaviour } from '../network.ts';
 import type { ChunkStore } from '../store.ts';
 import { BufferPool } from './buffer-pool.ts';
@@ -44,8 +45,10 @@ export interface SwarmOptions {
   readonly random: () => number;
   /** A peer's share of our uplink against others', above 0. Default: the same for all. */
   readonly weight?: (peer: string) => number;
-  /** Whether a peer may have a chunk. Default: every peer may. */
-  readonly allowed?: (peer: string, cid: CID) => boolean;
+  /** Whether a peer may have a chunk of a version. Default: every peer may. */
+  readonly allowed?: (peer: string, cid: CID, version: Manifest) => boolean;
+  /** Whether a peer cannot connect to our other peers. It is not told who else holds a chunk, and not named to others. Default: none. */
+  readonly isOutsider?: (peer: string) => boolean;
   /** A peer sent wrong or malformed bytes. It is avoided for five minutes. */
   readonly onMisbehaviour?: (peer: string, why: Misbehaviour, detail: string) => void;
   /** How a request to a peer ended, for its reputation. */
@@ -95,7 +98,7 @@ export class Swarm {
 
   constructor(options: SwarmOptions) {
     this.#options = options;
-    const { store, clock, random, weight = () => 1, allowed = () => true } = options;
+    const { store, clock, random, weight = () => 1, allowed = () => true, isOutsider = () => false } = options;
     const { onOutcome = () => undefined, timeoutMs = 15_000, stallMs = 60_000 } = options;
     this.#channels = options.channels({
       onFrame: (peer, frame) => this.#onFrame(peer, frame),
@@ -116,7 +119,7 @@ export class Swarm {
     const onWrongBytes = (peer: string, detail: string): void => this.report(peer, 'wrong-bytes', detail);
     const shared = { store, clock, links, outbox, versions, buffers: this.#buffers };
     this.#receiver = new Receiver({ ...shared, random, onOutcome, onWrongBytes, timeoutMs, stallMs });
-    this.#sender = new Sender({ ...shared, send, weight, allowed });
+    this.#sender = new Sender({ ...shared, send, weight, allowed, isOutsider });
     this.#links = links;
     this.#outbox = outbox;
     this.#versions = versions;

@@ -13,3 +13,16 @@ export function believableAge(own: number, others: readonly number[]): number {
   const liars = Math.floor((ages.length - 1) / 3);
   return Math.max(own, ages[liars] ?? own);
 }
+
+/** A model with fewer updates is nearly untrained. */
+const TRAINED_AGE = 100;
+
+/**
+ * The age with which the model of another owner is merged. Owners count updates at different speeds, and can claim any number. So a
+ * trained model counts as much as the local one, and more only if the local one has fallen behind a proven age.
+ *
+ * @param proven the highest age that is certified, or that more owners report than can be lying
+ */
+export function ageAmongOwners(own: number, claimed: number, proven: number): number {
+  return claimed < Math.min(own, TRAINED_AGE) ? claimed : Math.max(own, Math.min(claimed, proven));
+}

@@ -1,7 +1,7 @@
 import { ModelError } from '../../data/index.ts';
 import { mergeInto } from '../model/weight-layout.ts';
 import type { BlendTerms, MergeOutcome, Sender } from '../types.ts';
-import { believableAge } from './believable-age.ts';
+import { ageAmongOwners, believableAge } from './believable-age.ts';
 import { ErrorFeedback } from './compression.ts';
 import { decodeFrame, encodeFrame, type FramePacking, maxFrameBytes } from './frame.ts';
 import { FAR, type Judge } from './guard.ts';
@@ -27,8 +27,11 @@ export interface ParticipantOptions {
   readonly guard: Judge;
   /** Absent where distant models count fully. */
   readonly outliers?: Outliers | undefined;
-  /** Whether training pulls the weights away from those of the others; see `isDrifting` in strategies.ts. */
-  readonly isDrifting: () => boolean;
+  /**
+   * Whether training pulls the weights away from those of the others; see `isDrifting` in strategies.ts.
+   * @param isJoint whether models of other owners have been merged
+   */
+  readonly isDrifting: (isJoint: boolean) => boolean;
 }
 
 /**
@@ -44,6 +47,7 @@ export class Participant {
   #loss = Number.NaN;
   /** When the local weights were last merged with another model; `just`: since they were trained. Loaded weights count as merged earlier. */
   #merged: 'never' | 'just' | 'earlier' = 'never';
+  #isJoint = false;
 
   constructor({ start, ...options }: ParticipantOptions) {
     this.#options = options;
@@ -100,11 +104,12 @@ export class Participant {
   }
 
   /** See Learner.merge. */
-  merge(bytes: Uint8Array, { relation, trust, ages = [], peer }: Sender = EQUAL): MergeOutcome {
+  merge(bytes: Uint8Array, { relation, trust, ages = [], peer, foreign }: Sender = EQUAL): MergeOutcome {
     const decoded = this.#decode(bytes);
     if (typeof decoded === 'string') return this.#refused(decoded);
     // Between an aggregator and its members the age identifies the round, and is not limited.
-    const age = decoded.way === 'peer' ? Math.min(decoded.age, believableAge(this.own.age, ages)) : decoded.age;
+    const believed = decoded.way === 'peer' ? Math.min(decoded.age, believableAge(this.own.age, ages)) : decoded.age;
+    const age = foreign === undefined ? believed : ageAmongOwners(this.own.age, decoded.age, foreign.provenAge);
     const payload = { ...decoded, age };
     const { strategy, guard, outliers, trainee } = this.#options;
     const candidate = strategy.interpret(this.own, payload, relation);
@@ -129,6 +134,7 @@ export class Participant {
     }
     strategy.merge(this.own, candidate, strength);
     this.#merged = 'just';
+    if (foreign !== undefined) this.#isJoint = true;
     if (isTakeover) this.#average.restart(this.own.flat);
     return { ...measured, age: this.own.age, accepted: true, isNews };
   }
@@ -164,7 +170,7 @@ export class Participant {
     const { trainee, isDrifting } = this.#options;
     const { flat } = this.own;
     // A validator that has never learned from others has nothing of theirs to forget.
-    if (this.#merged === 'never' || !isDrifting()) this.#average.observe(flat);
+    if (this.#merged === 'never' || !isDrifting(this.#isJoint)) this.#average.observe(flat);
     else this.#average.observeUnlessHarmful(flat, this.#merged === 'just', (...of) => lossAfterMerge(trainee, ...of));
   }
 

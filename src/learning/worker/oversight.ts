@@ -47,7 +47,7 @@ export function fullOversight(compiled: Compiled, spec: LearnableModelSpec): Ove
         trainee,
         guard: new Guard(trainee, guardOptionsOf(spec)),
         outliers: outliersOf(spec, trainee),
-        isDrifting: () => isDrifting(spec.data.partition, validators()),
+        isDrifting: (isJoint) => isDrifting(spec.data.partition, validators() + (isJoint ? 1 : 0)),
       };
     },
   };

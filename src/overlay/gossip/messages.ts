@@ -72,6 +72,10 @@ export interface ModelReport {
   readonly certified?: CertifiedReport;
   /** With `data.probe: own`: losses of the best and the newest versions on the sender's validation rows. */
   readonly losses?: readonly { readonly cid: string; readonly loss: number }[];
+  /** Only in reports to other owners: the age up to which heights are open on the sender. */
+  readonly votingAge?: number;
+  /** Only from seats: their owner has spent the budget of `learning.privacy`, so its age no longer grows. */
+  readonly isSpent?: true;
   /** The best version, as the newest certified one names it, or as the owner's validators have chosen it by `losses`. */
   readonly best?: VersionReport;
   /** The version that the spec pins, if it is known to be certified. */
@@ -249,6 +253,8 @@ const report = z.object({
           .array(z.object({ cid: cidText, loss: z.number() }))
           .max(reportLimits.losses)
           .exactOptional(),
+        votingAge: count.exactOptional(),
+        isSpent: z.literal(true).exactOptional(),
         best: version.exactOptional(),
         pinned: version.exactOptional(),
         serves: z.union([cidText, z.literal('training')]).exactOptional(),

@@ -32,6 +32,7 @@ export type VotingRule =
 export type Verdict = 'accept' | 'reject' | 'later';
 
 export interface CertifierOptions {
+  /** Read each time, since it changes when the network becomes joint. */
   readonly network: string;
   /** This peer. */
   readonly self: { readonly peerId: string; readonly stakeKey: string };
@@ -42,6 +43,8 @@ export interface CertifierOptions {
   readonly rules: (model: string) => ModelRules | undefined;
   /** Whose votes count for a height. Default: always those of the members. */
   readonly votingSet?: (model: string, height: number) => VotingRule;
+  /** Whether some peers hear of certificates only from this one. It then sends each certificate, whoever has sent it before. */
+  readonly isRelay?: () => boolean;
   /** Signs a vote. Rejects with an error whose `code` is `DoubleVote` when the key has voted differently for this height. */
   readonly sign: (vote: Vote) => Promise<Uint8Array>;
   /** Publishes a message on the gossip topic `votes`. */

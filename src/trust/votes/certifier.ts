@@ -10,7 +10,6 @@ import type {
 } from './certifier-options.ts';
 import { dropPast, isHeight, isNear, type ModelState, newModel } from './heights.ts';
 import {
-  certificateMessage,
   decodeVotesMessage,
   encodeVotesMessage,
   isFromLaterRelease,
@@ -54,7 +53,7 @@ export class Certifier {
   constructor(options: CertifierOptions) {
     this.#options = options;
     this.#verify = options.verify ?? verifyVote;
-    const { self, members, clock, resendMs = 2_000, announceMs = 30_000 } = options;
+    const { self, members, clock, resendMs = 2_000, announceMs = 30_000, isRelay = () => false } = options;
     const send = (message: VotesMessage): void => this.#send(message);
     this.#newer = new NewerCertificates(options, {
       state: (model) => this.#state(model),
@@ -69,7 +68,7 @@ export class Certifier {
       task: (what, run) => this.#task(what, run),
       onVoted: (state, rules, signed) => void this.#count(state, rules, signed),
     });
-    this.#resender = new Resender({ self: self.peerId, members, clock, send, resendMs, announceMs });
+    this.#resender = new Resender({ self: self.peerId, members, clock, send, resendMs, announceMs, isRelay });
     for (const certificate of options.known ?? []) {
       const state = this.#state(certificate.model);
       if (certificate.age > (state.latest?.age ?? -1)) state.latest = certificate;
@@ -223,7 +222,7 @@ export class Certifier {
       this.#reportDoubleVotes(latest, certificate, set);
       return 'taken';
     }
-    this.#certified(state, certificate);
+    this.#certified(state, certificate, false);
     return 'taken';
   }
 
@@ -243,19 +242,17 @@ export class Certifier {
       rule.kind === 'set' && rule.set !== undefined
         ? state.tally.certifyInSet(age, version, rule.set, rules)
         : state.tally.certify(age, version, members, rules, this.#options.charterSeq());
-    if (certificate !== undefined) {
-      this.#certified(state, certificate);
-      this.#send(certificateMessage(certificate));
-    }
+    if (certificate !== undefined) this.#certified(state, certificate, true);
     return 'taken';
   }
 
-  #certified(state: ModelState, certificate: Certificate): void {
+  #certified(state: ModelState, certificate: Certificate, isOwn: boolean): void {
     state.latest = certificate;
     state.announcedAt = this.#options.clock.now();
     for (const age of state.heights.keys()) if (age <= certificate.age) state.heights.delete(age);
     this.#options.onCertified(certificate);
     this.#heights.work(state);
+    this.#resender.certified(state, isOwn);
   }
 
   /** There are two certificates for one height. Every validator that signed both has voted twice. */

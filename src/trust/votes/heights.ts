@@ -54,6 +54,8 @@ export interface ModelState {
   isFetching: boolean;
   /** When the newest certificate was last sent or received. */
   announcedAt: number;
+  /** When we last sent it. */
+  sentAt: number;
 }
 
 /** Time, members and rules for a decision about a height. */
@@ -79,6 +81,7 @@ export function newModel(model: string, tally = new Tally()): ModelState {
     ahead: new Map(),
     isFetching: false,
     announcedAt: Number.NEGATIVE_INFINITY,
+    sentAt: Number.NEGATIVE_INFINITY,
   };
 }
 

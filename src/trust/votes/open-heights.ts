@@ -50,7 +50,12 @@ export class OpenHeights {
     const at = { now: clock.now(), slotMs: this.#links.slotMs, self: self.peerId, members, rules };
     // Heights that are closed, or that others vote on, are dropped too: they would delay those that we vote on.
     for (const height of state.heights.values())
-      if (hasFailed(state, height, at) || !this.#votesOn(state.model, height.age)) state.heights.delete(height.age);
+      if (
+        hasFailed(state, height, at) ||
+        !this.#votesOn(state.model, height.age) ||
+        this.#isVoteOutdated(state, height)
+      )
+        state.heights.delete(height.age);
     const due = dueHeight(state, rules);
     if (due !== undefined && this.#votesOn(state.model, due)) this.at(state, due);
     for (const height of [...state.heights.values()].sort((a, b) => a.age - b.age)) {
@@ -140,6 +145,13 @@ export class OpenHeights {
   #votesOn(model: string, height: number): boolean {
     const rule = this.#links.rule(model, height);
     return rule.kind === 'set' ? rule.set?.indexes.has(this.#options.self.stakeKey) === true : rule.kind === 'members';
+  }
+
+  /** Whether we have voted in a set that a new agreement has replaced. */
+  #isVoteOutdated({ model }: ModelState, { age, vote }: Height): boolean {
+    if (typeof vote !== 'object' || vote.vote.v !== 2) return false;
+    const rule = this.#links.rule(model, age);
+    return rule.kind === 'set' && rule.digest !== vote.vote.set;
   }
 
   #isOpen(state: ModelState, height: Height): boolean {

@@ -8,6 +8,8 @@ export interface ResenderOptions {
   /** Monotonic clock, in milliseconds. */
   readonly clock: { now(): number };
   readonly send: (message: VotesMessage) => void;
+  /** See CertifierOptions.isRelay. */
+  readonly isRelay: () => boolean;
   /** How often proposals and votes of an uncertified height are sent again. */
   readonly resendMs: number;
   /** How often, in the whole network, the newest certificate is sent again. */
@@ -40,9 +42,15 @@ export class Resender {
     if (this.#options.clock.now() - state.announcedAt >= this.#options.resendMs) this.#sendLatest(state);
   }
 
-  /** Members take turns, so that the network sees about one certificate every `announceMs`. */
+  /** There is a new certificate. @param isOwn whether it was built here */
+  certified(state: ModelState, isOwn: boolean): void {
+    if (isOwn || this.#options.isRelay()) this.#sendLatest(state);
+  }
+
+  /** Members take turns, so that the network sees about one certificate every `announceMs`. A relay does not wait for its turn. */
   #announce(state: ModelState): void {
-    const { self, members, clock, announceMs } = this.#options;
+    const { self, members, clock, announceMs, isRelay } = this.#options;
+    if (isRelay() && clock.now() - state.sentAt >= announceMs) this.#sendLatest(state);
     const peers = members()
       .map(({ peerId }) => peerId)
       .sort();
@@ -55,6 +63,7 @@ export class Resender {
   #sendLatest(state: ModelState): void {
     if (state.latest === undefined) return;
     state.announcedAt = this.#options.clock.now();
+    state.sentAt = state.announcedAt;
     this.#options.send(certificateMessage(state.latest));
   }
 }

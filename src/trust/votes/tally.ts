@@ -22,6 +22,8 @@ interface Height {
   readonly doubleVoters: Set<string>;
   /** Votes that count, by version. */
   readonly sums: Map<string, VoteSum>;
+  /** The voting set of the votes that count. */
+  set?: string;
 }
 
 /**
@@ -41,6 +43,7 @@ export class Tally {
   add(signed: SignedVote, weight: number | undefined): VoteOutcome {
     const { vote } = signed;
     const height = this.#heights.get(vote.age) ?? { votes: new Map(), doubleVoters: new Set(), sums: new Map() };
+    if (weight !== undefined && vote.v === 2) countIn(height, vote.set);
     const first = height.votes.get(vote.voter);
     if (height.doubleVoters.has(vote.voter)) return { kind: 'known-double-voter' };
     const isSame = first?.signed.vote.version === vote.version;
@@ -102,6 +105,15 @@ export class Tally {
   prune(below: number): void {
     for (const age of this.#heights.keys()) if (age < below) this.#heights.delete(age);
   }
+}
+
+/** A new agreement replaces the voting set of open heights. Votes of the old set then only serve to recognise double votes. */
+function countIn(height: Height, set: string): void {
+  if (height.set !== undefined && height.set !== set) {
+    for (const [voter, { signed }] of height.votes) height.votes.set(voter, { signed, weight: undefined });
+    height.sums.clear();
+  }
+  height.set = set;
 }
 
 function addTo({ sums }: Height, version: string, weight: number, voters: number): void {

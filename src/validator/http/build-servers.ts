@@ -40,7 +40,7 @@ export function buildServers(
   const catalog = new Catalog({
     self: overlay.peerId,
     charter: () => overlay.charter,
-    validators: roster.validators,
+    validators: () => [...roster.validators(), ...roster.foreign()],
     task: (uid) => tasks.get(uid),
     latest: (uid) => versions.latest(uid),
     votingSet: (digest) => votingSets.get(digest),

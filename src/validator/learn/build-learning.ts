@@ -34,12 +34,13 @@ export interface LearningLinks {
 }
 
 export function buildLearning(context: ValidatorContext, links: LearningLinks): Learning {
-  const { state, overlay, roster, neighbours, world, log } = context;
+  const { state, overlay, roster, neighbours, otherOwners, world, log } = context;
   const hasStopped = (uid: string): boolean => {
     const task = tasks.get(uid);
     if (task === undefined) return false;
     const { stored } = links.versions();
-    return stopsEarly(task.model.spec, task.run, stored.newest(uid)?.manifest, stored.best(uid));
+    const isJoint = overlay.charter?.joint !== undefined;
+    return stopsEarly(task.model.spec, task.run, stored.newest(uid)?.manifest, stored.best(uid), isJoint);
   };
   const options = modelTaskOptions(
     context,
@@ -50,8 +51,9 @@ export function buildLearning(context: ValidatorContext, links: LearningLinks): 
   const tasks: ModelTasks = new ModelTasks((model, slot) => new ModelTask(model, slot, options), log);
   const pause: TrainingPause = new TrainingPause({
     self: overlay.peerId,
-    members: roster.ids,
-    report: (peer) => neighbours.report(peer),
+    // A seat trains until the other owners have reached the target too.
+    members: () => [...roster.ids(), ...roster.partners().map(({ peerId }) => peerId)],
+    report: (peer) => neighbours.report(peer) ?? otherOwners.report(peer),
     tasks: () => tasks.list(),
     certifiedAge: (uid) => links.versions().latest(uid)?.age,
     best: (model) => links.versions().reports.of(model).best,
@@ -70,11 +72,12 @@ export function buildLearning(context: ValidatorContext, links: LearningLinks): 
 
 /** Real data, real training workers, and neighbours over the overlay. */
 function modelTaskOptions(
-  { options, backend, state, overlay, roster, neighbours, metrics, problems, world, log }: ValidatorContext,
+  context: ValidatorContext,
   { versions, userRows, bases }: LearningLinks,
   keepers: EmbeddingKeepers,
   isPaused: (uid: string) => boolean,
 ): ModelTaskOptions {
+  const { options, backend, state, overlay, roster, neighbours, otherOwners, metrics, problems, world, log } = context;
   const { reputation } = state;
   // Not from `world`: two processes with one holder would take the same steps.
   const leases = new StepLeases(() => randomBytes(16).toString('hex'));
@@ -106,9 +109,16 @@ function modelTaskOptions(
     self: overlay.peerId,
     members: roster.ids,
     neighbours: roster.peers,
-    ages: (uid) => neighbours.agesOf(uid),
+    // Seats bring the age of a joint network into their fleet, in which they can be a small minority.
+    ages: (uid, sender) => (roster.seats().some(({ peerId }) => peerId === sender) ? [] : neighbours.agesOf(uid)),
+    seat: {
+      view: roster.seatView,
+      ownerOf: roster.ownerOf,
+      provenAge: (uid) => otherOwners.provenAge(uid, versions().latest(uid)?.age ?? 0),
+      isAnyTraining: (uid) => otherOwners.isTraining(uid),
+    },
     reports: (uid) => neighbours.reportsOf(uid),
-    trust: (peer) => trustInModels(reputation, peer, roster.peers()),
+    trust: (peer) => trustInModels(reputation, peer, roster.allPeers()),
     send: async (peer, { uid }, frame, signal) => {
       const limits = { timeoutMs: SEND_MS, maxReplyBytes: 256, signal };
       await overlay.request(peer, LEARN_PROTOCOL, encodeLearn(uid, frame), limits);
@@ -116,7 +126,13 @@ function modelTaskOptions(
     judged: (peer, gain) => reputation.mergeEffect(peer, gain),
     aged: ({ model: { uid }, progress }) => versions().advance(uid, progress.age),
     isPaused,
-    privacy: { lease: (uid) => leases.of(uid), certifyAt: (uid, height) => versions().advance(uid, height) },
+    privacy: {
+      lease: (uid) => leases.of(uid),
+      certifyAt: (uid, height) => {
+        context.votingAges.markSpent(uid);
+        versions().advance(uid, height);
+      },
+    },
     users: { rows: (uid) => userRows.of(uid), discard: (uid) => userRows.dropInvalid(uid) },
     random: world.random,
     sleep: world.sleep,

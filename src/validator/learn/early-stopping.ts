@@ -7,15 +7,17 @@ import type { TrainingRun } from './training-run.ts';
  * Whether training stops early: the newest certified version is `patience` updates past the best weights. Only certified facts count,
  * so all validators stop together. After a change of spec or data, training goes on at least until the next version.
  * @param chosen the best version, where manifests do not name it
+ * @param isJoint whether other owners propose versions. Nobody can check the updates that they claim for the best one, so its height counts
  */
 export function stopsEarly(
   spec: ModelSpec,
   run: TrainingRun | undefined,
   newest: Manifest | undefined,
-  chosen?: { readonly updates: number },
+  chosen?: { readonly updates: number; readonly age: number },
+  isJoint = false,
 ): boolean {
   if (spec.learning.earlyStopping === undefined || newest?.v !== 2 || !deepEqual(newest.sha256, run?.sha256))
     return false;
   const best = newest.validationLoss === undefined ? (newest.best ?? chosen) : newest;
-  return best !== undefined && isPlateau(spec, newest.age, best);
+  return best !== undefined && isPlateau(spec, newest.age, isJoint ? { updates: best.age } : best);
 }

@@ -1,4 +1,4 @@
-import type { Learner, MergeOutcome, Routing, SendPolicy, View } from '../../learning/index.ts';
+import type { Learner, MergeOutcome, OwnerTurns, Routing, Sender, SendPolicy, View } from '../../learning/index.ts';
 
 /** What the loop works with. */
 export interface ExchangeLoopOptions {
@@ -15,8 +15,18 @@ export interface ExchangeLoopOptions {
   readonly neighbours: () => readonly string[];
   /** 0..1: how far to move towards a peer's model. */
   readonly trust: (peer: string) => number;
-  /** Ages of the model that the other validators report. Without it every age is believed. */
-  readonly ages?: (() => readonly number[]) | undefined;
+  /** Ages of the model that the other validators report, to check that of a sender. Without it every age is believed. */
+  readonly ages?: ((sender: string) => readonly number[]) | undefined;
+  /** For the case that this validator is a seat of a joint network. Members and neighbours are those of the own owner. */
+  readonly seat?:
+    | {
+        readonly turns: OwnerTurns;
+        /** The owner of a foreign seat; undefined for an own validator. */
+        readonly ownerOf: (peer: string) => string | undefined;
+        /** See Sender.foreign. */
+        readonly provenAge: () => number;
+      }
+    | undefined;
   /** Sends a compressed model; resolves when the neighbour has taken it, rejects when it could not. */
   readonly send: (peer: string, message: Uint8Array, signal: AbortSignal) => Promise<void>;
   /** While this is true nothing is trained or sent, but received models are merged. Default: never. */
@@ -39,6 +49,14 @@ export interface ExchangeLoopOptions {
 /** Minimum wait, for when training takes as long as the time between two exchanges or longer. */
 const MIN_WAIT_MS = 1;
 
+/** A model that waits to be merged. */
+interface Received {
+  readonly peer: string;
+  /** The owner of a foreign seat. */
+  readonly owner: string | undefined;
+  readonly message: Uint8Array;
+}
+
 /** A message and its receivers; undefined if there is nothing to send. */
 interface Sending {
   readonly to: readonly string[];
@@ -52,7 +70,7 @@ interface Sending {
  */
 export class ExchangeLoop {
   readonly #options: ExchangeLoopOptions;
-  readonly #inbox = new Map<string, Uint8Array>();
+  readonly #inbox = new Map<string, Received>();
   /** Receivers of messages that are being made or sent. */
   readonly #sending = new Set<string>();
   /** Ends the wait early if the send policy reacts to received models. */
@@ -62,9 +80,11 @@ export class ExchangeLoop {
     this.#options = options;
   }
 
-  /** Takes a neighbour's model for the next round, in place of an older one of the same neighbour. */
-  receive(from: string, message: Uint8Array): void {
-    this.#inbox.set(from, message);
+  /** Takes a neighbour's model for the next round, in place of an older one of the same neighbour or, on a seat, the same owner. */
+  receive(peer: string, message: Uint8Array): void {
+    const { seat } = this.#options;
+    const owner = seat?.ownerOf(peer);
+    this.#inbox.set(seat?.turns.queueOf(peer, owner) ?? peer, { peer, owner, message });
     if (this.#options.sendPolicy.reacts) this.#arrived.abort();
   }
 
@@ -83,6 +103,7 @@ export class ExchangeLoop {
 
   /** One exchange at the end of a wait: merge, update, send. */
   async round(signal: AbortSignal): Promise<void> {
+    this.#options.seat?.turns.begin();
     await this.#exchange(this.#options.sendPolicy.proactive(), signal);
   }
 
@@ -121,28 +142,38 @@ export class ExchangeLoop {
 
   /** Merges the received models. @returns how many messages the send policy sends because of them */
   async #merge(): Promise<number> {
-    const waiting = [...this.#inbox];
-    this.#inbox.clear();
-    const answers = await Promise.all(waiting.map(([peer, message]) => this.#take(peer, message)));
+    const due = [...this.#inbox].filter(([queue]) => this.#options.seat?.turns.take(queue) ?? true);
+    for (const [queue] of due) this.#inbox.delete(queue);
+    const answers = await Promise.all(due.map(([, received]) => this.#take(received)));
     return answers.reduce((sum, messages) => sum + messages, 0);
   }
 
-  async #take(peer: string, message: Uint8Array): Promise<number> {
-    const { routing, sendPolicy, learner, trust, ages, monotonic, on } = this.#options;
-    const relation = routing.relation(peer, this.#view());
+  async #take(received: Received): Promise<number> {
+    const { routing, sendPolicy, learner, monotonic, on } = this.#options;
+    const { peer, message } = received;
     const { byteLength } = message; // merging transfers the bytes to the worker
-    const outcome = await learner.merge(message, { relation, peer, trust: trust(peer), ages: ages?.() ?? [] });
+    const outcome = await learner.merge(message, this.#senderOf(received));
     routing.heard?.(peer, outcome.accepted || !Number.isNaN(outcome.gain), monotonic());
     on.merged(peer, byteLength, outcome);
     return outcome.accepted ? sendPolicy.reactive(outcome.isNews) : 0;
   }
 
+  #senderOf({ peer, owner }: Received): Sender {
+    const { routing, trust, ages, seat } = this.#options;
+    const relation = routing.relation(peer, this.#view());
+    if (seat !== undefined && owner !== undefined)
+      return { relation, peer, trust: trust(peer), foreign: { provenAge: seat.provenAge() } };
+    return { relation, peer, trust: trust(peer) * (seat?.turns.weightOfOwn(peer) ?? 1), ages: ages?.(peer) ?? [] };
+  }
+
   /** Makes `count` messages from the weights after the update, and chooses their receivers. */
   #prepare(count: number): Promise<readonly Sending[]> {
-    const { routing, learner } = this.#options;
+    const { routing, learner, seat } = this.#options;
     const sendings: Promise<Sending>[] = [];
     for (let nth = 0; nth < count; nth++) {
-      for (const { way, to } of routing.next(this.#view())) {
+      const view = this.#view();
+      const dispatches = routing.next(view);
+      for (const { way, to } of seat?.turns.widen(dispatches, view.isFree) ?? dispatches) {
         for (const peer of to) this.#sending.add(peer);
         sendings.push(learner.message(way).then((message) => ({ to, message })));
       }

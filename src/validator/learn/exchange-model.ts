@@ -1,6 +1,14 @@
 import type { Logger } from 'pino';
 import { everyAgeOf } from '../../api/index.ts';
-import { createRouting, type Learner, type MergeOutcome, STEADY, TokenAccount } from '../../learning/index.ts';
+import {
+  createRouting,
+  type Learner,
+  type MergeOutcome,
+  OwnerTurns,
+  type SeatView,
+  STEADY,
+  TokenAccount,
+} from '../../learning/index.ts';
 import type { TrainingModel } from '../../membership/index.ts';
 import type { ModelReport } from '../../overlay/index.ts';
 import type { ValidatorMetrics } from '../report/metrics.ts';
@@ -19,8 +27,16 @@ export interface NeighbourOptions {
   readonly neighbours: () => readonly string[];
   /** 0..1: how far to move towards a peer's model. */
   readonly trust: (peer: string) => number;
-  /** What the other validators report of a model's age. */
-  readonly ages: (uid: string) => readonly number[];
+  /** What the other validators report of a model's age, to check that of a sender. */
+  readonly ages: (uid: string, sender: string) => readonly number[];
+  /** For the case that this validator is a seat of a joint network; see ExchangeLoopOptions. */
+  readonly seat?: {
+    readonly view: () => SeatView | undefined;
+    readonly ownerOf: (peer: string) => string | undefined;
+    readonly provenAge: (uid: string) => number;
+    /** Whether another owner has steps left. Its models must then be passed on, even if the own budget is spent. */
+    readonly isAnyTraining: (uid: string) => boolean;
+  };
   readonly send: (peer: string, model: TrainingModel, message: Uint8Array, signal: AbortSignal) => Promise<void>;
   /** A neighbour's model was scored on the reference set. */
   readonly judged: (peer: string, gain: number) => void;
@@ -63,18 +79,25 @@ export function exchangeLoopOf(
   const { self, members, neighbours, trust, ages, random, sleep, monotonic, now, send, judged, metrics } = options;
   const { uid, name } = model;
   const { learning } = model.spec;
-  const { waitMilliseconds, tokens } = learning;
   const leased = leasedUpdatesOf(model, learner, options);
+  const { waitMilliseconds, tokens, fanout } = learning;
+  const { seat } = options;
   return new ExchangeLoop({
     learner: leased?.learner ?? learner,
     routing: createRouting(learning, { self, uid, random, waitMilliseconds }),
     sendPolicy: tokens === undefined ? STEADY : new TokenAccount(tokens, random),
     waitMilliseconds,
-    isPaused: () => options.isPaused?.(uid) === true || leased?.isPaused?.() === true,
+    isPaused: () =>
+      options.isPaused?.(uid) === true || (leased?.isPaused?.() === true && seat?.isAnyTraining(uid) !== true),
     members,
     neighbours,
     trust,
-    ages: () => ages(uid),
+    ages: (sender) => ages(uid, sender),
+    seat: seat && {
+      turns: new OwnerTurns(seat.view, fanout, random),
+      ownerOf: seat.ownerOf,
+      provenAge: () => seat.provenAge(uid),
+    },
     random,
     sleep,
     monotonic,

@@ -1,5 +1,6 @@
 import { systemClock } from '../../base/index.ts';
 import { CHUNKS_PROTOCOL, ChunkFetcher, Holdings, MAX_CHUNKS_FRAME_BYTES, Swarm } from '../../chunks/index.ts';
+import { SharedBlocks } from '../joint/shared-blocks.ts';
 import type { Bases } from '../pretrained/bases.ts';
 import { reportChunks } from '../report/reporter.ts';
 import type { ValidatorContext } from '../start/context.ts';
@@ -22,6 +23,7 @@ export interface Chunks {
   readonly fetcher: ChunkFetcher;
   readonly replicas: Replicas;
   readonly baseReplicas: BaseReplicas;
+  readonly sharedBlocks: SharedBlocks;
 }
 
 export interface ChunksLinks {
@@ -40,11 +42,18 @@ export function buildChunks(
   const { random } = world;
   const holdings = new Holdings(store);
   opened.defer(() => holdings.close());
+  const sharedBlocks = new SharedBlocks({
+    charter: () => overlay.charter,
+    holdings,
+    embeddings: () => state.embeddings.inUse(),
+  });
   const swarm = new Swarm({
     store,
     holdings,
     channels: (events) =>
-      overlay.channels(CHUNKS_PROTOCOL, { ...CHANNEL, maxFrameBytes: MAX_CHUNKS_FRAME_BYTES }, events),
+      overlay.channels(CHUNKS_PROTOCOL, { ...CHANNEL, maxFrameBytes: MAX_CHUNKS_FRAME_BYTES, isJoint: true }, events),
+    allowed: (peer, cid, version) => !roster.isOutsider(peer) || sharedBlocks.isSharedChunk(cid, version),
+    isOutsider: roster.isOutsider,
     clock: systemClock,
     random,
     weight: (peer) => reputation.of(peer).score,
@@ -80,11 +89,13 @@ export function buildChunks(
   });
   const replicas = new Replicas({
     ...shared,
+    peers: roster.allPeers,
+    holdsAll: roster.isSeat,
     bases: baseReplicas,
     kept: () => versions().stored.kept(),
     selected: () => versions().stored.selected(),
     inUse: () => versions().inUse(),
     log,
   });
-  return { holdings, swarm, fetcher, replicas, baseReplicas };
+  return { holdings, swarm, fetcher, replicas, baseReplicas, sharedBlocks };
 }

@@ -39,6 +39,8 @@ export interface ReplicasOptions {
   readonly charter: () => Charter | undefined;
   /** Connected validators. */
   readonly peers: () => readonly string[];
+  /** Whether whole versions are held here, whatever is placed. A seat does that, since its fleet gets them through it. */
+  readonly holdsAll?: () => boolean;
   /** Certified versions that are kept, newest of a model first. */
   readonly kept: () => readonly CertifiedVersion[];
   /** Older versions that are replicated like the newest: the best one of a model, and the one that its spec pins. */
@@ -159,12 +161,14 @@ export class Replicas {
     const inUse = this.#inUse();
     // Without a charter, or without the manifest of a kept version, it is not known what may be deleted.
     if (charter() === undefined || versions === undefined || inUse === undefined) return;
+    const whole = this.#options.holdsAll?.() === true ? this.#wanted().map(({ cid }) => cid.toString()) : [];
     const plan = planRetention({
       versions,
       keep: (model) => versions.filter((version) => version.model === model).length,
       assigned: (cid) => {
         const version = versions.find((one) => one.cid === cid);
         if (version === undefined) return undefined;
+        if (whole.includes(cid)) return new Set(version.manifest.chunks.keys());
         const placed = {
           model: version.model,
           cid,
@@ -216,6 +220,7 @@ export class Replicas {
   }
 
   #assigned(version: Wanted, { manifest }: Holding): ReadonlySet<number> {
+    if (this.#options.holdsAll?.() === true) return new Set(manifest.chunks.keys());
     const placed = { ...version, cid: version.cid.toString(), chunks: manifest.chunks.length };
     return assignedChunks(this.#options.charter(), placed, this.#options.self);
   }

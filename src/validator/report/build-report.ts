@@ -1,4 +1,7 @@
-import { type ModelReport, reportLimits, roundRobin } from '../../overlay/index.ts';
+import type { Charter } from '../../membership/index.ts';
+import { type ModelReport, type Report, reportLimits, roundRobin } from '../../overlay/index.ts';
+import { jointReportOf } from '../joint/joint-report.ts';
+import { SeatMailbox } from '../joint/seat-mailbox.ts';
 import type { ModelTasks } from '../learn/model-tasks.ts';
 import type { Bases } from '../pretrained/bases.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
@@ -15,10 +18,11 @@ export interface Reporting {
   readonly facts: ReportOptions;
   readonly reporter: Reporter;
   readonly evidence: EvidenceExchange;
+  readonly mailbox: SeatMailbox;
 }
 
 export function buildReporting(
-  { options, state, overlay, roster, problems, world, log }: ValidatorContext,
+  { options, state, overlay, roster, otherOwners, votingAges, problems, world, log }: ValidatorContext,
   { holdings }: Chunks,
   versions: Versions,
   tasks: ModelTasks,
@@ -67,14 +71,43 @@ export function buildReporting(
   const fitting = roundRobin<ModelReport>(reportLimits.models);
   const run = Math.floor(world.random() * 2 ** 48);
   let number = 0;
-  const reporter = new Reporter({
+  const mailbox = new SeatMailbox({
+    overlay,
+    roster,
+    onMail: () => reporter.reportNow(),
+    monotonic: world.monotonic,
+    log,
+  });
+  /** A seat tells its own owner more, and the others less. */
+  const publishAsSeat = async (plain: Report, { joint, models }: Charter): Promise<void> => {
+    if (joint === undefined) return;
+    const report = {
+      ...plain,
+      models: plain.models.map((model) =>
+        votingAges.isSpent(model.uid) ? { ...model, isSpent: true as const } : model,
+      ),
+    };
+    votingAges.onReport(overlay.peerId, report);
+    const shared = jointReportOf(report, {
+      joint,
+      models: models.map(({ uid }) => uid),
+      votingAge: (uid) => votingAges.of(uid),
+      evidence: evidence.next(joint.id),
+    });
+    await Promise.all([
+      overlay.publishJointReport(encodeFitting(shared)),
+      overlay.publish('reports', encodeFitting({ ...report, owners: otherOwners.describe(), mail: mailbox.digest })),
+    ]);
+  };
+  const reporter: Reporter = new Reporter({
     peers: () => peers().length,
     publish: async () => {
-      const report = await composeReport(facts, fitting);
-      await overlay.publish('reports', encodeFitting({ ...report, sent: { run, number: number++ } }));
+      const report = { ...(await composeReport(facts, fitting)), sent: { run, number: number++ } };
+      if (overlay.charter !== undefined && roster.isSeat()) await publishAsSeat(report, overlay.charter);
+      else await overlay.publish('reports', encodeFitting(report));
     },
     sleep: world.sleep,
     onError: (error) => log.warn({ err: error }, 'could not send a report'),
   });
-  return { facts, reporter, evidence };
+  return { facts, reporter, evidence, mailbox };
 }

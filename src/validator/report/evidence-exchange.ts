@@ -49,11 +49,12 @@ export class EvidenceExchange {
     }
   }
 
-  /** Evidence for the next report: some of it at random, if there is more than fits. */
-  next(): readonly Uint8Array[] {
+  /** Evidence for the next report: some of it at random, if there is more than fits. @param network only votes with this name */
+  next(network?: string): readonly Uint8Array[] {
     const { store, charter, random } = this.#options;
     const keys = new Set(charter()?.members.map(({ stakeKey }) => stakeKey));
-    const newest = new Map(store.list().map((evidence) => [evidence.a.vote.voter, evidence]));
+    const kept = store.list().filter(({ a }) => network === undefined || a.vote.network === network);
+    const newest = new Map(kept.map((evidence) => [evidence.a.vote.voter, evidence]));
     const all = [...newest.values()].filter(({ a }) => keys.has(a.vote.voter));
     const from = Math.floor(random() * all.length);
     return [...all.slice(from), ...all.slice(0, from)].slice(0, reportLimits.evidence).map(encodeEvidence);

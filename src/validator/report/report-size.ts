@@ -8,7 +8,7 @@ const PIN_TURN_MS = 20_000;
 
 /**
  * Encodes a report within the limit of gossip, 16 KiB. What does not fit is left out, the least important first: all pins but
- * one, buffer maps from the end of the list, notes on data, the ends of long messages, reputation from the end, metrics, evidence, the state of bases. A missing map only means that others keep
+ * one, buffer maps from the end of the list, notes on data, the ends of long messages, reputation from the end, metrics of other owners from the end, metrics, evidence, the state of bases. A missing map only means that others keep
  * their copies longer, and the operator keeps the notes that it knows.
  * @throws MalformedError when the report is invalid for another reason than its size
  */
@@ -27,7 +27,7 @@ export function encodeFitting(report: Report): Uint8Array {
 
 /** One step smaller; undefined when there is nothing left to leave out. */
 function smallerThan(report: Report): Report | undefined {
-  const { held, problems, models, reputation } = report;
+  const { held, problems, models, reputation, owners = [] } = report;
   const isLong = [...problems, ...models.flatMap(({ problem }) => problem ?? [])].some(
     ({ message }) => message.length > MAX_SHORT_MESSAGE,
   );
@@ -56,6 +56,8 @@ function smallerThan(report: Report): Report | undefined {
     };
   }
   if (reputation.length > 0) return { ...report, reputation: reputation.slice(0, Math.floor(reputation.length / 2)) };
+  if (owners.some((owner) => owner.models.length > 0))
+    return { ...report, owners: owners.map((owner) => ({ ...owner, models: owner.models.slice(0, -1) })) };
   if (models.some(({ metrics, alone }) => (metrics ?? alone) !== undefined)) {
     return { ...report, models: models.map(({ metrics, alone, ...model }) => model) };
   }

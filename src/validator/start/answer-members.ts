@@ -1,3 +1,4 @@
+import type { CID } from 'multiformats/cid';
 import {
   answerBlock,
   BLOCK_PROTOCOL,
@@ -21,17 +22,24 @@ export interface AnswerMembersOptions {
   readonly store: ChunkStore;
   readonly responder: ChallengeResponder;
   readonly task: (uid: string) => ModelTask | undefined;
+  /** Whether a peer is another validator, or a seat of another owner. */
   readonly isValidator: (peer: string) => boolean;
+  /** Whether a peer may get a block. Default: every member may. */
+  readonly mayGet?: (peer: string, cid: CID) => boolean;
   readonly sleep: World['sleep'];
 }
 
 /** Answers members that ask for blocks, challenge the storage of a chunk, or send their model. */
 export function answerMembers(overlay: Pick<Overlay, 'handle'>, options: AnswerMembersOptions): void {
-  const { store, responder } = options;
+  const { store, responder, mayGet = () => true } = options;
   overlay.handle(
     BLOCK_PROTOCOL,
-    { maxRequestBytes: MAX_BLOCK_REQUEST_BYTES, timeoutMs: 10 * second, maxConcurrentPerPeer: 4 },
-    (request) => refusingMalformed(() => answerBlock(store, request)),
+    { maxRequestBytes: MAX_BLOCK_REQUEST_BYTES, timeoutMs: 10 * second, maxConcurrentPerPeer: 4, isJoint: true },
+    (request, from) => {
+      // The answer does not tell whether a block is missing or private.
+      const get = async (cid: CID) => (mayGet(from, cid) ? store.get(cid) : undefined);
+      return refusingMalformed(() => answerBlock({ get }, request));
+    },
   );
   overlay.handle(
     CHALLENGE_PROTOCOL,
@@ -42,7 +50,13 @@ export function answerMembers(overlay: Pick<Overlay, 'handle'>, options: AnswerM
   const waiting = new Set<string>();
   overlay.handle(
     LEARN_PROTOCOL,
-    { maxRequestBytes: MAX_LEARN_BYTES, timeoutMs: 30 * second, maxConcurrentPerPeer: 2, isFrequent: true },
+    {
+      maxRequestBytes: MAX_LEARN_BYTES,
+      timeoutMs: 30 * second,
+      maxConcurrentPerPeer: 2,
+      isFrequent: true,
+      isJoint: true,
+    },
     (request, from, signal) =>
       refusingMalformed(async () => {
         if (!options.isValidator(from)) throw new Refusal('not-allowed', 'only validators may send models');

@@ -54,12 +54,13 @@ export async function assemble(
   const reporting: Reporting = buildReporting(context, chunks, versions, tasks, bases, serving);
 
   const responder = new ChallengeResponder(state.chunks, overlay.peerId);
-  const { isValidator, validators } = context.roster;
+  const { isValidator, validators, ownerOf, isOutsider } = context.roster;
   answerMembers(overlay, {
     store: state.chunks,
     responder,
     task: (uid) => tasks.get(uid),
-    isValidator,
+    isValidator: (peer) => isValidator(peer) || ownerOf(peer) !== undefined,
+    mayGet: (peer, cid) => !isOutsider(peer) || chunks.sharedBlocks.isSharedManifest(cid),
     sleep: world.sleep,
   });
   const userRequests = answerUsers(context, users, tasks);
@@ -107,10 +108,10 @@ export async function assemble(
   log.info({ peerId: overlay.peerId, network: options.network, addresses: overlay.addresses, url }, 'validator runs');
 
   const running = new AbortController();
-  const { reporter } = reporting;
+  const { reporter, mailbox } = reporting;
   const loops = runLoops(
     context,
-    { chunks, bases, learning, versions, reporter, announcer, userRequests, serving, save },
+    { chunks, bases, learning, versions, reporter, mailbox, announcer, userRequests, serving, save },
     running.signal,
   );
   opened.defer(() => loops);
@@ -122,7 +123,7 @@ export async function assemble(
 
 /** Follows new charters, and handles the reports of members. */
 function follow(
-  { overlay, roster, neighbours, state, metrics }: ValidatorContext,
+  { overlay, roster, neighbours, otherOwners, votingAges, state, metrics }: ValidatorContext,
   { tasks }: Pick<Learning, 'tasks'>,
   { evidence }: Pick<Reporting, 'evidence'>,
 ): void {
@@ -130,13 +131,15 @@ function follow(
   overlay.onCharter((charter) => {
     const all = roster.validators();
     neighbours.keepOnly(new Set(all.map(({ peerId }) => peerId)));
+    otherOwners.follow();
     evidence.follow();
     metrics.charterSeq.set(charter.seq);
     const self = all.find(({ peerId }) => peerId === overlay.peerId);
     void tasks.follow(self !== undefined ? charter.models.filter(hasData) : [], slotOf(all, overlay.peerId));
   });
   overlay.subscribe('reports', (report, from) => {
-    neighbours.onReport(from, report);
+    (roster.isOutsider(from) ? otherOwners : neighbours).onReport(from, report);
+    votingAges.onReport(from, report);
     evidence.onReport(from, report.evidence ?? []);
   });
 }

@@ -3,6 +3,8 @@ import type { Logger } from 'pino';
 import type { BackendName } from '../../learning/index.ts';
 import { createOverlay, jointAddress, type Overlay } from '../../overlay/index.ts';
 import type { SignerClient } from '../../trust/index.ts';
+import { OtherOwners } from '../joint/other-owners.ts';
+import { VotingAges } from '../joint/voting-ages.ts';
 import { Neighbours } from '../neighbours.ts';
 import { Problems } from '../problems.ts';
 import { MeteredSigner } from '../report/metered-signer.ts';
@@ -30,8 +32,10 @@ export interface ValidatorContext {
   readonly roster: Roster;
   /** The voting sets that charters name. */
   readonly votingSets: VotingSets;
-  /** The last report of each other validator. */
+  /** The last report of each other validator of the own owner. */
   readonly neighbours: Neighbours;
+  readonly otherOwners: OtherOwners;
+  readonly votingAges: VotingAges;
   readonly metrics: ValidatorMetrics;
   readonly problems: Problems;
 }
@@ -67,7 +71,8 @@ export async function openContext(
   const roster = new Roster(overlay, world.now);
   const votingSets = await VotingSets.open({
     overlay,
-    validators: roster.validators,
+    validators: roster.voters,
+    isOutsider: roster.isOutsider,
     folder: path.join(options.stateDir, 'voting-sets'),
     mounted: path.dirname(options.charter),
     disk: world.disk,
@@ -87,6 +92,12 @@ export async function openContext(
     roster,
     votingSets,
     neighbours: new Neighbours(world.monotonic),
+    otherOwners: new OtherOwners({ overlay, roster, monotonic: world.monotonic }),
+    votingAges: new VotingAges({
+      charter: () => overlay.charter,
+      seats: () => (roster.isSeat() ? roster.seats() : []),
+      monotonic: world.monotonic,
+    }),
     metrics,
     problems: new Problems(),
   };

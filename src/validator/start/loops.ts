@@ -1,5 +1,6 @@
 import { decodeSignedCharter } from '../../membership/index.ts';
 import type { Serving } from '../http/build-serving.ts';
+import type { SeatMailbox } from '../joint/seat-mailbox.ts';
 import type { Learning } from '../learn/build-learning.ts';
 import type { Bases } from '../pretrained/bases.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
@@ -19,6 +20,7 @@ const REPLICAS_MS = 1 * second;
 const BASES_MS = second / 2;
 const CHALLENGE_MS = 5 * second;
 const ANNOUNCE_MS = 5 * second;
+const MAIL_MS = 1 * second;
 const USERS_MS = 1 * second;
 const SERVING_MS = 1 * second;
 const REPUTATION_MS = 30 * second;
@@ -32,6 +34,7 @@ export interface LoopsOptions {
   readonly learning: Learning;
   readonly versions: Versions;
   readonly reporter: Reporter;
+  readonly mailbox: Pick<SeatMailbox, 'deliver'>;
   readonly announcer: DhtAnnouncer;
   readonly userRequests: UserRequests;
   readonly serving: Pick<Serving, 'refresh'>;
@@ -41,7 +44,7 @@ export interface LoopsOptions {
 /** Runs a validator's periodic work, besides training, until aborted. Resolves when all of it has ended. */
 export async function runLoops(context: ValidatorContext, parts: LoopsOptions, until: AbortSignal): Promise<void> {
   const { options, overlay, roster, neighbours, state, world, log } = context;
-  const { chunks, bases, learning, versions, reporter, announcer, userRequests, serving, save } = parts;
+  const { chunks, bases, learning, versions, reporter, mailbox, announcer, userRequests, serving, save } = parts;
   const { replicas, baseReplicas, holdings } = chunks;
   const { curves, pause } = learning;
   const { sleep, random, nonce } = world;
@@ -67,6 +70,7 @@ export async function runLoops(context: ValidatorContext, parts: LoopsOptions, u
     again(REPLICAS_MS, 'hold the chunks of pretrained models', () => baseReplicas.sync(until)),
     again(SERVING_MS, 'load the served versions', () => serving.refresh()),
     again(ANNOUNCE_MS, 'announce in the DHT what is here', () => announcer.sync()),
+    again(MAIL_MS, 'send agreements to other owners', () => mailbox.deliver(until)),
     again(USERS_MS, 'delete expired rows of users', () => userRequests.sweep()),
     again(CHALLENGE_MS, 'challenge the storage of a neighbour', () => challengeRandomPeer(challenged, until)),
     again(CURVES_MS, 'update learning curves', () => curves.look()),

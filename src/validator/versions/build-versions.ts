@@ -1,6 +1,8 @@
 import path from 'node:path';
 import { everyAgeOf } from '../../api/index.ts';
-import { isForeign } from '../../membership/index.ts';
+import { MANIFEST_FORMAT } from '../../chunks/index.ts';
+import { wireName } from '../../membership/index.ts';
+import { witnessesOf } from '../joint/witnesses.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
 import type { ValidatorContext } from '../start/context.ts';
@@ -17,11 +19,13 @@ export interface VersionsLinks {
 }
 
 export function buildVersions(
-  { options, state, overlay, roster, neighbours, signer, votingSets, metrics, problems, world, log }: ValidatorContext,
+  context: ValidatorContext,
   { holdings, fetcher }: Chunks,
   { task, onCertified }: VersionsLinks,
 ): Versions {
-  const { validators, peers } = roster;
+  const { options, state, overlay, roster, neighbours, signer, votingSets, metrics, problems, world, log } = context;
+  const { validators, allPeers: peers } = roster;
+  const witnesses = witnessesOf(overlay.peerId, roster);
   const stakeKey = () => validators().find(({ peerId }) => peerId === overlay.peerId)?.stakeKey ?? '';
   const model = (uid: string) => overlay.charter?.models.find((one) => one.uid === uid);
   const everyAge = (uid: string) => {
@@ -29,12 +33,11 @@ export function buildVersions(
     return spec && everyAgeOf(spec);
   };
   const floor = new VoteFloor({
-    self: overlay.peerId,
-    validators,
+    ...witnesses,
     everyAge,
     certified: (uid) => Math.max(versions.latest(uid)?.age ?? 0, model(uid)?.certified?.age ?? 0),
   });
-  const clocks = new NetworkTime({ self: overlay.peerId, validators, now: world.now });
+  const clocks = new NetworkTime({ ...witnesses, now: world.now });
   const doppelganger = new DoppelgangerProtection({
     signer,
     floor,
@@ -52,8 +55,10 @@ export function buildVersions(
     log,
   });
   overlay.subscribe('reports', (report, from) => {
-    floor.onReport(from, report);
-    clocks.onReport(from, report);
+    const said = witnesses.testimony(from, report);
+    if (said === undefined) return;
+    floor.onReport(said.witness, said.report);
+    clocks.onReport(said.witness, said.report);
   });
   const stored = new StoredVersions({
     charter: () => overlay.charter,
@@ -67,7 +72,9 @@ export function buildVersions(
   overlay.onCharter(() => stored.prune());
   const versions: Versions = new Versions({
     overlay,
-    network: options.network,
+    get network() {
+      return overlay.charter === undefined ? options.network : wireName(overlay.charter);
+    },
     votingSet: (uid, height) => votingSets.ruleOf(uid, height),
     stakeKey,
     votedBefore: (uid) => doppelganger.votedUpTo(uid, stakeKey()),
@@ -89,16 +96,15 @@ export function buildVersions(
     stored,
     embeddings: state.embeddings,
     colleagues: (uid) =>
-      roster
-        .others()
-        .filter((member) => !isForeign(overlay.charter ?? {}, member))
-        .map(({ peerId }) => neighbours.report(peerId)?.models.find((one) => one.uid === uid)),
-    manifestFormat: () => neighbours.manifestFormat(),
+      roster.others().map(({ peerId }) => neighbours.report(peerId)?.models.find((one) => one.uid === uid)),
+    // All owners must propose the same format, and validators that read only the first do not train joint models.
+    manifestFormat: () => (overlay.charter?.joint === undefined ? neighbours.manifestFormat() : MANIFEST_FORMAT),
     times: state.times,
     evidence: state.evidence,
     reputation: state.reputation,
     task,
-    validators,
+    validators: roster.voters,
+    roster,
     peers,
     onCertified,
     problems,
@@ -106,6 +112,7 @@ export function buildVersions(
     metrics,
     log,
   });
+  context.votingAges.onAge((uid, age) => versions.advanceSeat(uid, age));
   return versions;
 }
 

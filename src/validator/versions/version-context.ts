@@ -14,6 +14,14 @@ export interface VersionContextOptions {
   readonly manifestFormat: () => number;
 }
 
+export interface JointVersions {
+  /**
+   * Whether the present seats have certified a version. Until then none is the best, since a new seat cannot check the certificates of
+   * earlier agreements, and all must agree on it.
+   */
+  readonly hasCertificate: boolean;
+}
+
 /**
  * What is needed to propose or judge the next version of a model; undefined while the model is being loaded. The manifest of the
  * newest certified version is fetched first, since it names the best.
@@ -22,6 +30,7 @@ export async function versionContext(
   uid: string,
   options: VersionContextOptions,
   signal: AbortSignal,
+  joint?: JointVersions,
 ): Promise<VoterContext | undefined> {
   const { stored, fetcher, holdings, peers: sources, task, manifestFormat } = options;
   const [latest] = stored.list(uid);
@@ -36,7 +45,8 @@ export async function versionContext(
   const run = task(uid)?.run;
   if (run === undefined) return undefined;
   const newest = stored.newest(uid)?.manifest;
-  const named = newest?.v === 2 && isComparable(newest, run) ? stored.best(uid) : undefined;
+  const named =
+    newest?.v === 2 && isComparable(newest, run) && joint?.hasCertificate !== false ? stored.best(uid) : undefined;
   // A version that was chosen on the owner's own rows is not named in manifests.
   const best = named?.validationLoss === undefined ? undefined : { ...named, validationLoss: named.validationLoss };
   const isLost = best !== undefined && stored.isLost(best.cid);
@@ -45,7 +55,7 @@ export async function versionContext(
     incumbent: isLost ? undefined : best,
     lostBest: isLost ? best : undefined,
     certifiedAge: latest?.age ?? 0,
-    hasFormat2: newest?.v === 2,
+    hasFormat2: newest?.v === 2 || joint !== undefined,
     needsFormat1: manifestFormat() < MANIFEST_FORMAT,
   };
 }

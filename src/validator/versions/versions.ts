@@ -33,6 +33,7 @@ import type { ModelTask } from '../learn/model-task.ts';
 import { decodeLatest, encodeLatestReply, VERSIONS_PROTOCOL } from '../member-protocols.ts';
 import type { Problems } from '../problems.ts';
 import type { ValidatorMetrics } from '../report/metrics.ts';
+import type { Roster } from '../roster.ts';
 import type { World } from '../world.ts';
 import { askLatest } from './ask-latest.ts';
 import { catchUp } from './catch-up.ts';
@@ -44,11 +45,12 @@ import { OwnBest, type OwnBestOptions } from './own-best.ts';
 import { contentOf } from './propose-version.ts';
 import { ProtectedBlocks } from './protected-blocks.ts';
 import type { StoredVersions } from './stored-versions.ts';
-import { versionContext } from './version-context.ts';
+import { type JointVersions, versionContext } from './version-context.ts';
 import { VersionReports } from './version-reports.ts';
 
 export interface VersionsOptions extends Pick<OwnBestOptions, 'colleagues'> {
   readonly overlay: Overlay;
+  /** The name in votes and manifests. Read each time, since it changes when the network becomes joint. */
   readonly network: string;
   /** Stake public key of this validator in the active charter; empty while it is not a member. */
   readonly stakeKey: () => string;
@@ -75,7 +77,9 @@ export interface VersionsOptions extends Pick<OwnBestOptions, 'colleagues'> {
   /** Penalises the authors of invalid vote messages. */
   readonly reputation: Pick<ReputationBook, 'interaction'>;
   readonly task: (uid: string) => ModelTask | undefined;
+  /** Those that propose and vote. */
   readonly validators: () => readonly CertifyingMember[];
+  readonly roster: Pick<Roster, 'validators' | 'partners' | 'isSeat' | 'isOutsider'>;
   readonly peers: () => readonly string[];
   readonly onCertified: (certificate: Certificate) => void;
   readonly problems: Problems;
@@ -99,9 +103,12 @@ export class Versions {
     this.#options = options;
     this.stored = options.stored;
     this.reports = new VersionReports({ ...options, ownBest: new OwnBest(options) });
-    const { overlay, network, stakeKey, sign, validators, certificates, world, log } = options;
+    const { overlay, stakeKey, sign, validators, roster, certificates, world, log } = options;
     this.#certifier = new Certifier({
-      network,
+      get network() {
+        return options.network;
+      },
+      isRelay: () => roster.isSeat(),
       self: {
         peerId: overlay.peerId,
         get stakeKey() {
@@ -144,10 +151,15 @@ export class Versions {
         options.reputation.interaction(author, 'malformed');
       }
     });
-    overlay.handle(VERSIONS_PROTOCOL, { maxRequestBytes: 1024, timeoutMs: 5_000 }, async (request) => {
-      const certificate = this.#certifier.latest(decodeLatest(request).model);
-      return encodeLatestReply(certificate && encodeCertificate(certificate));
-    });
+    overlay.handle(
+      VERSIONS_PROTOCOL,
+      { maxRequestBytes: 1024, timeoutMs: 5_000, isJoint: true },
+      async (request, from) => {
+        const certificate = this.#certifier.latest(decodeLatest(request).model);
+        const mayGet = !roster.isOutsider(from) || certificate?.network === overlay.charter?.joint?.id;
+        return encodeLatestReply(certificate && mayGet ? encodeCertificate(certificate) : undefined);
+      },
+    );
     overlay.onCharter(({ models }) => this.#protected.keepOnly(new Set(models.map(({ uid }) => uid))));
   }
 
@@ -183,8 +195,13 @@ export class Versions {
     return new Set([...this.#protected.blocks(), ...this.stored.inUse(), ...this.#options.embeddings.inUse()]);
   }
 
-  /** The age of a model has grown: a new version may be due. */
+  /** The age of a model has grown: a new version may be due. In a joint network the local age alone opens no height. */
   advance(uid: string, age: number): void {
+    if (this.#options.overlay.charter?.joint === undefined) this.#certifier.advance(uid, age);
+  }
+
+  /** A quorum of the seats has reached this age. */
+  advanceSeat(uid: string, age: number): void {
     this.#certifier.advance(uid, age);
   }
 
@@ -202,7 +219,7 @@ export class Versions {
 
   /** The newest certified version above `age`, see catch-up.ts. */
   catchUp(model: CharterModel, age: number, signal: AbortSignal): Promise<Snapshot | undefined> {
-    const { overlay, validators, peers, world, log } = this.#options;
+    const { overlay, roster, peers, world, log } = this.#options;
     return catchUp(
       model,
       age,
@@ -210,7 +227,7 @@ export class Versions {
         overlay,
         latest: (uid) => this.latest(uid),
         onNewer: (certificate) => void this.#certifier.accept(certificate),
-        validators,
+        validators: () => [...roster.validators(), ...roster.partners()],
         votingSet: (uid, height) => this.votingSet(uid, height),
         peers,
         open: async (certificate, until) => (await this.#open(certificate, [], until)).snapshot(),
@@ -264,7 +281,12 @@ export class Versions {
         const limit = AbortSignal.any([this.#stop.signal, AbortSignal.timeout(JUDGE_MS)]);
         await problems.writing('proposal', async () => {
           // At first only the proposer has it; others are asked too, as they receive it.
-          opened = await this.#open(proposal, [proposal.proposer], limit);
+          opened = await this.#open(
+            proposal,
+            [proposal.proposer],
+            limit,
+            task(proposal.model)?.learner?.maxMessageBytes,
+          );
         });
         return opened;
       },
@@ -275,23 +297,33 @@ export class Versions {
   }
 
   #context(uid: string): Promise<VoterContext | undefined> {
-    return versionContext(uid, this.#options, this.#stop.signal);
+    return versionContext(uid, this.#options, this.#stop.signal, this.#sinceAgreement(uid));
+  }
+
+  #sinceAgreement(uid: string): JointVersions | undefined {
+    if (this.#options.overlay.charter?.joint === undefined) return undefined;
+    const latest = this.latest(uid);
+    return { hasCertificate: latest?.v === 2 && latest.set === this.votingSet(uid, latest.age)?.digest };
   }
 
   /**
    * Fetches all of a version. Its blocks are protected from deletion until the vote on its age is decided.
+   * @param maxBytes in a joint network, a larger version is refused before its chunks can fill the volume
    * @throws MalformedError, FetchStalledError, VolumeFullError
    */
   async #open(
     { model, age, version }: Pick<Proposal, 'model' | 'age' | 'version'>,
     first: readonly string[],
     signal: AbortSignal,
+    maxBytes = Number.POSITIVE_INFINITY,
   ): Promise<OpenedVersion> {
-    const { fetcher, store, peers } = this.#options;
+    const { overlay, fetcher, store, peers } = this.#options;
     const cid = cidOfVersion(version);
     const sources = () => [...first, ...peers()];
     this.#protected.protect(model, age, [version]);
     const manifest = await fetcher.manifest(cid, { sources, signal });
+    if (overlay.charter?.joint !== undefined && manifest.bytes > maxBytes)
+      throw new MalformedError(`version ${version}`, `it has ${manifest.bytes} bytes, more than this model can have`);
     this.#protected.protect(model, age, blocksOf(cid, manifest));
     if (manifest.model === model) await fetcher.fetch(cid, { chunks: 'all', sources, signal });
     const snapshot = async () => ({ age, tensors: await assemble(manifest, (chunk) => store.get(chunk)) });

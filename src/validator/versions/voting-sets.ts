@@ -11,6 +11,7 @@ import {
   decodeVotingSetReply,
   encodeVotingSet,
   encodeVotingSetRequest,
+  exactVotingSet,
   MAX_VOTING_SET_REPLY_BYTES,
   VOTING_SET_LIMITS,
   VOTING_SET_PROTOCOL,
@@ -31,6 +32,8 @@ const ASKED_PEERS = 4;
 export interface VotingSetsOptions {
   readonly overlay: Pick<Overlay, 'charter' | 'peers' | 'request' | 'handle' | 'onCharter'>;
   readonly validators: () => readonly VotingMember[];
+  /** Whether a peer belongs to another owner. It gets only the sets that the charter names. Default: none does. */
+  readonly isOutsider?: (peer: string) => boolean;
   /** Folder on the volume. */
   readonly folder: string;
   /** Folder where the operator's ConfigMap is mounted: it has the sets of its charter. */
@@ -56,9 +59,10 @@ export class VotingSets {
   private constructor(options: VotingSetsOptions) {
     this.#options = options;
     const { overlay } = options;
-    overlay.handle(VOTING_SET_PROTOCOL, VOTING_SET_LIMITS, async (request) =>
-      answerVotingSet((digest) => this.#known.get(digest), request),
-    );
+    overlay.handle(VOTING_SET_PROTOCOL, { ...VOTING_SET_LIMITS, isJoint: true }, async (request, from) => {
+      const mayGet = (digest: string) => options.isOutsider?.(from) !== true || namedIn(overlay.charter).has(digest);
+      return answerVotingSet((digest) => (mayGet(digest) ? this.#known.get(digest) : undefined), request);
+    });
     overlay.onCharter((charter) => this.#follow(charter));
   }
 
@@ -112,8 +116,9 @@ export class VotingSets {
 
   async #find(digest: string): Promise<VotingSet | undefined> {
     const { validators, mounted } = this.#options;
-    const present = votingSetOf(validators());
-    if (present?.digest === digest) return present;
+    // The weights of seats are not capped.
+    const present = [votingSetOf(validators()), exactVotingSet(validators())].find((set) => set?.digest === digest);
+    if (present !== undefined) return present;
     return (await this.#read(path.join(mounted, `${SET_FILE}${digest}`), digest)) ?? (await this.#fetch(digest));
   }
 

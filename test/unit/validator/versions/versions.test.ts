@@ -21,6 +21,7 @@ it('lowers the reputation of peers that send malformed messages about votes, or 
     network: 'garden/default',
     stakeKey: () => '',
     validators: () => [member],
+    roster: { isSeat: () => false },
     certificates: { list: () => [] },
     reputation: { interaction },
     world: { monotonic: () => 0 },

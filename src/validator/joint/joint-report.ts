@@ -1,0 +1,48 @@
+import type { JointCharter } from '../../membership/index.ts';
+import type { ModelReport, Report } from '../../overlay/index.ts';
+
+export interface JointReportOptions {
+  readonly joint: JointCharter;
+  /** uids of the agreement's models. A model of the owner alone may still be stopping. */
+  readonly models: readonly string[];
+  readonly votingAge: (uid: string) => number | undefined;
+  /** Evidence of double votes in the joint network. */
+  readonly evidence: readonly Uint8Array[];
+}
+
+/**
+ * The part of a seat's report that other owners get. Each field is named here, so that a new one is not sent by accident: problems and
+ * notes can quote rows, and the rest describes the owner's cluster. Required fields that are not shared are empty.
+ */
+export function jointReportOf(report: Report, { joint, models, votingAge, evidence }: JointReportOptions): Report {
+  const shared = ({ uid, age, accuracy, metrics, alone, certified, isSpent }: ModelReport): ModelReport => {
+    const votes = votingAge(uid);
+    return {
+      uid,
+      age,
+      loss: null,
+      accuracy,
+      divergence: null,
+      ...(metrics && { metrics }),
+      ...(alone && { alone }),
+      ...(certified && { certified }),
+      ...(isSpent && { isSpent }),
+      ...(votes === undefined ? {} : { votingAge: votes }),
+    };
+  };
+  return {
+    v: 1,
+    node: joint.owner,
+    at: report.at,
+    ...(report.sent && { sent: report.sent }),
+    charterSeq: joint.number,
+    peers: 0,
+    backend: '',
+    disk: { usedBytes: 0, freeBytes: 0 },
+    models: report.models.filter(({ uid }) => models.includes(uid)).map(shared),
+    reputation: [],
+    held: [],
+    problems: [],
+    ...(evidence.length === 0 ? {} : { evidence }),
+  };
+}

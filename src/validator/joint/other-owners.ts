@@ -1,0 +1,89 @@
+import type { Member } from '../../membership/index.ts';
+import { type ModelReport, type Overlay, type OwnerReport, type Report, reportLimits } from '../../overlay/index.ts';
+import { Neighbours } from '../neighbours.ts';
+import type { Roster } from '../roster.ts';
+
+export interface OtherOwnersOptions {
+  readonly overlay: Pick<Overlay, 'charter' | 'foreignSeats'>;
+  readonly roster: Pick<Roster, 'foreign'>;
+  /** Monotonic clock, in milliseconds. */
+  readonly monotonic: () => number;
+}
+
+/**
+ * What the seats of other owners report. It is kept apart from the reports of the own fleet, which decide about data, formats, chunks and
+ * serving: another owner has no say in those.
+ */
+export class OtherOwners {
+  readonly #options: OtherOwnersOptions;
+  readonly #reports: Neighbours;
+
+  constructor(options: OtherOwnersOptions) {
+    this.#options = options;
+    this.#reports = new Neighbours(options.monotonic);
+  }
+
+  onReport(from: string, report: Report): void {
+    this.#reports.onReport(from, report);
+  }
+
+  /** Forgets seats that have left. */
+  follow(): void {
+    this.#reports.keepOnly(new Set(this.#options.roster.foreign().map(({ peerId }) => peerId)));
+  }
+
+  /** The last report of a foreign seat, unless it is stale. */
+  report(peer: string): Report | undefined {
+    return this.#reports.report(peer);
+  }
+
+  /**
+   * The highest age of a model that more owners report than can be lying: one, or less than a third. So it is 0 with two owners, except
+   * for one that has just joined. That one must reach the certified heights, and cannot check the certificates of earlier agreements.
+   * @param certified age of the newest version that is known to be certified, or 0
+   */
+  provenAge(uid: string, certified: number): number {
+    const owners = [...this.#owners().values()].map((seats) => this.#reportsOf(seats, uid));
+    const hasJoined = certified === 0 && owners.length === 1 && (this.#options.overlay.charter?.joint?.number ?? 1) > 1;
+    if (hasJoined) return Math.max(0, ...owners.flat().map((model) => model.certified?.age ?? 0));
+    const ages = owners.map((models) => Math.max(0, ...models.map(({ age }) => age))).sort((a, b) => b - a);
+    return Math.max(certified, ages[Math.max(1, Math.floor(owners.length / 3))] ?? 0);
+  }
+
+  /** Whether a seat of another owner has steps left, or does not say that it has none. */
+  isTraining(uid: string): boolean {
+    return this.#reportsOf(this.#options.roster.foreign(), uid).some(({ isSpent }) => isSpent !== true);
+  }
+
+  /** For the own operator: how each owner is connected, and what it says of the models of the charter. */
+  describe(): readonly OwnerReport[] {
+    const { overlay } = this.#options;
+    const links = Map.groupBy(overlay.foreignSeats(), ({ owner }) => owner);
+    const uids = (overlay.charter?.models ?? []).slice(0, reportLimits.models).map(({ uid }) => uid);
+    return [...this.#owners()].map(([name, seats]) => {
+      const ofOwner = links.get(name) ?? [];
+      const connected = ofOwner.filter(({ isConnected }) => isConnected).length;
+      const lastContact = Math.floor(Math.max(0, ...ofOwner.map((seat) => seat.lastContact ?? 0)));
+      const problem = connected === 0 ? ofOwner.find((seat) => seat.problem !== undefined)?.problem : undefined;
+      const models = uids.flatMap((uid) => {
+        const { metrics, alone } = this.#reportsOf(seats, uid).find((model) => model.metrics !== undefined) ?? {};
+        return metrics === undefined ? [] : [{ uid, metrics, ...(alone && { alone }) }];
+      });
+      return {
+        name,
+        connected,
+        ...(lastContact === 0 ? {} : { lastContact }),
+        ...(problem === undefined ? {} : { problem: problem.slice(0, reportLimits.ownerProblem) }),
+        models,
+      };
+    });
+  }
+
+  #owners(): ReadonlyMap<string, readonly Member[]> {
+    return Map.groupBy(this.#options.roster.foreign(), ({ owner = '' }) => owner);
+  }
+
+  #reportsOf(seats: readonly Member[], uid: string): readonly ModelReport[] {
+    return seats.flatMap(({ peerId }) => this.report(peerId)?.models.find((model) => model.uid === uid) ?? []);
+  }
+}
