@@ -1,5 +1,5 @@
 # All targets install what they need. See `make help`.
-.PHONY: help up down build lint unit coverage apiserver-test fault-test e2e test test-cluster
+.PHONY: help up down build lint unit coverage apiserver-test fault-test e2e test test-cluster test-full
 .DEFAULT_GOAL := help
 SHELL := bash
 
@@ -34,6 +34,9 @@ test: ## Check types and style, and run the quick tests, which need npm only
 
 test-cluster: ## Run the other tests: long ones, real API server, fault injection, kind cluster
 	@tools/test-cluster.sh
+
+test-full: ## Run all tests, in their full form where CI runs a short one
+	@MURMURATION_FULL=1 tools/test-cluster.sh all
 
 unit: ## Run the unit tests
 	@tools/deps.sh

@@ -27,7 +27,8 @@ const embedded = {
   sequence: { groupOrder: 1 },
 };
 
-const LONG = /\/test\/(scenario\/|models\/|package\/|apiserver\/operator\/|fault\/\w+-faults\.test\.ts$)/;
+const LONG =
+  /\/test\/(scenario\/|models\/|package\/|apiserver\/operator\/|fault\/\w+-faults\.test\.ts$|unit\/data\/costly-files\.long)/;
 
 /** Starts the files that take minutes first, so that no worker runs one of them alone at the end. */
 class LongFilesFirst extends BaseSequencer {
@@ -64,7 +65,7 @@ export default defineConfig({
           isolate: false,
         },
       },
-      { test: { ...limits, name: 'unit-long', include: ['test/unit/**/*.long.test.ts'] } },
+      { test: { ...limits, name: 'unit-long', include: ['test/unit/**/*.long.test.ts'], isolate: false } },
       { test: { ...embedded, name: 'contract', include: ['test/apiserver/{api,cli,embedded,kube}/**/*.test.ts'] } },
       { test: { ...embedded, name: 'operator', include: ['test/apiserver/operator/**/*.test.ts'] } },
       {
@@ -96,6 +97,7 @@ export default defineConfig({
           include: ['test/apiserver/**/*.test.ts'],
           globalSetup: ['test/apiserver/setup.ts'],
           fileParallelism: false,
+          isolate: false,
         },
       },
       {

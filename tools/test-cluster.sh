@@ -75,6 +75,8 @@ build_images() {
   "$TOOLS/node-image.sh"
   wait "$image_pid"
   printf '%s\n' "$tag" > "$reports/image"
+  # now, and not beside the cluster; if it fails, test/e2e/tensorflow.ts tries again and reports why
+  "$TOOLS/image.sh" build murmuration-tensorflow "${tag/:/-tensorflow:}" || true
 }
 
 # with_api_server PROJECT: runs a suite that needs kube-apiserver and etcd

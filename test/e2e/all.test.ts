@@ -33,6 +33,7 @@ sideBySide(function theFleet() {
   rollout();
   strangers();
 }, badInput);
-sideBySide(operatorAway, byHand, tensorflow);
+sideBySide(operatorAway, tensorflow);
 removal();
 byzantine();
+byHand();

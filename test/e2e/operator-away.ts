@@ -1,9 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, inject, test } from 'vitest';
+import { FULL } from '../full-form.ts';
 import { Cluster, condition, eventually, OPERATOR } from './cluster.ts';
 import { withoutLostRequests } from './requests.ts';
 
-const AWAY_SECONDS = 120;
+const AWAY_SECONDS = FULL ? 120 : 60;
 
 export const operatorAway = (): void => {
   describe('without the operator', () => {
@@ -11,7 +12,7 @@ export const operatorAway = (): void => {
     const scale = (replicas: number) =>
       cluster.system.kubectl('scale', 'deployment', '-l', OPERATOR, `--replicas=${replicas}`);
 
-    test('the fleet keeps learning, serving and voting for two minutes, and the operator continues to manage it afterwards', async () => {
+    test(`the fleet keeps learning, serving and voting for ${AWAY_SECONDS} s, and the operator continues to manage it afterwards`, async () => {
       const ages = async () =>
         Promise.all(
           ['flock-0', 'flock-1', 'flock-2', 'flock-3'].map(async (pod) => (await cluster.status(pod)).models[0]!.age),

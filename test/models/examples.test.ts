@@ -1,12 +1,14 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
-import { readdir, readFile } from 'node:fs/promises';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import OpenAI from 'openai';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Model, ValidatorFleet } from '../../src/operator/kinds.ts';
+import { FULL } from '../full-form.ts';
 import { type End, eventually, Home } from '../scenario/cluster.ts';
 import { patient } from '../time-limits.ts';
-import { largestDifference, readEncoderRecord } from '../unit/pretrained/recorded-encoders.ts';
+import { MockHub } from '../unit/pretrained/mock-hub.ts';
+import { largestDifference, readEncoderRecord, tinyFolder } from '../unit/pretrained/recorded-encoders.ts';
 import { hubIsReachable } from './hub.ts';
 
 const TITLE = 'the examples with pretrained models';
@@ -37,7 +39,8 @@ describe.runIf(await hubIsReachable(TITLE))(TITLE, () => {
     const words = [...line.matchAll(/"([^"]*)"|\S+/g)].map(([word, quoted]) => quoted ?? word);
     return home.done(...words.slice(1), ...more);
   }
-  const up = (example: string) => shown(`./murmur up --manifest manifests/${example}.yaml`, '--cluster', 'embedded');
+  const up = (example: string, ...more: readonly string[]) =>
+    shown(`./murmur up --manifest manifests/${example}.yaml`, '--cluster', 'embedded', ...more);
 
   /** Stops a fleet, which leaves the processors to the next one. */
   const stop = (name: string) => home.client.scale(ValidatorFleet, { namespace: 'default', name }, 0);
@@ -99,10 +102,26 @@ describe.runIf(await hubIsReachable(TITLE))(TITLE, () => {
 
   describe('lora.yaml', () => {
     const QUESTION = 'What is the capital of Germany?';
-    const ANSWER = /^Arr, that be .*, matey!/;
+    /** The tiny model of the short form learns how all answers begin, but not when to end. */
+    const ANSWER = FULL ? /^Arr, that be .*, matey!/ : /^Arr, that be/;
+    let tinyHub: MockHub | undefined;
+    afterAll(() => tinyHub?.[Symbol.asyncDispose]());
+
+    /** The example with a tiny model of the same family, whose perplexity starts at 1000. The real one trains for minutes. */
+    async function withTinyModel(): Promise<string> {
+      tinyHub = await MockHub.start({ 'test/llama': tinyFolder('llama') });
+      const manifest = (await readFile('manifests/lora.yaml', 'utf8'))
+        .replace(/^( +)hub: .*$/m, `$1hub: test/llama\n$1endpoint: "${tinyHub.url}"`)
+        .replace(/(?<=metric: perplexity\s+value: )"\d+"/, '"100"')
+        .replace(/everyAge: \d+/, 'everyAge: 100');
+      const file = join(home.folder, 'lora.yaml');
+      await writeFile(file, manifest);
+      return file;
+    }
 
     test('reaches its target, and then answers in the style of its chats', async () => {
-      expect((await up('lora')).err).toContain('converged after');
+      const instead = FULL ? [] : ['--manifest', await withTinyModel()];
+      expect((await up('lora', ...instead)).err).toContain('converged after');
       // The first certified version may be from before the target was reached.
       const chat = async () => (await shown(`./murmur chat pirate "${QUESTION}" --temperature 0`)).out;
       await expect.poll(chat, { timeout: patient(120_000) }).toMatch(ANSWER);
@@ -112,14 +131,19 @@ describe.runIf(await hubIsReachable(TITLE))(TITLE, () => {
       const { completions } = (await openAi('pirate')).chat;
       const messages = [{ role: 'user' as const, content: QUESTION }];
       const request = { model: 'pirate', messages, temperature: 0, max_tokens: 24 };
-      const { choices, usage } = await completions.create(request);
-      expect(choices).toMatchObject([{ message: { content: expect.stringMatching(ANSWER) }, finish_reason: 'stop' }]);
-      expect(usage?.completion_tokens).toBeGreaterThan(5);
-      const pieces: string[] = [];
-      for await (const chunk of await completions.create({ ...request, stream: true }))
-        pieces.push(chunk.choices[0]?.delta.content ?? '');
-      expect(pieces.length).toBeGreaterThan(5);
-      expect(pieces.join('')).toMatch(ANSWER);
+      // Training goes on, so the two requests may meet different versions.
+      await eventually('the same answer with and without a stream', 120, async () => {
+        const { choices, usage } = await completions.create(request);
+        const finish_reason = FULL ? 'stop' : expect.stringMatching(/^(stop|length)$/);
+        expect(choices).toMatchObject([{ message: { content: expect.stringMatching(ANSWER) }, finish_reason }]);
+        expect(usage?.completion_tokens).toBeGreaterThan(5);
+        const pieces: string[] = [];
+        for await (const chunk of await completions.create({ ...request, stream: true }))
+          pieces.push(chunk.choices[0]?.delta.content ?? '');
+        expect(pieces.length).toBeGreaterThan(5);
+        expect(pieces.join('')).toBe(choices[0]!.message.content);
+        return true;
+      });
     });
 
     test('has a certified adapter, which is saved for peft', async () => {

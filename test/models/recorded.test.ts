@@ -3,12 +3,16 @@ import { tmpdir, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { loadOnnxRuntime } from '../../src/graph/index.ts';
+import { FULL } from '../full-form.ts';
 import { compareDecoder, type DecoderRecord } from '../unit/pretrained/compare-decoder.ts';
 import { differenceFromRecord, type EncoderRecord } from '../unit/pretrained/recorded-encoders.ts';
 import { download, hubIsReachable } from './hub.ts';
 
 const TITLE = 'real models on onnxruntime';
 const TOLERANCE = 1e-4;
+
+/** Large models that only the full form runs. Tiny models of their families are in the unit tests. */
+const LARGE = ['openai-community/gpt2', 'FacebookAI/roberta-base', 'google/vit-base-patch16-224'];
 
 const RECORDED = join(import.meta.dirname, 'recorded');
 const records: readonly (DecoderRecord | EncoderRecord)[] = await Promise.all(
@@ -22,7 +26,7 @@ async function loadOptions() {
 }
 
 describe.runIf(await hubIsReachable(TITLE))(TITLE, () => {
-  for (const record of records) {
+  for (const record of records.filter(({ hub }) => FULL || !LARGE.includes(hub!))) {
     if ('cases' in record) {
       test(`${record.hub} writes the same tokens as in transformers`, async ({ signal }) => {
         const folder = await download(record.hub!, signal);

@@ -1,5 +1,9 @@
 import { expect, it } from 'vitest';
+import { FULL } from '../../../full-form.ts';
 import { Replay } from './replay.ts';
+
+/** The operator is killed after every so many writes. */
+const STRIDE = FULL ? 1 : 3;
 
 it('after an operator was killed at any write, the next one reaches the same state', async () => {
   /** The scenario as it stood after each write. */
@@ -8,6 +12,7 @@ it('after an operator was killed at any write, the next one reaches the same sta
   await undisturbed.play();
   expect(forks.length).toBeGreaterThan(100);
   for (const [index, fork] of forks.entries()) {
+    if (index % STRIDE !== 0) continue;
     await fork.play(true);
     expect(fork.problems(undisturbed), `killed after write ${index + 1}`).toEqual([]);
   }
