@@ -43,7 +43,8 @@ suite() {
   local begun report=$reports/$1.json
   begun=$(date +%s)
   printf '\n-- %s tests\n' "$*"
-  if npx vitest run "${@/#/--project=}" --reporter=default --reporter=json --outputFile.json="$report"; then
+  # Tests start many threads and processes, each of which would compile the same sources.
+  if NODE_COMPILE_CACHE=$reports/compiled npx vitest run "${@/#/--project=}" --reporter=default --reporter=json --outputFile.json="$report"; then
     printf -- '-- %s tests passed (%s)\n' "$*" "$(since "$begun")"
   else
     node "$TOOLS/test-report.cjs" has-failures "$report" || ended "$* tests" broken

@@ -15,7 +15,8 @@ export async function setup(project: TestProject): Promise<void> {
     throw new Error('End-to-end tests need a cluster and an image. Run them with: make e2e');
   }
   const root = new URL('../..', import.meta.url).pathname;
-  await shown('npx', ['tsc', '-p', 'tsconfig.build.json'], root);
+  // Checking types takes most of the time, and the build of the image has done it.
+  await shown('npx', ['tsc', '-p', 'tsconfig.build.json', '--noCheck', '--declaration', 'false'], root);
   await shown(
     process.execPath,
     ['dist/cli/main.js', 'up', '--cluster', 'kind', '--name', name, '--timeout', '10m'],

@@ -1,6 +1,6 @@
 /** Creates and removes embedded clusters with `murmur`, and reads their state through the API. */
 import { spawn } from 'node:child_process';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, rm, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -64,7 +64,14 @@ export class Home {
   }
 
   static async make(): Promise<Home> {
-    return new Home(await mkdtemp(join(tmpdir(), 'murmur-scenario-')));
+    const folder = await mkdtemp(join(tmpdir(), 'murmur-scenario-'));
+    // Use what other tests have compiled; see tools/suites.sh.
+    const compiled = process.env.NODE_COMPILE_CACHE;
+    if (compiled !== undefined) {
+      await mkdir(join(folder, 'cache'), { mode: 0o700 });
+      await symlink(compiled, join(folder, 'cache', 'compiled'));
+    }
+    return new Home(folder);
   }
 
   /** Runs `murmur` and returns its exit code and output. */
