@@ -9,6 +9,7 @@ import { addHelp, debugAnywhere, pointToHelp } from './program/help.ts';
 import { addKey } from './program/key-commands.ts';
 import { addDoctor, addDrain, addLogs, addPeers, addSupportBundle } from './program/maintenance-commands.ts';
 import { addData, addPlot, addPredict, addPull, addSearch } from './program/model-commands.ts';
+import { addNetwork } from './program/network-commands.ts';
 import { addCluster, addOperator, addSigner, addValidator } from './program/pod-commands.ts';
 import { addChat, addEmbed } from './program/pretrained-commands.ts';
 import { addCompletion } from './program/shell-commands.ts';
@@ -55,6 +56,7 @@ export function createProgram(io: Io): Command {
   addSearch(program, io);
   addPull(program, io);
   addUser(program, io);
+  addNetwork(program, io);
   addKey(program, io);
   addEvidence(program, io);
   program.commandsGroup('Run in pods:');

@@ -2,5 +2,6 @@
 // stores chunks and answers over HTTP. Logic that needs only one of these modules belongs there.
 // Only the command line imports this module.
 export { type Extent, extentsOf, layoutOfManifest } from './pretrained/base-format.ts';
+export { hubFetcher } from './pretrained/sources.ts';
 export type { ValidatorOptions } from './start/options.ts';
 export { type RunningValidator, startValidator } from './start/start.ts';

@@ -1,6 +1,13 @@
 /** Checks certificates from validators against the charter. Pure. */
 import { z } from 'zod';
-import { type Charter, type CharterModel, currentMembers, isVouchedFor, votingRuleAt } from '../../membership/index.ts';
+import {
+  type Charter,
+  type CharterModel,
+  currentMembers,
+  isVouchedFor,
+  votingRuleAt,
+  wireName,
+} from '../../membership/index.ts';
 import {
   type Certificate,
   MAX_SIGNATURES,
@@ -96,7 +103,7 @@ export type Checked = Certified | { readonly refusal: string };
 /** Checks a certificate of either version. @param votingSet the voters of a certificate of version 2, as the validator claims */
 export function check(shown: Certificate, expected: Expected, votingSet?: VotingSet): Checked {
   const { charter, model, version } = expected;
-  if (shown.network !== charter.network || shown.model !== model.uid) return { refusal: 'it is for another model' };
+  if (shown.network !== wireName(charter) || shown.model !== model.uid) return { refusal: 'it is for another model' };
   if (version !== undefined && shown.version !== version) return { refusal: 'it is for another version' };
   return shown.v === 2 ? checkInSet(shown, votingSet, expected) : checkAmongMembers(shown, expected);
 }

@@ -1,0 +1,62 @@
+import { KINDS, Network } from '../../../api/index.ts';
+import { decodeCard } from '../../../joint/index.ts';
+import { withConnection } from '../../cluster/connection.ts';
+import { usageError } from '../../errors.ts';
+import type { ClusterFlags, OutputFlags } from '../../flags.ts';
+import { listedKinds } from '../../fleet/read.ts';
+import type { Io } from '../../io.ts';
+import { writeOwnFile } from '../../network/files.ts';
+import {
+  changeSpec,
+  isObserved,
+  type JointNetwork,
+  listNetworks,
+  NetworkKind,
+  waitFor,
+} from '../../network/joint-network.ts';
+import { type SeatFlags, seatSpecs } from '../../network/seat-specs.ts';
+import { printJson } from '../../render/json.ts';
+
+export interface InitFlags extends ClusterFlags, OutputFlags, SeatFlags {
+  readonly owner: string;
+  readonly out?: string;
+  /** Milliseconds. */
+  readonly timeout: number;
+}
+
+/** Creates a Network or changes its seats, and writes its card. */
+export async function networkInit(name: string, flags: InitFlags, io: Io): Promise<void> {
+  const { owner, timeout, out = `${owner}.json` } = flags;
+  const made = await withConnection(flags, io, async (connection) => {
+    const { client, namespace } = connection;
+    const present = (await listNetworks(connection)).find(({ metadata }) => metadata.name === name);
+    if (present !== undefined && present.spec.owner !== owner) {
+      throw usageError(
+        `Network ${name} exists with the owner ${present.spec.owner}.`,
+        'Use that name, or delete the Network.',
+      );
+    }
+    const { items } = await client.list(listedKinds.nodes, { namespace });
+    const seats = seatSpecs(name, items, present?.spec.seats, flags);
+    const { apiVersion, kind } = KINDS.Network;
+    const parsed = Network.safeParse({ apiVersion, kind, metadata: { name, namespace }, spec: { owner, seats } });
+    if (!parsed.success) {
+      const problems = parsed.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`);
+      throw usageError(`The Network is not valid:\n  ${problems.join('\n  ')}`, 'Correct the name or the flags.');
+    }
+    if (present === undefined) await client.create(NetworkKind, parsed.data, { fieldManager: 'murmur' });
+    else await changeSpec(connection, name, () => ({ seats }));
+    const result = ({ object }: JointNetwork) => (isObserved(object) ? object.status?.card : undefined);
+    const card = await waitFor(connection, name, { what: 'written the card', timeout, result }, io);
+    return { namespace, network: name, seats: seats.map(({ node }) => node), card };
+  });
+  const file = await writeOwnFile(out, `${JSON.stringify(made.card, null, 2)}\n`, decodeCard, io);
+  if (flags.output === 'json') return printJson(io.out, 'NetworkCard', { ...made, file });
+  const isHidden = made.card.seats.every(({ addresses }) => addresses.length === 0);
+  io.out.write(
+    `Network ${name} has the owner ${owner} and the seats ${made.seats.join(', ')}.\n` +
+      `Its authority is ${made.card.authority}. The others should see this key when they sign.\n` +
+      (isHidden ? 'No seat has an address, so yours only dial out. To change that, use --expose or --address.\n' : '') +
+      `Wrote the card to ${out}. It has no secrets: send it to the owner who proposes the agreement.\n`,
+  );
+}

@@ -1,0 +1,149 @@
+import { randomUUID } from 'node:crypto';
+import { basename, extname } from 'node:path';
+import { isRecord } from '../../../base/index.ts';
+import {
+  type Agreement,
+  decodeAgreements,
+  encodeAgreements,
+  maySign,
+  mergeAgreements,
+  nextNumber,
+  resolveAgreements,
+  type SignedAgreement,
+} from '../../../joint/index.ts';
+import { type Connection, withConnection } from '../../cluster/connection.ts';
+import { failed, usageError } from '../../errors.ts';
+import type { Io } from '../../io.ts';
+import { type ApprovalFlags, approve, checkedCosts, progressOf, progressText } from '../../network/approval.ts';
+import { readCard, readText, writeOwnFile } from '../../network/files.ts';
+import { authorityOf, type JointNetwork, readNetwork } from '../../network/joint-network.ts';
+import { firstAgreement, type Proposal, successorOf, type Wishes } from '../../network/proposal.ts';
+import { printJson } from '../../render/json.ts';
+import { type ManifestObject, parseManifest } from '../../up/manifest.ts';
+
+export interface ProposeFlags extends ApprovalFlags {
+  readonly model?: readonly string[];
+  readonly removeOwner?: readonly string[];
+  readonly removeModel?: readonly string[];
+  readonly weight?: ReadonlyMap<string, string>;
+  readonly out?: string;
+}
+
+/** Makes a first agreement from cards, or a successor of the one in force. */
+export async function networkPropose(cardFiles: readonly string[], flags: ProposeFlags, io: Io): Promise<void> {
+  const wishes = {
+    cards: await Promise.all(cardFiles.map((file) => readCard(file, io))),
+    models: (await Promise.all((flags.model ?? []).map((file) => readModels(file, io)))).flat(),
+    removeOwners: flags.removeOwner ?? [],
+    removeModels: flags.removeModel ?? [],
+    weights: new Map([...(flags.weight ?? [])].map(([owner, weight]) => [owner, Number(weight)])),
+  };
+  if (cardFiles.length > 0 && flags.network === undefined) return proposeFirst(undefined, wishes, flags, io);
+  await withConnection(flags, io, async (connection) => {
+    const network = await readNetwork(connection, flags.network);
+    const { current, chain } = resolveAgreements(network.record);
+    if (current === undefined) return proposeFirst(network.name, wishes, flags, io);
+    // Our own seats and addresses may have changed.
+    const { card } = network.object.status ?? {};
+    const own = card === undefined || wishes.removeOwners.includes(card.owner) ? [] : [card];
+    const proposal = nextAgreement(network, { ...wishes, cards: [...own, ...wishes.cards] });
+    if (flags.out !== undefined) return writeProposal(proposal, chain, flags.out, flags, io);
+    const added = proposal.agreement.owners.find(
+      (one) => !current.owners.some(({ authority }) => authority === one.authority),
+    );
+    if (added !== undefined) {
+      throw usageError(`${added.owner} is new, and can get the agreement only as a file.`, 'Name one with --out.');
+    }
+    const progress = await submit(connection, network, proposal, flags, io);
+    if (flags.output === 'json') return printJson(io.out, 'AgreementProposed', { ...progress, notes: proposal.notes });
+    io.out.write(`${progressText(progress)} The others get it over the network, and run: murmur network approve\n`);
+  });
+}
+
+export function networkLeave(name: string | undefined, flags: ApprovalFlags, io: Io): Promise<void> {
+  return withConnection(flags, io, async (connection) => {
+    const network = await readNetwork(connection, name);
+    const { current, pending } = resolveAgreements(network.record);
+    const { owner } = network.object.spec;
+    const remove = `kubectl delete networks.murmuration.dev ${network.name} -n ${connection.namespace}`;
+    const isListed = (agreement: Agreement | undefined) =>
+      agreement?.owners.some((one) => one.owner === owner) === true;
+    if (!isListed(current) || current?.owners.length === 1) {
+      throw failed(`Network ${network.name} has no agreement in force between you and others.`, `Delete it: ${remove}`);
+    }
+    const earlier = pending.findLast(({ signedBy }) => signedBy.includes(owner));
+    const progress =
+      earlier === undefined || isListed(earlier.agreement)
+        ? await submit(connection, network, nextAgreement(network, { removeOwners: [owner] }), flags, io)
+        : progressOf(network.record, earlier.agreement);
+    if (flags.output === 'json') return printJson(io.out, 'AgreementProposed', { ...progress, notes: [] });
+    io.out.write(
+      `${progressText(progress)} They run: murmur network approve\n` +
+        'Keep your seats running until they have, since they carry your signature and may be needed for versions.\n' +
+        `Save what you want to keep with \`murmur pull\` now: the Models are deleted when you are out. Then: ${remove}\n`,
+    );
+  });
+}
+
+function nextAgreement(network: JointNetwork, wishes: Wishes): Proposal {
+  const { current } = resolveAgreements(network.record);
+  const authority = authorityOf(network, current);
+  if (!current?.owners.some((one) => one.authority === authority)) {
+    throw failed(
+      `The agreement in force in Network ${network.name} does not list you.`,
+      'Ask one of its owners to propose.',
+    );
+  }
+  return successorOf(current, nextNumber(network.record, authority), wishes, randomUUID);
+}
+
+/** Signs a successor. Only signed ones travel to the other owners. */
+async function submit(connection: Connection, network: JointNetwork, proposal: Proposal, flags: ApprovalFlags, io: Io) {
+  const { agreement, notes } = proposal;
+  for (const note of notes) io.err.write(`${note}\n`);
+  const list = await mergeAgreements(network.record, [{ agreement, signatures: {} }]);
+  const { digest } = progressOf(list, agreement);
+  const pending = resolveAgreements(list).pending.find((one) => one.digest === digest);
+  if (pending === undefined)
+    throw failed('The record has no room for this agreement.', 'Make it smaller, or start a new network.');
+  return progressOf(await approve({ connection, network, list, pending, flags }, io), agreement);
+}
+
+function proposeFirst(name: string | undefined, wishes: Wishes, flags: ProposeFlags, io: Io): Promise<void> {
+  const { out } = flags;
+  if (out === undefined) {
+    throw usageError(
+      'A first agreement travels as a file.',
+      'Name one with --out. To change an agreement that is in force, add --network.',
+    );
+  }
+  const named = wishes.models?.map(({ spec }) => isRecord(spec) && spec.network).find((one) => typeof one === 'string');
+  const ofFile = /^[a-z]([-a-z0-9]{0,61}[a-z0-9])?$/.exec(basename(out, extname(out)))?.[0];
+  return writeProposal(firstAgreement(name ?? named ?? ofFile ?? 'joint', wishes, randomUUID), [], out, flags, io);
+}
+
+async function writeProposal(
+  { agreement, notes }: Proposal,
+  chain: readonly SignedAgreement[],
+  out: string,
+  flags: ProposeFlags,
+  io: Io,
+): Promise<void> {
+  await checkedCosts(agreement, async () => 'not asked');
+  const list = [...chain, { agreement, signatures: {} }];
+  const progress = progressOf(list, agreement);
+  const verdict = maySign(list, progress.digest, agreement.owners[0]?.authority ?? '');
+  if (!verdict.ok && ['RecordFull', 'Unknown'].includes(verdict.reason)) {
+    throw failed('The record has no room for this agreement.', 'Make it smaller, or start a new network.');
+  }
+  const file = await writeOwnFile(out, encodeAgreements(list), decodeAgreements, io);
+  for (const note of notes) io.err.write(`${note}\n`);
+  if (flags.output === 'json') return printJson(io.out, 'AgreementProposed', { ...progress, notes, file });
+  io.out.write(`${progressText(progress)}\nEach of them runs: murmur network sign ${out}\n`);
+}
+
+async function readModels(file: string, io: Io): Promise<readonly ManifestObject[]> {
+  const models = parseManifest(await readText(file, io), file).filter(({ kind }) => kind === 'Model');
+  if (models.length > 0) return models;
+  throw usageError(`${file} has no Model.`, 'Set --model to a YAML file with objects of the kind Model.');
+}

@@ -1,0 +1,122 @@
+import { type MetricName, type NetworkStatus, parseMetrics } from '../../../api/index.ts';
+import { decodeAgreements, encodeAgreements, printable, quorumOf, resolveAgreements } from '../../../joint/index.ts';
+import { withConnection } from '../../cluster/connection.ts';
+import { usageError } from '../../errors.ts';
+import type { Io } from '../../io.ts';
+import { writeOwnFile } from '../../network/files.ts';
+import { changeSpec, type NetworkFlags, problemsOf, readNetwork } from '../../network/joint-network.ts';
+import { changesOf, shortDigest } from '../../network/review.ts';
+import { duration } from '../../render/duration.ts';
+import { printJson } from '../../render/json.ts';
+import { metricText, metricValue } from '../../render/metrics.ts';
+import { part, unknown } from '../../render/numbers.ts';
+import { table } from '../../render/table.ts';
+
+type OwnerStatus = NonNullable<NetworkStatus['owners']>[number];
+
+/** The first of these that a model has is shown. */
+const SHOWN_METRICS: readonly MetricName[] = ['accuracy', 'r2', 'perplexity', 'loss'];
+/** Number of changes that are listed for a pending agreement. `approve` shows all. */
+const MAX_CHANGES = 5;
+
+export async function networkStatus(
+  name: string | undefined,
+  flags: NetworkFlags & { readonly out?: string },
+  io: Io,
+): Promise<void> {
+  const { object, record } = await withConnection(flags, io, (connection) => readNetwork(connection, name));
+  const { metadata, spec, status } = object;
+  const { id, current, digest, pending } = resolveAgreements(record);
+  const file = flags.out && (await writeOwnFile(flags.out, encodeAgreements(record), decodeAgreements, io));
+  const state = {
+    namespace: metadata.namespace,
+    network: metadata.name,
+    owner: spec.owner,
+    agreement: current && { id, number: current.number, digest, quorum: quorumOf(current) },
+    owners: status?.owners ?? [],
+    pending: pending.map(({ agreement, ...one }) => ({
+      ...one,
+      number: agreement.number,
+      changes: current === undefined ? [] : changesOf(current, agreement).map(printable),
+      refusal: status?.pending?.find((other) => other.digest === one.digest)?.refusal,
+    })),
+    problems: problemsOf(object),
+    file,
+  };
+  if (flags.output === 'json') return printJson(io.out, 'NetworkState', state);
+  const inForce = current && `agreement ${current.number} (${shortDigest(digest ?? '')}), quorum ${quorumOf(current)}`;
+  const lines = [
+    `Network ${state.network}, owner ${state.owner}: ${inForce ?? 'no agreement is in force'}`,
+    ...(state.owners.length === 0 ? [] : ['', ...ownerLines(state.owners, state.owner, io.now())]),
+    ...state.pending.flatMap((one) => [
+      '',
+      `Pending: agreement ${one.number} (${shortDigest(one.digest)}), signed by ${one.signedBy.join(', ') || 'nobody'}; waits for ${one.missing.join(', ')}`,
+      ...one.changes.slice(0, MAX_CHANGES).map((change) => `  ${change}`),
+      ...(one.changes.length > MAX_CHANGES ? [`  and ${one.changes.length - MAX_CHANGES} more changes`] : []),
+      ...(one.conflictsWith.length > 0 ? [`  It competes with ${one.conflictsWith.map(shortDigest).join(', ')}.`] : []),
+      ...(one.missing.includes(state.owner)
+        ? [`  ${one.refusal ?? `To review it: murmur network approve ${shortDigest(one.digest)}`}`]
+        : []),
+    ]),
+    ...(state.problems.length === 0 ? [] : ['', ...state.problems]),
+    ...(file === undefined ? [] : ['', `Wrote the agreements to ${flags.out}.`]),
+  ];
+  io.out.write(`${lines.map(printable).join('\n')}\n`);
+}
+
+function ownerLines(owners: readonly OwnerStatus[], own: string, now: number): string[] {
+  const contact = ({ name, blocked, lastContact }: OwnerStatus): string => {
+    if (name === own) return unknown;
+    if (blocked) return 'blocked';
+    return lastContact === undefined ? 'never' : `${duration(Math.max(0, now - Date.parse(lastContact)))} ago`;
+  };
+  const models = [...new Set(owners.flatMap((owner) => owner.models.map(({ name }) => name)))];
+  const columns = [
+    { head: 'OWNER', cell: ({ name }: OwnerStatus) => `${name}${name === own ? ' (you)' : ''}` },
+    { head: 'SEATS', cell: ({ connected, seats }: OwnerStatus) => part(connected, seats) },
+    { head: 'WEIGHT', cell: ({ weight }: OwnerStatus) => String(weight) },
+    { head: 'LAST CONTACT', cell: contact },
+    ...models.map((model) => ({
+      head: model.toUpperCase(),
+      cell: (owner: OwnerStatus) => resultText(owner.models.find(({ name }) => name === model)),
+    })),
+  ];
+  return [...table(columns, owners), ...owners.flatMap(({ name, problem }) => (problem ? `${name}: ${problem}` : []))];
+}
+
+/** `accuracy 0.950 (alone 0.810)`. */
+function resultText(result: OwnerStatus['models'][number] | undefined): string {
+  const [together, alone] = [parseMetrics(result?.metrics), parseMetrics(result?.alone)];
+  const metric = SHOWN_METRICS.find((name) => together[name] !== undefined);
+  if (metric === undefined) return unknown;
+  return `${metricText(metric, together)}${alone[metric] === undefined ? '' : ` (alone ${metricValue(metric, alone[metric])})`}`;
+}
+
+/** Cuts the connections to another owner, or allows them again. */
+export function networkBlock(owner: string, flags: NetworkFlags & { readonly undo?: boolean }, io: Io): Promise<void> {
+  return withConnection(flags, io, async (connection) => {
+    const { name, object, record } = await readNetwork(connection, flags.network);
+    const blocked = flags.undo !== true;
+    const owners = (resolveAgreements(record).current?.owners ?? []).map((one) => one.owner);
+    const others = [...new Set([...owners, ...(object.spec.blocked ?? [])])].filter((one) => one !== object.spec.owner);
+    if (!others.includes(owner)) {
+      throw usageError(
+        `${owner} is not another owner of network ${name}.`,
+        `These are: ${others.join(', ') || 'none'}.`,
+      );
+    }
+    await changeSpec(connection, name, (spec) => {
+      const all = [...(spec.blocked ?? []).filter((one) => one !== owner), ...(blocked ? [owner] : [])];
+      return { blocked: all.length === 0 ? null : all };
+    });
+    if (flags.output === 'json') {
+      return printJson(io.out, 'OwnerBlocked', { namespace: connection.namespace, network: name, owner, blocked });
+    }
+    io.out.write(
+      blocked
+        ? `Your seats no longer connect to ${owner}. It keeps its weight, and can still get versions from other owners.\n` +
+            `To undo this: murmur network block ${owner} --undo --network ${name} ${connection.where}\n`
+        : `Your seats connect to ${owner} again.\n`,
+    );
+  });
+}

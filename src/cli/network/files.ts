@@ -1,0 +1,71 @@
+/** Reads and writes cards and files of agreements. They come from other owners, so their size is checked before they are read. */
+import { createReadStream } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import { resolve } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { MalformedError } from '../../codec/index.ts';
+import { errorCode } from '../../disk/index.ts';
+import { type Card, decodeAgreements, decodeCard, type SignedAgreement } from '../../joint/index.ts';
+import { failed, fileReason, usageError } from '../errors.ts';
+import type { Io } from '../io.ts';
+import { decodeText } from '../text.ts';
+
+const MAX_FILE_BYTES = 4 * 1024 * 1024;
+
+/** The text of a file of limited size. @throws CommandError */
+export async function readText(file: string, { folder }: Pick<Io, 'folder'>): Promise<string> {
+  let bytes: Buffer;
+  try {
+    bytes = await buffer(createReadStream(resolve(folder, file), { end: MAX_FILE_BYTES }));
+  } catch (error) {
+    throw usageError(`${file} cannot be read: ${fileReason(error)}.`, 'Check the name of the file.');
+  }
+  if (bytes.byteLength <= MAX_FILE_BYTES) return decodeText(bytes);
+  throw usageError(`${file} has more than ${MAX_FILE_BYTES} bytes.`, 'Check the name of the file.');
+}
+
+async function readAs<T>(decode: (text: string) => T, file: string, io: Io, fix: string): Promise<T> {
+  try {
+    return decode(await readText(file, io));
+  } catch (error) {
+    if (error instanceof MalformedError) throw usageError(`${file}: ${error.message}.`, fix);
+    throw error;
+  }
+}
+
+export const readCard = (file: string, io: Io): Promise<Card> =>
+  readAs(decodeCard, file, io, 'Use a file that `murmur network init` has written.');
+
+/** The agreements of some files. Their signatures are not checked yet. */
+export async function readAgreements(files: readonly string[], io: Io): Promise<SignedAgreement[]> {
+  const fix = 'Use a file that `murmur network propose` has written.';
+  return (await Promise.all(files.map((file) => readAs(decodeAgreements, file, io, fix)))).flat();
+}
+
+/** Writes a file. It replaces only one that `decode` can read, so that a mistyped name destroys nothing else. */
+export async function writeOwnFile(
+  file: string,
+  text: string,
+  decode: (text: string) => unknown,
+  io: Io,
+): Promise<string> {
+  const path = resolve(io.folder, file);
+  const fix = 'Choose another file with --out.';
+  const write = (flag: string): Promise<boolean> =>
+    writeFile(path, text, { flag }).then(
+      () => true,
+      (error) => {
+        if (errorCode(error) === 'EEXIST') return false;
+        throw failed(`${file} cannot be written: ${fileReason(error)}.`, fix);
+      },
+    );
+  if (await write('wx')) return path;
+  try {
+    decode(await readText(file, io));
+  } catch (error) {
+    if (error instanceof MalformedError) throw failed(`${file} exists, and has other content.`, fix);
+    throw error;
+  }
+  await write('w');
+  return path;
+}

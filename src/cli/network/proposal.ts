@@ -1,0 +1,131 @@
+/** Makes a first agreement, or a successor, from what an administrator asks for. Pure. */
+import { ModelSpec } from '../../api/index.ts';
+import { isRecord } from '../../base/index.ts';
+import { MalformedError } from '../../codec/index.ts';
+import {
+  type AgreedModel,
+  type Agreement,
+  agreedSpecOf,
+  agreementDigest,
+  type Card,
+  changeProblems,
+  checkAgreement,
+  modelProblems,
+  type Owner,
+  withoutLocalFields,
+} from '../../joint/index.ts';
+import { usageError } from '../errors.ts';
+import type { ManifestObject } from '../up/manifest.ts';
+import { changesOf } from './review.ts';
+
+export interface Wishes {
+  /** Owners to add. One with the name or the authority of a present owner replaces it. */
+  readonly cards?: readonly Card[];
+  /** Models to add or change. */
+  readonly models?: readonly ManifestObject[];
+  readonly removeOwners?: readonly string[];
+  readonly removeModels?: readonly string[];
+  readonly weights?: ReadonlyMap<string, number>;
+}
+
+export interface Proposal {
+  readonly agreement: Agreement;
+  /** What was changed or left out on the way. */
+  readonly notes: readonly string[];
+}
+
+/** @throws CommandError */
+export function firstAgreement(name: string, wishes: Wishes, newUid: () => string): Proposal {
+  const { cards = [] } = wishes;
+  if (cards.length < 2) {
+    throw usageError(
+      'A first agreement needs the cards of at least two owners.',
+      'Pass all cards. To change an agreement that is in force, add --network.',
+    );
+  }
+  const owners = cards.map((card) => ({ ...card, weight: 1 }));
+  return changed({ v: 1, name, number: 1, owners, models: [] }, { ...wishes, cards: [] }, newUid);
+}
+
+/** @throws CommandError */
+export function successorOf(current: Agreement, number: number, wishes: Wishes, newUid: () => string): Proposal {
+  if (current.owners.length === 1) {
+    throw usageError('An agreement of one owner can have no successor.', 'Delete the Network, and start a new one.');
+  }
+  const proposal = changed({ ...current, number, predecessor: agreementDigest(current) }, wishes, newUid);
+  if (changesOf(current, proposal.agreement).length > 0) return proposal;
+  throw usageError(
+    `This changes nothing in agreement ${current.number}.`,
+    'Pass cards, --model, --weight, --remove-owner or --remove-model.',
+  );
+}
+
+function changed(draft: Agreement, wishes: Wishes, newUid: () => string): Proposal {
+  const { models: manifests = [], removeModels = [] } = wishes;
+  checkKnown(
+    'model',
+    removeModels,
+    draft.models.map(({ name }) => name),
+  );
+  const given = manifests.map((manifest) => modelOf(manifest, draft, newUid));
+  const isReplaced = ({ name }: AgreedModel) =>
+    removeModels.includes(name) || given.some(({ model }) => model.name === name);
+  const models = [...draft.models.filter((one) => !isReplaced(one)), ...given.map(({ model }) => model)];
+  try {
+    const agreement = checkAgreement({ ...draft, owners: ownersOf(draft, wishes), models });
+    return { agreement, notes: given.flatMap(({ notes }) => notes) };
+  } catch (error) {
+    if (!(error instanceof MalformedError)) throw error;
+    throw usageError(`This proposal is not valid: ${error.message}.`, 'Correct the cards, models or flags.');
+  }
+}
+
+function ownersOf(draft: Agreement, { cards = [], removeOwners = [], weights = new Map() }: Wishes): Owner[] {
+  checkKnown(
+    'owner',
+    removeOwners,
+    draft.owners.map(({ owner }) => owner),
+  );
+  const owners = draft.owners.filter(({ owner }) => !removeOwners.includes(owner));
+  for (const card of cards) {
+    const at = owners.findIndex(({ owner, authority }) => owner === card.owner || authority === card.authority);
+    owners[at < 0 ? owners.length : at] = { ...card, weight: owners[at]?.weight ?? 1 };
+  }
+  checkKnown(
+    'owner',
+    [...weights.keys()],
+    owners.map(({ owner }) => owner),
+  );
+  return owners.map((one) => ({ ...one, weight: weights.get(one.owner) ?? one.weight }));
+}
+
+function checkKnown(what: string, asked: readonly string[], known: readonly string[]): void {
+  const unknown = asked.find((name) => !known.includes(name));
+  if (unknown === undefined) return;
+  throw usageError(`The agreement has no ${what} ${unknown}.`, `It has these: ${known.join(', ') || 'none'}.`);
+}
+
+function modelOf(
+  { metadata: { name }, spec: given }: ManifestObject,
+  draft: Agreement,
+  newUid: () => string,
+): { readonly model: AgreedModel; readonly notes: readonly string[] } {
+  const problems = modelProblems(
+    isRecord(given) && ModelSpec.safeParse(given).success ? withoutLocalFields(given) : given,
+  );
+  if (problems.length > 0) {
+    throw usageError(`Model ${name} cannot be in an agreement:\n  ${problems.join('\n  ')}`, 'Correct its manifest.');
+  }
+  const { spec, removed } = agreedSpecOf(given);
+  const local = removed.filter((field) => field !== 'network');
+  const uid = draft.models.find((one) => one.name === name)?.uid;
+  const isKept = uid !== undefined && changeProblems({ uid, name, spec }, draft).length === 0;
+  return {
+    model: { uid: isKept ? uid : newUid(), name, spec },
+    notes: local.map((field) =>
+      field === 'versions.quorum'
+        ? `Model ${name}: versions.quorum is left out. It follows from the weights of the owners.`
+        : `Model ${name}: ${field} is left out. Each owner sets it in its own Model, after joining.`,
+    ),
+  };
+}

@@ -1,0 +1,129 @@
+/** Describes an agreement to the administrator who is to sign it. Pure. */
+import { ModelSpec } from '../../api/index.ts';
+import { deepEqual, isRecord } from '../../base/index.ts';
+import {
+  type AgreedModel,
+  type Agreement,
+  agreementDigest,
+  type Owner,
+  printable,
+  quorumOf,
+} from '../../joint/index.ts';
+import { quorumWeight } from '../../trust/index.ts';
+import { bytes, count, plural } from '../render/numbers.ts';
+import { cut, table } from '../render/table.ts';
+import type { ModelCost } from './model-cost.ts';
+
+export interface Review {
+  readonly agreement: Agreement;
+  readonly predecessor: Agreement | undefined;
+  /** Ours. */
+  readonly authority: string;
+  /** By uid. */
+  readonly costs: ReadonlyMap<string, ModelCost>;
+}
+
+export const shortDigest = (digest: string): string => digest.slice(0, 12);
+
+/** Lines that are safe to print. */
+export function reviewLines({ agreement, predecessor, authority, costs }: Review): string[] {
+  const { name, number, owners, models } = agreement;
+  const addressesOf = ({ seats }: Owner) =>
+    seats.flatMap(({ addresses }) => addresses).join(' ') || 'none; it dials out';
+  const columns = [
+    { head: 'OWNER', cell: (one: Owner) => `${one.owner}${one.authority === authority ? ' (you)' : ''}` },
+    { head: 'WEIGHT', cell: (one: Owner) => String(one.weight) },
+    { head: 'SEATS', cell: (one: Owner) => String(one.seats.length) },
+    { head: 'AUTHORITY', cell: (one: Owner) => one.authority },
+    { head: 'ADDRESSES THAT ARE DIALED', cell: addressesOf },
+  ];
+  const changes = predecessor && changesOf(predecessor, agreement).map((line) => `  ${line}`);
+  return [
+    `Agreement ${number} of ${name}, digest ${agreementDigest(agreement)}`,
+    '',
+    ...table(columns, owners),
+    '',
+    ...quorumLines(agreement),
+    ...models.flatMap((model) => ['', ...modelLines(model, costs.get(model.uid))]),
+    ...(changes === undefined ? [] : ['', `Changes since agreement ${predecessor?.number}:`, ...changes]),
+  ].map(printable);
+}
+
+function quorumLines(agreement: Agreement): string[] {
+  const { owners } = agreement;
+  if (owners.length === 1) return ['One owner is left. This agreement can have no successor.'];
+  const quorum = quorumOf(agreement);
+  const total = owners.reduce((sum, { weight }) => sum + weight, 0);
+  const needed = quorumWeight(BigInt(total), quorum);
+  const vetoes = owners.filter(({ weight }) => total - weight < needed).map(({ owner }) => owner);
+  return [
+    `A version or a successor needs ${quorum} of the weight.`,
+    vetoes.length === 0
+      ? 'The others can go on without any one owner, and can remove it.'
+      : `Each of these can stop both, and cannot be removed against its will: ${vetoes.join(', ')}.`,
+  ];
+}
+
+function modelLines({ name, spec: given }: AgreedModel, cost: ModelCost | undefined): string[] {
+  const spec = ModelSpec.safeParse(given).data;
+  if (spec === undefined || cost === undefined) return [`Model ${name}`];
+  const { architecture, data, learning, task = 'classification' } = spec;
+  const { preset = 'mlp', layers, keras, from, pretrained } = architecture;
+  const base = pretrained && `${pretrained.lora === undefined ? 'a head' : 'LoRA adapters'} on ${pretrained.hub}`;
+  const { size, downloads } = cost;
+  const stored = pretrained === undefined ? 'for each stored version' : 'for the base, and more while it trains';
+  const columns = data?.schema?.columns?.map((column) => column.name) ?? data?.text;
+  const { privacy } = learning;
+  const rows = {
+    size:
+      typeof size === 'string'
+        ? `unknown: ${size}`
+        : `${size.weights === undefined ? '' : `${count(size.weights)} weights, `}${bytes(size.bytes)}`,
+    cost:
+      typeof size === 'string'
+        ? 'unknown'
+        : `about ${bytes(size.memory)} of memory in each validator; ${bytes(size.bytes)} of disk ${stored}`,
+    training: `${plural(learning.localSteps, 'step')} of ${plural(learning.batchSize, 'row')} every ${count(learning.waitMilliseconds)} ms`,
+    reads: `your own rows${columns === undefined ? '' : `: ${columns.join(', ')}`}${data?.label === undefined ? '' : `; label ${data.label}`}`,
+    privacy:
+      privacy === undefined
+        ? 'none. Rows stay here, but the weights reveal information about them'
+        : `epsilon ${privacy.epsilon}, delta ${privacy.delta}`,
+    downloads: downloads.join(', ') || 'nothing',
+  };
+  return [
+    `Model ${name}: ${task}, ${base ?? ((layers ?? keras ?? from) === undefined ? `preset ${preset}` : 'own layers')}`,
+    ...Object.entries(rows).map(([head, text]) => `  ${head.padEnd(10)} ${text}`),
+  ];
+}
+
+/** Everything that a successor changes, one line for each. */
+export function changesOf(before: Agreement, after: Agreement): string[] {
+  const compare = <T>(what: string, old: ReadonlyMap<string, T>, now: ReadonlyMap<string, T>): string[] =>
+    [...new Set([...old.keys(), ...now.keys()])].flatMap((name) => {
+      if (!old.has(name) || !now.has(name)) return `${what} ${name} is ${old.has(name) ? 'removed' : 'added'}`;
+      return differences(old.get(name), now.get(name), []).map((line) => `${what} ${name}: ${line}`);
+    });
+  const owners = ({ owners }: Agreement) => new Map(owners.map((one) => [one.owner, one]));
+  const specs = ({ models }: Agreement) => new Map(models.map(({ name, spec }) => [name, spec]));
+  const restarted = after.models.filter(({ name, uid }) =>
+    before.models.some((one) => one.name === name && one.uid !== uid),
+  );
+  return [
+    ...compare('owner', owners(before), owners(after)),
+    ...compare('model', specs(before), specs(after)),
+    ...restarted.map(({ name }) => `model ${name} starts again, and its versions are deleted`),
+  ];
+}
+
+function differences(old: unknown, now: unknown, path: readonly string[]): string[] {
+  if (deepEqual(old, now)) return [];
+  if ((isRecord(old) && isRecord(now)) || (Array.isArray(old) && Array.isArray(now))) {
+    const [a, b] = [new Map(Object.entries(old)), new Map(Object.entries(now))];
+    return [...new Set([...a.keys(), ...b.keys()])].flatMap((key) =>
+      differences(a.get(key), b.get(key), [...path, key]),
+    );
+  }
+  const shown = (value: unknown): string => (value === undefined ? 'unset' : cut(JSON.stringify(value), 400));
+  return [`${path.join('.')} was ${shown(old)}, and becomes ${shown(now)}`];
+}
