@@ -20,10 +20,8 @@ export function partsOf(seed: number): Parts {
   const text = gunzipSync(readFileSync(new URL('../../data/spambase.csv.gz', import.meta.url))).toString();
   // Copies of a row would be members and non-members at once.
   const all = [...new Set(text.trim().split('\n'))].map((line) => line.split(',').map(Number));
-  const rows = shuffle(
-    all.filter((row) => row.every(Number.isFinite)),
-    seeded(seed),
-  );
+  const valid = all.filter((row) => row.every(Number.isFinite));
+  const rows = Array.from(shuffle(Int32Array.from(valid.keys()), seeded(seed)), (at) => valid[at] ?? []);
   const end = PUBLIC_ROWS + PRIVATE_ROWS;
   return { shared: rows.slice(0, PUBLIC_ROWS), members: rows.slice(PUBLIC_ROWS, end), others: rows.slice(end) };
 }
