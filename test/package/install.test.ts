@@ -1,5 +1,4 @@
-import { existsSync } from 'node:fs';
-import { cp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -18,40 +17,19 @@ let home: Home;
 const read = (file: string): Promise<string> => readFile(join(folder.path, file), 'utf8');
 const murmur = (...words: readonly string[]): Promise<string> => folder.printed('npx', 'murmur', ...words);
 
-/** Packs a copy of the checkout without `dist`, so that npm has to compile it, as it does with a clone. Returns the archive. */
-async function pack(): Promise<string> {
-  const copy = join(folder.path, 'checkout');
-  const listed = await folder.printed(
-    'git',
-    '-C',
-    root,
-    'ls-files',
-    '-z',
-    '--cached',
-    '--others',
-    '--exclude-standard',
-  );
-  const files = listed
-    .split('\0')
-    .filter((name) => name !== '' && !name.startsWith('test/') && existsSync(join(root, name)));
-  for (const name of files) await cp(join(root, name), join(copy, name));
-  await symlink(join(root, 'node_modules'), join(copy, 'node_modules'));
-  await folder.printed('npm', 'pack', copy, '--ignore-scripts=false', '--pack-destination', folder.path);
-  await rm(copy, { recursive: true });
-  return (await readdir(folder.path)).find((name) => name.endsWith('.tgz'))!;
-}
-
-/** The full form first installs the package from git, for which npm installs all dependencies a second time. */
+/** The package is installed from git. The full form then replaces it by the packed one. */
 let fromGit: { readonly files: readonly string[]; readonly version: string };
 
 beforeAll(async () => {
   folder = await Folder.make();
   home = new Home(folder.path, join(folder.path, installed, 'bin', 'murmur.js'));
-  if (FULL) {
-    await folder.printed('npm', 'install', `git+file://${root}`, ...quietly);
-    fromGit = { files: await readdir(join(folder.path, installed)), version: await murmur('--version') };
-  }
-  await folder.printed('npm', 'install', `./${await pack()}`, ...quietly);
+  await folder.printed('npm', 'install', `git+file://${root}`, ...quietly);
+  fromGit = { files: await readdir(join(folder.path, installed)), version: await murmur('--version') };
+  if (!FULL) return;
+  await folder.printed(join(root, 'tools', 'build.sh'));
+  await folder.printed('npm', 'pack', root, '--ignore-scripts', '--pack-destination', folder.path);
+  const [packed = ''] = (await readdir(folder.path)).filter((name) => name.endsWith('.tgz'));
+  await folder.printed('npm', 'install', `./${packed}`, ...quietly);
 }, patient(600_000));
 afterAll(async () => {
   await folder.run('npx', 'murmur', 'down');
@@ -59,18 +37,13 @@ afterAll(async () => {
 });
 
 describe('the package, installed into an empty folder', () => {
-  it('has been compiled by npm', async () => {
-    expect(await murmur('--version')).toMatch(/^\d+\.\d+\.\d+\n$/);
+  it('is compiled by npm when it comes from git', () => {
+    expect(fromGit.version).toMatch(/^\d+\.\d+\.\d+\n$/);
   });
 
-  if (FULL) {
-    it('is the same when installed from git', async () => {
-      expect(fromGit).toEqual({
-        files: await readdir(join(folder.path, installed)),
-        version: await murmur('--version'),
-      });
-    });
-  }
+  it.runIf(FULL)('is the same when it is packed', async () => {
+    expect(fromGit.files).toEqual(await readdir(join(folder.path, installed)));
+  });
 
   it('has all files that the program reads or its help refers to', async () => {
     const files = await readdir(join(folder.path, installed));
