@@ -20,6 +20,9 @@ spec:
       classes: [home, admitted]
   learning:
     baseline: true
+    target:
+      metric: accuracy
+      value: "0.8"
   versions:
     minimumVoters: 3
 ---

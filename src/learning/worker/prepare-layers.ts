@@ -2,6 +2,7 @@ import { seedOf } from '../../base/index.ts';
 import { ModelError, type Tables } from '../../data/index.ts';
 import { checkTokens } from '../model/check-tokens.ts';
 import { type Start, startOf } from '../model/start-model.ts';
+import { vocabularyOf } from '../model/topology.ts';
 import { CompiledModel } from '../runtime/compiled-model.ts';
 import type { Backend } from '../runtime/tensorflow/backend.ts';
 import { buildModel } from '../runtime/tensorflow/build-model.ts';
@@ -19,6 +20,11 @@ export async function prepareLayers(backend: Backend, given: EngineOptions, tabl
     const task = fitTask(given.model.spec, shared, split.train, given.targetScaling);
     const { init, start } = withStart(given, shared.columns, task.output.scaling);
     const { spec, uid } = init.model;
+    const isScaled = spec.data.schema?.columns?.some(({ offset, factor }) => (offset ?? factor) !== undefined);
+    if (isScaled === true && vocabularyOf(spec.architecture) !== undefined)
+      throw new ModelError(
+        'The model takes token ids, which cannot be scaled. Remove offset and factor from data.schema.columns.',
+      );
     checkTokens({ ...tables, shared: withProgress(shared, init) }, spec);
     // An existing model defines the shape of its records itself.
     const record = start === undefined ? shared : { columns: shared.columns };

@@ -70,8 +70,10 @@ export class OwnBest {
         log.debug({ err: error, version: text }, 'a version cannot be validated yet');
       }
     }
+    // What cannot be compared is remembered while anyone names it, or it would be chosen again.
+    const named = [...election.certified, ...election.ballots.map(({ best }) => best)];
     for (const [cid, loss] of losses) {
-      const known = loss === undefined ? election.certified : wanted;
+      const known = loss === undefined ? named : wanted;
       if (!known.some((version) => version?.cid === cid)) losses.delete(cid);
     }
     choose();

@@ -66,6 +66,11 @@ describe('a declared schema', () => {
     expect(one.predict([[250, 250, 250, 250]])[0]?.[0]).toBeGreaterThan(0.9);
   });
 
+  it('does not scale token ids', async () => {
+    const spec = specOf({}, { architecture: { preset: 'text', vocabulary: 100 } });
+    await expect(learner(patients(1, 50), spec)).rejects.toThrow('token ids, which cannot be scaled');
+  });
+
   const [age, ward] = WARD_DATA.schema.columns;
   const withColumns = (...columns: unknown[]) => ({ missing: 'fill', schema: { ...WARD_DATA.schema, columns } });
   it.each<[string, string, object, RegExp]>([
