@@ -4,7 +4,7 @@ import { multiaddr } from '@multiformats/multiaddr';
 import { describe, expect, it } from 'vitest';
 import { generateIdentity } from '../../../../src/membership/index.ts';
 import { Membership } from '../../../../src/overlay/peers/membership.ts';
-import { memberOf, network } from '../fleet.ts';
+import { memberOf } from '../fleet.ts';
 
 const [member, stranger, brief] = await Promise.all([generateIdentity(), generateIdentity(), generateIdentity()]);
 const home = '/dns4/flock-0.birds.svc/tcp/4001';
@@ -14,15 +14,10 @@ const noConnection = {} as MultiaddrConnection;
 function membership(nowSeconds = 100) {
   const made = new Membership(() => nowSeconds * 1000);
   made.apply({
-    network,
-    seq: 1,
-    issuedAt: 0,
     members: [
       memberOf('flock-0', member.peerId, [home]),
       { ...memberOf('guest', brief.peerId, [home]), notAfter: 100 },
     ],
-    models: [],
-    placements: [],
   });
   return made;
 }
