@@ -6,7 +6,6 @@ import {
   decodeAgreements,
   encodeAgreements,
   mergeAgreements,
-  type ResolvedAgreements,
   resolveAgreements,
   type SignedAgreement,
 } from '../../joint/index.ts';
@@ -14,17 +13,20 @@ import { type ConfigMap, controllerOf, type Existing, ownerReference } from '../
 import type { Network } from '../kinds.ts';
 import { agreementsLabels, names } from '../labels.ts';
 import type { Authority } from '../network/authority-keeper.ts';
+import type { Succession } from './hand-over.ts';
 
 /**
  * Annotation that says that a joint network belongs to this namespace and network. One authority signs for all namespaces, so without it
  * a copy of the file would let another namespace sign in our name.
  */
-export const SEAL = 'murmuration.dev/seal';
+const SEAL = 'murmuration.dev/seal';
+
+/** Annotation with the digest of an agreement that is being handed over, and the end of that in unix ms. */
+const HAND_OVER = 'murmuration.dev/hand-over';
 
 /** The agreements of a network, with verified signatures. */
-export interface AgreementRecord {
+export interface AgreementRecord extends Succession {
   readonly list: readonly SignedAgreement[];
-  readonly resolved: ResolvedAgreements;
   /** The operator has seen this network hold the key of a seat that the agreements give to our authority. */
   readonly isSealed: boolean;
 }
@@ -53,7 +55,10 @@ export function buildAgreements(network: Existing<Network>, record: AgreementRec
     metadata: {
       ...metadata,
       labels: { ...agreementsLabels, [LABELS.network]: name },
-      annotations: { [SEAL]: record.isSealed && id !== undefined ? sealOf(authority, { metadata }, id) : 'none' },
+      annotations: {
+        [SEAL]: record.isSealed && id !== undefined ? sealOf(authority, { metadata }, id) : 'none',
+        [HAND_OVER]: record.handOver === undefined ? 'none' : `${record.handOver.digest} ${record.handOver.until}`,
+      },
       ownerReferences: [ownerReference(network)],
     },
     data: { [AGREEMENTS_FILE]: encodeAgreements(record.list) },
@@ -100,8 +105,10 @@ async function read(present: ConfigMap, authority: Authority): Promise<Agreement
   if (decoded instanceof MalformedError) return EMPTY;
   const record = recordOf(await mergeAgreements(decoded), false);
   const { id } = record.resolved;
+  const [digest = '', until] = present.metadata.annotations?.[HAND_OVER]?.split(' ') ?? [];
   return {
     ...record,
+    handOver: until === undefined ? undefined : { digest, until: Number(until) },
     isSealed: id !== undefined && present.metadata.annotations?.[SEAL] === sealOf(authority, present, id),
   };
 }

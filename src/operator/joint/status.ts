@@ -1,5 +1,5 @@
 import { agreedUidOf, findCondition, MAX_PENDING, type NetworkStatus, REASONS, readyText } from '../../api/index.ts';
-import type { PendingAgreement } from '../../joint/index.ts';
+import { agreementDigest, type PendingAgreement } from '../../joint/index.ts';
 import {
   type DesiredCondition,
   falseCondition,
@@ -9,6 +9,7 @@ import {
 } from '../reconcile/conditions.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
+import { HAND_OVER_MS } from './hand-over.ts';
 import { type OwnerState, ownerConditions } from './owners.ts';
 import { modelsCondition } from './plan.ts';
 import { agreementOf, cardOf, seatsCondition } from './seats.ts';
@@ -29,7 +30,7 @@ export function jointStatus(
 ): NetworkStatus {
   const { network, record, now, isListening } = world;
   const { generation } = network.metadata;
-  const { id, digest, pending } = record.resolved;
+  const { id, pending } = record.resolved;
   const agreement = agreementOf(world);
   const [seats, agreed, models] = [seatsCondition(world), agreedCondition(world, approvals), modelsCondition(world)];
   // An operator that has just started has no reports yet.
@@ -57,10 +58,10 @@ export function jointStatus(
     ...(card && { card: { ...card, seats: card.seats.map((seat) => ({ ...seat, addresses: [...seat.addresses] })) } }),
     pending: pending.slice(-MAX_PENDING).map((one) => pendingStatus(one, approvals)),
     pendingCount: pending.length,
-    ...(agreement === undefined || id === undefined || digest === undefined
+    ...(agreement === undefined || id === undefined
       ? {}
       : {
-          agreement: { id, number: agreement.number, digest },
+          agreement: { id, number: agreement.number, digest: agreementDigest(agreement) },
           owners: owners.map(({ status }) => status),
           connected: `${owners.filter(({ isHeard }) => isHeard).length}/${owners.length}`,
         }),
@@ -81,8 +82,14 @@ function pendingStatus(
 function agreedCondition(world: JointWorld, approvals: readonly Approval[]): DesiredCondition {
   const { network, record, authority } = world;
   const { current, pending } = record.resolved;
-  if (agreementOf(world) !== undefined)
-    return trueCondition('Agreed', REASONS.Reconciled, `Agreement ${current?.number} has all its signatures.`);
+  const ours = agreementOf(world);
+  if (ours !== undefined) {
+    const later =
+      ours === current
+        ? ''
+        : ` It replaces number ${ours.number} within ${HAND_OVER_MS / 1000} s, so that it reaches all owners first.`;
+    return trueCondition('Agreed', REASONS.Reconciled, `Agreement ${current?.number} has all its signatures.${later}`);
+  }
   const listed = cardIn(current, authority);
   if (listed !== undefined) {
     const renamed = `Agreement ${current?.number} calls us ${listed.owner}. Create the Network again with this spec.owner.`;

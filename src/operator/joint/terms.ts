@@ -13,6 +13,7 @@ import { exactVotingSet, type VotingSet } from '../../trust/index.ts';
 import type { Model } from '../kinds.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import { multiaddrsOf } from './addresses.ts';
+import { inForce } from './hand-over.ts';
 import type { AgreementRecord } from './record.ts';
 
 /** What makes a charter joint. */
@@ -51,7 +52,7 @@ export function ourAgreement({
   record,
   authority,
 }: Pick<TermsWorld, 'spec' | 'record' | 'authority'>): Agreement | undefined {
-  const { current } = record.resolved;
+  const current = inForce(record);
   const isListed = current?.owners.some((one) => one.authority === authority && one.owner === spec?.owner);
   return record.isSealed && isListed ? current : undefined;
 }

@@ -6,6 +6,7 @@ import type { Authority } from '../network/authority-keeper.ts';
 import { dialable } from '../network/plan.ts';
 import { isFresh } from '../network/received-report.ts';
 import { type Refusal, refusalOf } from '../reconcile/refusal.ts';
+import { nextHandOver } from './hand-over.ts';
 import type { Mail } from './mail.ts';
 import { type AgreementRecord, buildAgreements, recordOf } from './record.ts';
 import { agreementOf, seatedOf } from './seats.ts';
@@ -33,7 +34,8 @@ export async function updateRecord(
   const given = network.spec.agreements ?? '';
   const withList = (list: AgreementRecord['list']): JointWorld => {
     const record = list === before.list ? before : recordOf(list, before.isSealed);
-    return { ...seen, record: { ...record, isSealed: isOurs({ ...seen, record }) } };
+    const handOver = nextHandOver(before, agreementOf(seen), record.resolved, seen.now);
+    return { ...seen, record: { ...record, handOver, isSealed: isOurs({ ...seen, record }) } };
   };
   const others = (agreementOf(seen)?.owners.length ?? Number.POSITIVE_INFINITY) - 1;
   // Before the merge, so that it has all the mail that is counted here.

@@ -1,8 +1,16 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { ANNOTATIONS, API_VERSION, findCondition, modelUid, Network } from '../../../../src/api/index.ts';
-import { type Agreement, agreementDigest, type SignedAgreement } from '../../../../src/joint/index.ts';
+import { silent } from '../../../../src/base/index.ts';
+import {
+  type Agreement,
+  agreementDigest,
+  decodeAgreements,
+  type SignedAgreement,
+} from '../../../../src/joint/index.ts';
 import type { Charter, Member } from '../../../../src/membership/index.ts';
 import { buildModel } from '../../../../src/operator/joint/children/model.ts';
+import { HAND_OVER_MS } from '../../../../src/operator/joint/hand-over.ts';
+import { Mail } from '../../../../src/operator/joint/mail.ts';
 import { ownersOf } from '../../../../src/operator/joint/owners.ts';
 import { planJoint } from '../../../../src/operator/joint/plan.ts';
 import { buildAgreements, readAgreements, recordOf } from '../../../../src/operator/joint/record.ts';
@@ -10,6 +18,7 @@ import { cardOf, seatsCondition } from '../../../../src/operator/joint/seats.ts'
 import { approvalsOf, isOurs } from '../../../../src/operator/joint/signing.ts';
 import { jointStatus } from '../../../../src/operator/joint/status.ts';
 import { modelsOf, notAgreed, type TermsWorld, termsOf } from '../../../../src/operator/joint/terms.ts';
+import { updateRecord } from '../../../../src/operator/joint/update-record.ts';
 import type { JointWorld } from '../../../../src/operator/joint/world.ts';
 import { jointValidators } from '../../../../src/operator/network/joint-charter.ts';
 import { NetworkReports } from '../../../../src/operator/network/network-reports.ts';
@@ -133,6 +142,38 @@ describe('signing', () => {
     expect((await readAgreements(forged, network, authority)).resolved.current).toBeUndefined();
     const later = { ...network, metadata: { ...network.metadata, uid: 'network-2' } };
     expect((await readAgreements(stored, later, authority)).list).toEqual([]);
+  });
+});
+
+describe('the update of the record', () => {
+  const stored = { metadata: { resourceVersion: '5' } };
+  async function update(seen: JointWorld, patch: (...request: unknown[]) => Promise<unknown> = async () => ({})) {
+    const sent: string[] = [];
+    const exchange = async (_: unknown, text: string) => [String(sent.push(text))];
+    const mail = new Mail({ exchange, onMail: () => undefined, now: () => NOW, log: silent });
+    const context = { client: { patch }, events: { record: () => undefined }, log: silent } as never;
+    const authority = { peerId: a.card.authority, authorityKey: a.key } as never;
+    const result = await updateRecord(context, { ...seen, stored } as never, authority, mail).catch(() => undefined);
+    return { sent, world: result?.world };
+  }
+  const approving = async (agreement: Agreement) =>
+    world({ list: [first, await signedBy(agreement, b, c)], spec: { approved: [agreementDigest(agreement)] } });
+
+  it('sends no signature that it could not store under its lock', async () => {
+    const requests: unknown[][] = [];
+    const refuse = async (...request: unknown[]) => Promise.reject(new Error(`conflict ${requests.push(request)}`));
+    expect((await update(await approving(successor()), refuse)).sent).toEqual([]);
+    expect(requests[0]?.[3]).toMatchObject({ resourceVersion: '5' });
+  });
+
+  it('keeps our seats for a while if our signature completes an agreement without them', async () => {
+    const { sent, world: after } = await update(
+      await approving(successor(agreementOf([b.card, c.card], { number: 2 }))),
+    );
+    expect(decodeAgreements(sent[0] ?? '')[1]?.signatures).toHaveProperty(a.card.authority);
+    expect(statusOf(after!).agreement?.number).toBe(1);
+    expect(statusOf((await update({ ...after!, now: NOW + HAND_OVER_MS })).world!).ready).toBe('no: NotInAgreement');
+    expect(statusOf((await update(await approving(successor()))).world!).agreement?.number).toBe(2);
   });
 });
 
