@@ -10,6 +10,8 @@ const PREFIX = 'murmuration-swarm';
 const INTERFACE = 'eth0';
 /** Prefix length of the network with peers and relay. */
 const NET = 15;
+/** Addresses in the private network of a peer behind NAT. */
+const LAN = { router: '192.168.76.1', peer: '192.168.76.2' } as const;
 /**
  * Bucket size. A TCP segment of 64 KiB fits in, so that the kernel does not have to split it, which saves CPU. bytes
  */
@@ -40,6 +42,8 @@ export class Links {
   readonly #names: readonly string[];
   readonly #hub: string;
   readonly #relay: string;
+  /** The namespaces of peers behind NAT, by index. */
+  readonly #inside = new Map<number, string>();
 
   private constructor(owner: string, peers: number) {
     const indexes = Array.from({ length: peers }, (_, index) => index);
@@ -67,8 +71,25 @@ export class Links {
 
   /** Returns a command that runs the given one in the namespace of a peer. */
   command(index: number | 'relay', command: string, args: readonly string[]): readonly [string, readonly string[]] {
-    const name = index === 'relay' ? this.#relay : (this.#names[index] ?? '');
+    const name = index === 'relay' ? this.#relay : (this.#inside.get(index) ?? this.#names[index] ?? '');
     return ['ip', ['netns', 'exec', name, command, ...args]];
+  }
+
+  /** Moves a peer into a private network, and makes its namespace a router that masquerades. Nobody can connect to it then. */
+  async putBehindNat(index: number): Promise<void> {
+    const router = this.#names[index] ?? '';
+    const inside = `${router}-inside`;
+    this.#inside.set(index, inside);
+    await ip('netns', 'add', inside);
+    await ip('-n', router, 'link', 'add', 'lan', 'type', 'veth', 'peer', 'name', INTERFACE, 'netns', inside);
+    await ip('-n', router, 'addr', 'add', `${LAN.router}/24`, 'dev', 'lan');
+    await ip('-n', router, 'link', 'set', 'lan', 'up');
+    await ip('-n', inside, 'addr', 'add', `${LAN.peer}/24`, 'dev', INTERFACE);
+    for (const device of ['lo', INTERFACE]) await ip('-n', inside, 'link', 'set', device, 'up');
+    await ip('-n', inside, 'route', 'add', 'default', 'via', LAN.router);
+    await ip('netns', 'exec', router, 'sh', '-c', 'echo 1 > /proc/sys/net/ipv4/ip_forward');
+    const masquerade = ['-t', 'nat', '-A', 'POSTROUTING', '-o', INTERFACE, '-j', 'MASQUERADE'];
+    await ip('netns', 'exec', router, 'iptables', ...masquerade);
   }
 
   /** Traffic of each peer. */
@@ -89,7 +110,7 @@ export class Links {
 
   /** Removes the namespaces. They remain, without a name, while processes run in them. */
   async close(): Promise<void> {
-    await remove([...this.#names, this.#relay, this.#hub]);
+    await remove([...this.#inside.values(), ...this.#names, this.#relay, this.#hub]);
   }
 
   /** Creates a namespace with these addresses and connects it to the bridge. */

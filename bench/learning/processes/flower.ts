@@ -10,7 +10,7 @@ import { installPython } from './install-python.ts';
 import { throttle } from './throttle.ts';
 import { resultOf, type TrainOptions, type TrainResult } from './train.ts';
 
-const FLOWER = { name: 'flwr', version: '1.41.0', modules: 'flwr.server, flwr.client, numpy' } as const;
+export const FLOWER = { name: 'flwr', version: '1.41.0', modules: 'flwr.server, flwr.client, numpy' } as const;
 const PYTHON = join(import.meta.dirname, '..', 'flower');
 /** Disables telemetry, and limits each process to one thread, like ours. */
 export const ENVIRONMENT = {
@@ -67,19 +67,31 @@ export interface FlowerOptions {
   readonly signal: AbortSignal;
   /** Called when the first round begins. Its result is disposed at the end. */
   readonly onStarted?: (clients: readonly ChildProcess[]) => Disposable | undefined;
+  /** Where a client runs, or without an index the server. Default: here, on loopback. */
+  readonly placeOf?: (client?: number) => Place;
+}
+
+interface Place {
+  /** Of the server, as seen from there. */
+  readonly address: string;
+  /** Returns a command that runs the given one there. */
+  readonly command: (program: string, words: readonly string[]) => readonly [string, readonly string[]];
 }
 
 /** Runs a server and its clients, and returns the list that the server prints at the end. */
 export async function runFlower<Result = Round>(options: FlowerOptions): Promise<readonly Result[]> {
-  const { interpreter, scripts = PYTHON, given, folder, signal, onStarted } = options;
-  const config = join(folder, 'config.json');
-  writeFileSync(config, JSON.stringify({ ...given, address: `127.0.0.1:${await freePort()}` }));
+  const { interpreter, scripts = PYTHON, given, folder, signal, onStarted, placeOf } = options;
+  const here: Place = { address: `127.0.0.1:${await freePort()}`, command: (...command) => command };
   const logs = ['server', ...given.parts.map((_, at) => `client-${at}`)].map((name) => join(folder, `${name}.log`));
   const [ofServer = '', ...ofClients] = logs;
   const children: ChildProcess[] = [];
-  const start = (script: string, log: string, ...more: string[]): ChildProcess => {
+  const start = (script: string, log: string, client?: number): ChildProcess => {
+    const { address, command } = placeOf?.(client) ?? here;
+    const config = `${log}.json`;
+    writeFileSync(config, JSON.stringify({ ...given, address }));
+    const more = client === undefined ? [] : [String(client)];
     const file = openSync(log, 'w');
-    const child = spawn(interpreter, [join(scripts, script), config, ...more], {
+    const child = spawn(...command(interpreter, [join(scripts, script), config, ...more]), {
       env: { ...process.env, ...ENVIRONMENT },
       stdio: ['pipe', 'pipe', file], // it ends when its stdin closes
       signal,
@@ -94,7 +106,7 @@ export async function runFlower<Result = Round>(options: FlowerOptions): Promise
     const server = start('server.py', ofServer);
     let failedLog = ofServer;
     ofClients.forEach((log, at) => {
-      const client = start('client.py', log, String(at));
+      const client = start('client.py', log, at);
       client.stdout?.resume();
       client.once('exit', (code) => {
         if (code === 0) return;

@@ -1,0 +1,114 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { grid } from '../figures.ts';
+import { mean } from '../learning/mean.ts';
+import { type Point, secondsToReach } from '../learning/processes/curve.ts';
+import { FLOWER } from '../learning/processes/flower.ts';
+import { installPython } from '../learning/processes/install-python.ts';
+import { refuse, wholeNumber } from '../parts.ts';
+import { trainAlone, trainWithFlower } from './references.ts';
+import { BY_LABEL, type Division, divide, OWNERS } from './rows.ts';
+import { DELAY_MS, openSites } from './sites.ts';
+import { type RunOptions, trainTogether } from './together.ts';
+
+/** How far an owner may be below one machine with all rows. */
+const MAX_GAP = 0.01;
+/** The accuracy that times are given for. */
+const TIMED_ACCURACY = 0.95;
+
+const HELP = `Trains handwritten digits in a joint network of three owners, each with an embedded cluster in a network namespace. One is behind
+NAT, and there are ${DELAY_MS} ms between them. Compares with one machine, each owner alone, and Flower. Needs root, iproute2, iptables and python3.
+
+    npm run bench:joint -- [--only DIVISION] [--seed N] [--runs N] [--updates N] [--minutes N] [--no-flower]
+
+  --only DIVISION  random, or skewed: 80 % of the rows are divided by label (default: both)
+  --seed N         seed of the first run, for the test rows and the parts (default 101)
+  --runs N         runs of each division, each with the next seed (default 2)
+  --updates N      training steps of each owner (default 3000)
+  --minutes N      time limit of a run (default 10)
+  --no-flower      leave out Flower
+  --help           show this help`;
+
+const { values } = parseArgs({
+  allowNegative: true,
+  options: {
+    only: { type: 'string' },
+    seed: { type: 'string', default: '101' },
+    runs: { type: 'string', default: '2' },
+    updates: { type: 'string', default: '3000' },
+    minutes: { type: 'string', default: '10' },
+    flower: { type: 'boolean', default: true },
+    help: { type: 'boolean', default: false },
+  },
+});
+if (values.help) {
+  console.log(HELP);
+  process.exit(0);
+}
+const divisions = (Object.keys(BY_LABEL) as Division[]).filter((one) => one === (values.only ?? one));
+if (divisions.length === 0) refuse(`--only ${values.only}: give random or skewed.`);
+const firstSeed = wholeNumber('seed', values.seed);
+const seeds = Array.from({ length: wholeNumber('runs', values.runs) }, (_, run) => firstSeed + run);
+const updates = wholeNumber('updates', values.updates);
+const limitMs = wholeNumber('minutes', values.minutes) * 60_000;
+const python = values.flower ? installPython(FLOWER) : undefined;
+
+const HEAD = [
+  ...['parts', 'seed', 'one machine', `together: ${OWNERS.join(', ')}`, 'Flower', 'alone'],
+  ...[`seconds to ${TIMED_ACCURACY}, in all`, 'of Flower'],
+];
+const listed = (...accuracies: readonly number[]): string => accuracies.map((one) => one.toFixed(3)).join(', ');
+const timesOf = (curve: readonly Point[]): string =>
+  [secondsToReach(TIMED_ACCURACY, curve), curve.at(-1)?.seconds ?? Number.NaN]
+    .map((seconds) => (Number.isFinite(seconds) ? seconds.toFixed(0) : '-'))
+    .join(', ');
+
+/** @returns `gap`: how far the worst owner is below one machine */
+async function run(options: RunOptions): Promise<{ readonly cells: readonly string[]; readonly gap: number }> {
+  const { test, parts } = options.rows;
+  const { uid, served, curve } = await trainTogether(options);
+  options.log('comparing');
+  const flower = python === undefined ? [] : await trainWithFlower(uid, python, options);
+  // It takes as many steps as all owners together.
+  const central = await trainAlone(uid, parts.flat(), test, OWNERS.length * updates);
+  const alone: number[] = [];
+  for (const part of parts) alone.push(await trainAlone(uid, part, test, updates));
+  const accuracies = [[central], served, flower.slice(-1).map(({ accuracy }) => accuracy), alone];
+  const cells = [...accuracies.map((some) => listed(...some)), timesOf(curve), timesOf(flower)];
+  return { cells, gap: central - Math.min(...served) };
+}
+
+const interrupt = new AbortController();
+for (const name of ['SIGINT', 'SIGTERM'] as const) process.once(name, () => interrupt.abort(new Error('Interrupted.')));
+const results: { readonly division: Division; readonly cells: readonly string[]; readonly gap: number }[] = [];
+const root = mkdtempSync(join(tmpdir(), 'murmuration-joint-'));
+try {
+  await using sites = await openSites();
+  for (const seed of seeds) {
+    for (const division of divisions) {
+      const log = (line: string): void => console.error(`${division}, seed ${seed}: ${line}`);
+      const signal = AbortSignal.any([interrupt.signal, AbortSignal.timeout(limitMs)]);
+      const folder = mkdtempSync(join(root, 'run-'));
+      const { cells, gap } = await run({ ...sites, rows: divide(division, seed), updates, folder, signal, log });
+      log(cells.join(' | '));
+      results.push({ division, gap, cells: [division, String(seed), ...cells] });
+    }
+  }
+} finally {
+  rmSync(root, { recursive: true, force: true, maxRetries: 10, retryDelay: 200 });
+}
+
+const byDivision = Map.groupBy(results, ({ division }) => division);
+console.log(
+  grid(
+    HEAD,
+    [...byDivision.values()].flat().map(({ cells }) => cells),
+  ),
+);
+for (const [division, runs] of byDivision) {
+  const gap = mean(runs.map((one) => one.gap));
+  const verdict = `goal: at most ${MAX_GAP}, ${gap <= MAX_GAP ? 'reached' : 'NOT reached'}`;
+  console.log(`${division}: one machine minus the worst owner is ${gap.toFixed(4)} on average (${verdict})`);
+}
