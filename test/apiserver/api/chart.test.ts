@@ -145,9 +145,11 @@ describe.runIf(helm.found)('the chart', () => {
     expect(operator).toMatchObject(operators.podSelector.matchLabels);
   });
 
-  test('opens the joint port of exposed seats only', async () => {
+  test('opens the joint port to everyone on exposed seats only', async () => {
     const policies = of(await template(path, { 'networkPolicy.validators.namespaces': ['birds'] }), 'NetworkPolicy');
-    expect(policies.map(({ spec }) => spec).filter((spec) => JSON.stringify(spec).includes(`${PORTS.joint}`))).toEqual([
+    const isOpen = (rule: { from?: unknown }) =>
+      rule.from === undefined && JSON.stringify(rule).includes(`${PORTS.joint}`);
+    expect(policies.map(({ spec }) => spec).filter((spec) => spec.ingress?.some(isOpen))).toEqual([
       {
         podSelector: { matchLabels: { [LABELS.exposedSeat]: 'true' } },
         policyTypes: ['Ingress'],
