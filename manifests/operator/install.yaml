@@ -4138,7 +4138,7 @@ spec:
                         description: "Number of its seats that ours are connected to. For us: seats that report."
                         format: int64
                       lastContact:
-                        description: When our seats last heard from it, also through others. To the minute.
+                        description: When our seats last heard from it, also through others. Rounded down to 10 s.
                         type: string
                         format: date-time
                       blocked:

@@ -133,7 +133,7 @@ const owner = z.object({
     .max(64)
     .meta({ format: 'date-time' })
     .optional()
-    .describe('When our seats last heard from it, also through others. To the minute.'),
+    .describe('When our seats last heard from it, also through others. Rounded down to 10 s.'),
   blocked: z.boolean().optional().describe('Whether it is in spec.blocked.'),
   problem: z.string().max(1024).optional().describe('Why it cannot be reached.'),
   models: z

@@ -10,7 +10,8 @@ import type { JointWorld } from './world.ts';
 
 /** An owner without a connection counts as present for this long after a message that others have passed on. */
 const HEARD_MS = 60_000;
-const MINUTE_MS = 60_000;
+/** The last contact is rounded down to this, so that it does not cause a write of the status each time. */
+const CONTACT_STEP_MS = 10_000;
 
 type OwnerStatus = NonNullable<NetworkStatus['owners']>[number];
 
@@ -74,7 +75,7 @@ function foreignState(world: JointWorld, { models }: Agreement, { owner, weight,
   });
   const status = {
     ...{ name: owner, weight, seats: seats.length, exposed, connected },
-    ...(lastContact === undefined ? {} : { lastContact: timeText(lastContact - (lastContact % MINUTE_MS)) }),
+    ...(lastContact === undefined ? {} : { lastContact: timeText(lastContact - (lastContact % CONTACT_STEP_MS)) }),
     ...(network.spec.blocked?.includes(owner) ? { blocked: true } : {}),
     ...(problem === undefined ? {} : { problem: printable(problem).slice(0, 1024) }),
     models: results,

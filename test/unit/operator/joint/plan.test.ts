@@ -272,7 +272,7 @@ describe('the status of a Network', () => {
     const silent = { ...relayed, lastContact: 400_000, problem: 'the connection was refused' };
     const status = statusOf(world({ owners: [heard, silent], models: [agreedModel()] }));
     expect(status).toMatchObject({ ready: 'no: QuorumLost', connected: '2/3' });
-    expect(status.owners?.[2]?.lastContact).toBe('2027-01-01T11:58:00Z');
+    expect(status.owners?.[2]?.lastContact).toBe('2027-01-01T11:58:50Z');
     expect(findCondition({ status }, 'Connected')?.message).toContain('c: the connection was refused.');
   });
 
