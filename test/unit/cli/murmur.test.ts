@@ -17,6 +17,9 @@ const commands = [
   ...['up', 'down', 'status', 'top', 'predict', 'search', 'pull', 'user join', 'user leave', 'key export'],
   ...['user invite', 'operator', 'validator', 'signer'],
   ...['upgrade status', 'upgrade pause', 'upgrade resume', 'upgrade undo'],
+  ...['init', 'propose', 'sign', 'join', 'approve', 'status', 'block', 'leave', 'verify'].map(
+    (one) => `network ${one}`,
+  ),
   ...['doctor', 'logs', 'peers', 'drain', 'support-bundle', 'completion'],
 ];
 

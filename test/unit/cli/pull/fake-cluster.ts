@@ -26,7 +26,12 @@ export type Meddle = (
 export interface ClusterInit {
   /** Pods by name, with the base URLs of their HTTP servers: for everybody, and for blocks, to the pod alone. */
   readonly pods: () => ReadonlyMap<string, { readonly url: string; readonly blocksUrl: string }>;
-  readonly models: () => readonly { readonly name: string; readonly uid: string; readonly spec: object }[];
+  readonly models: () => readonly {
+    readonly name: string;
+    readonly uid: string;
+    readonly spec: object;
+    readonly status?: object;
+  }[];
   /** File with the charter. */
   readonly charter: string;
   readonly authority: string;
@@ -190,7 +195,9 @@ export class FakeCluster implements AsyncDisposable {
           })),
         );
       case `${kinds}/models`:
-        return listOf(models().map(({ name, uid, spec }) => ({ metadata: { name, uid, namespace: 'test' }, spec })));
+        return listOf(
+          models().map(({ name, uid, spec, status }) => ({ metadata: { name, uid, namespace: 'test' }, spec, status })),
+        );
       case `${kinds}/validatorfleets`:
       case `${kinds}/modelshards`:
         return listOf([]);

@@ -1,0 +1,105 @@
+import { Network } from '../../../../src/api/index.ts';
+import type { Io } from '../../../../src/cli/io.ts';
+import { run } from '../../../../src/cli/run.ts';
+import {
+  decodeAgreements,
+  encodeAgreements,
+  maySign,
+  mergeRecord,
+  resolveAgreements,
+  type SignedAgreement,
+} from '../../../../src/joint/index.ts';
+import { type Party, signed } from '../../joint/owners.ts';
+import { FakeApi } from '../fake-api.ts';
+import { fakeIo } from '../fake-io.ts';
+
+const KINDS = '/apis/murmuration.dev/v1alpha1/namespaces/default';
+const listOf = (items: readonly object[]) => ({ metadata: { resourceVersion: '1' }, items });
+
+/** The cluster of one owner. Its operator merges and signs whenever a command waits. */
+export class OwnerCluster implements AsyncDisposable {
+  network: Network | undefined;
+  record: readonly SignedAgreement[] = [];
+  models: readonly object[] = [];
+  isOperatorDown = false;
+  readonly #party: Party;
+  readonly #folder: string;
+  #api!: FakeApi;
+
+  private constructor(party: Party, folder: string) {
+    this.#party = party;
+    this.#folder = folder;
+  }
+
+  static async start(party: Party, folder: string): Promise<OwnerCluster> {
+    const cluster = new OwnerCluster(party, folder);
+    const nodes = [10, 2, 1, 0].map((at) => ({ metadata: { name: `flock-${at}` }, spec: { network: 'ward' } }));
+    cluster.#api = await FakeApi.start({
+      [`GET ${KINDS}/validatornodes`]: listOf(nodes),
+      [`GET ${KINDS}/models`]: () => listOf(cluster.models),
+      [`GET ${KINDS}/networks`]: () => listOf([cluster.network ?? []].flat()),
+      [`GET ${KINDS}/networks/ward`]: () => cluster.network ?? 404,
+      [`POST ${KINDS}/networks`]: (_url, body) => cluster.#store(JSON.parse(body).spec),
+      [`PATCH ${KINDS}/networks/ward`]: (_url, body) => cluster.#store(JSON.parse(body).spec),
+      'GET /api/v1/namespaces/default/configmaps/ward-agreements': () => ({
+        metadata: {},
+        data: { 'agreements.json': encodeAgreements(cluster.record) },
+      }),
+    });
+    return cluster;
+  }
+
+  #store(patch: object): Network {
+    const fields = Object.entries({ ...this.network?.spec, ...patch }).filter(([, value]) => value !== null);
+    const generation = (this.network?.metadata.generation ?? 0) + 1;
+    this.network = Network.parse({
+      ...{ apiVersion: 'murmuration.dev/v1alpha1', kind: 'Network', status: this.network?.status },
+      metadata: { name: 'ward', namespace: 'default', generation, resourceVersion: String(generation) },
+      spec: Object.fromEntries(fields),
+    });
+    return this.network;
+  }
+
+  /** @param others owners whose records have arrived */
+  async reconcile(...others: readonly OwnerCluster[]): Promise<void> {
+    const { metadata, spec, status } = this.network!;
+    const { card } = this.#party;
+    const own = [this.record, decodeAgreements(spec.agreements ?? '')];
+    this.record = await mergeRecord({ own, received: others.map(({ record }) => record) });
+    for (const { digest, agreement } of resolveAgreements(this.record).pending) {
+      if (!spec.approved?.includes(digest) || !maySign(this.record, digest, card.authority).ok) continue;
+      this.record = await mergeRecord({ own: [this.record, [await signed(agreement, this.#party)]] });
+    }
+    const { id, current, digest } = resolveAgreements(this.record);
+    const agreement = current && { id, number: current.number, digest };
+    this.network = Network.parse({
+      ...this.network,
+      status: { ...status, observedGeneration: metadata.generation, card, agreement },
+    });
+  }
+
+  /** @param answer what is typed; without it there is no terminal */
+  async murmur(line: string, answer?: string) {
+    let time = Date.parse('2026-11-21T12:00:00Z');
+    const openPrompt: Io['openPrompt'] = () => ({
+      ask: async () => ({ line: answer!, cancelled: new AbortController().signal }),
+      close: () => undefined,
+    });
+    const io = fakeIo({
+      env: { KUBECONFIG: await this.#api.kubeconfig(this.#folder), HOME: this.#folder },
+      folder: this.#folder,
+      now: () => time,
+      wait: async (milliseconds) => {
+        time += milliseconds;
+        if (!this.isOperatorDown) await this.reconcile();
+      },
+      ...(answer === undefined ? {} : { openPrompt }),
+    });
+    const code = await run(['network', ...line.split(' ')], io);
+    return { code, out: io.written.out(), err: io.written.err() };
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#api[Symbol.asyncDispose]();
+  }
+}
