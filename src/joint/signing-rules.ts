@@ -1,6 +1,15 @@
 import type { SignedAgreement } from './agreement.ts';
 import { changeProblems, modelProblems } from './models.ts';
-import { currentOf, hasSigned, history, isComplete, type Placed, shareOf, signersOf } from './succession.ts';
+import {
+  currentOf,
+  hasSigned,
+  history,
+  isComplete,
+  type Placed,
+  quorumsOverlap,
+  shareOf,
+  signersOf,
+} from './succession.ts';
 
 /** How far a number may be above those in use. Without a limit, one proposal could use up all numbers of those who sign it. */
 const MAX_SKIP = 100;
@@ -13,6 +22,7 @@ export type SigningRefusal =
   | 'Outdated'
   | 'NumberUsed'
   | 'NumberTooHigh'
+  | 'TooManyChanges'
   | 'RecordFull'
   | 'ModelRefused';
 
@@ -68,6 +78,12 @@ export function maySign(list: readonly SignedAgreement[], digest: string, author
   }
   if (agreement.number > highestCredible(family, authority) + MAX_SKIP) {
     return refuse('NumberTooHigh', `The ${what} skips more than ${MAX_SKIP} numbers. ${AGAIN}`);
+  }
+  if (current !== undefined && !quorumsOverlap(current.agreement, agreement)) {
+    return refuse(
+      'TooManyChanges',
+      `The ${what} changes so many owners or weights that one lying owner could split the network. Add or remove one owner at a time.`,
+    );
   }
   const share = current && shareOf(family.filter(isComplete), current.agreement);
   if (share !== undefined && one.room > share) {

@@ -32,13 +32,48 @@ export function signersOf(agreement: Agreement, predecessor: Agreement | undefin
 export const maySucceed = (agreement: Agreement, predecessor: Agreement): boolean =>
   agreement.name === predecessor.name && agreement.number > predecessor.number && predecessor.owners.length > 1;
 
+const weightOf = (owners: readonly Owner[]): number => owners.reduce((sum, { weight }) => sum + weight, 0);
+const neededWeight = (agreement: Agreement): number =>
+  Number(quorumWeight(BigInt(weightOf(agreement.owners)), quorumOf(agreement)));
+
+/**
+ * Whether every quorum of a successor has two owners in common with every quorum of its predecessor, so that one of them is honest.
+ * Otherwise a liar could hide the successor from the old owners, and go on with both groups. One owner alone cannot go on.
+ */
+export function quorumsOverlap(predecessor: Agreement, successor: Agreement): boolean {
+  if (successor.owners.length === 1) return true;
+  const shared = predecessor.owners.flatMap(({ authority, weight: before }) => {
+    const after = successor.owners.find((owner) => owner.authority === authority)?.weight;
+    return after === undefined ? [] : [{ before, after }];
+  });
+  // How much weight a quorum of each can do without.
+  const spareBefore = weightOf(predecessor.owners) - neededWeight(predecessor);
+  const spareAfter = weightOf(successor.owners) - neededWeight(successor);
+  const canSplit = (owners: typeof shared): boolean => {
+    // By the weight that the first quorum lacks: the least that the second then lacks.
+    let lacking = new Map([[0, 0]]);
+    for (const { before, after } of owners) {
+      const next = new Map<number, number>();
+      const add = (first: number, second: number) => {
+        if (first <= spareBefore && second <= spareAfter) next.set(first, Math.min(second, next.get(first) ?? second));
+      };
+      for (const [first, second] of lacking) {
+        add(first + before, second);
+        add(first, second + after);
+      }
+      lacking = next;
+    }
+    return lacking.size > 0;
+  };
+  return shared.length > 0 && !shared.some((liar) => canSplit(shared.filter((owner) => owner !== liar)));
+}
+
 /** An agreement needs all owners that it lists, and a quorum of its predecessor. */
 function missingOf(signed: SignedAgreement, predecessor: Agreement | undefined): readonly Owner[] {
   const isMissing = ({ authority }: Owner): boolean => !hasSigned(signed, authority);
   if (predecessor === undefined) return signed.agreement.owners.filter(isMissing);
-  const weightOf = (owners: readonly Owner[]) => BigInt(owners.reduce((sum, { weight }) => sum + weight, 0));
   const present = weightOf(predecessor.owners.filter((owner) => !isMissing(owner)));
-  const hasQuorum = present >= quorumWeight(weightOf(predecessor.owners), quorumOf(predecessor));
+  const hasQuorum = present >= neededWeight(predecessor);
   return signersOf(signed.agreement, hasQuorum ? undefined : predecessor).filter(isMissing);
 }
 

@@ -1,5 +1,5 @@
 /** A Network in the cluster, with the operator's record of its agreements. */
-import { AGREEMENTS_FILE, agreementsName, KINDS, type Network } from '../../api/index.ts';
+import { AGREEMENTS_FILE, agreedUidOf, agreementsName, KINDS, type Network } from '../../api/index.ts';
 import {
   type Agreement,
   type Card,
@@ -67,9 +67,13 @@ export async function readNetwork(
   return { name: object.metadata.name, object, record: await mergeAgreements(decodeAgreements(text)) };
 }
 
-/** What the conditions of a Network say is wrong. */
+/** What the conditions of a Network say is wrong. Pending agreements are shown apart. */
 export const problemsOf = ({ status }: Network): string[] => [
-  ...new Set((status?.conditions ?? []).filter((one) => one.status === 'False').map((one) => printable(one.message))),
+  ...new Set(
+    (status?.conditions ?? [])
+      .filter((one) => one.status === 'False' && one.type !== 'Settled')
+      .map((one) => printable(one.message)),
+  ),
 ];
 
 /** Our authority: that of our card, or, while a seat is missing, the one that an agreement has under our name. */
@@ -140,7 +144,7 @@ export const isObserved = ({ metadata, status }: Network): boolean =>
 export async function checkNoOtherModels(connection: Connection, name: string, agreement: Agreement): Promise<void> {
   const { items } = await connection.client.list(listedKinds.models, { namespace: connection.namespace });
   const others = items
-    .filter(({ metadata }) => !metadata.ownerReferences?.some((one) => one.kind === 'Network' && one.name === name))
+    .filter((model) => model.spec.network !== name || !agreement.models.some(({ uid }) => uid === agreedUidOf(model)))
     .filter(({ metadata, spec }) => spec.network === name || agreement.models.some((one) => one.name === metadata.name))
     .map(({ metadata }) => metadata.name);
   if (others.length === 0) return;

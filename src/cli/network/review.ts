@@ -112,7 +112,7 @@ export function changesOf(before: Agreement, after: Agreement): string[] {
   return [
     ...compare('owner', owners(before), owners(after)),
     ...compare('model', specs(before), specs(after)),
-    ...restarted.map(({ name }) => `model ${name} starts again, and its versions are deleted`),
+    ...restarted.map(({ name }) => `model ${name} starts again, once you have deleted its present Model`),
   ];
 }
 

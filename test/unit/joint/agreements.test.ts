@@ -15,8 +15,9 @@ import {
   seatsOf,
   votingSetOfAgreement,
 } from '../../../src/joint/index.ts';
+import { quorumsOverlap } from '../../../src/joint/succession.ts';
 import { quorumWeight } from '../../../src/trust/index.ts';
-import { a, next, b, c, d, e, first, MODEL, ownersOf, PARTIES, type Party, signed } from './owners.ts';
+import { a, b, c, d, e, first, MODEL, next, ownersOf, PARTIES, type Party, signed } from './owners.ts';
 
 const three = first(a, b, c);
 const founded = await signed(three, a, b, c);
@@ -163,6 +164,7 @@ describe('an authority', () => {
     ['NumberUsed', [marked(next(three, { number: 3 }), a)], second],
     ['Outdated', [marked(second, a, b, c)], next(three, { number: 3 })],
     ['NumberTooHigh', [], next(three, { number: 102 })],
+    ['TooManyChanges', [], next(three, { owners: ownersOf([a, d, e]) })],
     ['OtherNetwork', [], first(a, b)],
     ['NotListed', [], first(d, e)],
     ['Unknown', [], next(second)],
@@ -171,6 +173,18 @@ describe('an authority', () => {
   ])('refuses with %s', (reason, earlier, agreement) => {
     const list = [founded, ...earlier, unsigned(agreement)];
     expect(maySign(list, agreementDigest(agreement), a.card.authority)).toMatchObject({ ok: false, reason });
+  });
+
+  it('can add or remove one of any number of equal owners, but not replace one of two or four', () => {
+    const of = (from: number, to: number): Agreement => ({
+      ...three,
+      owners: Array.from({ length: to - from }, (_, at) => ({ ...a.card, authority: String(from + at), weight: 1 })),
+    });
+    for (let count = 2; count < 16; count++) {
+      expect(quorumsOverlap(of(0, count), of(0, count + 1)), `${count}`).toBe(true);
+      expect(quorumsOverlap(of(0, count + 1), of(0, count)), `${count}`).toBe(true);
+    }
+    expect([2, 3, 4].map((count) => quorumsOverlap(of(0, count), of(1, count + 1)))).toEqual([false, true, false]);
   });
 
   it('proposes above the numbers of others, unless one owner has made them up', () => {

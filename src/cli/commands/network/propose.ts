@@ -80,7 +80,8 @@ export function networkLeave(name: string | undefined, flags: ApprovalFlags, io:
     io.out.write(
       `${progressText(progress)} They run: murmur network approve\n` +
         'Keep your seats running until they have, since they carry your signature and may be needed for versions.\n' +
-        `Save what you want to keep with \`murmur pull\` now: the Models are deleted when you are out. Then: ${remove}\n`,
+        `Then delete the Network: ${remove}\n` +
+        'Your Models keep their versions until you delete them too.\n',
     );
   });
 }
@@ -133,7 +134,8 @@ async function writeProposal(
   const list = [...chain, { agreement, signatures: {} }];
   const progress = progressOf(list, agreement);
   const verdict = maySign(list, progress.digest, agreement.owners[0]?.authority ?? '');
-  if (!verdict.ok && ['RecordFull', 'Unknown'].includes(verdict.reason)) {
+  if (!verdict.ok && verdict.reason !== 'Unknown') throw failed(verdict.message);
+  if (!verdict.ok) {
     throw failed('The record has no room for this agreement.', 'Make it smaller, or start a new network.');
   }
   const file = await writeOwnFile(out, encodeAgreements(list), decodeAgreements, io);

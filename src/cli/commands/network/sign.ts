@@ -88,7 +88,8 @@ export async function networkJoin(
         'Each of them runs `murmur network sign`. If they have signed copies, pass all of these.',
       );
     }
-    await checkNoOtherModels(connection, network.name, current);
+    const isMember = resolveAgreements(network.record).current?.owners.some((one) => one.authority === authority);
+    if (!isMember) await checkNoOtherModels(connection, network.name, current);
     const agreements = encodeAgreements([...chain, ...pending.flatMap(({ digest }) => entryOf(given, digest) ?? [])]);
     await changeSpec(connection, network.name, () => ({ agreements }));
     const result = ({ object: { status } }: JointNetwork) =>
