@@ -1,6 +1,7 @@
 import { deepEqual } from '../../base/index.ts';
 import { type Agreement, agreementDigest, type Card, maySign, type PendingAgreement } from '../../joint/index.ts';
 import { cardOf } from './seats.ts';
+import { standsFor } from './terms.ts';
 import type { JointWorld } from './world.ts';
 
 /** What becomes of an agreement that is approved, and that we have not signed. */
@@ -59,9 +60,22 @@ function judge({ digest, agreement }: PendingAgreement, world: JointWorld, isCau
       );
     }
   }
+  const lost = before === undefined ? modelLostTo(agreement, world) : undefined;
+  if (lost !== undefined) {
+    return refused(
+      `Model ${lost} would lose its versions, since a joint network has only the models of its agreement. Save it with murmur pull, and delete it.`,
+    );
+  }
   if (before !== undefined && !isCaughtUp)
     return { is: 'waiting', digest, message: 'The operator first asks the other owners what it has signed before.' };
   return { is: 'signable', digest, agreement };
+}
+
+/** Name of a Model of our network that has certified versions, and is not in the agreement. */
+function modelLostTo(agreement: Agreement, { network, models }: JointWorld): string | undefined {
+  return models
+    .filter(({ spec, status }) => spec.network === network.metadata.name && status?.version !== undefined)
+    .find((model) => !agreement.models.some((agreed) => standsFor(model, agreed)))?.metadata.name;
 }
 
 export const NOT_OURS =

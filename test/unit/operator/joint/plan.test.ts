@@ -101,6 +101,15 @@ describe('signing', () => {
     }
   });
 
+  it('refuses to join while a Model of the network would lose its versions', async () => {
+    const joining = (network: string) => {
+      const models = [{ metadata: { name: 'own' }, spec: { network }, status: { version: { age: 500 } } }];
+      return judged(agreementOf([a.card, b.card]), { list: [], models });
+    };
+    expect(await joining('ward')).toMatchObject([{ is: 'refused', message: expect.stringContaining('Model own') }]);
+    expect(await joining('other')).toMatchObject([{ is: 'signable' }]);
+  });
+
   it('refuses a model that reads a ConfigMap of ours', async () => {
     const spec = { data: { source: { configMap: { name: 'rows' } }, partition: 'own' } };
     const approvals = await judged(successor({ models: [{ uid: 'other', name: 'other', spec }] }));
