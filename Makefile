@@ -1,5 +1,5 @@
 # All targets install what they need. See `make help`.
-.PHONY: help up down build lint unit coverage apiserver-test fault-test e2e test test-cluster test-full
+.PHONY: help up joint down build lint unit coverage apiserver-test fault-test e2e test test-cluster test-full
 .DEFAULT_GOAL := help
 SHELL := bash
 
@@ -18,7 +18,11 @@ help: ## Show this list
 up: ## Create a cluster with four validators that learn handwritten digits
 	@tools/up.sh up
 
-down: ## Remove everything that `make up` created
+joint: ## Create three embedded clusters whose owners train one model, each on its own rows
+	@tools/joint.sh up
+
+down: ## Remove everything that `make up` and `make joint` created
+	@tools/joint.sh down
 	@tools/up.sh down
 
 build: ## Compile src/ to dist/

@@ -1,0 +1,111 @@
+#!/usr/bin/env bash
+# joint.sh up|down: the demo of docs/joint-networks.md. Three post offices, each with an embedded cluster and a third of the
+# handwritten digits, train one model. North and south listen on 127.0.0.1, at JOINT_PORTS; west only dials out.
+source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+
+owners=(north south west)
+read -r north_port south_port <<< "${JOINT_PORTS:-30401 30402}"
+manifests=$REPO/manifests/joint
+files=$CACHE/joint
+start=$(date +%s)
+# Seconds to wait for results. A busy machine needs several minutes.
+patience=900
+
+if [[ $1 == down && ! -d $files ]]; then exit 0; fi
+"$TOOLS/deps.sh" run
+PATH=$("$TOOLS/node.sh"):$PATH
+mkdir -p "$files"
+cd "$files"
+
+murmur() { node --disable-warning=ExperimentalWarning "$REPO/src/cli/main.ts" "$@"; }
+
+if [[ $1 == down ]]; then
+  for owner in "${owners[@]}"; do murmur down --cluster embedded --name "joint-$owner"; done
+  rm -rf "$files"
+  exit 0
+fi
+
+# as OWNER WORDS...: shows a command of murmur, and runs it in the cluster of an owner. Its output is shown if it fails.
+as() {
+  local owner=$1 words
+  shift
+  words=$*
+  say "  $owner\$ murmur ${words//"$REPO/"/}"
+  KUBECONFIG=$CACHE/kubeconfig-joint-$owner murmur "$@" > "$owner.log" 2>&1 ||
+    die "$(tail -n 25 "$owner.log")" "This failed for $owner. Continue with: make joint. Or remove everything: make down"
+}
+
+# each FUNCTION: calls it for all owners at once
+each() {
+  local owner pid pids=() status=0
+  for owner in "${owners[@]}"; do
+    "$1" "$owner" &
+    pids+=($!)
+  done
+  for pid in "${pids[@]}"; do wait "$pid" || status=$?; done
+  return "$status"
+}
+
+step() { say "$1 ($(since "$start"))"; }
+
+# with_rows REMAINDER: prints an owner's validators, and a ConfigMap with every third row
+with_rows() {
+  printf '%s\n' 'apiVersion: v1' 'kind: ConfigMap' 'metadata: {name: rows}' 'data:' '  data.csv: |'
+  gzip -dc "$REPO/data/digits.csv.gz" | awk -v remainder="$1" 'NR % 3 == remainder { print "    " $0 }'
+  echo ---
+  cat "$manifests/validators.yaml"
+}
+
+create() { as "$1" up --cluster embedded --name "joint-$1" --manifest "$1.yaml"; }
+init() {
+  case $1 in
+    north) as north network init post --owner north --expose NodePort --address "flock-0=127.0.0.1:$north_port" ;;
+    south) as south network init post --owner south --expose NodePort --address "flock-0=127.0.0.1:$south_port" ;;
+    west) as west network init post --owner west ;;
+  esac
+}
+sign() { as "$1" network sign post.json --yes --out "signed-$1.json"; }
+join() { as "$1" network join signed-north.json signed-south.json signed-west.json; }
+measure() { as "$1" up --name "joint-$1" --manifest "$manifests/local.yaml"; }
+
+step '1/6 Each owner starts a cluster with its own rows'
+for index in 0 1 2; do with_rows "$index" > "${owners[index]}.yaml"; done
+each create
+
+step '2/6 Each writes a card with its public keys and its address'
+each init
+
+step '3/6 One proposes an agreement, and each signs it'
+# An owner signs only one first agreement, so a second run needs the same one.
+[[ -f post.json ]] || as north network propose north.json south.json west.json --model "$manifests/digits.yaml" --out post.json
+each sign
+
+step '4/6 Each joins, with all signatures'
+each join
+
+step '5/6 Each also trains on its own rows alone, to compare'
+each measure
+
+step '6/6 Waiting for the results, as west sees them'
+say '  west$ murmur network status'
+deadline=$(($(date +%s) + patience))
+while :; do
+  status=$(KUBECONFIG=$CACHE/kubeconfig-joint-west murmur network status)
+  # The table has a line for each owner.
+  owned=$(grep -cE '^(north|south|west)( \(you\))? +[0-9]' <<< "$status" || true)
+  measured=$(grep -c '(alone' <<< "$status" || true)
+  if ((owned > 0 && measured == owned)); then break; fi
+  if (($(date +%s) > deadline)); then die "$status" 'Not all owners have results. The clusters keep running; to remove them: make down'; fi
+  step "  $measured of $owned owners have results"
+  sleep 3
+done
+
+printf '\n%s\n\n' "$status"
+say "Ready after $(since "$start"). Each accuracy is measured on 400 rows that only this owner has.
+Next:
+  export KUBECONFIG=${CACHE/#$HOME/\~}/kubeconfig-joint-west   # be west; there are also north and south
+  ./murmur network status                             # owners and their results
+  ./murmur ui                                         # the same in a web page
+  ./murmur predict digits --file samples/seven.json   # use the model
+  ./murmur network block south                        # cut a connection; docs/joint-networks.md has more
+  make down                                           # remove everything"
