@@ -1,5 +1,12 @@
 /** Watches a namespace and keeps what the page shows up to date, as JSON. */
-import { KINDS, type Model, type ModelShard, type ValidatorFleet, type ValidatorNode } from '../api/index.ts';
+import {
+  KINDS,
+  type Model,
+  type ModelShard,
+  type Network,
+  type ValidatorFleet,
+  type ValidatorNode,
+} from '../api/index.ts';
 import { type Clock, type Random, silent, sleep } from '../base/index.ts';
 import {
   type AnyKind,
@@ -64,6 +71,9 @@ export const kinds = {
   shards: kindOf<ModelShard>(KINDS.ModelShard),
 };
 
+/** The page works without it: an older operator lacks the kind, and an older role the permission. */
+const networkKind = kindOf<Network>(KINDS.Network);
+
 const eventKind = defineKind<CoreEvent>({
   group: '',
   version: 'v1',
@@ -119,7 +129,7 @@ export class Feed {
     this.#publish();
     const parts = Promise.all([
       this.#caches.run(signal),
-      ...[...Object.values(kinds), eventKind].map((kind) => this.#follow(kind as AnyKind)),
+      ...[...Object.values(kinds), networkKind, eventKind].map((kind) => this.#follow(kind as AnyKind)),
       reader.run(),
     ]);
     await Promise.race([parts, this.#failed.promise]);
@@ -197,6 +207,12 @@ export class Feed {
     if (!all.every((store) => store?.hasSynced === true)) return undefined;
     const of = <T extends KubeObject>(kind: Kind<T>): readonly Existing<T>[] =>
       (this.#stores.get(kind as AnyKind)?.list() ?? []) as unknown as readonly Existing<T>[];
-    return { fleets: of(kinds.fleets), nodes: of(kinds.nodes), models: of(kinds.models), shards: of(kinds.shards) };
+    return {
+      fleets: of(kinds.fleets),
+      nodes: of(kinds.nodes),
+      models: of(kinds.models),
+      shards: of(kinds.shards),
+      networks: of(networkKind),
+    };
   }
 }

@@ -127,12 +127,53 @@ export interface ShownFleet {
   };
 }
 
+/** An owner of a joint network. What other owners report is not checked. */
+export interface ShownOwner {
+  readonly name: string;
+  readonly weight: number;
+  readonly seats: number;
+  /** Number of its seats that ours are connected to. For us: seats that report. */
+  readonly connected: number;
+  readonly isBlocked: boolean;
+  /** Unix ms, to the minute. */
+  readonly lastContact?: number;
+  /** Why it cannot be reached. */
+  readonly problem?: string;
+  readonly results: readonly { readonly model: string; readonly together: Metrics; readonly alone: Metrics }[];
+}
+
+/** An agreement that lacks signatures. */
+export interface ShownPending {
+  readonly digest: string;
+  readonly number: number;
+  readonly signedBy: readonly string[];
+  readonly missing: readonly string[];
+  /** Whether another one competes with it. */
+  readonly isContested: boolean;
+  /** Why our operator does not sign it. */
+  readonly refusal?: string;
+}
+
+/** One Network. */
+export interface ShownJoint {
+  /** Our name. */
+  readonly owner: string;
+  /** Number of the agreement in force. */
+  readonly agreement?: number;
+  /** Why none is in force. */
+  readonly waiting?: string;
+  readonly owners: readonly ShownOwner[];
+  readonly pending: readonly ShownPending[];
+}
+
 /** Validators that learn together, and what they learn. */
 export interface ShownNetwork {
   readonly name: string;
   readonly validators: readonly ShownValidator[];
   readonly models: readonly ShownModel[];
   readonly fleets: readonly ShownFleet[];
+  /** Set if the network has a Network object. */
+  readonly joint?: ShownJoint;
 }
 
 /** Objects that have the same problem. */

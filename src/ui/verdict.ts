@@ -31,6 +31,8 @@ export function verdictOf(networks: readonly ShownNetwork[], problems: readonly 
   }
   const [only] = models;
   const text = [...(models.length === 1 && only !== undefined ? [progressOf(only)] : []), readyText].join(' ').trim();
+  if (only === undefined && networks.some(({ joint }) => joint?.waiting !== undefined))
+    return { mood: 'busy', title: 'No agreement with other owners is in force.', text };
   if (only === undefined) {
     return { mood: 'busy', title: 'There is no model to learn yet.', text: `${readyText} Apply a Model to begin.` };
   }

@@ -5,6 +5,7 @@ import {
   type Model,
   type ModelShard,
   mainMetricOf,
+  type Network,
   NODE_CONDITIONS,
   parseMetrics,
   trainingMetricsOf,
@@ -12,6 +13,7 @@ import {
   type ValidatorNode,
 } from '../api/index.ts';
 import type { KubeObject } from '../kube/index.ts';
+import { jointOf } from './owners-view.ts';
 import type {
   Health,
   PageState,
@@ -31,6 +33,8 @@ export interface Listed {
   readonly nodes: readonly ValidatorNode[];
   readonly models: readonly Model[];
   readonly shards: readonly ModelShard[];
+  /** Absent if they cannot be read. */
+  readonly networks?: readonly Network[];
 }
 
 /** A condition that needs attention. */
@@ -70,7 +74,8 @@ export function viewOf(
   const nodes = Map.groupBy(listed.nodes, ({ spec }) => spec.network);
   const models = Map.groupBy(listed.models, ({ spec }) => spec.network);
   const fleets = Map.groupBy(listed.fleets, ({ spec }) => spec.template.spec.network);
-  const names = [...new Set([...nodes.keys(), ...models.keys(), ...fleets.keys()])].sort(byNumber);
+  const joint = new Map(listed.networks?.map((network) => [network.metadata.name, jointOf(network)]));
+  const names = [...new Set([...nodes.keys(), ...models.keys(), ...fleets.keys(), ...joint.keys()])].sort(byNumber);
   const networks = names.map(
     (name): ShownNetwork => ({
       name,
@@ -79,6 +84,7 @@ export function viewOf(
         .map((model) => modelOf(model, shards.get(model.metadata.name) ?? [], troubled, nodes.get(name) ?? []))
         .sort(byName),
       fleets: (fleets.get(name) ?? []).map(fleetOf).sort(byName),
+      ...defined({ joint: joint.get(name) }),
     }),
   );
   const grouped = groupProblems(problems);

@@ -11,6 +11,8 @@ export interface MadeUp {
   readonly isConverged?: boolean;
   /** Whether the model is a regression that has stopped improving. */
   readonly isRegression?: boolean;
+  /** Whether there are other owners, one of which cannot be reached. */
+  readonly isJoint?: boolean;
 }
 
 const start = Date.now() - 600_000;
@@ -44,6 +46,25 @@ const regressionStatus = (text: string) => ({
   warnings: [`The learning rate is 0.3. ${text}`],
 });
 
+function networkStatus(text: string) {
+  const owner = (name: string, connected: number, alone: string) => ({
+    ...{ name, weight: 1, seats: 3, connected },
+    models: [{ name: 'digits', metrics: { accuracy: '0.957' }, alone: { accuracy: alone } }],
+  });
+  const digest = 'ab'.repeat(32);
+  const problem = `Its port is closed. ${text}`;
+  return {
+    conditions: [condition('Connected', false, 'OwnerUnreachable', `Our seats do not hear from west. ${problem}`)],
+    agreement: { id: digest, number: 1, digest },
+    owners: [
+      owner('north', 3, '0.881'),
+      owner('south', 2, '0.902'),
+      { ...owner('west', 0, '0.864'), lastContact: at(0), problem },
+    ],
+    pending: [{ digest, number: 2, signedBy: ['south'], missing: ['north', 'west'], conflictsWith: [] }],
+  };
+}
+
 /** Creates the objects with their statuses in a namespace. */
 export async function makeUp(api: TestApi, namespace: string, wish: MadeUp): Promise<void> {
   const { validators, broken = [], text = '', isConverged = true, isRegression = false } = wish;
@@ -56,6 +77,10 @@ export async function makeUp(api: TestApi, namespace: string, wish: MadeUp): Pro
     const told = await api.call('PATCH', `${path}/${name}/status`, { status }, type);
     if (told.code >= 300) throw new Error(`status of ${kind} ${name}: ${told.body.message}`);
   };
+  if (wish.isJoint) {
+    const spec = { owner: 'north', seats: [{ node: 'flock-0' }] };
+    await put('networks', 'default', 'Network', spec, networkStatus(text));
+  }
   const isWell = broken.length === 0;
   await put(
     'validatorfleets',

@@ -169,6 +169,22 @@ it('shows a regression with its served version, and no accuracy', async () => {
   await browser.until('document.documentElement.scrollWidth === 360');
 });
 
+it('shows the owners of a joint network, and takes no text of theirs for markup', async () => {
+  const namespace = await api.namespace('page');
+  await makeUp(api, namespace, { validators: 4, isJoint: true, text: markup });
+  await browser.open((await serve(namespace)).url, desk);
+  await browser.until("document.querySelector('.owners table')");
+  const text = await browser.value<string>("document.querySelector('.owners').innerText");
+  expect(text).toMatch(/south\s+1\s+2 of 3\s+now\s+west\s+1\s+0 of 3\s+\d+ min/);
+  expect(text).toMatch(/Alone\s+Together\s+north\s+0\.881\s+0\.957/);
+  expect(text).toContain(`west: Its port is closed. ${markup}`);
+  expect(text).toContain('murmur network approve abababababab --network default');
+  expect(await browser.value("document.querySelector('.problems h2').textContent")).toBe('OwnerUnreachable');
+  expect(await browser.value("document.querySelectorAll('main img, main script').length")).toBe(0);
+  await browser.resize(phone);
+  await browser.until('document.documentElement.scrollWidth === 360');
+});
+
 it('lets people sign in where it is served by the operator', async () => {
   const namespace = await api.namespace('page');
   await makeUp(api, namespace, { validators: 4 });

@@ -1,4 +1,4 @@
-import type { Model, ModelShard, ValidatorFleet, ValidatorNode } from '../../api/index.ts';
+import type { Model, ModelShard, Network, ValidatorFleet, ValidatorNode } from '../../api/index.ts';
 
 /** The custom resources of one namespace. */
 export interface Listed {
@@ -6,4 +6,6 @@ export interface Listed {
   readonly nodes: readonly ValidatorNode[];
   readonly models: readonly Model[];
   readonly shards: readonly ModelShard[];
+  /** Absent if they were not read. */
+  readonly networks?: readonly Network[];
 }

@@ -5,6 +5,7 @@ import {
   type Conditioned,
   findCondition,
   MODEL_CONDITIONS,
+  NETWORK_CONDITIONS,
   NODE_CONDITIONS,
   REASONS,
   UNTRAINABLE,
@@ -40,6 +41,8 @@ const normalReasons: ReadonlySet<string> = new Set<string>([
   REASONS.PrivacyBudgetSpent,
   REASONS.NoVersion,
   REASONS.ValidatorsNotReady,
+  REASONS.NoAgreement,
+  REASONS.WaitingForSignatures,
 ]);
 
 /** States that occur during every start, and are a problem only if they last. */
@@ -52,6 +55,7 @@ const transientReasons: ReadonlySet<string> = new Set<string>([
   REASONS.TooFewValidators,
   REASONS.QuorumLost,
   REASONS.UnderReplicated,
+  REASONS.OwnerUnreachable,
 ]);
 
 /** Reasons that are caused by a Model, though its validators report them too. */
@@ -72,11 +76,12 @@ interface Resource extends Conditioned {
  */
 export function problemsOf(listed: Listed, now: number): readonly Problem[] {
   const objects: readonly Resource[] = [...listed.models, ...listed.fleets, ...listed.nodes, ...listed.shards];
-  const all = objects.flatMap((object) =>
+  const own = objects.flatMap((object) =>
     [problemOf(object, now), evidenceProblemOf(object), lostVersionOf(object), servingProblemOf(object)].filter(
       (one) => one !== undefined,
     ),
   );
+  const all = [...own, ...(listed.networks ?? []).flatMap((network) => networkProblemsOf(network, now))];
   return all.filter((problem) => {
     const origin = modelReasons.has(problem.reason) ? 'Model' : 'ValidatorNode';
     const begins = all.some(
@@ -95,9 +100,27 @@ function problemOf(object: Resource, now: number): Problem | undefined {
     ready?.status === 'True' ? undefined : ready,
     saved?.status === 'False' ? saved : undefined,
   ].find((one) => one !== undefined);
-  if (bad === undefined || normalReasons.has(bad.reason)) return undefined;
-  if (transientReasons.has(bad.reason) && now - Date.parse(bad.lastTransitionTime) < GRACE_PERIOD_MS) return undefined;
-  return toProblem(object, bad);
+  return bad !== undefined && needsAttention(bad, now) ? toProblem(object, bad) : undefined;
+}
+
+const needsAttention = ({ reason, lastTransitionTime }: Condition, now: number): boolean =>
+  !normalReasons.has(reason) &&
+  !(transientReasons.has(reason) && now - Date.parse(lastTransitionTime) < GRACE_PERIOD_MS);
+
+/**
+ * Each has its own condition, and its own time: Ready has been False since before the first agreement, and can be True while an owner is
+ * missing.
+ */
+function networkProblemsOf(network: Resource, now: number): readonly Problem[] {
+  const bad = Object.values(NETWORK_CONDITIONS).flatMap((type) => {
+    const found = findCondition(network, type);
+    return found?.status === 'False' && !(type in COMMON_CONDITIONS) ? [found] : [];
+  });
+  const stalled = findCondition(network, COMMON_CONDITIONS.Stalled);
+  const all = [...bad, ...(stalled?.status === 'True' ? [stalled] : [])];
+  return all
+    .filter((one) => one === all.find(({ reason }) => reason === one.reason) && needsAttention(one, now))
+    .map((one) => toProblem(network, one));
 }
 
 /** Evidence against a validator: a problem of its own, whatever else is wrong with it. */

@@ -1,6 +1,13 @@
 /** Lists the custom resources of a namespace and summarises them. */
-import { KINDS, type Model, type ModelShard, type ValidatorFleet, type ValidatorNode } from '../../api/index.ts';
-import { type Client, defineKind, type Kind, type KubeObject } from '../../kube/index.ts';
+import {
+  KINDS,
+  type Model,
+  type ModelShard,
+  type Network,
+  type ValidatorFleet,
+  type ValidatorNode,
+} from '../../api/index.ts';
+import { type Client, defineKind, Forbidden, type Kind, type KubeObject, NotFound } from '../../kube/index.ts';
 import type { Listed } from './listed.ts';
 import { type FleetState, fleetState } from './state.ts';
 
@@ -30,12 +37,26 @@ export async function listFleets(client: Client, namespace: string, signal: Abor
   return { fleets: fleets.items, nodes: nodes.items, models: models.items, shards: shards.items };
 }
 
-/** Lists them and returns the summary. */
+/** None if an older operator lacks the kind, or an older role the permission. */
+async function listNetworks(client: Client, namespace: string, signal: AbortSignal): Promise<readonly Network[]> {
+  try {
+    return (await client.list(clientKind<Network>(KINDS.Network), { namespace, signal })).items;
+  } catch (error) {
+    if (error instanceof NotFound || error instanceof Forbidden) return [];
+    throw error;
+  }
+}
+
+/** Lists them and the Networks, and returns the summary. */
 export async function readFleets(
   client: Client,
   namespace: string,
   now: () => number,
   signal: AbortSignal,
 ): Promise<FleetState> {
-  return fleetState(await listFleets(client, namespace, signal), now());
+  const [listed, networks] = await Promise.all([
+    listFleets(client, namespace, signal),
+    listNetworks(client, namespace, signal),
+  ]);
+  return fleetState({ ...listed, networks }, now());
 }

@@ -23,6 +23,7 @@ import {
 } from '../../api/index.ts';
 import { compareNames } from '../text.ts';
 import type { Listed } from './listed.ts';
+import { type NetworkLine, networkLine } from './network-line.ts';
 import { type PretrainedLine, pretrainedLine } from './pretrained-line.ts';
 import { type Problem, problemsOf } from './problems.ts';
 
@@ -141,6 +142,8 @@ export interface FleetState {
   readonly models: readonly ModelLine[];
   readonly fleets: readonly FleetLine[];
   readonly validators: readonly ValidatorLine[];
+  /** Absent if the namespace has no Network. */
+  readonly networks?: readonly NetworkLine[];
   readonly problems: readonly Problem[];
 }
 
@@ -150,7 +153,9 @@ export function fleetState(listed: Listed, now: number): FleetState {
   const fleets = listed.fleets.map(fleetLine).sort(byName);
   const validators = listed.nodes.map(validatorLine).sort(byName);
   const problems = problemsOf(listed, now);
-  return { verdict: verdictOf(models, validators, problems), models, fleets, validators, problems };
+  const networks = (listed.networks ?? []).map(networkLine).sort(byName);
+  const verdict = verdictOf(models, validators, problems);
+  return { verdict, models, fleets, validators, ...(networks.length === 0 ? {} : { networks }), problems };
 }
 
 function verdictOf(

@@ -1,5 +1,6 @@
 /** Formats the state of fleets as text. Pure. */
 import { isHigherBetter } from '../../api/index.ts';
+import type { NetworkLine } from '../fleet/network-line.ts';
 import type { Problem } from '../fleet/problems.ts';
 import type { FleetState, ModelLine, ValidatorLine } from '../fleet/state.ts';
 import { bar } from './bar.ts';
@@ -38,6 +39,7 @@ export function fleetText(state: FleetState, width: number): readonly string[] {
     ...table(columnsFor(state), state.validators, width),
     ...loadingText(state).map((line) => cut(line, width)),
     ...toleranceText(state.models).map((line) => cut(line, width)),
+    ...(state.networks ?? []).map(networkText),
     ...warningsText(state.models),
     ...problemsText(state.problems),
   ];
@@ -85,6 +87,13 @@ function detailsText(model: ModelLine, width: number): readonly string[] {
     ...lines.map((line) => cut(line, width)),
     ...(serving?.url === undefined ? [] : [`  URL       ${serving.url}`]),
   ];
+}
+
+/** `Network ward: agreement 2, 3/3 owners connected. See: murmur network status ward` */
+function networkText({ name, agreement, connected, pending }: NetworkLine): string {
+  const inForce =
+    agreement === undefined ? 'no agreement in force' : `agreement ${agreement}, ${connected} owners connected`;
+  return `Network ${name}: ${inForce}${pending === 0 ? '' : `, ${plural(pending, 'agreement')} pending`}. See: murmur network status ${name}`;
 }
 
 /** `! Model digits: ...`, one line per warning. */

@@ -9,6 +9,7 @@ import { makeFlock } from './flock.ts';
 import { makeLegend } from './legend.ts';
 import { makeList } from './list.ts';
 import { makeModels } from './models.ts';
+import { makeOwners } from './owners.ts';
 import { makeProblems } from './problems.ts';
 import { refreshTimes } from './times.ts';
 
@@ -54,10 +55,11 @@ function makeNetwork({ name }: ShownNetwork): Part {
   const flock = makeFlock(choose);
   const details = makeDetails(() => choose(undefined));
   const legend = makeLegend();
+  const owners = makeOwners(name);
   const models = makeModels();
   const figure = el('div', { class: 'card picture' }, el('div', {}, flock.element, legend.element), details.element);
   return {
-    element: el('section', { class: 'network' }, heading, figure, models.element),
+    element: el('section', { class: 'network' }, heading, owners.element, figure, models.element),
     show: (network, isOnly) => {
       heading.className = isOnly ? 'unseen' : '';
       figure.hidden = network.validators.length === 0;
@@ -68,6 +70,7 @@ function makeNetwork({ name }: ShownNetwork): Part {
         network,
         network.validators.find((validator) => validator.name === chosen),
       );
+      owners.show(network.joint, network.models);
       models.show(network.models, curves);
     },
   };
