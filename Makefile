@@ -22,8 +22,8 @@ joint: ## Create three embedded clusters whose owners train one model, each on i
 	@tools/joint.sh up
 
 down: ## Remove everything that `make up` and `make joint` created
-	@tools/joint.sh down
 	@tools/up.sh down
+	@tools/joint.sh down
 
 build: ## Compile src/ to dist/
 	@tools/build.sh

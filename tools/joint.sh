@@ -11,19 +11,14 @@ start=$(date +%s)
 # Seconds to wait for results. A busy machine needs several minutes.
 patience=900
 
-if [[ $1 == down && ! -d $files ]]; then exit 0; fi
+if [[ $1 == down && (! -d $files || ${CLUSTER:-} == current) ]]; then exit 0; fi
+unset CLUSTER IMAGE
 "$TOOLS/deps.sh" run
 PATH=$("$TOOLS/node.sh"):$PATH
 mkdir -p "$files"
 cd "$files"
 
 murmur() { node --disable-warning=ExperimentalWarning "$REPO/src/cli/main.ts" "$@"; }
-
-if [[ $1 == down ]]; then
-  for owner in "${owners[@]}"; do murmur down --cluster embedded --name "joint-$owner"; done
-  rm -rf "$files"
-  exit 0
-fi
 
 # as OWNER WORDS...: shows a command of murmur, and runs it in the cluster of an owner. Its output is shown if it fails.
 as() {
@@ -32,7 +27,7 @@ as() {
   words=$*
   say "  $owner\$ murmur ${words//"$REPO/"/}"
   KUBECONFIG=$CACHE/kubeconfig-joint-$owner murmur "$@" > "$owner.log" 2>&1 ||
-    die "$(tail -n 25 "$owner.log")" "This failed for $owner. Continue with: make joint. Or remove everything: make down"
+    die "$(tail -n 25 "$owner.log")" "This failed for $owner. To continue: make joint. To remove everything: make down"
 }
 
 # each FUNCTION: calls it for all owners at once
@@ -67,6 +62,14 @@ init() {
 sign() { as "$1" network sign post.json --yes --out "signed-$1.json"; }
 join() { as "$1" network join signed-north.json signed-south.json signed-west.json; }
 measure() { as "$1" up --name "joint-$1" --manifest "$manifests/local.yaml"; }
+remove() { as "$1" down --cluster embedded --name "joint-$1"; }
+
+if [[ $1 == down ]]; then
+  say 'Removing the clusters of make joint'
+  each remove
+  rm -rf "$files"
+  exit 0
+fi
 
 step '1/6 Each owner starts a cluster with its own rows'
 for index in 0 1 2; do with_rows "$index" > "${owners[index]}.yaml"; done

@@ -105,7 +105,10 @@ test('three owners learn more together than alone, and change their agreement wi
   for (const line of commandsOf('The first agreement')) expect(stderr).toContain(line);
   const gains = [...stdout.matchAll(/accuracy ([\d.]+) \(alone ([\d.]+)\)/g)].map(([, a, b]) => Number(a) - Number(b));
   expect(gains, stdout).toHaveLength(3);
-  expect(gains.reduce((sum, gain) => sum + gain), stdout).toBeGreaterThan(0);
+  expect(
+    gains.reduce((sum, gain) => sum + gain),
+    stdout,
+  ).toBeGreaterThan(0);
   for (const owner of OWNERS) {
     const config = await loadKubeConfig({ kubeconfig: inCache(`kubeconfig-joint-${owner}`) }, { env: {}, folder: '/' });
     clients.set(owner, Client.from(config));
