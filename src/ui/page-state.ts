@@ -135,7 +135,7 @@ export interface ShownOwner {
   /** Number of its seats that ours are connected to. For us: seats that report. */
   readonly connected: number;
   readonly isBlocked: boolean;
-  /** Unix ms, to the minute. */
+  /** Unix ms, rounded down. */
   readonly lastContact?: number;
   /** Why it cannot be reached. */
   readonly problem?: string;

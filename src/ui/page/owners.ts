@@ -65,7 +65,7 @@ function ownersTable(owners: readonly ShownOwner[], us: string): HTMLElement {
   const contact = ({ name, isBlocked, connected, lastContact }: ShownOwner): Child => {
     if (name === us) return unknown;
     if (isBlocked) return 'blocked';
-    // The status has the time to the minute only.
+    // The time in the status is rounded down, and written later.
     if (connected > 0) return 'now';
     return lastContact === undefined ? 'never' : time(lastContact);
   };

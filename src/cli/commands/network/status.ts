@@ -18,8 +18,6 @@ type OwnerStatus = NonNullable<NetworkStatus['owners']>[number];
 const SHOWN_METRICS: readonly MetricName[] = ['accuracy', 'r2', 'perplexity', 'loss'];
 /** Number of changes that are listed for a pending agreement. `approve` shows all. */
 const MAX_CHANGES = 5;
-/** The status has the last contact to the minute only, and is written a little later. */
-const RECENT_MS = 90_000;
 
 export async function networkStatus(
   name: string | undefined,
@@ -67,12 +65,10 @@ export async function networkStatus(
 }
 
 function ownerLines(owners: readonly OwnerStatus[], own: string, now: number): string[] {
-  const contact = ({ name, blocked, connected, lastContact }: OwnerStatus): string => {
+  const contact = ({ name, blocked, lastContact }: OwnerStatus): string => {
     if (name === own) return unknown;
     if (blocked) return 'blocked';
-    if (lastContact === undefined) return 'never';
-    const since = Math.max(0, now - Date.parse(lastContact));
-    return connected > 0 && since < RECENT_MS ? 'now' : `${duration(since)} ago`;
+    return lastContact === undefined ? 'never' : `${duration(Math.max(0, now - Date.parse(lastContact)))} ago`;
   };
   const models = [...new Set(owners.flatMap((owner) => owner.models.map(({ name }) => name)))];
   const columns = [

@@ -26,12 +26,13 @@ function cluster(...pictures: readonly (Listed | Error)[]): Connection {
     validatornodes: 'nodes',
     models: 'models',
     modelshards: 'shards',
+    networks: 'networks',
   } as const;
   const list = async ({ plural }: { plural: keyof typeof plurals }) => {
-    const picture = pictures[Math.min(Math.floor(looks / 4), pictures.length - 1)];
+    const picture = pictures[Math.min(Math.floor(looks / 5), pictures.length - 1)];
     looks += 1;
     if (picture instanceof Error || picture === undefined) throw picture;
-    return { items: picture[plurals[plural]], resourceVersion: '1' };
+    return { items: picture[plurals[plural]] ?? [], resourceVersion: '1' };
   };
   return { client: { list }, server: 'https://there', namespace: 'default' } as unknown as Connection;
 }
