@@ -1,6 +1,10 @@
 import { request } from 'undici';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { systemClock } from '../../../src/base/index.ts';
+import { connect } from '../../../src/cli/cluster/connection.ts';
+import { loadKubeConfig } from '../../../src/cli/cluster/find-kubeconfig.ts';
 import { run } from '../../../src/cli/run.ts';
+import { startPage } from '../../../src/ui/index.ts';
 import { fakeIo } from '../../unit/cli/fake-io.ts';
 import { apiServer, type TestApi } from '../harness.ts';
 
@@ -31,4 +35,31 @@ it('`murmur ui` shows what is in the namespace, and what comes later, until it i
   expect(text).toContain('"name":"lone"');
   io.stop.abort();
   expect(await ended).toBe(0);
+});
+
+it('the page works in a cluster without the kind Network', async () => {
+  const [namespace, stop] = [await api.namespace('ui'), new AbortController()];
+  const config = await loadKubeConfig({ kubeconfig: api.kubeconfig }, { env: {}, folder: '/' });
+  const { client, close } = connect(config, namespace, stop.signal);
+  const list = client.page.bind(client);
+  const refused = Promise.withResolvers<void>();
+  client.page = (kind, options) =>
+    kind.kind === 'Network'
+      ? list({ ...kind, plural: 'absent' }, options).finally(refused.resolve)
+      : list(kind, options);
+  const page = await startPage({
+    ...{ client, cluster: 'old', namespace, problemsOf: () => [], readCurves: async () => [] },
+    ...{ clock: systemClock, random: Math.random, signal: stop.signal, port: 0 },
+  });
+  await refused.promise;
+  let text = '';
+  for await (const part of (await request(new URL('live', page.url))).body) {
+    text += part;
+    if (/"verdict"|"trouble"/.test(text)) break;
+  }
+  stop.abort();
+  await page.close();
+  await close();
+  expect(text).toContain('Nothing runs here yet.');
+  expect(text).not.toContain('"trouble"');
 });
