@@ -131,8 +131,10 @@ export class Versions {
   peerOpened(link: Link, theirs: PeerVersion): void {
     const version = this.#byKey.get(theirs.key);
     if (version === undefined) return;
-    if (link.opened.has(theirs.key)) this.#sendHave(link, version, nextOffers(version, link, theirs));
-    else this.open(link, theirs.key);
+    if (!link.opened.has(theirs.key)) this.open(link, theirs.key);
+    else if (version.seeding !== undefined) this.#sendHave(link, version, nextOffers(version, link, theirs));
+    // Chunks that came since we opened the version were not announced to a peer that did not follow it yet.
+    else this.#sendHave(link, version, [...version.map.difference(theirs.map).indexes()]);
   }
 
   /**
