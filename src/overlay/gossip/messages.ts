@@ -74,8 +74,8 @@ export interface ModelReport {
   readonly losses?: readonly { readonly cid: string; readonly loss: number }[];
   /** Only in reports to other owners: the age up to which heights are open on the sender. */
   readonly votingAge?: number;
-  /** Only from seats: their owner has spent the budget of `learning.privacy`, so its age no longer grows. */
-  readonly isSpent?: true;
+  /** Only from seats: their owner has spent the budget of `learning.privacy`, or would stop early. */
+  readonly isDone?: true;
   /** The best version, as the newest certified one names it, or as the owner's validators have chosen it by `losses`. */
   readonly best?: VersionReport;
   /** The version that the spec pins, if it is known to be certified. */
@@ -254,7 +254,7 @@ const report = z.object({
           .max(reportLimits.losses)
           .exactOptional(),
         votingAge: count.exactOptional(),
-        isSpent: z.literal(true).exactOptional(),
+        isDone: z.literal(true).exactOptional(),
         best: version.exactOptional(),
         pinned: version.exactOptional(),
         serves: z.union([cidText, z.literal('training')]).exactOptional(),

@@ -15,7 +15,7 @@ export interface JointReportOptions {
  * notes can quote rows, and the rest describes the owner's cluster. Required fields that are not shared are empty.
  */
 export function jointReportOf(report: Report, { joint, models, votingAge, evidence }: JointReportOptions): Report {
-  const shared = ({ uid, age, accuracy, metrics, alone, certified, isSpent }: ModelReport): ModelReport => {
+  const shared = ({ uid, age, accuracy, metrics, alone, certified, isDone }: ModelReport): ModelReport => {
     const votes = votingAge(uid);
     return {
       uid,
@@ -26,7 +26,7 @@ export function jointReportOf(report: Report, { joint, models, votingAge, eviden
       ...(metrics && { metrics }),
       ...(alone && { alone }),
       ...(certified && { certified }),
-      ...(isSpent && { isSpent }),
+      ...(isDone && { isDone }),
       ...(votes === undefined ? {} : { votingAge: votes }),
     };
   };

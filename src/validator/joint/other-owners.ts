@@ -50,9 +50,9 @@ export class OtherOwners {
     return Math.max(certified, ages[Math.max(1, Math.floor(owners.length / 3))] ?? 0);
   }
 
-  /** Whether a seat of another owner has steps left, or does not say that it has none. */
+  /** Whether a seat of another owner reports, and is not done with a model. */
   isTraining(uid: string): boolean {
-    return this.#reportsOf(this.#options.roster.foreign(), uid).some(({ isSpent }) => isSpent !== true);
+    return this.#reportsOf(this.#options.roster.foreign(), uid).some(({ isDone }) => isDone !== true);
   }
 
   /** For the own operator: how each owner is connected, and what it says of the models of the charter. */

@@ -21,8 +21,6 @@ export class VotingAges {
   readonly #options: VotingAgesOptions;
   readonly #reports: Neighbours;
   readonly #reached = new Map<string, number>();
-  /** The generation of each model whose privacy budget the own owner has spent. */
-  readonly #spent = new Map<string, number>();
   readonly #listeners: ((uid: string, age: number) => void)[] = [];
 
   constructor(options: VotingAgesOptions) {
@@ -52,34 +50,20 @@ export class VotingAges {
     }
   }
 
-  /** The own owner has no steps left for a model with `learning.privacy`. */
-  markSpent(uid: string): void {
-    const generation = this.#generationOf(uid);
-    if (generation !== undefined) this.#spent.set(uid, generation);
-  }
-
-  isSpent(uid: string): boolean {
-    return this.#spent.has(uid) && this.#spent.get(uid) === this.#generationOf(uid);
-  }
-
-  #generationOf(uid: string): number | undefined {
-    return this.#options.charter()?.models.find((model) => model.uid === uid)?.generation;
-  }
-
   #quorumAge({ uid, spec }: CharterModel): number | undefined {
     const seats = this.#options.seats();
     const reported = seats.flatMap(({ peerId, weight }) => {
       const model = this.#reports.report(peerId)?.models.find((one) => one.uid === uid);
-      return model === undefined ? [] : [{ age: model.age, isSpent: model.isSpent === true, weight }];
+      return model === undefined ? [] : [{ age: model.age, isDone: model.isDone === true, weight }];
     });
-    // A seat without steps goes along with the oldest model, and in the end to the next height, so that the last weights are certified.
+    // With a privacy budget, a seat that is done goes along with the oldest model, and in the end to the next height, to certify the last weights.
     const everyAge = everyAgeOf(spec);
     const nextHeight = (age: number): number => Math.ceil(age / everyAge) * everyAge;
     const allSteps = (spec.learning.privacy?.steps ?? 0) * new Set(seats.map(({ owner }) => owner)).size;
-    const oldest = Math.max(0, ...reported.map(({ age, isSpent }) => (isSpent ? nextHeight(age) : age)));
+    const oldest = Math.max(0, ...reported.map(({ age, isDone }) => (isDone ? nextHeight(age) : age)));
     const along = Math.min(oldest, nextHeight(allSteps));
     const ages = reported
-      .map(({ age, isSpent, weight }) => ({ age: isSpent ? Math.max(age, along) : age, weight }))
+      .map(({ age, isDone, weight }) => ({ age: isDone ? Math.max(age, along) : age, weight }))
       .sort((a, b) => b.age - a.age);
     const hasQuorum = (voters: number): boolean =>
       isQuorum({ weight: weightOf(ages.slice(0, voters)), voters }, weightOf(seats), spec.versions);

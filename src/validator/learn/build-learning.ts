@@ -24,6 +24,8 @@ export interface Learning {
   readonly tasks: ModelTasks;
   readonly pause: TrainingPause;
   readonly curves: LearningCurves;
+  /** See ModelReport.isDone. */
+  readonly isDone: (uid: string) => boolean;
 }
 
 export interface LearningLinks {
@@ -42,11 +44,20 @@ export function buildLearning(context: ValidatorContext, links: LearningLinks): 
     const isJoint = overlay.charter?.joint !== undefined;
     return stopsEarly(task.model.spec, task.run, stored.newest(uid)?.manifest, stored.best(uid), isJoint);
   };
+  /** Tasks whose privacy budget is spent. */
+  const spent = new WeakSet<ModelTask>();
+  const isDone = (uid: string): boolean =>
+    hasStopped(uid) || tasks.list().some((task) => task.model.uid === uid && spent.has(task));
   const options = modelTaskOptions(
     context,
     links,
     buildEmbeddings(context),
-    (uid) => pause.isPaused(uid) || hasStopped(uid),
+    // Owners can reach their plateau at different times. The versions that show it to the others need our updates too.
+    (uid) => pause.isPaused(uid) || (hasStopped(uid) && !otherOwners.isTraining(uid)),
+    (uid) => {
+      const task = tasks.get(uid);
+      if (task !== undefined) spent.add(task);
+    },
   );
   const tasks: ModelTasks = new ModelTasks((model, slot) => new ModelTask(model, slot, options), log);
   const pause: TrainingPause = new TrainingPause({
@@ -67,7 +78,7 @@ export function buildLearning(context: ValidatorContext, links: LearningLinks): 
     onUnreadable: (file, error) => log.warn({ file, err: error }, 'cannot be read and is left out'),
     disk: world.disk,
   });
-  return { tasks, pause, curves };
+  return { tasks, pause, curves, isDone };
 }
 
 /** Real data, real training workers, and neighbours over the overlay. */
@@ -76,6 +87,7 @@ function modelTaskOptions(
   { versions, userRows, bases }: LearningLinks,
   keepers: EmbeddingKeepers,
   isPaused: (uid: string) => boolean,
+  onSpent: (uid: string) => void,
 ): ModelTaskOptions {
   const { options, backend, state, overlay, roster, neighbours, otherOwners, metrics, problems, world, log } = context;
   const { reputation } = state;
@@ -129,7 +141,7 @@ function modelTaskOptions(
     privacy: {
       lease: (uid) => leases.of(uid),
       certifyAt: (uid, height) => {
-        context.votingAges.markSpent(uid);
+        onSpent(uid);
         versions().advance(uid, height);
       },
     },

@@ -34,7 +34,7 @@ export interface NeighbourOptions {
     readonly view: () => SeatView | undefined;
     readonly ownerOf: (peer: string) => string | undefined;
     readonly provenAge: (uid: string) => number;
-    /** Whether another owner has steps left. Its models must then be passed on, even if the own budget is spent. */
+    /** Whether another owner is not done. Its models must then be passed on, even if the own budget is spent. */
     readonly isAnyTraining: (uid: string) => boolean;
   };
   readonly send: (peer: string, model: TrainingModel, message: Uint8Array, signal: AbortSignal) => Promise<void>;

@@ -2,7 +2,7 @@ import type { Charter } from '../../membership/index.ts';
 import { type ModelReport, type Report, reportLimits, roundRobin } from '../../overlay/index.ts';
 import { jointReportOf } from '../joint/joint-report.ts';
 import { SeatMailbox } from '../joint/seat-mailbox.ts';
-import type { ModelTasks } from '../learn/model-tasks.ts';
+import type { Learning } from '../learn/build-learning.ts';
 import type { Bases } from '../pretrained/bases.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
 import type { ValidatorContext } from '../start/context.ts';
@@ -25,7 +25,7 @@ export function buildReporting(
   { options, state, overlay, roster, otherOwners, votingAges, problems, world, log }: ValidatorContext,
   { holdings }: Chunks,
   versions: Versions,
-  tasks: ModelTasks,
+  { tasks, isDone }: Pick<Learning, 'tasks' | 'isDone'>,
   bases: Bases,
   serving: Required<Pick<ReportOptions, 'serves' | 'servingProblem'>>,
 ): Reporting {
@@ -83,9 +83,7 @@ export function buildReporting(
     if (joint === undefined) return;
     const report = {
       ...plain,
-      models: plain.models.map((model) =>
-        votingAges.isSpent(model.uid) ? { ...model, isSpent: true as const } : model,
-      ),
+      models: plain.models.map((model) => (isDone(model.uid) ? { ...model, isDone: true as const } : model)),
     };
     votingAges.onReport(overlay.peerId, report);
     const shared = jointReportOf(report, {

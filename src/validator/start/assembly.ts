@@ -51,7 +51,7 @@ export async function assemble(
   const { tasks, curves } = learning;
   const versions: Versions = buildVersions(context, chunks, { task: (uid) => tasks.get(uid), onCertified: onNews });
   const serving = buildServing(context, versions.stored, tasks, bases);
-  const reporting: Reporting = buildReporting(context, chunks, versions, tasks, bases, serving);
+  const reporting: Reporting = buildReporting(context, chunks, versions, learning, bases, serving);
 
   const responder = new ChallengeResponder(state.chunks, overlay.peerId);
   const { isValidator, validators, ownerOf, isOutsider } = context.roster;
