@@ -9,6 +9,7 @@ import {
   type CharterModel,
   encodeSignedCharter,
   generateIdentity,
+  type JointCharter,
   type Member,
   type Placement,
   signCharter,
@@ -22,7 +23,7 @@ import { freePorts } from '../overlay/ports.ts';
 
 const NETWORK = 'test/default';
 
-interface Bird {
+export interface Bird {
   readonly name: string;
   readonly folder: string;
   readonly identity: Uint8Array;
@@ -130,6 +131,7 @@ export class Flock implements AsyncDisposable {
     members: readonly Member[],
     models: readonly CharterModel[],
     placements: readonly Placement[] = [],
+    joint?: JointCharter,
   ): Promise<void> {
     const charter: Charter = {
       network: NETWORK,
@@ -138,6 +140,7 @@ export class Flock implements AsyncDisposable {
       members,
       models,
       placements,
+      ...(joint && { joint }),
     };
     await writeFile(this.charterFile, encodeSignedCharter(await signCharter(charter, this.#authority.key)));
   }

@@ -1,32 +1,9 @@
-import { createHash } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { TLSSocket } from 'node:tls';
-import { AbstractMessageStream } from '@libp2p/utils';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { patients, WARD_DATA } from '../learning/wards.ts';
 import { digits, eventually, Flock } from './flock.ts';
-
-/** Records what this process passes to streams of libp2p and to direct channels, before either encrypts it. */
-function tapped(): () => Buffer {
-  const sent: Buffer[] = [];
-  const { send } = AbstractMessageStream.prototype;
-  const { write } = TLSSocket.prototype;
-  const spies = [
-    vi.spyOn(AbstractMessageStream.prototype, 'send').mockImplementation(function (this: unknown, bytes) {
-      sent.push(Buffer.from(bytes.subarray()));
-      return send.call(this, bytes);
-    }),
-    vi.spyOn(TLSSocket.prototype, 'write').mockImplementation(function (this: unknown, ...given) {
-      sent.push(Buffer.from(given[0]));
-      return write.apply(this, given);
-    }),
-  ];
-  onTestFinished(() => {
-    for (const spy of spies) spy.mockRestore();
-  });
-  return () => Buffer.concat(sent);
-}
+import { tapTraffic, tracesOf } from './traffic.ts';
 
 const FILES = [
   `${patients(1, 400, ['age', 'ward', 'outcome', 'secretname'])}30,secret-ward,ill,secret-patient\n`,
@@ -35,7 +12,7 @@ const FILES = [
 ];
 
 test('validators with different private files certify versions, agree on the best, and send no trace of their rows', async () => {
-  const traffic = tapped();
+  using traffic = tapTraffic();
   await using flock = await Flock.make();
   const birds = await Promise.all(['flock-0', 'flock-1', 'flock-2'].map((name) => flock.hatch(name)));
   await Promise.all(birds.map(({ folder }, i) => writeFile(path.join(folder, 'own.csv'), FILES[i]!)));
@@ -72,16 +49,8 @@ test('validators with different private files certify versions, agree on the bes
   }
   expect(new Set(all.map(({ best }) => best.metrics.loss)).size).toBe(3);
 
-  const sent = traffic();
+  const sent = traffic.sent();
   // The schema in a manifest, and a field of reports.
   for (const known of ['north', 'charterSeq']) expect(sent.includes(known), known).toBe(true);
-  const digests = FILES.map((file) => createHash('sha256').update(file).digest());
-  for (const mark of [
-    'missing cells',
-    'secret',
-    'own.csv',
-    ...digests,
-    ...digests.map((digest) => digest.toString('hex')),
-  ])
-    expect(sent.includes(mark), String(mark)).toBe(false);
+  expect(tracesOf(FILES, sent)).toEqual([]);
 });

@@ -163,3 +163,26 @@ describe('momentum', () => {
     expect(followed(...merges)).toEqual([]);
   });
 });
+
+describe('a model of another owner', () => {
+  /** Merges weights of 10 with this age into weights of 8 with the age 1000. */
+  function merged(age: number, provenAge: number) {
+    const [ours, theirs] = [participant(), participant()];
+    ours.load(new Float32Array(4).fill(8), 1000);
+    theirs.load(new Float32Array(4).fill(10), age);
+    ours.merge(theirs.message()!, { relation: 'peer', trust: 1, foreign: { provenAge } });
+    return [ours.own.flat[0], ours.own.age];
+  }
+
+  it.each([200, 1e9])(
+    'counts as much as the local one, and does not change the age, if it claims %i updates',
+    (age) => {
+      expect(merged(age, 0)).toEqual([9, 1000]);
+    },
+  );
+
+  it('counts more up to a proven age, and not at all if it is untrained', () => {
+    expect(merged(1e9, 3000)).toEqual([9.5, 3000]);
+    expect(merged(0, 3000)).toEqual([8, 1000]);
+  });
+});

@@ -1,0 +1,233 @@
+import { describe, expect, it } from 'vitest';
+import { buildVersion, decodeBlockReply, encodeBlockRequest, type Holding } from '../../../../src/chunks/index.ts';
+import { exchangeAgreements } from '../../../../src/joint/index.ts';
+import type { Charter, Member } from '../../../../src/membership/index.ts';
+import { decodeReport, type ModelReport, type RequestHandler } from '../../../../src/overlay/index.ts';
+import { jointReportOf } from '../../../../src/validator/joint/joint-report.ts';
+import { OtherOwners } from '../../../../src/validator/joint/other-owners.ts';
+import { SeatMailbox } from '../../../../src/validator/joint/seat-mailbox.ts';
+import { SharedBlocks } from '../../../../src/validator/joint/shared-blocks.ts';
+import { VotingAges } from '../../../../src/validator/joint/voting-ages.ts';
+import { witnessesOf } from '../../../../src/validator/joint/witnesses.ts';
+import { stopsEarly } from '../../../../src/validator/learn/early-stopping.ts';
+import { encodeFitting } from '../../../../src/validator/report/report-size.ts';
+import { Roster } from '../../../../src/validator/roster.ts';
+import { type AnswerMembersOptions, answerMembers } from '../../../../src/validator/start/answer-members.ts';
+import { VoteFloor } from '../../../../src/validator/versions/vote-floor.ts';
+import { member, peer, report, silent, version } from '../fixtures.ts';
+import { digits } from '../flock.ts';
+
+const joint = { id: 'a'.repeat(64), owner: 'a', number: 1, blocked: [] };
+const { uid } = digits();
+const signal = new AbortController().signal;
+
+/** Peer 0 is the seat of our owner a, 1 our other validator, 2 our operator. Owner b has the seats 3 to 5, c and d have 6 and 7. */
+const MEMBERS: readonly Member[] = [
+  member(0, { owner: 'a', weight: 6 }),
+  member(1),
+  member(2, { role: 'observer' }),
+  ...[3, 4, 5].map((n) => member(n, { owner: 'b', weight: 2 })),
+  member(6, { owner: 'c', weight: 6 }),
+  member(7, { owner: 'd', weight: 6 }),
+];
+
+function seat(changes: Partial<Charter> = {}) {
+  const models = [digits({ versions: { everyAge: 200, quorum: '667/999' } })];
+  const charter: Charter = {
+    network: 'test/default',
+    seq: 1,
+    issuedAt: 0,
+    members: MEMBERS,
+    models,
+    placements: [],
+    joint,
+    ...changes,
+  };
+  const overlay = { peerId: peer(0), charter, peers: () => [1, 3, 6].map(peer), foreignSeats: () => [] };
+  return { charter, overlay, roster: new Roster(overlay, () => 0) };
+}
+
+const ofModel = (more: Partial<ModelReport>) =>
+  report({ models: [{ uid, age: 0, loss: null, accuracy: null, divergence: null, ...more }] });
+
+describe('the roster of a seat', () => {
+  it('has other owners only where it names them', () => {
+    const { roster } = seat({ joint: { ...joint, blocked: ['c'] } });
+    expect(roster.ids()).toEqual([peer(0), peer(1)]);
+    expect(roster.peers()).toEqual([peer(1)]);
+    expect(roster.allPeers()).toEqual([peer(1), peer(3)]);
+    expect(roster.voters().map(({ peerId }) => peerId)).toEqual([0, 3, 4, 5, 6, 7].map(peer));
+    expect([1, 2, 3, 8].map(peer).map(roster.isOutsider)).toEqual([false, false, true, true]);
+  });
+});
+
+describe('ages in a joint network', () => {
+  it('are proven by two owners, not by three seats of one', () => {
+    const others = new OtherOwners({ ...seat(), monotonic: () => 0 });
+    for (const n of [3, 4, 5]) others.onReport(peer(n), ofModel({ age: 9000 }));
+    expect(others.provenAge(uid, 200)).toBe(200);
+    others.onReport(peer(6), ofModel({ age: 700 }));
+    expect(others.provenAge(uid, 200)).toBe(700);
+  });
+
+  it('are taken from the only other owner just after joining it', () => {
+    const certified = { cid: '', age: 800, bytes: 1, chunks: 1, voters: 1, at: 0 };
+    const proven = (number: number, known: number) => {
+      const others = new OtherOwners({
+        ...seat({ members: MEMBERS.slice(0, 6), joint: { ...joint, number } }),
+        monotonic: () => 0,
+      });
+      others.onReport(peer(3), ofModel({ age: 9000, certified }));
+      return others.provenAge(uid, known);
+    };
+    expect([proven(1, 0), proven(2, 0), proven(2, 200)]).toEqual([0, 800, 200]);
+  });
+
+  function votingAge(reported: Record<number, Partial<ModelReport>>, changes?: Partial<Charter>) {
+    const { charter, roster } = seat(changes);
+    const ages = new VotingAges({ charter: () => charter, seats: roster.seats, monotonic: () => 0 });
+    for (const [n, model] of Object.entries(reported)) ages.onReport(peer(Number(n)), ofModel(model));
+    return ages.of(uid);
+  }
+
+  it('open heights as far as a quorum of the seats has come', () => {
+    const fast = { 1: { age: 9000 }, 3: { age: 9000 }, 4: { age: 9000 }, 5: { age: 9000 }, 0: { age: 500 } };
+    expect(votingAge(fast)).toBeUndefined();
+    expect(votingAge({ ...fast, 6: { age: 10 }, 7: { age: 400 } })).toBe(400);
+  });
+
+  it('open a last height when the privacy budgets are spent', () => {
+    const { spec, ...model } = seat().charter.models[0]!;
+    const privacy = { steps: 1000 } as NonNullable<typeof spec.learning.privacy>;
+    const models = [{ ...model, spec: { ...spec, learning: { ...spec.learning, privacy } } }];
+    const done = { 0: { age: 250, isDone: true }, 6: { age: 300, isDone: true } } as const;
+    expect(votingAge({ ...done, 7: { age: 900 } }, { models })).toBe(900);
+    expect(votingAge({ ...done, 7: { age: 900, isDone: true } }, { models })).toBe(1000);
+    expect(votingAge({ ...done, 7: { age: 2 ** 50 } }, { models })).toBe(4000);
+  });
+
+  it('raise the vote floor only if two owners have voted that far', () => {
+    const witnesses = witnessesOf(peer(0), seat().roster);
+    const floor = new VoteFloor({ ...witnesses, certified: () => 0, everyAge: () => 200 });
+    const hear = (n: number, votingAge: number) => {
+      const said = witnesses.testimony(peer(n), ofModel({ age: 1e9, votingAge }))!;
+      floor.onReport(said.witness, said.report);
+    };
+    for (const n of [3, 4, 5]) hear(n, 9000);
+    expect(floor.of(uid)).toBeUndefined();
+    hear(6, 400);
+    expect(floor.of(uid)).toBe(600);
+  });
+
+  it('do not stop training early because a proposer claims few updates for the best version', () => {
+    const { spec } = digits({ learning: { earlyStopping: { patience: 1000 } } });
+    const run = { sha256: { spec: 's' } } as Parameters<typeof stopsEarly>[1];
+    const newest = { v: 2, ...run, age: 5000, updates: 0, validationLoss: 0.1 } as Parameters<typeof stopsEarly>[2];
+    expect([false, true].map((isJoint) => stopsEarly(spec, run, newest, undefined, isJoint))).toEqual([true, false]);
+  });
+});
+
+describe('reports of a seat', () => {
+  const metrics = { accuracy: 0.9, loss: 0.2 };
+
+  it('tell other owners nothing but ages, metrics and the certified version', () => {
+    const problem = { reason: 'DataInvalid', message: 'private' };
+    const own = { uid, age: 7, loss: 1, accuracy: 0.9, divergence: 1, metrics, alone: metrics };
+    const more = { problem, loading: 'private', notes: ['private'], data: { generation: 1, digest: 'private' } };
+    const full = report({
+      node: 'private',
+      backend: 'private',
+      disk: { usedBytes: 12_345, freeBytes: 12_345 },
+      models: [
+        { ...own, ...more, serves: 'private' },
+        { ...own, uid: 'private' },
+      ],
+      reputation: [{ peerId: 'private', storage: 1, learning: 1, interactions: 1 }],
+      problems: [problem],
+      mail: 'private',
+    });
+    const shared = jointReportOf(full, { joint, models: [uid], votingAge: () => 5, evidence: [] });
+    expect(shared.models).toEqual([{ ...own, loss: null, divergence: null, votingAge: 5 }]);
+    expect(JSON.stringify(shared)).not.toMatch(/private|12345/);
+  });
+
+  it('fit into a message with the most owners and models', () => {
+    const models = Array.from({ length: 16 }, (_, i) => ({ uid: `${uid}${i}`, metrics, alone: metrics }));
+    const owners = Array.from({ length: 15 }, (_, i) => ({ name: `owner-${i}`, connected: 3, models }));
+    const fitted = decodeReport(encodeFitting(report({ owners }))).owners!;
+    expect(fitted.map((owner) => owner.models[0])).toEqual(owners.map(() => models[0]));
+  });
+});
+
+describe('the mailbox', () => {
+  function mailbox() {
+    const { overlay, roster } = seat();
+    const clock = { now: 0 };
+    let handler: RequestHandler;
+    const made = new SeatMailbox({
+      overlay: { ...overlay, handle: (_protocol, _options, f) => (handler = f), request: () => Promise.reject() },
+      roster,
+      onMail: () => undefined,
+      monotonic: () => clock.now,
+      log: silent,
+    });
+    const send = (from: number, text: string) =>
+      exchangeAgreements({ request: (_peer, _protocol, bytes) => handler(bytes, peer(from), signal) }, peer(0), text);
+    return { made, clock, send };
+  }
+
+  it('keeps one record of each owner, and gives other owners only that of its operator', async () => {
+    const { made, clock, send } = mailbox();
+    const digests = new Set([made.digest]);
+    await send(2, 'of a');
+    digests.add(made.digest);
+    await send(3, 'of b');
+    digests.add(made.digest);
+    expect(await send(6, 'of c')).toEqual(['of a']);
+    await expect(send(4, 'of b, later')).rejects.toMatchObject({ code: 'busy' });
+    clock.now = 2_000;
+    await send(4, 'of b, later');
+    await send(5, '');
+    expect(await send(2, 'of a')).toEqual(['of b, later', 'of c']);
+    expect(digests.size).toBe(3);
+  });
+
+  it('takes no record from a validator of its own owner', async () => {
+    await expect(mailbox().send(1, 'of a')).rejects.toMatchObject({ code: 'not-allowed' });
+  });
+});
+
+describe('blocks for other owners', () => {
+  const alone = version(2);
+  const tensors = [{ name: 'kernel', shape: [512], data: Float32Array.from({ length: 512 }, (_, i) => -i) }];
+  const together = buildVersion({ model: uid, network: joint.id, age: 200, tensors, chunkBytes: 1024 });
+  const held = [alone, together] as unknown as Holding[];
+  const [shared, embedded] = together.manifest.chunks;
+  const blocks = new SharedBlocks({
+    charter: () => seat().charter,
+    holdings: {
+      get: (cid) => held.find((one) => one.cid.equals(cid)),
+      list: () => held,
+      listen: () => () => undefined,
+    },
+    embeddings: () => [String(embedded)],
+  });
+
+  it('are chunks of joint versions, but no private ones that such a version lists', () => {
+    const asked = [shared!, embedded!, alone.manifest.chunks[0]!];
+    expect(asked.map((cid) => blocks.isSharedChunk(cid, together.manifest))).toEqual([true, false, false]);
+    expect(blocks.isSharedChunk(shared!, alone.manifest)).toBe(false);
+  });
+
+  it('are manifests of joint versions; other blocks look missing', async () => {
+    const handlers: RequestHandler[] = [];
+    answerMembers({ handle: (_protocol, _options, f) => void handlers.push(f) }, {
+      store: { get: async () => Uint8Array.of(1) },
+      mayGet: (_peer: string, cid: Holding['cid']) => blocks.isSharedManifest(cid),
+    } as unknown as AnswerMembersOptions);
+    const replies = [together.cid, alone.cid, embedded!].map((cid) =>
+      handlers[0]!(encodeBlockRequest(cid), peer(3), signal),
+    );
+    expect((await Promise.all(replies)).map(decodeBlockReply)).toEqual([Uint8Array.of(1), undefined, undefined]);
+  });
+});
