@@ -43,15 +43,18 @@ const statuses = (owners: readonly Owner[]) =>
 
 const newestHeight = (): number => Math.max(0, ...consortium.certificates.map(({ age }) => age));
 
-/** Waits until all validators of these owners have a version above this height, and serve a good model. */
+/** Waits until all validators of these owners have a version above this height, and train and serve good models. */
 async function goOn(owners: readonly Owner[], above = newestHeight()): Promise<void> {
   await eventually(`owners ${owners.map(({ name }) => name)} to certify a version above ${above}`, 90, async () => {
     const isWell = (await statuses(owners)).every(
-      (one) => one?.certified?.age > above && one.best?.metrics?.accuracy > 0.85 && one.serves?.startsWith('bafy'),
+      (one) =>
+        one?.certified?.age > above &&
+        one.accuracy > 0.8 &&
+        one.best?.metrics?.accuracy > 0.85 &&
+        one.serves?.startsWith('bafy'),
     );
     return isWell || undefined;
   });
-  for (const { accuracy } of await statuses(owners)) expect(accuracy).toBeGreaterThan(0.8);
 }
 
 /** Copies the folder of a running validator. It fails if a file is deleted meanwhile. */
