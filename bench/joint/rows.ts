@@ -31,7 +31,8 @@ export function divide(division: Division, seed: number): Rows {
     .split('\n')
     .map((line) => line.split(',').map(Number))
     .map((cells) => ({ pixels: cells.slice(0, -1), label: cells.at(-1) as number }));
-  const rows = shuffle(digits, seeded(seed));
+  const order = shuffle(Int32Array.from(digits.keys()), seeded(seed));
+  const rows = Array.from(order, (at) => digits[at] as Digit);
   const test = rows.splice(0, TASKS.digits.testRows);
   const sorted = rows.splice(0, Math.round(rows.length * BY_LABEL[division])).sort((a, b) => a.label - b.label);
   const parts = OWNERS.map((_, owner) => [
