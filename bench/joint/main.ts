@@ -25,7 +25,7 @@ NAT, and there are ${DELAY_MS} ms between them. Compares with one machine, each 
 
   --only DIVISION  random, or skewed: 80 % of the rows are divided by label (default: both)
   --seed N         seed of the first run, for the test rows and the parts (default 101)
-  --runs N         runs of each division, each with the next seed (default 2)
+  --runs N         runs of each division, each with the next seed (default 1)
   --updates N      training steps of each owner (default 3000)
   --minutes N      time limit of a run (default 10)
   --no-flower      leave out Flower
@@ -36,7 +36,7 @@ const { values } = parseArgs({
   options: {
     only: { type: 'string' },
     seed: { type: 'string', default: '101' },
-    runs: { type: 'string', default: '2' },
+    runs: { type: 'string', default: '1' },
     updates: { type: 'string', default: '3000' },
     minutes: { type: 'string', default: '10' },
     flower: { type: 'boolean', default: true },
