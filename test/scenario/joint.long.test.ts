@@ -59,9 +59,14 @@ const statusOf = async (owner: Owner) =>
 const modelOf = (owner: Owner) => clients.get(owner)!.get(Model, { namespace: 'default', name: 'digits' });
 
 /** Follows a section of the guide, and waits until its agreement is in force for these owners. */
-async function agree(heading: string, owners: readonly Owner[] = OWNERS): Promise<void> {
+async function agree(
+  heading: string,
+  owners: readonly Owner[] = OWNERS,
+  meanwhile?: () => Promise<void>,
+): Promise<void> {
   const before = (await statusOf('north'))!.agreement!.number;
   for (const line of commandsOf(heading)) await runLine(line);
+  await meanwhile?.();
   for (const owner of owners) {
     await eventually(`the successor to be in force for ${owner}`, 90, async () => {
       const status = await statusOf(owner);
@@ -70,16 +75,27 @@ async function agree(heading: string, owners: readonly Owner[] = OWNERS): Promis
   }
 }
 
-/** Waits for a version that the seats of exactly these owners have certified from now on. */
+/** Waits for a new version with the votes of exactly these owners, at a height that only the changed model has. */
 async function certifying(owners: readonly Owner[]): Promise<void> {
   const statuses = await Promise.all(owners.map(async (owner) => (await modelOf(owner)).status));
   const before = Math.max(...statuses.flatMap((status) => [status?.updates ?? 0, status?.version?.age ?? 0]));
   for (const owner of owners) {
     await eventually(`a new version for ${owner}`, 120, async () => {
       const { age = 0, certifiedBy } = (await modelOf(owner)).status?.version ?? {};
-      return age > before && certifiedBy === `${owners.length} of ${owners.length}`;
+      return age > before && age % 500 !== 0 && certifiedBy === `${owners.length} of ${owners.length}`;
     });
   }
+}
+
+async function blockAndUndo(): Promise<void> {
+  const [block = '', undo = ''] = commandsOf('Blocking an owner');
+  const seatsOfNorth = async () => (await statusOf('south'))?.owners?.find(({ name }) => name === 'north')?.connected;
+  await eventually('north to have all signatures', 90, async () => (await statusOf('north'))?.pendingCount === 0);
+  await eventually('south to be connected to north', 90, async () => (await seatsOfNorth()) === 1);
+  await runLine(block);
+  await eventually('south to lose its connection to north', 90, async () => (await seatsOfNorth()) === 0);
+  await runLine(undo);
+  await eventually('south to be connected again', 90, async () => (await seatsOfNorth()) === 1);
 }
 
 const podsOf = async (owner: Owner) =>
@@ -116,21 +132,8 @@ test('three owners learn more together than alone, and change their agreement wi
   const pods = await Promise.all(OWNERS.map(podsOf));
 
   const manifest = await readFile('manifests/joint/digits.yaml', 'utf8');
-  await writeFile(inCache('joint/changed.yaml'), manifest.replace('everyAge: 500', 'everyAge: 300'));
+  await writeFile(inCache('joint/changed.yaml'), manifest.replace('everyAge: 500', 'everyAge: 130'));
   await agree('Models');
-  await eventually('west to certify versions at the new interval', 120, async () => {
-    const { spec, status } = await modelOf('west');
-    return spec.versions.everyAge === 300 && (status?.version?.age ?? 0) % 500 !== 0;
-  });
-  expect((await modelOf('west')).spec.learning.baseline, 'a local field').toBe(true);
-
-  const [block = '', undo = ''] = commandsOf('Blocking an owner');
-  const seatsOfWest = async () => (await statusOf('south'))?.owners?.find(({ name }) => name === 'west')?.connected;
-  await eventually('west to be connected to south', 90, async () => (await seatsOfWest()) === 1);
-  await runLine(block);
-  await eventually('south to lose its connection to west', 90, async () => (await seatsOfWest()) === 0);
-  await runLine(undo);
-  await eventually('west to connect again', 90, async () => (await seatsOfWest()) === 1);
 
   if (FULL) {
     await agree('Addresses and keys');
@@ -138,8 +141,10 @@ test('three owners learn more together than alone, and change their agreement wi
     expect((await make('joint')).stdout, 'a second run').toContain('agreement 3');
   }
 
-  await agree('Removing an owner', ['north', 'south']);
+  // A removal takes effect after 30 s, which the test uses.
+  await agree('Removing an owner', ['north', 'south'], blockAndUndo);
   await certifying(['north', 'south']);
+  expect((await modelOf('south')).spec).toMatchObject({ versions: { everyAge: 130 }, learning: { baseline: true } });
 
   if (FULL) {
     await agree('Adding an owner');

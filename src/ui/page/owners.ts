@@ -41,7 +41,7 @@ function partsOf({ network, joint, metrics }: Shown): readonly HTMLElement[] {
   ];
   return [
     el('h2', {}, 'Owners'),
-    el('p', { class: 'hint' }, waiting ?? `Agreement ${agreement}. Each owner reports results on its own test rows.`),
+    el('p', { class: 'hint' }, waiting ?? `Agreement ${agreement}. The results are as each owner reports them.`),
     ...(owners.length === 0 ? [] : [ownersTable(owners, us)]),
     ...models.map((model) => resultsTable(owners, model, Object.hasOwn(metrics, model) ? metrics[model] : undefined)),
     el('ul', { class: 'notes' }, ...notes),
