@@ -133,7 +133,8 @@ export class StoredVersions {
 
   /** The manifest of a version, without its chunks. @throws as {@link StoredVersions.read} */
   manifest(cid: CID, signal: AbortSignal): Promise<Manifest> {
-    return this.#options.fetcher.manifest(cid, { sources: this.#options.peers, signal });
+    const { fetcher, peers: sources } = this.#options;
+    return this.#noticingLoss(cid, () => fetcher.manifest(cid, { sources, signal }));
   }
 
   /**
@@ -144,24 +145,32 @@ export class StoredVersions {
     cid: CID,
     signal: AbortSignal,
   ): Promise<{ readonly manifest: Manifest; readonly tensors: readonly NamedTensor[] }> {
-    const { fetcher, store, peers: sources, isFleetComplete } = this.#options;
+    const { fetcher, store, peers: sources } = this.#options;
     const blocks = [cid.toString()];
-    const wasComplete = isFleetComplete();
     this.#reading.add(blocks);
     try {
-      const manifest = await fetcher.manifest(cid, { sources, signal });
+      const manifest = await this.manifest(cid, signal);
       for (const chunk of manifest.chunks) blocks.push(chunk.toString());
-      await fetcher.fetch(cid, { chunks: 'all', sources, signal });
+      await this.#noticingLoss(cid, () => fetcher.fetch(cid, { chunks: 'all', sources, signal }));
       const tensors = await assemble(manifest, (chunk) => store.get(chunk));
       this.#lost.delete(cid.toString());
       return { manifest, tensors };
+    } finally {
+      this.#reading.delete(blocks);
+    }
+  }
+
+  /** Fetches blocks of a version. If it is the best or the pinned one, and no validator has them, it counts as lost. */
+  async #noticingLoss<T>(cid: CID, fetch: () => Promise<T>): Promise<T> {
+    const { isFleetComplete } = this.#options;
+    const wasComplete = isFleetComplete();
+    try {
+      return await fetch();
     } catch (error) {
       const isSelected = this.selected().some((version) => version.cid.equals(cid));
       if (error instanceof FetchStalledError && isSelected && wasComplete && isFleetComplete())
         this.#lost.add(cid.toString());
       throw error;
-    } finally {
-      this.#reading.delete(blocks);
     }
   }
 

@@ -78,6 +78,12 @@ describe('the served version', () => {
     await read();
     expect(served()).toBe(900);
   });
+
+  it('is the newest one if not even the manifest of the best can be fetched', async () => {
+    const { stored, served } = validator('best', [newest]);
+    await expect(stored.manifest(best.cid, new AbortController().signal)).rejects.toThrow(FetchStalledError);
+    expect(served()).toBe(900);
+  });
 });
 
 describe('early stopping', () => {
