@@ -546,6 +546,65 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
+                work:
+                  description: Its work of the last day on each Model with learning.audit, as other validators have seen it.
+                  maxItems: 64
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      model:
+                        type: string
+                        maxLength: 253
+                        description: Name of the Model.
+                      claimed:
+                        type: integer
+                        minimum: 0
+                        description: Training steps that it has claimed.
+                        format: int64
+                      audited:
+                        type: integer
+                        minimum: 0
+                        description: Steps that another validator has drawn to repeat them.
+                        format: int64
+                      failed:
+                        type: integer
+                        minimum: 0
+                        description: Audited steps that were wrong, or for which it gave no answer.
+                        format: int64
+                      credited:
+                        type: integer
+                        minimum: 0
+                        description: Steps that count as done. Failed audits lower them by twice their share.
+                        format: int64
+                      unaudited:
+                        description: Why its work is not audited. Such work is not credited.
+                        type: object
+                        properties:
+                          reason:
+                            type: string
+                            enum:
+                              - PrivateRows
+                              - UserRows
+                              - NativeRuntime
+                              - InexactModel
+                            description: The reason, as in condition Audited of the Model.
+                          message:
+                            type: string
+                            maxLength: 512
+                            description: What prevents audits, and what to change.
+                        required:
+                          - reason
+                          - message
+                    required:
+                      - model
+                      - claimed
+                      - audited
+                      - failed
+                      - credited
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - model
                 reputation:
                   description: How other validators rate it, from 0 to 1.
                   type: object
@@ -2459,6 +2518,10 @@ spec:
                               message: learning.privacy.samplingRate must be from "0.00001" to "1" such as "0.02".
                       required:
                         - epsilon
+                    audit:
+                      description: "{}: validators train with exact arithmetic, and repeat a random sample of the updates that others claim. Default: no audits."
+                      type: object
+                      properties: {}
                     target:
                       description: Metric that every validator is to reach. Condition Converged is True once all have.
                       type: object
@@ -2611,6 +2674,12 @@ spec:
                       x-kubernetes-validations:
                         - rule: self.matches(r'^(best|latest|bafy[a-z2-7]{55})$')
                           message: serving.version must be best, latest or the CID of a certified version, as in status.servedVersion.cid.
+                    receipts:
+                      description: "Which answers are computed with exact arithmetic and signed. onRequest (default): those for which the client asks. always: all."
+                      type: string
+                      enum:
+                        - onRequest
+                        - always
                     apiKeySecretRef:
                       description: "An API key that requests for predictions must have. Default: none is needed."
                       type: object
@@ -2792,6 +2861,9 @@ spec:
                 - rule: "!(has(self.learning) && has(self.learning.privacy)) || !(has(self.learning.batchSize) && self.learning.batchSize != 32)"
                   message: "learning.batchSize cannot be used with learning.privacy: remove it, and set learning.privacy.samplingRate."
                   fieldPath: .learning.batchSize
+                - rule: "!has(self.learning) || !has(self.learning.audit) || has(self.data)"
+                  message: "learning.audit needs data, since it audits training: set data, or remove learning.audit."
+                  fieldPath: .learning.audit
                 - rule: has(self.network) == has(oldSelf.network) && (!has(self.network) || self.network == oldSelf.network)
                   message: network cannot be changed once set. Create a new Model in the other network.
                   fieldPath: .network

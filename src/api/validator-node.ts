@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { isQuantity, parseQuantity } from '../base/index.ts';
 import { ready, statusBase } from './conditions.ts';
 import { annotations, filePath, label, labels, localRef, object, objectName, plainName } from './metadata.ts';
+import { WorkStatus } from './model/audit.ts';
 import { DEFAULT_NETWORK, NAME_MAX } from './names.ts';
 import { amounts, size } from './quantity.ts';
 import { atMostOne, exactlyOne, immutable, integer, pick, type Transition, text, withRules } from './rules.ts';
@@ -299,6 +300,12 @@ const nodeStatus = z.object({
     .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
     .optional()
     .describe('Progress of each model that it trains.'),
+  work: z
+    .array(WorkStatus)
+    .max(64)
+    .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['model'] })
+    .optional()
+    .describe('Its work of the last day on each Model with learning.audit, as other validators have seen it.'),
   reputation: z
     .object({
       score: measured.describe('Overall score.'),

@@ -125,17 +125,20 @@ export const placementsSchema = z
 
 /**
  * Prepares models for encoding: fields of a spec that are undefined are removed, as in JSON. Releases up to 0.2.0 ignore
- * `architecture.pretrained`, `data.schema` and `learning.privacy`, and would train another model. So such a spec is put into the field
- * `v2`, where they cannot read it. So are all specs of a joint network, whose votes they would sign under another name.
+ * `architecture.pretrained`, `data.schema`, `learning.privacy`, `learning.audit` and `serving.receipts`, and would train another model
+ * or not sign. So such a spec is put into the field `v2`, where they cannot read it.
+ * So are all specs of a joint network, whose votes they would sign under another name.
  */
 export function encodedModels(models: readonly CharterModel[], isJoint = false): z.input<typeof modelsSchema> {
   return models.map((m) => {
     const spec = JSON.parse(JSON.stringify(m.spec)) as Record<string, unknown>;
-    const isNew =
-      isJoint || (m.spec.architecture.pretrained ?? m.spec.data?.schema ?? m.spec.learning.privacy) !== undefined;
-    return { ...m, spec: isNew ? { v2: spec } : spec };
+    return { ...m, spec: isJoint || hasNewFields(m.spec) ? { v2: spec } : spec };
   });
 }
+
+const hasNewFields = ({ architecture, data, learning, serving }: ModelSpec): boolean =>
+  (architecture.pretrained ?? data?.schema ?? learning.privacy ?? learning.audit) !== undefined ||
+  serving?.receipts === 'always';
 
 /**
  * Separates models whose spec this version can read from the others, which a newer operator wrote. Those must not make the whole charter

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { decimal } from '../quantity.ts';
 import { atMostOne, integer, type Rule, withRules } from '../rules.ts';
+import { audit } from './audit.ts';
 import { classWeights } from './class-weights.ts';
 import { isHigherBetter, METRIC_NAMES } from './metrics.ts';
 import { DEFAULT_OPTIMIZER, optimizer } from './optimizer.ts';
@@ -211,6 +212,11 @@ export const learning = withRules(
       .describe(
         'Differential privacy for the rows of data.partition: own, by DP-SGD. Training stops when the budget is spent. ' +
           'Default: none, and weights reveal information about the rows.',
+      ),
+    audit: audit
+      .optional()
+      .describe(
+        '{}: validators train with exact arithmetic, and repeat a random sample of the updates that others claim. Default: no audits.',
       ),
     target: target
       .optional()

@@ -4,6 +4,7 @@ import { label, object, plainName } from '../metadata.ts';
 import { ANNOTATIONS, DEFAULT_NETWORK, NAME_MAX } from '../names.ts';
 import { immutable, integer, type Transition, text, withRules } from '../rules.ts';
 import { architecture } from './architecture.ts';
+import { auditRules } from './audit.ts';
 import { data, type ModelData } from './data.ts';
 import { learning } from './learning.ts';
 import { METRIC_NAMES, type MetricName, TASK_NAMES } from './metrics.ts';
@@ -92,6 +93,7 @@ export const ModelSpec = withRules(
     ...pretrainedRules,
     ...schemaRules,
     ...privacyRules,
+    ...auditRules,
   ],
   modelTransitions,
 );

@@ -14,6 +14,13 @@ export const serving = z.object({
       'best: the certified version with the lowest loss on the validation rows. latest: the weights in training. A CID: that ' +
         'certified version, to roll back. Default: best; latest for Models that were created with release 0.2.0 or earlier.',
     ),
+  receipts: z
+    .enum(['onRequest', 'always'])
+    // No default: it would change the digests of existing specs.
+    .optional()
+    .describe(
+      'Which answers are computed with exact arithmetic and signed. onRequest (default): those for which the client asks. always: all.',
+    ),
   apiKeySecretRef: z
     .object({
       name: objectName('serving.apiKeySecretRef.name').describe('The Secret.'),

@@ -47,7 +47,8 @@ function below(kind: KindName, schema: JsonSchema, path: readonly string[]): rea
 function typeOf(schema: JsonSchema): FieldType {
   if (schema['x-kubernetes-int-or-string'] === true) return 'intOrString';
   if (Array.isArray(schema.enum)) return 'enum';
-  if (schema.properties !== undefined) return 'object';
+  // An object without fields is a switch, and so has a value of its own.
+  if (schema.properties !== undefined) return Object.keys(schema.properties).length === 0 ? 'open' : 'object';
   switch (schema.type) {
     case 'boolean':
     case 'integer':

@@ -386,6 +386,7 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
   'Model.learning.privacy.clip': { ...decimalText, alongside: withPrivacy },
   'Model.learning.privacy.steps': { valid: [500], alongside: withPrivacy },
   'Model.learning.privacy.samplingRate': { valid: ['0.1', '1'], nonsense: ['0', '2', '1%'], alongside: withPrivacy },
+  'Model.learning.audit': { valid: [{}], nonsense: [{ share: '0.5' }] },
   'Model.learning.stopAtTarget': { valid: [true], alongside: { 'learning.target': { value: '0.5' } } },
   'Model.learning.target.metric': { valid: ['loss'], alongside: { 'learning.target.value': '0.5' } },
   'Model.learning.target.value': { valid: ['0.5', '1'], nonsense: ['1.5', 'all', '', '95%'] },

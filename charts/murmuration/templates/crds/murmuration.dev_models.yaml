@@ -1130,6 +1130,10 @@ spec:
                               message: learning.privacy.samplingRate must be from "0.00001" to "1" such as "0.02".
                       required:
                         - epsilon
+                    audit:
+                      description: "{}: validators train with exact arithmetic, and repeat a random sample of the updates that others claim. Default: no audits."
+                      type: object
+                      properties: {}
                     target:
                       description: Metric that every validator is to reach. Condition Converged is True once all have.
                       type: object
@@ -1282,6 +1286,12 @@ spec:
                       x-kubernetes-validations:
                         - rule: self.matches(r'^(best|latest|bafy[a-z2-7]{55})$')
                           message: serving.version must be best, latest or the CID of a certified version, as in status.servedVersion.cid.
+                    receipts:
+                      description: "Which answers are computed with exact arithmetic and signed. onRequest (default): those for which the client asks. always: all."
+                      type: string
+                      enum:
+                        - onRequest
+                        - always
                     apiKeySecretRef:
                       description: "An API key that requests for predictions must have. Default: none is needed."
                       type: object
@@ -1463,6 +1473,9 @@ spec:
                 - rule: "!(has(self.learning) && has(self.learning.privacy)) || !(has(self.learning.batchSize) && self.learning.batchSize != 32)"
                   message: "learning.batchSize cannot be used with learning.privacy: remove it, and set learning.privacy.samplingRate."
                   fieldPath: .learning.batchSize
+                - rule: "!has(self.learning) || !has(self.learning.audit) || has(self.data)"
+                  message: "learning.audit needs data, since it audits training: set data, or remove learning.audit."
+                  fieldPath: .learning.audit
                 - rule: has(self.network) == has(oldSelf.network) && (!has(self.network) || self.network == oldSelf.network)
                   message: network cannot be changed once set. Create a new Model in the other network.
                   fieldPath: .network

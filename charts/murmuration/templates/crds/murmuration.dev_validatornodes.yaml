@@ -546,6 +546,65 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
+                work:
+                  description: Its work of the last day on each Model with learning.audit, as other validators have seen it.
+                  maxItems: 64
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      model:
+                        type: string
+                        maxLength: 253
+                        description: Name of the Model.
+                      claimed:
+                        type: integer
+                        minimum: 0
+                        description: Training steps that it has claimed.
+                        format: int64
+                      audited:
+                        type: integer
+                        minimum: 0
+                        description: Steps that another validator has drawn to repeat them.
+                        format: int64
+                      failed:
+                        type: integer
+                        minimum: 0
+                        description: Audited steps that were wrong, or for which it gave no answer.
+                        format: int64
+                      credited:
+                        type: integer
+                        minimum: 0
+                        description: Steps that count as done. Failed audits lower them by twice their share.
+                        format: int64
+                      unaudited:
+                        description: Why its work is not audited. Such work is not credited.
+                        type: object
+                        properties:
+                          reason:
+                            type: string
+                            enum:
+                              - PrivateRows
+                              - UserRows
+                              - NativeRuntime
+                              - InexactModel
+                            description: The reason, as in condition Audited of the Model.
+                          message:
+                            type: string
+                            maxLength: 512
+                            description: What prevents audits, and what to change.
+                        required:
+                          - reason
+                          - message
+                    required:
+                      - model
+                      - claimed
+                      - audited
+                      - failed
+                      - credited
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - model
                 reputation:
                   description: How other validators rate it, from 0 to 1.
                   type: object
