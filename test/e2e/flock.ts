@@ -45,6 +45,12 @@ export const flock = (): void => {
   describe('a fleet of four', () => {
     const cluster = new Cluster(inject('kubeconfig'));
 
+    /** A failure shows the log of the validator. */
+    async function expectCertifiedStart(node: string, startedFrom: string | undefined): Promise<void> {
+      const log = startedFrom === 'certified' ? '' : await cluster.kubectl('logs', node, '-c', 'validator');
+      expect(startedFrom, log).toBe('certified');
+    }
+
     test('has learned: every validator has an accuracy of at least 0.95 on held-out digits, from a quarter of the data', async () => {
       for (const node of NODES) {
         const seen = await eventually(`${node} to be at 0.95`, 240, async () => {
@@ -173,7 +179,7 @@ export const flock = (): void => {
         return status.models[0]?.startedFrom !== undefined && status.peers.length === 3 && status;
       });
       expect(after.peerId).toBe(before.peerId);
-      expect(after.models[0]?.startedFrom).toBe('certified');
+      await expectCertifiedStart('flock-2', after.models[0]?.startedFrom);
       await eventually('flock-2 to hold its chunks', 60, async () => {
         const seen = await cluster.get('vn', 'flock-2');
         return condition(seen, 'Ready').status === 'True' && condition(seen, 'ShardsHeld').status === 'True';
@@ -187,7 +193,7 @@ export const flock = (): void => {
           const seen = await cluster.status(name);
           return seen.peers.length === 5 && seen.models[0]?.accuracy !== undefined && seen;
         });
-        expect(status.models[0]?.startedFrom).toBe('certified');
+        await expectCertifiedStart(name, status.models[0]?.startedFrom);
         expect(status.models[0]?.startedAtAge).toBeGreaterThan(0);
         expect(status.models[0]?.accuracy).toBeGreaterThan(0.85);
       }

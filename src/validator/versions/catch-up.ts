@@ -57,6 +57,8 @@ export async function catchUp(
   const idle = new IdleTimeout(isVouched ? VOUCHED_IDLE_TIMEOUT_MS : IDLE_TIMEOUT_MS, monotonic);
   for (let known = options.latest(model.uid); ; known = undefined) {
     const certificate = await newest(model, { idle, isVouched, known }, options, signal);
+    if (certificate === undefined && isVouched)
+      log.warn('no neighbour has sent a valid certificate; learning from neighbours instead');
     if (certificate === undefined || certificate.age <= age) return undefined;
     try {
       return await open(certificate, signal);
@@ -109,7 +111,8 @@ interface Search {
 /**
  * The newest certificate that can be trusted. Asks neighbours until one knows a newer certificate, or enough of them know none, or
  * the timeout expires: the first neighbours of a new validator may be new too. Enough are more than half, because two thirds know a
- * certified version; or all, where the charter names a version and half of the fleet may be new.
+ * certified version; or all, where the charter names a version and half of the fleet may be new. A neighbour whose certificate needs a
+ * voting set that is not known yet is asked again: the arrival of this validator changes the sets, and closes heights meanwhile.
  */
 async function newest(
   model: CharterModel,
@@ -134,6 +137,7 @@ async function newest(
       const set = votingSet(certificate.model, certificate.age);
       if (isVouchedFor(certificate, model) || isTrusted(certificate, validators(), model.spec.versions, set))
         best = certificate;
+      else if (certificate.v === 2 && certificate.set !== set?.digest) answered.delete(answer.peer);
     }
     if (best !== undefined && best !== known) {
       onNewer(best);

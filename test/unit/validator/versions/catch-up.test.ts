@@ -4,8 +4,11 @@ import type { Snapshot } from '../../../../src/learning/index.ts';
 import {
   type Certificate,
   type CertifyingMember,
+  certificateOf,
   encodeCertificate,
   type MemberCertificate,
+  type Vote,
+  voteDigest,
   votingSetOf,
 } from '../../../../src/trust/index.ts';
 import { encodeLatestReply } from '../../../../src/validator/member-protocols.ts';
@@ -80,6 +83,20 @@ describe('catching up', () => {
     const { parts, asked } = starting({ [anna]: undefined, [bert]: at200 }, [[anna], [anna], [anna, bert]]);
     expect((await catchUp(model, 0, parts, never))?.age).toBe(200);
     expect(asked).toEqual([anna, bert]);
+  });
+
+  it('asks again while the voting set of a certificate is not known', async () => {
+    const stakers = [anna, bert, carl].map((peerId) => staker(peerId));
+    const set = votingSetOf(stakers.map(({ member }) => member))!;
+    const { network, age, version: cid } = at400;
+    const votes = stakers.map(({ key }) => {
+      const vote: Vote = { v: 2, network, model: model.uid, age, version: cid, set: set.digest, voter: key.publicKey };
+      return { vote, signature: key.sign(voteDigest(vote)) };
+    });
+    const inSet = certificateOf(votes, set)!;
+    const { parts, waited } = starting({ [anna]: inSet, [bert]: inSet, [carl]: inSet }, [[anna, bert, carl]]);
+    const votingSet = () => (waited() < 2000 ? undefined : set);
+    expect((await catchUp(model, 0, { ...parts, votingSet }, never))?.age).toBe(400);
   });
 
   it('starts without one when more than half of the others know none', async () => {
