@@ -8,6 +8,7 @@ import type {
   CompletionPiece,
   CompletionRequest,
   Encoded,
+  Exactness,
   PretrainedWorkerOptions,
   RawInput,
   TrainedWeights,
@@ -23,14 +24,15 @@ const MAX_OPEN = { inputs: 8192, completions: 32 } as const;
  */
 export interface PretrainedPredictor {
   /** Loads the base. */
-  load(): Promise<BaseInfo>;
+  load(options?: Exactness): Promise<BaseInfo>;
   /** Embeddings, or predictions if there is a head or a classifier. */
-  encode(inputs: readonly RawInput[], signal?: AbortSignal): Promise<Encoded>;
+  encode(inputs: readonly RawInput[], signal?: AbortSignal, options?: Exactness): Promise<Encoded>;
   /** Resolves with the last piece. `onPiece` gets those before it, also those without text. */
   generate(
     request: CompletionRequest,
     onPiece: (piece: CompletionPiece) => void,
     signal?: AbortSignal,
+    options?: Exactness,
   ): Promise<CompletionPiece>;
   /** Frees the memory once the calls that were made before are answered. */
   unload(): void;
@@ -82,12 +84,12 @@ export class PretrainedCache {
       return (await result) as T;
     };
     return {
-      load: () => run({ kind: 'load' }),
-      encode: (inputs, signal) =>
-        this.#admitted('inputs', inputs.length, () => run({ kind: 'encode', inputs }, signal)),
-      generate: (request, onPiece, signal) =>
+      load: ({ isExact } = {}) => run({ kind: 'load', isExact }),
+      encode: (inputs, signal, { isExact } = {}) =>
+        this.#admitted('inputs', inputs.length, () => run({ kind: 'encode', inputs, isExact }, signal)),
+      generate: (request, onPiece, signal, { isExact } = {}) =>
         this.#admitted('completions', 1, () =>
-          run({ kind: 'generate', request }, signal, (piece) => onPiece(piece as CompletionPiece)),
+          run({ kind: 'generate', request, isExact }, signal, (piece) => onPiece(piece as CompletionPiece)),
         ),
       unload,
     };

@@ -78,10 +78,20 @@ export interface CompletionPiece {
   readonly finishReason?: 'stop' | 'length' | undefined;
 }
 
-export type Work =
-  | { readonly kind: 'load' }
-  | { readonly kind: 'encode'; readonly inputs: readonly RawInput[] }
-  | { readonly kind: 'generate'; readonly request: CompletionRequest };
+export interface Exactness {
+  /**
+   * Computes with exact arithmetic, on wasm. The result then has the same bits on every machine, whatever else is being computed. It
+   * needs a copy of the base of its own. If that does not fit, or the base is quantized, the call throws BaseUnusableError.
+   */
+  readonly isExact?: boolean | undefined;
+}
+
+export type Work = Exactness &
+  (
+    | { readonly kind: 'load' }
+    | { readonly kind: 'encode'; readonly inputs: readonly RawInput[] }
+    | { readonly kind: 'generate'; readonly request: CompletionRequest }
+  );
 
 /** Messages to the worker. `weights` names what `hold` has sent, and `job` one piece of work. */
 export type Command =
