@@ -1,5 +1,6 @@
 import type { Charter } from '../../membership/index.ts';
 import { type ModelReport, type Report, reportLimits, roundRobin } from '../../overlay/index.ts';
+import { EvidenceExchange } from '../evidence/evidence-exchange.ts';
 import { jointReportOf } from '../joint/joint-report.ts';
 import { SeatMailbox } from '../joint/seat-mailbox.ts';
 import type { Learning } from '../learn/build-learning.ts';
@@ -8,7 +9,6 @@ import type { Chunks } from '../replicas/build-chunks.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import { closedHeights } from '../versions/closed-heights.ts';
 import type { Versions } from '../versions/versions.ts';
-import { EvidenceExchange } from './evidence-exchange.ts';
 import { composeReport, type ReportOptions } from './report.ts';
 import { encodeFitting } from './report-size.ts';
 import { Reporter } from './reporter.ts';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { Charter } from '../../../../src/membership/index.ts';
 import { EvidenceStore, encodeEvidence, evidenceOf, ReputationBook } from '../../../../src/trust/index.ts';
-import { EvidenceExchange } from '../../../../src/validator/report/evidence-exchange.ts';
+import { EvidenceExchange } from '../../../../src/validator/evidence/evidence-exchange.ts';
 import { folder, key, versionCid, vote } from '../../trust/fixtures.ts';
 import { charterOf, member, peer } from '../fixtures.ts';
 
