@@ -10,7 +10,7 @@ const layers = [
   ['base'],
   ['api', 'codec', 'disk', 'metrics', 'simd'],
   ['chunks', 'data', 'graph', 'kube', 'membership', 'trust'],
-  ['joint', 'pretrained'],
+  ['audit', 'joint', 'pretrained'],
   ['learning', 'overlay'],
   ['serving', 'user'],
   ['operator', 'validator', 'embedded', 'ui'],
@@ -29,9 +29,10 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
   graph: ['codec', 'disk', 'simd'],
   trust: ['codec', 'disk'],
   embedded: ['api'],
+  audit: ['api', 'codec', 'membership', 'trust'],
   joint: ['api', 'codec', 'membership', 'trust'],
   // A library for programs outside of a cluster.
-  user: ['api', 'codec', 'data', 'learning', 'membership', 'overlay'],
+  user: ['api', 'audit', 'codec', 'data', 'learning', 'membership', 'overlay'],
 };
 /** The users' library computes reputation, but must not load signers and votes. */
 const reputation = 'src/trust/reputation/reputation.ts';
