@@ -5,3 +5,4 @@ export * from './commitment.ts';
 export * from './credit.ts';
 export * from './identity-signature.ts';
 export * from './merkle.ts';
+export * from './receipt.ts';
