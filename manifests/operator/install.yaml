@@ -476,7 +476,12 @@ spec:
                   type: string
                   maxLength: 32
                 peers:
-                  description: Number of validators that it is connected to.
+                  description: Number of validators that it is connected to, including seats of other owners.
+                  type: integer
+                  minimum: 0
+                  format: int64
+                foreignPeers:
+                  description: How many of these are seats of other owners. Absent if none is.
                   type: integer
                   minimum: 0
                   format: int64

@@ -288,6 +288,8 @@ export const REASONS = {
   AgreementsConflict: 'AgreementsConflict',
   /** The agreement in force does not list us, or does not have this model. */
   NotInAgreement: 'NotInAgreement',
+  /** An agreement is complete, but the network does not join it yet, since one of its Models would lose its versions. */
+  ModelInTheWay: 'ModelInTheWay',
   /** Our seats do not hear from an owner. */
   OwnerUnreachable: 'OwnerUnreachable',
 } as const;

@@ -3,6 +3,7 @@
 export * from './agreement.ts';
 export * from './certificates.ts';
 export * from './file.ts';
+export * from './in-the-way.ts';
 export * from './mailbox.ts';
 export * from './merge.ts';
 export * from './models.ts';

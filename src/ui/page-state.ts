@@ -17,8 +17,9 @@ export interface ShownValidator {
   readonly machine?: string;
   readonly backend?: string;
   readonly release?: string;
-  /** Number of validators that it is connected to. */
+  /** Number of our validators that it is connected to, and of seats of other owners. */
   readonly peers?: number;
+  readonly foreignPeers?: number;
   readonly chunks?: { readonly held: number; readonly assigned: number; readonly bytes: number };
   /** 0 to 1, as other validators rate it. */
   readonly reputation?: number;

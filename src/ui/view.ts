@@ -106,7 +106,8 @@ function validatorOf(node: ValidatorNode, troubled: ReadonlyMap<string, Problem>
     machine: status?.nodeName,
     backend: status?.backend,
     release: status?.version,
-    peers: status?.peers,
+    peers: status?.peers && status.peers - (status.foreignPeers ?? 0),
+    foreignPeers: status?.foreignPeers,
     chunks: chunks && { held: chunks.held, assigned: chunks.assigned, bytes: chunks.bytes },
     reputation: number(reputation?.score),
     ratings:

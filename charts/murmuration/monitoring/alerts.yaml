@@ -334,7 +334,7 @@ groups:
           runbook: docs/runbooks.md#murmurationjointquorumlost
       - alert: MurmurationNetworkStalled
         expr: >-
-          max by (namespace, network, reason) (murmuration_network_unmet_condition{reason=~"SeatMissing|SeatChanged|AddressMissing|AgreementRefused|AgreementsConflict|NotInAgreement|NameTaken|SpecInvalid|Forbidden"}) == 1 unless on (namespace, network) max_over_time(murmuration_network_scaled_to_zero_bool[5m]) == 1
+          max by (namespace, network, reason) (murmuration_network_unmet_condition{reason=~"SeatMissing|SeatChanged|AddressMissing|AgreementRefused|AgreementsConflict|ModelInTheWay|NotInAgreement|NameTaken|SpecInvalid|Forbidden"}) == 1 unless on (namespace, network) max_over_time(murmuration_network_scaled_to_zero_bool[5m]) == 1
         for: 15m
         labels:
           severity: warning

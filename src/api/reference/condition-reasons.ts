@@ -223,7 +223,13 @@ const network: Readonly<Record<NetworkConditionType, ConditionReasons>> = {
     reasons: [REASONS.Pending, REASONS.SeatMissing, REASONS.SeatChanged, REASONS.AddressMissing, REASONS.NameTaken],
   },
   Agreed: {
-    reasons: [REASONS.NoAgreement, REASONS.WaitingForSignatures, REASONS.AgreementRefused, REASONS.NotInAgreement],
+    reasons: [
+      REASONS.NoAgreement,
+      REASONS.WaitingForSignatures,
+      REASONS.AgreementRefused,
+      REASONS.ModelInTheWay,
+      REASONS.NotInAgreement,
+    ],
   },
   Settled: { reasons: [REASONS.WaitingForSignatures, REASONS.AgreementRefused, REASONS.AgreementsConflict] },
   ModelsCreated: { reasons: [REASONS.NoAgreement, REASONS.InProgress, REASONS.NameTaken] },

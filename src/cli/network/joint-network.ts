@@ -1,10 +1,11 @@
 /** A Network in the cluster, with the operator's record of its agreements. */
-import { AGREEMENTS_FILE, agreedUidOf, agreementsName, KINDS, type Network } from '../../api/index.ts';
+import { AGREEMENTS_FILE, agreementsName, KINDS, type Network } from '../../api/index.ts';
 import {
   type Agreement,
   type Card,
   decodeAgreements,
   mergeAgreements,
+  modelsInTheWay,
   printable,
   type SignedAgreement,
 } from '../../joint/index.ts';
@@ -140,13 +141,10 @@ export async function waitFor<T>(connection: Connection, name: string, options: 
 export const isObserved = ({ metadata, status }: Network): boolean =>
   (status?.observedGeneration ?? -1) >= (metadata.generation ?? 0);
 
-/** A joint network has only the agreement's models, so others would stop. And those of the agreement need their names. @throws CommandError */
+/** @throws CommandError if Models are in the way of the agreement */
 export async function checkNoOtherModels(connection: Connection, name: string, agreement: Agreement): Promise<void> {
   const { items } = await connection.client.list(listedKinds.models, { namespace: connection.namespace });
-  const others = items
-    .filter((model) => model.spec.network !== name || !agreement.models.some(({ uid }) => uid === agreedUidOf(model)))
-    .filter(({ metadata, spec }) => spec.network === name || agreement.models.some((one) => one.name === metadata.name))
-    .map(({ metadata }) => metadata.name);
+  const others = modelsInTheWay(agreement, name, items).map((model) => model.name);
   if (others.length === 0) return;
   throw failed(
     `A joint network has only the models of its agreement, which the operator creates. These Models are in the way: ${others.join(', ')}.`,

@@ -1,7 +1,14 @@
+import { findCondition, REASONS } from '../../api/index.ts';
 import { deepEqual } from '../../base/index.ts';
-import { type Agreement, agreementDigest, type Card, maySign, type PendingAgreement } from '../../joint/index.ts';
+import {
+  type Agreement,
+  agreementDigest,
+  type Card,
+  maySign,
+  modelsInTheWay,
+  type PendingAgreement,
+} from '../../joint/index.ts';
 import { cardOf } from './seats.ts';
-import { standsFor } from './terms.ts';
 import type { JointWorld } from './world.ts';
 
 /** What becomes of an agreement that is approved, and that we have not signed. */
@@ -47,7 +54,7 @@ function judge({ digest, agreement }: PendingAgreement, world: JointWorld, isCau
   const verdict = maySign(record.list, digest, authority);
   if (!verdict.ok) return refused(verdict.message);
   const before = cardIn(record.resolved.current, authority);
-  if (before !== undefined && !record.isSealed) return refused(NOT_OURS);
+  if (before !== undefined && !record.isSealed) return refused(whyJoiningWaits(world) ?? NOT_OURS);
   const listed = cardIn(agreement, authority);
   // An agreement may remove us, or leave our card as it is while our seats change.
   if (listed !== undefined && !deepEqual(listed, before)) {
@@ -60,22 +67,30 @@ function judge({ digest, agreement }: PendingAgreement, world: JointWorld, isCau
       );
     }
   }
-  const lost = before === undefined ? modelLostTo(agreement, world) : undefined;
-  if (lost !== undefined) {
-    return refused(
-      `Model ${lost} would lose its versions, since a joint network has only the models of its agreement. Save it with murmur pull, and delete it.`,
-    );
-  }
+  const loss = before === undefined ? lossOfVersions(agreement, world) : undefined;
+  if (loss !== undefined) return refused(loss);
   if (before !== undefined && !isCaughtUp)
     return { is: 'waiting', digest, message: 'The operator first asks the other owners what it has signed before.' };
   return { is: 'signable', digest, agreement };
 }
 
-/** Name of a Model of our network that has certified versions, and is not in the agreement. */
-function modelLostTo(agreement: Agreement, { network, models }: JointWorld): string | undefined {
-  return models
-    .filter(({ spec, status }) => spec.network === network.metadata.name && status?.version !== undefined)
-    .find((model) => !agreement.models.some((agreed) => standsFor(model, agreed)))?.metadata.name;
+/** What to do about a Model that would lose its versions if the network joined this agreement. */
+function lossOfVersions(agreement: Agreement, { network, models }: JointWorld): string | undefined {
+  // The others are not in the charter, so they have nothing left to lose.
+  const stored = models.filter((model) => findCondition(model, 'Ready')?.reason !== REASONS.NotInAgreement);
+  const lost = modelsInTheWay(agreement, network.metadata.name, stored).find(({ losesVersions }) => losesVersions);
+  return (
+    lost &&
+    `Model ${lost.name} would lose its versions, since a joint network has only the models of its agreement. Save it with murmur pull, and delete it.`
+  );
+}
+
+/** Why a network that is not joint yet does not put a complete agreement in force. The Model may be newer than our signature. */
+export function whyJoiningWaits(world: JointWorld): string | undefined {
+  const { current } = world.record.resolved;
+  if (current === undefined || cardIn(current, world.authority) === undefined || !isOurs(world)) return undefined;
+  const loss = lossOfVersions(current, world);
+  return loss && `Agreement ${current.number} has all its signatures, but is not in force here yet. ${loss}`;
 }
 
 export const NOT_OURS =

@@ -1,5 +1,5 @@
-import { agreedUidOf, findCondition, MAX_PENDING, type NetworkStatus, REASONS, readyText } from '../../api/index.ts';
-import { agreementDigest, type PendingAgreement } from '../../joint/index.ts';
+import { findCondition, MAX_PENDING, type NetworkStatus, REASONS, readyText } from '../../api/index.ts';
+import { agreementDigest, modelsInTheWay, type PendingAgreement } from '../../joint/index.ts';
 import {
   type DesiredCondition,
   falseCondition,
@@ -13,7 +13,7 @@ import { HAND_OVER_MS } from './hand-over.ts';
 import { type OwnerState, ownerConditions } from './owners.ts';
 import { modelsCondition } from './plan.ts';
 import { agreementOf, cardOf, seatsCondition } from './seats.ts';
-import { type Approval, cardIn, NOT_OURS } from './signing.ts';
+import { type Approval, cardIn, NOT_OURS, whyJoiningWaits } from './signing.ts';
 import type { JointWorld } from './world.ts';
 
 /** What a reconcile has found out besides its world. */
@@ -90,6 +90,8 @@ function agreedCondition(world: JointWorld, approvals: readonly Approval[]): Des
         : ` It replaces number ${ours.number} within ${HAND_OVER_MS / 1000} s, so that it reaches all owners first.`;
     return trueCondition('Agreed', REASONS.Reconciled, `Agreement ${current?.number} has all its signatures.${later}`);
   }
+  const waits = whyJoiningWaits(world);
+  if (waits !== undefined) return falseCondition('Agreed', REASONS.ModelInTheWay, waits);
   const listed = cardIn(current, authority);
   if (listed !== undefined) {
     const renamed = `Agreement ${current?.number} calls us ${listed.owner}. Create the Network again with this spec.owner.`;
@@ -100,19 +102,10 @@ function agreedCondition(world: JointWorld, approvals: readonly Approval[]): Des
     return falseCondition('Agreed', REASONS.AgreementRefused, refusal.message);
   const offer = pending.findLast(({ agreement }) => cardIn(agreement, authority) !== undefined);
   if (offer !== undefined) {
-    const others = world.models.filter(
-      (model) =>
-        model.spec.network === network.metadata.name &&
-        !offer.agreement.models.some(({ uid }) => uid === agreedUidOf(model)),
-    );
-    const names = others
-      .slice(0, 8)
-      .map(({ metadata }) => metadata.name)
-      .join(', ');
+    const others = modelsInTheWay(offer.agreement, network.metadata.name, world.models).slice(0, 8);
+    const names = others.map(({ name }) => name).join(', ');
     const loss =
-      others.length === 0
-        ? ''
-        : ` Validators will then drop the Models that it does not have: ${names}. Pull them first.`;
+      names === '' ? '' : ` These Models are in the way: ${names}. Save them with murmur pull, and delete them.`;
     const message = `${waitingText(offer, world, approvals)} Pass the file with all signatures to murmur network join.${loss}`;
     return falseCondition('Agreed', REASONS.WaitingForSignatures, message);
   }

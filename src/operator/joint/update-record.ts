@@ -10,7 +10,7 @@ import { nextHandOver } from './hand-over.ts';
 import type { Mail } from './mail.ts';
 import { type AgreementRecord, buildAgreements, recordOf } from './record.ts';
 import { agreementOf, seatedOf } from './seats.ts';
-import { type Approval, approvalsOf, isOurs } from './signing.ts';
+import { type Approval, approvalsOf, isOurs, whyJoiningWaits } from './signing.ts';
 import type { JointWorld } from './world.ts';
 
 export interface UpdatedRecord {
@@ -35,7 +35,10 @@ export async function updateRecord(
   const withList = (list: AgreementRecord['list']): JointWorld => {
     const record = list === before.list ? before : recordOf(list, before.isSealed);
     const handOver = nextHandOver(before, agreementOf(seen), record.resolved, seen.now);
-    return { ...seen, record: { ...record, handOver, isSealed: isOurs({ ...seen, record }) } };
+    const merged = { ...seen, record };
+    // Without the seal, no agreement is in force, and the charter stays as it is.
+    const waits = agreementOf(seen) === undefined && whyJoiningWaits(merged) !== undefined;
+    return { ...seen, record: { ...record, handOver, isSealed: isOurs(merged) && !waits } };
   };
   const others = (agreementOf(seen)?.owners.length ?? Number.POSITIVE_INFINITY) - 1;
   // Before the merge, so that it has all the mail that is counted here.

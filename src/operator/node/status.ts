@@ -22,7 +22,7 @@ import { knownReason, unchangedCondition } from '../reconcile/reported-condition
 import { countChunks } from './assigned-chunks.ts';
 import { backendCondition } from './backend-state.ts';
 import { isReservedFor } from './children/reservation.ts';
-import { connectedCondition, isReporterGone } from './connection-state.ts';
+import { connectedCondition, isReporterGone, peersOf } from './connection-state.ts';
 import { drainOf } from './drain.ts';
 import { evidenceOf, trustedCondition } from './evidence.ts';
 import { forceDeletedCondition } from './force-deleted-pod.ts';
@@ -87,7 +87,7 @@ export function nodeStatus(
     ...(report === undefined
       ? previousMeasurements(before)
       : reportedMeasurements(world, received as ReceivedReport, models)),
-    ...(pod === undefined && mustStop(node) ? { peers: 0 } : {}),
+    ...(pod === undefined && mustStop(node) ? { peers: 0, foreignPeers: undefined } : {}),
     ...(chunks === undefined ? {} : { chunks }),
     ...(evidence === undefined ? {} : { evidence }),
   };
@@ -110,9 +110,9 @@ function releaseOf(image: string | undefined): string | undefined {
 
 function previousMeasurements(before: ValidatorNodeStatus | undefined): Partial<ValidatorNodeStatus> {
   if (before === undefined) return {};
-  const { backend, peers, updates, reputation } = before;
+  const { backend, peers, foreignPeers, updates, reputation } = before;
   const models = before.models?.map(({ loading: _, ...measured }) => measured);
-  const kept = { backend, peers, updates, models, reputation };
+  const kept = { backend, peers, foreignPeers, updates, models, reputation };
   return Object.fromEntries(Object.entries(kept).filter(([, value]) => value !== undefined));
 }
 
@@ -141,7 +141,7 @@ function reportedMeasurements(
     .sort((a, b) => (a.name < b.name ? -1 : 1));
   return {
     backend: report.backend,
-    peers: isFresh(received, now) ? report.peers : 0,
+    ...peersOf(received, now),
     ...(models.length === 0 ? {} : { models, updates: Math.max(...models.map(({ age }) => age)) }),
     ...(reputation === undefined
       ? {}

@@ -49,6 +49,7 @@ const STALLED: ReadonlySet<string> = new Set<Reason>([
   REASONS.KeyMalformed,
   REASONS.KeyInUse,
   REASONS.KeyRevoked,
+  REASONS.ModelInTheWay,
   REASONS.ApiKeyMissing,
   REASONS.ApiKeyInvalid,
   REASONS.VersionNotFound,

@@ -96,7 +96,15 @@ export const watched = {
 };
 
 /** Fields of a ValidatorNode's status that change all the time, and on which no other kind depends. */
-const NUMBERS: ReadonlySet<string> = new Set(['peers', 'updates', 'models', 'reputation', 'chunks']);
+const NUMBERS: ReadonlySet<string> = new Set([
+  'peers',
+  'foreignPeers',
+  'updates',
+  'models',
+  'work',
+  'reputation',
+  'chunks',
+]);
 
 /** The parts of objects that the controllers of other kinds depend on. Other changes do not trigger their reconciles. */
 export const relevant = {

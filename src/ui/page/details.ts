@@ -90,6 +90,9 @@ function ofValidator(chosen: ShownValidator, network: ShownNetwork, close: () =>
       peers === undefined
         ? undefined
         : fact('Exchanges with', `${count(peers)} of ${plural(network.validators.length - 1, 'other')}`),
+      chosen.foreignPeers === undefined
+        ? undefined
+        : fact('Other owners', `${plural(chosen.foreignPeers, 'seat')} connected`),
       chunks === undefined
         ? undefined
         : fact('Chunks', `${count(chunks.held)} of ${count(chunks.assigned)}, ${bytes(chunks.bytes)}`),

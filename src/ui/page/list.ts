@@ -45,7 +45,11 @@ const columns: readonly Column[] = [
   },
   { title: 'Updates', cell: ({ validator, network }) => count(progressIn(validator, network)?.updates), isMinor: true },
   { title: 'Reputation', cell: ({ validator }) => share(validator.reputation) },
-  { title: 'Exchanges with', cell: ({ validator }) => count(validator.peers), isMinor: true },
+  {
+    title: 'Exchanges with',
+    cell: ({ validator: { peers, foreignPeers = 0 } }) => count(peers === undefined ? peers : peers + foreignPeers),
+    isMinor: true,
+  },
   {
     title: 'Chunks',
     cell: ({ validator: { chunks } }) =>

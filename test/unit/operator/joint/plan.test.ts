@@ -175,6 +175,21 @@ describe('the update of the record', () => {
     expect(requests[0]?.[3]).toMatchObject({ resourceVersion: '5' });
   });
 
+  it('does not join while a Model that is newer than our signature would lose its versions', async () => {
+    const own = { metadata: { name: 'own' }, spec: { network: 'ward' }, status: { version: { age: 500 } } };
+    const waiting = (await update(world({ isSealed: false, models: [own] }))).world!;
+    expect(findCondition({ status: statusOf(waiting) }, 'Agreed')).toMatchObject({
+      reason: 'ModelInTheWay',
+      message: expect.stringContaining('Model own would lose'),
+    });
+    const { network, record, authority } = waiting;
+    const terms = termsOf({ spec: network.spec, record, authority, models: [], charter: undefined, sets: new Map() });
+    expect(terms).toBeUndefined();
+    expect(statusOf((await update({ ...waiting, models: [] })).world!).agreement?.number).toBe(1);
+    // A network that has joined stays joint.
+    expect(statusOf((await update(world({ models: [own] }))).world!).agreement?.number).toBe(1);
+  });
+
   it('keeps our seats for a while if our signature completes an agreement without them', async () => {
     const { sent, world: after } = await update(
       await approving(successor(agreementOf([b.card, c.card], { number: 2 }))),
