@@ -2,6 +2,7 @@
 // sends is checked, every read has a limit and a deadline, and only members of the charter can use any protocol.
 // It imports api, base, codec and membership. Other modules import this file only.
 export * from './dht/provider-keys.ts';
+export type { AuditReport } from './gossip/audit-reports.ts';
 export * from './gossip/messages.ts';
 export * from './gossip/models-in-turn.ts';
 export { jointAddress } from './joint/seats.ts';

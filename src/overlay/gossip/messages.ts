@@ -1,8 +1,10 @@
 import { z } from 'zod';
-import { BaseVersion, METRIC_NAMES, type Metrics, PretrainedPin } from '../../api/index.ts';
+import { BaseVersion, METRIC_NAMES, type Metrics, PretrainedPin, Unaudited } from '../../api/index.ts';
+import { MAX_COMMITMENT_BYTES } from '../../audit/index.ts';
 import { bytesUpTo, decodeChecked, encodeChecked } from '../../codec/index.ts';
 import { cidText, count, holderText, MAX_OWNERS, nameText, peerIdText, uidText } from '../../membership/index.ts';
 import { MAX_GOSSIP_BYTES } from '../limits.ts';
+import { type AuditReport, auditReportSchema } from './audit-reports.ts';
 
 /** The newest certified version of a model on one validator. */
 export interface CertifiedReport {
@@ -85,6 +87,10 @@ export interface ModelReport {
   readonly pretrained?: PretrainedReport;
   /** Present while it can train a model with `learning.privacy`. */
   readonly privacy?: LeaseReport;
+  /** With `learning.audit`: the sender's newest signed commitment, encoded. */
+  readonly commitment?: Uint8Array;
+  /** With `learning.audit`: why the sender makes no claims. */
+  readonly unaudited?: Unaudited;
   readonly problem?: ProblemReport;
   /** How far its data are read, while it is being loaded: `reading train.csv, 40 %`. */
   readonly loading?: string;
@@ -159,6 +165,8 @@ export interface Report {
   readonly disk: { readonly usedBytes: number; readonly freeBytes: number };
   readonly models: readonly ModelReport[];
   readonly reputation: readonly ReputationReport[];
+  /** The sender's tallies of the validators that it audits, in turn if they do not fit. A `FullReport` has all of them. */
+  readonly audits?: readonly AuditReport[];
   readonly held: readonly HeldReport[];
   readonly problems: readonly ProblemReport[];
   /** The newest version of votes that the sender understands. Absent: 1. */
@@ -178,6 +186,7 @@ export interface Report {
 export const reportLimits = {
   models: 16,
   reputation: 64,
+  audits: 24,
   held: 48,
   problems: 16,
   closed: 64,
@@ -260,6 +269,8 @@ const report = z.object({
         serves: z.union([cidText, z.literal('training')]).exactOptional(),
         pretrained: pretrained.exactOptional(),
         privacy: z.object({ holder: holderText, left: count, seen: count }).exactOptional(),
+        commitment: bytesUpTo(MAX_COMMITMENT_BYTES).exactOptional(),
+        unaudited: Unaudited.exactOptional(),
         problem: problem.exactOptional(),
         loading: z.string().max(reportLimits.loading).exactOptional(),
         notes: z.array(z.string().max(reportLimits.note)).max(reportLimits.notes).exactOptional(),
@@ -270,6 +281,7 @@ const report = z.object({
   reputation: z
     .array(z.object({ peerId: peerIdText, storage: unit, learning: unit, interactions: unit }))
     .max(reportLimits.reputation),
+  audits: z.array(auditReportSchema).max(reportLimits.audits).exactOptional(),
   held: z.array(held).max(reportLimits.held),
   problems: z.array(problem).max(reportLimits.problems),
   votes: count.min(1).exactOptional(),
