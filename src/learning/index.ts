@@ -4,6 +4,7 @@
  * this file. TensorFlow.js is loaded only in the worker.
  */
 
+export type { Auditability, Claimant, ClaimedUpdate, Committed, Repeated } from './audit/types.ts';
 export {
   BackendUnavailableError,
   CheckpointsUnusableError,
@@ -60,3 +61,4 @@ export type {
 export { type CheckpointOptions, CheckpointStore } from './worker/checkpoint.ts';
 export { freeSnapshot } from './worker/free-memory.ts';
 export { createLearner } from './worker/learner.ts';
+export { type OfflineModel, repeatOffline } from './worker/repeat-offline.ts';

@@ -1,4 +1,5 @@
 import type { Architecture, Metrics } from '../api/index.ts';
+import type { Claim } from '../audit/index.ts';
 import type { NamedTensor } from '../codec/index.ts';
 import type {
   DataFile,
@@ -9,6 +10,7 @@ import type {
   PartitionSlot,
   TableSchema,
 } from '../data/index.ts';
+import type { Auditability, Claimant, ClaimedUpdate, Committed, Repeated } from './audit/types.ts';
 import type { Relation, Way } from './exchange/strategy.ts';
 import type { EmbeddingKeeper } from './head/embedding-keeper.ts';
 import type { LearnableModelSpec } from './spec.ts';
@@ -178,6 +180,8 @@ export interface LearnerInit {
   readonly scratch?: string | undefined;
   /** Weights to start from, usually from `CheckpointStore.load()`. They are moved to the worker, and cannot be used afterwards. */
   readonly resume?: Snapshot | undefined;
+  /** With `learning.audit`: in whose name updates are claimed. Absent: none are claimed or repeated. */
+  readonly audit?: Claimant | undefined;
   /** The only backend to use; the validator passes MURMURATION_BACKEND. Default: the best that loads. */
   readonly backend?: BackendName | undefined;
   /** Milliseconds that one call may take before the worker is stopped as hung. Default 60 000; 15 times that if pretrained. */
@@ -202,6 +206,10 @@ export interface Learner {
   readonly maxMessageBytes: number;
   /** The input of `predict`; undefined before `ready` has resolved. */
   readonly input: ModelInput | undefined;
+  /** Undefined without `learning.audit` or `LearnerInit.audit`, and before `ready` has resolved. */
+  readonly audit: Auditability | undefined;
+  /** Size of the start state of an update: nothing longer needs to be read. 0 unless `audit` has terms. */
+  readonly maxStateBytes: number;
   /** Resolves when data and model are loaded; rejects with DataError or ModelError. */
   ready(): Promise<void>;
   /**
@@ -243,5 +251,14 @@ export interface Learner {
   repartition(partition: PartitionSlot): Promise<void>;
   /** Trains on these rows too, instead of the previous user rows. If it rejects with BadInputError, the previous rows are kept. */
   lend(rows: LentRows | undefined): Promise<void>;
+  /** The claims of the updates since the last call, with consecutive counters. Their start states are kept for 10 s or more from now. */
+  takeClaims(): Promise<Claim[]>;
+  /**
+   * The start state of an own claim, if it is still kept and repeating the update gives exactly this claim.
+   * @param committed the signed commitment. It is checked too, in case it was damaged before it was signed
+   */
+  openClaim(claim: Claim, committed?: Committed): Promise<Uint8Array | undefined>;
+  /** Repeats the update of any validator. Training is not affected. Never rejects because of its content. The state is copied. */
+  repeat(update: ClaimedUpdate): Promise<Repeated>;
   close(): Promise<void>;
 }

@@ -20,7 +20,7 @@ const layers = [
 const folders: Readonly<Record<string, readonly string[]>> = {
   kube: ['objects', 'client', 'cache', 'manager'],
   pretrained: ['checkpoint', 'hub', 'encoder', 'decoder', 'lora'],
-  learning: ['task', 'model', 'export', 'runtime', 'privacy', 'head', 'exchange', 'worker', 'inference'],
+  learning: ['task', 'model', 'export', 'runtime', 'privacy', 'head', 'exchange', 'audit', 'worker', 'inference'],
 };
 /** Modules that may import fewer modules than their layer allows, besides `base`. */
 const allowedImports: Readonly<Record<string, readonly string[]>> = {

@@ -1,4 +1,5 @@
 import { hasOwnProbe } from '../../api/index.ts';
+import type { Claim } from '../../audit/index.ts';
 import { seeded, seedOf } from '../../base/index.ts';
 import type { PartitionSlot } from '../../data/index.ts';
 import {
@@ -16,6 +17,7 @@ import {
   scalingOf,
   type Tables,
 } from '../../data/index.ts';
+import type { Repeated } from '../audit/types.ts';
 import { TrainingDivergedError } from '../errors.ts';
 import { Participant } from '../exchange/participant.ts';
 import { createStrategy, packingOf } from '../exchange/strategies.ts';
@@ -28,6 +30,7 @@ import type { Backend } from '../runtime/tensorflow/backend.ts';
 import type {
   BlendTerms,
   Evaluation,
+  Learner,
   LentRows,
   MergeOutcome,
   ModelInit,
@@ -287,6 +290,21 @@ export class Engine {
 
   lend(rows: LentRows | undefined): void {
     this.#trainingRows.lend(rows);
+  }
+
+  readonly audit: Learner['audit'] = undefined;
+  readonly maxStateBytes = 0;
+
+  takeClaims(): Claim[] {
+    return [];
+  }
+
+  openClaim(): Uint8Array | undefined {
+    return undefined;
+  }
+
+  repeat(): Repeated {
+    return { verdict: 'incomparable', why: 'this validator does not audit the model' };
   }
 
   dispose(): void {

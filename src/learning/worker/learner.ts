@@ -88,6 +88,8 @@ class WorkerClient implements Omit<Learner, Operation> {
   #backend: TrainingBackend = 'cpu';
   #maxMessageBytes = 0;
   #input: ModelInput | undefined;
+  #audit: Learner['audit'];
+  #maxStateBytes = 0;
   #isReady = false;
   #nextId = 0;
   /** Why the learner has stopped. */
@@ -129,6 +131,14 @@ class WorkerClient implements Omit<Learner, Operation> {
 
   get input(): ModelInput | undefined {
     return this.#input;
+  }
+
+  get audit(): Learner['audit'] {
+    return this.#audit;
+  }
+
+  get maxStateBytes(): number {
+    return this.#maxStateBytes;
   }
 
   ready(): Promise<void> {
@@ -189,6 +199,8 @@ class WorkerClient implements Omit<Learner, Operation> {
         this.#backend = report.backend;
         this.#maxMessageBytes = report.maxMessageBytes;
         this.#input = report.input;
+        this.#audit = report.audit;
+        this.#maxStateBytes = report.maxStateBytes;
         this.#isReady = true;
         this.#ready.resolve();
         return;

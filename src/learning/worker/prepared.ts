@@ -28,6 +28,7 @@ export interface EngineOptions
     | 'schema'
     | 'scratch'
     | 'resume'
+    | 'audit'
     | 'onProgress'
   > {
   readonly limits?: DataLimits | undefined;

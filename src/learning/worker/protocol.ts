@@ -23,6 +23,9 @@ export const OPERATIONS = [
   'predict',
   'repartition',
   'lend',
+  'takeClaims',
+  'openClaim',
+  'repeat',
 ] as const satisfies readonly (keyof Learner)[];
 export type Operation = (typeof OPERATIONS)[number];
 
@@ -54,6 +57,8 @@ export type Report =
       readonly backend: TrainingBackend;
       readonly maxMessageBytes: number;
       readonly input: ModelInput;
+      readonly audit: Learner['audit'];
+      readonly maxStateBytes: number;
     }
   | { readonly kind: 'unready'; readonly error: WireError }
   | { readonly kind: 'log'; readonly entry: Parameters<LearnerLog> }

@@ -90,7 +90,8 @@ try {
       answers.flatMap((given) => (given.kind === 'done' ? memoryOf(given.result) : [])),
     );
   });
-  report({ kind: 'ready', backend: engine.backend, maxMessageBytes: engine.maxMessageBytes, input: engine.input });
+  const { backend, maxMessageBytes, input, audit, maxStateBytes } = engine;
+  report({ kind: 'ready', backend, maxMessageBytes, input, audit, maxStateBytes });
 } catch (error) {
   report({ kind: 'unready', error: toWire(error) });
   port.close();

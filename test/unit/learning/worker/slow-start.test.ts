@@ -36,7 +36,7 @@ it('waits for a table that takes an hour to read, and does what was asked meanwh
   }
   expect(heard).toHaveLength(60);
   const input = { columns: 64, scaling: { factor: 1 } };
-  say({ kind: 'ready', backend: 'wasm', maxMessageBytes: 1, input });
+  say({ kind: 'ready', backend: 'wasm', audit: undefined, maxStateBytes: 0, maxMessageBytes: 1, input });
   await learner.ready();
   say({ kind: 'done', id: 0, cpuSeconds: 1, result: { age: 10, loss: 1 } });
   expect(await update).toEqual({ age: 10, loss: 1 });
@@ -54,7 +54,14 @@ it('ends a call that takes too long once the learner is ready', async () => {
   const learner = start();
   const update = expect(learner.update()).rejects.toThrow('did not answer update within 60 s');
   await vi.advanceTimersByTimeAsync(2 * minute);
-  say({ kind: 'ready', backend: 'wasm', maxMessageBytes: 1, input: { columns: 64, scaling: { factor: 1 } } });
+  say({
+    kind: 'ready',
+    backend: 'wasm',
+    audit: undefined,
+    maxStateBytes: 0,
+    maxMessageBytes: 1,
+    input: { columns: 64, scaling: { factor: 1 } },
+  });
   await vi.advanceTimersByTimeAsync(minute);
   await update;
 });

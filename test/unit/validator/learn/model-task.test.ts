@@ -36,6 +36,11 @@ function fakeLearner(init: LearnerInit, size: number, done: string[]): Learner {
     backend: 'cpu',
     maxMessageBytes: 100,
     input: undefined,
+    audit: undefined,
+    maxStateBytes: 0,
+    takeClaims: async () => [],
+    openClaim: async () => undefined,
+    repeat: async () => ({ verdict: 'incomparable', why: 'it has no mathematics' }),
     ready: async () => {
       if (init.resume !== undefined) check(init.resume);
     },
