@@ -1,5 +1,6 @@
 // Audits of training: claims, signed commitments to them, and the credit that follows from what auditors have found.
 // It imports base, api, codec, membership and trust, and uses neither network nor disk. Other modules import only this file.
+export * from './accusation.ts';
 export * from './claim.ts';
 export * from './commitment.ts';
 export * from './credit.ts';

@@ -3,6 +3,7 @@
 // It imports api, base, codec and membership. Other modules import this file only.
 export * from './dht/provider-keys.ts';
 export type { AuditReport } from './gossip/audit-reports.ts';
+export * from './gossip/convictions.ts';
 export * from './gossip/messages.ts';
 export * from './gossip/models-in-turn.ts';
 export { jointAddress } from './joint/seats.ts';

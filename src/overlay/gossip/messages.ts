@@ -5,6 +5,7 @@ import { bytesUpTo, decodeChecked, encodeChecked } from '../../codec/index.ts';
 import { cidText, count, holderText, MAX_OWNERS, nameText, peerIdText, uidText } from '../../membership/index.ts';
 import { MAX_GOSSIP_BYTES } from '../limits.ts';
 import { type AuditReport, auditReportSchema } from './audit-reports.ts';
+import { type ConvictionReport, convictionsSchema } from './convictions.ts';
 
 /** The newest certified version of a model on one validator. */
 export interface CertifiedReport {
@@ -176,6 +177,7 @@ export interface Report {
   readonly closed?: readonly ClosedReport[];
   /** Encoded evidence of double votes by members. Receivers verify it; it may be different in each report. */
   readonly evidence?: readonly Uint8Array[];
+  readonly convictions?: readonly ConvictionReport[];
   /** The other owners of a joint network. Only seats send it, and only to their own owner's members. */
   readonly owners?: readonly OwnerReport[];
   /** Changes whenever the agreements in the mailbox of a seat change, so that the operator knows when to exchange them. */
@@ -291,6 +293,7 @@ const report = z.object({
     .max(reportLimits.closed)
     .exactOptional(),
   evidence: z.array(bytesUpTo(reportLimits.evidenceBytes)).max(reportLimits.evidence).exactOptional(),
+  convictions: convictionsSchema.exactOptional(),
   owners: z.array(owner).max(reportLimits.owners).exactOptional(),
   mail: z.string().max(64).exactOptional(),
 });

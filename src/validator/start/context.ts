@@ -3,6 +3,7 @@ import type { Logger } from 'pino';
 import type { BackendName } from '../../learning/index.ts';
 import { createOverlay, jointAddress, type Overlay } from '../../overlay/index.ts';
 import type { SignerClient } from '../../trust/index.ts';
+import { Accusations } from '../evidence/accusations.ts';
 import { OtherOwners } from '../joint/other-owners.ts';
 import { VotingAges } from '../joint/voting-ages.ts';
 import { Neighbours } from '../neighbours.ts';
@@ -30,6 +31,7 @@ export interface ValidatorContext {
   /** Created, not yet started. */
   readonly overlay: Overlay;
   readonly roster: Roster;
+  readonly accusations: Accusations;
   /** The voting sets that charters name. */
   readonly votingSets: VotingSets;
   /** The last report of each other validator of the own owner. */
@@ -81,6 +83,7 @@ export async function openContext(
     log,
   });
   opened.defer(() => votingSets.idle());
+  const problems = new Problems();
   return {
     options,
     world,
@@ -90,6 +93,7 @@ export async function openContext(
     state,
     overlay,
     roster,
+    accusations: new Accusations({ store: state.convictions, charter: () => overlay.charter, problems, log }),
     votingSets,
     neighbours: new Neighbours(world.monotonic),
     otherOwners: new OtherOwners({ overlay, roster, monotonic: world.monotonic }),
@@ -99,6 +103,6 @@ export async function openContext(
       monotonic: world.monotonic,
     }),
     metrics,
-    problems: new Problems(),
+    problems,
   };
 }

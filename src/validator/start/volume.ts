@@ -4,6 +4,7 @@ import type { Clock } from '../../base/index.ts';
 import { ChunkStore } from '../../chunks/index.ts';
 import { type CharterStore, fileCharterStore } from '../../membership/index.ts';
 import { EvidenceStore, type ReputationBook } from '../../trust/index.ts';
+import { ConvictionStore } from '../evidence/conviction-store.ts';
 import { EmbeddingStore } from '../learn/embeddings/embedding-store.ts';
 import { loadReputation } from '../report/reputation-file.ts';
 import { CertificateStore } from '../versions/certificates.ts';
@@ -20,6 +21,7 @@ export interface ValidatorState {
   readonly certificates: CertificateStore;
   readonly times: CertifiedTimes;
   readonly evidence: EvidenceStore;
+  readonly convictions: ConvictionStore;
   readonly charters: CharterStore;
   readonly reputation: ReputationBook;
   readonly reputationFile: string;
@@ -30,6 +32,8 @@ export interface ValidatorState {
 }
 
 const MEBIBYTE = 1024 * 1024;
+/** Of all accusations on a large volume. */
+const MAX_PROOF_BYTES = 256 * MEBIBYTE;
 
 /**
  * Bytes of a volume that chunks leave free for checkpoints, certificates, evidence and reputation: 5 %, at least 64 MiB and at
@@ -91,6 +95,10 @@ export async function openState(
         certificates: await CertificateStore.open(path.join(stateDir, 'certificates'), onUnreadable),
         times: await CertifiedTimes.open(path.join(stateDir, 'certified-at.json'), onUnreadable),
         evidence: await EvidenceStore.open(path.join(stateDir, 'evidence')),
+        convictions: await ConvictionStore.open(path.join(stateDir, 'accusations'), {
+          disk: world.disk,
+          maxBytes: Math.min(MAX_PROOF_BYTES, reservedBytes(totalBytes) / 2),
+        }),
         charters: fileCharterStore(path.join(stateDir, 'charter.bin')),
         reputation: await loadReputation(reputationFile, world.monotonic, log),
         reputationFile,
