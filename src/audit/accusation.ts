@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { bytesUpTo, decodeChecked, encode } from '../codec/index.ts';
 import { count, nameText } from '../membership/index.ts';
 import { type Opening, openingSchema, verifyOpening } from './commitment.ts';
-import { bodyDigest, type SignedReceipt, signedReceiptSchema } from './receipt.ts';
+import { bodyDigest, type SignedReceipt, signedReceiptSchema, verifyReceipt } from './receipt.ts';
 
 /** Room for the state of five million weights with Adam. */
 export const MAX_ACCUSATION_BYTES = 64 * 1024 * 1024;
@@ -95,5 +95,5 @@ export function accusedBy(accusation: Accusation): Accused {
 export function isSignedByAccused(accusation: Accusation): boolean {
   if (accusation.reason === 'FalseClaim') return verifyOpening(accusation.opening);
   const { receipt, input } = accusation;
-  return receipt.receipt.input === bodyDigest(input);
+  return verifyReceipt(receipt, { input });
 }
