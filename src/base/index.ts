@@ -1,10 +1,12 @@
-// What all modules need: clocks, random numbers, the logger's type, backoff, durations, quantities, error text, small collections.
+// What all modules need: clocks, random numbers, the logger's type, backoff, durations, quantities, error text, small collections,
+// exact elementary functions.
 // Every module may import this file. It imports no other module and no package.
 export * from './backoff.ts';
 export * from './clock.ts';
 export * from './drop-oldest.ts';
 export * from './duration.ts';
 export * from './errors.ts';
+export * from './exact-math.ts';
 export * from './json.ts';
 export * from './log.ts';
 export * from './one-at-a-time.ts';

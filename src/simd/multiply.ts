@@ -1,4 +1,15 @@
-import { assemble, type Code, f32x4, i32, ifNonZero, type Local, local, repeat, v128 } from './wasm-code.ts';
+import {
+  assemble,
+  type Code,
+  i32,
+  ifNonZero,
+  type Local,
+  local,
+  type Madd,
+  maddOf,
+  repeat,
+  v128,
+} from './wasm-code.ts';
 import { instantiate, type WasmMemory } from './wasm-engine.ts';
 
 /** The tile of the result that is computed at once. It fits into the processor's registers. */
@@ -36,7 +47,7 @@ export interface Size {
 export type MultiplyAdd = (c: Matrix, a: Matrix | Transposed, b: Matrix, size: Size) => void;
 
 /** Assembles the GEMM kernel. Its parameters are addresses and strides in bytes, and counts of tiles. */
-function program(isTransposed: boolean, tileRows: number): Uint8Array<ArrayBuffer> {
+function program(isTransposed: boolean, tileRows: number, madd: Madd): Uint8Array<ArrayBuffer> {
   const [a, aStep, b, bRow, c, cRow, strip, rows, inner, blocks, rest, columns] = [
     0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11,
   ] as const;
@@ -78,10 +89,7 @@ function program(isTransposed: boolean, tileRows: number): Uint8Array<ArrayBuffe
           v128.load32_splat(local.get(fromA[isTransposed ? 0 : row] as Local), (isTransposed ? row : step) * BYTES),
         ),
         ...factors.flatMap((other, vector) =>
-          local.set(
-            sum(row, vector),
-            f32x4.relaxed_madd(local.get(factor), local.get(other), local.get(sum(row, vector))),
-          ),
+          local.set(sum(row, vector), madd(local.get(factor), local.get(other), local.get(sum(row, vector)))),
         ),
       ]),
       ...(isTransposed ? move(fromA[0] as Local, local.get(aStep)) : []),
@@ -135,10 +143,18 @@ function program(isTransposed: boolean, tileRows: number): Uint8Array<ArrayBuffe
  * Returns undefined if the processor lacks WebAssembly SIMD.
  * @param strip position of scratch space for COLUMNS columns of any `b`
  * @param tileRows replaces ROWS. At most 6 fit into the registers of x64
+ * @param isExact whether the results have the same bits on every processor
  */
-export function loadMultiplyAdd(memory: WasmMemory, strip: number, tileRows = ROWS): MultiplyAdd | undefined {
+export function loadMultiplyAdd(
+  memory: WasmMemory,
+  strip: number,
+  tileRows = ROWS,
+  isExact = false,
+): MultiplyAdd | undefined {
   const load = (isTransposed: boolean) =>
-    instantiate(program(isTransposed, tileRows), memory) as ((...parameters: readonly number[]) => void) | undefined;
+    instantiate(program(isTransposed, tileRows, maddOf(isExact)), memory) as
+      | ((...parameters: readonly number[]) => void)
+      | undefined;
   const [upright, transposed] = [load(false), load(true)];
   if (upright === undefined || transposed === undefined) return undefined;
   return (c, a, b, { rows, inner, columns }) => {

@@ -67,6 +67,13 @@ export const f32x4 = {
   relaxed_madd: (a: Code, b: Code, c: Code): Code => [...a, ...b, ...c, ...simd(0x105)],
 };
 
+/** a * b + c. */
+export type Madd = (a: Code, b: Code, c: Code) => Code;
+
+/** The exact form rounds the product on every processor. The other one is faster where it is fused. */
+export const maddOf = (isExact: boolean): Madd =>
+  isExact ? (a, b, c) => f32x4.add(f32x4.mul(a, b), c) : f32x4.relaxed_madd;
+
 /** A do-while loop that counts `counter` down to 0. The counter must start above 0. */
 export const repeat = (counter: Local, ...body: readonly Code[]): Code => [
   ...[LOOP, EMPTY_BLOCK_TYPE],

@@ -1,5 +1,6 @@
 import { deepEqual } from '../../base/index.ts';
-import type { Backend } from '../runtime/tensorflow/backend.ts';
+import type { ModelDescription } from '../model/description.ts';
+import { type Backend, insideWasm } from '../runtime/tensorflow/backend.ts';
 import { toWire } from '../worker/protocol.ts';
 import { InferenceModel } from './inference-model.ts';
 import type { InferenceRequest, InferenceResult, Weights } from './protocol.ts';
@@ -9,11 +10,19 @@ const MAX_SPARES = 4;
 const MAX_SPARE_BYTES = 8 * 1024 * 1024;
 
 type Predict = Extract<InferenceRequest, { kind: 'predict' }>;
+type Answer = readonly [Predict, InferenceResult];
 
-/** Runs the requests of the inference worker. Predictions for the same weights are computed as one batch. */
+interface Loaded {
+  readonly name: string;
+  readonly model: InferenceModel;
+  /** The same with exact arithmetic, from the first request for that on. */
+  copy?: InferenceModel;
+}
+
+/** Runs the requests of the inference worker. Predictions for the same weights and arithmetic are computed as one batch. */
 export class InferenceEngine {
   readonly #backend: Backend;
-  readonly #models = new Map<number, InferenceModel>();
+  readonly #models = new Map<number, Loaded>();
   readonly #spares: InferenceModel[] = [];
 
   constructor(backend: Backend) {
@@ -25,9 +34,9 @@ export class InferenceEngine {
     const results = new Map<InferenceRequest, InferenceResult>();
     // Predictions come first: their weights were loaded by an earlier list, and this one may unload them.
     const predicts = requests.filter((request) => request.kind === 'predict');
-    for (const [id, batch] of Map.groupBy(predicts, (request) => request.id)) {
+    for (const batch of Map.groupBy(predicts, ({ id, isExact }) => `${id} ${isExact === true}`).values()) {
       try {
-        for (const [request, result] of this.#predict(id, batch)) results.set(request, result);
+        for (const [request, result] of await this.#predict(batch)) results.set(request, result);
       } catch (error) {
         for (const request of batch) results.set(request, { error: toWire(error) });
       }
@@ -43,41 +52,65 @@ export class InferenceEngine {
     return requests.map((request) => results.get(request) ?? {});
   }
 
-  #predict(id: number, batch: readonly Predict[]): readonly (readonly [Predict, InferenceResult])[] {
-    const model = this.#models.get(id);
-    if (model === undefined) throw new Error(`No weights with the id ${id} are loaded.`);
-    const all = model.predict(concatenated(batch.map(({ features }) => features)));
-    let next = 0;
-    return batch.map((request) => {
-      const start = next;
-      next += request.features.length / model.description.columns;
-      return [request, { predictions: all.slice(start, next) }];
-    });
+  async #predict(batch: readonly Predict[]): Promise<readonly Answer[]> {
+    const { id, isExact } = batch[0] as Predict;
+    const loaded = this.#models.get(id);
+    if (loaded === undefined) throw new Error(`No weights with the id ${id} are loaded.`);
+    const { name, model } = loaded;
+    if (!model.isExact && isExact !== true) return answers(model, batch);
+    if (!model.isExact)
+      loaded.copy ??= await this.#create(name, model.description, true, (copy) => copy.copyFrom(model));
+    const exact = loaded.copy ?? model;
+    if (exact.areRowsIndependent) return answers(exact, batch);
+    return insideWasm(this.#backend, () => batch.flatMap((request) => answers(exact, [request])));
   }
 
-  async #load({ name, description, tensors }: Weights): Promise<InferenceModel> {
-    const at = this.#spares.findIndex((spare) => deepEqual(spare.description, description));
-    const [spare] = at === -1 ? [] : this.#spares.splice(at, 1);
-    const model = spare ?? (await InferenceModel.create(this.#backend, name, description));
-    try {
-      model.write(tensors);
-      return model;
-    } catch (error) {
-      this.#retire(model);
-      throw error;
-    }
+  async #load({ name, description, tensors, isExact = false }: Weights): Promise<Loaded> {
+    return { name, model: await this.#create(name, description, isExact, (model) => model.write(tensors)) };
+  }
+
+  /** @param fill writes the weights */
+  #create(
+    name: string,
+    description: ModelDescription,
+    isExact: boolean,
+    fill: (model: InferenceModel) => void,
+  ): Promise<InferenceModel> {
+    const create = async (backend: Backend): Promise<InferenceModel> => {
+      const at = this.#spares.findIndex((one) => one.isExact === isExact && deepEqual(one.description, description));
+      const [spare] = at === -1 ? [] : this.#spares.splice(at, 1);
+      const model = spare ?? (await InferenceModel.create(backend, name, description, isExact));
+      try {
+        fill(model);
+        return model;
+      } catch (error) {
+        this.#retire(model);
+        throw error;
+      }
+    };
+    return isExact ? insideWasm(this.#backend, create) : create(this.#backend);
   }
 
   #unload(id: number): void {
-    const model = this.#models.get(id);
+    const loaded = this.#models.get(id);
     this.#models.delete(id);
-    if (model !== undefined) this.#retire(model);
+    for (const model of [loaded?.model, loaded?.copy]) if (model !== undefined) this.#retire(model);
   }
 
   #retire(model: InferenceModel): void {
     if (model.weightBytes > MAX_SPARE_BYTES) model.dispose();
     else if (this.#spares.push(model) > MAX_SPARES) this.#spares.shift()?.dispose();
   }
+}
+
+function answers(model: InferenceModel, batch: readonly Predict[]): readonly Answer[] {
+  const all = model.predict(concatenated(batch.map(({ features }) => features)));
+  let next = 0;
+  return batch.map((request) => {
+    const start = next;
+    next += request.features.length / model.description.columns;
+    return [request, { predictions: all.slice(start, next) }];
+  });
 }
 
 function concatenated(parts: readonly Float32Array[]): Float32Array {

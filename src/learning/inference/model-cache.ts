@@ -23,8 +23,12 @@ export interface Predictor {
   readonly description: ModelDescription;
   /** False after `unload`, after it was evicted, and after the worker has stopped. */
   readonly isLoaded: boolean;
-  /** One prediction for each instance. @throws BadInputError, InferenceUnavailableError */
-  predict(instances: readonly Instance[]): Promise<number[][]>;
+  /**
+   * One prediction for each instance.
+   * @param options with `isExact`, the same weights and instances give the same bits on every machine
+   * @throws BadInputError, InferenceUnavailableError
+   */
+  predict(instances: readonly Instance[], options?: { readonly isExact?: boolean }): Promise<number[][]>;
   /** Requests that were made before are still answered. */
   unload(): void;
 }
@@ -82,7 +86,10 @@ export class ModelCache {
       get isLoaded() {
         return entries.has(id);
       },
-      predict: (instances) => this.#predict(id, instances, shape, Math.max(1, description.classes)),
+      predict: async (instances, { isExact = false } = {}) => {
+        if (isExact && weights.isExact !== true) this.#reserveCopy(id, bytes);
+        return this.#predict(id, instances, shape, Math.max(1, description.classes), isExact);
+      },
       unload: () => this.#unload(id),
     };
   }
@@ -102,6 +109,7 @@ export class ModelCache {
     instances: readonly Instance[],
     shape: Parameters<typeof featuresOf>[1],
     units: number,
+    isExact: boolean,
   ): Promise<number[][]> {
     const maxRows = Math.floor(Math.min(MAX_FEATURES / shape.columns, MAX_OUTPUTS / units));
     const rows = instances.length;
@@ -126,7 +134,7 @@ export class ModelCache {
     };
     count(1);
     try {
-      const { predictions = [] } = await this.#thread.call({ kind: 'predict', id, features });
+      const { predictions = [] } = await this.#thread.call({ kind: 'predict', id, features, isExact });
       return predictions.map((prediction, i) => {
         if (prediction === undefined) throw new BadInputError(overflowMessage(i, shape));
         return prediction;
@@ -134,6 +142,13 @@ export class ModelCache {
     } finally {
       count(-1);
     }
+  }
+
+  /** Counts the second copy of the weights, which the first exact prediction makes. */
+  #reserveCopy(id: number, bytes: number): void {
+    if (this.#entries.get(id) !== bytes) return;
+    this.#checkMemory(bytes);
+    this.#entries.set(id, 2 * bytes);
   }
 
   /** A request must not get the pod killed, which would stop its training and its votes too. */

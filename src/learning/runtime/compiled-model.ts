@@ -26,16 +26,22 @@ export class CompiledModel implements Omit<Trainer, 'follow'> {
   readonly notes: readonly string[];
   /** Present if the spec has `learning.privacy`. Then `step` must not be used. */
   readonly clipping?: ClippingTrainer;
+  /** Why the model is not computed exactly although that was asked for, and what to change. */
+  readonly inexact?: string;
   readonly #trainer: Trainer;
   readonly #followed: number;
 
-  /** @param model is owned by this object from now on */
+  /**
+   * @param model is owned by this object from now on
+   * @param isExact whether steps and outputs must have the same bits on every processor
+   */
   constructor(
     backend: Backend,
     model: BuiltModel,
     { architecture, learning }: Pick<LearnableModelSpec, 'architecture' | 'learning'>,
     columns: number,
     task: Task,
+    isExact = learning.audit !== undefined,
   ) {
     this.layout = layoutOf(
       model.layers.flatMap((layer) =>
@@ -73,13 +79,16 @@ export class CompiledModel implements Omit<Trainer, 'follow'> {
       columns,
       batchSize: learning.batchSize,
       isPrivate,
+      isExact,
       optimizer: learning.optimizer.name,
       momentum,
       maxVelocity,
       weightDecay,
       rate: (age) => rateAt(learningRate, learning.optimizer.decaySteps, age - 1),
     });
-    this.runtime = runtime;
+    this.runtime = runtime.name;
+    const inexact = isExact ? runtime.inexact(backend) : undefined;
+    if (inexact !== undefined) this.inexact = inexact;
     this.#trainer = trainer;
     if (isPrivate) this.clipping = trainer;
     this.#followed = followedShare(momentum, learning.localSteps);
@@ -100,6 +109,18 @@ export class CompiledModel implements Omit<Trainer, 'follow'> {
 
   read(into: Float32Array): boolean {
     return this.#trainer.read(into);
+  }
+
+  state(): Uint8Array {
+    return this.#trainer.state();
+  }
+
+  restore(state: Uint8Array): boolean {
+    return this.#trainer.restore(state);
+  }
+
+  reseed(seed: number): void {
+    this.#trainer.reseed(seed);
   }
 
   step(features: Float32Array, labels: Labels, age: number): number {

@@ -19,6 +19,8 @@ export interface TrainerOptions extends MomentumOptions {
   readonly batchSize: number;
   /** Whether the model is trained with DP-SGD. */
   readonly isPrivate: boolean;
+  /** Whether steps and outputs must have the same bits on every processor; see docs/adr/0034. */
+  readonly isExact: boolean;
   readonly optimizer: 'sgd' | 'adam';
   /** Each step multiplies kernels and embeddings by 1 - rate * weightDecay. */
   readonly weightDecay: number;
@@ -29,6 +31,8 @@ export interface TrainerOptions extends MomentumOptions {
 /** Computes models. To add a runtime, implement this and list it in runtimes.ts. */
 export interface Runtime {
   readonly name: string;
+  /** Why it does not compute exactly here even with `isExact`, and what to change; undefined if it does. */
+  inexact(backend: Backend): string | undefined;
   /** Returns undefined, and leaves the model as it is, if this runtime does not support it. */
   createTrainer(options: TrainerOptions): (Trainer & ClippingTrainer) | undefined;
 }

@@ -9,12 +9,12 @@ const RUNTIMES: readonly Runtime[] = [simdRuntime, tensorFlowRuntime];
 
 /** Creates a trainer in the first runtime that supports the model. @throws ModelError if none does */
 export function createTrainer(options: TrainerOptions): {
-  readonly runtime: string;
+  readonly runtime: Runtime;
   readonly trainer: Trainer & ClippingTrainer;
 } {
   for (const runtime of RUNTIMES) {
     const trainer = runtime.createTrainer(options);
-    if (trainer !== undefined) return { runtime: runtime.name, trainer };
+    if (trainer !== undefined) return { runtime, trainer };
   }
   throw new ModelError('No runtime supports this model. Change its architecture.');
 }

@@ -11,15 +11,15 @@ import { TensorFlowTrainer } from './tensorflow/tensorflow-trainer.ts';
  */
 export const simdRuntime: Runtime = {
   name: 'simd',
+  inexact: () => undefined,
   createTrainer(options) {
-    const { backend, model, layout, task, isPrivate } = options;
+    const { backend, model, layout, task, isPrivate, isExact } = options;
     const { optimizer, momentum, maxVelocity, weightDecay, rate, batchSize } = options;
-    const loss = simdLossOf(task);
+    const settings = { optimizer, momentum, maxVelocity, weightDecay, rate, batchSize, isPrivate, isExact };
+    const loss = simdLossOf(task, isExact);
     if (loss === undefined || (backend.name.startsWith('tensorflow') && !isPrivate)) return undefined;
     const layers = layersOf(model);
-    const trainer =
-      layers &&
-      SimdTrainer.create(layers, { loss, optimizer, momentum, maxVelocity, weightDecay, rate, batchSize, isPrivate });
+    const trainer = layers && SimdTrainer.create(layers, { ...settings, loss });
     if (trainer === undefined) return undefined;
     // TensorFlow.js has initialized the weights, so they are the same in every runtime.
     const initial = new TensorFlowTrainer(options);

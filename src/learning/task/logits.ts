@@ -1,3 +1,5 @@
+import { mathOf } from '../../base/index.ts';
+
 /** Index of the greatest logit, which is the predicted class. */
 export function argMax(logits: Float32Array): number {
   let at = 0;
@@ -25,9 +27,10 @@ export function hinge(logits: Float32Array, label: number): number {
 }
 
 /** Class probabilities. They add up to 1 also for logits so large that `logSumExp` is rounded to the greatest of them. */
-export function softmax(logits: Float32Array): number[] {
+export function softmax(logits: Float32Array, isExact = false): number[] {
+  const { exp } = mathOf(isExact);
   const top = logits[argMax(logits)] as number;
-  const powers = Array.from(logits, (logit) => Math.exp(logit - top));
+  const powers = Array.from(logits, (logit) => exp(logit - top));
   const sum = powers.reduce((total, power) => total + power, 0);
   return powers.map((power) => power / sum);
 }

@@ -41,7 +41,7 @@ export function targetScalingOf(labels: Labels): TargetScaling {
   let [sum, squares] = [0, 0];
   for (const label of labels) sum += label;
   const offset = sum / labels.length;
-  for (const label of labels) squares += (label - offset) ** 2;
+  for (const label of labels) squares += (label - offset) * (label - offset);
   const isConstant = labels.every((label) => label === labels[0]);
   return { offset, factor: isConstant ? 1 : Math.sqrt(labels.length / squares) };
 }

@@ -27,8 +27,11 @@ export interface Task {
   loss(outputs: Float32Array, label: number): number;
   /** Accuracy on one record, 0..1; NaN for regression. */
   accuracy(outputs: Float32Array, label: number): number;
-  /** The prediction for one record: its outputs after `output.activation` and `output.scaling`. */
-  predict(outputs: Float32Array): number[];
+  /**
+   * The prediction for one record: its outputs after `output.activation` and `output.scaling`.
+   * @param isExact whether it must have the same bits on every processor
+   */
+  predict(outputs: Float32Array, isExact?: boolean): number[];
   createMeter(): Meter;
 }
 

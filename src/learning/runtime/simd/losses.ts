@@ -1,3 +1,4 @@
+import { type Elementary, mathOf } from '../../../base/index.ts';
 import type { Labels } from '../../../data/index.ts';
 import type { Task } from '../../task/task.ts';
 import type { Images } from './placement.ts';
@@ -11,9 +12,10 @@ type Outputs = Images & { readonly gradient: number };
 export type SimdLoss = (heap: Float32Array, outputs: Outputs, labels: Labels, scale: number) => number;
 
 /** The loss function of a task; undefined if this runtime does not have it. */
-export function simdLossOf(task: Task): SimdLoss | undefined {
+export function simdLossOf(task: Task, isExact: boolean): SimdLoss | undefined {
   if (task.lossName === 'crossEntropy')
-    return (heap, outputs, labels, scale) => softmaxCrossEntropy(heap, outputs, labels, scale, task.weight);
+    return (heap, outputs, labels, scale) =>
+      softmaxCrossEntropy(heap, outputs, labels, scale, task.weight, mathOf(isExact));
   if (task.lossName === 'meanSquaredError')
     return (heap, outputs, labels, scale) => squaredError(heap, outputs, task.targets(labels), scale);
   return undefined;
@@ -29,7 +31,7 @@ function squaredError(
   for (let row = 0; row < targets.length; row++) {
     const error = (heap[at + row * pixel] as number) - (targets[row] as number);
     heap[gradient + row * pixel] = 2 * error * scale;
-    loss += error ** 2;
+    loss += error * error;
   }
   return loss;
 }
@@ -40,6 +42,7 @@ function softmaxCrossEntropy(
   labels: Labels,
   scale: number,
   weightOf: Task['weight'],
+  { exp, log }: Elementary,
 ): number {
   let loss = 0;
   for (let row = 0; row < labels.length; row++) {
@@ -50,13 +53,13 @@ function softmaxCrossEntropy(
     for (let i = 0; i < channels; i++) top = Math.max(top, heap[from + i] as number);
     let sum = 0;
     for (let i = 0; i < channels; i++) {
-      const power = Math.exp((heap[from + i] as number) - top);
+      const power = exp((heap[from + i] as number) - top);
       heap[into + i] = power;
       sum += power;
     }
     for (let i = 0; i < channels; i++) heap[into + i] = ((heap[into + i] as number) / sum) * scale * weight;
     heap[into + label] = (heap[into + label] as number) - scale * weight;
-    loss += weight * (top + Math.log(sum) - (heap[from + label] as number));
+    loss += weight * (top + log(sum) - (heap[from + label] as number));
   }
   return loss;
 }

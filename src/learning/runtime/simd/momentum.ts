@@ -6,33 +6,36 @@ import {
   flushToZero,
   loadElementwise,
   local,
+  type Madd,
+  maddOf,
   v128,
 } from '../../../simd/index.ts';
 import type { MomentumOptions } from '../momentum.ts';
+import { decodeState, encodeState } from '../optimizer-state.ts';
 import { FLUSH_THRESHOLD, type Optimizer, type OptimizerMemory } from './optimizer.ts';
-import { eachRange, type Placement } from './placement.ts';
+import { countWeights, eachRange, gather, type Placement, scatter } from './placement.ts';
 import { loadSumOfSquares, type SumOfSquares } from './sum-of-squares.ts';
 
-const ADD_GRADIENTS: Elementwise = {
+const addGradients = (madd: Madd): Elementwise => ({
   arrays: 2,
   scalars: 2,
   variables: 1,
   body: ([velocity = [], gradient = []], [momentum = [], threshold = []], [speed = 0]) => [
-    ...local.set(speed, f32x4.relaxed_madd(v128.load(velocity, 0), momentum, v128.load(gradient, 0))),
+    ...local.set(speed, madd(v128.load(velocity, 0), momentum, v128.load(gradient, 0))),
     ...v128.store(velocity, 0, flushToZero(speed, threshold)),
   ],
-};
+});
 
-const UPDATE: Elementwise = {
+const update = (madd: Madd): Elementwise => ({
   arrays: 2,
   scalars: 2,
   variables: 1,
   body: ([weight = [], velocity = []], [clip = [], minusRate = []], [speed = 0]) => [
     ...local.set(speed, f32x4.mul(v128.load(velocity, 0), clip)),
     ...v128.store(velocity, 0, local.get(speed)),
-    ...v128.store(weight, 0, f32x4.relaxed_madd(local.get(speed), minusRate, v128.load(weight, 0))),
+    ...v128.store(weight, 0, madd(local.get(speed), minusRate, v128.load(weight, 0))),
   ],
-};
+});
 
 type Space = OptimizerMemory & Pick<Placement, 'layers'>;
 
@@ -44,12 +47,13 @@ export class Momentum implements Optimizer {
   readonly #sumOfSquares: SumOfSquares;
   readonly #update: ElementwiseKernel;
 
-  constructor(memory: WasmMemory, space: Space, options: MomentumOptions) {
+  constructor(memory: WasmMemory, space: Space, options: MomentumOptions, isExact: boolean) {
+    const madd = maddOf(isExact);
     this.#space = space;
     this.#options = options;
-    this.#addGradients = loadElementwise(memory, ADD_GRADIENTS);
-    this.#sumOfSquares = loadSumOfSquares(memory, space.scalars);
-    this.#update = loadElementwise(memory, UPDATE);
+    this.#addGradients = loadElementwise(memory, addGradients(madd));
+    this.#sumOfSquares = loadSumOfSquares(memory, space.scalars, madd);
+    this.#update = loadElementwise(memory, update(madd));
   }
 
   begin(): void {
@@ -69,6 +73,18 @@ export class Momentum implements Optimizer {
     });
     heap.set([Math.min(1, this.#options.maxVelocity / Math.sqrt(squares)), -rate], scalars);
     this.#update([0, state], weights, scalars);
+  }
+
+  state(): Uint8Array {
+    const { heap, layers, state } = this.#space;
+    return encodeState({ counters: [], arrays: [gather(layers, heap.subarray(state))] });
+  }
+
+  restore(bytes: Uint8Array): boolean {
+    const { heap, layers, state } = this.#space;
+    const [velocity] = decodeState(bytes, { counters: 0, arrays: 1, weights: countWeights(layers) })?.arrays ?? [];
+    if (velocity !== undefined) scatter(layers, velocity, heap.subarray(state));
+    return velocity !== undefined;
   }
 
   /** Adds `factor * (to - from)` to the velocity. */

@@ -1,5 +1,7 @@
+import type { Restorable } from '../optimizer-state.ts';
+
 /** An optimizer with state, for weights in WebAssembly memory. Positions are indices of floats. */
-export interface Optimizer {
+export interface Optimizer extends Restorable {
   /** Begins a step, in which `update` is called for each block of weights. */
   begin(rate: number): void;
   /** Applies gradients to weights. The count is a multiple of four. */

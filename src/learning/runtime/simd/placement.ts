@@ -170,6 +170,27 @@ function withWeights(
 
 export const padded = (count: number, block: number): number => Math.ceil(count / block) * block;
 
+/** Number of weights, without padding. */
+export function countWeights(layers: readonly PlacedLayer[]): number {
+  let count = 0;
+  eachRange(layers, (_position, _start, end) => {
+    count = end;
+  });
+  return count;
+}
+
+/** Copies out an array that is padded like the weights. */
+export function gather(layers: readonly PlacedLayer[], padded: Float32Array): Float32Array {
+  const flat = new Float32Array(countWeights(layers));
+  eachRange(layers, (position, start, end) => flat.set(padded.subarray(position, position + end - start), start));
+  return flat;
+}
+
+/** The inverse of `gather`. */
+export function scatter(layers: readonly PlacedLayer[], flat: Float32Array, padded: Float32Array): void {
+  eachRange(layers, (position, start, end) => padded.set(flat.subarray(start, end), position));
+}
+
 /** Calls `use` for each range of the flat weights that is contiguous in memory. */
 export function eachRange(
   layers: readonly PlacedLayer[],

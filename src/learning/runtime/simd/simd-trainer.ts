@@ -2,6 +2,7 @@ import type { Labels } from '../../../data/index.ts';
 import { createMemory, loadMultiplyAdd, ROWS, type WasmMemory } from '../../../simd/index.ts';
 import { allFinite, mergeInto } from '../../model/weight-layout.ts';
 import type { MomentumOptions } from '../momentum.ts';
+import { STATELESS } from '../optimizer-state.ts';
 import { type ClippingTrainer, clipFactor, type Trainer } from '../trainer.ts';
 import { Adam } from './adam.ts';
 import type { Layer } from './layers.ts';
@@ -9,7 +10,7 @@ import type { SimdLoss } from './losses.ts';
 import { Momentum } from './momentum.ts';
 import type { Optimizer } from './optimizer.ts';
 import { loadPixelKernels } from './pixels.ts';
-import { eachRange, type PlacedLayer, type Placement, placementOf } from './placement.ts';
+import { eachRange, type PlacedLayer, type Placement, placementOf, scatter } from './placement.ts';
 import { SimdPooling } from './pooling-layer.ts';
 import { loadRelu } from './relu.ts';
 import type { SimdLayer, Workspace } from './simd-layer.ts';
@@ -30,6 +31,8 @@ export interface SimdOptions extends MomentumOptions {
   readonly batchSize: number;
   /** Whether `addClipped` and `descend` are used, which need more memory. */
   readonly isPrivate: boolean;
+  /** Whether the results have the same bits on every processor. */
+  readonly isExact: boolean;
 }
 
 /**
@@ -76,18 +79,18 @@ export class SimdTrainer implements Trainer, ClippingTrainer {
     const placement = placementOf(layers, options.batchSize, isAdam ? 2 : Number(hasMomentum), options.isPrivate);
     const memory = createMemory(placement.size * FLOAT_BYTES);
     if (memory === undefined) return undefined;
-    const multiplyAdd = loadMultiplyAdd(memory, placement.strip);
+    const multiplyAdd = loadMultiplyAdd(memory, placement.strip, ROWS, options.isExact);
     if (multiplyAdd === undefined) return undefined;
     const heap = new Float32Array(memory.buffer);
     heap.fill(1, placement.ones, placement.ones + ROWS);
     const space = { ...placement, heap, multiplyAdd, pixels: loadPixelKernels(memory), relu: loadRelu(memory) };
-    if (isAdam) return new SimdTrainer(memory, placement, options, space, new Adam(memory, space));
-    const momentum = hasMomentum ? new Momentum(memory, space, options) : undefined;
+    if (isAdam) return new SimdTrainer(memory, placement, options, space, new Adam(memory, space, options.isExact));
+    const momentum = hasMomentum ? new Momentum(memory, space, options, options.isExact) : undefined;
     return new SimdTrainer(memory, placement, options, space, momentum);
   }
 
   write(flat: Float32Array): void {
-    eachRange(this.#placement.layers, (position, start, end) => this.#heap.set(flat.subarray(start, end), position));
+    scatter(this.#placement.layers, flat, this.#heap);
   }
 
   blend(flat: Float32Array, share: number): void {
@@ -110,6 +113,18 @@ export class SimdTrainer implements Trainer, ClippingTrainer {
       into.set(this.#heap.subarray(position, position + end - start), start);
     });
     return true;
+  }
+
+  state(): Uint8Array {
+    return (this.#optimizer ?? STATELESS).state();
+  }
+
+  restore(state: Uint8Array): boolean {
+    return (this.#optimizer ?? STATELESS).restore(state);
+  }
+
+  reseed(): void {
+    // These layers have no randomness.
   }
 
   step(features: Float32Array, labels: Labels, age: number): number {
@@ -155,7 +170,7 @@ export class SimdTrainer implements Trainer, ClippingTrainer {
     const { layers, weights, sum: at } = this.#placement;
     const [heap, rate] = [this.#heap, this.#options.rate(age)];
     heap.fill(0, at, at + weights);
-    eachRange(layers, (position, start, end) => heap.set(gradient.subarray(start, end), at + position));
+    scatter(layers, gradient, heap.subarray(at));
     for (const layer of layers)
       if (layer.kind === 'weighted') this.#decay?.apply(layer.kernel, layer.height * layer.width, rate);
     if (this.#optimizer === undefined) {

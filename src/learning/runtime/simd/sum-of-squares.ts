@@ -1,5 +1,5 @@
 import type { WasmMemory } from '../../../simd/index.ts';
-import { f32x4, i32, loadElementwise, local, VECTOR, v128 } from '../../../simd/index.ts';
+import { i32, loadElementwise, local, type Madd, VECTOR, v128 } from '../../../simd/index.ts';
 
 /** For fewer values, a plain loop is faster than calling the kernel. */
 const MIN_VECTORIZED = 64;
@@ -8,7 +8,7 @@ const MIN_VECTORIZED = 64;
 export type SumOfSquares = (position: number, count: number) => number;
 
 /** @param scratch position of four floats that may be overwritten */
-export function loadSumOfSquares(memory: WasmMemory, scratch: number): SumOfSquares {
+export function loadSumOfSquares(memory: WasmMemory, scratch: number, madd: Madd): SumOfSquares {
   const heap = new Float32Array(memory.buffer);
   const sums = heap.subarray(scratch, scratch + VECTOR);
   const addSquares = loadElementwise(memory, {
@@ -16,7 +16,7 @@ export function loadSumOfSquares(memory: WasmMemory, scratch: number): SumOfSqua
     scalars: 0,
     variables: 1,
     body: ([values = []], _, [sum = 0]) => [
-      ...local.set(sum, f32x4.relaxed_madd(v128.load(values, 0), v128.load(values, 0), local.get(sum))),
+      ...local.set(sum, madd(v128.load(values, 0), v128.load(values, 0), local.get(sum))),
       ...v128.store(i32.const(0), sums.byteOffset, local.get(sum)),
     ],
   });

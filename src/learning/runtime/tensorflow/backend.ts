@@ -76,7 +76,8 @@ const LOADERS: Readonly<Record<BackendName, (core: typeof Core) => Promise<Backe
   wasm: async (core) => {
     const wasm = await import('@tensorflow/tfjs-backend-wasm');
     const entry = createRequire(import.meta.url).resolve('@tensorflow/tfjs-backend-wasm');
-    wasm.setWasmPaths(`${path.dirname(entry)}/`);
+    // It throws if the backend has been started before.
+    if (!('wasm' in core.engine().registry)) wasm.setWasmPaths(`${path.dirname(entry)}/`);
     patchWasmKernels(core);
     await choose(core, 'wasm');
     return 'wasm';
@@ -99,6 +100,19 @@ export async function outsideWasm<T>({ name, core }: Backend, act: () => Promise
     return await act();
   } finally {
     await choose(core, name);
+  }
+}
+
+/** Runs a function with the backend `wasm`, which exact arithmetic needs. Nothing else may compute in this thread meanwhile. */
+export async function insideWasm<T>(backend: Backend, act: (wasm: Backend) => T | Promise<T>): Promise<T> {
+  if (backend.name === 'wasm') return act(backend);
+  const { core } = backend;
+  const before = core.getBackend();
+  await LOADERS.wasm(core);
+  try {
+    return await act({ ...backend, name: 'wasm' });
+  } finally {
+    await choose(core, before);
   }
 }
 

@@ -10,12 +10,13 @@ import type { Task } from '../../task/task.ts';
 import { mayBeDense } from '../simd/layers.ts';
 import { type Backend, outsideWasm } from './backend.ts';
 import { computedLayer, createLayer, type Layer } from './create-layer.ts';
+import { DropoutMasks } from './dropout-masks.ts';
 import type { Forward } from './forward-pass.ts';
 import { InitialWeights } from './initial-weights.ts';
 import { withActivityPenalty } from './regularization.ts';
 
 /** A model of TensorFlow.js, and the graph that it computes. Its layers and weights are in the order of the graph. */
-export type BuiltModel = LayersModel & { readonly graph: Graph };
+export type BuiltModel = LayersModel & { readonly graph: Graph; readonly masks: DropoutMasks };
 
 /**
  * Builds the model of a spec. Its first weights depend only on `seed`, so all validators start with the same ones.
@@ -37,6 +38,7 @@ export async function buildModel(
 
 function modelOf(backend: Backend, graph: Graph, columns: number, seed: number): BuiltModel {
   const initial = new InitialWeights(backend.core, seed);
+  const masks = new DropoutMasks(backend);
   const input = backend.layers.input({ shape: [columns], name: GRAPH_INPUT });
   const outputs = new Map([[GRAPH_INPUT, input]]);
   const created: Layer[] = [];
@@ -46,7 +48,7 @@ function modelOf(backend: Backend, graph: Graph, columns: number, seed: number):
     for (const layer of graph.layers) {
       const names = layer.mask === undefined ? layer.inputs : [...layer.inputs, layer.mask];
       let inputs = names.map((name) => outputs.get(name) as SymbolicTensor);
-      for (const part of [createLayer(backend, layer, initial), ...activityLayer(backend, layer)]) {
+      for (const part of [createLayer(backend, layer, initial, masks), ...activityLayer(backend, layer, masks)]) {
         output = part.apply(inputs) as SymbolicTensor;
         created.push(part);
         inputs = [output];
@@ -57,7 +59,7 @@ function modelOf(backend: Backend, graph: Graph, columns: number, seed: number):
     // The library sorts them by their distance from the output.
     model.layers = [input.sourceLayer, ...created];
     tryOnce(backend, model, columns);
-    return Object.assign(model, { graph });
+    return Object.assign(model, { graph, masks });
   } catch (error) {
     for (const one of model === undefined ? created : [model]) one.dispose();
     const why = errorMessage(error).replace(/(?<![.\s])[.\s]*$/, '.');
@@ -66,12 +68,12 @@ function modelOf(backend: Backend, graph: Graph, columns: number, seed: number):
 }
 
 /** The layer that applies the activity regularizer of another one, if that has one. */
-function activityLayer(backend: Backend, layer: GraphLayer): readonly Layer[] {
+function activityLayer(backend: Backend, layer: GraphLayer, masks: DropoutMasks): readonly Layer[] {
   const regularizer = weightOption(layer.config, 'activity', 'regularizer');
   if (regularizer === undefined) return [];
   const forward: Forward = (x, { core, isTraining }) => (isTraining ? withActivityPenalty(core, x, regularizer) : x);
   const own = { name: `${layer.name}_activity`, className: 'ActivityRegularization', weights: [] };
-  return [computedLayer(backend, { ...layer, ...own }, forward)];
+  return [computedLayer(backend, { ...layer, ...own }, forward, masks)];
 }
 
 /** Runs the model once, because some layers detect wrong sizes only when they get data. */

@@ -4,6 +4,7 @@ import type { GraphLayer } from '../../model/graph-layer.ts';
 import type { Json } from '../../model/layer-json.ts';
 import { tfjsActivation, tfjsLayerOf } from '../../model/tfjs-layer.ts';
 import type { Backend } from './backend.ts';
+import type { DropoutMasks } from './dropout-masks.ts';
 import { forwardOf } from './forward.ts';
 import type { Forward } from './forward-pass.ts';
 import type { InitialWeights } from './initial-weights.ts';
@@ -14,13 +15,13 @@ type LayerClass = new (config: object) => Layer;
 const camelCase = (name: string): string => name.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase());
 
 /** The layer of TensorFlow.js that computes a layer of a graph. It creates its weights when it is first applied. */
-export function createLayer(backend: Backend, layer: GraphLayer, initial: InitialWeights): Layer {
+export function createLayer(backend: Backend, layer: GraphLayer, initial: InitialWeights, masks: DropoutMasks): Layer {
   const initializerOf = (weight: string) =>
     Object.assign(backend.layers.initializers.zeros(), {
       apply: (shape: number[]) => initial.of(layer, weight, shape),
     });
   const forward = forwardOf(layer);
-  if (forward !== undefined) return computedLayer(backend, layer, forward, initializerOf);
+  if (forward !== undefined) return computedLayer(backend, layer, forward, masks, initializerOf);
   // Regularizers and masks are applied outside of these layers.
   const given = Object.entries(tfjsLayerOf(layer).config).filter(([key]) => !/_regularizer$|^mask_/.test(key));
   const inCamelCase = (value: Json) => (typeof value === 'string' ? camelCase(value) : structuredClone(value));
@@ -37,6 +38,7 @@ export function computedLayer(
   { core, layers }: Backend,
   { name, className, config, shape, weights: specs }: GraphLayer,
   forward: Forward,
+  masks: DropoutMasks,
   initializerOf?: (weight: string) => ReturnType<typeof Layers.initializers.zeros>,
 ): Layer {
   const weights: Record<string, Variable> = {};
@@ -48,10 +50,8 @@ export function computedLayer(
     return found.call(x, {}) as Tensor;
   };
   let seed = typeof config.seed === 'number' ? config.seed : undefined;
-  const dropoutMask = (sides: number[], rate: number): Tensor => {
-    const draws = core.randomUniform(sides, 0, 1, 'float32', seed === undefined ? undefined : seed++);
-    return core.div(core.floor(core.add(draws, 1 - rate)), 1 - rate);
-  };
+  const dropoutMask = (sides: number[], rate: number): Tensor =>
+    masks.next(sides, rate, seed === undefined ? undefined : seed++);
 
   class ComputedLayer extends layers.layers.Layer {
     override getClassName(): string {

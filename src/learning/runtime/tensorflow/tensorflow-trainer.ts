@@ -1,28 +1,39 @@
-import type { NamedTensorMap, Optimizer, Tensor, Variable } from '@tensorflow/tfjs-core';
-import type { LayersModel } from '@tensorflow/tfjs-layers';
+import type { NamedTensorMap, SGDOptimizer, Tensor, Variable } from '@tensorflow/tfjs-core';
 import type { Labels } from '../../../data/index.ts';
 import { allFinite, type Layout, mergeInto, type Slot } from '../../model/weight-layout.ts';
 import type { Task } from '../../task/task.ts';
+import { type Restorable, STATELESS, unsignZeros } from '../optimizer-state.ts';
 import type { Runtime, TrainerOptions } from '../runtime.ts';
 import { type ClippingTrainer, clipFactor, type Trainer } from '../trainer.ts';
 import type { Backend } from './backend.ts';
+import type { BuiltModel } from './build-model.ts';
+import { Pegasos } from './pegasos.ts';
 import { Regularization } from './regularization.ts';
+import { TensorFlowAdam } from './tensorflow-adam.ts';
 import { TensorFlowMomentum } from './tensorflow-momentum.ts';
 
 /** Supports every model. */
 export const tensorFlowRuntime: Runtime = {
   name: 'tensorflow',
+  inexact({ name, core }) {
+    if (name !== 'wasm') return `The backend ${name} does not compute this model exactly. Use the default backend.`;
+    // TensorFlow.js has another build for such processors, which sums in another order.
+    if (core.env().getBool('WASM_HAS_SIMD_SUPPORT')) return undefined;
+    return 'The processor lacks WebAssembly SIMD, which exact arithmetic needs. Use a node with SSE 4.1 or NEON.';
+  },
   createTrainer: (options) => new TensorFlowTrainer(options),
 };
 
 /** Computes with TensorFlow.js. All tensors besides the variables of the model are disposed of. */
 export class TensorFlowTrainer implements Trainer, ClippingTrainer {
   readonly #backend: Backend;
-  readonly #model: LayersModel;
+  readonly #model: BuiltModel;
   readonly #layout: Layout;
   readonly #variables: readonly Variable[];
   readonly #trainable: Variable[];
-  readonly #optimizer: Optimizer | TensorFlowMomentum | Pegasos;
+  readonly #optimizer: SGDOptimizer | TensorFlowAdam | TensorFlowMomentum | Pegasos;
+  readonly #restorable: Restorable;
+  readonly #isExact: boolean;
   readonly #regularization: Regularization;
   readonly #weightDecay: number;
   readonly #rate: (age: number) => number;
@@ -44,8 +55,11 @@ export class TensorFlowTrainer implements Trainer, ClippingTrainer {
     // Pegasos has a decay of its own.
     this.#weightDecay = architecture.preset === 'pegasos' ? 0 : options.weightDecay;
     if (architecture.preset === 'pegasos') this.#optimizer = new Pegasos(backend, architecture.lambda);
-    else if (optimizer === 'sgd' && momentum > 0) this.#optimizer = new TensorFlowMomentum(backend, options);
-    else this.#optimizer = backend.core.train[optimizer](rate(1));
+    else if (optimizer === 'adam') this.#optimizer = new TensorFlowAdam(backend, this.#trainable);
+    else if (momentum > 0) this.#optimizer = new TensorFlowMomentum(backend, this.#trainable, options);
+    else this.#optimizer = backend.core.train.sgd(rate(1));
+    this.#restorable = 'restore' in this.#optimizer ? this.#optimizer : STATELESS;
+    this.#isExact = options.isExact;
   }
 
   write(flat: Float32Array): void {
@@ -76,7 +90,20 @@ export class TensorFlowTrainer implements Trainer, ClippingTrainer {
     this.#layout.slots.forEach(({ offset }, i) => {
       into.set(tensors[i] ?? [], offset);
     });
+    if (this.#isExact) unsignZeros(into.subarray(0, this.#layout.size));
     return true;
+  }
+
+  state(): Uint8Array {
+    return this.#restorable.state();
+  }
+
+  restore(state: Uint8Array): boolean {
+    return this.#restorable.restore(state);
+  }
+
+  reseed(seed: number): void {
+    this.#model.masks.reseed(seed);
   }
 
   step(features: Float32Array, labels: Labels, age: number): number {
@@ -128,7 +155,7 @@ export class TensorFlowTrainer implements Trainer, ClippingTrainer {
       const inputs = core.tensor2d(features, [features.length / this.#columns, this.#columns]);
       logits = (this.#model.apply(inputs, { training: false }) as Tensor).dataSync() as Float32Array<ArrayBuffer>;
     });
-    return logits;
+    return this.#isExact ? unsignZeros(logits) : logits;
   }
 
   dispose(): void {
@@ -153,10 +180,9 @@ export class TensorFlowTrainer implements Trainer, ClippingTrainer {
     this.#regularization.penalize(gradients);
     this.#regularization.decay(1 - this.#rate(age) * this.#weightDecay);
     if (this.#optimizer instanceof Pegasos) this.#optimizer.step(this.#trainable, gradients, age);
-    else if (this.#optimizer instanceof TensorFlowMomentum)
-      this.#optimizer.step(this.#trainable, gradients, this.#rate(age));
+    else if ('step' in this.#optimizer) this.#optimizer.step(gradients, this.#rate(age));
     else {
-      this.#setRate(this.#optimizer, age);
+      this.#optimizer.setLearningRate(this.#rate(age));
       this.#optimizer.applyGradients(gradients);
     }
     this.#regularization.constrain();
@@ -170,43 +196,5 @@ export class TensorFlowTrainer implements Trainer, ClippingTrainer {
       variable.assign(value);
       value.dispose();
     });
-  }
-
-  #setRate(optimizer: Optimizer, age: number): void {
-    // SGD has a setter. Adam has none, and reads the field in every step.
-    const settable = optimizer as unknown as { learningRate: number; setLearningRate?(rate: number): void };
-    const rate = this.#rate(age);
-    if (settable.setLearningRate === undefined) settable.learningRate = rate;
-    else if (settable.learningRate !== rate) settable.setLearningRate(rate);
-  }
-}
-
-const DEFAULT_LAMBDA = '0.0001';
-
-/**
- * Pegasos, primal sub-gradient descent for a linear support vector machine (Shalev-Shwartz, Singer, Srebro 2007). For gossip learning,
- * t is the model's age. With step size 1 / (lambda t) and objective lambda/2 |w|^2 + hinge loss, a step is
- * w <- (1 - 1/t) w + 1/(lambda t) mean(y x) over the records within the margin. Then |w| is limited to 1/sqrt(lambda).
- * The model has a weight vector for each class, w/2 and -w/2, so that it has one output for each class like all models.
- */
-class Pegasos {
-  readonly #core: Backend['core'];
-  readonly #lambda: number;
-
-  constructor({ core }: Backend, lambda: string = DEFAULT_LAMBDA) {
-    this.#core = core;
-    this.#lambda = Number(lambda);
-  }
-
-  step(weights: readonly Variable[], gradients: Readonly<Record<string, Tensor>>, age: number): void {
-    const core = this.#core;
-    const longest = 1 / Math.sqrt(2 * this.#lambda);
-    for (const weight of weights) {
-      const gradient = gradients[weight.name];
-      if (gradient === undefined) continue;
-      const moved = core.sub(core.mul(weight, 1 - 1 / age), core.mul(gradient, 1 / (2 * this.#lambda * age)));
-      const length = core.maximum(core.norm(moved), longest);
-      weight.assign(core.mul(moved, core.div(longest, length)) as typeof weight);
-    }
   }
 }

@@ -1,4 +1,5 @@
 import type { LoraSettings } from '../../../api/index.ts';
+import { decodeState, encodeState, type Restorable } from '../../runtime/optimizer-state.ts';
 
 /** Lower than the usual 0.999, since runs have hundreds of steps and the first gradients are small. */
 const BETA2 = 0.99;
@@ -13,7 +14,7 @@ export interface ParameterGroup {
 }
 
 /** AdamW (Loshchilov and Hutter 2019) with gradient clipping. Its moments stay on the validator, and start again with it. */
-export class AdamW {
+export class AdamW implements Restorable {
   readonly #settings: Pick<LoraSettings, 'momentum' | 'maxNorm' | 'weightDecay'>;
   readonly #first: Float32Array;
   readonly #second: Float32Array;
@@ -47,6 +48,22 @@ export class AdamW {
         weights[i] = kept * (weights[i] as number) - (rate * m) / firstBias / (Math.sqrt(v / secondBias) + EPSILON);
       }
     }
+    return true;
+  }
+
+  state(): Uint8Array {
+    return encodeState({ counters: [this.#steps], arrays: [this.#first, this.#second] });
+  }
+
+  restore(state: Uint8Array): boolean {
+    const decoded = decodeState(state, { counters: 1, arrays: 2, weights: this.#first.length });
+    if (decoded === undefined) return false;
+    const [steps] = decoded.counters as [number];
+    const [first, second] = decoded.arrays as [Float32Array, Float32Array];
+    if (!Number.isSafeInteger(steps) || steps < 0 || second.some((value) => value < 0)) return false;
+    this.#steps = steps;
+    this.#first.set(first);
+    this.#second.set(second);
     return true;
   }
 }

@@ -82,6 +82,17 @@ export class LoraModel<Example> implements Compiled {
     return true;
   }
 
+  state(): Uint8Array {
+    return this.#optimizer.state();
+  }
+
+  restore(state: Uint8Array): boolean {
+    return this.#optimizer.restore(state);
+  }
+
+  /** Adapters are trained without dropout. */
+  reseed(): void {}
+
   step(features: Float32Array, labels: Labels, age: number): number {
     const { session, settings, decaySteps } = this.#options;
     const examples = this.#examples(features, labels, 'trained');
