@@ -60,7 +60,7 @@ function geluSlope(g: GraphBuilder, x: Value, isTanh: boolean): Value {
   const square = g.mul(x, x);
   if (!isTanh) {
     const cdf = g.add(g.mul(g.elementwise('Erf', g.mul(x, Math.SQRT1_2)), 0.5), 0.5);
-    return g.add(cdf, g.mul(g.mul(x, (2 * Math.PI) ** -0.5), g.elementwise('Exp', g.mul(square, -0.5))));
+    return g.add(cdf, g.mul(g.mul(x, 1 / Math.sqrt(2 * Math.PI)), g.elementwise('Exp', g.mul(square, -0.5))));
   }
   const { scale, cubic } = GELU_TANH;
   const tanh = g.elementwise('Tanh', g.mul(x, g.add(g.mul(square, scale * cubic), scale)));

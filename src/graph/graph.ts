@@ -45,6 +45,8 @@ export interface Session {
 export interface Executor {
   /** `onnxruntime`, or the backend of TensorFlow.js. */
   readonly name: string;
+  /** Whether it gives the same bits on every processor. Results may still depend on padding, and on inputs that `Math` computed. */
+  readonly isExact?: boolean;
   /** Bytes of main memory that the weights of a graph take once it is loaded. */
   weightBytes(graph: Graph, options: Pick<LoadOptions, 'quantize'>): number;
   /** @throws ExecutorLimitError, VolumeFullError */

@@ -16,4 +16,4 @@ export { encodeOnnx, ONNX_TYPES, type OnnxNode, type OnnxTensor, type OnnxValue 
 export { loadOnnxRuntime } from './onnxruntime/executor.ts';
 export { startComputeThread } from './onnxruntime/threads.ts';
 export { elementsOf, FLOAT_BYTES, type FloatType, readFloats, type StoredTensor } from './stored-tensor.ts';
-export { tensorFlowExecutor } from './tensorflow/executor.ts';
+export { exactExecutor, tensorFlowExecutor } from './tensorflow/executor.ts';

@@ -1,4 +1,4 @@
-import { type Code, type Elementwise, f32x4, type Local, local, v128 } from '../../simd/index.ts';
+import { type Code, type Elementwise, f32x4, type Local, local, type Madd, maddOf, v128 } from '../../simd/index.ts';
 
 /** erf(x) is about x p(x²) / q(x²), as in Eigen. Beyond ±4 it is ±1 in float32. The highest power comes first. */
 const P = [
@@ -6,14 +6,14 @@ const P = [
 ];
 const Q = [-1.45660718e-5, -2.13374055e-4, -1.68282697e-3, -7.37332917e-3, -1.42647391e-2];
 
-const polynomial = (coefficients: readonly number[], x: Code): Code =>
-  coefficients.map(f32x4.const).reduce((sum, coefficient) => f32x4.relaxed_madd(sum, x, coefficient));
+const polynomial = (coefficients: readonly number[], x: Code, madd: Madd): Code =>
+  coefficients.map(f32x4.const).reduce((sum, coefficient) => madd(sum, x, coefficient));
 
 /** Overwrites the locals `x` and `square`. */
-const erf = (value: Code, [x = 0, square = 0]: readonly Local[]): Code => [
+const erf = (value: Code, [x = 0, square = 0]: readonly Local[], madd: Madd): Code => [
   ...local.set(x, f32x4.pmin(f32x4.pmax(value, f32x4.const(-4)), f32x4.const(4))),
   ...local.set(square, f32x4.mul(local.get(x), local.get(x))),
-  ...f32x4.div(f32x4.mul(local.get(x), polynomial(P, local.get(square))), polynomial(Q, local.get(square))),
+  ...f32x4.div(f32x4.mul(local.get(x), polynomial(P, local.get(square), madd)), polynomial(Q, local.get(square), madd)),
 ];
 
 const mapping = (compute: (x: Code, variables: readonly Local[]) => Code): Elementwise => ({
@@ -24,8 +24,12 @@ const mapping = (compute: (x: Code, variables: readonly Local[]) => Code): Eleme
 });
 
 /** They read the first array, and write the second. */
-export const ERF = mapping(erf);
-export const GELU = mapping((x, variables) => {
-  const twiceCdf = f32x4.add(erf(f32x4.mul(x, f32x4.const(Math.SQRT1_2)), variables), f32x4.const(1));
-  return f32x4.mul(f32x4.mul(x, f32x4.const(0.5)), twiceCdf);
-});
+export const erfOf = (isExact: boolean): Elementwise => mapping((x, variables) => erf(x, variables, maddOf(isExact)));
+export const geluOf = (isExact: boolean): Elementwise =>
+  mapping((x, variables) => {
+    const twiceCdf = f32x4.add(
+      erf(f32x4.mul(x, f32x4.const(Math.SQRT1_2)), variables, maddOf(isExact)),
+      f32x4.const(1),
+    );
+    return f32x4.mul(f32x4.mul(x, f32x4.const(0.5)), twiceCdf);
+  });

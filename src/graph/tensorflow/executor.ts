@@ -4,6 +4,7 @@ import { type Executor, ExecutorLimitError, type Graph, type Session } from '../
 import type { OnnxNode } from '../onnx-protobuf.ts';
 import { elementsOf, readRows, type StoredTensor } from '../stored-tensor.ts';
 import { type Operand, type Operators, operatorsOf } from './operators.ts';
+import { onOwnBackend } from './own-backend.ts';
 import { SharedWeights, type WeightForm } from './shared-weights.ts';
 import { WasmKernels } from './wasm-kernels.ts';
 import { wasmOperatorsOf } from './wasm-operators.ts';
@@ -25,8 +26,29 @@ interface Plan {
  * @param backend name of the backend that is in use
  */
 export function tensorFlowExecutor(tf: typeof Core, backend: string, maxWasmBytes = MAX_WASM_BYTES): Executor {
+  const kernels = backend === 'wasm' ? WasmKernels.load(tf, false) : undefined;
+  return onOwnBackend(tf, executorOf(tf, { backend, kernels, maxWasmBytes, isExact: false }));
+}
+
+/**
+ * Interprets graphs with the same bits on every processor. The kernels of tfjs-backend-wasm have no relaxed instructions, and Node runs
+ * them on one thread. Ours multiply and add separately here. The backend in use must be wasm.
+ * @returns undefined if the processor lacks WebAssembly SIMD, since other kernels would add in another order
+ */
+export function exactExecutor(tf: typeof Core, maxWasmBytes = MAX_WASM_BYTES): Executor | undefined {
+  const kernels = WasmKernels.load(tf, true);
+  return kernels && onOwnBackend(tf, executorOf(tf, { backend: 'wasm', kernels, maxWasmBytes, isExact: true }));
+}
+
+interface Settings {
+  readonly backend: string;
+  readonly kernels: WasmKernels | undefined;
+  readonly maxWasmBytes: number;
+  readonly isExact: boolean;
+}
+
+function executorOf(tf: typeof Core, { backend, kernels, maxWasmBytes, isExact }: Settings): Executor {
   const isWasm = backend === 'wasm';
-  const kernels = isWasm ? WasmKernels.load(tf) : undefined;
   const isPacking = kernels !== undefined;
   const operators = { ...operatorsOf(tf), ...(kernels && wasmOperatorsOf(tf, kernels)) };
   const shared = new SharedWeights(tf, kernels);
@@ -34,17 +56,23 @@ export function tensorFlowExecutor(tf: typeof Core, backend: string, maxWasmByte
     if (!isWasm || tf.memory().numBytes + more <= maxWasmBytes) return;
     throw new ExecutorLimitError(
       'memory',
-      'The model and its input need more than the 4 GiB that WebAssembly can address. Use an image with onnxruntime or native TensorFlow.',
+      'The model and its input need more than the 4 GiB that WebAssembly can address. ' +
+        (isExact
+          ? 'Exact arithmetic runs only there. Use a smaller model, or do without audits and receipts.'
+          : 'Use an image with onnxruntime or native TensorFlow.'),
     );
   };
   return {
     name: backend,
+    isExact,
     weightBytes: (graph) => bytesOf([...planOf(graph, isPacking).resident.values()]),
     async load(graph, { quantize }) {
       if (quantize !== undefined) {
         throw new ExecutorLimitError(
           'quantize',
-          `quantize: ${quantize} needs onnxruntime, but this validator computes with TensorFlow.js (${backend}). Use the default image, or remove quantize.`,
+          isExact
+            ? `quantize: ${quantize} needs onnxruntime, which has no exact arithmetic. Remove quantize, or do without audits and receipts.`
+            : `quantize: ${quantize} needs onnxruntime, but this validator computes with TensorFlow.js (${backend}). Use the default image, or remove quantize.`,
         );
       }
       const plan = planOf(graph, isPacking);

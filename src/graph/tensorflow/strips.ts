@@ -2,11 +2,12 @@
 import {
   assemble,
   COLUMNS,
-  f32x4,
   i32,
   instantiate,
   loadMultiplyAdd,
   local,
+  type Madd,
+  maddOf,
   repeat,
   v128,
   type WasmMemory,
@@ -24,10 +25,12 @@ const STREAMS = 4;
 export type MultiplyByStrips = (c: number, a: number, b: number, rows: number, inner: number, strips: number) => void;
 
 /** Returns undefined if the processor lacks WebAssembly SIMD. */
-export function loadMultiplyByStrips(memory: WasmMemory): MultiplyByStrips | undefined {
+export function loadMultiplyByStrips(memory: WasmMemory, isExact: boolean): MultiplyByStrips | undefined {
   // Strips need no scratch space.
-  const tiles = loadMultiplyAdd(memory, 0, ROWS);
-  const oneRow = instantiate(rowProgram(), memory) as ((...parameters: readonly number[]) => void) | undefined;
+  const tiles = loadMultiplyAdd(memory, 0, ROWS, isExact);
+  const oneRow = instantiate(rowProgram(maddOf(isExact)), memory) as
+    | ((...parameters: readonly number[]) => void)
+    | undefined;
   if (tiles === undefined || oneRow === undefined) return undefined;
   return (c, a, b, rows, inner, strips) => {
     if (inner === 0) return;
@@ -54,7 +57,7 @@ export function loadMultiplyByStrips(memory: WasmMemory): MultiplyByStrips | und
 }
 
 /** Multiplies one row by STREAMS strips. Its parameters are addresses and strides in bytes, and the length of the row. */
-function rowProgram(): Uint8Array<ArrayBuffer> {
+function rowProgram(madd: Madd): Uint8Array<ArrayBuffer> {
   const [c, cStep, a, b, bStep, inner, factor] = [0, 1, 2, 3, 4, 5, 6] as const;
   const parts = Array.from({ length: (STREAMS * COLUMNS) / 4 }, (_, at) => {
     const stream = i32.const(Math.floor((4 * at) / COLUMNS));
@@ -72,7 +75,7 @@ function rowProgram(): Uint8Array<ArrayBuffer> {
       inner,
       local.set(factor, v128.load32_splat(local.get(a), 0)),
       ...parts.map(({ sum, offset, inB }) =>
-        local.set(sum, f32x4.relaxed_madd(local.get(factor), v128.load(inB, offset), local.get(sum))),
+        local.set(sum, madd(local.get(factor), v128.load(inB, offset), local.get(sum))),
       ),
       local.set(a, i32.add(local.get(a), i32.const(BYTES))),
       local.set(b, i32.add(local.get(b), i32.const(COLUMNS * BYTES))),

@@ -1,7 +1,7 @@
 import type * as Core from '@tensorflow/tfjs-core';
 import { COLUMNS, type ElementwiseKernel, loadElementwise, VECTOR, type WasmMemory } from '../../simd/index.ts';
 import { elementsOf, readFloats, type StoredTensor } from '../stored-tensor.ts';
-import { ERF, GELU } from './erf.ts';
+import { erfOf, geluOf } from './erf.ts';
 import { loadMultiplyByStrips, type MultiplyByStrips, packRows } from './strips.ts';
 
 /** The part of tfjs-backend-wasm that is used here. */
@@ -23,21 +23,26 @@ export class WasmKernels {
   readonly #tf: typeof Core;
   readonly #backend: WasmBackend;
   readonly #multiply: MultiplyByStrips;
+  readonly #isExact: boolean;
   readonly #maps: Readonly<Record<'erf' | 'gelu', ElementwiseKernel>>;
 
-  /** Undefined if the processor lacks WebAssembly SIMD. The backend in use must be wasm. */
-  static load(tf: typeof Core): WasmKernels | undefined {
+  /**
+   * Undefined if the processor lacks WebAssembly SIMD. The backend in use must be wasm.
+   * @param isExact multiplies and adds separately, also on processors that can fuse both
+   */
+  static load(tf: typeof Core, isExact: boolean): WasmKernels | undefined {
     const backend = tf.backend() as unknown as WasmBackend;
-    const multiply = loadMultiplyByStrips(backend.wasm.asm.memory);
-    return multiply && new WasmKernels(tf, backend, multiply);
+    const multiply = loadMultiplyByStrips(backend.wasm.asm.memory, isExact);
+    return multiply && new WasmKernels(tf, backend, multiply, isExact);
   }
 
-  private constructor(tf: typeof Core, backend: WasmBackend, multiply: MultiplyByStrips) {
+  private constructor(tf: typeof Core, backend: WasmBackend, multiply: MultiplyByStrips, isExact: boolean) {
     this.#tf = tf;
     this.#backend = backend;
     this.#multiply = multiply;
+    this.#isExact = isExact;
     const { memory } = backend.wasm.asm;
-    this.#maps = { erf: loadElementwise(memory, ERF), gelu: loadElementwise(memory, GELU) };
+    this.#maps = { erf: loadElementwise(memory, erfOf(isExact)), gelu: loadElementwise(memory, geluOf(isExact)) };
   }
 
   /** Packs a stored matrix, or its transpose. */
@@ -80,9 +85,13 @@ export class WasmKernels {
     return width === columns ? c : this.#tf.slice(c, 0, c.shape.with(-1, columns));
   }
 
-  /** Undefined for fewer numbers than a vector has. */
+  /** Undefined for fewer numbers than a vector has, unless it is exact: then a number must not depend on the size of its batch. */
   map(name: 'erf' | 'gelu', x: Core.Tensor): Core.Tensor | undefined {
-    if (x.size < VECTOR) return undefined;
+    if (x.size < VECTOR) {
+      const tf = this.#tf;
+      const padded = this.#isExact ? this.map(name, tf.pad(tf.reshape(x, [-1]), [[0, VECTOR]])) : undefined;
+      return padded && tf.reshape(tf.slice(padded, 0, x.size), x.shape);
+    }
     const y = this.#empty(x.shape);
     const [from, into, last] = [this.#position(x), this.#position(y), x.size - VECTOR];
     this.#maps[name]([from, into], x.size - (x.size % VECTOR));

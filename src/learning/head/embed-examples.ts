@@ -24,6 +24,9 @@ export interface EmbedContext extends ReadContext {
 /**
  * The tables of the embeddings of all examples. A validator first computes its share of the shared data, for which others wait, then
  * its own rows, and only then waits for the others.
+ *
+ * Exact embeddings are never taken from others. A sample would miss one wrong bit, and that bit would make all claims of this validator
+ * incomparable. So they are kept like those of own rows.
  * @throws DataError, PretrainedError
  */
 export async function embedExamples(
@@ -31,14 +34,15 @@ export async function embedExamples(
   context: EmbedContext,
 ): Promise<{ readonly shared: Dataset; readonly own?: Dataset }> {
   const { embedder, keeper } = context;
-  const { isPrivate = false } = context;
+  const isPrivate = context.isPrivate === true || (embedder.isExact && examples.own === undefined);
   const mine = isPrivate ? examples.shared : examples.own;
   const sharedParts = isPrivate ? [] : embedder.partsOf(examples.shared, 'shared');
   const ownParts = mine === undefined ? [] : embedder.partsOf(mine, 'own');
   const plain = ({ key, bytes }: Part): EmbeddingPart => ({ key, bytes });
   await keeper?.begin({ shared: sharedParts.map(plain), own: ownParts.map(plain) });
   await gather(sharedParts, false, context);
-  const own = mine && (await tableOf(mine, ownParts, { ...context, file: OWN_DATA }));
+  const file = isPrivate && context.isPrivate !== true ? context.file : OWN_DATA;
+  const own = mine && (await tableOf(mine, ownParts, { ...context, file }));
   try {
     await gather(sharedParts, true, context);
     if (isPrivate && own !== undefined) return { shared: own };

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { ARITHMETIC } from '../../base/index.ts';
 import { BadInputError, DataError, type RawExamples } from '../../data/index.ts';
 import {
   type Encoder,
@@ -50,9 +51,16 @@ export class Embedder {
     return this.#model.dimensions;
   }
 
+  /** Whether every validator computes the same bits. */
+  get isExact(): boolean {
+    return this.#context.load.executor.isExact === true;
+  }
+
   /** Divides examples into parts. Own rows get other keys than the same rows in the shared data. */
   partsOf(examples: RawExamples, kind: 'shared' | 'own'): readonly Part[] {
     const { base, load } = this.#context;
+    // The other runtimes differ in their last bits anyway, so they share their keys.
+    const runtime = this.isExact ? `exact/${ARITHMETIC}` : (load.quantize ?? '');
     const rowBytes = 4 * this.dimensions;
     const size = Math.max(1, Math.min(PART[this.#model.modality].rows, Math.floor(MAX_PART_BYTES / rowBytes)));
     return Array.from({ length: Math.ceil(examples.rows / size) }, (_, index) => {
@@ -61,7 +69,7 @@ export class Embedder {
         (_, i) => index * size + i,
       );
       const key = createHash('sha256')
-        .update(`murmuration/embeddings/1\0${kind}\0${base.cid}\0${load.quantize ?? ''}\0`)
+        .update(`murmuration/embeddings/1\0${kind}\0${base.cid}\0${runtime}\0`)
         .update(Uint8Array.from(examples.digests.read(rows)))
         .digest('hex');
       return { key, bytes: rows.length * rowBytes, examples, rows };

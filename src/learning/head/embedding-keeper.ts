@@ -8,7 +8,7 @@ export interface EmbeddingPart {
 /** The parts that a model needs. No key is in both lists. */
 export interface EmbeddingPlan {
   readonly shared: readonly EmbeddingPart[];
-  /** Of the validator's own rows. Nothing about them may leave it. */
+  /** Of the validator's own rows, and exact ones. Nothing about them may leave it. */
   readonly own: readonly EmbeddingPart[];
 }
 

@@ -12,7 +12,7 @@ import type { NamedTensor } from '../types.ts';
 export function headOf(
   description: ModelDescription,
   tensors: readonly NamedTensor[],
-): (embeddings: Float32Array) => number[][] {
+): (embeddings: Float32Array, isExact?: boolean) => number[][] {
   const { columns, scaling } = description;
   const { offset, factor } = scaling;
   const task = taskOf(description);
@@ -23,7 +23,7 @@ export function headOf(
   const scaled = (x: number, column: number): number =>
     (x - (offset?.[column] ?? 0)) * (typeof factor === 'number' ? factor : (factor[column] ?? 1));
   const isFrozen = description.architecture.pretrained?.lora === undefined;
-  return (given) => {
+  return (given, isExact) => {
     const embeddings = isFrozen ? normalizeRows(given.slice(), columns) : given;
     return Array.from({ length: embeddings.length / columns }, (_, row) => {
       const logits = Float64Array.from(bias.data);
@@ -32,7 +32,7 @@ export function headOf(
         for (let unit = 0; unit < units; unit++)
           logits[unit] = (logits[unit] ?? 0) + x * (kernel.data[column * units + unit] ?? 0);
       }
-      return task.predict(Float32Array.from(logits));
+      return task.predict(Float32Array.from(logits), isExact);
     });
   };
 }

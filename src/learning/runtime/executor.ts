@@ -1,7 +1,8 @@
 import { totalmem } from 'node:os';
 import { errorMessage } from '../../base/index.ts';
-import { type Executor, loadOnnxRuntime, tensorFlowExecutor } from '../../graph/index.ts';
+import { type Executor, exactExecutor, loadOnnxRuntime, tensorFlowExecutor } from '../../graph/index.ts';
 import type { LoadModelOptions } from '../../pretrained/index.ts';
+import { BackendUnavailableError } from '../errors.ts';
 import type { BackendName, BaseModel, LearnerLog } from '../types.ts';
 import type { Backend } from './tensorflow/backend.ts';
 
@@ -31,6 +32,16 @@ export async function chooseExecutor(
   }
   const backend = await loadBackend();
   return { executor: tensorFlowExecutor(backend.core, backend.name), backend };
+}
+
+export const NO_SIMD =
+  'The processor lacks WebAssembly SIMD, which exact arithmetic needs. Use a node with SSE 4.1 or NEON.';
+
+/** The executor with exact arithmetic. @param backend must be wasm @throws BackendUnavailableError */
+export function exactExecutorOf({ core }: Backend): Executor {
+  const executor = exactExecutor(core);
+  if (executor === undefined) throw new BackendUnavailableError(NO_SIMD);
+  return executor;
 }
 
 /** How a base is loaded in this process. */

@@ -1,7 +1,8 @@
 import { tmpdir } from 'node:os';
 import { DEFAULT_DATA_LIMITS, ModelError, prepareData } from '../../data/index.ts';
-import { chooseExecutor, loadOptionsOf } from '../runtime/executor.ts';
+import { loadOptionsOf } from '../runtime/executor.ts';
 import type { Backend } from '../runtime/tensorflow/backend.ts';
+import { baseExecutor } from './base-executor.ts';
 import { prepareLora } from './lora/prepare-lora.ts';
 import { prepareHead } from './prepare-head.ts';
 import { prepareLayers } from './prepare-layers.ts';
@@ -13,15 +14,16 @@ import type { EngineOptions, Prepared } from './prepared.ts';
  * @throws BackendUnavailableError, DataError, ModelError, PretrainedError
  */
 export async function prepare(loadBackend: () => Promise<Backend>, given: EngineOptions): Promise<Prepared> {
-  const { limits = DEFAULT_DATA_LIMITS, scratch = tmpdir(), onProgress, base, log = () => {} } = given;
+  const { limits = DEFAULT_DATA_LIMITS, scratch = tmpdir(), onProgress, base } = given;
   const reading = { limits, scratch, onProgress };
   const { model } = given;
   const { pretrained } = model.spec.architecture;
   if (pretrained === undefined) return prepareLayers(await loadBackend(), given, await prepareData(given, reading));
 
   if (base === undefined) throw new ModelError('The model of architecture.pretrained was not loaded. Restart the pod.');
-  const { executor, backend } = await chooseExecutor(given.wantedBackend, loadBackend, log);
+  const { executor, backend, inexact } = await baseExecutor(given, loadBackend);
   const context = { ...reading, base, load: loadOptionsOf(executor, base, pretrained.quantize) };
-  if (pretrained.lora === undefined) return prepareHead(backend ?? (await loadBackend()), given, context);
-  return { ...(await prepareLora(given, pretrained.lora, context)), backend: backend?.name ?? 'onnxruntime' };
+  if (pretrained.lora === undefined)
+    return { ...(await prepareHead(backend ?? (await loadBackend()), given, context)), inexact };
+  return { ...(await prepareLora(given, pretrained.lora, context)), backend: backend?.name ?? 'onnxruntime', inexact };
 }

@@ -54,6 +54,8 @@ export interface Prepared {
   /** A second instance of the model, for `learning.baseline`. */
   readonly copy?: Compiled | undefined;
   readonly backend: TrainingBackend;
+  /** Why the pretrained base is not computed exactly although it is audited. `compiled` knows only about itself. */
+  readonly inexact?: string | undefined;
   /** Default: what the tables describe. */
   readonly input?: ModelInput;
   /** Default: fullOversight. */

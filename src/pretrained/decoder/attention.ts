@@ -44,7 +44,7 @@ export class Attention {
       g.transpose(g.reshape(x, [batch, -1, heads, size]), [0, 2, 1, 3]);
     const rotated = (x: Value): Value => (this.#rotation === undefined ? x : g.rotaryEmbedding(x, ...this.#rotation));
     // The queries of a group become more rows, so that keys and values need not be repeated.
-    const q = g.reshape(rotated(byHead(g.mul(query, size ** -0.5), queries)), [batch, keys, -1, size]);
+    const q = g.reshape(rotated(byHead(g.mul(query, 1 / Math.sqrt(size)), queries)), [batch, keys, -1, size]);
     const names = cacheNames(layer);
     const k = this.#withEarlier(names.keys, g.transpose(rotated(byHead(key, keys)), [0, 1, 3, 2]), 3);
     const v = this.#withEarlier(names.values, byHead(value, keys), 2);

@@ -37,13 +37,16 @@ export async function chatTemplateOf(checkpoint: Checkpoint): Promise<string | u
 /**
  * Returns a function that writes a conversation as the model expects it, or throws BadInputError.
  * A model whose template is missing or broken can still complete texts.
+ * @param isExact hides the date, so that the text is the same on every day. Templates such as Llama's then use a fixed one
  */
 export async function loadChatTemplate(
   checkpoint: Checkpoint,
   specialTokens: Readonly<Record<string, string>>,
+  isExact = false,
 ): Promise<(messages: readonly ChatMessage[], addGenerationPrompt: boolean) => string> {
   const source = await chatTemplateOf(checkpoint);
-  const render = source === undefined ? undefined : await limitedTemplate(source);
+  const render = source === undefined ? undefined : await limitedTemplate(source, undefined, !isExact);
+  const hint = isExact && source?.includes('strftime_now') ? ' With exact arithmetic it cannot read the date.' : '';
   return (messages, addGenerationPrompt) => {
     if (render === undefined)
       throw new BadInputError('This model has no chat template. Use plain text, or a model that is tuned for chat.', {
@@ -53,7 +56,7 @@ export async function loadChatTemplate(
       return render({ ...specialTokens, messages, add_generation_prompt: addGenerationPrompt });
     } catch (error) {
       throw new BadInputError(
-        `The chat template of the model failed (${errorMessage(error).slice(0, 200)}). Change the messages, or use plain text.`,
+        `The chat template of the model failed (${errorMessage(error).slice(0, 200)}).${hint} Change the messages, or use plain text.`,
         { cause: error },
       );
     }

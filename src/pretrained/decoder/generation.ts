@@ -1,4 +1,4 @@
-import { seeded } from '../../base/index.ts';
+import { mathOf, seeded } from '../../base/index.ts';
 import { BadInputError } from '../../data/index.ts';
 import { Sampler } from './sampler.ts';
 import { StopTexts, TextStream } from './text-stream.ts';
@@ -8,6 +8,7 @@ import type { DecoderModel, Generation, GenerationStep, Sampling } from './types
 const PROMPT_PIECE = 64;
 
 type Model = Pick<DecoderModel, 'contextLength' | 'vocabulary' | 'endTokens'> & {
+  readonly isExact?: boolean;
   readonly tokenizer: Pick<DecoderModel['tokenizer'], 'decode'>;
 };
 
@@ -22,7 +23,7 @@ export function startGeneration(
   read: (tokens: readonly number[]) => Float32Array,
 ): Generation {
   const maxTokens = checkedMaxTokens(model, prompt, sampling.maxTokens);
-  const sampler = new Sampler(sampling, seeded(sampling.seed));
+  const sampler = new Sampler(sampling, seeded(sampling.seed), mathOf(model.isExact === true).exp);
   const stream = new TextStream(model.tokenizer, prompt);
   const stops = new StopTexts(sampling.stop ?? []);
   const tokens: number[] = [];

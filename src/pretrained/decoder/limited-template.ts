@@ -45,8 +45,13 @@ interface Library {
 /**
  * Returns a function that renders an untrusted Jinja template with limited time, memory and output, or throws.
  * A timeout alone would not do, because a single call of `range` or `join` can exhaust the heap, which ends the process.
+ * @param hasDate whether `strftime_now` is defined
  */
-export async function limitedTemplate(source: string, timeoutMs = TIMEOUT_MS): Promise<(variables: object) => string> {
+export async function limitedTemplate(
+  source: string,
+  timeoutMs = TIMEOUT_MS,
+  hasDate = true,
+): Promise<(variables: object) => string> {
   const library = (await import('@huggingface/jinja')) as unknown as Library;
   const Interpreter = meteredInterpreter(library);
   let program: Node | undefined;
@@ -55,7 +60,8 @@ export async function limitedTemplate(source: string, timeoutMs = TIMEOUT_MS): P
     program ??= new library.Template(source).parsed;
     const budget = new TemplateBudget();
     const scope = new library.Environment();
-    for (const [name, value] of Object.entries({ ...variables, ...globalsOf(library, budget) })) scope.set(name, value);
+    for (const [name, value] of Object.entries({ ...variables, ...globalsOf(library, budget, hasDate) }))
+      scope.set(name, value);
     return String(new Interpreter(scope, budget).run(program).value);
   };
   // node:vm is no sandbox here. It only interrupts synchronous code.
@@ -64,13 +70,15 @@ export async function limitedTemplate(source: string, timeoutMs = TIMEOUT_MS): P
   return (variables) => script.runInContext(Object.assign(context, { variables }), { timeout: timeoutMs });
 }
 
-function globalsOf({ Template }: Library, budget: TemplateBudget): object {
+function globalsOf({ Template }: Library, budget: TemplateBudget, hasDate: boolean): object {
   return {
     ...{ true: true, false: false, none: null, True: true, False: false, None: null },
     raise_exception(message: unknown): never {
       throw new Error(String(message));
     },
-    strftime_now: (format: unknown) => new Template('{{ strftime_now(format) }}').render({ format: String(format) }),
+    ...(hasDate && {
+      strftime_now: (format: unknown) => new Template('{{ strftime_now(format) }}').render({ format: String(format) }),
+    }),
     range(...bounds: readonly unknown[]): readonly number[] {
       const [start = 0, stop = 0, step = 1] = (bounds.length === 1 ? [0, ...bounds] : bounds).map(Number);
       const length = Math.max(0, Math.ceil((stop - start) / step));

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import type { Elementary } from '../../base/index.ts';
 import type { Value } from '../../graph/index.ts';
 import type { Checkpoint } from '../checkpoint/index.ts';
 import type { Layers } from '../checkpoint/layers.ts';
@@ -33,20 +34,20 @@ interface Biases {
 }
 
 /** Llama (Touvron et al., 2023), which SmolLM2 is too. @throws PretrainedError */
-export function llama(checkpoint: Checkpoint): Architecture {
+export function llama(checkpoint: Checkpoint, math: Elementary): Architecture {
   const { attention_bias: bias, mlp_bias: mlp } = checkpoint.config(schema);
-  return withBiases(checkpoint, { attentionInputs: bias, attentionOutput: bias, mlp });
+  return withBiases(checkpoint, { attentionInputs: bias, attentionOutput: bias, mlp }, math);
 }
 
 /** Qwen2 is Llama with a bias for queries, keys and values. @throws PretrainedError */
-export function qwen2(checkpoint: Checkpoint): Architecture {
+export function qwen2(checkpoint: Checkpoint, math: Elementary): Architecture {
   const config = checkpoint.config(schema);
   requireSetting('use_sliding_window', config.use_sliding_window, [false]);
   for (const type of config.layer_types ?? []) requireSetting('layer_types', type, ['full_attention']);
-  return withBiases(checkpoint, { attentionInputs: true, attentionOutput: false, mlp: false });
+  return withBiases(checkpoint, { attentionInputs: true, attentionOutput: false, mlp: false }, math);
 }
 
-function withBiases(checkpoint: Checkpoint, biases: Biases): Architecture {
+function withBiases(checkpoint: Checkpoint, biases: Biases, math: Elementary): Architecture {
   const config = checkpoint.config(schema);
   requireSetting('hidden_act', config.hidden_act, ['silu']);
   const { hidden_size: hiddenSize, intermediate_size: inner, num_attention_heads: queries } = config;
@@ -65,7 +66,7 @@ function withBiases(checkpoint: Checkpoint, biases: Biases): Architecture {
     hiddenSize,
     layers: config.num_hidden_layers,
     heads: { queries, keys, size: headSize },
-    frequencies: frequenciesOf(checkpoint, headSize),
+    frequencies: frequenciesOf(checkpoint, headSize, math),
     spellings: (name) => [name, name.replace(/^model\./, '')],
     defaultTargets: ['q_proj', 'v_proj'],
     tensorOfBlock: (index) => `model.layers.${index}.input_layernorm.weight`,

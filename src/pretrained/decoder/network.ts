@@ -1,4 +1,5 @@
 import type { Lora } from '../../api/index.ts';
+import type { Elementary } from '../../base/index.ts';
 import { type Graph, GraphBuilder, type Value } from '../../graph/index.ts';
 import type { Checkpoint } from '../checkpoint/index.ts';
 import { Layers } from '../checkpoint/layers.ts';
@@ -12,11 +13,13 @@ import { rotationFeeds } from './rope.ts';
 export class Network {
   readonly architecture: Architecture;
   readonly #checkpoint: Checkpoint;
+  readonly #math: Elementary;
 
   /** @throws PretrainedError if the tensors do not match config.json */
-  constructor(checkpoint: Checkpoint, architecture: Architecture) {
+  constructor(checkpoint: Checkpoint, architecture: Architecture, math: Elementary) {
     this.architecture = architecture;
     this.#checkpoint = checkpoint;
+    this.#math = math;
     this.cachedGraph();
     const { layers, spellings, tensorOfBlock } = architecture;
     if (spellings(tensorOfBlock(layers)).some((name) => checkpoint.tensors.has(name)))
@@ -89,7 +92,7 @@ export class Network {
       tokens: { shape: [tokens.length], data: tokens },
       positions: { shape: [tokens.length], data: positions },
       mask: causalMask(heads, each, cache),
-      ...(frequencies === undefined ? {} : rotationFeeds(frequencies, positions, batch)),
+      ...(frequencies === undefined ? {} : rotationFeeds(frequencies, positions, batch, this.#math)),
     };
   }
 }

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { type Elementary, mathOf } from '../../base/index.ts';
 import type { Checkpoint, Tokenizer } from '../checkpoint/index.ts';
 import { loadTokenizer } from '../checkpoint/tokenizer.ts';
 import { malformed, PretrainedError } from '../errors.ts';
@@ -9,7 +10,9 @@ import { llama, qwen2 } from './llama.ts';
 import { Network } from './network.ts';
 import type { DecoderModel } from './types.ts';
 
-const FAMILIES = new Map<string, (checkpoint: Checkpoint) => Architecture>(Object.entries({ gpt2, llama, qwen2 }));
+const FAMILIES = new Map<string, (checkpoint: Checkpoint, math: Elementary) => Architecture>(
+  Object.entries({ gpt2, llama, qwen2 }),
+);
 
 /** The values of `model_type` in config.json that can generate text. */
 export const DECODER_FAMILIES: readonly string[] = [...FAMILIES.keys()];
@@ -18,7 +21,10 @@ const token = z.int().min(0);
 const withEndTokens = z.looseObject({ eos_token_id: z.union([token, z.array(token).max(256)]).nullish() });
 
 /** Reads the settings and the tokenizer of a language model, and checks the shapes of its tensors. @throws PretrainedError */
-export async function openDecoder(checkpoint: Checkpoint): Promise<DecoderModel> {
+export async function openDecoder(
+  checkpoint: Checkpoint,
+  { isExact = false }: { readonly isExact?: boolean | undefined } = {},
+): Promise<DecoderModel> {
   const family = FAMILIES.get(checkpoint.family);
   if (family === undefined) {
     throw new PretrainedError(
@@ -27,16 +33,18 @@ export async function openDecoder(checkpoint: Checkpoint): Promise<DecoderModel>
     );
   }
   requireSetting('quantization_config', checkpoint.config(z.looseObject({})).quantization_config, []);
-  const network = new Network(checkpoint, family(checkpoint));
+  const math = mathOf(isExact);
+  const network = new Network(checkpoint, family(checkpoint, math), math);
   const { contextLength, vocabulary, hiddenSize, layers } = network.architecture;
   const tokenizer = await loadTokenizer(checkpoint);
   const specialTokens = await specialTokensOf(checkpoint, tokenizer);
-  const render = await loadChatTemplate(checkpoint, specialTokens);
+  const render = await loadChatTemplate(checkpoint, specialTokens, isExact);
   return {
     contextLength,
     vocabulary,
     hiddenSize,
     layers,
+    isExact,
     tokenizer,
     network,
     endTokens: await endTokensOf(checkpoint, tokenizer, specialTokens.eos_token, vocabulary),

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import type { Elementary } from '../../base/index.ts';
 import type { Tensor } from '../../graph/index.ts';
 import type { Checkpoint } from '../checkpoint/index.ts';
 import { malformed } from '../errors.ts';
@@ -25,7 +26,7 @@ const schema = z.object({
 });
 
 /** The inverse frequencies of rotary position embeddings (Su et al., 2021). @throws PretrainedError */
-export function frequenciesOf(checkpoint: Checkpoint, headSize: number): readonly number[] {
+export function frequenciesOf(checkpoint: Checkpoint, headSize: number, { pow }: Elementary): readonly number[] {
   const config = checkpoint.config(schema);
   const rope = config.rope_scaling ?? config.rope_parameters ?? {};
   const type = rope.rope_type ?? rope.type ?? 'default';
@@ -39,7 +40,7 @@ export function frequenciesOf(checkpoint: Checkpoint, headSize: number): readonl
   };
   const theta = rope.rope_theta ?? config.rope_theta;
   return Array.from({ length: headSize / 2 }, (_, at) => {
-    const frequency = 1 / Math.fround(theta ** Math.fround((2 * at) / headSize));
+    const frequency = 1 / Math.fround(pow(theta, Math.fround((2 * at) / headSize)));
     if (type === 'default') return frequency;
     const slowed = frequency / needed('factor');
     if (type === 'linear') return slowed;
@@ -56,11 +57,12 @@ export function rotationFeeds(
   frequencies: readonly number[],
   positions: Int32Array,
   batch: number,
+  { cos, sin }: Elementary,
 ): Readonly<Record<string, Tensor>> {
   const half = frequencies.length;
   const angles = new Float32Array(positions.length * half).map(
     (_, at) => (positions[Math.floor(at / half)] ?? 0) * Math.fround(frequencies[at % half] ?? 0),
   );
   const shape = [batch, positions.length / batch, half];
-  return { cos: { shape, data: angles.map(Math.cos) }, sin: { shape, data: angles.map(Math.sin) } };
+  return { cos: { shape, data: angles.map(cos) }, sin: { shape, data: angles.map(sin) } };
 }

@@ -4,12 +4,14 @@ import type { Sampling } from './types.ts';
 export class Sampler {
   readonly #sampling: Sampling;
   readonly #random: () => number;
+  readonly #exp: (x: number) => number;
   readonly #counts = new Map<number, number>();
 
   /** @param random uniform in [0, 1) */
-  constructor(sampling: Sampling, random: () => number) {
+  constructor(sampling: Sampling, random: () => number, exp = Math.exp) {
     this.#sampling = sampling;
     this.#random = random;
+    this.#exp = exp;
   }
 
   /** Overwrites `logits`. */
@@ -29,7 +31,7 @@ export class Sampler {
     let tokens: Int32Array = new Int32Array(weights.length);
     for (let token = 0; token < weights.length; token++) {
       tokens[token] = token;
-      weights[token] = Math.exp(((weights[token] ?? 0) - largest) / temperature);
+      weights[token] = this.#exp(((weights[token] ?? 0) - largest) / temperature);
     }
     if (topK > 0) tokens = heaviest(tokens, weights, (count) => count >= topK);
     if (topP < 1) {

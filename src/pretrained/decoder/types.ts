@@ -26,6 +26,8 @@ export interface DecoderModel {
   readonly vocabulary: number;
   readonly hiddenSize: number;
   readonly layers: number;
+  /** Whether its inputs and its sampling are the same on every machine and day. It also needs an exact executor. */
+  readonly isExact: boolean;
   readonly tokenizer: Tokenizer;
   /** Its graphs, for `loadDecoder`. */
   readonly network: Network;

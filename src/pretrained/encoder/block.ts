@@ -69,7 +69,7 @@ export function blocks(layers: Layers, sizes: Sizes, layout: BlockLayout, embedd
       const y = layers.linear(`${block}.${module}`, x, size, size, { hasBias: layout.hasQkvBias ?? true });
       return g.transpose(g.reshape(y, headShape), perm);
     };
-    const queries = g.mul(project(query, [0, 2, 1, 3]), (size / heads) ** -0.5);
+    const queries = g.mul(project(query, [0, 2, 1, 3]), 1 / Math.sqrt(size / heads));
     const scores = g.matMul(queries, project(key, [0, 2, 3, 1]));
     const mixed = g.matMul(g.softmax(mask === undefined ? scores : g.add(scores, mask)), project(value, [0, 2, 1, 3]));
     return layers.linear(`${block}.${output}`, g.reshape(g.transpose(mixed, [0, 2, 1, 3]), [-1, size]), size, size);

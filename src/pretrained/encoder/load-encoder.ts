@@ -31,6 +31,8 @@ export async function loadEncoder(model: EncoderModel, options: LoadEncoderOptio
   const beyondBatch = Math.max(0, model.activationBytes(model.maxTokens) - BATCH_BYTES);
   // With an adapter, the weights are shared with its training.
   const session = await loadSession(g.build({ result }), { ...options, isPacked: lora === undefined }, beyondBatch);
+  // Padding changes the order in which softmax adds. Without it, no result depends on the others in its batch.
+  const maxPadding = options.executor.isExact === true ? 0 : MAX_PADDING;
   return {
     run(inputs, adapter = []) {
       const results = new Float32Array(inputs.length * width);
@@ -39,7 +41,7 @@ export async function loadEncoder(model: EncoderModel, options: LoadEncoderOptio
         index,
         tokens: model.modality === 'text' ? input.length : model.maxTokens,
       }));
-      for (const batch of batchesOf(items, model.activationBytes)) {
+      for (const batch of batchesOf(items, model.activationBytes, maxPadding)) {
         const feeds = { ...model.feeds(batch.map(({ input }) => input)), ...adapterFeeds(adapter) };
         const rows = session.run(feeds).result?.data ?? new Float32Array();
         for (const [row, { index }] of batch.entries())
@@ -55,6 +57,7 @@ export async function loadEncoder(model: EncoderModel, options: LoadEncoderOptio
 export function batchesOf<T extends { readonly tokens: number }>(
   items: readonly T[],
   activationBytes: (tokens: number) => number,
+  maxPadding = MAX_PADDING,
 ): readonly (readonly T[])[] {
   const batches: T[][] = [];
   let used = 0;
@@ -64,7 +67,7 @@ export function batchesOf<T extends { readonly tokens: number }>(
     const size = batch.length + 1;
     used += item.tokens;
     const fits = size <= MAX_BATCH_SIZE && size * activationBytes(longest) <= BATCH_BYTES;
-    if (batch.length > 0 && fits && used >= (1 - MAX_PADDING) * size * longest) {
+    if (batch.length > 0 && fits && used >= (1 - maxPadding) * size * longest) {
       batch.push(item);
     } else {
       batches.push([item]);

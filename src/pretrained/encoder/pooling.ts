@@ -4,7 +4,7 @@ import type { GraphBuilder, Tensor, Value } from '../../graph/index.ts';
 const WEIGHTS = {
   cls: (at: number) => (at === 0 ? 1 : 0),
   mean: (_at: number, length: number) => 1 / length,
-  mean_sqrt_len_tokens: (_at: number, length: number) => length ** -0.5,
+  mean_sqrt_len_tokens: (_at: number, length: number) => 1 / Math.sqrt(length),
   patches: (at: number, length: number) => (at === 0 ? 0 : 1 / (length - 1)),
 } as const;
 

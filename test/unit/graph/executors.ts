@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll } from 'vitest';
-import { type Executor, loadOnnxRuntime, tensorFlowExecutor } from '../../../src/graph/index.ts';
+import { type Executor, exactExecutor, loadOnnxRuntime, tensorFlowExecutor } from '../../../src/graph/index.ts';
 import { loadBackend } from '../../../src/learning/runtime/tensorflow/backend.ts';
 import type { BackendName } from '../../../src/learning/types.ts';
 import { wasm } from '../learning/fleet.ts';
@@ -14,6 +14,8 @@ async function onTensorFlow(): Promise<Executor> {
   const { core, name } = await (native === undefined ? wasm() : loadBackend(native, () => undefined));
   return tensorFlowExecutor(core, name);
 }
+
+export const onExact = async (): Promise<Executor> => exactExecutor((await wasm()).core)!;
 
 /** For `describe.each`: every executor that a model must work on. */
 export const EXECUTORS: readonly (readonly [name: string, load: () => Promise<Executor>])[] =

@@ -1,4 +1,5 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { type Elementary, mathOf } from '../../../base/index.ts';
 import { isAdapterTensor } from '../../../pretrained/index.ts';
 import { headOf } from '../../head/predict-with-head.ts';
 import type { NamedTensor } from '../../types.ts';
@@ -12,7 +13,7 @@ import { type BaseUse, type Command, type Encoded, keyOf, type Notice, type Resu
 interface Held {
   readonly use: BaseUse;
   readonly adapter: readonly NamedTensor[] | undefined;
-  readonly head: ((embeddings: Float32Array) => number[][]) | undefined;
+  readonly head: ReturnType<typeof headOf> | undefined;
 }
 
 export interface PretrainedEngineOptions extends LoadedBasesOptions {
@@ -73,7 +74,9 @@ export class PretrainedEngine {
     try {
       const held = this.#held.get(weights);
       if (held === undefined) throw new Error(`No weights with the id ${weights} are held.`);
-      const result = await this.#bases.using(held.use, (loaded) => this.#work(work, held, loaded, signal, onPiece));
+      const result = await this.#bases.using(held.use, work.isExact === true, (loaded) =>
+        this.#work(work, held, loaded, signal, onPiece),
+      );
       send({ kind: 'result', job, result, isLast: true });
     } catch (error) {
       send({ kind: 'failed', job, error: toWire(error) });
@@ -88,6 +91,7 @@ export class PretrainedEngine {
     onPiece: (piece: Result) => void,
   ): Promise<Result> {
     const { use, adapter, head } = held;
+    const { isExact = false } = work;
     if (work.kind === 'load') return infoOf(loaded);
     void this.#run();
     if (work.kind === 'generate' && loaded.kind === 'decoder')
@@ -97,9 +101,9 @@ export class PretrainedEngine {
     const classifier = use.output === 'logits' ? loaded.model.classifier : undefined;
     const width = classifier?.labels.length ?? loaded.model.dimensions;
     const encoded = await this.#encoders.add({ encoder: loaded, adapter, width, inputs: work.inputs, signal });
-    if (classifier !== undefined) return activated(encoded, classifier);
+    if (classifier !== undefined) return activated(encoded, classifier, mathOf(isExact));
     if (head === undefined) return encoded;
-    const values = Float64Array.from(head(encoded.values).flat());
+    const values = Float64Array.from(head(encoded.values, isExact).flat());
     return { values, width: values.length / work.inputs.length, tokens: encoded.tokens };
   }
 
@@ -128,14 +132,18 @@ export class PretrainedEngine {
 }
 
 /** Turns the logits of a checkpoint's own classifier into predictions. */
-function activated(logits: Encoded, { activation }: NonNullable<LoadedEncoder['model']['classifier']>): Encoded {
+function activated(
+  logits: Encoded,
+  { activation }: NonNullable<LoadedEncoder['model']['classifier']>,
+  { exp }: Elementary,
+): Encoded {
   const values = Float64Array.from(logits.values);
   if (activation === 'none') return { ...logits, values };
-  if (activation === 'sigmoid') return { ...logits, values: values.map((x) => 1 / (1 + Math.exp(-x))) };
+  if (activation === 'sigmoid') return { ...logits, values: values.map((x) => 1 / (1 + exp(-x))) };
   for (let start = 0; start < values.length; start += logits.width) {
     const row = values.subarray(start, start + logits.width);
     const largest = row.reduce((a, b) => Math.max(a, b));
-    const powers = row.map((x) => Math.exp(x - largest));
+    const powers = row.map((x) => exp(x - largest));
     const sum = powers.reduce((a, b) => a + b);
     row.set(powers.map((x) => x / sum));
   }

@@ -52,7 +52,9 @@ export class GenerationQueue {
     const prompt = tokensOf(request, model);
     const fitting = Math.floor(this.#cacheBytes() / session.cacheBytesPerToken);
     const room = Math.min(model.contextLength, fitting) - prompt.length;
-    const maxTokens = request.sampling.maxTokens ?? Math.max(1, Math.min(room, DEFAULT_MAX_TOKENS));
+    // An exact completion must not end sooner on a validator with less memory.
+    const most = model.isExact ? model.contextLength - prompt.length : room;
+    const maxTokens = request.sampling.maxTokens ?? Math.max(1, Math.min(most, DEFAULT_MAX_TOKENS));
     if (maxTokens > room) {
       const size = `The prompt has ${prompt.length} tokens and the completion up to ${maxTokens}`;
       throw new BadInputError(

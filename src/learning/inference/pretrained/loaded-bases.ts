@@ -36,7 +36,13 @@ export interface LoadedDecoder {
 
 export type Loaded = LoadedEncoder | LoadedDecoder;
 
+/** Exact arithmetic has an executor of its own, and so its own copy of a base. */
+type Copy = 'ordinary' | 'exact';
+
 interface Entry {
+  /** See `keyOf`. */
+  readonly base: string;
+  readonly copy: Copy;
   readonly loading: Promise<Loaded>;
   loaded?: Loaded;
   weightBytes: number;
@@ -45,7 +51,7 @@ interface Entry {
 }
 
 export interface LoadedBasesOptions {
-  readonly executor: () => Promise<Executor>;
+  readonly executor: (isExact: boolean) => Promise<Executor>;
   /** Bytes that the whole process may use. */
   readonly memoryLimit: number;
   /** Bytes that the whole process uses now, also for training. */
@@ -60,7 +66,9 @@ export class LoadedBases {
   /** Loads take turns, so that each knows how much memory the others have taken. */
   #lastLoad: Promise<unknown> = Promise.resolve();
   /** The most that was loaded at once. WebAssembly keeps the memory of unloaded weights, and uses it for the next. */
-  #mostWeightBytes = 0;
+  readonly #mostWeightBytes: Record<Copy, number> = { ordinary: 0, exact: 0 };
+  /** The sizes of the ordinary copies that were loaded and may be needed again. */
+  readonly #ordinaryBytes = new Map<string, number>();
 
   constructor(options: LoadedBasesOptions) {
     this.#options = options;
@@ -72,9 +80,10 @@ export class LoadedBases {
   }
 
   /** Runs `job` with a base, which is loaded if necessary, and kept meanwhile. @throws PretrainedError, OverloadedError */
-  async using<T>(use: BaseUse, job: (loaded: Loaded) => Promise<T>): Promise<T> {
-    const key = keyOf(use);
-    const entry = this.#entries.get(key) ?? this.#begin(use);
+  async using<T>(use: BaseUse, isExact: boolean, job: (loaded: Loaded) => Promise<T>): Promise<T> {
+    const copy = isExact ? 'exact' : 'ordinary';
+    const key = `${copy} ${keyOf(use)}`;
+    const entry = this.#entries.get(key) ?? this.#begin(use, copy);
     this.#entries.delete(key);
     this.#entries.set(key, entry);
     entry.users += 1;
@@ -88,14 +97,16 @@ export class LoadedBases {
 
   /** Unloads the other bases, unless a job uses them. */
   keepOnly(keys: ReadonlySet<string>): void {
-    for (const [key, entry] of this.#entries) if (!keys.has(key)) this.#unload(key, entry);
+    for (const [key, entry] of this.#entries) if (!keys.has(entry.base)) this.#unload(key, entry);
+    for (const base of this.#ordinaryBytes.keys()) if (!keys.has(base)) this.#ordinaryBytes.delete(base);
   }
 
-  #begin(use: BaseUse): Entry {
+  #begin(use: BaseUse, copy: Copy): Entry {
     const loading = this.#lastLoad.then(async () => {
-      const executor = await this.#options.executor();
+      const executor = await this.#options.executor(copy === 'exact');
       const counting: Executor = {
         name: executor.name,
+        isExact: executor.isExact === true,
         weightBytes: (graph, options) => executor.weightBytes(graph, options),
         // It is called only for a model that fits into the limit alone. So one that never fits unloads no other.
         load: async (graph, options) => {
@@ -107,7 +118,7 @@ export class LoadedBases {
       entry.loaded = await load(use, { ...loadOptionsOf(counting, use.base, use.quantize), memoryLimit });
       return entry.loaded;
     });
-    const entry: Entry = { loading, weightBytes: 0, users: 0 };
+    const entry: Entry = { base: keyOf(use), copy, loading, weightBytes: 0, users: 0 };
     // The jobs that wait for it get the error.
     this.#lastLoad = loading.catch(() => {
       entry.weightBytes = 0;
@@ -117,13 +128,20 @@ export class LoadedBases {
 
   #makeRoom(own: Entry, bytes: number): void {
     const { memoryLimit, usedBytes } = this.#options;
+    const { copy } = own;
+    // WebAssembly never returns memory, so one request for a receipt could otherwise end all ordinary answers.
+    const reserved = copy === 'exact' ? Math.max(0, ...this.#ordinaryBytes.values()) : 0;
+    if (memoryFor(reserved + bytes) > memoryLimit) throw noRoomForExact(memoryFor(reserved + bytes), memoryLimit);
     own.weightBytes = bytes;
     const used = usedBytes();
-    const growth = (): number => Math.max(0, this.#weightBytes() - this.#mostWeightBytes);
-    const fits = (): boolean => this.#remaining() >= 0 && (growth() === 0 || used + growth() <= memoryLimit);
+    const growth = (): number => Math.max(0, this.#weightBytes(copy) - this.#mostWeightBytes[copy]);
+    const mayGrow = (): boolean =>
+      used + growth() <= memoryLimit && memoryFor(reserved + this.#weightBytes(copy)) <= memoryLimit;
+    const fits = (): boolean => this.#remaining() >= 0 && (growth() === 0 || mayGrow());
     for (const [key, entry] of this.#entries) if (!fits()) this.#unload(key, entry);
     if (fits()) {
-      this.#mostWeightBytes += growth();
+      this.#mostWeightBytes[copy] += growth();
+      if (copy === 'ordinary') this.#ordinaryBytes.set(own.base, bytes);
       return;
     }
     if ([...this.#entries.values()].some(({ loaded }) => loaded !== undefined)) {
@@ -139,12 +157,13 @@ export class LoadedBases {
     );
   }
 
-  #weightBytes(): number {
-    return [...this.#entries.values()].reduce((sum, { weightBytes }) => sum + weightBytes, 0);
+  #weightBytes(copy: Copy): number {
+    return [...this.#entries.values()].reduce((sum, entry) => sum + (entry.copy === copy ? entry.weightBytes : 0), 0);
   }
 
   #remaining(): number {
-    return this.#options.memoryLimit - memoryFor(this.#weightBytes());
+    const exact = Math.max(this.#weightBytes('exact'), this.#mostWeightBytes.exact);
+    return this.#options.memoryLimit - memoryFor(this.#weightBytes('ordinary') + exact);
   }
 
   #unload(key: string, { users, loaded }: Entry): void {
@@ -154,11 +173,18 @@ export class LoadedBases {
   }
 }
 
+const noRoomForExact = (needed: number, limit: number): PretrainedError =>
+  new PretrainedError(
+    'InsufficientMemory',
+    `Exact arithmetic needs a second copy of the model, which does not fit into the memory limit of ${Math.floor(limit / MIB)}Mi. ` +
+      `Set resources.limits.memory of the validators to at least ${Math.ceil(needed / MIB / 64) * 64}Mi.`,
+  );
+
 async function load({ base, output, lora }: BaseUse, options: LoadModelOptions): Promise<Loaded> {
   const checkpoint = await openCheckpoint(base.folder);
   const adapted = { ...options, ...(lora && { lora }) };
   if (output === 'text') {
-    const model = await openDecoder(checkpoint);
+    const model = await openDecoder(checkpoint, { isExact: options.executor.isExact });
     return { kind: 'decoder', model, session: await loadDecoder(model, adapted) };
   }
   const model = await openEncoder(checkpoint);

@@ -1,10 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { parentPort, workerData } from 'node:worker_threads';
-import { type ChosenExecutor, chooseExecutor } from '../../runtime/executor.ts';
-import { loadBackend } from '../../runtime/tensorflow/backend.ts';
 import type { LearnerLog } from '../../types.ts';
 import { PretrainedEngine } from './engine.ts';
+import { inferenceExecutors } from './executors.ts';
 import type { Command, Notice, PretrainedWorkerOptions } from './protocol.ts';
 
 /** The worker for pretrained models: runs a PretrainedEngine. thread.ts starts it; nothing imports it. */
@@ -14,12 +13,8 @@ if (port === null) throw new Error('worker.ts runs as a worker thread only: use 
 const { backend, memoryLimit } = workerData as PretrainedWorkerOptions;
 const send = (notice: Notice): void => port.postMessage(notice);
 const log: LearnerLog = (...entry) => send({ kind: 'log', entry });
-let chosen: Promise<ChosenExecutor> | undefined;
 const engine = new PretrainedEngine({
-  async executor() {
-    chosen ??= chooseExecutor(backend, () => loadBackend(backend, log), log);
-    return (await chosen).executor;
-  },
+  executor: inferenceExecutors(backend, log),
   memoryLimit: memoryLimit ?? Math.min(process.constrainedMemory() || totalmem(), totalmem()),
   usedBytes,
   now: () => performance.now(),

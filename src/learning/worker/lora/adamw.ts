@@ -1,4 +1,5 @@
 import type { LoraSettings } from '../../../api/index.ts';
+import { mathOf } from '../../../base/index.ts';
 import { decodeState, encodeState, type Restorable } from '../../runtime/optimizer-state.ts';
 
 /** Lower than the usual 0.999, since runs have hundreds of steps and the first gradients are small. */
@@ -18,10 +19,12 @@ export class AdamW implements Restorable {
   readonly #settings: Pick<LoraSettings, 'momentum' | 'maxNorm' | 'weightDecay'>;
   readonly #first: Float32Array;
   readonly #second: Float32Array;
+  readonly #pow: (x: number, y: number) => number;
   #steps = 0;
 
-  constructor(size: number, settings: Pick<LoraSettings, 'momentum' | 'maxNorm' | 'weightDecay'>) {
+  constructor(size: number, settings: Pick<LoraSettings, 'momentum' | 'maxNorm' | 'weightDecay'>, isExact = false) {
     this.#settings = settings;
+    this.#pow = mathOf(isExact).pow;
     this.#first = new Float32Array(size);
     this.#second = new Float32Array(size);
   }
@@ -36,7 +39,7 @@ export class AdamW implements Restorable {
     if (!Number.isFinite(norm)) return false;
     const scale = Math.min(1, maxNorm / norm) / divisor;
     const [first, second, steps] = [this.#first, this.#second, ++this.#steps];
-    const [firstBias, secondBias] = [1 - momentum ** steps, 1 - BETA2 ** steps];
+    const [firstBias, secondBias] = [1 - this.#pow(momentum, steps), 1 - this.#pow(BETA2, steps)];
     for (const { offset, length, rate, isDecayed } of groups) {
       const kept = isDecayed ? 1 - rate * weightDecay : 1;
       for (let i = offset; i < offset + length; i++) {

@@ -21,6 +21,8 @@ export interface LoraModelOptions<Example> {
   readonly session: AdapterSession<Example>;
   /** Name of the executor. */
   readonly runtime: string;
+  /** Whether that is exact. Then the optimizer is too. */
+  readonly isExact?: boolean;
   readonly task: Task;
   /** Width of the table. */
   readonly columns: number;
@@ -57,7 +59,7 @@ export class LoraModel<Example> implements Compiled {
     this.#tensors = this.layout.slots.map(({ name, shape, offset, length }) => {
       return { name, shape, data: this.#weights.subarray(offset, offset + length) };
     });
-    this.#optimizer = new AdamW(this.layout.size, options.settings);
+    this.#optimizer = new AdamW(this.layout.size, options.settings, options.isExact);
     // As in peft: A is uniform and B is zero, so the model starts as its base.
     for (const { name, shape, data } of this.#tensors) {
       if (name.endsWith('.lora_A.weight'))

@@ -48,7 +48,7 @@ export async function prepareLora(
 ): Promise<PreparedLora> {
   const checkpoint = await openCheckpoint(context.base.folder);
   if (options.model.spec.task !== 'generation') return prepareEncoder(checkpoint, options, lora, context);
-  const model = await openDecoder(checkpoint);
+  const model = await openDecoder(checkpoint, { isExact: context.load.executor.isExact });
   return assemble(options, context, {
     tables: await decoderTables(model, options, context),
     dimensions: model.hiddenSize,
@@ -106,6 +106,7 @@ async function assemble<Example>(
       network,
       session: await loadAdapterSession(network, tables.longest, load),
       runtime: load.executor.name,
+      isExact: load.executor.isExact === true,
       task,
       columns,
       exampleOf: (row, label) => kind.exampleOf(row, label, task),

@@ -1,0 +1,27 @@
+import type { Executor } from '../../../graph/index.ts';
+import { chooseExecutor, exactExecutorOf } from '../../runtime/executor.ts';
+import { type Backend, loadBackend } from '../../runtime/tensorflow/backend.ts';
+import type { BackendName, LearnerLog } from '../../types.ts';
+
+/** The ordinary and the exact executor of this thread. Each is loaded when it is first needed. Calls must take turns. */
+export function inferenceExecutors(
+  wanted: BackendName | undefined,
+  log: LearnerLog,
+): (isExact: boolean) => Promise<Executor> {
+  let exact: Promise<Executor> | undefined;
+  let ordinary: Promise<Executor> | undefined;
+  const loadExact = (): Promise<Executor> => {
+    exact ??= loadBackend('wasm', log).then(exactExecutorOf);
+    return exact;
+  };
+  const loadOrdinary = async (): Promise<Backend> => {
+    // While wasm starts, TensorFlow.js refuses to compute with any backend. If it fails, only exact requests get the error.
+    await Promise.allSettled([loadExact()]);
+    return loadBackend(wanted, log);
+  };
+  return (isExact) => {
+    if (isExact) return loadExact();
+    ordinary ??= chooseExecutor(wanted, loadOrdinary, log).then(({ executor }) => executor);
+    return ordinary;
+  };
+}
