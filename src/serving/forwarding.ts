@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { type Receipt, signedReceiptSchema, verifyReceipt } from '../audit/index.ts';
 import { type Clock, deadline, errorMessage, isRecord, type Log, type Random } from '../base/index.ts';
 import { decodeChecked, encodeChecked, MalformedError } from '../codec/index.ts';
 import { type CharterModel, cidText, uidText } from '../membership/index.ts';
@@ -7,7 +8,7 @@ import { errorAnswer } from './answers.ts';
 import type { Answer, Call } from './types.ts';
 import { VERBS } from './verbs.ts';
 
-/** A client's call that the sender cannot answer: `{v, model, verb, version?, cid?, body}` in, `{v, answer?: {status, body, served}, busy?}` back. */
+/** A client's call that the sender cannot answer: see docs/protocols.md. */
 export const PREDICT_PROTOCOL = '/murmuration/predict/1.0.0';
 
 const mib = 1024 * 1024;
@@ -32,6 +33,7 @@ const callSchema = z.object({
   // Any text, since a spec can pin something that is not a CID.
   cid: z.string().max(128).optional(),
   body: z.string(),
+  needsReceipt: z.boolean().optional(),
 });
 const replySchema = z.object({
   v: z.literal(1),
@@ -40,6 +42,7 @@ const replySchema = z.object({
       status: z.literal([200, 400]),
       body: z.string().refine(isJsonObject, 'is not a JSON object'),
       served: z.union([cidText, z.literal('training')]),
+      receipt: signedReceiptSchema.optional(),
     })
     .optional(),
   // Not a status of `answer`, which older validators would take for a malformed reply.
@@ -54,6 +57,8 @@ export interface ForwarderOptions {
   readonly peers: () => readonly string[];
   /** What a peer has last reported about a model; undefined if no report of it has arrived yet. */
   readonly reportOf: (peer: string, uid: string) => { readonly serves?: string | undefined } | undefined;
+  /** What the receipts of a peer must name to be evidence against it; undefined if it is not in the charter. */
+  readonly signerOf: (peer: string) => Pick<Receipt, 'network' | 'stakeKey'> | undefined;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
@@ -76,18 +81,45 @@ export class Forwarder {
     signal: AbortSignal,
     attemptMs = ATTEMPT_MS,
   ): Promise<Answer | undefined> {
-    const peers = this.#candidates(uid, call.cid);
-    if (peers.length === 0) return undefined;
-    const { verb, version, cid, body } = call;
-    const fields = { ...(version === undefined ? {} : { version: version.slice(0, 128) }), ...(cid && { cid }) };
-    const bytes = encodeChecked({ v: 1, model: uid, verb, body, ...fields }, callSchema, CALL);
     let busy: Answer | undefined;
-    for (const peer of peers) {
-      const answer = signal.aborted ? undefined : await this.#ask(peer, bytes, signal, attemptMs);
+    for (const peer of this.#candidates(uid, call.cid)) {
+      const answer = signal.aborted ? undefined : await this.ask(peer, uid, call, signal, attemptMs);
       if (answer?.status === 429) busy = answer;
-      else if (answer !== undefined && (cid === undefined || answer.served === cid)) return answer;
+      else if (answer !== undefined) return answer;
     }
     return busy;
+  }
+
+  /** The answer of one neighbour; undefined if it gives none, uses another version than the call's `cid`, or lacks a valid receipt. */
+  async ask(peer: string, uid: string, call: Call, signal: AbortSignal, attemptMs: number): Promise<Answer | undefined> {
+    const { verb, version, cid, body, needsReceipt } = call;
+    const fields = {
+      ...(version === undefined ? {} : { version: version.slice(0, 128) }),
+      ...(cid && { cid }),
+      ...(needsReceipt && { needsReceipt }),
+    };
+    const bytes = encodeChecked({ v: 1, model: uid, verb, body, ...fields }, callSchema, CALL);
+    const answer = await this.#send(peer, bytes, signal, attemptMs);
+    if (answer === undefined || answer.status === 429) return answer;
+    if (cid !== undefined && answer.served !== cid) return undefined;
+    if (answer.status === 200 && this.#isSigned(peer, uid, call, answer)) return answer;
+    // A validator of an earlier release ignores the wish for a receipt.
+    return answer.status === 200 && needsReceipt === true ? undefined : { ...answer, receipt: undefined };
+  }
+
+  #isSigned(peer: string, uid: string, call: Call, { receipt: signed, served, body }: Answer): boolean {
+    if (signed === undefined) return false;
+    const { network, stakeKey, validator, model, version, verb } = signed.receipt;
+    const signer = this.#options.signerOf(peer);
+    return (
+      validator === peer &&
+      network === signer?.network &&
+      stakeKey === signer.stakeKey &&
+      model === uid &&
+      version === served &&
+      verb === call.verb &&
+      verifyReceipt(signed, { input: call.body, output: body })
+    );
   }
 
   /** Peers that serve the version come first, then those that serve the model. A validator that has just started has no reports yet. */
@@ -104,7 +136,7 @@ export class Forwarder {
       .map(({ peer }) => peer);
   }
 
-  async #ask(peer: string, bytes: Uint8Array, signal: AbortSignal, attemptMs: number): Promise<Answer | undefined> {
+  async #send(peer: string, bytes: Uint8Array, signal: AbortSignal, attemptMs: number): Promise<Answer | undefined> {
     const { overlay, clock, log } = this.#options;
     const open = this.#open.get(peer) ?? 0;
     if (open >= MAX_CALLS_PER_PEER) return undefined;

@@ -1,9 +1,12 @@
 // Answers requests for predictions with TensorFlow Serving's REST API and OpenAI's: chooses the version, loads it, checks the API key,
-// and forwards what this validator cannot answer. Versions, bases, learners and neighbours are passed in. Other modules import only this file.
+// signs answers, and forwards what this validator cannot answer. Versions, bases, learners and neighbours are passed in. Other modules import only this file.
 export { Drain } from './drain.ts';
-export { answerForwarded, Forwarder } from './forwarding.ts';
+export { answerForwarded, Forwarder, PRETRAINED_ATTEMPT_MS } from './forwarding.ts';
 export { ModelServer } from './model-server.ts';
 export { type OpenAiRoutesOptions, serveOpenAi } from './openai/routes.ts';
+export type { Sign } from './receipts/answer-twice.ts';
+export { type RepeatedVersion, Repeater } from './receipts/repeat-answer.ts';
+export { signsAlways } from './receipts/signable.ts';
 export { noSuchModel, type RoutesOptions, servePredictions } from './routes.ts';
-export type { Training, VersionId, VersionStore } from './types.ts';
+export type { Answer, Call, Training, VersionId, VersionStore } from './types.ts';
 export { openAiModelOf } from './verbs.ts';

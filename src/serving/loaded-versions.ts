@@ -10,8 +10,10 @@ const MAX_BACKOFF_MS = 10_000;
 
 /** A version as it was read. */
 export interface StoredWeights extends TrainedWeights {
-  readonly version: VersionName;
+  readonly version: Extract<VersionName, VersionId>;
   readonly manifest: Manifest;
+  /** Another copy, from the chunks. */
+  readAgain(): Promise<StoredWeights>;
 }
 
 export interface LoadedVersion {
@@ -98,18 +100,24 @@ export class LoadedVersions {
   async #attempt({ cid, age }: VersionId, entry: Entry): Promise<void> {
     const { name, store, load, presentDescription, clock, log } = this.#options;
     const limit = deadline(clock, [entry.dropped.signal], READ_MS);
-    try {
+    const read = async (): Promise<StoredWeights> => {
       const { manifest, tensors } = await store.read(cid, limit.signal);
       const description = descriptionOf(manifest) ?? presentDescription();
       if (description === undefined) {
         throw new Error("it has no description of its own, and the model's data are not loaded");
       }
       const version = { cid, age, updates: updatesOf(manifest) };
-      const loaded = await load({ version, manifest, description, tensors });
+      return { version, manifest, description, tensors, readAgain: read };
+    };
+    try {
+      // Part of it may be left after an eviction.
+      entry.loaded?.unload();
+      entry.loaded = undefined;
+      const loaded = await load(await read());
       if (entry.dropped.signal.aborted) return loaded.unload();
       entry.loaded = loaded;
       entry.failure = undefined;
-      log.debug(version, 'loaded a version for predictions');
+      log.debug(loaded.servable.version, 'loaded a version for predictions');
     } catch (error) {
       if (entry.dropped.signal.aborted) return;
       const why = errorMessage(error).replace(/\.$/, '');

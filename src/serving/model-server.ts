@@ -1,11 +1,15 @@
 import { deadline, sleep } from '../base/index.ts';
+import { BadInputError } from '../data/index.ts';
 import { BaseUnusableError, InferenceUnavailableError } from '../learning/index.ts';
 import type { CharterModel } from '../membership/index.ts';
 import type { ProblemReport } from '../overlay/index.ts';
 import { answerWith } from './answer-with.ts';
 import { errorAnswer, labelOf, statusAnswer } from './answers.ts';
 import { PRETRAINED_ATTEMPT_MS } from './forwarding.ts';
-import { type Selection, ServedModel, type ServedModelOptions, type Unavailable, withoutBase } from './served-model.ts';
+import { refusalOf } from './pretrained/pretrained-answer.ts';
+import { checkSignable, isReceiptVerb, signsAlways } from './receipts/signable.ts';
+import type { Selection, ServedModelOptions, Unavailable } from './served-model.ts';
+import { isPretrained, ServedModels } from './served-models.ts';
 import type { Answer, Call, Servable } from './types.ts';
 import { wrongRoute } from './verbs.ts';
 import { waitAtMost } from './wait-at-most.ts';
@@ -47,44 +51,49 @@ export interface ModelServerOptions extends ServedModelOptions {
 /** Answers calls about the models of a network: locally if it can, else through a neighbour. */
 export class ModelServer {
   readonly #options: ModelServerOptions;
-  readonly #models = new Map<string, ServedModel>();
+  readonly #models: ServedModels;
   #requests = 0;
   #bodyBytes = 0;
 
   constructor(options: ModelServerOptions) {
     this.#options = options;
+    this.#models = new ServedModels(options);
   }
 
   /** Whether no model has been asked lately. */
   get isIdle(): boolean {
-    return [...this.#models.values()].every(({ isIdle }) => isIdle);
+    return this.#models.isIdle;
   }
 
   /** For reports: the CID of the version that answers here, or `training`; undefined if nothing can. */
   serves(uid: string): string | undefined {
-    const model = this.#options.models().find((one) => one.uid === uid);
-    const selection = model && this.#select(model, { verb: 'status' });
+    const model = this.#model(uid);
+    const selection = model && this.#models.select(model, { verb: 'status' });
     if (selection?.kind === 'ready') return labelOf(selection.servable.version);
     return selection?.kind === 'unloaded' ? selection.version.cid : undefined;
   }
 
   /** For reports: why the base of a pretrained model cannot be loaded here. */
   problem(uid: string): ProblemReport | undefined {
-    return this.#models.get(uid)?.problem;
+    const model = this.#model(uid);
+    return model && this.#models.problem(model);
   }
 
   /** Answers the call of a client. */
-  async answer(model: CharterModel, call: Call): Promise<Answer> {
-    const refusal = wrongRoute(model, call.verb);
-    if (refusal !== undefined) return errorAnswer(400, refusal);
+  async answer(model: CharterModel, asked: Call): Promise<Answer> {
+    const call = withReceiptFor(model, asked);
+    const refusal = refusalFor(model, call);
+    if (refusal !== undefined) return refusal;
     const answer = await this.#admitted(call, () => this.#answerSomewhere(model, call));
     return answer ?? errorAnswer(limitsOf(model).busy, BUSY);
   }
 
   /** Answers the call of a neighbour, without forwarding it again; undefined if that is not possible. */
-  async answerForwarded(uid: string, call: Call): Promise<Answer | undefined> {
-    const model = this.#options.models().find((one) => one.uid === uid);
-    if (model === undefined || wrongRoute(model, call.verb) !== undefined) return undefined;
+  async answerForwarded(uid: string, asked: Call): Promise<Answer | undefined> {
+    const model = this.#model(uid);
+    if (model === undefined) return undefined;
+    const call = withReceiptFor(model, asked);
+    if (refusalFor(model, call) !== undefined) return undefined;
     // After this time the sender no longer waits.
     const limit = deadline(this.#options.clock, [call.signal], limitsOf(model).attemptMs);
     try {
@@ -98,18 +107,11 @@ export class ModelServer {
 
   /** Follows new versions and frees unused ones. Call it about once a second. */
   refresh(): void {
-    const models = new Map(this.#options.models().map((model) => [model.uid, model]));
-    // A base is checked without a request.
-    for (const model of models.values()) if (isPretrained(model)) this.#served(model);
-    for (const [uid, served] of this.#models) {
-      const model = models.get(uid);
-      if (model !== undefined) served.refresh(model);
-      else this.#remove(uid);
-    }
+    this.#models.refresh(this.#options.models());
   }
 
   close(): void {
-    for (const served of this.#models.values()) served.unload();
+    this.#models.close();
   }
 
   async #admitted<T>({ body }: Call, answer: () => Promise<T>): Promise<T | undefined> {
@@ -127,16 +129,15 @@ export class ModelServer {
   async #answerSomewhere(asked: CharterModel, call: Call): Promise<Answer> {
     const { clock } = this.#options;
     const end = clock.monotonic() + RETRY_FOR_MS;
-    let busy: Answer | undefined;
     for (let model = asked; ; model = this.#latest(model)) {
       const here = await this.#answerHere(model, call);
       if (!('kind' in here)) return here;
       if (call.signal?.aborted === true) return errorAnswer(here.status, here.message);
-      if (clock.monotonic() >= end) return this.#giveUp(model, call, here, busy);
-      const forwarded = await this.#forward(model, call, here, end - clock.monotonic());
-      if (forwarded?.status === 429) busy = forwarded;
-      else if (forwarded !== undefined) return forwarded;
-      if (call.verb === 'status' || !here.isTransient) return this.#giveUp(model, call, here, busy);
+      const left = end - clock.monotonic();
+      const forwarded = left > 0 ? await this.#forward(model, call, here, left) : undefined;
+      if (forwarded !== undefined && forwarded.status !== 429) return forwarded;
+      const isLast = call.verb === 'status' || !here.isTransient || clock.monotonic() + RETRY_MS >= end;
+      if (isLast) return this.#giveUp(model, call, here, forwarded);
       await sleep(clock, RETRY_MS, NEVER);
     }
   }
@@ -150,14 +151,15 @@ export class ModelServer {
     const limit = deadline(clock, [call.signal], attemptMs ?? ms);
     void here.loading?.then(() => limit.abort(new Error('the version is loaded here')));
     const answer = await forward(model, { ...call, cid: here.cid }, limit.signal, attemptMs).finally(limit.done);
-    return answer !== undefined && (call.verb === 'chat' || call.verb === 'completions') ? streamed(answer) : answer;
+    const mayBeStream = call.needsReceipt !== true && (call.verb === 'chat' || call.verb === 'completions');
+    return answer !== undefined && mayBeStream ? streamed(answer) : answer;
   }
 
   /** @param busy the refusal of a neighbour that could answer, but has too many requests */
   async #giveUp(model: CharterModel, call: Call, here: Unavailable, busy: Answer | undefined): Promise<Answer> {
     const { status, message, fallback } = here;
     // It is selected again: the weights may have been replaced meanwhile, and nothing would unload the old ones once they are opened.
-    const servable = fallback && servableOf(this.#select(this.#latest(model), call));
+    const servable = fallback && servableOf(this.#models.select(this.#latest(model), call));
     const answer = servable && (await answerWith(servable, model, call, this.#options));
     if (answer !== undefined && !('kind' in answer)) return answer;
     if (call.verb !== 'status' || status === 404) return busy ?? errorAnswer(status, message);
@@ -165,13 +167,13 @@ export class ModelServer {
   }
 
   async #answerHere(model: CharterModel, call: Call): Promise<Answer | Unavailable> {
-    let selection = this.#select(model, call);
+    let selection = this.#models.select(model, call);
     let loading: Promise<void> | undefined;
     if (selection.kind === 'unloaded') {
       if (call.verb === 'status') return statusAnswer(selection.version.age, selection.version.cid);
       loading = selection.load();
       await waitAtMost(loading, LOAD_WAIT_MS, this.#options.clock);
-      selection = this.#select(this.#latest(model), call);
+      selection = this.#models.select(this.#latest(model), call);
     }
     if (selection.kind === 'ready') return answerWith(selection.servable, model, call, this.#options);
     return selection.kind === 'unloaded' ? { ...selection.meanwhile, loading } : selection;
@@ -179,31 +181,27 @@ export class ModelServer {
 
   /** After a wait. A model of an earlier charter would replace the weights of the present one. */
   #latest(model: CharterModel): CharterModel {
-    return this.#options.models().find(({ uid }) => uid === model.uid) ?? model;
+    return this.#model(model.uid) ?? model;
   }
 
-  #select(model: CharterModel, call: Pick<Call, 'verb' | 'version' | 'cid'>): Selection {
-    const served = this.#served(model);
-    if (typeof served === 'string') return withoutBase(served, call.cid);
-    if (call.verb !== 'status') served.markAsked();
-    return served.select(model, call);
+  #model(uid: string): CharterModel | undefined {
+    return this.#options.models().find((one) => one.uid === uid);
   }
+}
 
-  /** A text says why the base of the model is not here. */
-  #served(model: CharterModel): ServedModel | string {
-    const base = isPretrained(model) ? this.#options.pretrained.base(model.uid) : undefined;
-    const known = this.#models.get(model.uid);
-    if (typeof base !== 'string' && known?.fits(model, base) === true) return known;
-    this.#remove(model.uid);
-    if (typeof base === 'string') return base;
-    const served = new ServedModel(model, this.#options, base);
-    this.#models.set(model.uid, served);
-    return served;
-  }
+const withReceiptFor = (model: CharterModel, call: Call): Call =>
+  signsAlways(model) && isReceiptVerb(call.verb) ? { ...call, needsReceipt: true } : call;
 
-  #remove(uid: string): void {
-    this.#models.get(uid)?.unload();
-    this.#models.delete(uid);
+/** The answer to a call that no validator takes. */
+function refusalFor(model: CharterModel, call: Call): Answer | undefined {
+  const wrong = wrongRoute(model, call.verb);
+  if (wrong !== undefined) return errorAnswer(400, wrong);
+  try {
+    if (call.needsReceipt === true) checkSignable(model, call);
+    return undefined;
+  } catch (error) {
+    if (error instanceof BadInputError) return refusalOf(error);
+    throw error;
   }
 }
 
@@ -231,5 +229,3 @@ function streamed(answer: Answer): Answer {
   const { events } = JSON.parse(answer.body) as { readonly events?: unknown };
   return Array.isArray(events) ? { ...answer, events } : answer;
 }
-
-const isPretrained = ({ spec }: CharterModel): boolean => spec.architecture.pretrained !== undefined;

@@ -14,6 +14,8 @@ export interface ModelWeights {
   named?(model: CharterModel, call: Pick<Call, 'version' | 'cid'>): Servable | undefined;
   /** What answers while no version does; undefined while that is not loaded. */
   servable(training: Training | undefined, model: CharterModel): Servable | undefined;
+  /** Why nothing answers without a version, if the weights in training never do. */
+  whyNone?(model: CharterModel): string;
   /** For manifests of format 1, which have no description. */
   description(training: Training | undefined): ModelDescription | undefined;
   load(stored: StoredWeights): LoadedVersion | Promise<LoadedVersion>;

@@ -1,4 +1,5 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import { RECEIPT_HEADER, receiptHeaderOf } from '../audit/index.ts';
 import type { CharterModel } from '../membership/index.ts';
 import { errorAnswer } from './answers.ts';
 import { checkApiKey } from './api-key.ts';
@@ -55,7 +56,9 @@ export function servePredictions(server: FastifyInstance, options: RoutesOptions
       if ('status' in admitted) return send(reply, admitted);
       const body = typeof request.body === 'string' ? request.body : '';
       const signal = signalFor(admitted, reply);
-      return send(reply, await answer(admitted, { verb: 'predict', version: targetOf(request).version, body, signal }));
+      const { version } = targetOf(request);
+      const needsReceipt = asksForReceipt(request);
+      return send(reply, await answer(admitted, { verb: 'predict', version, body, needsReceipt, signal }));
     },
     onResponse: (request: Request, reply: FastifyReply, done: () => void): void => {
       // Model names from clients must not create new time series.
@@ -96,8 +99,12 @@ export function prepareScope(http: FastifyInstance, drain: RoutesOptions['drain'
   });
 }
 
-export function setHeaders(reply: FastifyReply, { status, served }: Answer, drain: RoutesOptions['drain']): void {
+/** Any value of the header asks for one, so that a mistyped value does not give an unsigned answer. */
+export const asksForReceipt = ({ headers }: FastifyRequest): boolean => headers[RECEIPT_HEADER] !== undefined;
+
+export function setHeaders(reply: FastifyReply, { status, served, receipt }: Answer, drain: RoutesOptions['drain']): void {
   if (served !== undefined) reply.header(VERSION_HEADER, served);
+  if (receipt !== undefined) reply.header(RECEIPT_HEADER, receiptHeaderOf(receipt));
   if (status === 401) reply.header('www-authenticate', 'Bearer');
   if (status === 429) reply.header('retry-after', RETRY_AFTER_SECONDS);
   if (drain.isDraining) reply.header('connection', 'close');

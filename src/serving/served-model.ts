@@ -7,6 +7,9 @@ import { LoadedVersions } from './loaded-versions.ts';
 import type { ModelWeights } from './model-weights.ts';
 import { PretrainedWeights } from './pretrained/pretrained-weights.ts';
 import type { PretrainedOptions } from './pretrained/types.ts';
+import type { Sign } from './receipts/answer-twice.ts';
+import { exactLayers, exactPretrained } from './receipts/exact-caches.ts';
+import { TwinWeights } from './receipts/twin-weights.ts';
 import { TrainingWeights } from './training-weights.ts';
 import type { Call, Servable, Training, VersionId, VersionStore } from './types.ts';
 
@@ -22,6 +25,7 @@ export interface ServedModelOptions {
   readonly training: (uid: string) => Training | undefined;
   readonly cache: Pick<ModelCache, 'load'>;
   readonly pretrained: PretrainedOptions;
+  readonly sign: Sign;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -73,16 +77,29 @@ export class ServedModel {
   /** When the learner was last seen loaded, or else when the model was first seen. */
   #learnerSeenAt: number;
 
-  /** @param base of a pretrained model */
-  constructor(model: CharterModel, options: ServedModelOptions, base?: BaseModel) {
+  /**
+   * @param base of a pretrained model
+   * @param isSigning whether its answers get receipts
+   */
+  constructor(model: CharterModel, options: ServedModelOptions, base: BaseModel | undefined, isSigning: boolean) {
     const { name, uid } = model;
     const log = options.log.child({ model: name });
     this.#options = options;
     this.#learnerSeenAt = options.clock.monotonic();
-    this.#weights =
+    const weightsIn = (layers: ServedModelOptions['cache'], pretrained: PretrainedOptions['cache']): ModelWeights =>
       base === undefined
-        ? new TrainingWeights(name, options.cache, log)
-        : new PretrainedWeights(model, base, options.pretrained.cache, options.clock, log);
+        ? new TrainingWeights(name, layers, log)
+        : new PretrainedWeights(model, base, pretrained, options.clock, log);
+    const onMismatch = (): void => {
+      log.error('two copies of a version gave different answers and are loaded again; check the memory of this machine');
+      this.unload();
+    };
+    this.#weights = isSigning
+      ? new TwinWeights(
+          (copy) => weightsIn(exactLayers(options.cache), exactPretrained(options.pretrained.cache, copy)),
+          onMismatch,
+        )
+      : weightsIn(options.cache, options.pretrained.cache);
     this.#versions = new LoadedVersions({
       ...options,
       name,
@@ -210,7 +227,7 @@ export class ServedModel {
     if (servable !== undefined) return { kind: 'ready', servable };
     const { problem, progress } = training ?? {};
     const message =
-      problem ?? `The model is being loaded${progress === undefined ? '' : `: ${progress}`}. Try again later.`;
+      this.#weights.whyNone?.(model) ?? problem ?? `The model is being loaded${progress === undefined ? '' : `: ${progress}`}. Try again later.`;
     return { kind: 'unavailable', status: 503, message, isTransient: this.#isStarting(model) };
   }
 

@@ -1,3 +1,4 @@
+import type { SignedReceipt } from '../audit/index.ts';
 import type { Manifest } from '../chunks/index.ts';
 import type { NamedTensor } from '../codec/index.ts';
 import type { Instance } from '../data/index.ts';
@@ -43,7 +44,16 @@ export type VersionName =
   | { readonly training: true; readonly age: number };
 
 /** Weights that can answer now. */
-export type Servable = LayersServable | PretrainedServable;
+export type Servable = SingleServable | TwinServable;
+export type SingleServable = LayersServable | PretrainedServable;
+
+/** Two copies of a certified version that compute with exact arithmetic. Their answers get receipts. */
+export interface TwinServable {
+  readonly version: VersionName;
+  readonly copies: readonly [SingleServable, SingleServable];
+  /** Reports that they gave different answers. */
+  onMismatch(): void;
+}
 
 /** The weights of a model that is not pretrained. */
 export interface LayersServable {
@@ -79,6 +89,7 @@ export interface Call {
   readonly cid?: string | undefined;
   /** JSON that is not parsed yet; empty without a body. */
   readonly body: string;
+  readonly needsReceipt?: boolean | undefined;
   /** Aborted when nobody waits for the answer any more. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -92,4 +103,5 @@ export interface Answer {
   readonly events?: AsyncIterable<object> | Iterable<object> | undefined;
   /** CID of the version that answered, or `training`. */
   readonly served?: string | undefined;
+  readonly receipt?: SignedReceipt | undefined;
 }

@@ -1,4 +1,6 @@
 import { randomUUID } from 'node:crypto';
+import { bodyDigest } from '../../audit/index.ts';
+import { BadInputError } from '../../data/index.ts';
 import type { CompletionPiece } from '../../learning/index.ts';
 import { labelOf } from '../answers.ts';
 import type { Answering } from '../pretrained/types.ts';
@@ -37,8 +39,14 @@ class Unsent {
 
 /** Answers `POST /v1/completions` and `/v1/chat/completions`. @throws BadInputError, and what the predictor throws */
 export async function completionAnswer(answering: Answering, verb: 'completions' | 'chat'): Promise<Answer> {
-  const { name, call, version, predictor, usage, clock, random, startedAt } = answering;
+  const { name, call, version, info, predictor, usage, clock, random, startedAt } = answering;
   const { isStreamed, includesUsage, ...request } = completionCallIn(call.body, verb, random() * 2 ** 32);
+  const isSigned = call.needsReceipt === true;
+  if (isSigned && verb === 'chat' && info.isChatDated === true) {
+    throw new BadInputError(
+      `The chat template of model "${name}" has today's date, so its answers cannot be repeated and get no receipts. Use POST /v1/completions.`,
+    );
+  }
   const unsent = new Unsent();
   let counted = { promptTokens: 0, completionTokens: 0 };
   const onPiece = (piece: CompletionPiece): void => {
@@ -51,9 +59,10 @@ export async function completionAnswer(answering: Answering, verb: 'completions'
   const ended = predictor.generate(request, onPiece, call.signal).then(onPiece);
   const isChat = verb === 'chat';
   const head = {
-    id: `${isChat ? 'chatcmpl' : 'cmpl'}-${randomUUID()}`,
+    // Every byte of a signed answer follows from the request.
+    id: `${isChat ? 'chatcmpl' : 'cmpl'}-${isSigned ? bodyDigest(call.body).slice(0, 32) : randomUUID()}`,
     object: isChat ? `chat.completion${isStreamed ? '.chunk' : ''}` : 'text_completion',
-    created: Math.floor(clock.now() / 1000),
+    created: isSigned ? 0 : Math.floor(clock.now() / 1000),
     model: name,
   };
   const answer = { status: 200, served: labelOf(version) };

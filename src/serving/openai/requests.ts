@@ -168,7 +168,8 @@ function parsed<Schema extends z.ZodObject>(body: string, schema: Schema): z.out
   throw new ParameterError(param, `"${path.join('.')}" is not valid. ${why}.`);
 }
 
-function objectIn(body: string): Readonly<Record<string, unknown>> {
+/** @throws BadInputError */
+export function objectIn(body: string): Readonly<Record<string, unknown>> {
   let value: unknown;
   try {
     value = JSON.parse(body.startsWith('\uFEFF') ? body.slice(1) : body);

@@ -5,7 +5,7 @@ import { BadInputError } from '../../data/index.ts';
 import { errorAnswer } from '../answers.ts';
 import { checkApiKey } from '../api-key.ts';
 import { refusalOf } from '../pretrained/pretrained-answer.ts';
-import { closeSignalOf, noSuchModel, prepareScope, type RoutesOptions, sendAnswer, setHeaders } from '../routes.ts';
+import { asksForReceipt, closeSignalOf, noSuchModel, prepareScope, type RoutesOptions, sendAnswer, setHeaders } from '../routes.ts';
 import type { Answer } from '../types.ts';
 import { OPENAI_PATHS, type OpenAiVerb } from '../verbs.ts';
 import { modelNameIn } from './requests.ts';
@@ -47,7 +47,8 @@ export function serveOpenAi(server: FastifyInstance, options: OpenAiRoutesOption
     if (model === undefined) return send(reply, errorAnswer(404, noSuchModel(name.slice(0, 253))));
     label = name;
     const signal = closeSignalOf(reply);
-    const given = checkApiKey(model, request.headers) ?? (await answer(model, { verb, body, signal }));
+    const call = { verb, body, needsReceipt: asksForReceipt(request), signal };
+    const given = checkApiKey(model, request.headers) ?? (await answer(model, call));
     if (given.events === undefined) return send(reply, given);
     setHeaders(reply, given, drain);
     return stream(reply, given.events, signal, clock);

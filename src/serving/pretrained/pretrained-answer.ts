@@ -30,7 +30,7 @@ export const refusalOf = (error: BadInputError): Answer => ({
 /** Answers any call but `status`. @throws BadInputError, BaseUnusableError, InferenceUnavailableError, LearnerStoppedError */
 export async function pretrainedAnswer(
   servable: PretrainedServable,
-  { name, spec }: CharterModel,
+  { name, spec }: { readonly name: string; readonly spec: Pick<CharterModel['spec'], 'task'> },
   call: Call,
   { usage, random, clock }: Pick<PretrainedOptions, 'usage' | 'random'> & { readonly clock: Clock },
 ): Promise<Answer> {

@@ -1,0 +1,62 @@
+import { bodyDigest, type Receipt, type ReceiptVerb, type SignedReceipt } from '../../audit/index.ts';
+import type { Clock } from '../../base/index.ts';
+import { InferenceUnavailableError } from '../../learning/index.ts';
+import type { CharterModel } from '../../membership/index.ts';
+import { labelOf, predictAnswer } from '../answers.ts';
+import { modelNameIn } from '../openai/requests.ts';
+import { pretrainedAnswer } from '../pretrained/pretrained-answer.ts';
+import type { Usage } from '../pretrained/types.ts';
+import type { Answer, Call, SingleServable, TwinServable } from '../types.ts';
+
+/** Adds the network, the arithmetic and the validator's keys, and signs. Undefined while it is not in the charter. */
+export type Sign = (what: Pick<Receipt, 'model' | 'version' | 'verb' | 'input' | 'output'>) => SignedReceipt | undefined;
+
+type SignedCall = Call & { readonly verb: ReceiptVerb };
+
+const UNCOUNTED: Usage = { tokens: () => undefined, firstToken: () => undefined };
+
+/**
+ * The answer that a receipt stands for. Its body follows from the version, the verb and the body of the call, and from nothing else:
+ * not from the spec, the time or chance.
+ * @throws BadInputError, and what the predictor throws
+ */
+export async function repeatableAnswer(
+  servable: SingleServable,
+  call: SignedCall,
+  { name, clock, usage = UNCOUNTED }: { readonly name: string; readonly clock: Clock; readonly usage?: Usage },
+): Promise<Answer> {
+  if (!('open' in servable)) return predictAnswer(servable, call.body);
+  // OpenAI's answers repeat the name. Owners of a joint network may have different ones.
+  const model = { name: call.verb === 'predict' ? name : modelNameIn(call.body), spec: {} };
+  const counted: Usage = {
+    tokens: (_name, input, output) => usage.tokens(name, input, output),
+    firstToken: (_name, seconds) => usage.firstToken(name, seconds),
+  };
+  return pretrainedAnswer(servable, model, { ...call, needsReceipt: true }, { usage: counted, random: () => 0, clock });
+}
+
+/**
+ * Answers with both copies, and signs only if they agree. Refusals are not signed.
+ * @throws as `repeatableAnswer`; InferenceUnavailableError if the copies disagree
+ */
+export async function signedAnswer(
+  { version, copies, onMismatch }: TwinServable,
+  { uid, name }: CharterModel,
+  call: SignedCall,
+  { sign, usage, clock }: { readonly sign: Sign; readonly usage: Usage; readonly clock: Clock },
+): Promise<Answer> {
+  const input = bodyDigest(call.body);
+  // One after the other: if there is memory for one base only, the second takes the place of the first.
+  const first = await repeatableAnswer(copies[0], call, { name, clock, usage });
+  if (first.status !== 200) return first;
+  const second = await repeatableAnswer(copies[1], call, { name, clock });
+  if (second.status !== 200) return second;
+  const output = bodyDigest(first.body);
+  if (output !== bodyDigest(second.body) || input !== bodyDigest(call.body)) {
+    onMismatch();
+    throw new InferenceUnavailableError(`Two copies of model "${name}" gave different answers, and are loaded again.`);
+  }
+  const receipt = sign({ model: uid, version: labelOf(version), verb: call.verb, input, output });
+  if (receipt === undefined) throw new InferenceUnavailableError('This validator is not in the charter, and cannot sign.');
+  return { ...first, receipt };
+}

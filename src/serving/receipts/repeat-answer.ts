@@ -1,0 +1,88 @@
+import type { Receipt } from '../../audit/index.ts';
+import type { Clock, Log } from '../../base/index.ts';
+import { type Manifest, updatesOf } from '../../chunks/index.ts';
+import type { NamedTensor } from '../../codec/index.ts';
+import { BadInputError } from '../../data/index.ts';
+import { type BaseModel, type BaseUse, descriptionOf, ModelCache, PretrainedCache } from '../../learning/index.ts';
+import type { SingleServable } from '../types.ts';
+import { repeatableAnswer } from './answer-twice.ts';
+import { exactLayers, exactPretrained } from './exact-caches.ts';
+import { checkRepeatable } from './signable.ts';
+import { UNDESCRIBED } from './twin-weights.ts';
+
+/** The weights of a receipt's version. The caller has checked them against their CIDs. */
+export interface RepeatedVersion {
+  /** Absent if the version is the base of a pretrained model. */
+  readonly trained?: { readonly manifest: Manifest; readonly tensors: readonly NamedTensor[] } | undefined;
+  readonly base?: BaseModel | undefined;
+}
+
+type Asked = Pick<Receipt, 'model' | 'version' | 'verb'>;
+
+/** Repeats signed answers of one version and verb outside of a validator, in a worker thread. */
+export class Repeater implements AsyncDisposable {
+  readonly #asked: Asked;
+  readonly #clock: Clock;
+  readonly #layers: ModelCache;
+  readonly #pretrained: PretrainedCache;
+  readonly #version: RepeatedVersion;
+  #servable: Promise<SingleServable> | undefined;
+
+  constructor(asked: Asked, version: RepeatedVersion, { clock, log }: { readonly clock: Clock; readonly log: Log }) {
+    this.#asked = asked;
+    this.#version = version;
+    this.#clock = clock;
+    this.#layers = new ModelCache({ backend: 'wasm', clock, log });
+    this.#pretrained = new PretrainedCache({ backend: 'wasm', clock, log, onBatch: () => undefined });
+  }
+
+  /** The body of the right answer. @throws BadInputError if no validator would sign one, and what the predictor throws */
+  async answer(body: string, signal: AbortSignal): Promise<string> {
+    const { model, verb } = this.#asked;
+    this.#servable ??= this.#load();
+    const servable = await this.#servable;
+    if ('open' in servable) checkRepeatable({ verb, body });
+    const answer = await repeatableAnswer(servable, { verb, body, signal }, { name: model, clock: this.#clock });
+    if (answer.status !== 200) throw new BadInputError(`The version gives no answer: ${answer.body}`);
+    return answer.body;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all([this.#layers.close(), this.#pretrained.close()]);
+  }
+
+  async #load(): Promise<SingleServable> {
+    const { model, version: cid, verb } = this.#asked;
+    const { trained, base } = this.#version;
+    const isText = verb === 'completions' || verb === 'chat';
+    if (trained === undefined) {
+      if (base === undefined) throw new TypeError('there are no weights');
+      const output = isText ? 'text' : verb === 'predict' ? 'logits' : 'embeddings';
+      return this.#opened({ cid, age: 0, updates: 0 }, { base, output });
+    }
+    const { manifest, tensors } = trained;
+    const description = descriptionOf(manifest);
+    if (description === undefined) throw new BadInputError(`The version cannot be used: ${UNDESCRIBED}.`);
+    const { task, architecture } = description;
+    if (task === 'generation' ? !isText : verb !== 'predict')
+      throw new BadInputError(`The version has the task ${task}, and does not answer ${verb}.`);
+    const version = { cid, age: manifest.age, updates: updatesOf(manifest) };
+    if (architecture.pretrained === undefined) {
+      const { predict } = await exactLayers(this.#layers).load({ name: model, description, tensors });
+      return { version, description, predict };
+    }
+    if (base === undefined) throw new TypeError('the base is missing');
+    const { lora, quantize } = architecture.pretrained;
+    return this.#opened(version, { base, output: isText ? 'text' : 'embeddings', lora, quantize }, { description, tensors });
+  }
+
+  async #opened(
+    version: SingleServable['version'],
+    use: BaseUse,
+    trained?: Parameters<PretrainedCache['predictor']>[1],
+  ): Promise<SingleServable> {
+    const predictor = exactPretrained(this.#pretrained, 0).predictor(use, trained);
+    const opened = { version, description: trained?.description, predictor, info: await predictor.load() };
+    return { version, open: async () => opened, onUnusable: () => undefined };
+  }
+}

@@ -1,0 +1,66 @@
+import { servingPolicyOf } from '../../api/index.ts';
+import { RECEIPT_VERBS, type ReceiptVerb } from '../../audit/index.ts';
+import { BadInputError } from '../../data/index.ts';
+import type { CharterModel } from '../../membership/index.ts';
+import { objectIn, ParameterError } from '../openai/requests.ts';
+import type { Call } from '../types.ts';
+import type { Verb } from '../verbs.ts';
+
+/** Which calls get a receipt, and which cannot. Pure. */
+
+export const signsAlways = ({ spec }: Pick<CharterModel, 'spec'>): boolean => spec.serving?.receipts === 'always';
+
+/** Status and metadata describe a model. They compute nothing that could be signed. */
+export const isReceiptVerb = (verb: Verb): verb is ReceiptVerb => RECEIPT_VERBS.some((one) => one === verb);
+
+/** Whether the policy selects weights in training, which nobody else could repeat an answer with. */
+export const servesTraining = ({ spec }: Pick<CharterModel, 'spec'>): boolean =>
+  spec.data !== undefined && servingPolicyOf(spec).kind === 'latest';
+
+export const inTrainingMessage = (name: string): string =>
+  `Model "${name}" answers with its weights in training, and only certified versions give receipts. Set serving.version to best, or ask a stored version.`;
+
+/** Refuses a call for a receipt that the spec rules out. @throws BadInputError */
+export function checkSignable(model: CharterModel, call: Call): void {
+  const { name, spec } = model;
+  if (servesTraining(model) && (call.version ?? call.cid) === undefined)
+    throw new BadInputError(inTrainingMessage(name));
+  if (spec.architecture.pretrained?.quantize !== undefined) {
+    throw new BadInputError(
+      `Model "${name}" is quantized, which has no exact arithmetic and gives no receipts. Create a Model without architecture.pretrained.quantize.`,
+    );
+  }
+  if (spec.architecture.pretrained !== undefined) checkRepeatable(call);
+}
+
+/** Refuses a call to a pretrained model whose answer would depend on more than its body and the version. @throws BadInputError */
+export function checkRepeatable({ verb, body }: Pick<Call, 'verb' | 'body'>): void {
+  const request = objectIn(body);
+  // Tokenizers treat a character in another way once Node knows it, so two releases would disagree.
+  if (hasUnassigned(request)) {
+    throw new BadInputError('A request for a receipt cannot have characters that Unicode does not assign. Remove them.');
+  }
+  if (verb !== 'completions' && verb !== 'chat') return;
+  const has = (parameter: string): boolean => (request[parameter] ?? undefined) !== undefined;
+  if (request.stream === true) throw new ParameterError('stream', 'A stream cannot have a receipt. Remove "stream".');
+  if (!has('seed') && request.temperature !== 0) {
+    throw new ParameterError(
+      'seed',
+      'An answer with a receipt must be repeatable. Set "seed" to any integer, or "temperature" to 0.',
+    );
+  }
+  // The default for chats depends on the free memory.
+  if (verb === 'chat' && !has('max_tokens') && !has('max_completion_tokens'))
+    throw new ParameterError('max_tokens', 'An answer with a receipt must be repeatable. Set "max_tokens".');
+}
+
+/** Without recursion, since a body can be nested deeply. */
+function hasUnassigned(request: object): boolean {
+  const left: unknown[] = [request];
+  while (left.length > 0) {
+    const value = left.pop();
+    if (typeof value === 'string' && /\p{Cn}/u.test(value)) return true;
+    if (typeof value === 'object' && value !== null) for (const part of Object.values(value)) left.push(part);
+  }
+  return false;
+}

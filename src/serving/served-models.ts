@@ -1,0 +1,81 @@
+import type { CharterModel } from '../membership/index.ts';
+import type { ProblemReport } from '../overlay/index.ts';
+import { isReceiptVerb, signsAlways } from './receipts/signable.ts';
+import { type Selection, ServedModel, type ServedModelOptions, withoutBase } from './served-model.ts';
+import type { Call } from './types.ts';
+
+export const isPretrained = ({ spec }: CharterModel): boolean => spec.architecture.pretrained !== undefined;
+
+/** The ServedModels of a validator. A model has one for answers with receipts, and one for the others. */
+export class ServedModels {
+  readonly #options: ServedModelOptions;
+  /** By uid. */
+  readonly #plain = new Map<string, ServedModel>();
+  readonly #signing = new Map<string, ServedModel>();
+
+  constructor(options: ServedModelOptions) {
+    this.#options = options;
+  }
+
+  /** Whether no model has been asked lately. */
+  get isIdle(): boolean {
+    return this.#all().every(({ isIdle }) => isIdle);
+  }
+
+  /** Why the base of a pretrained model cannot be loaded for calls that do not ask for a receipt. */
+  problem(model: CharterModel): ProblemReport | undefined {
+    return (signsAlways(model) ? this.#signing : this.#plain).get(model.uid)?.problem;
+  }
+
+  select(model: CharterModel, call: Pick<Call, 'verb' | 'version' | 'cid' | 'needsReceipt'>): Selection {
+    // Only calls that were checked may be signed, also if the spec has changed while they waited.
+    const served = this.#served(model, isReceiptVerb(call.verb) ? call.needsReceipt === true : signsAlways(model));
+    if (typeof served === 'string') return withoutBase(served, call.cid);
+    if (call.verb !== 'status') served.markAsked();
+    return served.select(model, call);
+  }
+
+  /** Follows new versions and frees unused ones. */
+  refresh(models: readonly CharterModel[]): void {
+    for (const model of models) {
+      if (signsAlways(model)) remove(this.#plain, model.uid);
+      // A base is checked without a request.
+      if (isPretrained(model)) this.#served(model, signsAlways(model));
+      if (this.#signing.has(model.uid)) this.#served(model, true);
+    }
+    const byUid = new Map(models.map((model) => [model.uid, model]));
+    for (const known of [this.#plain, this.#signing]) {
+      for (const [uid, served] of known) {
+        const model = byUid.get(uid);
+        if (model !== undefined) served.refresh(model);
+        else remove(known, uid);
+      }
+    }
+  }
+
+  close(): void {
+    for (const served of this.#all()) served.unload();
+  }
+
+  #all(): readonly ServedModel[] {
+    return [...this.#plain.values(), ...this.#signing.values()];
+  }
+
+  /** A text says why the base of the model is not here. */
+  #served(model: CharterModel, isSigning: boolean): ServedModel | string {
+    const all = isSigning ? this.#signing : this.#plain;
+    const base = isPretrained(model) ? this.#options.pretrained.base(model.uid) : undefined;
+    const known = all.get(model.uid);
+    if (typeof base !== 'string' && known?.fits(model, base) === true) return known;
+    remove(all, model.uid);
+    if (typeof base === 'string') return base;
+    const served = new ServedModel(model, this.#options, base, isSigning);
+    all.set(model.uid, served);
+    return served;
+  }
+}
+
+function remove(all: Map<string, ServedModel>, uid: string): void {
+  all.get(uid)?.unload();
+  all.delete(uid);
+}
