@@ -570,17 +570,17 @@ spec:
                       audited:
                         type: integer
                         minimum: 0
-                        description: Steps that another validator has drawn to repeat them.
+                        description: Steps that other validators have drawn to repeat them.
                         format: int64
                       failed:
                         type: integer
                         minimum: 0
-                        description: Audited steps that were wrong, or for which it gave no answer.
+                        description: Audited steps that were wrong or worthless, or for which it gave no answer.
                         format: int64
                       credited:
                         type: integer
                         minimum: 0
-                        description: Steps that count as done. Failed audits lower them by twice their share.
+                        description: Steps that count as done. Failed audits lower them by about twice their share.
                         format: int64
                       unaudited:
                         description: Why its work is not audited. Such work is not credited.

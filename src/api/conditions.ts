@@ -81,6 +81,8 @@ export const MODEL_CONDITIONS = {
   Serving: 'Serving',
   /** Training still finds better versions. Only models with validation rows have this condition. */
   Improving: 'Improving',
+  /** The work of every validator is audited. Only models with learning.audit have this condition. */
+  Audited: 'Audited',
 } as const;
 export type ModelConditionType = (typeof MODEL_CONDITIONS)[keyof typeof MODEL_CONDITIONS];
 
@@ -230,7 +232,7 @@ export const REASONS = {
   ApiKeyUnreadable: 'ApiKeyUnreadable',
   /** No validator has the version in serving.version as a certified version of the model. */
   VersionNotFound: 'VersionNotFound',
-  /** Validators of an earlier release ignore the API key or the pinned version, or cannot load a pretrained model. */
+  /** Validators of an earlier release ignore the API key or the pinned version, or cannot load the model. */
   ValidatorsOutdated: 'ValidatorsOutdated',
 
   /** The operator receives no reports from the validator, or from any validator of the model. */
@@ -251,7 +253,7 @@ export const REASONS = {
   EarlyStopped: 'EarlyStopped',
   /** Training has stopped for good, since all steps of learning.privacy are spent. */
   PrivacyBudgetSpent: 'PrivacyBudgetSpent',
-  /** The network has fewer validators than versions.minimumVoters, or none. */
+  /** The network has fewer validators than versions.minimumVoters, or none. Audits need two. */
   TooFewValidators: 'TooFewValidators',
   /** The validators that are reporting have too little stake to certify a version. */
   QuorumLost: 'QuorumLost',
@@ -271,6 +273,15 @@ export const REASONS = {
   UpgradeRolledBack: 'UpgradeRolledBack',
   /** Some validators are not ready. */
   ValidatorsNotReady: 'ValidatorsNotReady',
+
+  /** Updates cannot be audited, since each validator trains on rows that no other has. */
+  PrivateRows: 'PrivateRows',
+  /** Updates cannot be audited, since validators also train on rows of users. */
+  UserRows: 'UserRows',
+  /** A validator trains on a GPU or with a native runtime, whose results others cannot repeat bit by bit. */
+  NativeRuntime: 'NativeRuntime',
+  /** The model has a part that cannot be computed with exact arithmetic. */
+  InexactModel: 'InexactModel',
 
   /** The ValidatorNode of a seat does not exist, is stopped, or is in another network. */
   SeatMissing: 'SeatMissing',

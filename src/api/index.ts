@@ -7,7 +7,7 @@ export { KINDS, type Kind, type KindName } from './kinds.ts';
 export { type ListenAddress, listenHost, parseListenAddress } from './listen-address.ts';
 export { FILE_PATH, ObjectMeta, OwnerReference } from './metadata.ts';
 export { type Architecture, type ArchitectureSource, LAYERS, Layers, PRESETS } from './model/architecture.ts';
-export { UNAUDITED_REASONS, Unaudited, unauditedBySpec, WorkStatus } from './model/audit.ts';
+export { UNAUDITED_REASONS, Unaudited, unauditedBySpec, WorkStatus, whyUnaudited } from './model/audit.ts';
 export type { ClassWeights } from './model/class-weights.ts';
 export {
   BUILTIN_DATA,

@@ -1,7 +1,7 @@
 /** What the page shows, as JSON between server and browser. Types only, so that the page can import them. */
-import type { MetricName, Metrics, TaskName } from '../api/index.ts';
+import type { MetricName, Metrics, TaskName, WorkStatus } from '../api/index.ts';
 
-export type { MetricName, Metrics };
+export type { MetricName, Metrics, WorkStatus };
 
 /** ready: works. waiting: starts, is paused or leaves. troubled: needs attention. */
 export type Health = 'ready' | 'waiting' | 'troubled';
@@ -24,6 +24,8 @@ export interface ShownValidator {
   /** 0 to 1, as other validators rate it. */
   readonly reputation?: number;
   readonly ratings?: { readonly storage?: number; readonly learning?: number; readonly interactions?: number };
+  /** Training steps of the last day, for each model with audits. */
+  readonly work?: readonly WorkStatus[];
   /** By name. */
   readonly models: readonly Progress[];
 }

@@ -11,6 +11,7 @@ import {
   trainingMetricsOf,
   type ValidatorFleet,
   type ValidatorNode,
+  whyUnaudited,
 } from '../api/index.ts';
 import type { KubeObject } from '../kube/index.ts';
 import { jointOf } from './owners-view.ts';
@@ -117,6 +118,7 @@ function validatorOf(node: ValidatorNode, troubled: ReadonlyMap<string, Problem>
         learning: number(reputation.learning),
         interactions: number(reputation.interactions),
       }),
+    work: status?.work,
     models: (status?.models ?? [])
       .map(({ name, age, accuracy, loss }) =>
         defined({ name, updates: age, accuracy: number(accuracy), loss: number(loss) }),
@@ -135,6 +137,7 @@ function modelOf(
   const { version, servedVersion: served, target: standing } = status ?? {};
   const isReady = findCondition(model, 'Ready')?.status === 'True';
   const { target, earlyStopping } = spec.learning;
+  const unaudited = whyUnaudited(model);
   const improving = findCondition(model, MODEL_CONDITIONS.Improving);
   return defined({
     name: metadata.name,
@@ -158,7 +161,7 @@ function modelOf(
       metrics: parseMetrics(served.metrics),
     },
     url: status?.serving?.url,
-    warnings: status?.warnings ?? [],
+    warnings: [...(status?.warnings ?? []), ...(unaudited ? [`Audits: ${unaudited.message}`] : [])],
     updates: status?.updates ?? 0,
     target: target && { metric: target.metric, value: Number(target.value) },
     taken: standing?.secondsTaken === undefined ? undefined : standing.secondsTaken * 1000,

@@ -147,6 +147,16 @@ groups:
           summary: "The stake key of validator {{ $labels.namespace }}/{{ $labels.validator }} has voted for two versions of one height."
           description: "Two signers use the key, or it was stolen. The others no longer count on this validator."
           runbook: docs/runbooks.md#murmurationdoublevote
+      - alert: MurmurationAuditsFail
+        expr: >-
+          max by (namespace, network, validator, model) (murmuration_validator_work_steps{state="credited"}) < 0.9 * max by (namespace, network, validator, model) (murmuration_validator_work_steps{state="claimed"}) and max by (namespace, network, validator, model) (murmuration_validator_work_steps{state="failed"}) > 0
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Validator {{ $labels.namespace }}/{{ $labels.validator }} fails audits of model {{ $labels.model }}."
+          description: "Less than 90 % of the training that it claims is credited, and its reputation falls."
+          runbook: docs/runbooks.md#murmurationauditsfail
       - alert: MurmurationSignerRefuses
         expr: >-
           sum by (namespace, pod, outcome) (increase(murmuration_signatures_total{outcome!="signed"}[15m])) > 3 unless on (namespace, pod) sum by (namespace, pod) (increase(murmuration_signatures_total{outcome="signed"}[15m])) > 0

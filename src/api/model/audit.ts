@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { type Condition, type Conditioned, findCondition, MODEL_CONDITIONS, REASONS } from '../conditions.ts';
 import type { Rule } from '../rules.ts';
 
 /** Audits have no options: every validator has to draw and credit in the same way. */
@@ -37,6 +38,13 @@ export function unauditedBySpec({ data, learning }: AuditedSpec): Unaudited | un
   };
 }
 
+/** Why a Model's status says that work is not audited, unless its validators are only scaled to zero. */
+export function whyUnaudited(model: Conditioned): Pick<Condition, 'reason' | 'message'> | undefined {
+  const audited = findCondition(model, MODEL_CONDITIONS.Audited);
+  if (audited?.status !== 'False' || audited.reason === REASONS.ScaledToZero) return undefined;
+  return { reason: audited.reason, message: audited.message };
+}
+
 /** Rules of a Model's spec about audits. */
 export const auditRules: readonly Rule<AuditedSpec>[] = [
   {
@@ -53,9 +61,9 @@ const steps = z.int().min(0);
 export const WorkStatus = z.object({
   model: z.string().max(253).describe('Name of the Model.'),
   claimed: steps.describe('Training steps that it has claimed.'),
-  audited: steps.describe('Steps that another validator has drawn to repeat them.'),
-  failed: steps.describe('Audited steps that were wrong, or for which it gave no answer.'),
-  credited: steps.describe('Steps that count as done. Failed audits lower them by twice their share.'),
+  audited: steps.describe('Steps that other validators have drawn to repeat them.'),
+  failed: steps.describe('Audited steps that were wrong or worthless, or for which it gave no answer.'),
+  credited: steps.describe('Steps that count as done. Failed audits lower them by about twice their share.'),
   unaudited: Unaudited.optional().describe('Why its work is not audited. Such work is not credited.'),
 });
 export type WorkStatus = z.output<typeof WorkStatus>;

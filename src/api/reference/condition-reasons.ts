@@ -10,6 +10,7 @@ import {
   UNTRAINABLE,
 } from '../conditions.ts';
 import type { KindName } from '../kinds.ts';
+import { UNAUDITED_REASONS } from '../model/audit.ts';
 
 /** The reasons that a condition has while it is not True. */
 export interface ConditionReasons {
@@ -176,6 +177,16 @@ const model: Readonly<Record<ModelConditionType, ConditionReasons>> = {
     ],
   },
   Improving: { reasons: [REASONS.NoVersion, REASONS.Plateau] },
+  Audited: {
+    reasons: [
+      REASONS.Pending,
+      REASONS.NoReports,
+      REASONS.ScaledToZero,
+      REASONS.TooFewValidators,
+      REASONS.ValidatorsOutdated,
+      ...UNAUDITED_REASONS,
+    ],
+  },
 };
 
 const shard: Readonly<Record<ShardConditionType, ConditionReasons>> = {

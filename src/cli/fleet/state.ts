@@ -20,6 +20,8 @@ import {
   trainingMetricsOf,
   type ValidatorFleet,
   type ValidatorNode,
+  type WorkStatus,
+  whyUnaudited,
 } from '../../api/index.ts';
 import { compareNames } from '../text.ts';
 import type { Listed } from './listed.ts';
@@ -74,6 +76,8 @@ export interface ModelLine {
   };
   /** `policy` is best, latest or pinned. `url` is that of the Model's Service. */
   readonly serving?: { readonly policy: string; readonly url?: string };
+  /** With `learning.audit`: why the work of some or all validators is not audited. */
+  readonly unaudited?: Pick<Condition, 'reason' | 'message'>;
   /** Settings of the spec that are probably not intended. */
   readonly warnings?: readonly string[];
   /** Set while its validators are scaled to zero. */
@@ -128,6 +132,8 @@ export interface ValidatorLine {
   readonly accuracy?: number;
   /** 0..1. */
   readonly reputation?: number;
+  /** Training steps of the last day, for each Model with `learning.audit`. */
+  readonly work?: readonly WorkStatus[];
 }
 
 /**
@@ -227,6 +233,7 @@ function modelLine(model: Model, shards: readonly ModelShard[]): ModelLine {
       },
     ),
     ...optionalField('serving', serving && { policy: serving.policy, ...optionalField('url', serving.url) }),
+    ...optionalField('unaudited', whyUnaudited(model)),
     ...optionalField('warnings', status?.warnings),
     ...optionalField(
       'scaledToZero',
@@ -292,6 +299,7 @@ function validatorLine(node: ValidatorNode): ValidatorLine {
     ...optionalField('loss', number(model?.loss)),
     ...optionalField('accuracy', number(model?.accuracy)),
     ...optionalField('reputation', number(status?.reputation?.score)),
+    ...optionalField('work', status?.work),
   };
 }
 

@@ -9,6 +9,7 @@ import { metricsText, metricText } from './metrics.ts';
 import { count, measure, part, plural, share } from './numbers.ts';
 import { pretrainedText, storingText } from './pretrained.ts';
 import { type Column, cut, table } from './table.ts';
+import { workText } from './work.ts';
 
 const barWidth = 20;
 /** Width of the bar for a validator's chunks. */
@@ -38,6 +39,7 @@ export function fleetText(state: FleetState, width: number): readonly string[] {
     ...state.models.flatMap((model) => [cut(modelText(model), width), ...detailsText(model, width)]),
     ...table(columnsFor(state), state.validators, width),
     ...loadingText(state).map((line) => cut(line, width)),
+    ...workText(state, width),
     ...toleranceText(state.models).map((line) => cut(line, width)),
     ...(state.networks ?? []).map(networkText),
     ...warningsText(state.models),

@@ -4,6 +4,7 @@ import { isFresh, type ReceivedReport } from '../network/received-report.ts';
 import { isStopped } from '../node/stopped.ts';
 import { type Gauges, set } from './gauges.ts';
 import { UNMET_HELP, unmetConditions } from './unmet-conditions.ts';
+import { workMetrics } from './work-metrics.ts';
 
 /** Parts of a reputation, as label values. */
 const PARTS = ['score', 'storage', 'learning', 'interactions'] as const;
@@ -63,6 +64,7 @@ export function nodeMetrics(gauges: Gauges) {
     help: 'Unix time of the last report that the operator received from the validator.',
     labels: ofNode,
   });
+  const setWork = workMetrics(gauges);
 
   /** Removes the series of a validator that is deleted, or stopped because its fleet is scaled to zero. */
   const forgetNode = (namespace: string, network: string, validator: string): void => {
@@ -70,6 +72,7 @@ export function nodeMetrics(gauges: Gauges) {
     for (const one of [ready, doubleVote, peers, reportedAt]) one.remove(labels);
     for (const one of [unmet, info]) one.set(labels, []);
     for (const state of CHUNKS) chunks.remove({ ...labels, state });
+    setWork(labels);
     for (const state of DISK) disk.remove({ ...labels, state });
     for (const part of PARTS) reputation.remove({ ...labels, part });
   };
@@ -88,6 +91,7 @@ export function nodeMetrics(gauges: Gauges) {
       const { version = '', backend = '', nodeName: machine = '' } = status;
       info.set(labels, [{ version, backend, machine }]);
       doubleVote.set(labels, status.evidence === undefined ? 0 : 1);
+      setWork(labels, status.work);
       for (const state of CHUNKS) set(chunks, { ...labels, state }, status.chunks?.[state]);
     },
     /** Called for each validator that has reported, before the metrics are returned. @param now unix ms */

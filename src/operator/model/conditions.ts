@@ -11,6 +11,7 @@ import {
 } from '../reconcile/conditions.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
+import { auditedCondition } from './audited-condition.ts';
 import { differingData } from './data-status.ts';
 import type { Findings } from './findings.ts';
 import { EARLY_STOPPED, isEarlyStopped } from './improving.ts';
@@ -32,14 +33,14 @@ export function modelConditions(found: Findings, refused: readonly Refusal[]): r
     return [ready, replicated, serving, ...kstatusOf(ready)];
   }
   const ready = failure ?? notStored(found) ?? trainingCondition(found);
-  const improving = found.improving === undefined ? [] : [found.improving];
+  const optional = [found.improving, auditedCondition(found)].filter((one) => one !== undefined);
   return [
     ready,
     learningCondition(found),
     convergedCondition(found),
     replicated,
     serving,
-    ...improving,
+    ...optional,
     ...kstatusOf(ready),
   ];
 }

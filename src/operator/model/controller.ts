@@ -144,6 +144,7 @@ async function reconcileModel(
     shards: shards().filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => uid === model.metadata.uid)),
     version: deps.reports.version(overlay, modelUid(model)),
     voters: deps.reports.voters(overlay, modelUid(model)),
+    hasAudits: deps.reports.hasAudits(overlay, modelUid(model)),
     leasedSteps: deps.reports.leasedSteps(overlay, modelUid(model)),
     listening: deps.reports.isListening(overlay),
   };

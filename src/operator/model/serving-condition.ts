@@ -1,10 +1,9 @@
 import { findCondition, PRETRAINED_REASONS, REASONS, type Reason } from '../../api/index.ts';
-import { isFresh } from '../network/received-report.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
 import type { Findings } from './findings.ts';
 import { reportedProblem } from './pretrained-condition.ts';
-import { counts, isScaledToZero } from './world.ts';
+import { isScaledToZero, outdatedLearners } from './world.ts';
 
 /** Time that validators get to find a pinned version among their own and those of their neighbours. */
 const FIND_VERSION_MS = 30_000;
@@ -54,23 +53,20 @@ const isAboutPretrained = ({ model }: Findings, { reason }: DesiredCondition): b
   model.spec.architecture.pretrained !== undefined &&
   [...PRETRAINED_REASONS, REASONS.VolumeFull].some((one) => one === reason);
 
-/** Validators up to release 0.2.0 know no API keys, pinned versions or pretrained models. Their reports name no format of manifests. */
-function outdatedValidators({ model, policy, learners, now }: Findings): DesiredCondition | undefined {
-  const hasKey = model.spec.serving?.apiKeySecretRef !== undefined;
-  const isPretrained = model.spec.architecture.pretrained !== undefined;
-  const isPrivate = model.spec.learning.privacy !== undefined;
-  if (!hasKey && !isPretrained && !isPrivate && policy.kind !== 'pinned') return undefined;
-  const old = learners
-    .filter(counts)
-    .filter(({ received }) => isFresh(received, now) && received.report.manifests === undefined);
+/** What validators up to release 0.2.0 do wrong with this model; undefined if nothing. */
+function effectOnOldReleases({ model: { spec }, policy }: Findings): string | undefined {
+  if (spec.architecture.pretrained !== undefined) return 'cannot load pretrained models';
+  if (spec.learning.privacy !== undefined) return 'cannot load models with learning.privacy';
+  if (spec.learning.audit !== undefined) return 'cannot load models with learning.audit';
+  if (spec.serving?.receipts === 'always') return 'cannot load models with serving.receipts: always';
+  if (spec.serving?.apiKeySecretRef !== undefined) return 'answer requests without the API key';
+  return policy.kind === 'pinned' ? 'do not answer with the pinned version' : undefined;
+}
+
+function outdatedValidators(found: Findings): DesiredCondition | undefined {
+  const effect = effectOnOldReleases(found);
+  const old = effect === undefined ? [] : outdatedLearners(found);
   if (old.length === 0) return undefined;
-  const effect = isPretrained
-    ? 'cannot load pretrained models'
-    : isPrivate
-      ? 'cannot load models with learning.privacy'
-      : hasKey
-        ? 'answer requests without the API key'
-        : 'do not answer with the pinned version';
   return falseCondition(
     'Serving',
     REASONS.ValidatorsOutdated,

@@ -59,7 +59,9 @@ export function modelStatus(world: ModelWorld, refused: readonly Refusal[] = [])
     : servedBase(versions.version);
   const improving = improvingCondition(model, policy, majority, isOutdated);
   const found = { ...world, reports, goal, pretrained, versions, isWaiting, policy, served, improving };
-  const recorded = model.status?.conditions?.filter(({ type }) => type !== 'Improving' || improving !== undefined);
+  const recorded = model.status?.conditions
+    ?.filter(({ type }) => type !== 'Improving' || improving !== undefined)
+    .filter(({ type }) => type !== 'Audited' || model.spec.learning.audit !== undefined);
   const conditions = updateConditions(recorded, modelConditions(found, refused), generation, now);
   const address =
     serviceRefusal === undefined

@@ -33,6 +33,8 @@ export interface ModelWorld {
   /** Who votes on the next version, with the weights that count in its certificate; undefined while that is not known. */
   readonly voters?: readonly VotingMember[] | undefined;
   readonly listening: boolean;
+  /** Validators report that they have audited updates of this model. */
+  readonly hasAudits?: boolean;
   /** The spent steps of `learning.privacy` in the charter. */
   readonly leasedSteps?: number | undefined;
   /** How the value of the worst validator has changed. */
@@ -61,6 +63,10 @@ export interface RecentReport {
 /** Whether its measurements count. They do not if it is being deleted, is stopped, or is distrusted by others. */
 export const counts = ({ leaving, stopped, received }: Learner): boolean =>
   !leaving && stopped !== true && !isDistrusted(received);
+
+/** Validators of releases up to 0.2.0. Their reports name no format of manifests. */
+export const outdatedLearners = ({ learners, now }: Reported): readonly Learner[] =>
+  learners.filter(counts).filter(({ received }) => isFresh(received, now) && received.report.manifests === undefined);
 
 /** Whether the network has validators, and all of them are stopped. */
 export function isScaledToZero({ learners }: Pick<ModelWorld, 'learners'>): boolean {

@@ -1,8 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
+import type { Credit } from '../../audit/index.ts';
 import { type Charter, localMembers, type Member } from '../../membership/index.ts';
 import { type FullReport, ModelsInTurn, type Report } from '../../overlay/index.ts';
 import { convicted, NEUTRAL, type VotingSet } from '../../trust/index.ts';
 import { statusIntervalMs } from '../reconcile/numbers.ts';
+import { AuditTallies } from './audit-tallies.ts';
 import { type CertifiedVersion, CertifiedVersions } from './certified-versions.ts';
 import { type DoubleVote, ProvenEvidence } from './proven-evidence.ts';
 import { type ReceivedReport, type Reputation, STALE_MS } from './received-report.ts';
@@ -73,6 +75,7 @@ function membersOf(charter: Charter, stakes?: Stakes): Members {
  */
 export class NetworkReports {
   readonly versions = new CertifiedVersions();
+  readonly audits = new AuditTallies();
   readonly #reputations: Reputations;
   readonly #evidence = new ProvenEvidence();
   /** By peer id. */
@@ -83,6 +86,7 @@ export class NetworkReports {
   constructor(charter: Charter, stakes?: Stakes) {
     this.#members = membersOf(charter, stakes);
     this.#specs = specsOf(charter);
+    this.audits.adopt(charter, this.#members.validators);
     this.#reputations = new Reputations(this.#members.validators);
   }
 
@@ -99,6 +103,7 @@ export class NetworkReports {
     this.versions.forgetLost(this.charter, charter);
     this.#specs = specsOf(charter, this.#specs);
     this.#members = membersOf(charter, stakes);
+    this.audits.adopt(charter, this.#members.validators);
     this.#reputations.adopt(this.#members.validators);
     this.#evidence.adopt(charter);
     for (const peerId of this.#last.keys()) if (!this.#members.validators.has(peerId)) this.#last.delete(peerId);
@@ -120,6 +125,7 @@ export class NetworkReports {
     const models = before?.models ?? new ModelsInTurn(KEPT_MS);
     const generations = before?.generations ?? new ReportGenerations();
     const report = generations.complete(models.complete(sent, now.monotonic), this.#specs, now.monotonic);
+    this.audits.add(peerId, sent, now.monotonic);
     this.#reputations.add(peerId, report.reputation);
     const guilty = new Set(this.#evidence.add(report.evidence ?? [], this.charter));
     const hasChanged =
@@ -189,6 +195,18 @@ export class NetworkReports {
     return convicted(rated ?? { storage: NEUTRAL, learning: NEUTRAL, interactions: NEUTRAL });
   }
 
+  /** The work of a validator on a model. Keys with evidence against them neither audit nor earn. @param name of the ValidatorNode */
+  credit(name: string, uid: string, { monotonic }: Moment): Credit | undefined {
+    const trusted = [...this.validators].filter(({ stakeKey }) => this.evidenceAgainst(stakeKey) === undefined);
+    const auditors = trusted.map(({ peerId, weight }) => {
+      const last = this.#last.get(peerId);
+      const model = last?.isKnownSilent ? undefined : last?.report.models.find((one) => one.uid === uid);
+      return { peerId, weight, isActive: model !== undefined && model.unaudited === undefined };
+    });
+    const credit = this.audits.credit(uid, this.#members.peerIds.get(name) ?? '', auditors, monotonic);
+    return credit && (trusted.some((one) => one.name === name) ? credit : { ...credit, credited: 0 });
+  }
+
   /** Validators that have become silent since the last call. */
   newlySilent(now: Moment): readonly Member[] {
     return [...this.validators].filter(({ peerId }) => {
@@ -204,7 +222,14 @@ export class NetworkReports {
 const withoutNumbers = ({ backend, peers, models, held, problems }: Report): unknown => [
   backend,
   peers > 0,
-  models.map(({ uid, age, certified, problem, loading }) => [uid, age > 0, certified, problem, loading]),
+  models.map(({ uid, age, certified, problem, loading, unaudited }) => [
+    uid,
+    age > 0,
+    certified,
+    problem,
+    loading,
+    unaudited,
+  ]),
   held,
   problems,
 ];

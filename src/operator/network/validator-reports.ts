@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import type { Credit } from '../../audit/index.ts';
 import type { Clock } from '../../base/index.ts';
 import type { ObjectKey } from '../../kube/index.ts';
 import { Wakeups } from '../../kube/index.ts';
@@ -148,6 +149,16 @@ export class ValidatorReports {
   /** The double vote of a stake key; undefined if there is no evidence of one. */
   evidenceAgainst(network: string, publicKey: string): DoubleVote | undefined {
     return this.#networks.get(network)?.reports.evidenceAgainst(publicKey);
+  }
+
+  /** The work of a validator on a model, if others report it. @param node name of the ValidatorNode */
+  credit(network: string, node: string, uid: string): Credit | undefined {
+    return this.#networks.get(network)?.reports.credit(node, uid, this.#now());
+  }
+
+  /** Whether validators report audits of a model. @param uid of the Model */
+  hasAudits(network: string, uid: string): boolean {
+    return this.#networks.get(network)?.reports.audits.hasAudits(uid, this.#clock.monotonic()) ?? false;
   }
 
   /** The newest certified version of a model, if one was reported. @param uid of the Model */

@@ -37,6 +37,7 @@ import { isControlledBy } from './ownership.ts';
 import { planNode, whyUpdateWaits } from './plan.ts';
 import { nodeStatus } from './status.ts';
 import { mustStop } from './stopped.ts';
+import { workEvents, workStatus } from './work.ts';
 import type { NodeWorld } from './world.ts';
 
 /** More rounds than any validator needs to get its pod. */
@@ -47,14 +48,18 @@ const RETRY_MS = 10_000;
 /** How often a Secret that a user provides is read again: the operator watches only its own. */
 const USER_SECRET_RESYNC_MS = 60_000;
 
+/** Audited work also changes while a validator is silent, since others report it. */
+const WORK_RESYNC_MS = 60_000;
+
 /** Conditions whose changes are recorded as events. */
 const WITH_EVENTS = ['Ready', 'KeysReady', 'Checkpointed', 'BackendReady', 'Drained', 'Trusted'] as const;
 
 /** Reconciles ValidatorNodes: keys, reservation, volume, Service and pod. No other controller writes their status. */
 export function nodeController(deps: Dependencies): Controller<ValidatorNode> {
-  const writer = new StatusWriter<ValidatorNode, ValidatorNodeStatus>(importantFields, (_, before, next) =>
-    conditionEvents(WITH_EVENTS, before?.conditions, next.conditions),
-  );
+  const writer = new StatusWriter<ValidatorNode, ValidatorNodeStatus>(importantFields, (_, before, next) => [
+    ...conditionEvents(WITH_EVENTS, before?.conditions, next.conditions),
+    ...workEvents(before, next),
+  ]);
   return new Controller(ValidatorNode, { ...watched.nodes, concurrency: 32 })
     .owns(Pod, watched.pods)
     .owns(Service, watched.services)
@@ -115,6 +120,7 @@ const importantFields = (status: ValidatorNodeStatus): unknown => [
   status.chunks?.assigned,
   status.models?.flatMap(({ name, loading }) => (loading === undefined ? [] : [name, loading])) ?? [],
   status.evidence?.id,
+  status.work?.map(({ model, unaudited }) => [model, unaudited?.reason]),
 ];
 
 async function reconcileNode(
@@ -142,7 +148,7 @@ async function reconcileNode(
         keys: deps.keys,
         onDone: (action) => recordEvent(context, world, action, whyReplaced),
         record: async () => {
-          await writer.write(context, world.node, statusOf(context, world), deps.now());
+          await writer.write(context, world.node, statusOf(context, world, deps), deps.now());
         },
       });
     } finally {
@@ -236,7 +242,7 @@ async function finish(
   writer: StatusWriter<ValidatorNode, ValidatorNodeStatus>,
   again: boolean,
 ): Promise<ReconcileResult> {
-  const status = statusOf(context, world);
+  const status = statusOf(context, world, deps);
   const afterMs = await writer.write(context, world.node, status, deps.now());
   deps.metrics.observeNode(world.node, status);
   return requeueAfter(
@@ -246,6 +252,7 @@ async function finish(
       ? USER_SECRET_RESYNC_MS
       : undefined,
     pollDelayMs(world),
+    status.work === undefined ? undefined : WORK_RESYNC_MS,
   );
 }
 
@@ -261,11 +268,13 @@ const pollDelayMs = (world: NodeWorld): number | undefined => {
   return node.metadata.deletionTimestamp !== undefined || whyUpdateWaits(world) !== undefined ? 5_000 : undefined;
 };
 
-function statusOf({ stores, key }: ReconcileContext, world: NodeWorld): ValidatorNodeStatus {
+function statusOf({ stores, key }: ReconcileContext, world: NodeWorld, { reports }: Dependencies): ValidatorNodeStatus {
   const models = lookup.modelsOf(stores, key.namespace, world.node.spec.network);
-  return nodeStatus(
+  const status = nodeStatus(
     world,
     new Map(models.filter(({ spec }) => isTraining(spec)).map((model) => [modelUid(model), model.metadata.name])),
     new Map(models.map((model) => [modelUid(model), isTraining(model.spec) ? whyPaused(model) : 'NoData'])),
   );
+  const network = `${key.namespace}/${world.node.spec.network}`;
+  return { ...status, ...workStatus(world, models, (uid) => reports.credit(network, key.name, uid)) };
 }

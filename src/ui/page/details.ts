@@ -5,6 +5,7 @@ import { stateText } from './describe.ts';
 import { type Child, el } from './dom.ts';
 import { bytes, count, plural, share } from './format.ts';
 import { metricsText } from './metrics.ts';
+import { totalWorkText, workText } from './work.ts';
 
 export interface Details {
   readonly element: HTMLElement;
@@ -36,6 +37,7 @@ function ofNetwork({ validators, fleets }: ShownNetwork): readonly HTMLElement[]
   );
   const held = sum(validators.map(({ chunks }) => chunks?.held ?? 0));
   const assigned = sum(validators.map(({ chunks }) => chunks?.assigned ?? 0));
+  const work = totalWorkText(validators.flatMap((one) => one.work ?? []));
   const nodes = new Set(validators.flatMap(({ machine }) => (machine === undefined ? [] : [machine]))).size;
   return [
     el('h3', {}, 'All validators'),
@@ -44,6 +46,7 @@ function ofNetwork({ validators, fleets }: ShownNetwork): readonly HTMLElement[]
       {},
       fact('Ready', `${count(ready)} of ${count(wanted)}`),
       fact('Exchange', connectionsText(validators)),
+      work === undefined ? undefined : fact('Work of the last day', work),
       assigned === 0 ? undefined : fact('Chunks of models', `${count(held)} of ${count(assigned)} in place`),
       nodes === 0 ? undefined : fact('Kubernetes nodes', count(nodes)),
       ...counted(
@@ -87,6 +90,7 @@ function ofValidator(chosen: ShownValidator, network: ShownNetwork, close: () =>
           [metricsText(model), plural(model.updates, 'update')].filter((text) => text !== '').join(', '),
         ),
       ),
+      ...(chosen.work ?? []).map((work) => fact(`Work on ${work.model}`, workText(work))),
       peers === undefined
         ? undefined
         : fact('Exchanges with', `${count(peers)} of ${plural(network.validators.length - 1, 'other')}`),

@@ -14,6 +14,7 @@ const only = (file: string, kind: string): unknown => documents(file).find((docu
 describe('the manifests', () => {
   test('are those that the README names', () => {
     expect(files.sort()).toEqual([
+      'audits.yaml',
       'embeddings.yaml',
       'lora.yaml',
       'own-data.yaml',

@@ -33,6 +33,14 @@ const compared = (first: AlertCase, name: string, values: string, more = {}): Al
   return { ...first, fires: { ...first.fires, ...other }, silent: { ...first.silent, ...other } };
 };
 
+const work = (name: string, claimed: number, failed: number, credited: number): Series =>
+  Object.fromEntries(
+    Object.entries({ claimed, failed, credited }).map(([state, steps]) => [
+      series('murmuration_validator_work_steps', { ...node, model: name, state }),
+      `${steps}x120`,
+    ]),
+  );
+
 const lease = 'leader_election_master_status{name="murmuration-operator"}';
 const process = { job: 'metrics', instance: 'a' };
 const ofOperator = (labels: AlertCase['labels'], name: string, fires: string, silent: string, more = {}): AlertCase => {
@@ -121,6 +129,12 @@ export const cases: Readonly<Record<string, AlertCase>> = {
     { state: 'used' },
   ),
   MurmurationDoubleVote: one(node, 'murmuration_validator_double_vote_bool', '1x120', '0x120'),
+  MurmurationAuditsFail: {
+    labels: { ...node, model: 'm' },
+    fires: work('m', 1000, 10, 600),
+    // Model n has no credit yet, since too little was drawn.
+    silent: { ...work('m', 1000, 1, 950), ...work('n', 1000, 0, 0) },
+  },
   MurmurationSignerRefuses: {
     ...one({ ...pod, outcome: 'NotReady' }, 'murmuration_signatures_total', '0+1x120', '3x120'),
     silent: {
