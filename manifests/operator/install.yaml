@@ -74,6 +74,16 @@ spec:
           type: integer
           jsonPath: .spec.stake.amount
           priority: 1
+        - name: Factor
+          type: string
+          jsonPath: .status.stake.factor
+          description: how much its reputation lets its stake count, from 0.25 to 1
+          priority: 1
+        - name: Weight
+          type: string
+          jsonPath: .status.stake.votingWeight
+          description: its stake in the voting set times its factor
+          priority: 1
       subresources:
         status: {}
       schema:
@@ -642,6 +652,14 @@ spec:
                     reserved:
                       type: boolean
                       description: Whether the StakeKeyReservation of the key names this validator.
+                    factor:
+                      description: How much its reputation lets its stake count, from 0.25 to 1. It is updated every hour.
+                      type: string
+                      maxLength: 32
+                    votingWeight:
+                      description: Its stake in the voting set times its factor. Besides the quorum of the stake, a version needs more than half of this weight.
+                      type: string
+                      maxLength: 32
                   required:
                     - reserved
                 evidence:

@@ -38,6 +38,8 @@ export const COLUMNS: Readonly<Record<KindName, readonly Column[]>> = {
     wide(text('Peer-ID', '.status.peerId')),
     wide(text('Backend', '.status.backend', 'backend that it trains with')),
     wide(number('Stake', '.spec.stake.amount')),
+    wide(text('Factor', '.status.stake.factor', 'how much its reputation lets its stake count, from 0.25 to 1')),
+    wide(text('Weight', '.status.stake.votingWeight', 'its stake in the voting set times its factor')),
   ],
   ValidatorFleet: [
     number('Desired', '.spec.replicas'),

@@ -255,7 +255,7 @@ export const REASONS = {
   PrivacyBudgetSpent: 'PrivacyBudgetSpent',
   /** The network has fewer validators than versions.minimumVoters, or none. Audits need two. */
   TooFewValidators: 'TooFewValidators',
-  /** The validators that are reporting have too little stake to certify a version. */
+  /** The validators that are reporting have too little stake, or stake times factor, to certify a version. */
   QuorumLost: 'QuorumLost',
   /** No version has been certified yet. */
   NoVersion: 'NoVersion',

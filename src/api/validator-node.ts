@@ -320,6 +320,14 @@ const nodeStatus = z.object({
     .object({
       publicKey: z.string().max(132).optional().describe('Public stake key, in hex.'),
       reserved: z.boolean().describe('Whether the StakeKeyReservation of the key names this validator.'),
+      factor: measured
+        .optional()
+        .describe('How much its reputation lets its stake count, from 0.25 to 1. It is updated every hour.'),
+      votingWeight: measured
+        .optional()
+        .describe(
+          'Its stake in the voting set times its factor. Besides the quorum of the stake, a version needs more than half of this weight.',
+        ),
     })
     .optional(),
   evidence: z

@@ -7,6 +7,7 @@ export * from './drop-oldest.ts';
 export * from './duration.ts';
 export * from './errors.ts';
 export * from './exact-math.ts';
+export * from './factor.ts';
 export * from './json.ts';
 export * from './log.ts';
 export * from './one-at-a-time.ts';

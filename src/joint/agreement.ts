@@ -2,7 +2,7 @@ import { createHash, ECDH } from 'node:crypto';
 import { z } from 'zod';
 import { NAME_MAX } from '../api/index.ts';
 import { isRecord } from '../base/index.ts';
-import { addressText, digestText, MAX_OWNERS, peerIdText } from '../membership/index.ts';
+import { addressText, digestText, factorPercent, MAX_OWNERS, peerIdText } from '../membership/index.ts';
 
 export const MAX_SEATS = 3;
 export const MAX_OWNER_WEIGHT = 100;
@@ -31,6 +31,8 @@ export interface Card {
 export interface Owner extends Card {
   /** Its seats share this weight equally. */
   readonly weight: number;
+  /** The factor of its seats in the majority and in the turns to propose, in percent. Absent: 100. */
+  readonly factor?: number;
 }
 
 export interface AgreedModel {
@@ -96,7 +98,13 @@ export const agreementSchema: z.ZodType<Agreement> = z
     number: z.int().min(1),
     predecessor: digestText.exactOptional(),
     owners: z
-      .array(z.strictObject({ ...cardFields, weight: z.int().min(1).max(MAX_OWNER_WEIGHT) }))
+      .array(
+        z.strictObject({
+          ...cardFields,
+          weight: z.int().min(1).max(MAX_OWNER_WEIGHT),
+          factor: factorPercent.exactOptional(),
+        }),
+      )
       .min(1)
       .max(MAX_OWNERS),
     models: z.array(model).max(MAX_AGREED_MODELS),

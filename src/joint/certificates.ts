@@ -2,7 +2,7 @@ import { ModelSpec } from '../api/index.ts';
 import { type Certificate, type SetCertificateCheck, type VotingSet, verifyInSet } from '../trust/index.ts';
 import type { AgreedModel, Agreement, SignedAgreement } from './agreement.ts';
 import { mergeAgreements } from './merge.ts';
-import { quorumOf, votingSetOfAgreement } from './seats.ts';
+import { factorsOfAgreement, quorumOf, votingSetOfAgreement } from './seats.ts';
 import { history, isComplete, newestFirst } from './succession.ts';
 
 export type JointCertificateCheck =
@@ -12,7 +12,8 @@ export type JointCertificateCheck =
 
 /**
  * Verifies a certificate with nothing but agreements, whose signatures are verified too. It is valid if a quorum of the seats of a complete
- * agreement has signed it, for a model of that agreement. The result names the newest such agreement.
+ * agreement has signed it, with the majority by its factors, for a model of that agreement.
+ * The result names the newest such agreement.
  */
 export async function verifyJointCertificate(
   list: readonly SignedAgreement[],
@@ -28,7 +29,8 @@ export async function verifyJointCertificate(
     if (certificate.v !== 2) return { ok: false, why: 'other-set' };
     const set = votingSetOfAgreement(agreement);
     const minimumVoters = ModelSpec.safeParse(model.spec).data?.versions.minimumVoters ?? 1;
-    const check = verifyInSet(certificate, set, { quorum: quorumOf(agreement), minimumVoters });
+    const factors = [factorsOfAgreement(agreement)];
+    const check = verifyInSet(certificate, set, { quorum: quorumOf(agreement), minimumVoters }, { factors });
     if (check.ok) return { ok: true, agreement, model, set };
     if (failure.why === 'other-model' || check.why !== 'other-set') failure = check;
   }

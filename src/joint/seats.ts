@@ -1,3 +1,4 @@
+import type { Factors } from '../base/index.ts';
 import { exactVotingSet, type VotingSet } from '../trust/index.ts';
 import type { Agreement, Seat } from './agreement.ts';
 
@@ -12,16 +13,19 @@ export interface AgreedSeat extends Seat {
   readonly name: string;
   /** Its weight in the voting set. */
   readonly weight: number;
+  /** That of its owner, in percent. Absent: 100. */
+  readonly factor?: number;
 }
 
 /** The seats of all owners. */
 export const seatsOf = ({ owners }: Pick<Agreement, 'owners'>): AgreedSeat[] =>
-  owners.flatMap(({ owner, weight, seats }) =>
+  owners.flatMap(({ owner, weight, factor, seats }) =>
     seats.map((seat, index) => ({
       ...seat,
       owner,
       name: `${owner}.${index}`,
       weight: (weight * WEIGHT_UNIT) / seats.length,
+      ...(factor === undefined ? {} : { factor }),
     })),
   );
 
@@ -31,6 +35,10 @@ export function votingSetOfAgreement(agreement: Pick<Agreement, 'owners'>): Voti
   if (set === undefined) throw new RangeError('an agreement without seats has no voting set');
   return set;
 }
+
+/** The factors of the seats. */
+export const factorsOfAgreement = (agreement: Pick<Agreement, 'owners'>): Factors =>
+  new Map(seatsOf(agreement).flatMap(({ stakeKey, factor }) => (factor === undefined ? [] : [[stakeKey, factor]])));
 
 /**
  * The share of the weight that certifies a version, or replaces the agreement: the smallest n/999 above (1 + w) / 2, where w is the share

@@ -7,6 +7,7 @@ import {
   cidText,
   count,
   digestText,
+  factorPercent,
   holderText,
   MAX_OWNERS,
   nameText,
@@ -29,6 +30,7 @@ export const rootSchema = z.object({
   members: cidLink,
   models: cidLink,
   placements: cidLink,
+  factorsAt: count.exactOptional(),
   joint: z
     .object({ id: digestText, owner: ownerText, number: count, blocked: z.array(ownerText).max(MAX_OWNERS) })
     .exactOptional(),
@@ -41,6 +43,8 @@ const member = z
     stakeKey: z.string().regex(/^(0[23][0-9a-f]{64})?$/, 'is not a compressed secp256k1 public key in hex'),
     // Votes are counted in whole numbers.
     weight: z.number().min(0).max(Number.MAX_SAFE_INTEGER).transform(Math.floor),
+    factor: factorPercent.exactOptional(),
+    earlierFactor: factorPercent.exactOptional(),
     role: z.enum(['validator', 'observer', 'user']),
     notAfter: count,
     since: count.exactOptional(),
@@ -93,6 +97,7 @@ export const modelsSchema = z
         .regex(/^[0-9a-f]{64}$/)
         .exactOptional(),
       voting: votingEntries.exactOptional(),
+      factorsFrom: count.exactOptional(),
       privacy: z
         .object({
           terms: z.string().max(128),

@@ -17,6 +17,10 @@ export interface Member {
   readonly stakeKey: string;
   /** Voting weight: the amount staked, 0 for members that do not vote. */
   readonly weight: number;
+  /** How much its reputation lets its weight count in the majority and in the turns to propose, in percent. Absent: 100. */
+  readonly factor?: number;
+  /** Its factor before the last change of the factors. Absent: the same. */
+  readonly earlierFactor?: number;
   readonly role: Role;
   /** Unix seconds when the membership ends; 0: never. */
   readonly notAfter: number;
@@ -68,6 +72,8 @@ export interface CharterModel {
   readonly apiKeyDigest?: string;
   /** The voting sets of its heights, ascending by `from`. Absent, and for heights below the first entry: the members vote. */
   readonly voting?: readonly VotingEntry[];
+  /** The first height for which the earlier factors of the members no longer count. Absent: 0. */
+  readonly factorsFrom?: number;
   /** Present if the spec has `learning.privacy`. */
   readonly privacy?: PrivacyLedger;
 }
@@ -129,6 +135,8 @@ export interface Charter {
   readonly placements: readonly Placement[];
   /** Absent in a network of one owner. */
   readonly joint?: JointCharter;
+  /** When the factors last changed, in unix seconds. Absent once no member has an earlier factor. */
+  readonly factorsAt?: number;
   /** Models that `openCharter` left out of `models`, to be reported. Not part of the signed charter. */
   readonly unreadable?: readonly UnreadableModel[];
 }

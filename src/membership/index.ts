@@ -5,6 +5,7 @@ export * from './authority.ts';
 export * from './charter.ts';
 export * from './charter-keeper.ts';
 export * from './charter-store.ts';
+export * from './factors.ts';
 export * from './identity.ts';
 export * from './identity-rotation.ts';
 export * from './renewal.ts';

@@ -1,6 +1,7 @@
 import { multiaddr } from '@multiformats/multiaddr';
 import { CID } from 'multiformats/cid';
 import { z } from 'zod';
+import { FULL_FACTOR, MIN_FACTOR } from '../base/index.ts';
 
 /** Schemas that several messages share. */
 
@@ -57,3 +58,6 @@ function parses(f: () => unknown): boolean {
     return false;
   }
 }
+
+/** The factor of a voter. */
+export const factorPercent = z.int().min(MIN_FACTOR).max(FULL_FACTOR);

@@ -21,7 +21,7 @@ export const MAX_CHARTER_BYTES = (1024 - 16) * 1024;
 
 /** A charter as it is sent and stored: a small signed root that names three blocks by CID, and the blocks. */
 export interface SignedCharter {
-  /** DAG-CBOR `{v: 1, network, seq, issuedAt, members: CID, models: CID, placements: CID, joint?}`. */
+  /** DAG-CBOR `{v: 1, network, seq, issuedAt, members: CID, models: CID, placements: CID, joint?, factorsAt?}`. */
   readonly root: Uint8Array;
   /** ed25519 over `murmuration/charter/1\0` followed by `root`. */
   readonly signature: Uint8Array;
@@ -81,6 +81,7 @@ export async function signCharter(charter: Charter, authorityKey: Uint8Array): P
         models: modelsCid,
         placements: placementsCid,
         ...(charter.joint === undefined ? {} : { joint: charter.joint }),
+        ...(charter.factorsAt === undefined ? {} : { factorsAt: charter.factorsAt }),
       },
       rootSchema,
       { what: 'charter root', maxBytes: MAX_ROOT_BYTES },
@@ -124,6 +125,7 @@ export async function openCharter(
       models,
       placements: decodeChecked(blockOf('placements'), placementsSchema, block('placements')),
       ...(root.joint === undefined ? {} : { joint: root.joint }),
+      ...(root.factorsAt === undefined ? {} : { factorsAt: root.factorsAt }),
       unreadable,
     };
   });

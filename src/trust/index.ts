@@ -33,6 +33,7 @@ export * from './votes/certificate.ts';
 export * from './votes/certifier.ts';
 export * from './votes/certifier-options.ts';
 export * from './votes/fault-tolerance.ts';
+export * from './votes/majority.ts';
 export * from './votes/messages.ts';
 export * from './votes/proposer-order.ts';
 export * from './votes/quorum.ts';

@@ -23,6 +23,11 @@ export interface ShownValidator {
   readonly chunks?: { readonly held: number; readonly assigned: number; readonly bytes: number };
   /** 0 to 1, as other validators rate it. */
   readonly reputation?: number;
+  readonly stake?: number;
+  /** 0.25 to 1: how much its reputation lets its stake count. */
+  readonly factor?: number;
+  /** Its stake in the voting set times its factor. */
+  readonly votingWeight?: number;
   readonly ratings?: { readonly storage?: number; readonly learning?: number; readonly interactions?: number };
   /** Training steps of the last day, for each model with audits. */
   readonly work?: readonly WorkStatus[];

@@ -111,6 +111,9 @@ function validatorOf(node: ValidatorNode, troubled: ReadonlyMap<string, Problem>
     foreignPeers: status?.foreignPeers,
     chunks: chunks && { held: chunks.held, assigned: chunks.assigned, bytes: chunks.bytes },
     reputation: number(reputation?.score),
+    stake: status?.stake?.factor === undefined ? undefined : node.spec.stake.amount,
+    factor: number(status?.stake?.factor),
+    votingWeight: number(status?.stake?.votingWeight),
     ratings:
       reputation &&
       defined({

@@ -1,6 +1,6 @@
 /** Makes a first agreement, or a successor, from what an administrator asks for. Pure. */
 import { ModelSpec } from '../../api/index.ts';
-import { isRecord } from '../../base/index.ts';
+import { FULL_FACTOR, isRecord } from '../../base/index.ts';
 import { MalformedError } from '../../codec/index.ts';
 import {
   type AgreedModel,
@@ -26,6 +26,8 @@ export interface Wishes {
   readonly removeOwners?: readonly string[];
   readonly removeModels?: readonly string[];
   readonly weights?: ReadonlyMap<string, number>;
+  /** In percent. */
+  readonly factors?: ReadonlyMap<string, number>;
 }
 
 export interface Proposal {
@@ -56,7 +58,7 @@ export function successorOf(current: Agreement, number: number, wishes: Wishes, 
   if (changesOf(current, proposal.agreement).length > 0) return proposal;
   throw usageError(
     `This changes nothing in agreement ${current.number}.`,
-    'Pass cards, --model, --weight, --remove-owner or --remove-model.',
+    'Pass cards, --model, --weight, --factor, --remove-owner or --remove-model.',
   );
 }
 
@@ -80,7 +82,8 @@ function changed(draft: Agreement, wishes: Wishes, newUid: () => string): Propos
   }
 }
 
-function ownersOf(draft: Agreement, { cards = [], removeOwners = [], weights = new Map() }: Wishes): Owner[] {
+function ownersOf(draft: Agreement, wishes: Wishes): Owner[] {
+  const { cards = [], removeOwners = [], weights, factors } = wishes;
   checkKnown(
     'owner',
     removeOwners,
@@ -89,14 +92,17 @@ function ownersOf(draft: Agreement, { cards = [], removeOwners = [], weights = n
   const owners = draft.owners.filter(({ owner }) => !removeOwners.includes(owner));
   for (const card of cards) {
     const at = owners.findIndex(({ owner, authority }) => owner === card.owner || authority === card.authority);
-    owners[at < 0 ? owners.length : at] = { ...card, weight: owners[at]?.weight ?? 1 };
+    owners[at < 0 ? owners.length : at] = { weight: 1, ...owners[at], ...card };
   }
   checkKnown(
     'owner',
-    [...weights.keys()],
+    [...(weights?.keys() ?? []), ...(factors?.keys() ?? [])],
     owners.map(({ owner }) => owner),
   );
-  return owners.map((one) => ({ ...one, weight: weights.get(one.owner) ?? one.weight }));
+  return owners.map(({ factor: before = FULL_FACTOR, ...one }) => {
+    const factor = factors?.get(one.owner) ?? before;
+    return { ...one, weight: weights?.get(one.owner) ?? one.weight, ...(factor !== FULL_FACTOR && { factor }) };
+  });
 }
 
 function checkKnown(what: string, asked: readonly string[], known: readonly string[]): void {

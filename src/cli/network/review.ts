@@ -1,6 +1,6 @@
 /** Describes an agreement to the administrator who is to sign it. Pure. */
 import { ModelSpec } from '../../api/index.ts';
-import { deepEqual, isRecord } from '../../base/index.ts';
+import { deepEqual, FULL_FACTOR, isRecord } from '../../base/index.ts';
 import {
   type AgreedModel,
   type Agreement,
@@ -9,7 +9,7 @@ import {
   printable,
   quorumOf,
 } from '../../joint/index.ts';
-import { quorumWeight } from '../../trust/index.ts';
+import { isMajority, quorumWeight } from '../../trust/index.ts';
 import { bytes, count, plural } from '../render/numbers.ts';
 import { cut, table } from '../render/table.ts';
 import type { ModelCost } from './model-cost.ts';
@@ -25,6 +25,9 @@ export interface Review {
 
 export const shortDigest = (digest: string): string => digest.slice(0, 12);
 
+const hasFactors = ({ owners }: Agreement): boolean => owners.some(({ factor }) => factor !== undefined);
+const factorOf = ({ factor = FULL_FACTOR }: Owner): number => factor / FULL_FACTOR;
+
 /** Lines that are safe to print. */
 export function reviewLines({ agreement, predecessor, authority, costs }: Review): string[] {
   const { name, number, owners, models } = agreement;
@@ -33,6 +36,7 @@ export function reviewLines({ agreement, predecessor, authority, costs }: Review
   const columns = [
     { head: 'OWNER', cell: (one: Owner) => `${one.owner}${one.authority === authority ? ' (you)' : ''}` },
     { head: 'WEIGHT', cell: (one: Owner) => String(one.weight) },
+    ...(hasFactors(agreement) ? [{ head: 'FACTOR', cell: (one: Owner) => String(factorOf(one)) }] : []),
     { head: 'SEATS', cell: (one: Owner) => String(one.seats.length) },
     { head: 'AUTHORITY', cell: (one: Owner) => one.authority },
     { head: 'ADDRESSES THAT ARE DIALED', cell: addressesOf },
@@ -56,10 +60,22 @@ function quorumLines(agreement: Agreement): string[] {
   const total = owners.reduce((sum, { weight }) => sum + weight, 0);
   const needed = quorumWeight(BigInt(total), quorum);
   const vetoes = owners.filter(({ weight }) => total - weight < needed).map(({ owner }) => owner);
+  const blocking = owners
+    .filter(
+      (one) =>
+        !vetoes.includes(one.owner) &&
+        !isMajority(
+          owners.filter((other) => other !== one),
+          owners,
+        ),
+    )
+    .map(({ owner }) => owner);
   return [
     `A version or a successor needs ${quorum} of the weight.`,
+    ...(hasFactors(agreement) ? ['A version also needs more than half of weight times factor.'] : []),
+    ...(blocking.length === 0 ? [] : [`So no version is certified without ${blocking.join(', ')}.`]),
     vetoes.length === 0
-      ? 'The others can go on without any one owner, and can remove it.'
+      ? `The others can ${blocking.length === 0 ? 'go on without any one owner, and can remove it' : 'remove any one owner'}.`
       : `Each of these can stop both, and cannot be removed against its will: ${vetoes.join(', ')}.`,
   ];
 }
@@ -104,7 +120,8 @@ export function changesOf(before: Agreement, after: Agreement): string[] {
       if (!old.has(name) || !now.has(name)) return `${what} ${name} is ${old.has(name) ? 'removed' : 'added'}`;
       return differences(old.get(name), now.get(name), []).map((line) => `${what} ${name}: ${line}`);
     });
-  const owners = ({ owners }: Agreement) => new Map(owners.map((one) => [one.owner, one]));
+  const owners = ({ owners }: Agreement) =>
+    new Map(owners.map((one) => [one.owner, { ...one, factor: factorOf(one) }]));
   const specs = ({ models }: Agreement) => new Map(models.map(({ name, spec }) => [name, spec]));
   const restarted = after.models.filter(({ name, uid }) =>
     before.models.some((one) => one.name === name && one.uid !== uid),

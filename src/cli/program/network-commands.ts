@@ -81,6 +81,11 @@ function addFounding(network: Command, io: Io): void {
       'weight of an owner, 1 to 100 (default: 1); can be repeated',
       readPair(/^([^=]+)=([1-9][0-9]?|100)$/, 'clinic-a=2, with a weight from 1 to 100'),
     )
+    .option(
+      '--factor <owner=factor>',
+      'how much the weight of an owner counts in the majority, 0.25 to 1 (default: 1); can be repeated',
+      readPair(/^([^=]+)=(1(?:\.00?)?|0\.(?:2[5-9]|[3-9][0-9]?))$/, 'clinic-a=0.5, with a factor from 0.25 to 1'),
+    )
     .option('--remove-owner <name>', 'owner to remove; can be repeated', collect)
     .option('--remove-model <name>', 'model to remove; can be repeated', collect)
     .option(

@@ -4,6 +4,7 @@ import {
   type Charter,
   type CharterModel,
   currentMembers,
+  factorsOfHeight,
   isVouchedFor,
   votingRuleAt,
   wireName,
@@ -127,10 +128,12 @@ function checkInSet(
   }));
   const checked = { certificate, signers, ...(set === undefined ? {} : { votingSet: set }) };
   const isNamed = rule.kind === 'set' && rule.digest === certificate.set;
-  const outcome = verifyCertificate(certificate, [], model.spec.versions, { set });
+  const factors = factorsOfHeight(charter, model, certificate.age);
+  const outcome = verifyCertificate(certificate, [], model.spec.versions, { set, factors });
   if (isNamed && outcome.ok) return { ...checked, isVouchedFor: false };
   if (isVouchedFor(certificate, model)) return { ...checked, isVouchedFor: true };
   if (!isNamed) return { refusal: `the charter does not name its voting set for age ${certificate.age}` };
+  if (!outcome.ok && outcome.why === 'below-majority') return { refusal: NO_MAJORITY };
   return {
     refusal: outcome.ok || outcome.why !== 'below-quorum' ? 'its signatures are invalid' : tooFew(signers, model),
   };
@@ -145,7 +148,9 @@ function checkAmongMembers(shown: MemberCertificate, { charter, model, now }: Ex
   const keys = new Set(members.map(({ stakeKey }) => stakeKey));
   const certificate = { ...shown, signatures: shown.signatures.filter(({ voter }) => keys.has(voter)) };
   const { versions } = model.spec;
-  const outcome = verifyCertificate(certificate, members, versions);
+  const outcome = verifyCertificate(certificate, members, versions, {
+    factors: factorsOfHeight(charter, model, shown.age),
+  });
   const voters = new Set(certificate.signatures.map(({ voter }) => voter));
   const signers = members.map(({ name: node, peerId, stakeKey, weight }) => ({
     name: node,
@@ -156,9 +161,12 @@ function checkAmongMembers(shown: MemberCertificate, { charter, model, now }: Ex
   }));
   if (outcome.ok) return { certificate, signers, isVouchedFor: false };
   if (isVouchedFor(shown, model)) return { certificate, signers, isVouchedFor: true };
+  if (outcome.why === 'below-majority') return { refusal: NO_MAJORITY };
   if (outcome.why !== 'below-quorum') return { refusal: `its signatures are invalid (${outcome.why})` };
   return { refusal: tooFew(signers, model) };
 }
+
+const NO_MAJORITY = 'its signers have enough stake, but not more than half of stake times factor';
 
 const tooFew = (signers: readonly Signer[], { spec: { versions } }: CharterModel): string =>
   `validators with ${votesText(signers)} signed it, ` +

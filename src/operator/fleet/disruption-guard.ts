@@ -15,7 +15,10 @@ export function disruptionGuard(
   return (name) => {
     voters ??= world.electorate().voters;
     if (!keepsQuorumWithout(voters, name)) {
-      return `without ${name}, less than two thirds of the voting weight of the network would be online`;
+      const unrated = voters.map(({ factor: _, ...voter }) => voter);
+      return keepsQuorumWithout(unrated, name)
+        ? `without ${name}, at most half of the stake times factor of the network would be online`
+        : `without ${name}, less than two thirds of the voting weight of the network would be online`;
     }
     const online = new Set(voters.filter((voter) => voter.online && voter.name !== name).map((voter) => voter.name));
     const shard = world.shards.find((one) => isCertified(one) && isLastCopy(one, name, online, world.spares));

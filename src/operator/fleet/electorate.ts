@@ -6,6 +6,7 @@ import { REPLACE_POD } from '../labels.ts';
 import { isConvicted, minimumVotersOf, trustedVoters } from '../network/weights.ts';
 import { podHashOf } from '../node/children/pod.ts';
 import { isPodReady, isUnschedulable } from '../node/pod-state.ts';
+import { factorOf } from '../node/stake-status.ts';
 import { isStopped } from '../node/stopped.ts';
 import type { Action } from '../reconcile/action.ts';
 import { lookup } from '../watch/watched.ts';
@@ -79,7 +80,7 @@ function isSilent({ status }: ValidatorNode, now: number): boolean {
   return now - Date.parse(connected.lastTransitionTime) < SILENCE_MS;
 }
 
-/** Whether the charter gives it a vote: see membersOf in network/plan.ts. */
+/** Whether the charter gives it a vote: see membersOf in network/members.ts. */
 const hasVote = ({ metadata, status }: ValidatorNode): boolean =>
   metadata.deletionTimestamp === undefined &&
   status?.peerId !== undefined &&
@@ -102,6 +103,7 @@ function voterOf(
   return {
     name,
     fleet: labels?.[LABELS.fleet],
+    factor: factorOf(node),
     online: isPodReady(pod) && !isReplaced,
     silent: isSilent(node, now),
     unschedulable: isUnschedulable(pod),

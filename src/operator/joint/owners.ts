@@ -1,6 +1,6 @@
 import { type Metrics, type NetworkStatus, REASONS } from '../../api/index.ts';
 import { type Agreement, type Owner, printable, quorumOf, seatsOf } from '../../joint/index.ts';
-import { quorumWeight, weightOf } from '../../trust/index.ts';
+import { isMajority, quorumWeight, weightOf } from '../../trust/index.ts';
 import { aloneMetrics, formatMetrics, worstMetrics } from '../model/measurements.ts';
 import { isFresh, modelReport, type ReceivedReport } from '../network/received-report.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
@@ -127,8 +127,12 @@ function quorumCondition(agreement: Agreement, owners: readonly OwnerState[]): D
   );
   const share = (weight: bigint): string => `${Math.round((100 * Number(weight)) / Number(weightOf(seats)))} %`;
   const needed = quorumWeight(weightOf(seats), quorumOf(agreement));
-  const message = `The seats that we hear from have ${share(weightOf(present))} of the weight, and ${share(needed)} are needed.`;
-  if (weightOf(present) >= needed) return trueCondition('QuorumReachable', REASONS.Reconciled, message);
+  const lacksMajority = weightOf(present) >= needed && !isMajority(present, seats);
+  const message = lacksMajority
+    ? 'The seats that we hear from have enough weight, but not more than half of weight times factor.'
+    : `The seats that we hear from have ${share(weightOf(present))} of the weight, and ${share(needed)} are needed.`;
+  if (weightOf(present) >= needed && !lacksMajority)
+    return trueCondition('QuorumReachable', REASONS.Reconciled, message);
   const absent = owners.filter(
     ({ status }) => present.filter(({ owner }) => owner === status.name).length < status.seats,
   );

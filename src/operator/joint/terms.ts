@@ -109,8 +109,8 @@ function lastTerms({ spec, record, authority, models, charter, sets }: TermsWorl
     !current.owners.some((one) => one.authority === authority);
   const hasLeft =
     spec?.owner !== joint.owner || isRemoved || (id ?? joint.id) !== joint.id || (id === undefined && isAlone(charter));
-  const seats = charter.members.flatMap(({ owner, name, peerId, stakeKey, weight, addresses }) =>
-    owner === undefined ? [] : [{ owner, name, peerId, stakeKey, weight, addresses }],
+  const seats = charter.members.flatMap(({ owner, name, peerId, stakeKey, weight, factor, addresses }) =>
+    owner === undefined ? [] : [{ owner, name, peerId, stakeKey, weight, ...(factor && { factor }), addresses }],
   );
   const blocked = hasLeft ? seats.map(({ owner }) => owner) : (spec?.blocked ?? []);
   const set = [sets.get(digest), exactVotingSet(seats)].find((one) => one?.digest === digest);

@@ -11,6 +11,8 @@ const PARTS = ['score', 'storage', 'learning', 'interactions'] as const;
 const CHUNKS = ['assigned', 'held'] as const;
 const DISK = ['used', 'free'] as const;
 
+const numberOf = (text: string | undefined): number | undefined => (text === undefined ? undefined : Number(text));
+
 /** Metrics of each validator. */
 export function nodeMetrics(gauges: Gauges) {
   const ofNode = ['namespace', 'network', 'validator'] as const;
@@ -18,6 +20,21 @@ export function nodeMetrics(gauges: Gauges) {
     name: 'murmuration_validator_reputation_ratio',
     help: 'Reputation of a validator by part (score, storage, learning, interactions), 0 to 1: median of the ratings by others.',
     labels: [...ofNode, 'part'],
+  });
+  const stake = gauges.add({
+    name: 'murmuration_validator_stake',
+    help: 'Stake of the validator.',
+    labels: ofNode,
+  });
+  const factor = gauges.add({
+    name: 'murmuration_validator_voting_factor_ratio',
+    help: 'How much the reputation of the validator lets its stake count, 0.25 to 1.',
+    labels: ofNode,
+  });
+  const votingWeight = gauges.add({
+    name: 'murmuration_validator_voting_weight',
+    help: 'Stake of the validator in the voting set, times its factor. A version needs more than half of the sum.',
+    labels: ofNode,
   });
   const ready = gauges.add({
     name: 'murmuration_validator_ready_bool',
@@ -69,7 +86,7 @@ export function nodeMetrics(gauges: Gauges) {
   /** Removes the series of a validator that is deleted, or stopped because its fleet is scaled to zero. */
   const forgetNode = (namespace: string, network: string, validator: string): void => {
     const labels = { namespace, network, validator };
-    for (const one of [ready, doubleVote, peers, reportedAt]) one.remove(labels);
+    for (const one of [stake, factor, votingWeight, ready, doubleVote, peers, reportedAt]) one.remove(labels);
     for (const one of [unmet, info]) one.set(labels, []);
     for (const state of CHUNKS) chunks.remove({ ...labels, state });
     setWork(labels);
@@ -87,6 +104,9 @@ export function nodeMetrics(gauges: Gauges) {
       }
       const labels = { namespace, network: spec.network, validator: name };
       ready.set(labels, isTrue({ status }, 'Ready') ? 1 : 0);
+      stake.set(labels, spec.stake.amount);
+      set(factor, labels, numberOf(status.stake?.factor));
+      set(votingWeight, labels, numberOf(status.stake?.votingWeight));
       unmet.set(labels, unmetConditions(status.conditions));
       const { version = '', backend = '', nodeName: machine = '' } = status;
       info.set(labels, [{ version, backend, machine }]);

@@ -74,7 +74,10 @@ function trainingCondition(found: Findings): DesiredCondition {
   const reports = currentReports(found);
   const differing = differingData(model, reports);
   if (differing !== undefined) return falseCondition('Ready', REASONS.DataChanged, differing);
-  const { voters, neededVoters, total, reporting, isEnough } = reportingVotes(found, recentReports(found));
+  const { voters, neededVoters, total, reporting, isEnough, withoutMajority } = reportingVotes(
+    found,
+    recentReports(found),
+  );
   if (voters < neededVoters) {
     return falseCondition(
       'Ready',
@@ -102,6 +105,15 @@ function trainingCondition(found: Findings): DesiredCondition {
       'Ready',
       REASONS.NoReports,
       `None of the ${voters} validators in network ${model.spec.network} is reporting on this model. See kubectl get vn.`,
+    );
+  }
+  if (withoutMajority !== undefined) {
+    return falseCondition(
+      'Ready',
+      REASONS.QuorumLost,
+      `No version can be certified: the validators that are reporting have enough stake, but bad reputations. They have ` +
+        `${withoutMajority.percent} % of stake times factor, and more than half is needed (see kubectl get vn -o wide). ` +
+        `Repair those that are missing, first ${withoutMajority.missing.slice(0, 3).join(', ')}, or delete them. ${DELETION_WARNING}`,
     );
   }
   return falseCondition(

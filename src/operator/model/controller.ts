@@ -13,6 +13,7 @@ import { readTerms } from '../joint/read-terms.ts';
 import { leftWarning, notAgreed } from '../joint/terms.ts';
 import { Model, ModelShard, Network, ValidatorNode } from '../kinds.ts';
 import { networkKey } from '../network/network-key.ts';
+import { factorOf } from '../node/stake-status.ts';
 import { isStopped } from '../node/stopped.ts';
 import { checkUnchanged } from '../reconcile/check-unchanged.ts';
 import { perform } from '../reconcile/perform.ts';
@@ -127,6 +128,7 @@ async function reconcileModel(
     learners: lookup.nodesOf(stores, namespace, model.spec.network).map((node) => ({
       node: node.metadata.name,
       weight: node.spec.stake.amount,
+      factor: factorOf(node),
       leaving: node.metadata.deletionTimestamp !== undefined,
       stopped: isStopped(node),
       received: deps.reports.received(overlay, node.metadata.name),

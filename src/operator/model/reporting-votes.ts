@@ -1,6 +1,7 @@
 import { agreedUidOf } from '../../api/index.ts';
-import { cappedWeights, quorumWeight, weightOf } from '../../trust/index.ts';
-import type { Model } from '../kinds.ts';
+import { cappedWeights, isMajority, quorumWeight, ratedWeightOf, weightOf } from '../../trust/index.ts';
+import { isDistrusted, isFresh } from '../network/received-report.ts';
+import type { Learner, RecentReport, Reported } from './world.ts';
 
 /** The votes on versions of a model. */
 export interface ReportingVotes {
@@ -13,6 +14,13 @@ export interface ReportingVotes {
   readonly reporting: number;
   /** Whether these are enough to certify a version, if there are enough voters. */
   readonly isEnough: boolean;
+  /** Present if they have the quorum of the stake, but not the majority by their factors. */
+  readonly withoutMajority?: {
+    /** Their share of stake times factor, in percent. */
+    readonly percent: number;
+    /** Names of the others, those with the most weight first. */
+    readonly missing: readonly string[];
+  };
 }
 
 interface Weighted {
@@ -21,20 +29,8 @@ interface Weighted {
 
 const sum = (of: readonly Weighted[]): number => of.reduce((all, { weight }) => all + weight, 0);
 
-/**
- * @param learners all validators of the model's network
- * @param reports of those that are reporting on the model
- */
-export function reportingVotes(
-  {
-    model,
-    learners,
-  }: {
-    readonly model: Model;
-    readonly learners: readonly (Weighted & { readonly leaving: boolean; readonly stopped?: boolean })[];
-  },
-  reports: readonly Weighted[],
-): ReportingVotes {
+/** @param reports of the validators that are reporting on the model */
+export function reportingVotes({ model, learners, now }: Reported, reports: readonly RecentReport[]): ReportingVotes {
   const staying = learners.filter(({ leaving, stopped }) => !leaving && stopped !== true);
   const { minimumVoters, quorum } = model.spec.versions;
   const [total, reporting] = [sum(staying), sum(reports)];
@@ -45,11 +41,34 @@ export function reportingVotes(
   const capped = cappedWeights(staying);
   const cap = capped.reduce((most, { weight }) => Math.max(most, weight), 0);
   const reportingWeight = weightOf(reports.map(({ weight }) => ({ weight: Math.min(weight, cap) })));
+  const hasQuorum = reportingWeight >= quorumWeight(weightOf(capped), quorum);
+  const withoutMajority = hasQuorum ? lackOfMajority(capped, reports, now) : undefined;
   return {
     voters: staying.length,
     neededVoters: Math.max(1, minimumVoters),
     total,
     reporting,
-    isEnough: reportingWeight >= quorumWeight(weightOf(capped), quorum),
+    isEnough: hasQuorum && withoutMajority === undefined,
+    ...(withoutMajority && { withoutMajority }),
+  };
+}
+
+function lackOfMajority(
+  voters: readonly Learner[],
+  reports: readonly RecentReport[],
+  now: number,
+): ReportingVotes['withoutMajority'] {
+  const names = new Set(reports.map(({ node }) => node));
+  // The reports of a distrusted validator are ignored, but its votes count.
+  const isPresent = ({ node, received }: Learner) =>
+    names.has(node) || (isFresh(received, now) && isDistrusted(received));
+  const present = voters.filter(isPresent);
+  if (voters.length === 0 || isMajority(present, voters)) return undefined;
+  return {
+    percent: Number((100n * ratedWeightOf(present)) / ratedWeightOf(voters)),
+    missing: voters
+      .filter((one) => !isPresent(one))
+      .sort((a, b) => Number(ratedWeightOf([b]) - ratedWeightOf([a])))
+      .map(({ node }) => node),
   };
 }

@@ -1,6 +1,6 @@
 import { modelUid } from '../../api/index.ts';
 import type { ModelReport } from '../../overlay/index.ts';
-import type { VotingMember } from '../../trust/index.ts';
+import type { RatedVoter } from '../../trust/index.ts';
 import type { Model, ModelShard } from '../kinds.ts';
 import type { CertifiedVersion } from '../network/certified-versions.ts';
 import { isDistrusted, isFresh, modelReport, type ReceivedReport } from '../network/received-report.ts';
@@ -14,6 +14,8 @@ export interface Learner {
   readonly node: string;
   /** Its stake. */
   readonly weight: number;
+  /** How much its stake counts in the majority, in percent. Default: 100. */
+  readonly factor?: number;
   /** It is being deleted, so its measurements no longer count. */
   readonly leaving: boolean;
   /** Its fleet is scaled to zero. It has no pod, but keeps its volume. */
@@ -31,7 +33,7 @@ export interface ModelWorld {
   /** The newest certified version that validators report. */
   readonly version: CertifiedVersion | undefined;
   /** Who votes on the next version, with the weights that count in its certificate; undefined while that is not known. */
-  readonly voters?: readonly VotingMember[] | undefined;
+  readonly voters?: readonly RatedVoter[] | undefined;
   readonly listening: boolean;
   /** Validators report that they have audited updates of this model. */
   readonly hasAudits?: boolean;

@@ -1,8 +1,16 @@
-import { type Charter, type CharterModel, type Member, votingRuleAt, wireName } from '../../membership/index.ts';
+import {
+  type Charter,
+  type CharterModel,
+  factorsOfHeight,
+  type Member,
+  votingRuleAt,
+  wireName,
+} from '../../membership/index.ts';
 import type { CertifiedReport, Report } from '../../overlay/index.ts';
 import {
   type Certificate,
   cappedWeights,
+  hasMajority,
   median,
   reachesQuorum,
   type VotingSet,
@@ -37,7 +45,7 @@ interface Candidate {
 
 /**
  * The certified versions of one network's models. A version counts if a certificate with valid signatures names it, or if
- * validators with a quorum of the stake report it as certified.
+ * validators with a quorum of the stake, and the majority by their factors, report it as certified.
  */
 export class CertifiedVersions {
   /** The newest certificate of each model, by uid. */
@@ -65,7 +73,8 @@ export class CertifiedVersions {
     if (voting.kind === 'closed' || digest !== (voting.kind === 'set' ? voting.digest : undefined)) return undefined;
     const set = digest === undefined ? undefined : sets.get(digest);
     const voters = members.filter(({ role }) => role === 'validator');
-    if (!verifyCertificate(certificate, voters, model.spec.versions, { set }).ok) return undefined;
+    const factors = factorsOfHeight(charter, model, certificate.age);
+    if (!verifyCertificate(certificate, voters, model.spec.versions, { set, factors }).ok) return undefined;
     this.#certificates.set(certificate.model, { cid: certificate.version, age: certificate.age, at: now });
     return model;
   }
@@ -106,9 +115,12 @@ export class CertifiedVersions {
     // The quorum of a joint network is about seats. Here our own validators count, by their stakes.
     const quorum = charter.joint === undefined ? model.spec.versions.quorum : '2/3';
     const isProven = ({ cid, age }: CertifiedReport): boolean => certificate?.cid === cid && certificate.age === age;
-    const isCertified = ({ version, reporters }: Candidate): boolean =>
-      isProven(version) ||
-      reachesQuorum(new Set(reporters.map(({ stakeKey }) => stakeKey)), members, { quorum, minimumVoters: 1 });
+    const isCertified = ({ version, reporters }: Candidate): boolean => {
+      if (isProven(version)) return true;
+      const keys = new Set(reporters.map(({ stakeKey }) => stakeKey));
+      const factors = charter.joint === undefined ? factorsOfHeight(charter, model, version.age) : [];
+      return reachesQuorum(keys, members, { quorum, minimumVoters: 1 }) && hasMajority(keys, members, factors);
+    };
     const [newest] = [...candidates.values()]
       .filter(isCertified)
       .sort((a, b) => b.version.age - a.version.age || Number(weightOf(b.reporters) - weightOf(a.reporters)));

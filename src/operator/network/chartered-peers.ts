@@ -1,4 +1,25 @@
+import { deepEqual, FULL_FACTOR } from '../../base/index.ts';
 import type { Charter } from '../../membership/index.ts';
+import { cappedWeights, type VotingSet, weightIn } from '../../trust/index.ts';
+
+/** How much the vote of a member counts. */
+export interface CharteredVote {
+  /** Its stake as the newest voting set has it: capped, and 0 if it is left out. */
+  readonly weight: number;
+  /** In percent. */
+  readonly factor: number;
+}
+
+/** By peer id. */
+function votesOf({ members, models }: Charter, sets: ReadonlyMap<string, VotingSet>): Map<string, CharteredVote> {
+  const [set] = models.flatMap(({ voting }) => sets.get(voting?.findLast((one) => one.set !== '')?.set ?? '') ?? []);
+  return new Map(
+    cappedWeights(members).map(({ peerId, stakeKey, weight, factor = FULL_FACTOR }) => [
+      peerId,
+      { weight: set === undefined ? weight : (weightIn(set, stakeKey) ?? 0), factor },
+    ]),
+  );
+}
 
 /**
  * Peer ids in the charter of each network, as last recorded in its ConfigMap. A validator gets a pod only once it is among
@@ -6,16 +27,21 @@ import type { Charter } from '../../membership/index.ts';
  */
 export class CharteredPeers {
   /** By `namespace/network`. */
-  readonly #peerIds = new Map<string, ReadonlySet<string>>();
+  readonly #peerIds = new Map<string, ReadonlyMap<string, CharteredVote>>();
   /** Networks whose charter cannot be recorded, since a foreign ConfigMap has its name. */
   readonly #nameTaken = new Set<string>();
 
-  /** Remembers a recorded charter. @returns peer ids that were not in the last one, or all if its name was taken before */
-  replace(network: string, { members }: Charter): ReadonlySet<string> {
+  /** Remembers a recorded charter. @returns peer ids that were not in the last one or had another vote there, or all if its name was taken before */
+  replace(network: string, charter: Charter, sets: ReadonlyMap<string, VotingSet>): ReadonlySet<string> {
     const before = this.#nameTaken.delete(network) ? undefined : this.#peerIds.get(network);
-    const peerIds = members.map(({ peerId }) => peerId);
-    this.#peerIds.set(network, new Set(peerIds));
-    return new Set(peerIds.filter((peerId) => !before?.has(peerId)));
+    const votes = votesOf(charter, sets);
+    this.#peerIds.set(network, votes);
+    return new Set([...votes].flatMap(([peerId, vote]) => (deepEqual(before?.get(peerId), vote) ? [] : peerId)));
+  }
+
+  /** Undefined for a peer that is not in the charter, and until the charter was read. */
+  voteOf(network: string, peerId: string): CharteredVote | undefined {
+    return this.#peerIds.get(network)?.get(peerId);
   }
 
   has(network: string, peerId: string): boolean {

@@ -21,6 +21,7 @@ import { throttled } from '../reconcile/throttle.ts';
 import { lookup, relevant, watched } from '../watch/watched.ts';
 import type { Authority } from './authority-keeper.ts';
 import { buildRecord, type CharterRecord, isCharterRecord, readRecord } from './charter-record.ts';
+import { untilFactors } from './factors.ts';
 import { labelledNetwork, networkKey, networkOfKey } from './network-key.ts';
 import { DIAL_MS, type PublishedCharter } from './overlays.ts';
 import { dialable, type NetworkWorld, planCharter } from './plan.ts';
@@ -106,6 +107,7 @@ async function reconcileNetwork(context: ReconcileContext, deps: Dependencies): 
     recordedContent: record.content,
     recorded: lastCharter(record, deps.overlays.peerCharter(network)),
     voters: voterStates(network, nodes, stores, deps.reports, deps.stoppedSigners),
+    scoreOf: (node) => deps.reports.received(network, node)?.reputation?.score,
     reportsOn: (uid) =>
       nodes
         .filter((node) => node.metadata.deletionTimestamp === undefined && !isStopped(node))
@@ -124,7 +126,7 @@ async function reconcileNetwork(context: ReconcileContext, deps: Dependencies): 
     return { requeueAfterMs: NAME_TAKEN_MS };
   }
   const { charter } = current;
-  wakeNewMembers(deps, namespace, network, charter);
+  wakeNewMembers(deps, namespace, network, current);
   const stakes = terms && new Map(nodes.map(({ spec, status }) => [status?.peerId ?? '', spec.stake.amount]));
   await deps.overlays.publish(network, { ...current, stakes }, authority);
   deps.metrics.observeNetwork(namespace, name, charter.seq, charter.members.length);
@@ -133,7 +135,8 @@ async function reconcileNetwork(context: ReconcileContext, deps: Dependencies): 
   const isConnected = deps.overlays.dial(network, dialable(world));
   if (!isConnected || current.isVotingChanging) return { requeueAfterMs: DIAL_MS };
   const now = deps.now();
-  return { requeueAfterMs: Math.min(untilRenewal(charter, now), untilNextEnd(charter.members, now) ?? HOUR_MS) };
+  const due = [untilRenewal(charter, now), untilFactors(charter, now), untilNextEnd(charter.members, now) ?? HOUR_MS];
+  return { requeueAfterMs: Math.min(...due) };
 }
 
 /** The charter in force, and whether its voting sets are about to change. */
@@ -148,13 +151,18 @@ interface CurrentCharter extends PublishedCharter {
 function lastCharter({ charter, sets }: CharterRecord, peerCharter: Charter | undefined): NetworkWorld['recorded'] {
   const last = peerCharter !== undefined && peerCharter.seq > (charter?.seq ?? 0) ? peerCharter : charter;
   if (last === undefined) return undefined;
-  const { seq, issuedAt, models, unreadable = [] } = last;
-  return { seq, issuedAt, models: [...models, ...unreadable], sets };
+  const { models, unreadable = [] } = last;
+  return { ...last, models: [...models, ...unreadable], sets };
 }
 
-/** Validators that are new in the recorded charter can get their pods now. */
-function wakeNewMembers(deps: Dependencies, namespace: string, network: string, charter: Charter): void {
-  const added = deps.chartered.replace(network, charter);
+/** Validators that are new in the recorded charter can get their pods now, and those with another vote show it. */
+function wakeNewMembers(
+  deps: Dependencies,
+  namespace: string,
+  network: string,
+  { charter, sets }: PublishedCharter,
+): void {
+  const added = deps.chartered.replace(network, charter, sets);
   for (const { name, peerId, role } of localMembers(charter)) {
     if (role === 'validator' && added.has(peerId)) deps.reports.nodes.wake({ namespace, name });
   }

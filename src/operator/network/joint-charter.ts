@@ -13,15 +13,18 @@ export function jointValidators(
       ({ owner, peerId, stakeKey }) =>
         owner === joint.owner && peerId === member.peerId && stakeKey === member.stakeKey,
     );
-    return seat === undefined ? { ...member, weight: 0 } : { ...member, weight: seat.weight, owner: seat.owner };
+    if (seat === undefined) return { ...member, weight: 0 };
+    const { weight, factor, owner } = seat;
+    return { ...member, weight, ...(factor && { factor }), owner };
   });
   // Another owner can name any key as its seat. That must neither make the charter invalid nor turn one of ours into a foreigner.
   const ours = new Set([operator, ...validators.flatMap(({ peerId, stakeKey }) => [peerId, stakeKey])]);
   const foreign = seats
     .filter(({ owner, peerId, stakeKey }) => owner !== joint.owner && !ours.has(peerId) && !ours.has(stakeKey))
     .map(
-      ({ peerId, name, stakeKey, weight, addresses, owner }): Member => ({
+      ({ peerId, name, stakeKey, weight, factor, addresses, owner }): Member => ({
         ...{ peerId, name, stakeKey, weight },
+        ...(factor && { factor }),
         ...{ role: 'validator', notAfter: 0, addresses, owner },
       }),
     );

@@ -1,7 +1,5 @@
 import { createHash } from 'node:crypto';
 import { agreedUidOf, isTraining, modelUid, PORTS, pinOf } from '../../api/index.ts';
-import { parseQuantity } from '../../base/index.ts';
-import type { ConfigMap, Pod } from '../../kube/index.ts';
 import {
   type Charter,
   type CharterModel,
@@ -13,57 +11,43 @@ import {
   type RecordedCharter,
 } from '../../membership/index.ts';
 import type { Terms } from '../joint/terms.ts';
-import type { Model, ModelShard, ValidatorNode } from '../kinds.ts';
+import type { Model, ModelShard } from '../kinds.ts';
 import { effectiveSpec } from '../model/default-version.ts';
 import { isPodReady } from '../node/pod-state.ts';
 import { withdrawn } from '../node/stopped.ts';
 import { digestOf } from '../reconcile/digest.ts';
-import { agreedModels, awaitedModels, jointValidators } from './joint-charter.ts';
+import { FACTOR_SECONDS, type RecordedFactors, withFactors } from './factors.ts';
+import { agreedModels, awaitedModels } from './joint-charter.ts';
 import { certifiedOf, startingAgain } from './lost-versions.ts';
+import { type MemberWorld, membersOf, type NetworkNode } from './members.ts';
 import { type LeaseWorld, type RecordedLeases, withLeases } from './privacy-leases.ts';
-import { MAX_USERS, usersOf } from './users.ts';
 import { planVoting, type RecordedVoting, type VoterStates, type VotingPlan } from './voting-sets.ts';
 
 /** The content of a charter, without its number and date. */
-export type CharterContent = Pick<Charter, 'members' | 'models' | 'placements' | 'joint'>;
+export type CharterContent = Pick<Charter, 'members' | 'models' | 'placements' | 'joint' | 'factorsAt'>;
 
 /** Digest of a charter's content. Certified versions are left out, since most of them need no new charter, see renewal.ts. */
 export const contentDigest = ({ members, models, placements, joint }: CharterContent): string =>
   digestOf({ members, models: models.map(({ certified: _, ...model }) => model), placements, ...(joint && { joint }) });
 
-/** A validator of a network. */
-export interface NetworkNode {
-  readonly node: ValidatorNode;
-  readonly pod: Pod | undefined;
-  /** No other ValidatorNode has ever used its stake key. */
-  readonly hasOwnKey: boolean;
-}
-
 /** Everything known about one network at one moment. Its charter depends on nothing else. */
-export interface NetworkWorld {
+export interface NetworkWorld extends MemberWorld {
   /** `namespace/network`. */
   readonly network: string;
-  /** Only in a joint network. */
-  readonly terms?: Terms | undefined;
   /** The models of the recorded charter. */
   readonly recordedModels?: readonly CharterModel[];
-  readonly nodes: readonly NetworkNode[];
   readonly models: readonly Model[];
   /** Digests of the API keys that are known, by uid of the Model. */
   readonly apiKeyDigests?: ReadonlyMap<string, string>;
   readonly shards: readonly ModelShard[];
-  /** ConfigMaps by which users join the network. */
-  readonly users: readonly ConfigMap[];
-  /** Unix seconds. */
-  readonly nowSeconds: number;
-  /** Peer id of the operator on the overlay. */
-  readonly operator: string;
   /** Digest of the recorded charter's content; undefined if that charter is damaged or has another signature. */
   readonly recordedContent: string | undefined;
   /** The recorded charter; undefined if it cannot be read. */
-  readonly recorded: (RecordedCharter & RecordedVoting & RecordedLeases) | undefined;
+  readonly recorded: (RecordedCharter & RecordedVoting & RecordedLeases & RecordedFactors) | undefined;
   /** What is known of the stake keys that vote. */
   readonly voters: VoterStates;
+  /** The combined score of a ValidatorNode, by its name; undefined if nobody has rated it. Absent: factors stay as they are. */
+  readonly scoreOf?: (name: string) => number | undefined;
   /** What the running validators report of a model. Absent: no steps of `learning.privacy` are leased. */
   readonly reportsOn?: (uid: string) => LeaseWorld['reports'];
   /** Number of the recorded charter, even if the charter itself cannot be read; 0 if there is none. */
@@ -99,14 +83,28 @@ export function planCharter(world: NetworkWorld): CharterPlan {
     ...recorded,
     models: recorded.models.map((model) => (again.has(model.uid) ? { uid: model.uid } : model)),
   };
+  const rated = withFactors(next, {
+    ...world.voters,
+    recorded: last,
+    nowSeconds,
+    scoreOf: scoresOf(world),
+    isJoint: world.terms !== undefined,
+  });
   const { content, sets, isVotingChanging } =
-    world.terms === undefined ? withVoting(next, { ...world, recorded: last }) : withSeats(next, world.terms);
+    world.terms === undefined ? withVoting(rated, { ...world, recorded: last }) : withSeats(rated, world.terms);
   const overtaken = world.peerSeq > world.recordedSeq;
   const isSame = again.size === 0 && world.recordedContent === contentDigest(content);
   const isCurrent = recorded === undefined || !isOutdated(recorded, content.models, nowSeconds);
   if (isSame && isCurrent && !overtaken) return { say: 'nothing', isVotingChanging };
   const seq = Math.max(world.recordedSeq, world.peerSeq) + 1;
   return { say: 'charter', seq, content, sets, overtaken, isVotingChanging };
+}
+
+/** The scores that factors follow. Those of a new validator say little: it starts with an untrained model and without chunks. */
+function scoresOf({ nodes, nowSeconds, scoreOf }: NetworkWorld): (member: Member) => number | undefined {
+  const created = new Map(nodes.map(({ node: { metadata } }) => [metadata.name, metadata.creationTimestamp ?? '']));
+  return ({ name }) =>
+    nowSeconds - Date.parse(created.get(name) ?? '') / 1000 >= FACTOR_SECONDS ? scoreOf?.(name) : undefined;
 }
 
 /** In a joint network the seats of the newest agreement vote on all heights, which are never closed. */
@@ -184,61 +182,6 @@ export function fittingModels(models: readonly Model[]): readonly Model[] {
 
 const byName = (a: { metadata: { name: string } }, b: { metadata: { name: string } }): number =>
   a.metadata.name < b.metadata.name ? -1 : 1;
-
-/** Maximum number of members that the charter schema allows, see src/membership. */
-const MAX_MEMBERS = 2000;
-
-function membersOf({ nodes, users, nowSeconds, operator, terms }: NetworkWorld): readonly Member[] {
-  const seen = new Set<string>([operator]);
-  const validators: Member[] = [];
-  const stopped = withdrawn(nodes);
-  for (const { node, pod, hasOwnKey } of [...nodes].sort((a, b) => byAge(a.node, b.node))) {
-    const { peerId, stake } = node.status ?? {};
-    // A validator becomes a member before its pod is created, and stops being one when its pod is finally deleted.
-    if (peerId === undefined || stake?.publicKey === undefined || !stake.reserved || isLeaving(node, pod)) continue;
-    if (seen.has(peerId) || stopped.has(node)) continue;
-    seen.add(peerId);
-    validators.push(memberOf(node, peerId, stake.publicKey, hasOwnKey));
-  }
-  const observer: Member = {
-    peerId: operator,
-    name: 'operator',
-    stakeKey: '',
-    weight: 0,
-    role: 'observer',
-    notAfter: 0,
-    addresses: [],
-  };
-  validators.sort((a, b) => (a.name < b.name ? -1 : 1));
-  const all = terms === undefined ? validators : jointValidators(validators, terms, operator);
-  for (const { peerId } of all) seen.add(peerId);
-  const room = Math.max(0, Math.min(MAX_USERS, MAX_MEMBERS - 1 - all.length));
-  return [observer, ...all, ...usersOf(users, seen, nowSeconds, room)];
-}
-
-/** If two ValidatorNodes have the same peer id, the older one keeps it. */
-const byAge = (a: ValidatorNode, b: ValidatorNode): number =>
-  (a.metadata.creationTimestamp ?? '') < (b.metadata.creationTimestamp ?? '') ? -1 : 1;
-
-const isLeaving = (node: ValidatorNode, pod: Pod | undefined): boolean =>
-  node.metadata.deletionTimestamp !== undefined && (pod === undefined || pod.metadata.deletionTimestamp !== undefined);
-
-function memberOf(node: ValidatorNode, peerId: string, stakeKey: string, hasOwnKey: boolean): Member {
-  const { name, namespace = '', creationTimestamp } = node.metadata;
-  // Other keys may have voted before.
-  const since = hasOwnKey ? Math.floor(Date.parse(creationTimestamp ?? '') / 1000) : 0;
-  return {
-    peerId,
-    name,
-    stakeKey,
-    weight: node.spec.stake.amount,
-    role: 'validator',
-    notAfter: 0,
-    ...(Number.isNaN(since) ? {} : { since }),
-    storage: Math.floor(parseQuantity(node.spec.storage.size)),
-    addresses: [`/dns4/${name}.${namespace}.svc/tcp/${PORTS.p2p}`],
-  };
-}
 
 function charterModel(model: Model, members: readonly Member[], apiKeyDigest: string | undefined): CharterModel {
   const { name, generation = 0 } = model.metadata;

@@ -3,9 +3,9 @@ import type { Credit } from '../../audit/index.ts';
 import type { Clock } from '../../base/index.ts';
 import type { ObjectKey } from '../../kube/index.ts';
 import { Wakeups } from '../../kube/index.ts';
-import { type Charter, isSeat } from '../../membership/index.ts';
+import { type Charter, factorsOfHeight, isSeat } from '../../membership/index.ts';
 import type { Report } from '../../overlay/index.ts';
-import { decodeVotesMessage, type VotingMember, type VotingSet } from '../../trust/index.ts';
+import { decodeVotesMessage, type RatedVoter, type VotingMember, type VotingSet } from '../../trust/index.ts';
 import { BatchedWakeups } from './batched-wakeups.ts';
 import type { CertifiedVersion } from './certified-versions.ts';
 import { networkKey, networkOfKey } from './network-key.ts';
@@ -103,8 +103,11 @@ export class ValidatorReports {
     const before = state?.reports.reportOf(from);
     const received = state?.reports.add(from, report, this.#now(), WAKE_EVERY_MS);
     if (state === undefined || received === undefined) return;
-    // The voting sets in the charter depend on these.
-    const isAboutVotes = before?.votes !== report.votes || !isDeepStrictEqual(before?.closed, report.closed);
+    // The voting sets and factors in the charter depend on these.
+    const isAboutVotes =
+      before?.votes !== report.votes ||
+      before?.countsFactors !== report.countsFactors ||
+      !isDeepStrictEqual(before?.closed, report.closed);
     if (isAboutVotes || mayNeedLease(report, before, state.reports.charter))
       this.#wakeups.add(this.networks, state.key);
     const { namespace } = state;
@@ -171,13 +174,16 @@ export class ValidatorReports {
    * Who votes on the newest heights of a model, with the weights that count in certificates; undefined if that is not known.
    * @param uid of the Model
    */
-  voters(network: string, uid: string): readonly VotingMember[] | undefined {
+  voters(network: string, uid: string): readonly (VotingMember & RatedVoter)[] | undefined {
     const state = this.#networks.get(network);
     const model = state?.reports.charter.models.find((one) => one.uid === uid);
     if (state === undefined || model === undefined) return undefined;
     // While the next set is not decided, the last one counts.
     const digest = model.voting?.findLast(({ set }) => set !== '')?.set;
-    return digest === undefined ? [...state.reports.validators] : state.sets.get(digest)?.voters;
+    if (digest === undefined) return [...state.reports.validators];
+    const voters = state.sets.get(digest)?.voters;
+    const [factors] = factorsOfHeight(state.reports.charter, model, Number.POSITIVE_INFINITY);
+    return factors === undefined ? voters : voters?.map((one) => ({ ...one, factor: factors.get(one.stakeKey) }));
   }
 
   /** The spent steps of `learning.privacy` in the stored charter. @param uid of the Model */

@@ -154,7 +154,7 @@ function withRoom(entries: readonly VotingEntry[], { certified }: CharterModel):
 }
 
 /** The age of a model in the fleet; undefined if too few have reported it. */
-function ageOf(uid: string, wanted: VotingSet, reportOf: VoterStates['reportOf']): number | undefined {
+export function ageOf(uid: string, wanted: Weighted, reportOf: VoterStates['reportOf']): number | undefined {
   const ages = wanted.voters.flatMap(({ stakeKey, weight }) => {
     const value = reportOf(stakeKey)?.models.find((model) => model.uid === uid)?.age;
     return value === undefined ? [] : [{ value, weight }];
@@ -163,7 +163,7 @@ function ageOf(uid: string, wanted: VotingSet, reportOf: VoterStates['reportOf']
 }
 
 /** No validator of a fleet with this age has voted on the height after the next. */
-const heightAfterNext = (age: number, { spec }: CharterModel): number =>
+export const heightAfterNext = (age: number, { spec }: CharterModel): number =>
   (Math.floor(age / everyAgeOf(spec)) + 2) * everyAgeOf(spec);
 
 /** The first height from an age on. */

@@ -72,6 +72,7 @@ export async function observeNode(
     authorityProblem: deps.authority.problem,
     setting: deps.settings.of(stores, namespace, node.spec.network),
     isInCharter: node.status?.peerId !== undefined && deps.chartered.has(network, node.status.peerId),
+    vote: deps.chartered.voteOf(network, node.status?.peerId ?? ''),
     charterTaken: deps.chartered.isNameTaken(network) ? names.charter(node.spec.network) : undefined,
     holding: lookup.heldBy(stores, namespace, name),
     others: lookup.runningCount(stores, namespace, node.spec.network) - (mustStop(node) ? 0 : 1),

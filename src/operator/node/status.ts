@@ -31,6 +31,7 @@ import { keysCondition } from './keys-state.ts';
 import { whyUpdateWaits } from './plan.ts';
 import { failedPodCondition } from './pod-failures.ts';
 import { podCondition, validatorImage } from './pod-state.ts';
+import { voteStatus } from './stake-status.ts';
 import { mustStop } from './stopped.ts';
 import { takenName } from './taken-names.ts';
 import { isAboutSize, sizeOf, volumeCondition } from './volume-state.ts';
@@ -79,7 +80,13 @@ export function nodeStatus(
     ...(peerId === undefined ? {} : { peerId }),
     ...(publicKey === undefined
       ? {}
-      : { stake: { publicKey, reserved: world.reservation !== undefined && isReservedFor(world.reservation, node) } }),
+      : {
+          stake: {
+            publicKey,
+            reserved: world.reservation !== undefined && isReservedFor(world.reservation, node),
+            ...voteStatus(world),
+          },
+        }),
     ...podOf(world),
     ...(release === undefined ? {} : { version: release }),
     ...(world.volume === undefined ? {} : { volumeSize: sizeOf(world.volume) }),

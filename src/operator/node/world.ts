@@ -1,5 +1,6 @@
 import type { Existing, Node, PersistentVolumeClaim, Pod, Service } from '../../kube/index.ts';
 import type { ModelShard, StakeKeyReservation, ValidatorNode } from '../kinds.ts';
+import type { CharteredVote } from '../network/chartered-peers.ts';
 import type { DoubleVote } from '../network/proven-evidence.ts';
 import type { ReceivedReport } from '../network/received-report.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
@@ -39,6 +40,8 @@ export interface NodeWorld {
   readonly authorityProblem: string | undefined;
   /** The recorded charter contains its peer id. No pod is created before that. */
   readonly isInCharter: boolean;
+  /** Its vote in that charter. */
+  readonly vote?: CharteredVote | undefined;
   /** Set if a foreign ConfigMap has the charter's name, so that no charter can be recorded. */
   readonly charterTaken?: string | undefined;
   /** Shards whose status lists this validator as a holder. */

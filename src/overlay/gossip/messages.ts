@@ -172,6 +172,8 @@ export interface Report {
   readonly problems: readonly ProblemReport[];
   /** The newest version of votes that the sender understands. Absent: 1. */
   readonly votes?: number;
+  /** Whether the sender counts the factors of the charter in votes. */
+  readonly countsFactors?: boolean;
   /** The newest format of manifests that the sender can read. Absent: 1. */
   readonly manifests?: number;
   readonly closed?: readonly ClosedReport[];
@@ -287,6 +289,7 @@ const report = z.object({
   held: z.array(held).max(reportLimits.held),
   problems: z.array(problem).max(reportLimits.problems),
   votes: count.min(1).exactOptional(),
+  countsFactors: z.boolean().exactOptional(),
   manifests: count.min(1).exactOptional(),
   closed: z
     .array(z.object({ uid: uidText, from: count }))

@@ -1,11 +1,13 @@
 import { z } from 'zod';
 import { decodeChecked, encode } from '../../codec/index.ts';
 import { publicKeySchema, signatureSchema, versionFields } from '../schemas.ts';
+import { hasMajority } from './majority.ts';
 import { type QuorumRules, reachesQuorum, type VotingMember } from './quorum.ts';
 import {
   type SetCertificate,
   type SetCertificateCheck,
   setCertificateSchema,
+  type VerifyInSetOptions,
   verifyInSet,
   votesInSet,
 } from './set-certificate.ts';
@@ -43,11 +45,9 @@ export type CertificateCheck =
   | SetCertificateCheck
   | { readonly ok: false; readonly why: 'not-a-member' | 'repeated-voter' | 'bad-signature' | 'below-quorum' };
 
-export interface VerifyOptions {
+export interface VerifyOptions extends VerifyInSetOptions {
   /** The voting set of the certificate's height. Needed for version 2 only. */
   readonly set?: VotingSet | undefined;
-  /** Checks one signature. */
-  readonly verify?: (signed: SignedVote) => boolean;
 }
 
 /** Makes a certificate of version 1 from votes for one version, if they reach the quorum. Repeated votes, and those of non-members or with invalid signatures, do not count. */
@@ -93,24 +93,25 @@ export function verifyCertificate(
   certificate: Certificate,
   members: readonly VotingMember[],
   rules: QuorumRules,
-  { set, verify = verifyVote }: VerifyOptions = {},
+  { set, ...options }: VerifyOptions = {},
 ): CertificateCheck {
   return certificate.v === 2
-    ? verifyInSet(certificate, set, rules, verify)
-    : verifyAmongMembers(certificate, members, rules, verify);
+    ? verifyInSet(certificate, set, rules, options)
+    : verifyAmongMembers(certificate, members, rules, options);
 }
 
 function verifyAmongMembers(
   certificate: MemberCertificate,
   members: readonly VotingMember[],
   rules: QuorumRules,
-  verify: (signed: SignedVote) => boolean,
+  { factors = [], verify = verifyVote }: VerifyInSetOptions,
 ): CertificateCheck {
   const keys = new Set(members.map(({ stakeKey }) => stakeKey));
   const voters = new Set(certificate.signatures.map(({ voter }) => voter));
   if (voters.size !== certificate.signatures.length) return { ok: false, why: 'repeated-voter' };
   if ([...voters].some((voter) => !keys.has(voter))) return { ok: false, why: 'not-a-member' };
   if (!reachesQuorum(voters, members, rules)) return { ok: false, why: 'below-quorum' };
+  if (!hasMajority(voters, members, factors)) return { ok: false, why: 'below-majority' };
   if (!votesOf(certificate).every(verify)) return { ok: false, why: 'bad-signature' };
   return { ok: true };
 }

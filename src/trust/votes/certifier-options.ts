@@ -1,3 +1,4 @@
+import type { Factors } from '../../base/index.ts';
 import type { Evidence } from '../reputation/evidence.ts';
 import type { Certificate } from './certificate.ts';
 import type { Proposal } from './messages.ts';
@@ -43,6 +44,8 @@ export interface CertifierOptions {
   readonly rules: (model: string) => ModelRules | undefined;
   /** Whose votes count for a height. Default: always those of the members. */
   readonly votingSet?: (model: string, height: number) => VotingRule;
+  /** The factors that count for a height. A certificate needs the majority by one table, and the first decides the turns. Default: none. */
+  readonly factors?: (model: string, height: number) => readonly Factors[];
   /** Whether some peers hear of certificates only from this one. It then sends each certificate, whoever has sent it before. */
   readonly isRelay?: () => boolean;
   /** Signs a vote. Rejects with an error whose `code` is `DoubleVote` when the key has voted differently for this height. */

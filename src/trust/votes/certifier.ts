@@ -1,13 +1,7 @@
 import { MalformedError } from '../../codec/index.ts';
-import { evidenceOf } from '../reputation/evidence.ts';
 import { type Certificate, verifyCertificate, votesOf } from './certificate.ts';
-import type {
-  CertifierOptions,
-  CertifyingMember,
-  MessageOutcome,
-  ModelRules,
-  VotingRule,
-} from './certifier-options.ts';
+import type { CertifierOptions, MessageOutcome, ModelRules, VotingRule } from './certifier-options.ts';
+import { certificateFor, countedWeight, doubleVotesIn } from './counting.ts';
 import { dropPast, isHeight, isNear, type ModelState, newModel } from './heights.ts';
 import {
   decodeVotesMessage,
@@ -19,10 +13,8 @@ import {
 import { NewerCertificates } from './newer-certificates.ts';
 import { OpenHeights } from './open-heights.ts';
 import { Resender } from './resend.ts';
-import { weightIn } from './set-certificate.ts';
 import { Tally } from './tally.ts';
 import { type SignedVote, type Vote, verifyVote } from './vote.ts';
-import type { VotingSet } from './voting-set.ts';
 
 /**
  * Certifies versions on one validator: proposes them, scores proposals of others, votes, and collects votes until they make a certificate.
@@ -36,6 +28,7 @@ import type { VotingSet } from './voting-set.ts';
  * - A height that is not certified in time is skipped. Certified ages only grow.
  * - Certificates of peers are accepted when they are valid.
  * - The charter says whose votes count for a height, before it opens: see `VotingRule`.
+ * - A certificate needs the quorum of the stake, and the majority by the factors of its height: see majority.ts.
  *
  * Two certificates for one height are impossible because slashing protection allows one vote per height, a quorum is more than half of the weight, and no
  * height is counted with two voting sets.
@@ -144,6 +137,8 @@ export class Certifier {
         state.pending = undefined;
         this.#onCertificate(pending);
       }
+      // A new charter may have factors by which these votes are enough.
+      for (const [age, version] of state.withoutMajority) this.#certify(state, rules, { age, version });
       this.#heights.work(state);
       this.#resender.check(state);
       this.#newer.fetch(state);
@@ -208,7 +203,13 @@ export class Certifier {
       return 'taken';
     }
     const verify = (signed: SignedVote): boolean => state.tally.has(signed) || this.#verify(signed);
-    const check = verifyCertificate(certificate, this.#options.members(), rules, { set, verify });
+    // A second certificate for a height is evidence, whatever the factors are.
+    const factors =
+      latest?.age === certificate.age ? [] : (this.#options.factors?.(state.model, certificate.age) ?? []);
+    const check = verifyCertificate(certificate, this.#options.members(), rules, { set, factors, verify });
+    // Its sender may be an older release, or have another charter. Its votes count, and others may complete them.
+    if (!check.ok && check.why === 'below-majority')
+      return votesOf(certificate, set).some((signed) => this.#onVote(signed) === 'forged') ? 'forged' : 'taken';
     if (!check.ok) {
       if (certificate.v === 1 && certificate.charterSeq > this.#options.charterSeq()) {
         state.pending = certificate;
@@ -219,7 +220,7 @@ export class Certifier {
     for (const { vote } of votesOf(certificate, set))
       if (this.#isUnexpected(state, vote)) this.#onLocalKeyVote(state, vote);
     if (latest?.age === certificate.age) {
-      this.#reportDoubleVotes(latest, certificate, set);
+      for (const evidence of doubleVotesIn(latest, certificate, set)) this.#options.onEvidence?.(evidence);
       return 'taken';
     }
     this.#certified(state, certificate, false);
@@ -228,22 +229,25 @@ export class Certifier {
 
   /** Counts a vote, and builds the certificate once there is a quorum. */
   #count(state: ModelState, rules: ModelRules, signed: SignedVote): MessageOutcome {
-    const { age, version } = signed.vote;
-    const rule = this.#rule(state.model, age);
-    const members = this.#options.members();
-    const weight = weightOf(signed.vote, rule, members);
+    const rule = this.#rule(state.model, signed.vote.age);
+    const weight = countedWeight(signed.vote, rule, this.#options.members());
     if (weight === 'non-member') return 'ignored';
     const outcome = state.tally.add(signed, weight);
     if (outcome.kind === 'bad-signature') return 'forged';
     if (outcome.kind === 'double-vote') this.#options.onEvidence?.(outcome.evidence);
     if (outcome.kind !== 'counted') return outcome.kind === 'double-vote' ? 'taken' : 'ignored';
-    if (age <= (state.latest?.age ?? 0)) return 'taken';
-    const certificate =
-      rule.kind === 'set' && rule.set !== undefined
-        ? state.tally.certifyInSet(age, version, rule.set, rules)
-        : state.tally.certify(age, version, members, rules, this.#options.charterSeq());
-    if (certificate !== undefined) this.#certified(state, certificate, true);
+    this.#certify(state, rules, signed.vote);
     return 'taken';
+  }
+
+  #certify(state: ModelState, rules: ModelRules, voted: Pick<Vote, 'age' | 'version'>): void {
+    const rule = this.#rule(state.model, voted.age);
+    const set = rule.kind === 'set' ? rule.set : undefined;
+    if (voted.age <= (state.latest?.age ?? 0) || (set === undefined && rule.kind !== 'members')) return;
+    const { members, charterSeq } = this.#options;
+    const factors = this.#options.factors?.(state.model, voted.age) ?? [];
+    const certificate = certificateFor(state, voted, { members, charterSeq, rules, set, factors });
+    if (certificate !== undefined) this.#certified(state, certificate, true);
   }
 
   #certified(state: ModelState, certificate: Certificate, isOwn: boolean): void {
@@ -253,16 +257,6 @@ export class Certifier {
     this.#options.onCertified(certificate);
     this.#heights.work(state);
     this.#resender.certified(state, isOwn);
-  }
-
-  /** There are two certificates for one height. Every validator that signed both has voted twice. */
-  #reportDoubleVotes(one: Certificate, other: Certificate, set: VotingSet | undefined): void {
-    const votes = new Map(votesOf(one, set).map((signed) => [signed.vote.voter, signed]));
-    for (const signed of votesOf(other, set)) {
-      const first = votes.get(signed.vote.voter);
-      const evidence = first === undefined ? undefined : evidenceOf(first, signed);
-      if (evidence !== undefined) this.#options.onEvidence?.(evidence);
-    }
   }
 
   /** Whether our key has voted, but not through this certifier: before a restart, or somewhere else. */
@@ -298,17 +292,4 @@ export class Certifier {
       .finally(() => this.#tasks.delete(task));
     this.#tasks.add(task);
   }
-}
-
-/** The weight with which a vote counts. Undefined: it is kept only to detect double votes. `non-member`: the key is not known. */
-function weightOf(
-  vote: Vote,
-  rule: VotingRule,
-  members: readonly CertifyingMember[],
-): number | undefined | 'non-member' {
-  if (rule.kind === 'set' && rule.set?.indexes.has(vote.voter) === true)
-    return vote.v === 2 && vote.set === rule.digest ? weightIn(rule.set, vote.voter) : undefined;
-  const member = members.find(({ stakeKey }) => stakeKey === vote.voter);
-  if (member === undefined) return 'non-member';
-  return rule.kind === 'members' && vote.v === 1 ? member.weight : undefined;
 }

@@ -1,3 +1,4 @@
+import { type RatedVoter, ratedWeightOf } from './majority.ts';
 import { isQuorum, type QuorumRules, quorumWeight, type VotingMember, weightOf } from './quorum.ts';
 
 type Weighted = Pick<VotingMember, 'weight'>;
@@ -32,7 +33,7 @@ export interface FaultTolerance {
  * The fault tolerance of voters with the weights that count in certificates. `byzantine` is a lower bound: it assumes that the
  * weight of the honest ones can be split at will.
  */
-export function faultTolerance(members: readonly Weighted[], rules: QuorumRules): FaultTolerance {
+export function faultTolerance(members: readonly RatedVoter[], rules: QuorumRules): FaultTolerance {
   const voters = heaviestFirst(members);
   const total = weightOf(voters);
   if (!isQuorum({ weight: total, voters: voters.length }, total, rules)) return { byzantine: 0, offline: 0 };
@@ -46,7 +47,20 @@ export function faultTolerance(members: readonly Weighted[], rules: QuorumRules)
     if (faultyWeight < sharedWeight || faulty < sharedVoters) byzantine = faulty;
     if (isQuorum({ weight: total - faultyWeight, voters: voters.length - faulty }, total, rules)) offline = faulty;
   }
-  return { byzantine, offline };
+  return { byzantine, offline: Math.min(offline, offlineForMajority(voters)) };
+}
+
+/** How many voters may be down, whichever they are, while the others have more than half of weight times factor. */
+function offlineForMajority(voters: readonly RatedVoter[]): number {
+  const total = ratedWeightOf(voters);
+  let down = 0n;
+  return voters
+    .map((voter) => ratedWeightOf([voter]))
+    .sort((a, b) => Number(b - a))
+    .findIndex((weight) => {
+      down += weight;
+      return 2n * down >= total;
+    });
 }
 
 const heaviestFirst = <V extends Weighted>(voters: readonly V[]): readonly V[] =>

@@ -1,3 +1,4 @@
+import { type Factors, FULL_FACTOR } from '../../base/index.ts';
 import type { Certificate } from './certificate.ts';
 import type { CertifyingMember, ModelRules } from './certifier-options.ts';
 import type { Proposal } from './messages.ts';
@@ -30,7 +31,14 @@ export interface Height {
   /** When our proposal or vote was last sent. */
   sentAt: number;
   /** The order of proposers in a voting set. It takes a hash for each member, so it is kept. */
-  turns: { readonly set: string; readonly members: number; readonly order: readonly string[] } | undefined;
+  turns: Turns | undefined;
+}
+
+interface Turns {
+  readonly set: string;
+  readonly members: number;
+  readonly factors: Factors | undefined;
+  readonly order: readonly string[];
 }
 
 /** State of one model in the certifier. */
@@ -43,6 +51,8 @@ export interface ModelState {
   latest: Certificate | undefined;
   /** A certificate that refers to a newer charter than ours. */
   pending: Certificate | undefined;
+  /** Versions that have the quorum of the stake, but not the majority by the factors, by age. */
+  readonly withoutMajority: Map<number, string>;
   /** The highest age we voted for. */
   votedAge: number;
   /** The highest age for which a signature was requested. */
@@ -75,6 +85,7 @@ export function newModel(model: string, tally = new Tally()): ModelState {
     age: 0,
     latest: undefined,
     pending: undefined,
+    withoutMajority: new Map(),
     votedAge: 0,
     requestedAge: 0,
     own: new Map(),
@@ -110,10 +121,17 @@ const WAIT: Step = { kind: 'wait' };
  * - else score the proposal whose proposer's turn came first, if the height is at most one above our age
  * - else propose, if our turn has come and all earlier proposals were rejected
  * @param set the voting set of the height; undefined: the members vote
+ * @param factors those that decide the turns in a voting set
  */
-export function nextStep(state: ModelState, height: Height, at: HeightContext, set: VotingSet | undefined): Step {
+export function nextStep(
+  state: ModelState,
+  height: Height,
+  at: HeightContext,
+  set: VotingSet | undefined,
+  factors?: Factors,
+): Step {
   if (height.vote !== 'none' || height.age <= state.votedAge) return WAIT;
-  const inTurn = orderOf(state.model, height, at.members, set).slice(0, slot(height, at) + 1);
+  const inTurn = orderOf(state.model, height, at.members, set, factors).slice(0, slot(height, at) + 1);
   const proposals = inTurn.flatMap((peer) => height.proposals.get(peer) ?? []);
   if (proposals.some((held) => held.state === 'scoring')) return WAIT;
   const accepted = proposals.find((held) => held.state === 'accepted');
@@ -124,12 +142,13 @@ export function nextStep(state: ModelState, height: Height, at: HeightContext, s
   return isOurs ? { kind: 'propose' } : WAIT;
 }
 
-/** The order of proposers. Those of a voting set take turns by weight; some of them may have left since. */
+/** The order of proposers. Those of a voting set take turns by weight times factor; some of them may have left since. */
 function orderOf(
   model: string,
   height: Height,
   members: readonly CertifyingMember[],
   set: VotingSet | undefined,
+  factors: Factors | undefined,
 ): readonly string[] {
   if (set === undefined)
     return proposerOrder(
@@ -138,13 +157,14 @@ function orderOf(
       members.map(({ peerId }) => peerId),
     );
   const { turns } = height;
-  if (turns?.set === set.digest && turns.members === members.length) return turns.order;
+  if (turns?.set === set.digest && turns.members === members.length && turns.factors === factors) return turns.order;
   const voters = members.flatMap(({ peerId, stakeKey }) => {
     const weight = weightIn(set, stakeKey);
-    return weight === undefined ? [] : { peerId, weight };
+    const share = (factors?.get(stakeKey) ?? FULL_FACTOR) / FULL_FACTOR;
+    return weight === undefined ? [] : { peerId, weight: weight * share };
   });
   const order = proposerOrderByWeight(model, height.age, voters);
-  height.turns = { set: set.digest, members: members.length, order };
+  height.turns = { set: set.digest, members: members.length, factors, order };
   return order;
 }
 
@@ -188,6 +208,7 @@ export function dropPast(state: ModelState, { everyAge }: ModelRules): void {
   const oldest = Math.max(state.age, state.latest?.age ?? 0) - HEIGHTS_BACK * everyAge;
   for (const age of state.heights.keys()) if (age < oldest) state.heights.delete(age);
   for (const age of state.own.keys()) if (age < oldest) state.own.delete(age);
+  for (const age of state.withoutMajority.keys()) if (age < oldest) state.withoutMajority.delete(age);
   state.tally.prune(oldest);
 }
 

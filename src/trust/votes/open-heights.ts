@@ -61,7 +61,7 @@ export class OpenHeights {
     for (const height of [...state.heights.values()].sort((a, b) => a.age - b.age)) {
       const rule = this.#links.rule(state.model, height.age);
       const set = rule.kind === 'set' ? rule.set : undefined;
-      const step = nextStep(state, height, at, set);
+      const step = nextStep(state, height, at, set, this.#options.factors?.(state.model, height.age)[0]);
       if (step.kind === 'vote') this.#vote(state, height, rules, step.proposal, set);
       else if (step.kind === 'score') this.#score(state, height, step.held);
       else if (step.kind === 'propose') this.#propose(state, height);

@@ -1,6 +1,8 @@
 import { z } from 'zod';
+import type { Factors } from '../../base/index.ts';
 import { bitmapBytes, bitmapOf, hasBit } from '../../codec/index.ts';
 import { signatureSchema, storedVersionSchema, versionFields, votingSetDigestSchema } from '../schemas.ts';
+import { hasMajority } from './majority.ts';
 import { isQuorum, type QuorumRules } from './quorum.ts';
 import { type SetVote, type SignedVote, verifyVote } from './vote.ts';
 import { MAX_VOTERS, type VotingSet } from './voting-set.ts';
@@ -63,20 +65,32 @@ export function votesInSet(
 
 export type SetCertificateCheck =
   | { readonly ok: true }
-  | { readonly ok: false; readonly why: 'other-set' | 'wrong-bitmap' | 'bad-signature' | 'below-quorum' };
+  | {
+      readonly ok: false;
+      readonly why: 'other-set' | 'wrong-bitmap' | 'bad-signature' | 'below-quorum' | 'below-majority';
+    };
 
-/** Verifies a certificate for a voting set. A single wrong signature makes it invalid. @param verify checks one signature */
+export interface VerifyInSetOptions {
+  /** The factors of the certificate's height. Default: none, so the quorum of the stake is enough. */
+  readonly factors?: readonly Factors[];
+  /** Checks one signature. */
+  readonly verify?: (signed: SignedVote) => boolean;
+}
+
+/** Verifies a certificate for a voting set. A single wrong signature makes it invalid. */
 export function verifyInSet(
   certificate: SetCertificate,
   set: VotingSet | undefined,
   rules: QuorumRules,
-  verify: (signed: SignedVote) => boolean = verifyVote,
+  { factors = [], verify = verifyVote }: VerifyInSetOptions = {},
 ): SetCertificateCheck {
   if (set === undefined || certificate.set !== set.digest) return { ok: false, why: 'other-set' };
   const votes = votesInSet(certificate, set);
   if (votes === undefined) return { ok: false, why: 'wrong-bitmap' };
   const weight = votes.reduce((sum, { vote }) => sum + BigInt(weightIn(set, vote.voter) ?? 0), 0n);
   if (!isQuorum({ weight, voters: votes.length }, set.total, rules)) return { ok: false, why: 'below-quorum' };
+  const signers = new Set(votes.map(({ vote }) => vote.voter));
+  if (!hasMajority(signers, set.voters, factors)) return { ok: false, why: 'below-majority' };
   return votes.every(verify) ? { ok: true } : { ok: false, why: 'bad-signature' };
 }
 

@@ -84,6 +84,9 @@ function ofValidator(chosen: ShownValidator, network: ShownNetwork, close: () =>
       ratings?.storage === undefined ? undefined : fact('for storage', rating(ratings.storage)),
       ratings?.learning === undefined ? undefined : fact('for learning', rating(ratings.learning)),
       ratings?.interactions === undefined ? undefined : fact('for answers', rating(ratings.interactions)),
+      chosen.votingWeight === undefined
+        ? undefined
+        : fact('Vote', `weight ${chosen.votingWeight}, from stake ${chosen.stake} and factor ${chosen.factor}`),
       ...chosen.models.map((model) =>
         fact(
           model.name,

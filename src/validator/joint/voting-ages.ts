@@ -1,13 +1,13 @@
 import { everyAgeOf } from '../../api/index.ts';
 import type { Charter, CharterModel, Member } from '../../membership/index.ts';
 import type { Report } from '../../overlay/index.ts';
-import { isQuorum, weightOf } from '../../trust/index.ts';
+import { isMajority, isQuorum, weightOf } from '../../trust/index.ts';
 import { Neighbours } from '../neighbours.ts';
 
 export interface VotingAgesOptions {
   readonly charter: () => Charter | undefined;
   /** The seats of all owners; none unless this validator is one of them. */
-  readonly seats: () => readonly Pick<Member, 'peerId' | 'weight' | 'owner'>[];
+  readonly seats: () => readonly Pick<Member, 'peerId' | 'weight' | 'factor' | 'owner'>[];
   /** Monotonic clock, in milliseconds. */
   readonly monotonic: () => number;
 }
@@ -52,9 +52,9 @@ export class VotingAges {
 
   #quorumAge({ uid, spec }: CharterModel): number | undefined {
     const seats = this.#options.seats();
-    const reported = seats.flatMap(({ peerId, weight }) => {
+    const reported = seats.flatMap(({ peerId, weight, factor }) => {
       const model = this.#reports.report(peerId)?.models.find((one) => one.uid === uid);
-      return model === undefined ? [] : [{ age: model.age, isDone: model.isDone === true, weight }];
+      return model === undefined ? [] : [{ age: model.age, isDone: model.isDone === true, weight, factor }];
     });
     // With a privacy budget, a seat that is done goes along with the oldest model, and in the end to the next height, to certify the last weights.
     const everyAge = everyAgeOf(spec);
@@ -63,10 +63,11 @@ export class VotingAges {
     const oldest = Math.max(0, ...reported.map(({ age, isDone }) => (isDone ? nextHeight(age) : age)));
     const along = Math.min(oldest, nextHeight(allSteps));
     const ages = reported
-      .map(({ age, isDone, weight }) => ({ age: isDone ? Math.max(age, along) : age, weight }))
+      .map(({ age, isDone, ...voter }) => ({ ...voter, age: isDone ? Math.max(age, along) : age }))
       .sort((a, b) => b.age - a.age);
     const hasQuorum = (voters: number): boolean =>
-      isQuorum({ weight: weightOf(ages.slice(0, voters)), voters }, weightOf(seats), spec.versions);
+      isQuorum({ weight: weightOf(ages.slice(0, voters)), voters }, weightOf(seats), spec.versions) &&
+      isMajority(ages.slice(0, voters), seats);
     return ages.find((_, index) => hasQuorum(index + 1))?.age;
   }
 }

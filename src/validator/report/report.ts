@@ -82,6 +82,7 @@ export async function composeReport(
       .slice(0, reportLimits.problems)
       .map(({ reason, message }) => ({ reason, message: message.slice(0, reportLimits.message) })),
     votes: VOTES_VERSION,
+    countsFactors: true,
     manifests: MANIFEST_FORMAT,
     ...(heights.length === 0 ? {} : { closed: heights }),
     ...(evidence.length === 0 ? {} : { evidence }),

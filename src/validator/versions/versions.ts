@@ -12,7 +12,7 @@ import {
 } from '../../chunks/index.ts';
 import { MalformedError } from '../../codec/index.ts';
 import type { Snapshot } from '../../learning/index.ts';
-import type { CharterModel } from '../../membership/index.ts';
+import { type CharterModel, factorsOfHeight } from '../../membership/index.ts';
 import type { Overlay } from '../../overlay/index.ts';
 import {
   type Certificate,
@@ -123,6 +123,10 @@ export class Versions {
         return spec && { ...spec.versions, everyAge: everyAgeOf(spec), isSlow };
       },
       ...(options.votingSet === undefined ? {} : { votingSet: options.votingSet }),
+      factors: (uid, height) => {
+        const model = this.#model(uid);
+        return model && overlay.charter ? factorsOfHeight(overlay.charter, model, height) : [];
+      },
       onOwnVote: (vote) => options.onOwnVote?.(vote),
       sign,
       publish: (bytes) => overlay.publish(VOTES_TOPIC, bytes),

@@ -22,6 +22,11 @@ interface ListedKey {
   readonly address?: string;
   /** Whether the stake key is reserved for this validator. */
   readonly reserved?: boolean;
+  readonly stake?: number;
+  /** How much the reputation of the validator lets its stake count, 0.25 to 1. */
+  readonly factor?: number;
+  /** Its stake in the voting set times its factor. */
+  readonly votingWeight?: number;
 }
 
 const columns: readonly Column<ListedKey>[] = [
@@ -30,6 +35,9 @@ const columns: readonly Column<ListedKey>[] = [
   { head: 'SECRET', cell: ({ secret }) => secret },
   { head: 'RESERVED', cell: ({ reserved }) => (reserved === undefined ? '-' : reserved ? 'yes' : 'no') },
   { head: 'PUBLIC', cell: ({ name }) => name ?? '-' },
+  { head: 'STAKE', cell: ({ stake }) => String(stake ?? '-') },
+  { head: 'FACTOR', cell: ({ factor }) => String(factor ?? '-') },
+  { head: 'WEIGHT', cell: ({ votingWeight }) => String(votingWeight ?? '-') },
 ];
 
 /** Lists the keys of all validators of a namespace. It reads no Secrets. */
@@ -56,5 +64,8 @@ function listed(node: ValidatorNode, key: KeyKind): ListedKey {
     ...(name === undefined ? {} : { name }),
     ...(key === 'stake' && name !== undefined ? { address: `0x${addressOf(name)}` } : {}),
     ...(key === 'stake' && stake !== undefined ? { reserved: stake.reserved } : {}),
+    ...(key === 'stake' && stake?.factor !== undefined
+      ? { stake: node.spec.stake.amount, factor: Number(stake.factor), votingWeight: Number(stake.votingWeight) }
+      : {}),
   };
 }

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { basename, extname } from 'node:path';
-import { isRecord } from '../../../base/index.ts';
+import { FULL_FACTOR, isRecord } from '../../../base/index.ts';
 import {
   type Agreement,
   decodeAgreements,
@@ -26,6 +26,7 @@ export interface ProposeFlags extends ApprovalFlags {
   readonly removeOwner?: readonly string[];
   readonly removeModel?: readonly string[];
   readonly weight?: ReadonlyMap<string, string>;
+  readonly factor?: ReadonlyMap<string, string>;
   readonly out?: string;
 }
 
@@ -37,6 +38,9 @@ export async function networkPropose(cardFiles: readonly string[], flags: Propos
     removeOwners: flags.removeOwner ?? [],
     removeModels: flags.removeModel ?? [],
     weights: new Map([...(flags.weight ?? [])].map(([owner, weight]) => [owner, Number(weight)])),
+    factors: new Map(
+      [...(flags.factor ?? [])].map(([owner, factor]) => [owner, Math.round(FULL_FACTOR * Number(factor))]),
+    ),
   };
   if (cardFiles.length > 0 && flags.network === undefined) return proposeFirst(undefined, wishes, flags, io);
   await withConnection(flags, io, async (connection) => {

@@ -32,6 +32,7 @@ const REASONS: Readonly<Record<Extract<JointCertificateCheck, { ok: false }>['wh
   'wrong-bitmap': 'it is malformed',
   'bad-signature': 'a signature is wrong',
   'below-quorum': 'too few seats have signed it',
+  'below-majority': 'its signers do not have more than half of weight times factor',
 };
 
 /** Verifies the certificate of a pulled version with a file of agreements, without a cluster. */

@@ -1,0 +1,21 @@
+import type { ValidatorNodeStatus } from '../../api/index.ts';
+import { FULL_FACTOR } from '../../base/index.ts';
+import { mustStop } from './stopped.ts';
+import type { NodeWorld } from './world.ts';
+
+type Stake = NonNullable<ValidatorNodeStatus['stake']>;
+
+/** The factor and weight of a validator's vote. They stay while an operator that has restarted has not read the charter. */
+export function voteStatus({ node, vote }: Pick<NodeWorld, 'node' | 'vote'>): Pick<Stake, 'factor' | 'votingWeight'> {
+  if (vote !== undefined)
+    return {
+      factor: String(vote.factor / FULL_FACTOR),
+      votingWeight: String((vote.weight * vote.factor) / FULL_FACTOR),
+    };
+  const { factor, votingWeight } = node.status?.stake ?? {};
+  return factor === undefined || votingWeight === undefined || mustStop(node) ? {} : { factor, votingWeight };
+}
+
+/** The factor in the status of a validator, in percent. */
+export const factorOf = ({ status }: { readonly status?: ValidatorNodeStatus | undefined }): number =>
+  Math.round(Number(status?.stake?.factor) * FULL_FACTOR) || FULL_FACTOR;
