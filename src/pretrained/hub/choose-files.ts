@@ -89,14 +89,15 @@ export async function chooseFiles(
   return files.map(({ path }) => path).sort();
 }
 
-interface Sized {
+/** The part of a pin that needs no hashing. */
+export interface SizedFiles {
   readonly files: readonly Pick<PinnedFile, 'path' | 'bytes'>[];
 }
 
-export const filesBytes = ({ files }: Sized): number => files.reduce((sum, { bytes }) => sum + bytes, 0);
+export const filesBytes = ({ files }: SizedFiles): number => files.reduce((sum, { bytes }) => sum + bytes, 0);
 
 /** Checks that the files can be written into a folder, and are within the limits. @throws PretrainedError */
-export function checkPin({ files }: Sized): void {
+export function checkPin({ files }: SizedFiles): void {
   const tooLarge = (what: string): Error => new PretrainedError('PretrainedUnsupported', what);
   if (files.length > MAX_PRETRAINED_FILES)
     throw tooLarge(`The model has more than ${MAX_PRETRAINED_FILES} files. Save it with a larger max_shard_size.`);

@@ -2,11 +2,11 @@ import { constants, type Stats } from 'node:fs';
 import { type FileHandle, mkdir, open, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { PretrainedPin } from '../../api/index.ts';
-import { decodeManifest, manifestCid } from '../../chunks/index.ts';
+import { cidOf, decodeManifest, manifestCid } from '../../chunks/index.ts';
 import { MalformedError } from '../../codec/index.ts';
 import { type Disk, errorCode, readIfThere, replaceFile, WriteBehind } from '../../disk/index.ts';
-import { matchesPin } from '../../pretrained/index.ts';
-import { type Extent, encodeBase, type KnownBase, layoutOfFiles, layoutOfManifest } from './base-format.ts';
+import { matchesPin, type SizedFiles } from '../../pretrained/index.ts';
+import { type Extent, encodeBase, extentsOf, type KnownBase, layoutOfFiles, layoutOfManifest } from './base-format.ts';
 
 /**
  * The files of one pin on the volume. `manifest.bin` is written when they are first complete, so that they can be checked and repaired
@@ -78,15 +78,8 @@ export class BaseFolder {
    * The bytes of a chunk, unchecked. What the files lack is zeros.
    * @param memory has room for a chunk, and is overwritten. New memory for each of many chunks makes V8 collect its whole heap often
    */
-  async read(extents: readonly Extent[], memory?: Uint8Array): Promise<Uint8Array> {
-    const length = extents.reduce((sum, { bytes }) => sum + bytes, 0);
-    const chunk = memory?.subarray(0, length).fill(0) ?? new Uint8Array(length);
-    for (const { path, offset, at, bytes } of extents) {
-      if (path === undefined) continue;
-      await using handle = await open(join(this.files, path)).catch(ifMissing);
-      await handle?.read(chunk, at, bytes, offset);
-    }
-    return chunk;
+  read(extents: readonly Extent[], memory?: Uint8Array): Promise<Uint8Array> {
+    return readChunk(this.files, extents, memory);
   }
 
   /** Gives all files their size, and opens them to write chunks into them. Disposing syncs them. */
@@ -122,6 +115,29 @@ export class BaseFolder {
   #stats(folder: string): Promise<readonly (Stats | undefined)[]> {
     return Promise.all(this.pin.files.map(({ path }) => stat(join(folder, path)).catch(ifMissing)));
   }
+}
+
+/** The CID of the version that validators make of these files. Reads all of them. @throws PretrainedError */
+export async function cidOfFiles(folder: string, pin: SizedFiles, signal: AbortSignal): Promise<string> {
+  const layout = await layoutOfFiles(folder, pin);
+  const memory = new Uint8Array(layout.chunkBytes);
+  const chunks = [];
+  for (const extents of extentsOf(layout)) {
+    signal.throwIfAborted();
+    chunks.push(cidOf(await readChunk(folder, extents, memory)));
+  }
+  return manifestCid(encodeBase(layout, chunks)).toString();
+}
+
+async function readChunk(folder: string, extents: readonly Extent[], memory?: Uint8Array): Promise<Uint8Array> {
+  const length = extents.reduce((sum, { bytes }) => sum + bytes, 0);
+  const chunk = memory?.subarray(0, length).fill(0) ?? new Uint8Array(length);
+  for (const { path, offset, at, bytes } of extents) {
+    if (path === undefined) continue;
+    await using handle = await open(join(folder, path)).catch(ifMissing);
+    await handle?.read(chunk, at, bytes, offset);
+  }
+  return chunk;
 }
 
 export interface ChunkWriter extends AsyncDisposable {

@@ -4,7 +4,13 @@ import type { CID } from 'multiformats/cid';
 import { z } from 'zod';
 import type { BaseVersion, PretrainedPin } from '../../api/index.ts';
 import { encodeManifest, MAX_CHUNK_BYTES, MAX_TENSORS, type Manifest, merkleRoot } from '../../chunks/index.ts';
-import { filesBytes, PretrainedError, readSafetensorsHeader, type SafetensorsEntry } from '../../pretrained/index.ts';
+import {
+  filesBytes,
+  PretrainedError,
+  readSafetensorsHeader,
+  type SafetensorsEntry,
+  type SizedFiles,
+} from '../../pretrained/index.ts';
 
 // The format of a base version; see docs/pretrained/storage.md. All validators must compute the same CID, so nothing here may change.
 
@@ -63,13 +69,13 @@ const raw = (name: string, bytes: number, offset = 0): Piece => ({
 const pathOf = ({ name }: Piece): string | undefined => (name.startsWith(PADDING) ? undefined : name.split(':')[0]);
 const lengthOf = (pieces: readonly Piece[]): number => pieces.reduce((sum, { bytes }) => sum + bytes, 0);
 
-function chunkBytesOf(pin: PretrainedPin): number {
+function chunkBytesOf(pin: SizedFiles): number {
   const wanted = 2 ** (32 - Math.clz32(Math.max(1, Math.ceil(filesBytes(pin) / TARGET_CHUNKS)) - 1));
   return Math.min(MAX_CHUNK_BYTES, Math.max(MIN_CHUNK_BYTES, wanted));
 }
 
 /** Small files, headers and embeddings, then the layers, each from the start of a chunk, then the rest. @throws PretrainedError */
-export async function layoutOfFiles(folder: string, pin: PretrainedPin): Promise<BaseLayout> {
+export async function layoutOfFiles(folder: string, pin: SizedFiles): Promise<BaseLayout> {
   const pieces: Piece[] = [];
   const layers = new Map<number, Piece[]>();
   const rest: Piece[] = [];

@@ -1,0 +1,136 @@
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import type { Executor } from '../../../../src/graph/index.ts';
+import { PretrainedEngine } from '../../../../src/learning/inference/pretrained/engine.ts';
+import { inferenceExecutors } from '../../../../src/learning/inference/pretrained/executors.ts';
+import { GenerationQueue } from '../../../../src/learning/inference/pretrained/generation-queue.ts';
+import type { BaseUse, Encoded, Notice, Work } from '../../../../src/learning/inference/pretrained/protocol.ts';
+import { loadDecoder, openCheckpoint, openDecoder } from '../../../../src/pretrained/index.ts';
+import { scratchFolder } from '../../graph/executors.ts';
+import { editedCheckpoint } from '../../pretrained/edited-checkpoint.ts';
+import { tinyFolder } from '../../pretrained/recorded-encoders.ts';
+
+const MIB = 2 ** 20;
+const scratch = scratchFolder();
+const executors = inferenceExecutors(undefined, () => undefined);
+const useOf = (cid: string, output: BaseUse['output'] = 'embeddings'): BaseUse => ({
+  base: { cid, folder: tinyFolder(cid), cache: join(scratch, cid) },
+  output,
+});
+const TEXTS = Array.from({ length: 20 }, (_, row) => `${row % 2 ? 'dog' : 'red'} ${'cat '.repeat(row >> 1)}`);
+const encode = (inputs: string[], isExact = true): Work => ({ kind: 'encode', inputs, isExact });
+
+/** An engine on this thread, whose models are said to have 100 MiB. */
+function engineOf(memoryLimit = 2048 * MIB, executorOf = executors) {
+  const ends: ((notice: Notice) => void)[] = [];
+  const engine = new PretrainedEngine({
+    executor: async (isExact): Promise<Executor> => ({ ...(await executorOf(isExact)), weightBytes: () => 100 * MIB }),
+    memoryLimit,
+    usedBytes: () => 0,
+    now: () => performance.now(),
+    send: (notice) => {
+      if (notice.kind === 'failed' || (notice.kind === 'result' && notice.isLast)) ends[notice.job]!(notice);
+    },
+  });
+  onTestFinished(() => engine.close());
+  const run = (use: BaseUse, work: Work) =>
+    new Promise<unknown>((resolve, reject) => {
+      const job = ends.length;
+      ends.push((end) => (end.kind === 'result' ? resolve(end.result) : reject(end.kind === 'failed' && end.error)));
+      engine.handle({ kind: 'hold', weights: job, use });
+      engine.handle({ kind: 'start', job, weights: job, work });
+    });
+  return { run, values: async (use: BaseUse, work: Work) => [...((await run(use, work)) as Encoded).values] };
+}
+
+describe('exact answers of pretrained models', () => {
+  it.each([useOf('bert'), useOf('distilbert', 'logits')])(
+    'are the same alone and in a batch, and close to the ordinary ones: $output',
+    async (use) => {
+      const { values } = engineOf();
+      const [together, ordinary] = await Promise.all([values(use, encode(TEXTS)), values(use, encode(TEXTS, false))]);
+      const alone: number[] = [];
+      for (const text of TEXTS) alone.push(...(await values(use, encode([text]))));
+      expect(together).toEqual(alone);
+      expect(ordinary).not.toEqual(together);
+      expect(Math.max(...ordinary.map((value, at) => Math.abs(value - together[at]!)))).toBeLessThan(1e-5);
+    },
+  );
+
+  it('stay the same between ordinary answers of another backend of TensorFlow.js', async () => {
+    const use = useOf('bert');
+    const expected = await engineOf().values(use, encode(['cat']));
+    const { values } = engineOf(
+      undefined,
+      inferenceExecutors('cpu', () => undefined),
+    );
+    for (let turn = 0; turn < 2; turn++) {
+      expect(await values(use, encode(['cat'], false))).not.toEqual(expected);
+      expect(await values(use, encode(['cat']))).toEqual(expected);
+    }
+  });
+
+  it('are sampled from the seed alone, whatever else is generated', async () => {
+    const { run } = engineOf();
+    const generate = (seed: number) => {
+      const request = { prompt: { text: 'The capital' }, sampling: { temperature: 1, seed, maxTokens: 12 } };
+      return run(useOf('llama', 'text'), { kind: 'generate', request, isExact: true });
+    };
+    const alone = await generate(1);
+    const [other, same] = await Promise.all([generate(2), generate(1)]);
+    expect(same).toEqual(alone);
+    expect(other).not.toEqual(alone);
+  });
+
+  it('are refused, and not cut short, if the cache does not fit', async () => {
+    const model = await openDecoder(await openCheckpoint(tinyFolder('llama')), { isExact: true });
+    const session = await loadDecoder(model, {
+      executor: await executors(true),
+      cache: scratch,
+      memoryLimit: 512 * MIB,
+    });
+    onTestFinished(() => session.dispose());
+    const adding = new GenerationQueue(() => 30 * session.cacheBytesPerToken).add({
+      decoder: { kind: 'decoder', model, session },
+      adapter: undefined,
+      request: { prompt: { text: 'The' }, sampling: { temperature: 0, seed: 0 } },
+      signal: new AbortController().signal,
+      onPiece: () => undefined,
+    });
+    await expect(adding).rejects.toThrow('this validator has memory for 30');
+  });
+
+  it('do not depend on the date', async () => {
+    const chat = async (template: string, isExact: boolean) => {
+      const folder = editedCheckpoint(scratch, 'llama', { 'chat_template.jinja': template });
+      const model = await openDecoder(await openCheckpoint(folder), { isExact });
+      return model.tokenizer.decode(model.chat([], { addGenerationPrompt: false }));
+    };
+    const optional = "{% if strftime_now is defined %}{{ strftime_now('%Y') }}{% else %}once{% endif %}";
+    expect(await chat(optional, false)).toMatch(/\d{4}/);
+    expect(await chat(optional, true)).toContain('once');
+    await expect(chat("{{ strftime_now('%Y') }}", true)).rejects.toThrow('cannot read the date');
+  });
+
+  it('never take the memory of ordinary answers', async () => {
+    const { run } = engineOf(400 * MIB);
+    await run(useOf('bert'), encode(['cat'], false));
+    await expect(run(useOf('bert'), encode(['cat']))).rejects.toMatchObject({
+      reason: 'InsufficientMemory',
+      message: expect.stringMatching(/second copy.*at least 512Mi/),
+    });
+    await run(useOf('bert'), encode(['cat'], false));
+  });
+
+  it('keep their memory after they are unloaded, as WebAssembly does', async () => {
+    const { run } = engineOf(400 * MIB);
+    await run(useOf('bert'), encode(['cat']));
+    await expect(run(useOf('bert'), encode(['cat'], false))).rejects.toMatchObject({ reason: 'InsufficientMemory' });
+  });
+
+  it('are refused for 8-bit weights', async () => {
+    await expect(engineOf().run({ ...useOf('bert'), quantize: 'int8' }, encode(['cat']))).rejects.toMatchObject({
+      message: expect.stringContaining('has no exact arithmetic'),
+    });
+  });
+});
