@@ -701,6 +701,31 @@ spec:
                     - model
                     - height
                     - versions
+                conviction:
+                  description: Evidence of cheating that validators with more than a third of the stake have checked. Absent if there is none.
+                  type: object
+                  properties:
+                    reason:
+                      type: string
+                      maxLength: 64
+                      description: FalseClaim or ForgedAnswer.
+                    id:
+                      type: string
+                      maxLength: 64
+                      description: "`murmur evidence get ID` shows the proof."
+                    publicKey:
+                      type: string
+                      maxLength: 132
+                      description: The stake key, in hex.
+                    model:
+                      type: string
+                      maxLength: 253
+                      description: Name of the Model.
+                  required:
+                    - reason
+                    - id
+                    - publicKey
+                    - model
           required:
             - spec
           x-kubernetes-validations:

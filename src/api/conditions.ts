@@ -53,7 +53,7 @@ export const NODE_CONDITIONS = {
   BackendReady: 'BackendReady',
   /** The validator is cordoned or being deleted, and others hold copies of all its chunks. */
   Drained: 'Drained',
-  /** There is no evidence that the validator cast a double vote. */
+  /** There is no evidence that the validator has voted twice, claimed training falsely, or forged an answer. */
   Trusted: 'Trusted',
 } as const;
 export type NodeConditionType = (typeof NODE_CONDITIONS)[keyof typeof NODE_CONDITIONS];
@@ -179,6 +179,10 @@ export const REASONS = {
   KeyInUse: 'KeyInUse',
   /** The stake key has signed two versions of a model for one height. */
   DoubleVote: 'DoubleVote',
+  /** The validator has signed a claim of training, and repeating the update gives another result. */
+  FalseClaim: 'FalseClaim',
+  /** The validator has signed an answer that the certified version does not give. */
+  ForgedAnswer: 'ForgedAnswer',
   /** Doppelganger detected: another signer votes with this stake key, perhaps in another cluster. The validator has stopped voting. */
   KeyUsedElsewhere: 'KeyUsedElsewhere',
   /** The stake key was revoked with `murmur key revoke`. */

@@ -341,6 +341,17 @@ const nodeStatus = z.object({
     })
     .optional()
     .describe('Evidence that its stake key cast a double vote. Absent if there is none.'),
+  conviction: z
+    .object({
+      reason: z.string().max(64).describe('FalseClaim or ForgedAnswer.'),
+      id: z.string().max(64).describe('`murmur evidence get ID` shows the proof.'),
+      publicKey: z.string().max(132).describe('The stake key, in hex.'),
+      model: z.string().max(253).describe('Name of the Model.'),
+    })
+    .optional()
+    .describe(
+      'Evidence of cheating that validators with more than a third of the stake have checked. Absent if there is none.',
+    ),
 });
 
 /** One validator: a pod, a volume, an identity key and a stake key. */

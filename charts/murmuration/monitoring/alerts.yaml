@@ -147,6 +147,15 @@ groups:
           summary: "The stake key of validator {{ $labels.namespace }}/{{ $labels.validator }} has voted for two versions of one height."
           description: "Two signers use the key, or it was stolen. The others no longer count on this validator."
           runbook: docs/runbooks.md#murmurationdoublevote
+      - alert: MurmurationValidatorConvicted
+        expr: >-
+          max by (namespace, network, validator, reason) (murmuration_validator_convicted_bool) == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "There is evidence that validator {{ $labels.namespace }}/{{ $labels.validator }} has cheated: {{ $labels.reason }}."
+          description: "It has signed an update or an answer that is wrong. The others no longer count on this validator."
+          runbook: docs/runbooks.md#murmurationvalidatorconvicted
       - alert: MurmurationAuditsFail
         expr: >-
           max by (namespace, network, validator, model) (murmuration_validator_work_steps{state="credited"}) < 0.9 * max by (namespace, network, validator, model) (murmuration_validator_work_steps{state="claimed"}) and max by (namespace, network, validator, model) (murmuration_validator_work_steps{state="failed"}) > 0

@@ -89,7 +89,7 @@ const node: Readonly<Record<NodeConditionType, ConditionReasons>> = {
   VolumeSized: { reasons: [REASONS.Pending, REASONS.InProgress, REASONS.VolumeNotResized] },
   BackendReady: { reasons: [REASONS.Pending, REASONS.GpuNotUsed] },
   Drained: { reasons: [REASONS.Reconciled, REASONS.Draining, REASONS.UnderReplicated, REASONS.CapacityExceeded] },
-  Trusted: { reasons: [REASONS.DoubleVote] },
+  Trusted: { reasons: [REASONS.DoubleVote, REASONS.FalseClaim, REASONS.ForgedAnswer] },
 };
 
 const fleet: Readonly<Record<FleetConditionType, ConditionReasons>> = {

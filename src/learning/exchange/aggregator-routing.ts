@@ -48,12 +48,12 @@ export class AggregatorRouting implements Routing {
     this.#roundSince ??= view.now;
     const members = group.filter((peer) => peer !== self && view.neighbours.includes(peer));
     const isOver = view.now - this.#roundSince >= this.#options.waitSeconds * second;
-    if (!isOver && !members.every((peer) => this.#answered.has(peer))) return [];
+    if (!isOver && !members.every((peer) => this.#answered.has(peer) || view.isConvicted?.(peer))) return [];
     this.#answered.clear();
     this.#roundSince = view.now;
     const others = this.#groups.groups
       .filter((one) => one !== group)
-      .map((one) => one.find((peer) => !this.#isSilent(peer, view.now)));
+      .map((one) => one.find((peer) => !this.#isSilent(peer, view.now) && !view.isConvicted?.(peer)));
     const other = others[Math.floor(random() * others.length)];
     return [
       { way: 'down', to: members.filter(view.isFree) },
@@ -101,6 +101,7 @@ export class AggregatorRouting implements Routing {
   #leaderOf(group: readonly string[], view: View): string {
     const { self } = this.#init;
     for (const peer of group) {
+      if (view.isConvicted?.(peer)) continue;
       if (peer === self) break;
       if (this.#isSilent(peer, view.now)) continue;
       if (this.#quiet.leader !== peer) this.#quiet = { leader: peer, since: view.now };

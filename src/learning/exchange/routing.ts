@@ -9,6 +9,11 @@ export interface View {
   readonly neighbours: readonly string[];
   /** Whether no message to this validator is being sent already. One that is not connected is dialed. */
   readonly isFree: (peer: string) => boolean;
+  /**
+   * Whether there is evidence against a validator, which may be this one. It aggregates for nobody, and nobody waits for it. It still gets
+   * models: where its vote is needed, it must keep up with the heights.
+   */
+  readonly isConvicted?: ((peer: string) => boolean) | undefined;
   /** Milliseconds, never going back; differs between validators. */
   readonly now: number;
   /** Milliseconds since the epoch: about the same for all. */

@@ -59,6 +59,11 @@ export function nodeMetrics(gauges: Gauges) {
     help: "1 if there is evidence that the validator's stake key has voted for two versions of one height, else 0.",
     labels: ofNode,
   });
+  const convicted = gauges.add({
+    name: 'murmuration_validator_convicted_bool',
+    help: 'Present, with the value 1, if the validator is convicted of a FalseClaim or a ForgedAnswer.',
+    labels: [...ofNode, 'reason'],
+  });
   const peers = gauges.add({
     name: 'murmuration_validator_peers',
     formerly: 'murmuration_validator_peers_count',
@@ -111,6 +116,7 @@ export function nodeMetrics(gauges: Gauges) {
       const { version = '', backend = '', nodeName: machine = '' } = status;
       info.set(labels, [{ version, backend, machine }]);
       doubleVote.set(labels, status.evidence === undefined ? 0 : 1);
+      if (status.conviction !== undefined) convicted.set({ ...labels, reason: status.conviction.reason }, 1);
       setWork(labels, status.work);
       for (const state of CHUNKS) set(chunks, { ...labels, state }, status.chunks?.[state]);
     },

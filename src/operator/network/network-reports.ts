@@ -6,6 +6,7 @@ import { convicted, NEUTRAL, type VotingSet } from '../../trust/index.ts';
 import { statusIntervalMs } from '../reconcile/numbers.ts';
 import { AuditTallies } from './audit-tallies.ts';
 import { type CertifiedVersion, CertifiedVersions } from './certified-versions.ts';
+import { ConfirmedConvictions, type Conviction } from './confirmed-convictions.ts';
 import { type DoubleVote, ProvenEvidence } from './proven-evidence.ts';
 import { type ReceivedReport, type Reputation, STALE_MS } from './received-report.ts';
 import { ReportGenerations, type SpecSince, specsOf } from './report-generations.ts';
@@ -78,6 +79,7 @@ export class NetworkReports {
   readonly audits = new AuditTallies();
   readonly #reputations: Reputations;
   readonly #evidence = new ProvenEvidence();
+  readonly #convictions = new ConfirmedConvictions();
   /** By peer id. */
   readonly #last = new Map<string, StoredReport>();
   #members: Members;
@@ -106,6 +108,7 @@ export class NetworkReports {
     this.audits.adopt(charter, this.#members.validators);
     this.#reputations.adopt(this.#members.validators);
     this.#evidence.adopt(charter);
+    this.#convictions.adopt(this.#members.validators);
     for (const peerId of this.#last.keys()) if (!this.#members.validators.has(peerId)) this.#last.delete(peerId);
   }
 
@@ -126,8 +129,11 @@ export class NetworkReports {
     const generations = before?.generations ?? new ReportGenerations();
     const report = generations.complete(models.complete(sent, now.monotonic), this.#specs, now.monotonic);
     this.audits.add(peerId, sent, now.monotonic);
-    this.#reputations.add(peerId, report.reputation);
-    const guilty = new Set(this.#evidence.add(report.evidence ?? [], this.charter));
+    const guilty = new Set([
+      ...this.#evidence.add(report.evidence ?? [], this.charter),
+      ...this.#convictions.add(peerId, report.convictions ?? [], this.#members, (one) => this.isConvicted(one)),
+    ]);
+    if (!this.isConvicted(peerId)) this.#reputations.add(peerId, report.reputation);
     const hasChanged =
       before === undefined ||
       before.isKnownSilent ||
@@ -144,6 +150,7 @@ export class NetworkReports {
       isKnownSilent: false,
     });
     const convicted = guilty.size === 0 ? [] : [...this.validators].filter(({ stakeKey }) => guilty.has(stakeKey));
+    for (const one of convicted) this.#reputations.forget(one.peerId);
     return { from, hasChanged, isDue, convicted };
   }
 
@@ -187,11 +194,20 @@ export class NetworkReports {
     return this.#evidence.against(publicKey);
   }
 
+  convictionOf(publicKey: string): Conviction | undefined {
+    return this.#convictions.against(publicKey);
+  }
+
+  /** Whether there is evidence of any kind against a validator. What it says about others does not count then. */
+  isConvicted(peerId: string): boolean {
+    const stakeKey = this.#members.validators.get(peerId)?.stakeKey ?? '';
+    return (this.evidenceAgainst(stakeKey) ?? this.convictionOf(stakeKey)) !== undefined;
+  }
+
   /** Evidence needs no majority: whatever the others say, it counts at once. */
   #reputationOf(peerId: string): Reputation | undefined {
     const rated = this.#reputations.of(peerId);
-    const stakeKey = this.#members.validators.get(peerId)?.stakeKey ?? '';
-    if (this.evidenceAgainst(stakeKey) === undefined) return rated;
+    if (!this.isConvicted(peerId)) return rated;
     return convicted(rated ?? { storage: NEUTRAL, learning: NEUTRAL, interactions: NEUTRAL });
   }
 

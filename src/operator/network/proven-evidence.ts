@@ -46,16 +46,20 @@ export class ProvenEvidence {
 
 const UID = /^[0-9a-zA-Z-]{1,64}$/;
 
-/** The text in votes may be anything, so a model is named only if it can be one. */
+/** The name of a model, or its uid. The text in votes and reports may be anything, so it is shown only if it can be one. */
+export function modelNameOf(uid: string, { models }: Charter): string {
+  const model = models.find((one) => one.uid === uid)?.name ?? uid;
+  return UID.test(model) ? model : 'unknown';
+}
+
 function doubleVoteOf(evidence: Evidence, charter: Charter): DoubleVote | undefined {
   if (!isAgainstMember(evidence, charter)) return undefined;
   const { a, b } = evidence;
-  const model = charter.models.find(({ uid }) => uid === a.vote.model)?.name ?? a.vote.model;
   return {
     reason: 'DoubleVote',
     id: evidenceId(evidence),
     publicKey: a.vote.voter,
-    model: UID.test(model) ? model : 'unknown',
+    model: modelNameOf(a.vote.model, charter),
     height: a.vote.age,
     versions: [a.vote.version, b.vote.version],
   };

@@ -42,6 +42,12 @@ export class Reputations {
     }
   }
 
+  /** Deletes what a validator has reported about others. */
+  forget(reporter: string): void {
+    for (const ratings of this.#ratings.values()) ratings.delete(reporter);
+    this.#aggregates.clear();
+  }
+
   /** Reputation of a validator; undefined if no other validator has rated it. */
   of(peerId: string): Reputation | undefined {
     if (this.#aggregates.has(peerId)) return this.#aggregates.get(peerId);

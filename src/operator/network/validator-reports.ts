@@ -8,6 +8,7 @@ import type { Report } from '../../overlay/index.ts';
 import { decodeVotesMessage, type RatedVoter, type VotingMember, type VotingSet } from '../../trust/index.ts';
 import { BatchedWakeups } from './batched-wakeups.ts';
 import type { CertifiedVersion } from './certified-versions.ts';
+import type { Conviction } from './confirmed-convictions.ts';
 import { networkKey, networkOfKey } from './network-key.ts';
 import { type Moment, NetworkReports, type Stakes } from './network-reports.ts';
 import type { DoubleVote } from './proven-evidence.ts';
@@ -152,6 +153,11 @@ export class ValidatorReports {
   /** The double vote of a stake key; undefined if there is no evidence of one. */
   evidenceAgainst(network: string, publicKey: string): DoubleVote | undefined {
     return this.#networks.get(network)?.reports.evidenceAgainst(publicKey);
+  }
+
+  /** The false claim or forged answer of a stake key, if enough validators have confirmed it. */
+  convictionOf(network: string, publicKey: string): Conviction | undefined {
+    return this.#networks.get(network)?.reports.convictionOf(publicKey);
   }
 
   /** The work of a validator on a model, if others report it. @param node name of the ValidatorNode */

@@ -19,7 +19,8 @@ export const isTwoThirds = (weight: bigint, { total }: Weighted): boolean => wei
 
 /** Whether there is proof against the stake key that a validator has now. */
 export const isConvicted = ({ status }: Pick<ValidatorNode, 'status'>): boolean =>
-  isProof(status?.evidence, status?.stake?.publicKey);
+  isProof(status?.evidence, status?.stake?.publicKey) ||
+  (status?.conviction !== undefined && status.conviction.publicKey === status.stake?.publicKey);
 
 /** Whether evidence in a status counts against a stake key. Release 0.2.0 also recorded two spellings of one version, which prove nothing. */
 export function isProof(evidence: ValidatorNodeStatus['evidence'], publicKey: string | undefined): boolean {

@@ -120,6 +120,7 @@ const importantFields = (status: ValidatorNodeStatus): unknown => [
   status.chunks?.assigned,
   status.models?.flatMap(({ name, loading }) => (loading === undefined ? [] : [name, loading])) ?? [],
   status.evidence?.id,
+  status.conviction?.id,
   status.work?.map(({ model, unaudited }) => [model, unaudited?.reason]),
 ];
 

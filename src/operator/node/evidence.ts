@@ -1,4 +1,5 @@
 import { NODE_CONDITIONS, REASONS, shortCid, type ValidatorNodeStatus } from '../../api/index.ts';
+import type { Conviction } from '../network/confirmed-convictions.ts';
 import { isProof } from '../network/weights.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
 import type { NodeWorld } from './world.ts';
@@ -19,27 +20,54 @@ export function evidenceOf({ node, evidence }: NodeWorld, publicKey: string | un
     : { ...evidence, versions: [...evidence.versions] };
 }
 
+/** The same for a false claim or a forged answer. It has a field of its own, since older releases take `evidence` for a double vote. */
+export function convictionOf({ node, conviction }: NodeWorld, publicKey: string | undefined): Conviction | undefined {
+  return [node.status?.conviction, conviction].find((one) => one !== undefined && one.publicKey === publicKey);
+}
+
 /**
  * @param validator name of the ValidatorNode
  * @param isUserProvidedKey whether the spec names the Secret of the stake key
  */
 export function trustedCondition(
-  evidence: RecordedEvidence | undefined,
+  evidence: RecordedEvidence | Conviction | undefined,
   validator: string,
   isUserProvidedKey: boolean,
 ): DesiredCondition {
   if (evidence === undefined)
     return trueCondition(NODE_CONDITIONS.Trusted, REASONS.Reconciled, 'There is no evidence against its stake key.');
-  const { id, model, height, versions } = evidence;
+  const { reason, what, causes } = offenceOf(evidence);
   return falseCondition(
     NODE_CONDITIONS.Trusted,
-    REASONS.DoubleVote,
-    `Its stake key has signed two versions of model ${model} for height ${height}: ${versions.map(shortCid).join(' and ')}. ` +
-      'Other validators have stopped trusting it, and waiting does not change that. Find out why first: the key may also be in use elsewhere, ' +
-      'or an old copy of its volume was restored. ' +
+    reason,
+    `${what} Other validators have stopped trusting it, and waiting does not change that. Find out why first: ${causes}. ` +
       (isUserProvidedKey
         ? 'Then name a Secret with a new key in spec.stake.keySecretRef. '
         : `Then give it a new key: murmur key revoke ${validator}. `) +
-      `To see the proof: murmur evidence get ${id}`,
+      `To see the proof: murmur evidence get ${evidence.id}`,
   );
+}
+
+function offenceOf(evidence: RecordedEvidence | Conviction) {
+  const { model } = evidence;
+  if ('versions' in evidence) {
+    const { height, versions } = evidence;
+    return {
+      reason: REASONS.DoubleVote,
+      what: `Its stake key has signed two versions of model ${model} for height ${height}: ${versions.map(shortCid).join(' and ')}.`,
+      causes: 'the key may also be in use elsewhere, or an old copy of its volume was restored',
+    };
+  }
+  const causes = 'it may run a changed image, or somebody else may have its identity key';
+  return evidence.reason === REASONS.FalseClaim
+    ? {
+        reason: REASONS.FalseClaim,
+        what: `It has signed an update of model ${model} that gives another result when it is repeated.`,
+        causes,
+      }
+    : {
+        reason: REASONS.ForgedAnswer,
+        what: `It has signed an answer of model ${model} that the certified version does not give.`,
+        causes,
+      };
 }

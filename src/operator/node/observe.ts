@@ -78,6 +78,7 @@ export async function observeNode(
     others: lookup.runningCount(stores, namespace, node.spec.network) - (mustStop(node) ? 0 : 1),
     received: deps.reports.received(network, name),
     evidence: publicKey === undefined ? undefined : deps.reports.evidenceAgainst(network, publicKey),
+    conviction: publicKey === undefined ? undefined : deps.reports.convictionOf(network, publicKey),
     disruptionBlocker: () =>
       disruptionGuard({
         electorate: () => electorateOf(stores, namespace, node.spec.network, deps.leaving, now),

@@ -24,7 +24,7 @@ import { backendCondition } from './backend-state.ts';
 import { isReservedFor } from './children/reservation.ts';
 import { connectedCondition, isReporterGone, peersOf } from './connection-state.ts';
 import { drainOf } from './drain.ts';
-import { evidenceOf, trustedCondition } from './evidence.ts';
+import { convictionOf, evidenceOf, trustedCondition } from './evidence.ts';
 import { forceDeletedCondition } from './force-deleted-pod.ts';
 import { checkKey } from './keys.ts';
 import { keysCondition } from './keys-state.ts';
@@ -65,9 +65,10 @@ export function nodeStatus(
   const peerId = identity.is === 'ready' ? identity.name : before?.peerId;
   const publicKey = stake.is === 'ready' ? stake.name : before?.stake?.publicKey;
   const evidence = evidenceOf(world, publicKey);
+  const conviction = convictionOf(world, publicKey);
   const desiredConditions = [
     ...nodeConditions(world, paused),
-    trustedCondition(evidence, node.metadata.name, node.spec.stake.keySecretRef !== undefined),
+    trustedCondition(evidence ?? conviction, node.metadata.name, node.spec.stake.keySecretRef !== undefined),
   ];
   const conditions = updateConditions(before?.conditions, desiredConditions, node.metadata.generation, now);
   const chunks = received === undefined ? before?.chunks : countChunks(world.holding, received.report);
@@ -97,6 +98,7 @@ export function nodeStatus(
     ...(pod === undefined && mustStop(node) ? { peers: 0, foreignPeers: undefined } : {}),
     ...(chunks === undefined ? {} : { chunks }),
     ...(evidence === undefined ? {} : { evidence }),
+    ...(conviction === undefined ? {} : { conviction }),
   };
 }
 

@@ -1,6 +1,7 @@
 import type { Existing, Node, PersistentVolumeClaim, Pod, Service } from '../../kube/index.ts';
 import type { ModelShard, StakeKeyReservation, ValidatorNode } from '../kinds.ts';
 import type { CharteredVote } from '../network/chartered-peers.ts';
+import type { Conviction } from '../network/confirmed-convictions.ts';
 import type { DoubleVote } from '../network/proven-evidence.ts';
 import type { ReceivedReport } from '../network/received-report.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
@@ -52,6 +53,7 @@ export interface NodeWorld {
   readonly received: ReceivedReport | undefined;
   /** Proof that its stake key has voted twice for one height, if the operator has received one. */
   readonly evidence?: DoubleVote | undefined;
+  readonly conviction?: Conviction | undefined;
   /** Why its pod must not be disrupted now; undefined if it may be. */
   readonly disruptionBlocker: () => string | undefined;
   /** The operator has listened to the network for long enough to call a validator silent. */

@@ -3,6 +3,7 @@ import { parseQuantity } from '../../base/index.ts';
 import type { Report } from '../../overlay/index.ts';
 import type { Model, ModelShard, ValidatorNode } from '../kinds.ts';
 import { isFresh, type ReceivedReport } from '../network/received-report.ts';
+import { isConvicted } from '../network/weights.ts';
 import { areAllStopped } from '../node/stopped.ts';
 import { type Eligibility, eligibilityOf, type Reception } from './candidates.ts';
 import { heldOf } from './held-chunks.ts';
@@ -244,6 +245,9 @@ function locate({ nodes, shards, kubeNodeNameOf, kubeNode }: NetworkShards): Rea
   );
 }
 
+/** The grade of a validator with evidence against it. It holds a copy only if there would be too few without it. */
+const CONVICTED = 2;
+
 function placeOf(
   { received, kubeNode, reception }: NetworkShards,
   node: ValidatorNode,
@@ -272,7 +276,7 @@ function placeOf(
       zone: at?.zone,
       labels: on?.labels,
       // A validator without a node, or on one that it has to leave, gets only shards that nobody else can take.
-      grade: on?.isCordoned || isGone || at === undefined ? 1 : 0,
+      grade: isConvicted(node) ? CONVICTED : on?.isCordoned || isGone || at === undefined ? 1 : 0,
       capacity,
       reserve: Math.round(capacity * MARGIN) + reserve,
       isOpen: eligibility.isOpen && (eligibility.fresh || disk === undefined),

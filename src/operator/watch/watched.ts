@@ -121,6 +121,7 @@ export const relevant = {
       status?.peerId,
       status?.stake,
       status?.evidence,
+      status?.conviction,
       stop,
     ];
   },

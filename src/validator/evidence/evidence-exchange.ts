@@ -1,5 +1,5 @@
 import type { Random } from '../../base/index.ts';
-import type { Charter } from '../../membership/index.ts';
+import type { Charter, Member } from '../../membership/index.ts';
 import { reportLimits } from '../../overlay/index.ts';
 import {
   EvidenceInbox,
@@ -13,6 +13,8 @@ export interface EvidenceExchangeOptions {
   readonly store: EvidenceStore;
   readonly reputation: Pick<ReputationBook, 'convict' | 'interaction'>;
   readonly charter: () => Charter | undefined;
+  /** Whether there is evidence of another kind against a member. Default: there is none. */
+  readonly isConvicted?: (member: Member) => boolean;
   /** Stores something; a full volume is reported as a problem. */
   readonly writing: (write: () => Promise<void>) => void;
   readonly random: Random;
@@ -28,13 +30,13 @@ export class EvidenceExchange {
 
   constructor(options: EvidenceExchangeOptions) {
     this.#options = options;
-    options.store.onAdded(() => this.#convict());
+    options.store.onAdded(() => this.convict());
   }
 
   /** A new charter applies: other stake keys may belong to members now. */
   follow(): void {
     this.#inbox.reset();
-    this.#convict();
+    this.convict();
   }
 
   /** Takes the evidence in a report of another member. */
@@ -60,9 +62,10 @@ export class EvidenceExchange {
     return [...all.slice(from), ...all.slice(0, from)].slice(0, reportLimits.evidence).map(encodeEvidence);
   }
 
-  #convict(): void {
-    const { store, reputation, charter } = this.#options;
-    const guilty = (charter()?.members ?? []).filter(({ stakeKey }) => store.has(stakeKey));
+  /** Tells the reputation book which members there is evidence against. The rest of the validator asks it. */
+  convict(): void {
+    const { store, reputation, charter, isConvicted } = this.#options;
+    const guilty = (charter()?.members ?? []).filter((member) => store.has(member.stakeKey) || isConvicted?.(member));
     reputation.convict(new Set(guilty.map(({ peerId }) => peerId)));
   }
 }

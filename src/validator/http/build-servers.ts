@@ -1,5 +1,5 @@
 import type { FastifyInstance } from 'fastify';
-import { showEvidence } from '../../trust/index.ts';
+import { type EvidenceRoutesOptions, serveEvidence } from '../evidence/routes.ts';
 import type { Learning } from '../learn/build-learning.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
 import type { Reporting } from '../report/build-report.ts';
@@ -21,6 +21,7 @@ export interface Served {
   readonly reporting: Reporting;
   readonly serving: Serving;
   readonly userRows: UserRows;
+  readonly evidence: EvidenceRoutesOptions;
 }
 
 /** Two servers that do not listen yet: one for health, metrics, status and predictions, one for blocks of models. */
@@ -33,6 +34,7 @@ export function buildServers(
     reporting,
     serving,
     userRows,
+    evidence,
   }: Served,
 ): { readonly http: FastifyInstance; readonly gateway: FastifyInstance } {
   const { chunks: store, certificates } = state;
@@ -60,8 +62,8 @@ export function buildServers(
     status: () => describeStatus(options.name, overlay, facts, replicas),
     serving: serving.routes,
     catalog,
-    evidence: () => state.evidence.list().map(showEvidence),
     history: (name) => curves.of(name),
   });
+  serveEvidence(http, evidence);
   return { http, gateway: createGateway(async (cid) => (await store.get(cid)) ?? baseReplicas.block(cid)) };
 }

@@ -33,7 +33,7 @@ export interface Serving {
 
 /** Call it before the overlay starts. */
 export function buildServing(
-  { backend, overlay, roster, neighbours, metrics, world, log }: ValidatorContext,
+  { backend, state, overlay, roster, neighbours, metrics, world, log }: ValidatorContext,
   versions: Pick<StoredVersions, 'list' | 'served' | 'read'>,
   tasks: Pick<ModelTasks, 'get'>,
   bases: BaseSource,
@@ -50,7 +50,7 @@ export function buildServing(
   const drain = new Drain(clock);
   const forwarder = new Forwarder({
     overlay,
-    peers: roster.peers,
+    peers: () => roster.peers().filter((peer) => !state.reputation.isConvicted(peer)),
     reportOf: (peer, uid) => neighbours.report(peer)?.models.find((one) => one.uid === uid),
     clock,
     random: world.random,

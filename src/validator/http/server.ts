@@ -8,7 +8,6 @@ import {
   serveOpenAi,
   servePredictions,
 } from '../../serving/index.ts';
-import type { EvidenceJson } from '../../trust/index.ts';
 import type { LearningCurves } from '../learn/learning-curves.ts';
 import type { Catalog } from './catalog.ts';
 import { createServer, refuse } from './json-server.ts';
@@ -22,8 +21,6 @@ export interface HttpOptions {
   readonly status: () => unknown;
   readonly serving: OpenAiRoutesOptions;
   readonly catalog: Pick<Catalog, 'find' | 'certificate'>;
-  /** Evidence against stake keys that this validator has. */
-  readonly evidence: () => readonly EvidenceJson[];
   /** Learning curve of a model, a bounded number of points; undefined where the model is not trained here. */
   readonly history: (name: string) => ReturnType<LearningCurves['of']>;
 }
@@ -59,7 +56,6 @@ function serveState(http: FastifyInstance, options: HttpOptions): void {
     return reply.type(options.metrics.contentType).send(await options.metrics.metrics());
   });
   http.get('/status', async () => options.status());
-  http.get('/v1/evidence', async () => ({ evidence: options.evidence() }));
 }
 
 function serveCatalog(http: FastifyInstance, { catalog, serving }: HttpOptions): void {

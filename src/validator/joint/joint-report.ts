@@ -6,8 +6,8 @@ export interface JointReportOptions {
   /** uids of the agreement's models. A model of the owner alone may still be stopping. */
   readonly models: readonly string[];
   readonly votingAge: (uid: string) => number | undefined;
-  /** Evidence of double votes in the joint network. */
-  readonly evidence: readonly Uint8Array[];
+  /** Evidence and convictions in the joint network. */
+  readonly evidence: Pick<Report, 'evidence' | 'convictions'>;
 }
 
 /**
@@ -43,6 +43,6 @@ export function jointReportOf(report: Report, { joint, models, votingAge, eviden
     reputation: [],
     held: [],
     problems: [],
-    ...(evidence.length === 0 ? {} : { evidence }),
+    ...evidence,
   };
 }

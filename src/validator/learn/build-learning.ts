@@ -62,8 +62,11 @@ export function buildLearning(context: ValidatorContext, links: LearningLinks): 
   const tasks: ModelTasks = new ModelTasks((model, slot) => new ModelTask(model, slot, options), log);
   const pause: TrainingPause = new TrainingPause({
     self: overlay.peerId,
-    // A seat trains until the other owners have reached the target too.
-    members: () => [...roster.ids(), ...roster.partners().map(({ peerId }) => peerId)],
+    // A seat trains until the other owners have reached the target too. Nobody waits for a convicted validator.
+    members: () =>
+      [...roster.ids(), ...roster.partners().map(({ peerId }) => peerId)].filter(
+        (peer) => peer === overlay.peerId || !state.reputation.isConvicted(peer),
+      ),
     report: (peer) => neighbours.report(peer) ?? otherOwners.report(peer),
     tasks: () => tasks.list(),
     certifiedAge: (uid) => links.versions().latest(uid)?.age,
@@ -131,6 +134,7 @@ function modelTaskOptions(
     },
     reports: (uid) => neighbours.reportsOf(uid),
     trust: (peer) => trustInModels(reputation, peer, roster.allPeers()),
+    isConvicted: (peer) => reputation.isConvicted(peer),
     send: async (peer, { uid }, frame, signal) => {
       const limits = { timeoutMs: SEND_MS, maxReplyBytes: 256, signal };
       await overlay.request(peer, LEARN_PROTOCOL, encodeLearn(uid, frame), limits);

@@ -15,6 +15,8 @@ export interface ExchangeLoopOptions {
   readonly neighbours: () => readonly string[];
   /** 0..1: how far to move towards a peer's model. */
   readonly trust: (peer: string) => number;
+  /** Whether there is evidence against a validator. Its models are dropped. Default: against none. */
+  readonly isConvicted?: ((peer: string) => boolean) | undefined;
   /** Ages of the model that the other validators report, to check that of a sender. Without it every age is believed. */
   readonly ages?: ((sender: string) => readonly number[]) | undefined;
   /** For the case that this validator is a seat of a joint network. Members and neighbours are those of the own owner. */
@@ -82,7 +84,8 @@ export class ExchangeLoop {
 
   /** Takes a neighbour's model for the next round, in place of an older one of the same neighbour or, on a seat, the same owner. */
   receive(peer: string, message: Uint8Array): void {
-    const { seat } = this.#options;
+    const { seat, isConvicted } = this.#options;
+    if (isConvicted?.(peer)) return;
     const owner = seat?.ownerOf(peer);
     this.#inbox.set(seat?.turns.queueOf(peer, owner) ?? peer, { peer, owner, message });
     if (this.#options.sendPolicy.reacts) this.#arrived.abort();
@@ -142,6 +145,7 @@ export class ExchangeLoop {
 
   /** Merges the received models. @returns how many messages the send policy sends because of them */
   async #merge(): Promise<number> {
+    for (const [queue, { peer }] of this.#inbox) if (this.#options.isConvicted?.(peer)) this.#inbox.delete(queue);
     const due = [...this.#inbox].filter(([queue]) => this.#options.seat?.turns.take(queue) ?? true);
     for (const [queue] of due) this.#inbox.delete(queue);
     const answers = await Promise.all(due.map(([, received]) => this.#take(received)));
@@ -199,11 +203,12 @@ export class ExchangeLoop {
   }
 
   #view(): View {
-    const { members, monotonic, neighbours, now } = this.#options;
+    const { members, monotonic, neighbours, now, isConvicted } = this.#options;
     return {
       members: members(),
       neighbours: neighbours(),
       isFree: (peer) => !this.#sending.has(peer),
+      isConvicted,
       now: monotonic(),
       time: now(),
     };

@@ -27,6 +27,8 @@ export interface NeighbourOptions {
   readonly neighbours: () => readonly string[];
   /** 0..1: how far to move towards a peer's model. */
   readonly trust: (peer: string) => number;
+  /** Whether there is evidence against a validator. */
+  readonly isConvicted?: (peer: string) => boolean;
   /** What the other validators report of a model's age, to check that of a sender. */
   readonly ages: (uid: string, sender: string) => readonly number[];
   /** For the case that this validator is a seat of a joint network; see ExchangeLoopOptions. */
@@ -92,6 +94,7 @@ export function exchangeLoopOf(
     members,
     neighbours,
     trust,
+    isConvicted: options.isConvicted,
     ages: (sender) => ages(uid, sender),
     seat: seat && {
       turns: new OwnerTurns(seat.view, fanout, random),

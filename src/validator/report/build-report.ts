@@ -1,6 +1,6 @@
 import type { Charter } from '../../membership/index.ts';
 import { type ModelReport, type Report, reportLimits, roundRobin } from '../../overlay/index.ts';
-import { EvidenceExchange } from '../evidence/evidence-exchange.ts';
+import type { Evidence } from '../evidence/build-evidence.ts';
 import { jointReportOf } from '../joint/joint-report.ts';
 import { SeatMailbox } from '../joint/seat-mailbox.ts';
 import type { Learning } from '../learn/build-learning.ts';
@@ -17,7 +17,6 @@ import { Reporter } from './reporter.ts';
 export interface Reporting {
   readonly facts: ReportOptions;
   readonly reporter: Reporter;
-  readonly evidence: EvidenceExchange;
   readonly mailbox: SeatMailbox;
 }
 
@@ -28,18 +27,9 @@ export function buildReporting(
   { tasks, isDone }: Pick<Learning, 'tasks' | 'isDone'>,
   bases: Bases,
   serving: Required<Pick<ReportOptions, 'serves' | 'servingProblem'>>,
+  evidence: Pick<Evidence, 'reported'>,
 ): Reporting {
   const { peers, others } = roster;
-  const evidence = new EvidenceExchange({
-    store: state.evidence,
-    reputation: state.reputation,
-    charter: () => overlay.charter,
-    writing: (write) =>
-      void problems
-        .writing('evidence', write)
-        .catch((error: unknown) => log.error({ err: error }, 'could not save evidence')),
-    random: world.random,
-  });
   /** Neighbours first: their ratings count, and a report cannot hold all members of a large network. */
   const rated = (): ReadonlySet<string> =>
     new Set([...peers(), ...others().flatMap(({ peerId }) => (state.reputation.knows(peerId) ? [peerId] : []))]);
@@ -60,7 +50,7 @@ export function buildReporting(
     reputation: state.reputation,
     members: rated,
     problems,
-    evidence: () => evidence.next(),
+    evidence: () => evidence.reported('own'),
     closed: () =>
       closedHeights(overlay, (uid) => versions.votedUpTo(uid)).catch((error: unknown) => {
         log.warn({ err: error }, 'could not find out up to which age this validator has voted; trying again');
@@ -90,7 +80,7 @@ export function buildReporting(
       joint,
       models: models.map(({ uid }) => uid),
       votingAge: (uid) => votingAges.of(uid),
-      evidence: evidence.next(joint.id),
+      evidence: evidence.reported('others'),
     });
     await Promise.all([
       overlay.publishJointReport(encodeFitting(shared)),
@@ -107,5 +97,5 @@ export function buildReporting(
     sleep: world.sleep,
     onError: (error) => log.warn({ err: error }, 'could not send a report'),
   });
-  return { facts, reporter, evidence, mailbox };
+  return { facts, reporter, mailbox };
 }

@@ -62,8 +62,8 @@ function smallerThan(report: Report): Report | undefined {
     return { ...report, models: models.map(({ metrics, alone, ...model }) => model) };
   }
   if (held.length > 0) return { ...report, held: held.slice(0, -1) };
-  if (report.evidence !== undefined) {
-    const { evidence, ...rest } = report;
+  if ((report.evidence ?? report.convictions) !== undefined) {
+    const { evidence, convictions, ...rest } = report;
     return rest;
   }
   const last = models.findLast(({ pretrained }) => pretrained !== undefined);

@@ -43,8 +43,8 @@ export interface ReportOptions {
   /** Members whose reputation is reported, those first that must not be missing. */
   readonly members: () => ReadonlySet<string>;
   readonly problems: Problems;
-  /** Evidence of double votes that is passed on with this report. */
-  readonly evidence: () => readonly Uint8Array[];
+  /** Evidence and convictions that are passed on with this report. */
+  readonly evidence: () => Pick<Report, 'evidence' | 'convictions'>;
   /** Heights on which this validator has stopped voting. */
   readonly closed: () => Promise<ClosedHeights | undefined>;
   /** Unix milliseconds. */
@@ -65,7 +65,6 @@ export async function composeReport(
   const charterSeq = options.charterSeq();
   const heights = closed?.charterSeq === charterSeq ? closed.heights.slice(0, reportLimits.closed) : [];
   const tasks = options.tasks();
-  const evidence = options.evidence();
   return {
     v: 1,
     node: options.node,
@@ -85,7 +84,7 @@ export async function composeReport(
     countsFactors: true,
     manifests: MANIFEST_FORMAT,
     ...(heights.length === 0 ? {} : { closed: heights }),
-    ...(evidence.length === 0 ? {} : { evidence }),
+    ...options.evidence(),
   };
 }
 

@@ -1,6 +1,7 @@
 import { type ListenAddress, parseListenAddress } from '../../api/index.ts';
 import { ChallengeResponder } from '../../chunks/index.ts';
 import { hasData } from '../../membership/index.ts';
+import { buildEvidence } from '../evidence/build-evidence.ts';
 import { buildServers } from '../http/build-servers.ts';
 import { buildServing } from '../http/build-serving.ts';
 import { buildLearning, type Learning } from '../learn/build-learning.ts';
@@ -51,7 +52,8 @@ export async function assemble(
   const { tasks, curves } = learning;
   const versions: Versions = buildVersions(context, chunks, { task: (uid) => tasks.get(uid), onCertified: onNews });
   const serving = buildServing(context, versions.stored, tasks, bases);
-  const reporting: Reporting = buildReporting(context, chunks, versions, learning, bases, serving);
+  const evidence = buildEvidence(context, tasks, onNews);
+  const reporting: Reporting = buildReporting(context, chunks, versions, learning, bases, serving, evidence);
 
   const responder = new ChallengeResponder(state.chunks, overlay.peerId);
   const { isValidator, validators, ownerOf, isOutsider } = context.roster;
@@ -64,7 +66,7 @@ export async function assemble(
     sleep: world.sleep,
   });
   const userRequests = answerUsers(context, users, tasks);
-  follow(context, learning, reporting);
+  follow(context, learning);
   const announcer = new DhtAnnouncer({
     overlay,
     validators,
@@ -83,6 +85,7 @@ export async function assemble(
     reporting,
     serving,
     userRows: users.rows,
+    evidence: evidence.routes,
   });
 
   // Start the components. What is deferred last is stopped first.
@@ -111,7 +114,7 @@ export async function assemble(
   const { reporter, mailbox } = reporting;
   const loops = runLoops(
     context,
-    { chunks, bases, learning, versions, reporter, mailbox, announcer, userRequests, serving, save },
+    { chunks, bases, learning, versions, reporter, mailbox, announcer, userRequests, serving, evidence, save },
     running.signal,
   );
   opened.defer(() => loops);
@@ -125,14 +128,12 @@ export async function assemble(
 function follow(
   { overlay, roster, neighbours, otherOwners, votingAges, state, metrics }: ValidatorContext,
   { tasks }: Pick<Learning, 'tasks'>,
-  { evidence }: Pick<Reporting, 'evidence'>,
 ): void {
   overlay.onInteraction((peer, event) => state.reputation.interaction(peer, event));
   overlay.onCharter((charter) => {
     const all = roster.validators();
     neighbours.keepOnly(new Set(all.map(({ peerId }) => peerId)));
     otherOwners.follow();
-    evidence.follow();
     metrics.charterSeq.set(charter.seq);
     const self = all.find(({ peerId }) => peerId === overlay.peerId);
     void tasks.follow(self !== undefined ? charter.models.filter(hasData) : [], slotOf(all, overlay.peerId));
@@ -140,7 +141,6 @@ function follow(
   overlay.subscribe('reports', (report, from) => {
     (roster.isOutsider(from) ? otherOwners : neighbours).onReport(from, report);
     votingAges.onReport(from, report);
-    evidence.onReport(from, report.evidence ?? []);
   });
 }
 

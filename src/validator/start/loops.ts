@@ -1,4 +1,5 @@
 import { decodeSignedCharter } from '../../membership/index.ts';
+import type { Evidence } from '../evidence/build-evidence.ts';
 import type { Serving } from '../http/build-serving.ts';
 import type { SeatMailbox } from '../joint/seat-mailbox.ts';
 import type { Learning } from '../learn/build-learning.ts';
@@ -21,6 +22,7 @@ const BASES_MS = second / 2;
 const CHALLENGE_MS = 5 * second;
 const ANNOUNCE_MS = 5 * second;
 const MAIL_MS = 1 * second;
+const EVIDENCE_MS = 1 * second;
 const USERS_MS = 1 * second;
 const SERVING_MS = 1 * second;
 const REPUTATION_MS = 30 * second;
@@ -38,6 +40,7 @@ export interface LoopsOptions {
   readonly announcer: DhtAnnouncer;
   readonly userRequests: UserRequests;
   readonly serving: Pick<Serving, 'refresh'>;
+  readonly evidence: Pick<Evidence, 'checkNext'>;
   readonly save: { readonly reputation: () => Promise<unknown>; readonly curves: () => Promise<unknown> };
 }
 
@@ -71,6 +74,7 @@ export async function runLoops(context: ValidatorContext, parts: LoopsOptions, u
     again(SERVING_MS, 'load the served versions', () => serving.refresh()),
     again(ANNOUNCE_MS, 'announce in the DHT what is here', () => announcer.sync()),
     again(MAIL_MS, 'send agreements to other owners', () => mailbox.deliver(until)),
+    again(EVIDENCE_MS, 'check the accusations of others', () => parts.evidence.checkNext(until)),
     again(USERS_MS, 'delete expired rows of users', () => userRequests.sweep()),
     again(CHALLENGE_MS, 'challenge the storage of a neighbour', () => challengeRandomPeer(challenged, until)),
     again(CURVES_MS, 'update learning curves', () => curves.look()),

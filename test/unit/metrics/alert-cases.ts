@@ -129,6 +129,12 @@ export const cases: Readonly<Record<string, AlertCase>> = {
     { state: 'used' },
   ),
   MurmurationDoubleVote: one(node, 'murmuration_validator_double_vote_bool', '1x120', '0x120'),
+  MurmurationValidatorConvicted: one(
+    { ...node, reason: 'FalseClaim' },
+    'murmuration_validator_convicted_bool',
+    '1x120',
+    '0x120',
+  ),
   MurmurationAuditsFail: {
     labels: { ...node, model: 'm' },
     fires: work('m', 1000, 10, 600),

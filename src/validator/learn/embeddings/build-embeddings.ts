@@ -44,6 +44,7 @@ function keeperOf(
   failed: (error: unknown) => never,
 ): EmbeddingKeeper {
   const { embeddings: store, reputation } = state;
+  const isTrusted = (peer: string): boolean => peer === overlay.peerId || !reputation.isConvicted(peer);
   let exchange: PartExchange | undefined;
   let shared: ReadonlySet<string> = new Set();
   const counts = { computed: 0, received: 0 };
@@ -54,8 +55,8 @@ function keeperOf(
       await store.use(uid, keys).catch(failed);
       exchange = new PartExchange(plan.shared, {
         self: overlay.peerId,
-        validators: roster.ids,
-        peers: embeddingPeers(overlay, roster.isValidator),
+        validators: () => roster.ids().filter(isTrusted),
+        peers: embeddingPeers(overlay, (peer) => roster.isValidator(peer) && isTrusted(peer)),
         has: (key) => store.hasShared(key),
         onWrong(peer, why) {
           reputation.interaction(peer, 'malformed');

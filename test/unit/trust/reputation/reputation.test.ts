@@ -173,11 +173,11 @@ describe('the trust in models of a peer', () => {
     expect(trustInModels(one, 'c', neighbours)).toBeLessThan(0.2);
   });
 
-  it('is that of a newcomer for a peer with evidence against it, and is not lost in a restart', () => {
+  it('is 0 for a peer with evidence against it, and is not lost in a restart', () => {
     const one = book();
     for (const peer of ['a', 'b', 'c']) judge(one, peer, 50);
     one.convict(new Set(['a']));
-    expect(trustInModels(one, 'a', neighbours)).toBeLessThan(0.15);
+    expect(trustInModels(one, 'a', neighbours)).toBe(0);
     const again = ReputationBook.fromJSON(JSON.parse(JSON.stringify(one)), clock);
     expect(trustInModels(again, 'b', neighbours)).toBe(1);
     expect(trustInModels(again, 'new', neighbours)).toBeLessThan(0.15);

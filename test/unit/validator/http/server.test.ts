@@ -11,7 +11,6 @@ function http(overrides: Partial<HttpOptions> = {}) {
     status: () => ({ name: 'flock-0' }),
     serving: new Stand().routes,
     catalog: { find: () => [], certificate: () => undefined },
-    evidence: () => [],
     history: () => undefined,
     ...overrides,
   });

@@ -146,7 +146,7 @@ describe('reports of a seat', () => {
       problems: [problem],
       mail: 'private',
     });
-    const shared = jointReportOf(full, { joint, models: [uid], votingAge: () => 5, evidence: [] });
+    const shared = jointReportOf(full, { joint, models: [uid], votingAge: () => 5, evidence: {} });
     expect(shared.models).toEqual([{ ...own, loss: null, divergence: null, votingAge: 5 }]);
     expect(JSON.stringify(shared)).not.toMatch(/private|12345/);
   });
