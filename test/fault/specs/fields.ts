@@ -47,8 +47,11 @@ function below(kind: KindName, schema: JsonSchema, path: readonly string[]): rea
 function typeOf(schema: JsonSchema): FieldType {
   if (schema['x-kubernetes-int-or-string'] === true) return 'intOrString';
   if (Array.isArray(schema.enum)) return 'enum';
-  // An object without fields is a switch, and so has a value of its own.
-  if (schema.properties !== undefined) return Object.keys(schema.properties).length === 0 ? 'open' : 'object';
+  if (schema.properties !== undefined) {
+    // An object that takes no fields is a switch, and so has a value of its own.
+    const isSwitch = Object.keys(schema.properties).length === 0 && !schema['x-kubernetes-preserve-unknown-fields'];
+    return isSwitch ? 'open' : 'object';
+  }
   switch (schema.type) {
     case 'boolean':
     case 'integer':
