@@ -126,7 +126,7 @@ describe('the work in the status of a ValidatorNode', () => {
 
   it('is exported as metrics until the Model has no audits', async () => {
     const metrics = operatorMetrics();
-    const node = nodeOf('solo') as never;
+    const node = nodeOf('solo', { stake: { amount: 1 } }) as never;
     metrics.observeNode(node, { work: [{ ...work, unaudited: NATIVE }] });
     expect(await metrics.registry.metrics()).toMatch(
       /work_steps\{.*model="digits",state="audited"\} 20\n[\s\S]*reason="NativeRuntime"\} 1\n/,
