@@ -1,4 +1,4 @@
-import type { Architecture, Metrics } from '../api/index.ts';
+import type { Architecture, Metrics, PinnedFile } from '../api/index.ts';
 import type { Claim } from '../audit/index.ts';
 import type { NamedTensor } from '../codec/index.ts';
 import type {
@@ -153,6 +153,8 @@ export interface BaseModel {
   readonly folder: string;
   /** Scratch folder for converted weights. */
   readonly cache: string;
+  /** If they are given, exact arithmetic checks them again whenever it has loaded the weights. */
+  readonly files?: readonly PinnedFile[];
 }
 
 export interface LearnerInit {

@@ -1,5 +1,6 @@
 import type * as Core from '@tensorflow/tfjs-core';
 import { numberOf } from '../attributes.ts';
+import { checkedTable, type TableReader } from '../checked-table.ts';
 import { type Executor, ExecutorLimitError, type Graph, type Session } from '../graph.ts';
 import type { OnnxNode } from '../onnx-protobuf.ts';
 import { elementsOf, readRows, type StoredTensor } from '../stored-tensor.ts';
@@ -78,6 +79,12 @@ function executorOf(tf: typeof Core, { backend, kernels, maxWasmBytes, isExact }
       const plan = planOf(graph, isPacking);
       const forms = [...plan.resident.values()];
       checkMemory(bytesOf(forms.filter((form) => !shared.has(form))));
+      const readers = new Map(
+        [...plan.tables].map(([name, table]): [string, TableReader] => [
+          name,
+          isExact ? checkedTable(table) : (rows) => readRows(table, rows),
+        ]),
+      );
       const fixed = new Map<string, Operand>();
       const constants: Core.Tensor[] = [];
       const dispose = (): void => {
@@ -95,7 +102,7 @@ function executorOf(tf: typeof Core, { backend, kernels, maxWasmBytes, isExact }
         if (!Array.isArray(value)) constants.push(value);
         fixed.set(name, value);
       }
-      return { run: interpreter(tf, operators, graph, plan, fixed, () => checkMemory(0)), dispose };
+      return { run: interpreter(tf, operators, graph, { ...plan, readers }, fixed, () => checkMemory(0)), dispose };
     },
   };
 }
@@ -135,7 +142,7 @@ function interpreter(
   tf: typeof Core,
   operators: Operators,
   graph: Graph,
-  { nodes, tables }: Plan,
+  { nodes, tables, readers }: Plan & { readonly readers: ReadonlyMap<string, TableReader> },
   fixed: ReadonlyMap<string, Operand>,
   checkMemory: () => void,
 ): Session['run'] {
@@ -144,9 +151,10 @@ function interpreter(
 
   const compute = (node: OnnxNode, all: readonly Operand[]): readonly Operand[] => {
     const tensor = (index: number) => all[index] as Core.Tensor;
-    const table = tables.get(node.outputs[0] ?? '');
-    if (table !== undefined) {
-      const rows = readRows(table, tensor(1).dataSync() as Int32Array);
+    const [output = ''] = node.outputs;
+    const [table, read] = [tables.get(output), readers.get(output)];
+    if (table !== undefined && read !== undefined) {
+      const rows = read(tensor(1).dataSync() as Int32Array);
       return [tf.tensor(rows, [...tensor(1).shape, ...table.shape.slice(1)])];
     }
     const result = operators[node.op]?.({ all, tensor, ints: (index) => all[index] as number[] }, node);

@@ -1,7 +1,8 @@
 import { totalmem } from 'node:os';
+import { join } from 'node:path';
 import { errorMessage } from '../../base/index.ts';
 import { type Executor, exactExecutor, loadOnnxRuntime, tensorFlowExecutor } from '../../graph/index.ts';
-import type { LoadModelOptions } from '../../pretrained/index.ts';
+import { type LoadModelOptions, matchesPin, PretrainedError } from '../../pretrained/index.ts';
 import { BackendUnavailableError } from '../errors.ts';
 import type { BackendName, BaseModel, LearnerLog } from '../types.ts';
 import type { Backend } from './tensorflow/backend.ts';
@@ -45,6 +46,37 @@ export function exactExecutorOf({ core }: Backend): Executor {
 }
 
 /** How a base is loaded in this process. */
-export function loadOptionsOf(executor: Executor, { cache }: BaseModel, quantize?: 'int8'): LoadModelOptions {
-  return { executor, cache, quantize, memoryLimit: Math.min(process.constrainedMemory() || totalmem(), totalmem()) };
+export function loadOptionsOf(executor: Executor, base: BaseModel, quantize?: 'int8'): LoadModelOptions {
+  return {
+    executor: executor.isExact === true ? checkingFiles(executor, base) : executor,
+    cache: base.cache,
+    quantize,
+    memoryLimit: Math.min(process.constrainedMemory() || totalmem(), totalmem()),
+  };
+}
+
+/**
+ * Checks the files after each load. They are otherwise checked once a day, and a result from damaged weights would be evidence against
+ * this validator.
+ */
+function checkingFiles(executor: Executor, { folder, files = [] }: BaseModel): Executor {
+  return {
+    ...executor,
+    async load(graph, options) {
+      const session = await executor.load(graph, options);
+      try {
+        for (const file of files) {
+          if (await matchesPin(join(folder, file.path), file, new AbortController().signal)) continue;
+          throw new PretrainedError(
+            'PretrainedDigestMismatch',
+            `${file.path} of the pretrained model is damaged on this validator. It is repaired within a day, or when the pod is restarted.`,
+          );
+        }
+        return session;
+      } catch (error) {
+        session.dispose();
+        throw error;
+      }
+    },
+  };
 }

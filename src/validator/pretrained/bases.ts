@@ -226,7 +226,7 @@ export class Bases implements BaseSource {
       abort.abort();
       return ended;
     };
-    return { pin, stored, paths: { folder: folder.files, cache }, stop };
+    return { pin, stored, paths: { folder: folder.files, cache, files: pin.files }, stop };
   }
 
   async #keepOnly(keys: readonly string[]): Promise<void> {

@@ -1,3 +1,4 @@
+import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Executor } from '../../../../src/graph/index.ts';
@@ -5,7 +6,7 @@ import { PretrainedEngine } from '../../../../src/learning/inference/pretrained/
 import { inferenceExecutors } from '../../../../src/learning/inference/pretrained/executors.ts';
 import { GenerationQueue } from '../../../../src/learning/inference/pretrained/generation-queue.ts';
 import type { BaseUse, Encoded, Notice, Work } from '../../../../src/learning/inference/pretrained/protocol.ts';
-import { loadDecoder, openCheckpoint, openDecoder } from '../../../../src/pretrained/index.ts';
+import { claimSource, loadDecoder, openCheckpoint, openDecoder } from '../../../../src/pretrained/index.ts';
 import { scratchFolder } from '../../graph/executors.ts';
 import { editedCheckpoint } from '../../pretrained/edited-checkpoint.ts';
 import { tinyFolder } from '../../pretrained/recorded-encoders.ts';
@@ -126,6 +127,21 @@ describe('exact answers of pretrained models', () => {
     const { run } = engineOf(400 * MIB);
     await run(useOf('bert'), encode(['cat']));
     await expect(run(useOf('bert'), encode(['cat'], false))).rejects.toMatchObject({ reason: 'InsufficientMemory' });
+  });
+
+  it('are refused if a file is damaged, before or after the weights are loaded', async () => {
+    const folder = editedCheckpoint(scratch, 'bert', {});
+    const signal = new AbortController().signal;
+    const { files } = await claimSource(folder, { claimName: 'models' }).pin({ checkFamily: () => undefined, signal });
+    const use: BaseUse = { base: { cid: 'bert', folder, cache: scratch, files }, output: 'embeddings' };
+    const { run } = engineOf();
+    await run(use, encode(['cat']));
+    const { tensors } = await openCheckpoint(folder);
+    const { file, offset } = [...tensors.values()].find(({ name }) => name.includes('position_embeddings'))!;
+    await using damaged = await open(file, 'r+');
+    await damaged.write('damage', offset);
+    await expect(run(use, encode(['cat']))).rejects.toMatchObject({ message: expect.stringContaining('has changed') });
+    await expect(engineOf().run(use, encode(['cat']))).rejects.toMatchObject({ reason: 'PretrainedDigestMismatch' });
   });
 
   it('are refused for 8-bit weights', async () => {
