@@ -1476,6 +1476,12 @@ spec:
                 - rule: "!has(self.learning) || !has(self.learning.audit) || has(self.data)"
                   message: "learning.audit needs data, since it audits training: set data, or remove learning.audit."
                   fieldPath: .learning.audit
+                - rule: "!(has(self.serving) && has(self.serving.receipts) && self.serving.receipts == 'always') || !has(self.serving.version) || self.serving.version != 'latest'"
+                  message: "serving.receipts always cannot be used with serving.version latest, since only certified versions give receipts: set serving.version to best."
+                  fieldPath: .serving.receipts
+                - rule: "!(has(self.serving) && has(self.serving.receipts) && self.serving.receipts == 'always') || !(has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.quantize))"
+                  message: "serving.receipts always cannot be used with architecture.pretrained.quantize, which has no exact arithmetic: remove one of them."
+                  fieldPath: .serving.receipts
                 - rule: has(self.network) == has(oldSelf.network) && (!has(self.network) || self.network == oldSelf.network)
                   message: network cannot be changed once set. Create a new Model in the other network.
                   fieldPath: .network

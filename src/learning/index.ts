@@ -22,7 +22,7 @@ export { kerasFile } from './export/keras.ts';
 export { onnxFile } from './export/onnx.ts';
 export { headFiles, peftFiles } from './export/peft.ts';
 export type { EmbeddingKeeper, EmbeddingPart, EmbeddingPlan, EmbeddingWork } from './head/embedding-keeper.ts';
-export { ModelCache, type Predictor } from './inference/model-cache.ts';
+export { ModelCache, type ModelCacheOptions, type Predictor } from './inference/model-cache.ts';
 export { PretrainedCache, type PretrainedPredictor } from './inference/pretrained/cache.ts';
 export { BaseUnusableError, OverloadedError } from './inference/pretrained/errors.ts';
 export type {

@@ -249,6 +249,11 @@ export interface Learner {
    * model is at fault.
    */
   predict(instances: readonly Instance[]): Promise<number[][]>;
+  /**
+   * The unscaled features of a validation row; undefined if there is none, if the validator has private rows, and for a pretrained model.
+   * @param at 0..1
+   */
+  validationRow(at: number): Promise<Float32Array | undefined>;
   /** Trains on another part of the rows, for example after the fleet has grown. Weights and age do not change. */
   repartition(partition: PartitionSlot): Promise<void>;
   /** Trains on these rows too, instead of the previous user rows. If it rejects with BadInputError, the previous rows are kept. */

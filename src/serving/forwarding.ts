@@ -91,7 +91,13 @@ export class Forwarder {
   }
 
   /** The answer of one neighbour; undefined if it gives none, uses another version than the call's `cid`, or lacks a valid receipt. */
-  async ask(peer: string, uid: string, call: Call, signal: AbortSignal, attemptMs: number): Promise<Answer | undefined> {
+  async ask(
+    peer: string,
+    uid: string,
+    call: Call,
+    signal: AbortSignal,
+    attemptMs: number,
+  ): Promise<Answer | undefined> {
     const { verb, version, cid, body, needsReceipt } = call;
     const fields = {
       ...(version === undefined ? {} : { version: version.slice(0, 128) }),

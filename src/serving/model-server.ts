@@ -19,6 +19,10 @@ const LOAD_WAIT_MS = 3_000;
 /** How long a request is retried while no validator can answer it yet. The command line gives up after 15 s. */
 const RETRY_FOR_MS = 8_000;
 const RETRY_MS = 200;
+/** The time for a call that the validator makes itself, including the time to load a version. */
+const ALONE_MS = 120_000;
+/** Attempts of such a call that fail for another reason than that. */
+const MAX_ALONE_FAILURES = 3;
 /** Limits for the requests that are being answered, including those that wait. */
 const MAX_REQUESTS = 2048;
 const MAX_BODY_BYTES = 32 * 1024 * 1024;
@@ -102,6 +106,25 @@ export class ModelServer {
       return 'kind' in answer ? undefined : await collected(answer);
     } finally {
       limit.done();
+    }
+  }
+
+  /** Answers a call of this validator itself. It waits for the version to be loaded, and asks no neighbour. */
+  async answerAlone(uid: string, call: Call): Promise<Answer | undefined> {
+    const { clock } = this.#options;
+    const model = this.#model(uid);
+    if (model === undefined || refusalFor(model, call) !== undefined) return undefined;
+    const { signal, done } = deadline(clock, [call.signal], ALONE_MS);
+    try {
+      for (let failures = 0; !signal.aborted && failures < MAX_ALONE_FAILURES; await sleep(clock, RETRY_MS, NEVER)) {
+        const here = await this.#admitted(call, () => this.#answerHere(this.#latest(model), { ...call, signal }));
+        if (here === undefined || !('kind' in here)) return here;
+        if (!here.isTransient) break;
+        if (here.loading === undefined) failures += 1;
+      }
+      return undefined;
+    } finally {
+      done();
     }
   }
 
@@ -197,7 +220,7 @@ function refusalFor(model: CharterModel, call: Call): Answer | undefined {
   const wrong = wrongRoute(model, call.verb);
   if (wrong !== undefined) return errorAnswer(400, wrong);
   try {
-    if (call.needsReceipt === true) checkSignable(model, call);
+    if (call.needsReceipt === true && isReceiptVerb(call.verb)) checkSignable(model, call);
     return undefined;
   } catch (error) {
     if (error instanceof BadInputError) return refusalOf(error);

@@ -102,7 +102,11 @@ export function prepareScope(http: FastifyInstance, drain: RoutesOptions['drain'
 /** Any value of the header asks for one, so that a mistyped value does not give an unsigned answer. */
 export const asksForReceipt = ({ headers }: FastifyRequest): boolean => headers[RECEIPT_HEADER] !== undefined;
 
-export function setHeaders(reply: FastifyReply, { status, served, receipt }: Answer, drain: RoutesOptions['drain']): void {
+export function setHeaders(
+  reply: FastifyReply,
+  { status, served, receipt }: Answer,
+  drain: RoutesOptions['drain'],
+): void {
   if (served !== undefined) reply.header(VERSION_HEADER, served);
   if (receipt !== undefined) reply.header(RECEIPT_HEADER, receiptHeaderOf(receipt));
   if (status === 401) reply.header('www-authenticate', 'Bearer');

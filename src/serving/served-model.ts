@@ -91,7 +91,10 @@ export class ServedModel {
         ? new TrainingWeights(name, layers, log)
         : new PretrainedWeights(model, base, pretrained, options.clock, log);
     const onMismatch = (): void => {
-      log.error('two copies of a version gave different answers and are loaded again; check the memory of this machine');
+      log.error(
+        {},
+        'two copies of a version gave different answers and are loaded again; check the memory of this machine',
+      );
       this.unload();
     };
     this.#weights = isSigning
@@ -227,7 +230,9 @@ export class ServedModel {
     if (servable !== undefined) return { kind: 'ready', servable };
     const { problem, progress } = training ?? {};
     const message =
-      this.#weights.whyNone?.(model) ?? problem ?? `The model is being loaded${progress === undefined ? '' : `: ${progress}`}. Try again later.`;
+      this.#weights.whyNone?.(model) ??
+      problem ??
+      `The model is being loaded${progress === undefined ? '' : `: ${progress}`}. Try again later.`;
     return { kind: 'unavailable', status: 503, message, isTransient: this.#isStarting(model) };
   }
 

@@ -29,7 +29,8 @@ export class ServedModels {
 
   select(model: CharterModel, call: Pick<Call, 'verb' | 'version' | 'cid' | 'needsReceipt'>): Selection {
     // Only calls that were checked may be signed, also if the spec has changed while they waited.
-    const served = this.#served(model, isReceiptVerb(call.verb) ? call.needsReceipt === true : signsAlways(model));
+    const isSigning = call.needsReceipt === true || (!isReceiptVerb(call.verb) && signsAlways(model));
+    const served = this.#served(model, isSigning);
     if (typeof served === 'string') return withoutBase(served, call.cid);
     if (call.verb !== 'status') served.markAsked();
     return served.select(model, call);

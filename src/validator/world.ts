@@ -2,7 +2,13 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Random } from '../base/index.ts';
 import { type Disk, realDisk } from '../disk/index.ts';
-import { createLearner, type Learner, type LearnerInit } from '../learning/index.ts';
+import {
+  createLearner,
+  type Learner,
+  type LearnerInit,
+  ModelCache,
+  type ModelCacheOptions,
+} from '../learning/index.ts';
 
 /** Time, randomness, disk and threads of a validator; tests pass in their own. */
 export interface World {
@@ -19,6 +25,8 @@ export interface World {
   readonly disk: Disk;
   /** Starts the training thread of a model. */
   readonly createLearner: (init: LearnerInit) => Learner;
+  /** Makes the cache whose thread predicts with models that are not pretrained. */
+  readonly createModelCache: (options: ModelCacheOptions) => Pick<ModelCache, 'load' | 'stopIfIdle' | 'close'>;
 }
 
 export const realWorld: World = {
@@ -29,4 +37,5 @@ export const realWorld: World = {
   nonce: randomBytes,
   disk: realDisk,
   createLearner,
+  createModelCache: (options) => new ModelCache(options),
 };

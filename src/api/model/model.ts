@@ -12,7 +12,7 @@ import { pretrainedStatus } from './pretrained.ts';
 import { architectureTransitions, pretrainedRules } from './pretrained-rules.ts';
 import { privacyRules, privacyStatus, privacyTransition } from './privacy.ts';
 import { schemaRules } from './schema-rules.ts';
-import { serving } from './serving.ts';
+import { receiptRules, serving } from './serving.ts';
 import { taskRules } from './task-rules.ts';
 
 const QUORUM = /^[1-9][0-9]{0,2}\/[1-9][0-9]{0,2}$/;
@@ -94,6 +94,7 @@ export const ModelSpec = withRules(
     ...schemaRules,
     ...privacyRules,
     ...auditRules,
+    ...receiptRules,
   ],
   modelTransitions,
 );

@@ -54,6 +54,8 @@ export class ModelCache {
   readonly #entries = new Map<number, number>();
   readonly #pending = { calls: 0, features: 0, outputs: 0 };
   #thread: InferenceThread | undefined;
+  /** Receipts need two exact copies at once, so the next one for this model does not evict it. */
+  #lastExact: { readonly name: string; readonly id: number } | undefined;
   #nextId = 0;
   #isClosed = false;
 
@@ -72,9 +74,11 @@ export class ModelCache {
       vocabulary: vocabularyOf(description.architecture),
       schema: description.schema,
     };
-    this.#evictFor(bytes);
+    const isTwin = weights.isExact === true && this.#lastExact?.name === name;
+    this.#evictFor(bytes, isTwin ? this.#lastExact?.id : undefined);
     this.#checkMemory(bytes);
     const id = this.#nextId++;
+    if (weights.isExact === true) this.#lastExact = { name, id };
     const entries = this.#entries.set(id, bytes);
     this.#thread ??= this.#start();
     await this.#thread.call({ kind: 'load', id, ...weights }).catch((error: unknown) => {
@@ -161,11 +165,12 @@ export class ModelCache {
     );
   }
 
-  #evictFor(bytes: number): void {
+  #evictFor(bytes: number, spared: number | undefined): void {
     const { maxBytes = MAX_LOADED_BYTES } = this.#options;
     let total = [...this.#entries.values()].reduce((sum, size) => sum + size, bytes);
     for (const [id, size] of this.#entries) {
       if (total <= maxBytes && this.#entries.size < MAX_LOADED) return;
+      if (id === spared) continue;
       this.#unload(id);
       total -= size;
     }

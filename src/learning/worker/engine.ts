@@ -69,6 +69,7 @@ export class Engine {
   readonly #reference: Sample;
   /** Absent if no rows are held out for validation. */
   readonly #validation: BestWeights | undefined;
+  readonly #validationRows: Rows;
   readonly #tables: Tables;
   /** Present if the rows of the tables are not the model's input. */
   readonly #input: ModelInput | undefined;
@@ -103,6 +104,7 @@ export class Engine {
         : givenScaling(given, shared.columns, options.model.name, originsOf(shared.schema));
     this.#test = new Sample(shared, split.test, this.#scaling);
     const { train, validation, reference } = heldOutRows(withProgress(shared, options), split.train, spec, probeSeed);
+    this.#validationRows = validation;
     const sample = validation.length > 0 ? new Sample(shared, validation, this.#scaling) : undefined;
     if (sample !== undefined) {
       const lossOf = (weights: Float32Array): number => evaluator.evaluate(weights, sample).loss;
@@ -281,6 +283,13 @@ export class Engine {
       if (Number.isFinite(this.score().loss)) throw new BadInputError(overflowMessage(i, shape));
       throw new TrainingDivergedError(divergedMessage(this.#model, this.age));
     });
+  }
+
+  validationRow(at: number): Float32Array | undefined {
+    const { shared, own } = this.#tables;
+    const row = this.#validationRows[Math.floor(at * this.#validationRows.length)];
+    if (row === undefined || own !== undefined || this.#input !== undefined) return undefined;
+    return shared.read(Int32Array.of(row));
   }
 
   repartition(slot: PartitionSlot): void {

@@ -21,6 +21,7 @@ export const OPERATIONS = [
   'load',
   'score',
   'predict',
+  'validationRow',
   'repartition',
   'lend',
   'takeClaims',

@@ -3,7 +3,7 @@ import { type Elementary, mathOf } from '../../base/index.ts';
 import type { Checkpoint, Tokenizer } from '../checkpoint/index.ts';
 import { loadTokenizer } from '../checkpoint/tokenizer.ts';
 import { malformed, PretrainedError } from '../errors.ts';
-import { loadChatTemplate, specialTokensOf } from './chat-template.ts';
+import { chatTemplateOf, loadChatTemplate, specialTokensOf } from './chat-template.ts';
 import { type Architecture, requireSetting } from './family.ts';
 import { gpt2 } from './gpt2.ts';
 import { llama, qwen2 } from './llama.ts';
@@ -48,6 +48,7 @@ export async function openDecoder(
     tokenizer,
     network,
     endTokens: await endTokensOf(checkpoint, tokenizer, specialTokens.eos_token, vocabulary),
+    isChatDated: (await chatTemplateOf(checkpoint))?.includes('strftime_now') === true,
     chat: (messages, { addGenerationPrompt }) =>
       tokenizer.encode(render(messages, addGenerationPrompt), { addSpecialTokens: false }),
     forward: (g, lora) => network.forward(g, lora),

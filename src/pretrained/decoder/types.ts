@@ -33,6 +33,8 @@ export interface DecoderModel {
   readonly network: Network;
   /** Tokens that end a completion. The first one also ends a text in training. */
   readonly endTokens: readonly number[];
+  /** Whether the chat template reads the clock. */
+  readonly isChatDated: boolean;
   /**
    * The tokens of a conversation, by the chat template.
    * @throws BadInputError if the model has no template, or the template refuses the messages or exceeds its limits

@@ -5,7 +5,15 @@ import { BadInputError } from '../../data/index.ts';
 import { errorAnswer } from '../answers.ts';
 import { checkApiKey } from '../api-key.ts';
 import { refusalOf } from '../pretrained/pretrained-answer.ts';
-import { asksForReceipt, closeSignalOf, noSuchModel, prepareScope, type RoutesOptions, sendAnswer, setHeaders } from '../routes.ts';
+import {
+  asksForReceipt,
+  closeSignalOf,
+  noSuchModel,
+  prepareScope,
+  type RoutesOptions,
+  sendAnswer,
+  setHeaders,
+} from '../routes.ts';
 import type { Answer } from '../types.ts';
 import { OPENAI_PATHS, type OpenAiVerb } from '../verbs.ts';
 import { modelNameIn } from './requests.ts';

@@ -9,7 +9,9 @@ import type { Usage } from '../pretrained/types.ts';
 import type { Answer, Call, SingleServable, TwinServable } from '../types.ts';
 
 /** Adds the network, the arithmetic and the validator's keys, and signs. Undefined while it is not in the charter. */
-export type Sign = (what: Pick<Receipt, 'model' | 'version' | 'verb' | 'input' | 'output'>) => SignedReceipt | undefined;
+export type Sign = (
+  what: Pick<Receipt, 'model' | 'version' | 'verb' | 'input' | 'output'>,
+) => SignedReceipt | undefined;
 
 type SignedCall = Call & { readonly verb: ReceiptVerb };
 
@@ -57,6 +59,7 @@ export async function signedAnswer(
     throw new InferenceUnavailableError(`Two copies of model "${name}" gave different answers, and are loaded again.`);
   }
   const receipt = sign({ model: uid, version: labelOf(version), verb: call.verb, input, output });
-  if (receipt === undefined) throw new InferenceUnavailableError('This validator is not in the charter, and cannot sign.');
+  if (receipt === undefined)
+    throw new InferenceUnavailableError('This validator is not in the charter, and cannot sign.');
   return { ...first, receipt };
 }

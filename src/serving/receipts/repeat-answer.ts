@@ -73,7 +73,11 @@ export class Repeater implements AsyncDisposable {
     }
     if (base === undefined) throw new TypeError('the base is missing');
     const { lora, quantize } = architecture.pretrained;
-    return this.#opened(version, { base, output: isText ? 'text' : 'embeddings', lora, quantize }, { description, tensors });
+    return this.#opened(
+      version,
+      { base, output: isText ? 'text' : 'embeddings', lora, quantize },
+      { description, tensors },
+    );
   }
 
   async #opened(

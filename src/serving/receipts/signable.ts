@@ -38,20 +38,18 @@ export function checkRepeatable({ verb, body }: Pick<Call, 'verb' | 'body'>): vo
   const request = objectIn(body);
   // Tokenizers treat a character in another way once Node knows it, so two releases would disagree.
   if (hasUnassigned(request)) {
-    throw new BadInputError('A request for a receipt cannot have characters that Unicode does not assign. Remove them.');
+    throw new BadInputError(
+      'A request for a receipt cannot have characters that Unicode does not assign. Remove them.',
+    );
   }
   if (verb !== 'completions' && verb !== 'chat') return;
-  const has = (parameter: string): boolean => (request[parameter] ?? undefined) !== undefined;
   if (request.stream === true) throw new ParameterError('stream', 'A stream cannot have a receipt. Remove "stream".');
-  if (!has('seed') && request.temperature !== 0) {
+  if ((request.seed ?? undefined) === undefined && request.temperature !== 0) {
     throw new ParameterError(
       'seed',
       'An answer with a receipt must be repeatable. Set "seed" to any integer, or "temperature" to 0.',
     );
   }
-  // The default for chats depends on the free memory.
-  if (verb === 'chat' && !has('max_tokens') && !has('max_completion_tokens'))
-    throw new ParameterError('max_tokens', 'An answer with a receipt must be repeatable. Set "max_tokens".');
 }
 
 /** Without recursion, since a body can be nested deeply. */

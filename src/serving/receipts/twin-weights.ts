@@ -98,5 +98,7 @@ export class TwinWeights implements ModelWeights {
 function checked(stored: StoredWeights): StoredWeights {
   const { version, manifest } = stored;
   if (manifestCid(encode(manifest)).toString() === version.cid && manifest.age === version.age) return stored;
-  throw new Error('its manifest has changed in memory, or has fields of a later release. Restart or upgrade the validator');
+  throw new Error(
+    'its manifest has changed in memory, or has fields of a later release. Restart or upgrade the validator',
+  );
 }

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { dropOldest } from '../../base/index.ts';
 import { clamp, convicted, NEUTRAL, type Reputation, scoreOf } from './reputation.ts';
 
-export type Interaction = 'ok' | 'malformed' | 'timeout' | 'refused' | 'oversize' | 'wrong-bytes';
+export type Interaction = 'ok' | 'malformed' | 'timeout' | 'refused' | 'oversize' | 'wrong-bytes' | 'no-receipt';
 
 /**
  * The value of each event (0 bad, 1 good), and how far it moves the component towards that value. Refusals are allowed and timeouts may be the fault of
@@ -12,6 +12,7 @@ const INTERACTIONS: Readonly<Record<Interaction, { readonly value: number; reado
   ok: { value: 1, step: 0.02 },
   refused: { value: 0.4, step: 0.01 },
   timeout: { value: 0.2, step: 0.05 },
+  'no-receipt': { value: 0, step: 0.3 },
   oversize: { value: 0, step: 0.3 },
   malformed: { value: 0, step: 0.3 },
   'wrong-bytes': { value: 0, step: 0.5 },

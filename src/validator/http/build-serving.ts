@@ -1,6 +1,7 @@
 import { CID } from 'multiformats/cid';
 import { systemClock as clock } from '../../base/index.ts';
-import { type BaseModel, ModelCache, PretrainedCache } from '../../learning/index.ts';
+import { type BaseModel, PretrainedCache } from '../../learning/index.ts';
+import { parseIdentity } from '../../membership/index.ts';
 import type { ProblemReport } from '../../overlay/index.ts';
 import {
   answerForwarded,
@@ -14,6 +15,8 @@ import {
 import type { ModelTask } from '../learn/model-task.ts';
 import type { ModelTasks } from '../learn/model-tasks.ts';
 import type { BaseSource, BaseState } from '../pretrained/types.ts';
+import { buildReceipts } from '../receipts/build-receipts.ts';
+import { signerIn, signingAs } from '../receipts/signing.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import type { StoredVersions } from '../versions/stored-versions.ts';
 
@@ -28,19 +31,22 @@ export interface Serving {
   readonly servingProblem: (uid: string) => ProblemReport | undefined;
   /** Follows new versions, and frees what is not used. */
   readonly refresh: () => Promise<void>;
+  /** Checks the signed answers of other validators now and then, until aborted. */
+  readonly checkAnswers: (until: AbortSignal) => Promise<void>;
   readonly close: () => Promise<void>;
 }
 
 /** Call it before the overlay starts. */
 export function buildServing(
-  { backend, state, overlay, roster, neighbours, metrics, world, log }: ValidatorContext,
+  context: ValidatorContext,
   versions: Pick<StoredVersions, 'list' | 'served' | 'read'>,
   tasks: Pick<ModelTasks, 'get'>,
   bases: BaseSource,
 ): Serving {
+  const { backend, overlay, roster, neighbours, state, metrics, world, log } = context;
   const models = () => overlay.charter?.models ?? [];
   const stored = storeOf(versions);
-  const cache = new ModelCache({ backend, clock, log });
+  const cache = world.createModelCache({ backend, clock, log });
   const pretrained = new PretrainedCache({
     backend,
     clock,
@@ -48,9 +54,11 @@ export function buildServing(
     onBatch: (inputs) => metrics.batchInputs.observe(inputs),
   });
   const drain = new Drain(clock);
+  const peers = () => roster.peers().filter((peer) => !state.reputation.isConvicted(peer));
   const forwarder = new Forwarder({
     overlay,
-    peers: () => roster.peers().filter((peer) => !state.reputation.isConvicted(peer)),
+    peers,
+    signerOf: (peer) => signerIn(overlay.charter, peer),
     reportOf: (peer, uid) => neighbours.report(peer)?.models.find((one) => one.uid === uid),
     clock,
     random: world.random,
@@ -61,6 +69,7 @@ export function buildServing(
     store: stored,
     training: (uid) => trainingOf(tasks.get(uid)),
     forward: (...call) => forwarder.forward(...call),
+    sign: signingAs(parseIdentity(state.identity), () => overlay.charter),
     cache,
     pretrained: {
       base: (uid) => baseOf(bases.state({ uid })),
@@ -81,6 +90,7 @@ export function buildServing(
     isValidator: roster.isValidator,
     answer: (uid, call) => server.answerForwarded(uid, call),
   });
+  const checks = buildReceipts(context, { server, forwarder, stored, tasks, peers });
   return {
     stored,
     routes: {
@@ -98,6 +108,7 @@ export function buildServing(
       server.refresh();
       await Promise.all([server.isIdle && cache.stopIfIdle(), pretrained.stopIfIdle()]);
     },
+    checkAnswers: (until) => checks.run(until),
     close: async () => {
       server.close();
       await Promise.all([cache.close(), pretrained.close()]);

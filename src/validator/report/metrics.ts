@@ -32,6 +32,12 @@ export function createValidatorMetrics(release?: string) {
   return {
     registry,
     signatures,
+    answerChecks: new Counter({
+      name: 'murmuration_answer_checks_total',
+      help: 'Signed answers of other validators that this one has checked, by outcome: right, forged, missing or skipped.',
+      labelNames: ['model', 'outcome'] as const,
+      registers,
+    }),
     certification: new CertificationTime(certificationSeconds),
     backend: gauge(registry, {
       name: 'murmuration_backend_info',

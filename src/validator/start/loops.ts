@@ -39,7 +39,7 @@ export interface LoopsOptions {
   readonly mailbox: Pick<SeatMailbox, 'deliver'>;
   readonly announcer: DhtAnnouncer;
   readonly userRequests: UserRequests;
-  readonly serving: Pick<Serving, 'refresh'>;
+  readonly serving: Pick<Serving, 'refresh' | 'checkAnswers'>;
   readonly evidence: Pick<Evidence, 'checkNext'>;
   readonly save: { readonly reputation: () => Promise<unknown>; readonly curves: () => Promise<unknown> };
 }
@@ -65,6 +65,7 @@ export async function runLoops(context: ValidatorContext, parts: LoopsOptions, u
   };
   await Promise.allSettled([
     reporter.run(until),
+    serving.checkAnswers(until),
     followFile(options.charter, mountedCharter, until),
     again(VERSIONS_MS, 'continue votes on versions', () => versions.tick()),
     again(VERSIONS_MS, 'measure versions', () => versions.reports.measure(overlay.charter?.models ?? [], until)),

@@ -68,6 +68,7 @@ export class Stand {
       },
       training: () => this.training,
       forward: async (_model, call, signal) => this.neighbour(call, signal),
+      sign: () => undefined,
       cache: { load: async (weights) => this.#load(weights) },
       pretrained: {
         base: () => this.base,

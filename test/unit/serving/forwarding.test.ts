@@ -32,6 +32,7 @@ function setUp(neighbours: Record<string, { report?: { serves?: string }; handle
     },
     peers: () => Object.keys(neighbours),
     reportOf: (peer) => neighbours[peer]!.report,
+    signerOf: () => undefined,
     clock,
     random: () => 0,
     log: silent,

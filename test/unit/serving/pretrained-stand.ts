@@ -58,6 +58,7 @@ export class PretrainedStand {
           return { manifest: { v: 2, age, updates: age, description, base } as unknown as Manifest, tensors };
         },
       },
+      sign: () => undefined,
       training: () => this.training,
       forward: async ({ uid }, { signal: _, ...call }) => this.neighbour?.server.answerForwarded(uid, call),
       cache: { load: () => Promise.reject(new Error('the worker of small models was used')) },

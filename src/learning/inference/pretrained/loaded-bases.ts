@@ -192,7 +192,8 @@ async function load({ base, output, lora }: BaseUse, options: LoadModelOptions):
 }
 
 export function infoOf({ kind, model }: Loaded): BaseInfo {
-  if (kind === 'decoder') return { modality: 'text', contextLength: model.contextLength };
+  if (kind === 'decoder')
+    return { modality: 'text', contextLength: model.contextLength, ...(model.isChatDated && { isChatDated: true }) };
   const { modality, dimensions, maxTokens, classifier } = model;
   return { modality, dimensions, contextLength: maxTokens, labels: classifier?.labels };
 }

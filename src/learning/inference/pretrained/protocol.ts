@@ -19,10 +19,12 @@ export interface BaseUse {
   readonly output: 'embeddings' | 'logits' | 'text';
   readonly quantize?: 'int8' | undefined;
   readonly lora?: Lora | undefined;
+  /** Uses with different numbers share no memory, so that a flipped bit changes only one of them. Default: 0. */
+  readonly copy?: number | undefined;
 }
 
-export const keyOf = ({ base, output, quantize, lora }: BaseUse): string =>
-  JSON.stringify([base.cid, output, quantize, lora?.rank, lora?.alpha, lora?.targetModules]);
+export const keyOf = ({ base, output, quantize, lora, copy = 0 }: BaseUse): string =>
+  JSON.stringify([base.cid, output, quantize, lora?.rank, lora?.alpha, lora?.targetModules, copy]);
 
 /** The head and the adapter of a version. */
 export interface TrainedWeights {
@@ -39,6 +41,8 @@ export interface BaseInfo {
   readonly contextLength: number;
   /** The outputs of the checkpoint's own classifier. */
   readonly labels?: readonly string[] | undefined;
+  /** Whether the chat template writes today's date into prompts. */
+  readonly isChatDated?: boolean | undefined;
 }
 
 /** A text, or the bytes of an image file. */

@@ -37,6 +37,7 @@ function fakeLearner(init: LearnerInit, size: number, done: string[]): Learner {
     maxMessageBytes: 100,
     input: undefined,
     audit: undefined,
+    validationRow: async () => undefined,
     maxStateBytes: 0,
     takeClaims: async () => [],
     openClaim: async () => undefined,

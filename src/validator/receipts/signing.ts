@@ -1,0 +1,21 @@
+import { type Receipt, signReceipt } from '../../audit/index.ts';
+import { ARITHMETIC } from '../../base/index.ts';
+import { type Charter, type Identity, wireName } from '../../membership/index.ts';
+import type { Sign } from '../../serving/index.ts';
+
+/** What the receipts of a validator must name to count as evidence; undefined if the charter does not have it. */
+export function signerIn(
+  charter: Charter | undefined,
+  peer: string,
+): Pick<Receipt, 'network' | 'stakeKey'> | undefined {
+  const member = charter?.members.find(({ peerId, role }) => peerId === peer && role === 'validator');
+  return charter && member && { network: wireName(charter), stakeKey: member.stakeKey };
+}
+
+export const signingAs =
+  (identity: Identity, charter: () => Charter | undefined): Sign =>
+  (what) => {
+    const validator = identity.peerId;
+    const signer = signerIn(charter(), validator);
+    return signer && signReceipt({ v: 1, ...signer, validator, arithmetic: ARITHMETIC, ...what }, identity);
+  };
