@@ -13,7 +13,14 @@ import { count } from '../pod/shapes.ts';
 import { plural } from '../render/numbers.ts';
 import { BaseFolder } from './base-folder.ts';
 import type { Source } from './fetch-blocks.ts';
-import { checkSameVersion, fetchInto, fetchManifestBlock, type PullContext, unwritable } from './fetch-version.ts';
+import {
+  checkSameVersion,
+  fetchInto,
+  fetchManifestBlock,
+  type PullContext,
+  type Target,
+  unwritable,
+} from './fetch-version.ts';
 import { json, METADATA_FILE } from './model-files.ts';
 import {
   type Chosen,
@@ -54,7 +61,13 @@ export function baseSteps(options: PullOptions, connection: Connection, io: Io, 
   return { steps: [charterStep(chosen), files], outcome: () => outcome.promise, version: () => undefined };
 }
 
-async function pullBase(options: PullOptions, from: Chosen, context: PullContext, say: (line: string) => void) {
+/** Downloads the files, or checks those that are there. @throws CommandError */
+export async function pullBase(
+  options: Target & Pick<PullOptions, 'version'>,
+  from: Chosen,
+  context: PullContext,
+  say: (line: string) => void,
+) {
   const { out, shown, present, version: wanted } = options;
   const { model, authority, charter } = from;
   const { pin, base, name, uid, spec } = model;
@@ -108,7 +121,7 @@ interface Base {
 }
 
 /** Writes each chunk to its places in the files as it arrives. */
-async function download(options: PullOptions, base: Base, context: PullContext, say: (line: string) => void) {
+async function download(options: Target, base: Base, context: PullContext, say: (line: string) => void) {
   const { out, shown } = options;
   const { version, manifest, pin, note } = base;
   const layout = layoutOfManifest(manifest, pin);

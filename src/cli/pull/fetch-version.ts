@@ -127,7 +127,7 @@ export async function fetchChunks(
 /** Downloads the chunks that a folder lacks. Returns their number by pod. @throws CommandError */
 export async function fetchInto(
   folder: Pick<PulledFolder, 'missing' | 'write'>,
-  { model, shown }: Target,
+  { model, shown }: Pick<Target, 'model' | 'shown'>,
   { manifest, sources }: LocatedVersion,
   context: PullContext,
   say: (line: string) => void,

@@ -11,7 +11,7 @@ import type { Authority } from './read-charter.ts';
 /** File that describes a pulled folder: version, certificate and what they were checked against. */
 export const METADATA_FILE = 'murmuration.json';
 /** The manifest, which lists the chunks. The version's CID has its sha2-256. */
-const manifestName = 'manifest.cbor';
+export const MANIFEST_FILE = 'manifest.cbor';
 /** The manifest of the certified version that names the pulled one as the best. */
 const linkName = 'certified-manifest.cbor';
 /** Describes rows and classes. */
@@ -34,7 +34,7 @@ export function modelFiles(pulled: PulledVersion): readonly PulledFile[] {
   const { description, manifestBlock, namedBy } = pulled;
   return [
     { name: schemaName, content: json(schemaOf(description)) },
-    { name: manifestName, content: manifestBlock },
+    { name: MANIFEST_FILE, content: manifestBlock },
     ...(namedBy === undefined ? [] : [{ name: linkName, content: namedBy }]),
     { name: METADATA_FILE, content: json(metadataOf(pulled)) },
   ];

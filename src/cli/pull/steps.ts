@@ -198,7 +198,11 @@ async function finish(
   };
 }
 
-export async function choose(pullOptions: PullOptions, connection: Connection, signal: AbortSignal): Promise<Chosen> {
+export async function choose(
+  pullOptions: Pick<PullOptions, 'model' | 'authority'>,
+  connection: Connection,
+  signal: AbortSignal,
+): Promise<Chosen> {
   const { client, namespace } = connection;
   const listed = await listFleets(client, namespace, signal);
   const chosen = chooseModel(listed, pullOptions.model, connection);

@@ -1,0 +1,121 @@
+/** Computes signed answers again, on this machine. */
+import { isUtf8 } from 'node:buffer';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { modelUid } from '../../api/index.ts';
+import { bodyDigest, type ForgedAnswer, type Receipt, verifyReceipt } from '../../audit/index.ts';
+import { ARITHMETIC, silent, systemClock } from '../../base/index.ts';
+import { BadInputError, ModelError } from '../../data/index.ts';
+import { BaseUnusableError } from '../../learning/index.ts';
+import { Repeater } from '../../serving/index.ts';
+import { withConnection } from '../cluster/connection.ts';
+import { failed } from '../errors.ts';
+import type { ClusterFlags } from '../flags.ts';
+import { listFleets } from '../fleet/read.ts';
+import type { Io } from '../io.ts';
+import { printable } from '../pod/exchange.ts';
+import { choose } from '../pull/steps.ts';
+import { fetchWeights, pulledWeights, type ReceiptWeights } from './receipt-weights.ts';
+
+/** A receipt and the body of its request. */
+export type SignedRequest = Pick<ForgedAnswer, 'receipt' | 'input'>;
+
+/** Where the version comes from. */
+export interface VersionSource extends ClusterFlags {
+  /** Folders of `murmur pull`: the version, and the base of a pretrained model. Without any, they are fetched from the cluster. */
+  readonly pulled?: readonly string[] | undefined;
+  /** Peer id of the authority, as for `murmur pull`. */
+  readonly authority?: string | undefined;
+}
+
+/**
+ * `proven` if the version gives another answer than the one that was signed, `refuted` if it gives the same.
+ * @throws CommandError if the signature is wrong, or the answer cannot be computed here
+ */
+export async function verifyForgedAnswer(
+  signed: SignedRequest,
+  source: VersionSource,
+  io: Io,
+): Promise<'proven' | 'refuted'> {
+  const { receipt } = signed.receipt;
+  if (!verifyReceipt(signed.receipt, { input: signed.input }))
+    throw failed('The file proves nothing: the validator has not signed this receipt for this request.');
+  checkArithmetic(receipt);
+  const { pulled = [] } = source;
+  const weights =
+    pulled.length > 0 ? await pulledWeights(receipt.version, pulled, io) : await fromCluster(receipt, source, io);
+  return (await firstForged([signed], weights, io.signal)) === undefined ? 'refuted' : 'proven';
+}
+
+/**
+ * The first of these answers that the weights do not give. All have the same version and verb, and valid signatures.
+ * @throws CommandError
+ */
+export async function firstForged<T extends SignedRequest>(
+  all: readonly T[],
+  weights: ReceiptWeights,
+  signal: AbortSignal,
+): Promise<T | undefined> {
+  const found = await firstDifferent(all, weights, signal);
+  if (found === undefined) return undefined;
+  // With weights that are loaded anew, so that a fault of this machine accuses nobody.
+  if ((await firstDifferent([found.signed], weights, signal))?.output === found.output) return found.signed;
+  throw failed('This machine has computed two different answers to one request.', 'Try again, or use another machine.');
+}
+
+/** @throws CommandError */
+export function checkArithmetic({ arithmetic }: Receipt): void {
+  if (arithmetic === ARITHMETIC) return;
+  throw failed(
+    `The answer was computed with version ${arithmetic} of the exact arithmetic, and this program has version ${ARITHMETIC}.`,
+    'Use the release of murmur that the validators run.',
+  );
+}
+
+async function firstDifferent<T extends SignedRequest>(
+  all: readonly T[],
+  { trained, base }: ReceiptWeights,
+  signal: AbortSignal,
+): Promise<{ readonly signed: T; readonly output: string } | undefined> {
+  const asked = all[0]?.receipt.receipt;
+  if (asked === undefined) return undefined;
+  const { model = asked.model, network = asked.network } = trained?.manifest ?? {};
+  if (model !== asked.model || network !== asked.network) throw cannotRepeat('Its version belongs to another model.');
+  await using opened = new AsyncDisposableStack();
+  const cache = await mkdtemp(join(tmpdir(), 'murmur-receipt-'));
+  opened.defer(() => rm(cache, { recursive: true, force: true }));
+  const version = {
+    trained: trained && { manifest: trained.manifest, tensors: await trained.tensors() },
+    base: base && { ...base, cache },
+  };
+  const repeater = opened.use(new Repeater(asked, version, { clock: systemClock, log: silent }));
+  for (const signed of all) {
+    if (!isUtf8(signed.input)) throw cannotRepeat('Its request is not UTF-8.');
+    const body = await repeater.answer(Buffer.from(signed.input).toString(), signal).catch((error: unknown) => {
+      const isRefusal = [BadInputError, ModelError, BaseUnusableError].some((kind) => error instanceof kind);
+      throw isRefusal && error instanceof Error ? cannotRepeat(printable(error.message)) : error;
+    });
+    const output = bodyDigest(body);
+    if (output !== signed.receipt.receipt.output) return { signed, output };
+  }
+  return undefined;
+}
+
+const cannotRepeat = (why: string) =>
+  failed(`The signed answer cannot be computed again, so it is neither right nor forged. ${why}`);
+
+function fromCluster({ model: uid, version }: Receipt, source: VersionSource, io: Io): Promise<ReceiptWeights> {
+  return withConnection(source, io, async (connection) => {
+    const { models } = await listFleets(connection.client, connection.namespace, io.signal);
+    const model = models.find((one) => modelUid(one) === uid)?.metadata.name;
+    if (model === undefined) {
+      throw failed(
+        `Namespace ${connection.namespace} has no Model with the uid ${uid}, which the receipt names.`,
+        `Choose another --namespace, or name a pulled folder with version ${version}.`,
+      );
+    }
+    const from = await choose({ model, authority: source.authority }, connection, io.signal);
+    return fetchWeights(version, from, connection, io);
+  });
+}
