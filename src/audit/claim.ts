@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { cidText, count, digestText } from '../membership/index.ts';
 
-/** What an update depends on, besides its start state. Only validators with equal terms can repeat each other's updates. Digests are SHA-256 in hex. */
+/** What an update depends on, besides its start state. Only validators with equal terms can repeat each other's updates. Digests have 256 bits, in hex. */
 export interface AuditTerms {
   /** Version of the exact arithmetic. */
   readonly arithmetic: number;
@@ -14,7 +14,7 @@ export interface AuditTerms {
   readonly base?: string;
 }
 
-/** A validator's statement that it has computed one update. Digests are SHA-256 in hex. */
+/** A validator's statement that it has computed one update. Digests have 256 bits, in hex. */
 export interface Claim {
   /** Number of the update in its run. It selects the rows. */
   readonly counter: number;

@@ -4,6 +4,8 @@ export * from './accusation.ts';
 export * from './claim.ts';
 export * from './commitment.ts';
 export * from './credit.ts';
+export * from './draw.ts';
+export * from './findings.ts';
 export * from './identity-signature.ts';
 export * from './merkle.ts';
 export * from './receipt.ts';

@@ -166,7 +166,7 @@ export interface Report {
   readonly disk: { readonly usedBytes: number; readonly freeBytes: number };
   readonly models: readonly ModelReport[];
   readonly reputation: readonly ReputationReport[];
-  /** The sender's tallies of the validators that it audits, in turn if they do not fit. A `FullReport` has all of them. */
+  /** The sender's tallies of the validators that it audits, in turn if they do not fit. */
   readonly audits?: readonly AuditReport[];
   readonly held: readonly HeldReport[];
   readonly problems: readonly ProblemReport[];

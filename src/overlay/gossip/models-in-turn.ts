@@ -1,4 +1,3 @@
-import { AuditsInTurn } from './audit-reports.ts';
 import { type ModelReport, type Report, reportLimits } from './messages.ts';
 
 /** A report with all models of its sender, also those that earlier reports have named. */
@@ -34,17 +33,14 @@ export function roundRobin<T>(max: number): (all: readonly T[]) => readonly T[] 
 export class ModelsInTurn {
   readonly #keptMs: number;
   readonly #named = new Map<string, Named>();
-  readonly #audits = new AuditsInTurn();
 
   /** @param keptMs how long a model counts that is not named again */
   constructor(keptMs: number) {
     this.#keptMs = keptMs;
   }
 
-  /** Adds the models and tallies of earlier reports to a new one. @param now monotonic time in milliseconds */
-  complete(sent: Report, now: number): FullReport {
-    const audits = this.#audits.complete(sent.audits ?? [], now);
-    const report = audits.length === 0 ? sent : { ...sent, audits };
+  /** Adds the models of earlier reports to a new one. @param now monotonic time in milliseconds */
+  complete(report: Report, now: number): FullReport {
     const { models, charterSeq } = report;
     if (models.length < reportLimits.models) this.#named.clear();
     for (const model of models) this.#named.set(model.uid, { model, charterSeq, at: now });

@@ -16,3 +16,7 @@ export function isRater(rater: string, rated: string, validators: number): boole
   const drawn = Number.parseInt(pairHash(rater, rated).slice(0, 8), 16) / 2 ** 32;
   return drawn * others < MARGIN * TARGET_NEIGHBOURS;
 }
+
+/** The mean number of raters of a validator. */
+export const expectedRaters = (validators: number): number =>
+  validators - 1 <= MAX_FULL_MESH_PEERS ? validators - 1 : MARGIN * TARGET_NEIGHBOURS;

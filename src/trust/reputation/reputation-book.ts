@@ -57,6 +57,7 @@ export class ReputationBook {
   readonly #clock: { now(): number };
   readonly #peers = new Map<string, PeerRecord>();
   #convicted: ReadonlySet<string> = new Set();
+  #standings: ReadonlyMap<string, number> = new Map();
 
   /** @param clock monotonic milliseconds */
   constructor(clock: { now(): number }) {
@@ -87,6 +88,11 @@ export class ReputationBook {
     this.#convicted = peers;
   }
 
+  /** Sets what failed audits leave of each peer's `learning`, 0..1. It is a factor, since good merges would soon undo a step of the average. */
+  audited(standings: ReadonlyMap<string, number>): void {
+    this.#standings = standings;
+  }
+
   isConvicted(peer: string): boolean {
     return this.#convicted.has(peer);
   }
@@ -98,12 +104,13 @@ export class ReputationBook {
 
   /** Whether anything was learned about a peer. */
   knows(peer: string): boolean {
-    return this.#peers.has(peer) || this.#convicted.has(peer);
+    return this.#peers.has(peer) || this.#convicted.has(peer) || this.#standings.has(peer);
   }
 
   /** The current reputation of a peer; neutral for an unknown one. */
   of(peer: string): Reputation {
-    const { storage, learning, interactions } = this.#now(peer);
+    const { storage, learning: merged, interactions } = this.#now(peer);
+    const learning = merged * (this.#standings.get(peer) ?? 1);
     if (this.#convicted.has(peer)) return convicted({ storage, learning, interactions });
     return { score: scoreOf({ storage, learning, interactions }), storage, learning, interactions };
   }

@@ -15,7 +15,7 @@ export interface JointReportOptions {
  * notes can quote rows, and the rest describes the owner's cluster. Required fields that are not shared are empty.
  */
 export function jointReportOf(report: Report, { joint, models, votingAge, evidence }: JointReportOptions): Report {
-  const shared = ({ uid, age, accuracy, metrics, alone, certified, isDone }: ModelReport): ModelReport => {
+  const shared = ({ uid, age, accuracy, metrics, alone, certified, isDone, commitment }: ModelReport): ModelReport => {
     const votes = votingAge(uid);
     return {
       uid,
@@ -27,6 +27,7 @@ export function jointReportOf(report: Report, { joint, models, votingAge, eviden
       ...(alone && { alone }),
       ...(certified && { certified }),
       ...(isDone && { isDone }),
+      ...(commitment && { commitment }),
       ...(votes === undefined ? {} : { votingAge: votes }),
     };
   };

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { CheckpointStore } from '../../learning/index.ts';
 import { trustInModels } from '../../trust/index.ts';
+import type { AuditStore } from '../audit/audit-store.ts';
 import { encodeLearn, LEARN_PROTOCOL } from '../member-protocols.ts';
 import type { BaseSource } from '../pretrained/types.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
@@ -33,6 +34,7 @@ export interface LearningLinks {
   readonly userRows: Pick<UserRows, 'of' | 'dropInvalid'>;
   readonly bases: BaseSource;
   readonly chunks: Chunks;
+  readonly startRun: AuditStore['startRun'];
 }
 
 export function buildLearning(context: ValidatorContext, links: LearningLinks): Learning {
@@ -87,7 +89,7 @@ export function buildLearning(context: ValidatorContext, links: LearningLinks): 
 /** Real data, real training workers, and neighbours over the overlay. */
 function modelTaskOptions(
   context: ValidatorContext,
-  { versions, userRows, bases }: LearningLinks,
+  { versions, userRows, bases, startRun }: LearningLinks,
   keepers: EmbeddingKeepers,
   isPaused: (uid: string) => boolean,
   onSpent: (uid: string) => void,
@@ -108,10 +110,13 @@ function modelTaskOptions(
     },
     watchData: (model) => watchFiles(model, options, world.monotonic),
     createLearner: (init) =>
-      world.createLearner({
-        ...init,
-        spent: (operation, seconds) => metrics.learnerCpuSeconds.inc({ model: init.model.name, operation }, seconds),
-      }),
+      startRun(
+        {
+          ...init,
+          spent: (operation, seconds) => metrics.learnerCpuSeconds.inc({ model: init.model.name, operation }, seconds),
+        },
+        world.createLearner,
+      ),
     backend,
     scratch: options.scratch,
     checkpoints: ({ uid, name }) =>

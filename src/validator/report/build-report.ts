@@ -1,5 +1,6 @@
 import type { Charter } from '../../membership/index.ts';
 import { type ModelReport, type Report, reportLimits, roundRobin } from '../../overlay/index.ts';
+import type { Audits } from '../audit/build-audits.ts';
 import type { Evidence } from '../evidence/build-evidence.ts';
 import { jointReportOf } from '../joint/joint-report.ts';
 import { SeatMailbox } from '../joint/seat-mailbox.ts';
@@ -28,6 +29,7 @@ export function buildReporting(
   bases: Bases,
   serving: Required<Pick<ReportOptions, 'serves' | 'servingProblem'>>,
   evidence: Pick<Evidence, 'reported'>,
+  audits: Audits,
 ): Reporting {
   const { peers, others } = roster;
   /** Neighbours first: their ratings count, and a report cannot hold all members of a large network. */
@@ -49,6 +51,7 @@ export function buildReporting(
     usedBytes: () => state.chunks.usedBytes,
     reputation: state.reputation,
     members: rated,
+    audits,
     problems,
     evidence: () => evidence.reported('own'),
     closed: () =>
@@ -90,6 +93,7 @@ export function buildReporting(
   const reporter: Reporter = new Reporter({
     peers: () => peers().length,
     publish: async () => {
+      await audits.takeClaims();
       const report = { ...(await composeReport(facts, fitting)), sent: { run, number: number++ } };
       if (overlay.charter !== undefined && roster.isSeat()) await publishAsSeat(report, overlay.charter);
       else await overlay.publish('reports', encodeFitting(report));

@@ -1,5 +1,6 @@
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import { gauge, processMetrics } from '../../metrics/index.ts';
+import { auditMetrics } from '../audit/audit-metrics.ts';
 import { CertificationTime } from './certification-time.ts';
 
 /**
@@ -38,6 +39,7 @@ export function createValidatorMetrics(release?: string) {
       labelNames: ['model', 'outcome'] as const,
       registers,
     }),
+    audit: auditMetrics(registry),
     certification: new CertificationTime(certificationSeconds),
     backend: gauge(registry, {
       name: 'murmuration_backend_info',

@@ -1,14 +1,17 @@
 import { MalformedError } from '../../codec/index.ts';
-import { encodeReport, type Report } from '../../overlay/index.ts';
+import { encodeReport, type ModelReport, type Report } from '../../overlay/index.ts';
 
 /** Length to which messages are cut if the report is too large. */
 const MAX_SHORT_MESSAGE = 120;
 /** Pins that do not fit together take turns of this length. They go by the clock, since the operator needs the same one from most validators. */
 const PIN_TURN_MS = 20_000;
+/** This many tallies and commitments are kept longer than reputation and metrics. */
+const MIN_AUDITS = 4;
+const MIN_COMMITMENTS = 8;
 
 /**
  * Encodes a report within the limit of gossip, 16 KiB. What does not fit is left out, the least important first: all pins but
- * one, buffer maps from the end of the list, notes on data, the ends of long messages, reputation from the end, metrics of other owners from the end, metrics, evidence, the state of bases. A missing map only means that others keep
+ * one, buffer maps from the end of the list, most tallies, notes on data, the ends of long messages, some commitments, reputation from the end, metrics of other owners from the end, metrics, the rest of audits, evidence, the state of bases. A missing map only means that others keep
  * their copies longer, and the operator keeps the notes that it knows.
  * @throws MalformedError when the report is invalid for another reason than its size
  */
@@ -27,10 +30,11 @@ export function encodeFitting(report: Report): Uint8Array {
 
 /** One step smaller; undefined when there is nothing left to leave out. */
 function smallerThan(report: Report): Report | undefined {
-  const { held, problems, models, reputation, owners = [] } = report;
-  const isLong = [...problems, ...models.flatMap(({ problem }) => problem ?? [])].some(
-    ({ message }) => message.length > MAX_SHORT_MESSAGE,
-  );
+  const { held, problems, models, reputation, owners = [], audits = [] } = report;
+  const isLong = [
+    ...problems,
+    ...models.flatMap(({ problem, unaudited }) => [problem ?? [], unaudited ?? []].flat()),
+  ].some(({ message }) => message.length > MAX_SHORT_MESSAGE);
   const pinned = models.filter(({ pretrained }) => pretrained?.pin !== undefined);
   if (pinned.length > 1) {
     const uids = pinned.map(({ uid }) => uid).sort();
@@ -43,6 +47,8 @@ function smallerThan(report: Report): Report | undefined {
     };
   }
   if (held.length > models.length) return { ...report, held: held.slice(0, -1) };
+  if (audits.length > MIN_AUDITS)
+    return { ...report, audits: audits.slice(0, Math.max(MIN_AUDITS, audits.length >> 1)) };
   if (models.some(({ notes }) => notes !== undefined)) {
     return { ...report, models: models.map(({ notes, ...model }) => model) };
   }
@@ -50,17 +56,24 @@ function smallerThan(report: Report): Report | undefined {
     return {
       ...report,
       problems: problems.map(shortened),
-      models: models.map((model) =>
-        model.problem === undefined ? model : { ...model, problem: shortened(model.problem) },
-      ),
+      models: models.map((model) => ({
+        ...model,
+        ...(model.problem && { problem: shortened(model.problem) }),
+        ...(model.unaudited && { unaudited: shortened(model.unaudited) }),
+      })),
     };
   }
+  const committed = models.filter(({ commitment }) => commitment !== undefined);
+  // Commitments overlap, so one that is left out costs nothing if a later report has it. The digits of the time choose which.
+  if (committed.length > MIN_COMMITMENTS) return withoutCommitment(report, committed[report.at % committed.length]);
   if (reputation.length > 0) return { ...report, reputation: reputation.slice(0, Math.floor(reputation.length / 2)) };
   if (owners.some((owner) => owner.models.length > 0))
     return { ...report, owners: owners.map((owner) => ({ ...owner, models: owner.models.slice(0, -1) })) };
   if (models.some(({ metrics, alone }) => (metrics ?? alone) !== undefined)) {
     return { ...report, models: models.map(({ metrics, alone, ...model }) => model) };
   }
+  if (committed.length > 0) return withoutCommitment(report, committed[report.at % committed.length]);
+  if (audits.length > 0) return { ...report, audits: [] };
   if (held.length > 0) return { ...report, held: held.slice(0, -1) };
   if ((report.evidence ?? report.convictions) !== undefined) {
     const { evidence, convictions, ...rest } = report;
@@ -70,6 +83,11 @@ function smallerThan(report: Report): Report | undefined {
   if (last === undefined) return undefined;
   const { pretrained, ...plain } = last;
   return { ...report, models: models.map((model) => (model === last ? plain : model)) };
+}
+
+function withoutCommitment(report: Report, model: ModelReport | undefined): Report {
+  const without = ({ commitment, ...rest }: ModelReport): ModelReport => rest;
+  return { ...report, models: report.models.map((one) => (one === model ? without(one) : one)) };
 }
 
 const shortened = <P extends { readonly message: string }>(problem: P): P => ({

@@ -8,6 +8,7 @@ import {
   reportLimits,
 } from '../../overlay/index.ts';
 import type { Certificate, ReputationBook } from '../../trust/index.ts';
+import type { Audits } from '../audit/build-audits.ts';
 import { progressText } from '../learn/log-progress.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import { BASE_OWNER } from '../pretrained/base-format.ts';
@@ -42,6 +43,7 @@ export interface ReportOptions {
   readonly reputation: ReputationBook;
   /** Members whose reputation is reported, those first that must not be missing. */
   readonly members: () => ReadonlySet<string>;
+  readonly audits?: Pick<Audits, 'commitment' | 'unaudited' | 'tallies' | 'nextTallies'>;
   readonly problems: Problems;
   /** Evidence and convictions that are passed on with this report. */
   readonly evidence: () => Pick<Report, 'evidence' | 'convictions'>;
@@ -65,6 +67,7 @@ export async function composeReport(
   const charterSeq = options.charterSeq();
   const heights = closed?.charterSeq === charterSeq ? closed.heights.slice(0, reportLimits.closed) : [];
   const tasks = options.tasks();
+  const audits = options.audits?.nextTallies() ?? [];
   return {
     v: 1,
     node: options.node,
@@ -75,6 +78,7 @@ export async function composeReport(
     disk: { usedBytes: options.usedBytes(), freeBytes },
     models: fitting(modelReports(options)),
     reputation: reputationReport(options),
+    ...(audits.length === 0 ? {} : { audits }),
     held: heldReports(options),
     problems: options.problems
       .list()
@@ -112,7 +116,9 @@ function modelReports(options: ReportOptions): readonly ModelReport[] {
   };
   const untrained = { age: 0, loss: null, accuracy: null, divergence: null };
   return [
-    ...options.tasks().map((task) => around(task.model, modelReport(task, options))),
+    ...options
+      .tasks()
+      .map((task) => around(task.model, { ...modelReport(task, options), ...auditReport(task, options) })),
     ...modelsWithoutData(options).map((model) =>
       around(model, { uid: model.uid, generation: model.generation, ...untrained }),
     ),
@@ -200,6 +206,11 @@ function modelReport(
     ...(learner?.input === undefined ? {} : { notes: truncateNotes(learner.input.notes ?? []) }),
     ...(sameData.digest === undefined ? {} : { data: { generation: model.generation, digest: sameData.digest } }),
   };
+}
+
+function auditReport(task: ModelTask, { audits }: ReportOptions): Pick<ModelReport, 'commitment' | 'unaudited'> {
+  const [commitment, unaudited] = [audits?.commitment(task.model.uid), audits?.unaudited(task)];
+  return { ...(commitment && { commitment }), ...(unaudited && { unaudited }) };
 }
 
 /** Truncates notes to the limits of a report. The last one says how many are missing. */

@@ -10,6 +10,14 @@ export function describeStatus(
   parts: ReportOptions & { readonly userRows: Pick<UserRows, 'count'> },
   replicas: Replicas,
 ) {
+  const tallies = parts.audits?.tallies() ?? [];
+  const nameOf = (peer: string) => overlay.charter?.members.find(({ peerId }) => peerId === peer)?.name;
+  const auditsOf = (uid: string) => {
+    const audits = tallies.flatMap(({ model, ...tally }) =>
+      model === uid ? [{ validator: nameOf(tally.peerId), ...tally }] : [],
+    );
+    return audits.length === 0 ? undefined : audits;
+  };
   return {
     name,
     peerId: overlay.peerId,
@@ -18,7 +26,8 @@ export function describeStatus(
     peers: parts.peers(),
     chunks: replicas.standing(),
     models: [
-      ...parts.tasks().map(({ model, progress, origin, partition, lease }) => {
+      ...parts.tasks().map((task) => {
+        const { model, progress, origin, partition, lease } = task;
         const certificate = parts.latest(model.uid);
         return {
           name: model.name,
@@ -29,6 +38,8 @@ export function describeStatus(
           ...parts.selected(model),
           partition,
           privacy: lease,
+          unaudited: parts.audits?.unaudited(task),
+          audits: auditsOf(model.uid),
           userRows: parts.userRows.count(model.uid),
           serves: parts.serves?.(model.uid),
           startedFrom: origin?.from,

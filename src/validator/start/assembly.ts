@@ -1,6 +1,8 @@
 import { type ListenAddress, parseListenAddress } from '../../api/index.ts';
 import { ChallengeResponder } from '../../chunks/index.ts';
 import { hasData } from '../../membership/index.ts';
+import { openAuditStore } from '../audit/audit-store.ts';
+import { buildAudits } from '../audit/build-audits.ts';
 import { buildEvidence } from '../evidence/build-evidence.ts';
 import { buildServers } from '../http/build-servers.ts';
 import { buildServing } from '../http/build-serving.ts';
@@ -43,17 +45,31 @@ export async function assemble(
   const context = await openContext(options, world, opened);
   const { overlay, state, problems, log } = context;
   const users = await openUserRows(context);
+  const auditStore = await openAuditStore({
+    ...world,
+    stateDir: options.stateDir,
+    self: overlay.peerId,
+    problems,
+    log,
+  });
 
   // These depend on each other: what is built later is passed as a function.
   const onNews = (): void => reporting.reporter.reportNow();
   const chunks = buildChunks(context, { versions: () => versions, bases: () => bases, onHeld: onNews }, opened);
   const bases: Bases = buildBases(context, chunks, onNews, opened);
-  const learning = buildLearning(context, { versions: () => versions, userRows: users.rows, bases, chunks });
+  const learning = buildLearning(context, {
+    versions: () => versions,
+    userRows: users.rows,
+    bases,
+    chunks,
+    startRun: auditStore.startRun,
+  });
   const { tasks, curves } = learning;
   const versions: Versions = buildVersions(context, chunks, { task: (uid) => tasks.get(uid), onCertified: onNews });
   const serving = buildServing(context, versions.stored, tasks, bases);
   const evidence = buildEvidence(context, tasks, onNews);
-  const reporting: Reporting = buildReporting(context, chunks, versions, learning, bases, serving, evidence);
+  const audits = buildAudits(context, auditStore, tasks, versions.stored);
+  const reporting: Reporting = buildReporting(context, chunks, versions, learning, bases, serving, evidence, audits);
 
   const responder = new ChallengeResponder(state.chunks, overlay.peerId);
   const { isValidator, validators, ownerOf, isOutsider } = context.roster;
@@ -96,12 +112,14 @@ export async function assemble(
   const save = {
     reputation: () => problems.writing('reputation', () => saveReputation(state.reputationFile, state.reputation)),
     curves: () => problems.writing('curves', () => curves.save()),
+    audits: audits.save,
   };
   opened.defer(async () => void (await save.reputation()));
   opened.defer(async () => void (await save.curves()));
   opened.defer(() => bases.stop());
   opened.defer(() => versions.stop());
   opened.defer(() => tasks.stop());
+  opened.defer(() => audits.stop());
   const portFix = 'stop what uses the port, or choose another';
   await step(`start the overlay on ${options.listen}`, portFix, () => overlay.start());
   const url = await step(`serve HTTP on ${options.http}`, portFix, () => http.listen(addressOf(options.http)));

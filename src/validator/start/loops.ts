@@ -26,6 +26,7 @@ const EVIDENCE_MS = 1 * second;
 const USERS_MS = 1 * second;
 const SERVING_MS = 1 * second;
 const REPUTATION_MS = 30 * second;
+const AUDITS_MS = 30 * second;
 /** As often as models are evaluated. */
 const CURVES_MS = 2 * second;
 const SAVE_CURVES_MS = 30 * second;
@@ -41,7 +42,7 @@ export interface LoopsOptions {
   readonly userRequests: UserRequests;
   readonly serving: Pick<Serving, 'refresh' | 'checkAnswers'>;
   readonly evidence: Pick<Evidence, 'checkNext'>;
-  readonly save: { readonly reputation: () => Promise<unknown>; readonly curves: () => Promise<unknown> };
+  readonly save: Readonly<Record<'reputation' | 'curves' | 'audits', () => Promise<unknown>>>;
 }
 
 /** Runs a validator's periodic work, besides training, until aborted. Resolves when all of it has ended. */
@@ -82,5 +83,6 @@ export async function runLoops(context: ValidatorContext, parts: LoopsOptions, u
     again(CURVES_MS, 'decide whether to pause training', () => pause.look()),
     again(SAVE_CURVES_MS, 'save learning curves', save.curves),
     again(REPUTATION_MS, 'save reputation', save.reputation),
+    again(AUDITS_MS, 'save the results of audits', save.audits),
   ]);
 }

@@ -1,0 +1,186 @@
+import { type Unaudited, unauditedBySpec } from '../../api/index.ts';
+import { tallyOf } from '../../audit/index.ts';
+import type { Snapshot } from '../../learning/index.ts';
+import { parseIdentity, wireName } from '../../membership/index.ts';
+import { type AuditReport, reportLimits } from '../../overlay/index.ts';
+import type { ModelTasks } from '../learn/model-tasks.ts';
+import type { ValidatorContext } from '../start/context.ts';
+import type { StoredVersions } from '../versions/stored-versions.ts';
+import type { Subject } from './audit-book.ts';
+import { AuditRoles } from './audit-roles.ts';
+import type { AuditStore } from './audit-store.ts';
+import { audited, type Task } from './audited-task.ts';
+import { Auditor } from './auditor.ts';
+import { Claimant } from './claimant.ts';
+import { checkFalseClaim, type ExamineOptions, examine } from './examine.ts';
+import { AUDIT_PROTOCOL, MAX_DRAWN_BYTES, OPENING_TIMEOUT_MS } from './protocol.ts';
+import { UsualNorms } from './usual-norms.ts';
+
+/** How long a report waits for new claims. Later ones go into the next report. */
+const TAKE_MS = 250;
+/** How long an audit waits for the chunks of the certified version. */
+const READ_VERSION_MS = 10_000;
+/** An auditor asks for the draws of all models at once. */
+const MAX_CONCURRENT_DRAWS = 64;
+
+/** What audits add to reports and to the status. */
+export interface Audits {
+  /** Gets new claims from the learners. Call it before each report. */
+  takeClaims(): Promise<void>;
+  /** See ModelReport.commitment. */
+  commitment(uid: string): Uint8Array | undefined;
+  unaudited(task: Task): Unaudited | undefined;
+  /** The tallies of all validators that are audited here. Those that have shown no work have an empty one. */
+  tallies(): readonly AuditReport[];
+  /** As many of them as fit into a report. */
+  nextTallies(): readonly AuditReport[];
+  /** Lets old findings expire, and saves the book. Never rejects. */
+  save(): Promise<void>;
+  /** Gives up open audits, and saves the book. */
+  stop(): Promise<void>;
+}
+
+/** Builds both sides of audits, and connects them to the overlay. Call it before the overlay starts. */
+export function buildAudits(
+  context: ValidatorContext,
+  store: AuditStore,
+  tasks: Pick<ModelTasks, 'get' | 'list'>,
+  versions: Pick<StoredVersions, 'newest' | 'read'>,
+): Audits {
+  const { overlay, roster, accusations, state, metrics, world, log } = context;
+  const { book } = store;
+  const { monotonic, sleep } = world;
+  const self = overlay.peerId;
+  const roles = new AuditRoles({ self, roster, monotonic });
+  const claimant = new Claimant({
+    identity: parseIdentity(state.identity),
+    task: (uid) => tasks.get(uid),
+    runOf: store.runOf,
+    signer: () => {
+      const member = roster.validators().find(({ peerId }) => peerId === self);
+      return member && overlay.charter && { network: wireName(overlay.charter), stakeKey: member.stakeKey };
+    },
+    isAuditor: (peer) => roles.partner(peer) !== undefined,
+    auditors: () => roles.auditorsOf(self),
+    monotonic,
+    onAnswer: (model, outcome) => metrics.audit.openings.inc({ model, outcome }),
+  });
+  const norms = new UsualNorms({
+    certified: (uid, signal) => readCertified(context, versions, uid, signal),
+    monotonic,
+  });
+  const examining: ExamineOptions = {
+    request: (...request) => overlay.request(...request),
+    mayTrainOn: (peer, partition) => roles.mayTrainOn(peer, partition),
+    // The model has aged while the claim was on its way.
+    isUsualNorm: (norm, task, signal) => norms.isUsual(norm, audited(tasks.get(task.model.uid)) ?? task, signal),
+    accuse: (accusation) => accusations.add(accusation),
+    sleep,
+    monotonic,
+  };
+  const rate = (): void => state.reputation.audited(book.standings());
+  const auditor = new Auditor({
+    charter: () => overlay.charter,
+    roles,
+    isConvicted: (member) => accusations.against(member) !== undefined,
+    task: (uid) => tasks.get(uid),
+    book,
+    examine: (sample, signal) => examine(sample, examining, signal),
+    random: () => Buffer.from(world.nonce(6)).readUIntBE(0, 6) / 2 ** 48,
+    monotonic,
+    on: {
+      commitment: (model, outcome) => metrics.audit.commitments.inc({ model, outcome }),
+      audit: (model, outcome) => metrics.audit.draws.inc({ model, outcome }),
+      failure: rate,
+    },
+    log,
+  });
+
+  rate();
+  overlay.onCharter(() => roles.follow());
+  overlay.subscribe('reports', (report, from) => void auditor.onReport(from, report));
+  overlay.handle(
+    AUDIT_PROTOCOL,
+    {
+      maxRequestBytes: MAX_DRAWN_BYTES,
+      timeoutMs: OPENING_TIMEOUT_MS,
+      maxConcurrentPerPeer: MAX_CONCURRENT_DRAWS,
+      isJoint: true,
+    },
+    (request, from) => claimant.answer(request, from),
+  );
+  accusations.checkWith('FalseClaim', (accusation) =>
+    checkFalseClaim(audited(tasks.get(accusation.opening.signed.commitment.model)), accusation),
+  );
+
+  const withAudits = (): readonly Task[] => tasks.list().filter(({ model }) => model.spec.learning.audit !== undefined);
+  const tallies = (): readonly AuditReport[] =>
+    withAudits().flatMap((task) =>
+      roles.partners().flatMap(({ peerId }) => {
+        const subject = { model: task.model.uid, peerId };
+        const tally = tallyOf(book.findings(subject));
+        // A validator that cannot audit must not say that it has seen no work.
+        return tally.claimed > 0 || audited(task) !== undefined ? [{ ...subject, ...tally }] : [];
+      }),
+    );
+  const isInCharter = ({ peerId, model }: Subject): boolean => {
+    const { charter } = overlay;
+    if (charter === undefined) return true;
+    return charter.models.some(({ uid }) => uid === model) && charter.members.some((one) => one.peerId === peerId);
+  };
+  return {
+    async takeClaims() {
+      const taking = withAudits().map(({ model }) => claimant.take(model.uid));
+      if (taking.length === 0) return;
+      const taken = Promise.all(taking).catch((error: unknown) => log.error({ err: error }, 'could not take claims'));
+      const done = new AbortController();
+      await Promise.race([taken, sleep(TAKE_MS, done.signal).catch(() => undefined)]);
+      done.abort();
+    },
+    commitment: (uid) => claimant.commitment(uid),
+    unaudited({ model, learner }) {
+      const audit = learner?.audit;
+      const unaudited = audit !== undefined && 'unaudited' in audit ? audit.unaudited : unauditedBySpec(model.spec);
+      return unaudited && { ...unaudited, message: unaudited.message.slice(0, reportLimits.message) };
+    },
+    tallies,
+    nextTallies() {
+      const all = tallies();
+      if (all.length === 0) return all;
+      // Not round-robin: some members get only every second report, and a full report loses the end of this list.
+      const from = Math.floor(world.random() * all.length);
+      return [...all.slice(from), ...all.slice(0, from)].slice(0, reportLimits.audits);
+    },
+    save() {
+      book.prune(isInCharter);
+      auditor.prune(isInCharter);
+      rate();
+      return store.save();
+    },
+    stop() {
+      auditor.stop();
+      return store.save();
+    },
+  };
+}
+
+async function readCertified(
+  { log }: ValidatorContext,
+  versions: Pick<StoredVersions, 'newest' | 'read'>,
+  uid: string,
+  signal: AbortSignal,
+): Promise<Snapshot | undefined> {
+  const cid = versions.newest(uid)?.cid;
+  if (cid === undefined) return undefined;
+  try {
+    const { manifest, tensors } = await versions.read(
+      cid,
+      AbortSignal.any([signal, AbortSignal.timeout(READ_VERSION_MS)]),
+    );
+    return { age: manifest.age, tensors };
+  } catch (error) {
+    signal.throwIfAborted();
+    log.debug({ err: error, model: uid }, 'could not read the certified version for an audit');
+    return undefined;
+  }
+}

@@ -1,0 +1,111 @@
+import {
+  type Claim,
+  type CommitmentHead,
+  type Committed,
+  commitTo,
+  encodeCommitment,
+  MAX_COMMITTED_CLAIMS,
+} from '../../audit/index.ts';
+import { LearnerStoppedError } from '../../learning/index.ts';
+import type { Identity } from '../../membership/index.ts';
+import type { AuditedTask } from './audited-task.ts';
+import type { Drawn, Opened } from './protocol.ts';
+
+const second = 1000;
+/**
+ * A commitment covers all claims of this time, so commitments overlap, and a lost report costs nothing. It leaves time for the draw before the
+ * learner drops the start states.
+ */
+export const WINDOW_MS = 7 * second;
+/** Reports can follow each other quickly. They then carry the same commitment. */
+const MIN_INTERVAL_MS = 1 * second;
+/** How long claims of a commitment can be asked for. */
+const KEPT_MS = 30 * second;
+
+export interface OwnClaimsOptions {
+  readonly task: AuditedTask;
+  readonly run: number;
+  readonly identity: Identity;
+  /** Monotonic clock, in milliseconds. */
+  readonly monotonic: () => number;
+  /** Called with the number of new claims. */
+  readonly onClaims: (count: number) => void;
+}
+
+/** The recent claims of one learner, and the commitments to them. */
+export class OwnClaims {
+  readonly #options: OwnClaimsOptions;
+  /** With consecutive counters. */
+  #window: { readonly claim: Claim; readonly at: number }[] = [];
+  /** Oldest first. */
+  #signed: { readonly committed: Committed; readonly bytes: Uint8Array; readonly at: number }[] = [];
+  #isTaking = false;
+  #takenAt = Number.NEGATIVE_INFINITY;
+
+  constructor(options: OwnClaimsOptions) {
+    this.#options = options;
+  }
+
+  /** Gets the new claims from the learner, unless that is under way or has just been done. */
+  async take(): Promise<void> {
+    const { task, monotonic, onClaims } = this.#options;
+    if (this.#isTaking || monotonic() - this.#takenAt < MIN_INTERVAL_MS) return;
+    this.#isTaking = true;
+    try {
+      const claims = await task.learner.takeClaims();
+      const at = monotonic();
+      this.#takenAt = at;
+      for (const claim of claims) {
+        if (claim.counter - 1 !== this.#window.at(-1)?.claim.counter) this.#window = [];
+        this.#window.push({ claim, at });
+      }
+      onClaims(claims.length);
+    } catch (error) {
+      if (!(error instanceof LearnerStoppedError)) throw error;
+    } finally {
+      this.#isTaking = false;
+    }
+  }
+
+  /** The encoded commitment to the claims of the last seconds; undefined without any. */
+  commit(signer: Pick<CommitmentHead, 'network' | 'stakeKey'>): Uint8Array | undefined {
+    const { task, run, identity, monotonic } = this.#options;
+    const now = monotonic();
+    this.#window = this.#window.filter(({ at }) => now - at <= WINDOW_MS).slice(-MAX_COMMITTED_CLAIMS);
+    this.#signed = this.#signed.filter(({ at }) => now - at <= KEPT_MS);
+    const claims = this.#window.map(({ claim }) => claim);
+    if (claims.length === 0) return undefined;
+    const last = this.#signed.at(-1);
+    const { first, count } = last?.committed.signed.commitment ?? {};
+    if (first === claims[0]?.counter && count === claims.length) return last?.bytes;
+    const { uid: model, generation } = task.model;
+    const committed = commitTo(claims, { ...signer, model, generation, run, terms: task.terms }, identity);
+    const bytes = encodeCommitment(committed.signed);
+    this.#signed.push({ committed, bytes, at: now });
+    return bytes;
+  }
+
+  /** Whether a claim was committed to, and is not forgotten. */
+  has(drawn: Drawn): boolean {
+    return this.#find(drawn) !== undefined;
+  }
+
+  /** Repeats the update. Undefined if its state is gone, or if the result differs: a fault of the hardware must not become evidence. */
+  async open(drawn: Drawn): Promise<Opened | undefined> {
+    const found = this.#find(drawn);
+    if (found === undefined) return undefined;
+    const { signed, claim, proof } = found;
+    const { validator, run, terms } = signed.commitment;
+    try {
+      const state = await this.#options.task.learner.openClaim(claim, { validator, run, terms });
+      return state && { claim, proof, state };
+    } catch (error) {
+      if (error instanceof LearnerStoppedError) return undefined;
+      throw error;
+    }
+  }
+
+  #find({ root, counter }: Drawn): ReturnType<Committed['open']> {
+    return this.#signed.find(({ committed }) => committed.signed.commitment.root === root)?.committed.open(counter);
+  }
+}
