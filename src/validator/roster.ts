@@ -1,25 +1,44 @@
 import { deepEqual } from '../base/index.ts';
 import type { PartitionSlot } from '../data/index.ts';
 import type { SeatView } from '../learning/index.ts';
-import { type Charter, isCurrent, isForeign, isSeat, localMembers, type Member } from '../membership/index.ts';
+import { type Charter, isCurrent, isSeat, localMembers, type Member } from '../membership/index.ts';
 import type { Overlay } from '../overlay/index.ts';
+import { SeatRoster } from './joint/seat-roster.ts';
 
 /** Compares numbers within names as numbers. */
 const byName = new Intl.Collator('en', { numeric: true });
-/** Sorted validators of each charter, including expired members. Cached, since a charter is immutable and read often. */
-const ordered = new WeakMap<Charter, readonly Member[]>();
 
-/** The validators of an active charter, without the seats of other owners, in natural sort order of their names. */
+interface Ordered {
+  /** Including those that have expired. */
+  readonly all: readonly Member[];
+  /** Those whose membership ends. */
+  readonly expiring: readonly Member[];
+  /** The last result. The number of expired members says which they are. */
+  current: readonly Member[];
+}
+
+/** Cached, since a charter is immutable and read often. */
+const ordered = new WeakMap<Charter, Ordered>();
+const NOBODY: readonly Member[] = [];
+
+/**
+ * The validators of an active charter, without the seats of other owners, in natural sort order of their names. It is the same array until
+ * the charter changes or a member expires.
+ */
 export function validatorsOf(charter: Charter | undefined, nowSeconds: number): readonly Member[] {
-  if (charter === undefined) return [];
-  let all = ordered.get(charter);
-  if (all === undefined) {
-    all = localMembers(charter)
+  if (charter === undefined) return NOBODY;
+  let known = ordered.get(charter);
+  if (known === undefined) {
+    const all = localMembers(charter)
       .filter(({ role }) => role === 'validator')
       .toSorted((a, b) => byName.compare(a.name, b.name));
-    ordered.set(charter, all);
+    known = { all, expiring: all.filter(({ notAfter }) => notAfter !== 0), current: all };
+    ordered.set(charter, known);
   }
-  return all.filter((member) => isCurrent(member, nowSeconds));
+  const expired = known.expiring.filter((member) => !isCurrent(member, nowSeconds)).length;
+  if (known.current.length + expired !== known.all.length)
+    known.current = known.all.filter((member) => isCurrent(member, nowSeconds));
+  return known.current;
 }
 
 /** The part of a shared data set that a validator trains on, by its position among the validators. All of it for a non-member. */
@@ -28,14 +47,23 @@ export function slotOf(validators: readonly Member[], peerId: string): Partition
   return index === -1 ? { index: 0, of: 1 } : { index, of: validators.length };
 }
 
+/** What follows from one list of validators. */
+interface Listing {
+  readonly validators: readonly Member[];
+  readonly ids: readonly string[];
+  readonly others: readonly Member[];
+  readonly otherIds: ReadonlySet<string>;
+}
+
 /** The validators of the active charter. Seats of other owners are left out, except where a method names them. */
-export class Roster {
+export class Roster extends SeatRoster {
   readonly #overlay: Pick<Overlay, 'peerId' | 'charter' | 'peers'>;
   readonly #now: () => number;
-  #ids: readonly string[] = [];
+  #cached: Listing = { validators: NOBODY, ids: [], others: [], otherIds: new Set() };
 
   /** @param now unix milliseconds */
   constructor(overlay: Pick<Overlay, 'peerId' | 'charter' | 'peers'>, now: () => number) {
+    super(overlay);
     this.#overlay = overlay;
     this.#now = now;
   }
@@ -43,68 +71,26 @@ export class Roster {
   /** All, this one included while it is a member. */
   readonly validators = (): readonly Member[] => validatorsOf(this.#overlay.charter, this.#now() / 1000);
 
-  readonly others = (): readonly Member[] => this.validators().filter(({ peerId }) => peerId !== this.#overlay.peerId);
+  readonly others = (): readonly Member[] => this.#listing().others;
 
   /** The peer ids of all, in the same order; the same array until they change. */
-  readonly ids = (): readonly string[] => {
-    const ids = this.validators().map(({ peerId }) => peerId);
-    if (!deepEqual(ids, this.#ids)) this.#ids = ids;
-    return this.#ids;
-  };
+  readonly ids = (): readonly string[] => this.#listing().ids;
 
   /** Whether a peer is another validator. */
-  readonly isValidator = (peer: string): boolean => this.others().some(({ peerId }) => peerId === peer);
+  readonly isValidator = (peer: string): boolean => this.#listing().otherIds.has(peer);
 
   /** The other validators that are connected. */
   readonly peers = (): readonly string[] => {
-    const known = new Set(this.others().map(({ peerId }) => peerId));
-    return this.#overlay.peers().filter((peer) => known.has(peer));
-  };
-
-  /** Whether this validator is a seat of a joint network. */
-  readonly isSeat = (): boolean => this.seats().some(({ peerId }) => peerId === this.#overlay.peerId);
-
-  /** The seats of all owners; none in a network of one owner. */
-  readonly seats = (): readonly Member[] => {
-    const { charter } = this.#overlay;
-    return charter?.joint === undefined ? [] : charter.members.filter(isSeat);
+    const { otherIds } = this.#listing();
+    return this.#overlay.peers().filter((peer) => otherIds.has(peer));
   };
 
   /** Those that propose and vote: all validators, or the seats of a joint network. */
   readonly voters = (): readonly Member[] =>
     this.#overlay.charter?.joint === undefined ? this.validators() : this.seats();
 
-  /** The seats of other owners. */
-  readonly foreign = (): readonly Member[] =>
-    this.seats().filter((seat) => isForeign(this.#overlay.charter ?? {}, seat));
-
-  /** The owner of a foreign seat; undefined for any other peer. */
-  readonly ownerOf = (peer: string): string | undefined => this.foreign().find(({ peerId }) => peerId === peer)?.owner;
-
-  /** The foreign seats that this validator should be connected to. */
-  readonly partners = (): readonly Member[] => {
-    const blocked = this.#overlay.charter?.joint?.blocked ?? [];
-    return this.isSeat() ? this.foreign().filter(({ owner = '' }) => !blocked.includes(owner)) : [];
-  };
-
-  /** The foreign seats that are connected. */
-  readonly foreignPeers = (): readonly string[] => {
-    const partners = this.partners().map(({ peerId }) => peerId);
-    return partners.length === 0 ? [] : this.#overlay.peers().filter((peer) => partners.includes(peer));
-  };
-
   /** Connected validators of all owners: those that can have versions of the charter's models. */
   readonly allPeers = (): readonly string[] => [...this.peers(), ...this.foreignPeers()];
-
-  /**
-   * Whether a peer is no member of the own owner. Unlike `ownerOf`, this also holds for a seat that has just left the agreement, so it
-   * decides what a peer may get.
-   */
-  readonly isOutsider = (peer: string): boolean => {
-    const { charter } = this.#overlay;
-    const member = charter?.members.find(({ peerId }) => peerId === peer);
-    return member === undefined || isForeign(charter ?? {}, member);
-  };
 
   /** Undefined unless this validator is a seat that is connected to another owner. */
   readonly seatView = (): SeatView | undefined => {
@@ -116,4 +102,14 @@ export class Roster {
       validators: this.validators().length,
     };
   };
+
+  #listing(): Listing {
+    const [validators, before] = [this.validators(), this.#cached];
+    if (validators === before.validators) return before;
+    const ids = validators.map(({ peerId }) => peerId);
+    const others = validators.filter(({ peerId }) => peerId !== this.#overlay.peerId);
+    const otherIds = new Set(others.map(({ peerId }) => peerId));
+    this.#cached = { validators, ids: deepEqual(ids, before.ids) ? before.ids : ids, others, otherIds };
+    return this.#cached;
+  }
 }

@@ -1,92 +1,16 @@
-import type { CID } from 'multiformats/cid';
-import type { Logger } from 'pino';
 import { everyAgeOf } from '../../api/index.ts';
-import {
-  assemble,
-  buildVersion,
-  type ChunkFetcher,
-  type ChunkStore,
-  type Holdings,
-  type Manifest,
-  parseBlockCid,
-} from '../../chunks/index.ts';
-import { MalformedError } from '../../codec/index.ts';
 import type { Snapshot } from '../../learning/index.ts';
 import { type CharterModel, factorsOfHeight } from '../../membership/index.ts';
-import type { Overlay } from '../../overlay/index.ts';
-import {
-  type Certificate,
-  Certifier,
-  type CertifyingMember,
-  type EvidenceStore,
-  encodeCertificate,
-  type Proposal,
-  type ReputationBook,
-  type Verdict,
-  VOTES_TOPIC,
-  type Vote,
-  type VotingRule,
-  type VotingSet,
-} from '../../trust/index.ts';
-import type { EmbeddingStore } from '../learn/embeddings/embedding-store.ts';
-import type { ModelTask } from '../learn/model-task.ts';
+import { type Certificate, Certifier, encodeCertificate, VOTES_TOPIC, type VotingSet } from '../../trust/index.ts';
 import { decodeLatest, encodeLatestReply, VERSIONS_PROTOCOL } from '../member-protocols.ts';
-import type { Problems } from '../problems.ts';
-import type { ValidatorMetrics } from '../report/metrics.ts';
-import type { Roster } from '../roster.ts';
-import type { World } from '../world.ts';
 import { askLatest } from './ask-latest.ts';
 import { catchUp } from './catch-up.ts';
-import type { CertificateStore } from './certificates.ts';
-import type { CertifiedTimes } from './certified-times.ts';
 import { NotVotingError } from './doppelganger.ts';
-import { JUDGE_MS, judge, type OpenedVersion, type VoterContext } from './judge-version.ts';
-import { OwnBest, type OwnBestOptions } from './own-best.ts';
-import { contentOf } from './propose-version.ts';
-import { ProtectedBlocks } from './protected-blocks.ts';
+import { OwnBest } from './own-best.ts';
+import { Proposals } from './proposals.ts';
 import type { StoredVersions } from './stored-versions.ts';
-import { type JointVersions, versionContext } from './version-context.ts';
 import { VersionReports } from './version-reports.ts';
-
-export interface VersionsOptions extends Pick<OwnBestOptions, 'colleagues'> {
-  readonly overlay: Overlay;
-  /** The name in votes and manifests. Read each time, since it changes when the network becomes joint. */
-  readonly network: string;
-  /** Stake public key of this validator in the active charter; empty while it is not a member. */
-  readonly stakeKey: () => string;
-  /** Whose votes count for a height. Default: always those of the members. */
-  readonly votingSet?: (uid: string, height: number) => VotingRule;
-  /** Highest age of a model for which the stake key may have voted before this start; undefined while that is not known. */
-  readonly votedBefore: (uid: string) => Promise<number | undefined>;
-  /** A vote of the local stake key came from a peer. */
-  readonly onOwnVote?: (vote: Pick<Vote, 'model' | 'age' | 'version'>) => void;
-  /** Called about once a second, before there is a vote to sign. */
-  readonly prepareKey: () => void;
-  /** Signs through the signer. */
-  readonly sign: (vote: Vote) => Promise<Uint8Array>;
-  readonly store: ChunkStore;
-  readonly holdings: Holdings;
-  readonly fetcher: ChunkFetcher;
-  readonly certificates: CertificateStore;
-  readonly stored: StoredVersions;
-  readonly embeddings: Pick<EmbeddingStore, 'inUse'>;
-  /** The newest format of manifests that all members can read. */
-  readonly manifestFormat: () => number;
-  readonly times: CertifiedTimes;
-  readonly evidence: EvidenceStore;
-  /** Penalises the authors of invalid vote messages. */
-  readonly reputation: Pick<ReputationBook, 'interaction'>;
-  readonly task: (uid: string) => ModelTask | undefined;
-  /** Those that propose and vote. */
-  readonly validators: () => readonly CertifyingMember[];
-  readonly roster: Pick<Roster, 'validators' | 'partners' | 'isSeat' | 'isOutsider'>;
-  readonly peers: () => readonly string[];
-  readonly onCertified: (certificate: Certificate) => void;
-  readonly problems: Problems;
-  readonly world: Pick<World, 'now' | 'monotonic' | 'sleep'>;
-  readonly metrics: ValidatorMetrics;
-  readonly log: Logger;
-}
+import type { VersionsOptions } from './versions-options.ts';
 
 /** Versions of this validator's models: proposes them, evaluates and votes on those of others, and fetches certified ones. */
 export class Versions {
@@ -94,7 +18,7 @@ export class Versions {
   readonly reports: VersionReports;
   readonly #options: VersionsOptions;
   readonly #certifier: Certifier;
-  readonly #protected = new ProtectedBlocks();
+  readonly #proposals: Proposals;
   readonly #stop = new AbortController();
   /** Files that are being written. */
   readonly #writes = new Set<Promise<unknown>>();
@@ -103,6 +27,12 @@ export class Versions {
     this.#options = options;
     this.stored = options.stored;
     this.reports = new VersionReports({ ...options, ownBest: new OwnBest(options) });
+    this.#proposals = new Proposals(options, {
+      model: (uid) => this.#model(uid),
+      latest: (uid) => this.latest(uid),
+      votingSet: (uid, height) => this.votingSet(uid, height),
+      signal: this.#stop.signal,
+    });
     const { overlay, stakeKey, sign, validators, roster, certificates, world, log } = options;
     this.#certifier = new Certifier({
       get network() {
@@ -130,8 +60,8 @@ export class Versions {
       onOwnVote: (vote) => options.onOwnVote?.(vote),
       sign,
       publish: (bytes) => overlay.publish(VOTES_TOPIC, bytes),
-      propose: (uid, height) => this.#propose(uid, height),
-      score: (proposal) => this.#judge(proposal),
+      propose: (uid, height) => this.#proposals.propose(uid, height),
+      score: (proposal) => this.#proposals.judge(proposal),
       clock: { now: world.monotonic },
       onCertified: (certificate) => this.#certified(certificate),
       onEvidence: (found) => {
@@ -164,7 +94,7 @@ export class Versions {
         return encodeLatestReply(certificate && mayGet ? encodeCertificate(certificate) : undefined);
       },
     );
-    overlay.onCharter(({ models }) => this.#protected.keepOnly(new Set(models.map(({ uid }) => uid))));
+    overlay.onCharter(({ models }) => this.#proposals.protected.keepOnly(new Set(models.map(({ uid }) => uid))));
   }
 
   /** The newest certificate of a model. */
@@ -196,7 +126,11 @@ export class Versions {
 
   /** Blocks in use that belong to no certified version yet, that are being read, or that hold embeddings. */
   inUse(): ReadonlySet<string> {
-    return new Set([...this.#protected.blocks(), ...this.stored.inUse(), ...this.#options.embeddings.inUse()]);
+    return new Set([
+      ...this.#proposals.protected.blocks(),
+      ...this.stored.inUse(),
+      ...this.#options.embeddings.inUse(),
+    ]);
   }
 
   /** The age of a model has grown: a new version may be due. In a joint network the local age alone opens no height. */
@@ -234,104 +168,13 @@ export class Versions {
         validators: () => [...roster.validators(), ...roster.partners()],
         votingSet: (uid, height) => this.votingSet(uid, height),
         peers,
-        open: async (certificate, until) => (await this.#open(certificate, [], until)).snapshot(),
+        open: async (certificate, until) => (await this.#proposals.open(certificate, [], until)).snapshot(),
         sleep: world.sleep,
         monotonic: world.monotonic,
         log,
       },
       signal,
     );
-  }
-
-  async #propose(uid: string, height: number): Promise<string | undefined> {
-    const { store, holdings, problems, network, metrics, world, log } = this.#options;
-    const model = this.#model(uid);
-    const context = await this.#context(uid);
-    const learner = this.#options.task(uid)?.learner;
-    if (model === undefined || context === undefined || learner === undefined) return undefined;
-    const content = await contentOf(height, learner, context);
-    // The data may have been read again meanwhile.
-    if (this.#options.task(uid)?.run !== context.run) return undefined;
-    const parent = parseBlockCid(this.latest(uid)?.version ?? '');
-    const built = buildVersion({
-      model: uid,
-      network,
-      age: height,
-      ...content,
-      chunkBytes: model.spec.shards.chunkBytes,
-      ...(parent === undefined ? {} : { parent }),
-    });
-    this.#protected.protect(uid, height, blocksOf(built.cid, built.manifest));
-    const written = await problems.writing('proposal', async () => {
-      await store.putAll([{ cid: built.cid, bytes: built.manifestBlock }, ...built.chunks]);
-    });
-    if (!written) return undefined;
-    holdings.follow(built.cid, built.manifest);
-    metrics.certification.proposed(uid, height, world.monotonic());
-    log.info({ model: model.name, age: height, version: built.cid.toString() }, 'proposed a version');
-    return built.cid.toString();
-  }
-
-  async #judge(proposal: Proposal): Promise<Verdict> {
-    const { problems, task, metrics, world, log } = this.#options;
-    metrics.certification.proposed(proposal.model, proposal.age, world.monotonic());
-    const model = this.#model(proposal.model);
-    const verdict = await judge(proposal, {
-      model: () => model,
-      learner: (uid) => task(uid)?.learner,
-      context: (uid) => this.#context(uid),
-      open: async () => {
-        let opened: OpenedVersion | undefined;
-        const limit = AbortSignal.any([this.#stop.signal, AbortSignal.timeout(JUDGE_MS)]);
-        await problems.writing('proposal', async () => {
-          // At first only the proposer has it; others are asked too, as they receive it.
-          opened = await this.#open(
-            proposal,
-            [proposal.proposer],
-            limit,
-            task(proposal.model)?.learner?.maxMessageBytes,
-          );
-        });
-        return opened;
-      },
-      log,
-    });
-    if (model !== undefined && verdict !== 'later') metrics.votes.inc({ model: model.name, verdict });
-    return verdict;
-  }
-
-  #context(uid: string): Promise<VoterContext | undefined> {
-    return versionContext(uid, this.#options, this.#stop.signal, this.#sinceAgreement(uid));
-  }
-
-  #sinceAgreement(uid: string): JointVersions | undefined {
-    if (this.#options.overlay.charter?.joint === undefined) return undefined;
-    const latest = this.latest(uid);
-    return { hasCertificate: latest?.v === 2 && latest.set === this.votingSet(uid, latest.age)?.digest };
-  }
-
-  /**
-   * Fetches all of a version. Its blocks are protected from deletion until the vote on its age is decided.
-   * @param maxBytes in a joint network, a larger version is refused before its chunks can fill the volume
-   * @throws MalformedError, FetchStalledError, VolumeFullError
-   */
-  async #open(
-    { model, age, version }: Pick<Proposal, 'model' | 'age' | 'version'>,
-    first: readonly string[],
-    signal: AbortSignal,
-    maxBytes = Number.POSITIVE_INFINITY,
-  ): Promise<OpenedVersion> {
-    const { overlay, fetcher, store, peers } = this.#options;
-    const cid = cidOfVersion(version);
-    const sources = () => [...first, ...peers()];
-    this.#protected.protect(model, age, [version]);
-    const manifest = await fetcher.manifest(cid, { sources, signal });
-    if (overlay.charter?.joint !== undefined && manifest.bytes > maxBytes)
-      throw new MalformedError(`version ${version}`, `it has ${manifest.bytes} bytes, more than this model can have`);
-    this.#protected.protect(model, age, blocksOf(cid, manifest));
-    if (manifest.model === model) await fetcher.fetch(cid, { chunks: 'all', sources, signal });
-    const snapshot = async () => ({ age, tensors: await assemble(manifest, (chunk) => store.get(chunk)) });
-    return { manifest, snapshot };
   }
 
   #certified(certificate: Certificate): void {
@@ -346,7 +189,7 @@ export class Versions {
       await certificates.add(certificate, model?.spec.versions.keep ?? 1, selected);
       await times.keepOnly(new Set(certificates.list().map((kept) => kept.version)));
     });
-    this.#protected.decided(uid, age);
+    this.#proposals.protected.decided(uid, age);
     onCertified(certificate);
   }
 
@@ -363,13 +206,4 @@ export class Versions {
   #model(uid: string): CharterModel | undefined {
     return this.#options.overlay.charter?.models.find((model) => model.uid === uid);
   }
-}
-
-const blocksOf = (cid: CID, manifest: Manifest): readonly string[] => [cid, ...manifest.chunks].map(String);
-
-function cidOfVersion(version: string): CID {
-  const cid = parseBlockCid(version);
-  if (cid === undefined)
-    throw new MalformedError(`version ${version.slice(0, 128)}`, 'it is not named by the CID of a block');
-  return cid;
 }

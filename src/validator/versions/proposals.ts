@@ -1,0 +1,136 @@
+import type { CID } from 'multiformats/cid';
+import { assemble, buildVersion, type Manifest, parseBlockCid } from '../../chunks/index.ts';
+import { MalformedError } from '../../codec/index.ts';
+import type { CharterModel } from '../../membership/index.ts';
+import type { Certificate, Proposal, Verdict, VotingSet } from '../../trust/index.ts';
+import { JUDGE_MS, judge, type OpenedVersion, type VoterContext } from './judge-version.ts';
+import { contentOf } from './propose-version.ts';
+import { ProtectedBlocks } from './protected-blocks.ts';
+import { type JointVersions, versionContext } from './version-context.ts';
+
+import type { VersionsOptions } from './versions-options.ts';
+
+/** What {@link Proposals} needs from the versions of its validator. */
+export interface ProposalsLinks {
+  readonly model: (uid: string) => CharterModel | undefined;
+  /** The newest certificate of a model. */
+  readonly latest: (uid: string) => Certificate | undefined;
+  readonly votingSet: (uid: string, height: number) => VotingSet | undefined;
+  /** Aborted when the validator stops. */
+  readonly signal: AbortSignal;
+}
+
+/** Versions that are not certified yet: builds those of this validator, and fetches and evaluates those of others. */
+export class Proposals {
+  /** Their blocks, which must not be deleted before the vote is decided. */
+  readonly protected = new ProtectedBlocks();
+  readonly #options: VersionsOptions;
+  readonly #links: ProposalsLinks;
+
+  constructor(options: VersionsOptions, links: ProposalsLinks) {
+    this.#options = options;
+    this.#links = links;
+  }
+
+  /** Builds a version from the local weights and stores it. Returns its CID; undefined if there is nothing to propose. */
+  async propose(uid: string, height: number): Promise<string | undefined> {
+    const { store, holdings, problems, network, metrics, world, log } = this.#options;
+    const model = this.#links.model(uid);
+    const context = await this.#context(uid);
+    const learner = this.#options.task(uid)?.learner;
+    if (model === undefined || context === undefined || learner === undefined) return undefined;
+    const content = await contentOf(height, learner, context);
+    // The data may have been read again meanwhile.
+    if (this.#options.task(uid)?.run !== context.run) return undefined;
+    const parent = parseBlockCid(this.#links.latest(uid)?.version ?? '');
+    const built = buildVersion({
+      model: uid,
+      network,
+      age: height,
+      ...content,
+      chunkBytes: model.spec.shards.chunkBytes,
+      ...(parent === undefined ? {} : { parent }),
+    });
+    this.protected.protect(uid, height, blocksOf(built.cid, built.manifest));
+    const written = await problems.writing('proposal', async () => {
+      await store.putAll([{ cid: built.cid, bytes: built.manifestBlock }, ...built.chunks]);
+    });
+    if (!written) return undefined;
+    holdings.follow(built.cid, built.manifest);
+    metrics.certification.proposed(uid, height, world.monotonic());
+    log.info({ model: model.name, age: height, version: built.cid.toString() }, 'proposed a version');
+    return built.cid.toString();
+  }
+
+  /** Fetches the version of a proposal and evaluates it. */
+  async judge(proposal: Proposal): Promise<Verdict> {
+    const { problems, task, metrics, world, log } = this.#options;
+    metrics.certification.proposed(proposal.model, proposal.age, world.monotonic());
+    const model = this.#links.model(proposal.model);
+    const verdict = await judge(proposal, {
+      model: () => model,
+      learner: (uid) => task(uid)?.learner,
+      context: (uid) => this.#context(uid),
+      open: async () => {
+        let opened: OpenedVersion | undefined;
+        const limit = AbortSignal.any([this.#links.signal, AbortSignal.timeout(JUDGE_MS)]);
+        await problems.writing('proposal', async () => {
+          // At first only the proposer has it; others are asked too, as they receive it.
+          opened = await this.open(
+            proposal,
+            [proposal.proposer],
+            limit,
+            task(proposal.model)?.learner?.maxMessageBytes,
+          );
+        });
+        return opened;
+      },
+      log,
+    });
+    if (model !== undefined && verdict !== 'later') metrics.votes.inc({ model: model.name, verdict });
+    return verdict;
+  }
+
+  #context(uid: string): Promise<VoterContext | undefined> {
+    return versionContext(uid, this.#options, this.#links.signal, this.#sinceAgreement(uid));
+  }
+
+  #sinceAgreement(uid: string): JointVersions | undefined {
+    if (this.#options.overlay.charter?.joint === undefined) return undefined;
+    const latest = this.#links.latest(uid);
+    return { hasCertificate: latest?.v === 2 && latest.set === this.#links.votingSet(uid, latest.age)?.digest };
+  }
+
+  /**
+   * Fetches all of a version. Its blocks are protected from deletion until the vote on its age is decided.
+   * @param maxBytes in a joint network, a larger version is refused before its chunks can fill the volume
+   * @throws MalformedError, FetchStalledError, VolumeFullError
+   */
+  async open(
+    { model, age, version }: Pick<Proposal, 'model' | 'age' | 'version'>,
+    first: readonly string[],
+    signal: AbortSignal,
+    maxBytes = Number.POSITIVE_INFINITY,
+  ): Promise<OpenedVersion> {
+    const { overlay, fetcher, store, peers } = this.#options;
+    const cid = cidOfVersion(version);
+    const sources = () => [...first, ...peers()];
+    this.protected.protect(model, age, [version]);
+    const manifest = await fetcher.manifest(cid, { sources, signal });
+    if (overlay.charter?.joint !== undefined && manifest.bytes > maxBytes)
+      throw new MalformedError(`version ${version}`, `it has ${manifest.bytes} bytes, more than this model can have`);
+    this.protected.protect(model, age, blocksOf(cid, manifest));
+    if (manifest.model === model) await fetcher.fetch(cid, { chunks: 'all', sources, signal });
+    const snapshot = async () => ({ age, tensors: await assemble(manifest, (chunk) => store.get(chunk)) });
+    return { manifest, snapshot };
+  }
+}
+
+const blocksOf = (cid: CID, manifest: Manifest): readonly string[] => [cid, ...manifest.chunks].map(String);
+
+function cidOfVersion(version: string): CID {
+  const cid = parseBlockCid(version);
+  if (cid === undefined)
+    throw new MalformedError(`version ${version.slice(0, 128)}`, 'it is not named by the CID of a block');
+  return cid;
+}

@@ -1,0 +1,61 @@
+import type { Logger } from 'pino';
+import type { ChunkFetcher, ChunkStore, Holdings } from '../../chunks/index.ts';
+import type { Overlay } from '../../overlay/index.ts';
+import type {
+  Certificate,
+  CertifyingMember,
+  EvidenceStore,
+  ReputationBook,
+  Vote,
+  VotingRule,
+} from '../../trust/index.ts';
+import type { EmbeddingStore } from '../learn/embeddings/embedding-store.ts';
+import type { ModelTask } from '../learn/model-task.ts';
+import type { Problems } from '../problems.ts';
+import type { ValidatorMetrics } from '../report/metrics.ts';
+import type { Roster } from '../roster.ts';
+import type { World } from '../world.ts';
+import type { CertificateStore } from './certificates.ts';
+import type { CertifiedTimes } from './certified-times.ts';
+import type { OwnBestOptions } from './own-best.ts';
+import type { StoredVersions } from './stored-versions.ts';
+
+export interface VersionsOptions extends Pick<OwnBestOptions, 'colleagues'> {
+  readonly overlay: Overlay;
+  /** The name in votes and manifests. Read each time, since it changes when the network becomes joint. */
+  readonly network: string;
+  /** Stake public key of this validator in the active charter; empty while it is not a member. */
+  readonly stakeKey: () => string;
+  /** Whose votes count for a height. Default: always those of the members. */
+  readonly votingSet?: (uid: string, height: number) => VotingRule;
+  /** Highest age of a model for which the stake key may have voted before this start; undefined while that is not known. */
+  readonly votedBefore: (uid: string) => Promise<number | undefined>;
+  /** A vote of the local stake key came from a peer. */
+  readonly onOwnVote?: (vote: Pick<Vote, 'model' | 'age' | 'version'>) => void;
+  /** Called about once a second, before there is a vote to sign. */
+  readonly prepareKey: () => void;
+  /** Signs through the signer. */
+  readonly sign: (vote: Vote) => Promise<Uint8Array>;
+  readonly store: ChunkStore;
+  readonly holdings: Holdings;
+  readonly fetcher: ChunkFetcher;
+  readonly certificates: CertificateStore;
+  readonly stored: StoredVersions;
+  readonly embeddings: Pick<EmbeddingStore, 'inUse'>;
+  /** The newest format of manifests that all members can read. */
+  readonly manifestFormat: () => number;
+  readonly times: CertifiedTimes;
+  readonly evidence: EvidenceStore;
+  /** Penalises the authors of invalid vote messages. */
+  readonly reputation: Pick<ReputationBook, 'interaction'>;
+  readonly task: (uid: string) => ModelTask | undefined;
+  /** Those that propose and vote. */
+  readonly validators: () => readonly CertifyingMember[];
+  readonly roster: Pick<Roster, 'validators' | 'partners' | 'isSeat' | 'isOutsider'>;
+  readonly peers: () => readonly string[];
+  readonly onCertified: (certificate: Certificate) => void;
+  readonly problems: Problems;
+  readonly world: Pick<World, 'now' | 'monotonic' | 'sleep'>;
+  readonly metrics: ValidatorMetrics;
+  readonly log: Logger;
+}
