@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { cidText, count, digestText } from '../membership/index.ts';
 
-/** What an update depends on, besides its start state. Only validators with equal terms can repeat each other's updates. Digests have 256 bits, in hex. */
+/** What an update depends on, besides its start state. Only validators with equal terms can repeat each other's updates. Digests are in hex. */
 export interface AuditTerms {
   /** Version of the exact arithmetic. */
   readonly arithmetic: number;
