@@ -16,6 +16,7 @@ export type { DataProgress, OnDataProgress } from './files/progress.ts';
 export { redactedUrl } from './files/shown-address.ts';
 export { inside, loadData, loadLocalData, loadWhole, type Place, type SourceContext } from './files/source.ts';
 export { StallTimer } from './files/stall-timer.ts';
+export { sha256OfData } from './full-digest.ts';
 export { decodePhoto } from './images/photo.ts';
 export { cubic, type Resampling, resampled } from './images/resample.ts';
 export { type Cell, featuresOf, type Instance, isToken, overflowMessage } from './instances.ts';

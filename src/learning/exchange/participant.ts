@@ -32,6 +32,8 @@ export interface ParticipantOptions {
    * @param isJoint whether models of other owners have been merged
    */
   readonly isDrifting: (isJoint: boolean) => boolean;
+  /** Called with each message that holds the weights, or a part of them, exactly as the last update has left them. */
+  readonly sentTrained?: ((payload: Payload, frame: Uint8Array) => void) | undefined;
 }
 
 /**
@@ -48,6 +50,8 @@ export class Participant {
   /** When the local weights were last merged with another model; `just`: since they were trained. Loaded weights count as merged earlier. */
   #merged: 'never' | 'just' | 'earlier' = 'never';
   #isJoint = false;
+  /** Whether nothing has changed the weights since they were trained. */
+  #isAsTrained = false;
 
   constructor({ start, ...options }: ParticipantOptions) {
     this.#options = options;
@@ -71,6 +75,7 @@ export class Participant {
     this.own.age = age;
     this.#average = new RunningAverage(flat, age > 0);
     this.#merged = age > 0 ? 'earlier' : 'never';
+    this.#isAsTrained = false;
     this.#errorFeedback.clear();
     this.#options.strategy.reset(this.own);
   }
@@ -85,6 +90,7 @@ export class Participant {
       this.own.age += steps;
       this.#loss = loss;
       strategy.trained(this.own, steps);
+      this.#isAsTrained = true;
     }
     return { age: this.own.age, loss: this.#loss };
   }
@@ -95,7 +101,12 @@ export class Participant {
     const payload = strategy.outgoing(this.own, way);
     if (payload === undefined) return undefined;
     const { change } = payload;
-    if (change === undefined) return encodeFrame(uid, payload, trainee.layout, packing);
+    if (change === undefined) {
+      const frame = encodeFrame(uid, payload, trainee.layout, packing);
+      if (this.#isAsTrained && payload.weights?.buffer === this.own.flat.buffer)
+        this.#options.sentTrained?.(payload, frame);
+      return frame;
+    }
     const wanted = this.#errorFeedback.add(change);
     const bytes = encodeFrame(uid, { ...payload, change: wanted }, trainee.layout, packing);
     const sent = this.#decode(bytes);
@@ -134,6 +145,7 @@ export class Participant {
     }
     strategy.merge(this.own, candidate, strength);
     this.#merged = 'just';
+    this.#isAsTrained = false;
     if (foreign !== undefined) this.#isJoint = true;
     if (isTakeover) this.#average.restart(this.own.flat);
     return { ...measured, age: this.own.age, accepted: true, isNews };
@@ -156,6 +168,7 @@ export class Participant {
     const outcome = { ...measured, age, isNews: given.age > age };
     if (reason !== undefined) return { ...outcome, accepted: false, reason: `Message refused: ${reason}.` };
     mergeInto(flat, given.flat, share * strength);
+    this.#isAsTrained = false;
     return { ...outcome, accepted: true };
   }
 

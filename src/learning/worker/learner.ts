@@ -19,6 +19,7 @@ import {
   type WorkerOptions,
 } from './protocol.ts';
 import { serveKeeper } from './remote-keeper.ts';
+import { joinStateBudget } from './state-budget.ts';
 
 const second = 1000;
 /** Includes the wait for earlier calls. */
@@ -83,6 +84,7 @@ class WorkerClient implements Omit<Learner, Operation> {
   readonly #ready = Promise.withResolvers<void>();
   readonly #startTimer: StallTimer;
   readonly #onProgress: LearnerInit['onProgress'];
+  readonly #budget: ReturnType<typeof joinStateBudget> | undefined;
   /** What is being read, for messages. */
   #reading: DataProgress | undefined;
   #backend: TrainingBackend = 'cpu';
@@ -105,10 +107,12 @@ class WorkerClient implements Omit<Learner, Operation> {
     this.#deadline = deadlineMilliseconds ?? DEFAULT_DEADLINE_MS * patience;
     // Without this a failure before ready() is called would end the process.
     this.#ready.promise.catch(() => undefined);
-    this.#worker = startThread(
-      init.model.name,
-      embeddings === undefined ? rest : { ...rest, keeperPort: this.#portTo(embeddings) },
-    );
+    this.#budget = init.audit && init.model.spec.learning.audit && joinStateBudget();
+    this.#worker = startThread(init.model.name, {
+      ...rest,
+      ...(embeddings && { keeperPort: this.#portTo(embeddings) }),
+      ...(this.#budget && { sharers: this.#budget.sharers }),
+    });
     this.#worker.on('message', (reports: readonly Report[]) => {
       for (const report of reports) this.#onReport(report);
     });
@@ -254,6 +258,7 @@ class WorkerClient implements Omit<Learner, Operation> {
   #end(error: Error): void {
     if (this.#stopped !== undefined) return;
     this.#stopped = error;
+    this.#budget?.leave();
     this.#startTimer.stop();
     this.#ready.reject(error);
     for (const id of [...this.#pending.keys()]) this.#settle(id)?.reject(error);

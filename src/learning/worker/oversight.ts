@@ -26,6 +26,8 @@ export interface Oversight {
   readonly referenceRows?: number;
   /** See BestWeightsOptions.gap. */
   readonly validationGap?: number;
+  /** Computes steps that are not this validator's training, as in a fleet of this size. Needed where steps depend on it, or are counted. */
+  readonly repeating?: <T>(validators: number, compute: () => T) => T;
   exchange(context: OversightContext): Pick<ParticipantOptions, 'trainee' | 'guard' | 'outliers' | 'isDrifting'>;
 }
 

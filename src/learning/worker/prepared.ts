@@ -35,6 +35,12 @@ export interface EngineOptions
   /** LearnerInit.backend. It chooses the executor of a pretrained model. */
   readonly wantedBackend?: BackendName | undefined;
   readonly log?: LearnerLog | undefined;
+  /** The most bytes of start states to keep for audits. Default: all of `stateBudget`. */
+  readonly stateBudget?: (() => number) | undefined;
+  /** Milliseconds, never going back. Default: the real time. */
+  readonly now?: (() => number) | undefined;
+  /** CPU time of this thread. Default: the real one. */
+  readonly cpuMilliseconds?: (() => number) | undefined;
 }
 
 /** What the preparation of a pretrained model needs besides the options. */

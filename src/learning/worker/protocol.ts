@@ -45,6 +45,8 @@ export type WorkerOptions = Omit<
 > & {
   /** Leads to `LearnerInit.embeddings`. */
   readonly keeperPort?: MessagePort;
+  /** See joinStateBudget. */
+  readonly sharers?: Int32Array;
 };
 
 export type Request = {

@@ -38,6 +38,10 @@ export class TrainingRows {
     return this.#partition;
   }
 
+  get hasUserRows(): boolean {
+    return this.#userRows !== undefined;
+  }
+
   next(): Examples {
     return this.#batches.next();
   }

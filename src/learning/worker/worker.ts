@@ -2,10 +2,13 @@ import { parentPort, workerData } from 'node:worker_threads';
 import type { DataProgress, OnDataProgress } from '../../data/index.ts';
 import { loadBackend } from '../runtime/tensorflow/backend.ts';
 import type { Evaluation, LearnerLog, TimedEvaluation } from '../types.ts';
+import { cpuSeconds } from './cpu-time.ts';
 import { Engine } from './engine.ts';
 import { garbageCollector } from './free-memory.ts';
+import { backendFor } from './prepare-audits.ts';
 import { memoryOf, type Operations, type Report, type Request, toWire, type WorkerOptions } from './protocol.ts';
 import { remoteKeeper } from './remote-keeper.ts';
+import { stateBudget } from './state-budget.ts';
 
 const PROGRESS_MS = 1000;
 
@@ -19,14 +22,6 @@ const log: LearnerLog = (...entry) => report({ kind: 'log', entry });
 function perform(engine: Operations, request: Request): unknown {
   if (request.operation === 'evaluate') return timed(() => engine.evaluate(...request.arguments));
   return Reflect.apply(engine[request.operation], engine, request.arguments);
-}
-
-/** CPU time of this thread so far. */
-function cpuSeconds(): number {
-  // Linux updates the count of a running thread only every few milliseconds, or when the whole process is asked.
-  process.cpuUsage();
-  const { user, system } = process.threadCpuUsage();
-  return (user + system) / 1e6;
 }
 
 function answer(engine: Engine, request: Request): Report {
@@ -61,10 +56,11 @@ function progressReporter(): OnDataProgress {
 
 try {
   const init = workerData as WorkerOptions;
-  const engine = await Engine.create(() => loadBackend(init.backend, log), {
+  const engine = await Engine.create(() => loadBackend(backendFor(init.model.spec, init.backend), log), {
     ...init,
     wantedBackend: init.backend,
     embeddings: init.keeperPort && remoteKeeper(init.keeperPort),
+    stateBudget: stateBudget(init.sharers),
     log,
     onProgress: progressReporter(),
   });

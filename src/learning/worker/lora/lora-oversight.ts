@@ -16,6 +16,16 @@ export function loraOversight<Example>(model: LoraModel<Example>, plan: Evaluati
   return {
     referenceRows: plan.referenceRows,
     validationGap: plan.validationGap,
+    repeating(validators, compute) {
+      const own = { validators: model.validators, trained: tokens.trained };
+      model.validators = validators;
+      try {
+        return compute();
+      } finally {
+        model.validators = own.validators;
+        tokens.trained = own.trained;
+      }
+    },
     exchange({ reference, sampleOf, evaluator, random, train, validators }) {
       let judging = 0;
       const guard = new BudgetGuard({

@@ -1,0 +1,54 @@
+const second = 1000;
+/** How long auditors have to ask for a state, from the time at which its claim is taken to be signed. */
+export const KEEP_MS = 10 * second;
+/** While there is room, states are kept longer, for auditors on busy machines. */
+const LINGER_MS = 30 * second;
+/** What a state costs besides its bytes. */
+const OVERHEAD_BYTES = 1024;
+
+export interface KeptStatesOptions {
+  readonly stateBytes: number;
+  /** The most bytes to keep now. One state is kept even if it is larger. */
+  readonly budget: () => number;
+  /** Milliseconds, never going back. */
+  readonly now: () => number;
+}
+
+/** The start states of own claims. None is dropped before auditors have had their time: without room, an update is not claimed. */
+export class KeptStates {
+  readonly #options: KeptStatesOptions;
+  /** By counter, the oldest first. */
+  readonly #kept = new Map<number, { readonly state: Uint8Array; takenAt: number }>();
+
+  constructor(options: KeptStatesOptions) {
+    this.#options = options;
+  }
+
+  /** Memory for another state, if possible that of a dropped one; undefined if there is no room. */
+  allocate(): Uint8Array | undefined {
+    const { stateBytes, budget, now } = this.#options;
+    const room = Math.max(1, Math.floor(budget() / (stateBytes + OVERHEAD_BYTES)));
+    const time = now();
+    let free: Uint8Array | undefined;
+    for (const [counter, { state, takenAt }] of this.#kept) {
+      if (time - takenAt < (this.#kept.size >= room ? KEEP_MS : LINGER_MS)) break;
+      this.#kept.delete(counter);
+      free = state;
+    }
+    return this.#kept.size >= room ? undefined : (free ?? new Uint8Array(stateBytes));
+  }
+
+  keep(counter: number, state: Uint8Array): void {
+    this.#kept.set(counter, { state, takenAt: Number.POSITIVE_INFINITY });
+  }
+
+  /** Starts the time of a state. */
+  markTaken(counter: number): void {
+    const kept = this.#kept.get(counter);
+    if (kept !== undefined) kept.takenAt = this.#options.now();
+  }
+
+  get(counter: number): Uint8Array | undefined {
+    return this.#kept.get(counter)?.state;
+  }
+}
