@@ -5,8 +5,6 @@ import { Audits } from '../audit/audits.ts';
 import { Repeater } from '../audit/repeater.ts';
 import { Stepper } from '../audit/stepper.ts';
 import { termsOf } from '../audit/terms.ts';
-import type { LearnableModelSpec } from '../spec.ts';
-import type { BackendName } from '../types.ts';
 import { cpuSeconds } from './cpu-time.ts';
 import { type EngineOptions, type Prepared, withProgress } from './prepared.ts';
 import { stateBudget } from './state-budget.ts';
@@ -58,10 +56,6 @@ export async function prepareAudits(
     });
   };
 }
-
-/** The only backend to load: the wanted one, or else the one that is exact if the model can be audited. */
-export const backendFor = (spec: LearnableModelSpec, wanted: BackendName | undefined): BackendName | undefined =>
-  wanted ?? (spec.learning.audit !== undefined && unauditedBySpec(spec) === undefined ? 'wasm' : undefined);
 
 function unauditedHere({ backend, compiled, inexact = compiled.inexact }: Prepared): Unaudited | undefined {
   if (backend !== 'wasm' && backend !== 'cpu') {

@@ -5,10 +5,10 @@ import type { Evaluation, LearnerLog, TimedEvaluation } from '../types.ts';
 import { cpuSeconds } from './cpu-time.ts';
 import { Engine } from './engine.ts';
 import { garbageCollector } from './free-memory.ts';
-import { backendFor } from './prepare-audits.ts';
 import { memoryOf, type Operations, type Report, type Request, toWire, type WorkerOptions } from './protocol.ts';
 import { remoteKeeper } from './remote-keeper.ts';
 import { stateBudget } from './state-budget.ts';
+import { trainingBackend } from './training-backend.ts';
 
 const PROGRESS_MS = 1000;
 
@@ -56,14 +56,17 @@ function progressReporter(): OnDataProgress {
 
 try {
   const init = workerData as WorkerOptions;
-  const engine = await Engine.create(() => loadBackend(backendFor(init.model.spec, init.backend), log), {
-    ...init,
-    wantedBackend: init.backend,
-    embeddings: init.keeperPort && remoteKeeper(init.keeperPort),
-    stateBudget: stateBudget(init.sharers),
-    log,
-    onProgress: progressReporter(),
-  });
+  const engine = await Engine.create(
+    () => trainingBackend(init.model.spec, init.backend, (name) => loadBackend(name, log)),
+    {
+      ...init,
+      wantedBackend: init.backend,
+      embeddings: init.keeperPort && remoteKeeper(init.keeperPort),
+      stateBudget: stateBudget(init.sharers),
+      log,
+      onProgress: progressReporter(),
+    },
+  );
   init.keeperPort?.close();
   log('debug', 'runtime selected', { model: init.model.name, runtime: engine.runtime });
   const { notes = [], ownNotes = [] } = engine.inputWithNotes;
