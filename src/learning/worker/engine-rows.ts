@@ -1,13 +1,18 @@
 import { seeded, seedOf } from '../../base/index.ts';
 import { givenScaling, originsOf, type Rows, Sample, type Scaling, scalingOf } from '../../data/index.ts';
 import { vocabularyOf } from '../model/topology.ts';
+import type { ModelInput } from '../types.ts';
 import { heldOutRows } from './held-out-rows.ts';
+import { modelInputOf } from './model-input.ts';
 import { type Prepared, withProgress } from './prepared.ts';
 import { TrainingRows } from './training-rows.ts';
 
 /** The rows of the shared table by their use, and how their features are scaled. */
 export interface EngineRows {
   readonly scaling: Scaling;
+  readonly input: ModelInput;
+  /** Whether the rows of the tables are the model's input. */
+  readonly areInput: boolean;
   /** Number of tokens, where features are token ids. */
   readonly vocabulary: number | undefined;
   readonly train: Rows;
@@ -15,13 +20,15 @@ export interface EngineRows {
   readonly test: Sample;
   /** Absent if no rows are held out for validation. */
   readonly validation: Sample | undefined;
+  /** See Learner.validationRow. */
+  readonly validationRow: (at: number) => Float32Array | undefined;
   readonly sampleOf: (rows: Rows) => Sample;
   /** The validator's part, or its own table. @param seed with the model's uid, it gives the order of mini-batches */
   readonly trainingRows: (seed: string) => TrainingRows;
 }
 
 /** @throws DataError, ModelError */
-export function engineRowsOf({ options, tables, split, compiled }: Prepared): EngineRows {
+export function engineRowsOf({ options, tables, split, compiled, input }: Prepared): EngineRows {
   const { shared, own, scale } = tables;
   const { spec, uid, name, probeSeed } = options.model;
   const vocabulary = vocabularyOf(spec.architecture);
@@ -38,7 +45,20 @@ export function engineRowsOf({ options, tables, split, compiled }: Prepared): En
     rows: own === undefined ? train : Int32Array.from({ length: own.rows }, (_, row) => row),
     targetScaling: compiled.task.output.scaling,
   };
+  const described = (): ModelInput => {
+    const { task, notes } = compiled;
+    const ofTables = modelInputOf(tables, spec.architecture, scaling, task.output.scaling);
+    return notes.length === 0 ? ofTables : { ...ofTables, notes: [...notes, ...(ofTables.notes ?? [])] };
+  };
   return {
+    input: input ?? described(),
+    areInput: input === undefined,
+    validationRow(at) {
+      const row = validation[Math.floor(at * validation.length)];
+      return row === undefined || own !== undefined || input !== undefined
+        ? undefined
+        : shared.read(Int32Array.of(row));
+    },
     trainingRows: (seed) =>
       new TrainingRows({ ...trained, random: seeded(seedOf(`${uid}/${seed}`)) }, options.partition),
     ...{ scaling, vocabulary, train, reference, sampleOf },

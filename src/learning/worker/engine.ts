@@ -34,7 +34,6 @@ import { BestWeights } from './best-weights.ts';
 import { type EngineRows, engineRowsOf } from './engine-rows.ts';
 import { Evaluator } from './evaluator.ts';
 import { LocalTraining } from './local-training.ts';
-import { modelInputOf } from './model-input.ts';
 import { fullOversight } from './oversight.ts';
 import { predictionsOf } from './predictions.ts';
 import { prepare } from './prepare.ts';
@@ -60,8 +59,6 @@ export class Engine {
   /** Absent if no rows are held out for validation. */
   readonly #validation: BestWeights | undefined;
   readonly #tables: Tables;
-  /** Present if the rows of the tables are not the model's input. */
-  readonly #input: ModelInput | undefined;
   readonly #trainingRows: TrainingRows;
   /** Present with `learning.baseline`. */
   readonly #baseline: Baseline | undefined;
@@ -78,7 +75,6 @@ export class Engine {
     const { spec, uid } = model;
     const { oversight = fullOversight(compiled, spec) } = prepared;
     this.backend = prepared.backend;
-    this.#input = prepared.input;
     this.#tables = tables;
     this.#model = model;
     this.#compiled = compiled;
@@ -172,10 +168,7 @@ export class Engine {
   }
 
   get inputWithNotes(): ModelInput {
-    if (this.#input !== undefined) return this.#input;
-    const { task, notes } = this.#compiled;
-    const input = modelInputOf(this.#tables, this.#model.spec.architecture, this.#rows.scaling, task.output.scaling);
-    return notes.length === 0 ? input : { ...input, notes: [...notes, ...(input.notes ?? [])] };
+    return this.#rows.input;
   }
 
   /** See Learner.update. @throws TrainingDivergedError; weights and age are then as before the call */
@@ -253,7 +246,7 @@ export class Engine {
 
   /** @throws BadInputError if an instance is wrong or overflows; TrainingDivergedError if the model's own data overflow too */
   predict(instances: readonly Instance[]): number[][] {
-    if (this.#input !== undefined)
+    if (!this.#rows.areInput)
       throw new BadInputError(`Model ${this.#model.name} answers with certified versions only. Ask for one of them.`);
     const { average: weights } = this.#participant;
     const context = { model: this.#model, table: this.#tables.shared, rows: this.#rows, evaluator: this.#evaluator };
