@@ -28,9 +28,11 @@ export interface Effort {
 export function isChangedByRows(stepper: Stepper, { start, end, draw, age, own }: Effort): boolean {
   if (differences(start.weights, end) === 0) return false;
   const other = { ...draw, validator: '', partition: { index: 0, of: 1 } };
+  // Without a velocity, clipping it cannot make all weights depend on a few gradients.
+  const optimizer = new Uint8Array(stepper.optimizerBytes);
   const dependent = (weights: Float32Array): number => {
     const [a, b] = [draw, other].map((each) =>
-      stepper.try({ start: { ...start, weights }, draw: each, age, steps: 1 }),
+      stepper.try({ start: { weights, optimizer }, draw: each, age, steps: 1 }),
     );
     return a instanceof Float32Array && b instanceof Float32Array ? differences(a, b) : 0;
   };
