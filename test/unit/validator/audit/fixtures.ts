@@ -10,7 +10,7 @@ const digest = (digit: string): string => digit.repeat(64);
 export const TERMS: AuditTerms = { arithmetic: 1, spec: digest('1'), data: digest('2'), rows: digest('3') };
 export const STEPS = 10;
 export const STAKE_KEY = `02${digest('a')}`;
-export const RIGHT: Repeated = { verdict: 'right', isChanged: true, norm: 1 };
+export const RIGHT = { verdict: 'right', isChanged: true, norm: 1 } as const;
 export const MODEL = digits({ learning: { waitMilliseconds: 200, audit: {} } });
 
 export const claimOf = (counter: number, overrides: Partial<Claim> = {}): Claim => ({

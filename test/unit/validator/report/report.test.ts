@@ -65,6 +65,15 @@ it('leaves out notes on data before it shortens problems', () => {
   expect(sent).toEqual(report({ models: models.map(({ uid }) => model(uid)), problems }));
 });
 
+it('leaves out most tallies, and other commitments in each report, if many models are audited', () => {
+  const models = Array.from({ length: 16 }, (_, i) => ({ ...model(`uid-${i}`), commitment: new Uint8Array(1100) }));
+  const audits = models.map(({ uid }) => ({ model: uid, peerId: peer(1), claimed: 1, audited: 1, failed: 0 }));
+  const sent = [1000, 3007].map((at) => decodeReport(encodeFitting(report({ at, models, audits }))));
+  expect(sent.map((one) => one.audits?.length)).toEqual([4, 4]);
+  const committed = sent.map((one) => one.models.flatMap(({ uid, commitment }) => (commitment ? [uid] : [])));
+  expect([committed[0]?.length, new Set(committed.flat()).size]).toEqual([13, 16]);
+});
+
 it('does not hide an error other than the size', () => {
   expect(() => encodeFitting(report({ at: -1 }))).toThrow('report is malformed: at');
 });
