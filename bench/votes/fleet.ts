@@ -28,6 +28,20 @@ export interface Height {
   readonly certificate: Certificate;
 }
 
+export interface FleetOptions {
+  /** The factor of each validator, in percent. Default: none. */
+  readonly factors?: readonly number[];
+  /** If false, votes have no real signatures, which take almost all of the time. */
+  readonly isSigned?: boolean;
+}
+
+/** What goes wrong at one height. Validators are named by their index. */
+export interface Trouble {
+  readonly offline?: ReadonlySet<number>;
+  /** These count the stake alone, as release 0.2.0 does. */
+  readonly ignoring?: ReadonlySet<number>;
+}
+
 interface Envelope {
   readonly from: string;
   readonly message: VotesMessage;
@@ -46,8 +60,9 @@ export class VotingFleet {
   #signatures = 0;
   #verifying = 0;
   #age = 0;
+  #trouble: Trouble = {};
 
-  constructor(count: number) {
+  constructor(count: number, { factors, isSigned = true }: FleetOptions = {}) {
     const keys = Array.from({ length: count }, (_, index) => {
       const secret = Buffer.alloc(32, 1);
       secret.writeUInt32BE(index + 1, 28);
@@ -56,6 +71,7 @@ export class VotingFleet {
     this.#members = keys.map(({ publicKey }, index) => ({ peerId: `peer-${index}`, stakeKey: publicKey, weight: 1 }));
     const set = votingSetOf(this.#members);
     if (set === undefined) throw new RangeError('a fleet needs at least one validator');
+    const tables = factors ? [new Map(keys.map(({ publicKey }, index) => [publicKey, factors[index] ?? 100]))] : [];
     for (const [index, self] of this.#members.entries()) {
       const certifier = new Certifier({
         network: 'bench/default',
@@ -64,35 +80,40 @@ export class VotingFleet {
         charterSeq: () => 1,
         rules: () => ({ everyAge: EVERY_AGE, quorum: '2/3', minimumVoters: 1 }),
         votingSet: () => ({ kind: 'set', digest: set.digest, set }),
+        factors: () => (this.#trouble.ignoring?.has(index) ? [] : tables),
         sign: async (vote) =>
-          this.#timed('signatures', () => keys[index]?.sign(voteDigest(vote)) ?? new Uint8Array(64)),
+          this.#timed(
+            'signatures',
+            () => (isSigned ? keys[index]?.sign(voteDigest(vote)) : undefined) ?? new Uint8Array(64),
+          ),
         publish: async (bytes) => void this.#queue.push({ from: self.peerId, message: decodeVotesMessage(bytes) }),
-        propose: async (_model, height) => versionOf(height),
+        propose: async (_model, height) => versionOf(height * count + index),
         score: async () => 'accept',
         clock: { now: () => this.#now },
         onCertified: () => undefined,
         fetch: async (peer, model) => this.#certifiers.get(peer)?.latest(model),
-        verify: (signed) => this.#verify(signed),
+        verify: (signed) => !isSigned || this.#verify(signed),
       });
       this.#certifiers.set(self.peerId, certifier);
     }
   }
 
-  /** Advances the model to the next height, and waits until all validators have a certificate for it. */
-  async certifyNext(): Promise<Height> {
+  /** Advances the model to the next height, and waits until all that are online have a certificate. Undefined if they have none after two minutes. */
+  async certifyNext(trouble: Trouble = {}): Promise<Height | undefined> {
+    this.#trouble = trouble;
+    const online = new Map([...this.#certifiers].filter((_, index) => trouble.offline?.has(index) !== true));
     this.#age += EVERY_AGE;
     const [start, before] = [this.#now, process.cpuUsage().user];
     this.#signatures = 0;
     this.#verifying = 0;
-    for (const certifier of this.#certifiers.values()) certifier.advance(MODEL, this.#age);
-    while (!this.#isCertified()) {
+    for (const certifier of online.values()) certifier.advance(MODEL, this.#age);
+    while (![...online.values()].every((certifier) => certifier.latest(MODEL)?.age === this.#age)) {
       this.#now += GOSSIP_MS;
-      if (this.#now - start > 120_000)
-        throw new Error(`no certificate for age ${this.#age} after two simulated minutes`);
-      await this.#deliver();
-      if (this.#now % 1_000 === 0) for (const certifier of this.#certifiers.values()) certifier.tick();
+      if (this.#now - start > 120_000) return undefined;
+      await this.#deliver(online);
+      if (this.#now % 1_000 === 0) for (const certifier of online.values()) certifier.tick();
     }
-    const certificate = [...this.#certifiers.values()][0]?.latest(MODEL);
+    const certificate = [...online.values()][0]?.latest(MODEL);
     if (certificate === undefined) throw new Error('the first validator has no certificate');
     return {
       seconds: (this.#now - start) / 1_000,
@@ -102,16 +123,12 @@ export class VotingFleet {
     };
   }
 
-  #isCertified(): boolean {
-    return [...this.#certifiers.values()].every((certifier) => certifier.latest(MODEL)?.age === this.#age);
-  }
-
-  async #deliver(): Promise<void> {
-    for (const certifier of this.#certifiers.values()) await certifier.idle();
+  async #deliver(online: ReadonlyMap<string, Certifier>): Promise<void> {
+    for (const certifier of online.values()) await certifier.idle();
     const queue = this.#queue;
     this.#queue = [];
     for (const { from, message } of queue)
-      for (const [peer, certifier] of this.#certifiers) if (peer !== from) certifier.receive(message, from);
+      for (const [peer, certifier] of online) if (peer !== from) certifier.receive(message, from);
   }
 
   #verify(signed: SignedVote): boolean {

@@ -3,14 +3,16 @@ import { encodeCertificate } from '../../src/trust/index.ts';
 import { median, type Row, row, writeFigures } from '../figures.ts';
 import { wholeNumber } from '../parts.ts';
 import { type Height, VotingFleet } from './fleet.ts';
+import { livenessRows } from './liveness.ts';
 
-const HELP = `Measures how long it takes a simulated network to certify versions of a model.
+const HELP = `Measures how long it takes a simulated network to certify versions of a model, and what factors cost in liveness.
 
-    npm run bench:votes -- [--json FILE] [--validators N] [--versions N]
+    npm run bench:votes -- [--json FILE] [--validators N] [--versions N] [--heights N]
 
   --json FILE      also write the figures to a file, as a JSON array
   --validators N   number of validators with equal weight (default 1000)
   --versions N     number of versions, of which the median counts (default 3)
+  --heights N      number of heights for each figure about factors (default 200)
   --help           show this help`;
 
 const { values } = parseArgs({
@@ -18,6 +20,7 @@ const { values } = parseArgs({
     json: { type: 'string' },
     validators: { type: 'string', default: '1000' },
     versions: { type: 'string', default: '3' },
+    heights: { type: 'string', default: '200' },
     help: { type: 'boolean', default: false },
   },
 });
@@ -27,10 +30,15 @@ if (values.help) {
 }
 const validators = wholeNumber('validators', values.validators);
 const versions = wholeNumber('versions', values.versions);
+const heightsForFactors = wholeNumber('heights', values.heights);
 
 const fleet = new VotingFleet(validators);
 const heights: Height[] = [];
-for (let version = 0; version < versions; version++) heights.push(await fleet.certifyNext());
+for (let version = 0; version < versions; version++) {
+  const height = await fleet.certifyNext();
+  if (height === undefined) throw new Error('no certificate after two simulated minutes');
+  heights.push(height);
+}
 const of = (value: (height: Height) => number): number => median(heights.map(value));
 const rows: readonly Row<string>[] = [
   row(
@@ -63,6 +71,7 @@ const rows: readonly Row<string>[] = [
     '',
     'signatures in the certificate',
   ),
+  ...(await livenessRows(heightsForFactors)),
 ];
-for (const { name, value, unit, detail } of rows) console.log(`${name.padEnd(20)}${value} ${unit}`.padEnd(40) + detail);
+for (const { name, value, unit, detail } of rows) console.log(`${name.padEnd(28)}${value} ${unit}`.padEnd(44) + detail);
 if (values.json !== undefined) await writeFigures(values.json, rows);

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { dropOldest } from '../../base/index.ts';
 import { decodeChecked, encode, MalformedError } from '../../codec/index.ts';
 import { publicKeySchema } from '../schemas.ts';
 import { cappedWeights } from './fault-tolerance.ts';
@@ -81,9 +82,19 @@ const VOTER = 'Voter(address account,uint64 weight)';
 const VOTER_TYPE = stringWord(VOTER);
 const VOTING_SET_TYPE = stringWord(`VotingSet(Voter[] voters)${VOTER}`);
 
+/** Addresses by stake key. They take most of the time of a digest, and successive sets have almost the same keys. */
+const addresses = new Map<string, Uint8Array>();
+
+function cachedAddress(stakeKey: string): Uint8Array {
+  const address = addresses.get(stakeKey) ?? addressOf(stakeKey);
+  addresses.set(stakeKey, address);
+  dropOldest(addresses, 2 * MAX_VOTERS);
+  return address;
+}
+
 function withDigest(voters: readonly VotingMember[]): VotingSet {
   const hashes = voters.map(({ stakeKey, weight }) =>
-    keccak(VOTER_TYPE, new Uint8Array(12), addressOf(stakeKey), uintWord(weight)),
+    keccak(VOTER_TYPE, new Uint8Array(12), cachedAddress(stakeKey), uintWord(weight)),
   );
   return {
     digest: Buffer.from(keccak(VOTING_SET_TYPE, keccak(...hashes))).toString('hex'),

@@ -111,6 +111,17 @@ describe('the status of a Model', () => {
     expect(judgeModel(withLargeStake(false))).toMatchObject({ Ready: 'True Reconciled' });
   });
 
+  it('says that factors stop versions, and whose vote is missing', () => {
+    const withFactor = (factor: number) =>
+      judgeModel([
+        learner('good', undefined),
+        ...['a', 'b', 'c'].map((name) => ({ ...learner(name, said(0.9)), factor })),
+      ]);
+    expect(withFactor(35)).toMatchObject({ Ready: 'True Reconciled' });
+    expect(withFactor(25)).toMatchObject({ Ready: 'False QuorumLost' });
+    expect(withFactor(25).status.conditions?.[0]?.message).toMatch(/42 % of stake times factor.* first good,/);
+  });
+
   it('takes the reason of a problem from the validator, and is Stalled', () => {
     const problem = { reason: 'DataDigestMismatch', message: 'sha256 of rows.csv is another one.' };
     const judged = judgeModel([...three([0.9]), learner('flock-1', said(null, { problem }))]);

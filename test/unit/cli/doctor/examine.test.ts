@@ -166,6 +166,18 @@ describe('the doctor, on stakes', () => {
     expect(wrong(listed(21, 32))).toEqual([]);
     expect(wrong(listed(4, 1))).toEqual([]);
   });
+
+  it('warns if factors let a few validators stop all versions', () => {
+    const withFactors = (...factors: readonly string[]) => {
+      const nodes = factors.map((factor, n) => {
+        const node = readyNode(`n${n}`);
+        return { ...node, status: { ...node.status, stake: { reserved: true, factor, votingWeight: factor } } };
+      });
+      return wrong({ listed: { value: { fleets: [], models: [], shards: [], nodes } } });
+    };
+    expect(withFactors('0.25', '0.25', '1', '0.25')).toEqual([expect.stringContaining('no version without n2,')]);
+    expect(withFactors('0.25', '1', '1', '0.25')).toEqual([]);
+  });
 });
 
 describe('the doctor, on NetworkPolicies', () => {

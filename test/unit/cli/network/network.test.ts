@@ -132,10 +132,12 @@ describe('a network in force', () => {
     await using added = await OwnerCluster.start(c, folder);
     await succeeds(added, 'init ward --owner c');
     expect((await ours.murmur('propose c.json --network ward --yes')).err).toContain('only as a file');
-    await succeeds(ours, 'propose c.json --network ward --weight c=2 --out next.json');
+    expect((await ours.murmur('propose --factor b=0.2')).err).toContain('from 0.25 to 1');
+    await succeeds(ours, 'propose c.json --network ward --weight c=2 --factor a=1 --factor b=0.55 --out next.json');
     for (const cluster of [added, ours, theirs]) await succeeds(cluster, 'sign next.json --yes');
     await succeeds(added, 'join next.json');
     expect(currentOf(added)?.owners.map(({ owner, weight }) => owner + weight)).toEqual(['a1', 'b1', 'c2']);
+    expect(currentOf(added)?.owners.map(({ factor }) => factor)).toEqual([undefined, 55, undefined]);
   });
 
   it('lets an owner leave', async () => {

@@ -124,3 +124,15 @@ it('stops no validator while others have fallen silent whose votes are needed, b
   };
   expect([may(), may('v0'), may('v1'), may('v0', 'v1', 'v2', 'v3')]).toEqual([true, true, false, false]);
 });
+
+it('stops no validator that the others need for the majority by their factors', () => {
+  const voters = (offline: number): Voter[] =>
+    [100, 100, 25, 25, 25, 25, 25].map((factor, at) => ({
+      ...{ name: `v${at}`, fleet: 'flock', weight: 1, factor },
+      ...{ online: at !== offline, unschedulable: false, onCordonedNode: false },
+    }));
+  expect(['v1', 'v2'].map((name) => keepsQuorumWithout(voters(0), name))).toEqual([false, true]);
+  const allowed = (all: Voter[]) => disruptionsAllowed({ voters: all, limits: new Map([['flock', 3]]) }, 'flock');
+  expect(allowed(voters(-1))).toBe(1);
+  expect(allowed(voters(-1).map((voter) => ({ ...voter, factor: 25 })))).toBe(2);
+});

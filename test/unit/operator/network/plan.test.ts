@@ -58,6 +58,17 @@ const world = (change: Partial<NetworkWorld> = {}): NetworkWorld => ({
   ...change,
 });
 
+it('gives a validator a factor from its score, but not in its first hour', () => {
+  const createdBefore = (minutes: number) => ({ creationTimestamp: new Date(NOW - minutes * 60_000).toISOString() });
+  const nodes = [validator('a', {}, createdBefore(60)), validator('b', {}, createdBefore(59))];
+  const plan = planCharter(world({ nodes, scoreOf: () => 0.1 }));
+  expect(plan.say === 'charter' && plan.content.members.map(({ factor }) => factor)).toEqual([
+    undefined,
+    80,
+    undefined,
+  ]);
+});
+
 describe('the members of a charter', () => {
   /** @param reason of PodReady, if the fleet is scaled to zero */
   const inFleet = (name: string, reason?: string) =>

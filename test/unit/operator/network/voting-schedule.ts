@@ -1,9 +1,16 @@
 import { Model } from '../../../../src/api/index.ts';
 import { seeded } from '../../../../src/base/random.ts';
-import { type CharterModel, votingRuleAt } from '../../../../src/membership/index.ts';
+import {
+  type Charter,
+  type CharterModel,
+  factorsOfHeight,
+  type Member,
+  votingRuleAt,
+} from '../../../../src/membership/index.ts';
+import { withFactors } from '../../../../src/operator/network/factors.ts';
 import { planVoting, type RecordedVoting } from '../../../../src/operator/network/voting-sets.ts';
 import type { Report } from '../../../../src/overlay/index.ts';
-import { isQuorum, publicKeyOf, type VotingMember, votingSetOf, weightIn } from '../../../../src/trust/index.ts';
+import { hasMajority, isQuorum, publicKeyOf, votingSetOf, weightOf } from '../../../../src/trust/index.ts';
 import { reportOf } from '../cluster.ts';
 
 /** Heights are the multiples of this age. */
@@ -22,21 +29,33 @@ const { spec } = Model.parse({
 });
 const MODEL: CharterModel = { uid: UID, name: 'digits', generation: 1, spec, probeSeed: 1 };
 
+const MEMBERS = keys.map(
+  (stakeKey, index): Member => ({
+    ...{ peerId: `${index}`, name: `flock-${index}`, stakeKey, weight: 100 },
+    ...{ role: 'validator', notAfter: 0, addresses: [] },
+  }),
+);
+const FIRST_REPORT = { ...reportOf('', 0), votes: 2 };
+
 /** Breaks a rule on purpose, to see that the schedules notice it. */
-export type Mistake = 'new set without closing' | 'lost history';
+export type Mistake = 'new set without closing' | 'lost history' | 'factors instead of stake';
 
 export interface Outcome {
   /** Heights for which some version could be certified. */
   readonly certified: number;
+  /** Versions with a quorum of the stake that the factors of some validator's charter refuse. */
+  readonly refused: number;
   /** Voting sets that charters have named. */
   readonly sets: number;
   /** A height for which two versions could be certified; undefined: there is none. */
   readonly conflict: number | undefined;
 }
 
+type Recorded = RecordedVoting & Pick<Charter, 'members' | 'models' | 'factorsAt'>;
+
 interface Validator {
   readonly index: number;
-  charter: RecordedVoting;
+  charter: Recorded;
   age: number;
   /** The part of the network that it is in. The operator is in part 0. */
   part: number;
@@ -46,6 +65,7 @@ interface Validator {
  * Runs a random schedule of votes on one model. The operator's plan is the real one. Meanwhile, the network is
  * divided, charters and reports are late or lost, the fleet is scaled and replaced, validators restart, lose their volumes or get old ones back.
  * Less than a third of the weight of each voting set lies: these keys sign every version, in every set, and promise everything. Some are proven guilty.
+ * The liars also choose all ratings, and an hour can pass at any step, so factors change during heights.
  *
  * A signer that has lost its history must not sign up to the age that its key may have voted for. That it finds this age is tested elsewhere.
  */
@@ -72,7 +92,11 @@ class Schedule {
   /** Keys that are proven to have voted twice. */
   readonly #convicted = new Set<string>();
   #members: readonly number[] = [];
-  #charter: RecordedVoting = { seq: 1, models: [], sets: new Map() };
+  #charter: Recorded = { seq: 1, members: [], models: [], sets: new Map() };
+  /** The charters that validators had when they voted on a height, or while it was open. */
+  readonly #inUse = new Map<number, Set<Recorded>>();
+  #scores: readonly number[] = [];
+  #nowSeconds = 0;
 
   constructor(random: () => number, mistake: Mistake | undefined) {
     this.#random = random;
@@ -86,6 +110,8 @@ class Schedule {
     if (this.#chance(0.15)) this.#divide();
     if (this.#chance(0.1)) this.#scale();
     for (const liar of this.#liars) if (this.#chance(0.02)) this.#convicted.add(keys[liar] ?? '');
+    if (this.#chance(0.1)) this.#rate();
+    if (this.#chance(0.6)) this.#nowSeconds += 3600;
     this.#plan();
     for (const one of this.#validators.values()) {
       if (one.part === 0 && this.#chance(0.03)) this.#loseVolume(one);
@@ -99,13 +125,16 @@ class Schedule {
 
   outcome(): Outcome {
     const heights = [...this.#votes].map(([height, sets]) => {
-      const versions = [...sets].flatMap(([digest, votes]) =>
-        [...votes].filter(([, voters]) => this.#couldCertify(digest, voters)).map(([version]) => version),
+      const counted = [...sets].flatMap(([digest, votes]) =>
+        [...votes].map(([version, voters]) => ({ version, verdicts: this.#verdicts(height, digest, voters) })),
       );
-      return { height, versions: new Set(versions).size };
+      const versions = counted.filter(({ verdicts }) => verdicts.includes(true)).map(({ version }) => version);
+      const refused = counted.filter(({ verdicts }) => verdicts.includes(false)).length;
+      return { height, versions: new Set(versions).size, refused };
     });
     return {
       certified: heights.filter(({ versions }) => versions > 0).length,
+      refused: heights.reduce((sum, { refused }) => sum + refused, 0),
       sets: this.#sets.size,
       conflict: heights.find(({ versions }) => versions > 1)?.height,
     };
@@ -113,6 +142,12 @@ class Schedule {
 
   #chance(probability: number): boolean {
     return this.#random() < probability;
+  }
+
+  /** The liars rate themselves best, and of the others all worst, or some. */
+  #rate(): void {
+    const share = this.#chance(0.5) ? 1 : 0.6;
+    this.#scores = keys.map((_, index) => Number(this.#liars.includes(index) || !this.#chance(share)));
   }
 
   /** The network is whole, or falls into two parts: at random, or those that vote now are cut off from the operator and from new validators. */
@@ -162,6 +197,7 @@ class Schedule {
   /** Votes for the version that most in this part of the network have received, on the height of the own age or the one after. */
   #vote(one: Validator): void {
     const height = (Math.floor(one.age / EVERY) + Number(this.#chance(0.3))) * EVERY;
+    getOr(this.#inUse, height, () => new Set<Recorded>()).add(one.charter);
     if (this.#liars.includes(one.index) || height <= this.#votedBy(one) || this.#chance(0.2)) return;
     const rule = votingRuleAt(one.charter.models[0]?.voting, height);
     const set = rule.kind === 'set' ? rule.digest : undefined;
@@ -190,6 +226,7 @@ class Schedule {
     const report: Report = {
       ...reportOf(`flock-${one.index}`, 0),
       votes: 2,
+      countsFactors: true,
       charterSeq: isLiar ? this.#charter.seq : one.charter.seq,
       models: [{ uid: UID, age: isLiar ? 0 : one.age, loss: null, accuracy: null, divergence: null }],
       closed: last?.set === '' ? [{ uid: UID, from: Math.max(last.from, voted + 1) }] : [],
@@ -199,13 +236,13 @@ class Schedule {
   }
 
   #plan(): void {
-    const validators = this.#members.map((index): VotingMember => ({ stakeKey: keys[index] ?? '', weight: 100 }));
+    const validators = this.#members.flatMap((index) => MEMBERS[index] ?? []);
     const { seq, models } = this.#charter;
     const plan = planVoting({
       models: [MODEL],
       validators,
       recorded: this.#charter,
-      reportOf: (key) => this.#reports.get(key) ?? { ...reportOf(key, 0), votes: 2 },
+      reportOf: (key) => this.#reports.get(key) ?? FIRST_REPORT,
       isStopped: (key) => !this.#validators.has(keys.indexOf(key)),
       lastVoteOf: (key) => (this.#certain.has(keys.indexOf(key)) ? this.#voted.get(keys.indexOf(key)) : undefined),
       isConvicted: (key) => this.#convicted.has(key),
@@ -219,19 +256,44 @@ class Schedule {
       voting = [...voting.slice(0, -1), { from: last.from, set: next.digest }];
       sets.set(next.digest, next);
     }
-    if (JSON.stringify(models[0]?.voting) === JSON.stringify(voting)) return;
-    this.#charter = { seq: seq + 1, models: [{ uid: UID, voting }], sets };
+    const rated = withFactors(
+      { members: validators, models: [{ ...MODEL, voting }] },
+      {
+        recorded: this.#charter,
+        nowSeconds: this.#nowSeconds,
+        scoreOf: ({ peerId }) => this.#scores[Number(peerId)],
+        reportOf: (key) => this.#reports.get(key),
+        isListening: true,
+        isJoint: false,
+      },
+    );
+    const isSame = JSON.stringify(models[0]?.voting) === JSON.stringify(voting);
+    if (isSame && factorsText(rated) === factorsText(this.#charter)) return;
+    this.#charter = { ...rated, seq: seq + 1, sets };
     for (const [digest, set] of sets) this.#sets.set(digest, set);
   }
 
-  #couldCertify(digest: string, honest: ReadonlySet<string>): boolean {
+  /** For each charter in use, whether these votes and those of the liars certify; empty without a quorum of the stake. */
+  #verdicts(height: number, digest: string, honest: ReadonlySet<string>): readonly boolean[] {
     const set = this.#sets.get(digest);
-    const voters = [...honest, ...this.#liars.map((index) => keys[index] ?? '')];
-    if (set === undefined) return false;
-    const weight = voters.reduce((sum, key) => sum + BigInt(weightIn(set, key) ?? 0), 0n);
-    return isQuorum({ weight, voters: voters.length }, set.total, RULES);
+    if (set === undefined) return [];
+    const signers = new Set([...honest, ...this.#liars.map((index) => keys[index] ?? '')]);
+    const voters = set.voters.filter(({ stakeKey }) => signers.has(stakeKey));
+    const tables = [...(this.#inUse.get(height) ?? [])].map((one) => factorsOfHeight(one, one.models[0] ?? {}, height));
+    if (this.#mistake === 'factors instead of stake') {
+      return tables.map(([factors]) => {
+        const sum = (some: typeof voters) =>
+          weightOf(some.map(({ stakeKey }) => ({ weight: factors?.get(stakeKey) ?? 100 })));
+        return isQuorum({ weight: sum(voters), voters: voters.length }, sum(set.voters), RULES);
+      });
+    }
+    if (!isQuorum({ weight: weightOf(voters), voters: voters.length }, set.total, RULES)) return [];
+    return tables.map((factors) => hasMajority(signers, set.voters, factors));
   }
 }
+
+const factorsText = ({ members }: Pick<Charter, 'members'>): string =>
+  members.map(({ peerId, factor, earlierFactor }) => `${peerId} ${factor} ${earlierFactor}`).join();
 
 function getOr<K, V>(map: Map<K, V>, key: K, make: () => V): V {
   const value = map.get(key) ?? make();
