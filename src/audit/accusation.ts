@@ -24,6 +24,8 @@ export interface FalseClaim {
     readonly name: string;
     readonly spec: Readonly<Record<string, unknown>>;
     readonly probeSeed: number;
+    /** Of the pretrained model. */
+    readonly commit?: string;
   };
 }
 
@@ -60,7 +62,15 @@ const accusationSchema = z.discriminatedUnion('reason', [
     v: z.literal(1),
     reason: z.literal('FalseClaim'),
     opening: openingSchema,
-    model: z.object({ name: nameText, spec: z.record(z.string(), z.unknown()), probeSeed: count }),
+    model: z.object({
+      name: nameText,
+      spec: z.record(z.string(), z.unknown()),
+      probeSeed: count,
+      commit: z
+        .string()
+        .regex(/^\w{1,64}$/)
+        .exactOptional(),
+    }),
   }),
   z.strictObject({
     v: z.literal(1),
@@ -73,9 +83,9 @@ const accusationSchema = z.discriminatedUnion('reason', [
 /** The size is not checked: a validator convicts also if its proof is too large to be sent. */
 export function encodeAccusation(accusation: Accusation): Uint8Array {
   if (accusation.reason === 'ForgedAnswer') return encode(accusation);
-  const { name, spec, probeSeed } = accusation.model;
+  const { name, spec, probeSeed, commit } = accusation.model;
   // DAG-CBOR has no `undefined`.
-  return encode({ ...accusation, model: { name, spec: JSON.parse(JSON.stringify(spec)), probeSeed } });
+  return encode({ ...accusation, model: JSON.parse(JSON.stringify({ name, spec, probeSeed, commit })) });
 }
 
 /** Checks only the format. @throws MalformedError */

@@ -1,16 +1,34 @@
-/** Collects evidence from the validators of a namespace. Every piece is verified here, so one honest validator is enough. */
+/** Collects evidence from the validators of a namespace. Double votes are verified here, so one honest validator is enough. */
 import { z } from 'zod';
+import { ACCUSATION_REASONS } from '../../audit/index.ts';
 import { MalformedError } from '../../codec/index.ts';
+import { count, peerIdText, uidText, wireNameText } from '../../membership/index.ts';
 import { type Evidence, evidenceId, readEvidence } from '../../trust/index.ts';
 import { withSource } from '../errors.ts';
 import { fetchJson, type Pod } from '../pod/exchange.ts';
 
 const CONCURRENCY = 8;
-const responseSchema = z.object({ evidence: z.array(z.unknown()).max(2000) });
+const responseSchema = z.object({
+  evidence: z.array(z.unknown()).max(2000),
+  convictions: z.array(z.unknown()).max(4096).default([]),
+});
+const convictionSchema = z.object({
+  id: z.string().regex(/^[0-9a-f]{32}$/),
+  reason: z.enum(ACCUSATION_REASONS),
+  network: wireNameText,
+  peerId: peerIdText,
+  stakeKey: z.string().regex(/^0[23][0-9a-f]{64}$/),
+  model: uidText,
+  bytes: count,
+});
+
+/** What one pod says that it has checked. */
+export type SaidConviction = z.output<typeof convictionSchema> & { readonly pod: string };
 
 export interface Collected {
   /** By id. */
   readonly evidence: ReadonlyMap<string, Evidence>;
+  readonly convictions: readonly SaidConviction[];
   /** Pods that answered. */
   readonly asked: readonly string[];
   readonly refusals: readonly string[];
@@ -22,6 +40,7 @@ export async function askEvidence(
   signal: AbortSignal,
 ): Promise<Collected> {
   const evidence = new Map<string, Evidence>();
+  const convictions: SaidConviction[] = [];
   const asked: string[] = [];
   const refusals: string[] = [];
   for (let first = 0; first < pods.length; first += CONCURRENCY) {
@@ -37,13 +56,17 @@ export async function askEvidence(
         continue;
       }
       asked.push(pod);
+      for (const shown of response.value.convictions) {
+        const said = convictionSchema.safeParse(shown).data;
+        if (said !== undefined) convictions.push({ ...said, pod });
+      }
       for (const shown of response.value.evidence) {
         const valid = verified(shown);
         if (valid !== undefined) evidence.set(evidenceId(valid), valid);
       }
     }
   }
-  return { evidence, asked, refusals };
+  return { evidence, convictions, asked, refusals };
 }
 
 function verified(shown: unknown): Evidence | undefined {

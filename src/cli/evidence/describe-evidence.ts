@@ -3,6 +3,8 @@ import { shortCid } from '../../api/index.ts';
 import { type Evidence, evidenceId, showEvidence } from '../../trust/index.ts';
 import { printable } from '../pod/exchange.ts';
 import { table } from '../render/table.ts';
+import type { SaidConviction } from './ask-evidence.ts';
+import type { AccusationLine } from './verdict.ts';
 
 /** One double vote, with the fields of `-o json`. */
 export interface EvidenceLine {
@@ -66,3 +68,46 @@ export const verdictText = ({ publicKey, network, model, height, versions }: Evi
     `height     ${height}`,
     ...versions.map((version, nth) => `version ${nth + 1}  ${version}`),
   ].join('\n');
+
+/** A false claim or a forged answer, with the fields of `-o json`. `model` is the name, if the Model exists. */
+export interface ConvictionLine extends AccusationLine {
+  readonly validator?: string;
+  /** Size of the proof; 0 if nobody keeps it. */
+  readonly bytes: number;
+  /** Pods that say they have checked it. */
+  readonly checkedBy: readonly string[];
+}
+
+/** One line for each accusation, those that most validators have checked first. */
+export function convictionLines(said: readonly SaidConviction[], names: Names): readonly ConvictionLine[] {
+  const groups = Map.groupBy(said, (one) =>
+    [one.id, one.reason, one.stakeKey, one.peerId, one.network, one.model].join(),
+  );
+  return [...groups.values()]
+    .flatMap(([first, ...others]) => {
+      if (first === undefined) return [];
+      const { id, reason, network, peerId, stakeKey, model } = first;
+      const validator = names.validators.get(stakeKey);
+      return {
+        ...{ id, reason, network, peerId, publicKey: stakeKey },
+        ...(validator === undefined ? {} : { validator }),
+        model: names.models.get(model) ?? printable(model),
+        bytes: others.reduce((most, { bytes }) => Math.max(most, bytes), first.bytes),
+        checkedBy: [...new Set([first, ...others].map(({ pod }) => pod))],
+      };
+    })
+    .sort((a, b) => b.checkedBy.length - a.checkedBy.length);
+}
+
+export const convictionTable = (lines: readonly ConvictionLine[], asked: number, width: number): readonly string[] =>
+  table(
+    [
+      { head: 'ID', cell: (line) => line.id },
+      { head: 'VALIDATOR', cell: (line) => line.validator ?? `${line.publicKey.slice(0, 12)}…` },
+      { head: 'REASON', cell: (line) => line.reason },
+      { head: 'MODEL', cell: (line) => line.model },
+      { head: 'CHECKED BY', cell: (line) => `${line.checkedBy.length} of ${asked}` },
+    ],
+    lines,
+    width,
+  );

@@ -15,7 +15,7 @@ export interface OfflineBaseOptions {
   readonly pretrained: Pick<Pretrained, 'hub' | 'revision'> & { readonly commit?: string | undefined };
   /** `--base` */
   readonly folder?: string | undefined;
-  /** `--download-base` */
+  /** `--download` */
   readonly isDownloaded?: boolean | undefined;
   /** An empty folder, which the caller deletes. */
   readonly scratch: string;
@@ -52,7 +52,7 @@ async function download(
   if (hub === undefined || isDownloaded !== true) {
     throw usageError(
       `This evidence can be checked only with the pretrained model ${hub ?? 'from the claim'}.`,
-      `Name a folder from ${PULL} with --base${hub === undefined ? '' : ', or add --download-base'}.`,
+      `Name a folder from ${PULL} with --base${hub === undefined ? '' : ', or add --download'}.`,
     );
   }
   await using fetcher = hubFetcher(env);

@@ -23,7 +23,7 @@ export interface PodRequest {
   readonly accept: string;
   /** JSON to POST. Without it the request is a GET. */
   readonly body?: string;
-  /** Further headers of a POST. */
+  /** Further headers. */
   readonly headers?: Readonly<Record<string, string>>;
   /** Largest answer that is accepted. */
   readonly maxBytes: number;
@@ -69,7 +69,7 @@ export function send(
   return pod.transport.request({
     path: proxied(pod, path),
     ...(sent === undefined
-      ? { method: 'GET', headers: { accept } }
+      ? { method: 'GET', headers: { accept, ...options.headers } }
       : { method: 'POST', headers: { 'content-type': 'application/json', accept, ...options.headers }, body: sent }),
     signal,
     streaming: options.isSlow === true,

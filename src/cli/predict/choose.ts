@@ -1,5 +1,5 @@
 /** Selects the validators to ask: those of the model's network, ready ones first. Pure. */
-import { isTrue, type Model, NODE_CONDITIONS } from '../../api/index.ts';
+import { findCondition, isTrue, type Model, NODE_CONDITIONS } from '../../api/index.ts';
 import type { Connection } from '../cluster/connection.ts';
 import { failed, usageError } from '../errors.ts';
 import type { Listed } from '../fleet/listed.ts';
@@ -25,14 +25,15 @@ export interface Running {
   readonly pod: string;
 }
 
-/** Validators of a network whose pods run, ready ones first. */
+/** Validators of a network whose pods run, ready ones first. One with evidence against it does not count as ready. */
 export function runningIn(network: string, { nodes }: Pick<Listed, 'nodes'>): readonly Running[] {
   const ready: Running[] = [];
   const others: Running[] = [];
   for (const node of nodes) {
     const pod = node.status?.podName;
     if (node.spec.network !== network || pod === undefined) continue;
-    (isTrue(node, NODE_CONDITIONS.Ready) ? ready : others).push({ node: node.metadata.name, pod });
+    const isTrusted = findCondition(node, NODE_CONDITIONS.Trusted)?.status !== 'False';
+    (isTrusted && isTrue(node, NODE_CONDITIONS.Ready) ? ready : others).push({ node: node.metadata.name, pod });
   }
   return [...ready, ...others];
 }

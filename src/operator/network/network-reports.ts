@@ -213,7 +213,7 @@ export class NetworkReports {
 
   /** The work of a validator on a model. Keys with evidence against them neither audit nor earn. @param name of the ValidatorNode */
   credit(name: string, uid: string, { monotonic }: Moment): Credit | undefined {
-    const trusted = [...this.validators].filter(({ stakeKey }) => this.evidenceAgainst(stakeKey) === undefined);
+    const trusted = [...this.validators].filter(({ peerId }) => !this.isConvicted(peerId));
     const auditors = trusted.map(({ peerId, weight }) => {
       const last = this.#last.get(peerId);
       const model = last?.isKnownSilent ? undefined : last?.report.models.find((one) => one.uid === uid);

@@ -14,6 +14,7 @@ import { MalformedError } from '../../codec/index.ts';
 import { type Charter, isForeign, type Member, wireName } from '../../membership/index.ts';
 import type { Problems } from '../problems.ts';
 import type { Conviction, ConvictionStore } from './conviction-store.ts';
+import { publicModel } from './public-model.ts';
 
 export interface AccusationsOptions {
   readonly store: ConvictionStore;
@@ -57,11 +58,12 @@ export class Accusations {
     if (member === undefined || this.against(member) !== undefined || !isSignedByAccused(accusation)) return;
     const { store, problems, log } = this.#options;
     const { reason } = accusation;
+    const { pin } = this.#options.charter()?.models.find(({ uid }) => uid === accused.model) ?? {};
+    const kept =
+      reason === 'FalseClaim' ? { ...accusation, model: publicModel(accusation.model, pin?.commit) } : accusation;
     log.warn({ validator: member.name, reason, model: accused.model }, 'a validator has cheated; the evidence is kept');
     await problems
-      .writing('accusations', () =>
-        store.add({ ...accused, ...this.#keyOf(member), reason }, encodeAccusation(accusation)),
-      )
+      .writing('accusations', () => store.add({ ...accused, ...this.#keyOf(member), reason }, encodeAccusation(kept)))
       .catch((error: unknown) => log.error({ err: error }, 'could not save evidence'));
   }
 

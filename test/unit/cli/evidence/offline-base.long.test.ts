@@ -53,7 +53,7 @@ describe('the base for evidence', () => {
     await using hub = await MockHub.start({ 'tiny/bert': { folder: BERT, token: 'secret' } });
     const env = { HF_ENDPOINT: hub.url, HF_TOKEN: 'secret' };
     const pretrained = { hub: 'tiny/bert', revision: 'deleted', commit: hub.commit('tiny/bert') };
-    await expect(find({ pretrained }, env)).rejects.toMatchObject({ fix: expect.stringContaining('--download-base') });
+    await expect(find({ pretrained }, env)).rejects.toMatchObject({ fix: expect.stringContaining('--download') });
     expect(hub.requests).toEqual([]);
     expect((await find({ pretrained, isDownloaded: true }, env)).cid).toBe(await stored);
   });
