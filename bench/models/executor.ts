@@ -1,14 +1,17 @@
 import { totalmem } from 'node:os';
 import type { NamedTensor } from '../../src/codec/index.ts';
 import { elementsOf, loadOnnxRuntime, tensorFlowExecutor } from '../../src/graph/index.ts';
+import { exactExecutorOf } from '../../src/learning/runtime/executor.ts';
 import { loadBackend } from '../../src/learning/runtime/tensorflow/backend.ts';
 import type { LoadModelOptions } from '../../src/pretrained/index.ts';
 
 export const EXECUTORS = ['onnxruntime', 'int8', 'wasm'] as const;
-export type ExecutorName = (typeof EXECUTORS)[number];
+export type ExecutorName = (typeof EXECUTORS)[number] | 'exact';
 
 /** How a model is loaded into this process. @param cache a folder for this model only */
 export async function loadOptions(name: ExecutorName, cache: string, threads = 1): Promise<LoadModelOptions> {
+  if (name === 'exact')
+    return { executor: exactExecutorOf(await loadBackend('wasm', () => undefined)), cache, memoryLimit: totalmem() };
   const backend = name === 'wasm' ? await loadBackend(name, () => undefined) : undefined;
   const executor = backend === undefined ? loadOnnxRuntime(threads) : tensorFlowExecutor(backend.core, backend.name);
   return { executor, cache, memoryLimit: totalmem(), quantize: name === 'int8' ? name : undefined };

@@ -8,10 +8,11 @@ import { Context } from './context.ts';
 import { DOWNLOAD_RUNS, download } from './download.ts';
 import { MEMORY_RUNS, memory } from './memory.ts';
 import { SCALING_RUNS, scaling } from './scaling.ts';
-import { SPEED_RUNS, speed } from './speed.ts';
+import { EXACT_RUNS, exact, SPEED_RUNS, speed } from './speed.ts';
 
 const RUNS = {
   speed: SPEED_RUNS,
+  exact: EXACT_RUNS,
   memory: MEMORY_RUNS,
   banking77: BANKING77_RUNS,
   scaling: SCALING_RUNS,
@@ -76,6 +77,7 @@ const context = new Context({ out, scratch, models, python: values.python, isTin
 
 const MEASURES = {
   speed: () => speed(context),
+  exact: () => exact(context),
   memory: () => memory(context),
   banking77: () => banking77(context, { data: values.banking77, embeddings: values.embeddings ?? out, seconds }),
   scaling: () => scaling(context, { minutes, share }),

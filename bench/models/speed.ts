@@ -18,6 +18,7 @@ import type { Context } from './context.ts';
 import { EXECUTORS, type ExecutorName, loadOptions, viewsOf } from './executor.ts';
 
 export const SPEED_RUNS = ['pytorch', ...EXECUTORS] as const;
+export const EXACT_RUNS = ['onnxruntime', 'wasm', 'exact'] as const;
 const WORK = { batch: 16, tokens: 48, rank: 8, classes: 77, prompt: 16, generated: 32 } as const;
 const ROUNDS = { embedding: 15, lora: 11, decoding: 5 } as const;
 const TITLES = {
@@ -26,29 +27,40 @@ const TITLES = {
   decoding: 'SmolLM2-135M decoding, tokens/s',
 } as const;
 type Work = keyof typeof TITLES;
-type Run = (typeof SPEED_RUNS)[number];
+type Run = 'pytorch' | ExecutorName;
 const WORKS = Object.keys(TITLES) as readonly Work[];
 type Results = Partial<Record<Run, Partial<Record<Work, number>>>>;
 /** Does some work once, and returns its rate. */
 type Measure = () => number | Promise<number>;
 type Measures = Partial<Record<Work, Measure>>;
 
+/** Milliseconds. */
+type Now = () => number;
+
 /** Compares the executors with PyTorch, each with one thread. */
-export async function speed(context: Context): Promise<string> {
-  const runs = SPEED_RUNS.filter((name) => context.isWanted(name));
-  if (runs.length > 0) await context.measure<Results>('speed', () => inTurns(context, runs));
-  const results = context.saved<Results>('speed') ?? {};
+export const speed = (context: Context): Promise<string> =>
+  compare(context, 'speed', SPEED_RUNS, () => performance.now());
+
+/** Compares exact arithmetic with onnxruntime, for each second of CPU time. */
+export const exact = (context: Context): Promise<string> =>
+  compare(context, 'exact', EXACT_RUNS, () => {
+    const { user, system } = process.cpuUsage();
+    return (user + system) / 1000;
+  });
+
+/** @param all the ratios are to the first */
+async function compare(context: Context, part: string, all: readonly [Run, ...Run[]], now: Now): Promise<string> {
+  const runs = all.filter((name) => context.isWanted(name));
+  if (runs.length > 0) await context.measure<Results>(part, () => inTurns(context, runs, now));
+  const results = context.saved<Results>(part) ?? {};
   const cell = (rate?: number, other?: number): string =>
     rate === undefined ? '' : `${round(rate)}${other === undefined ? '' : ` (${(rate / other).toFixed(2)} x)`}`;
-  const lines = SPEED_RUNS.map((run) => [
-    run,
-    ...WORKS.map((work) => cell(results[run]?.[work], results.pytorch?.[work])),
-  ]);
+  const lines = all.map((run) => [run, ...WORKS.map((work) => cell(results[run]?.[work], results[all[0]]?.[work]))]);
   return grid(['executor', ...Object.values(TITLES)], lines);
 }
 
 /** The speed of a shared machine changes by up to half within seconds. So the runs take turns, after one round to warm up. */
-async function inTurns(context: Context, runs: readonly Run[]): Promise<Results> {
+async function inTurns(context: Context, runs: readonly Run[], now: Now): Promise<Results> {
   using loaded = new DisposableStack();
   const all = new Map<Run, Measures>();
   for (const run of runs) {
@@ -56,7 +68,7 @@ async function inTurns(context: Context, runs: readonly Run[]): Promise<Results>
       run,
       run === 'pytorch'
         ? inPyTorch(context, loaded)
-        : { ...(await encoding(context, run, loaded)), decoding: await decoding(context, run, loaded) },
+        : { ...(await encoding(context, run, loaded, now)), decoding: await decoding(context, run, loaded, now) },
     );
   }
   const results: Results = {};
@@ -101,14 +113,14 @@ function inPyTorch(context: Context, loaded: DisposableStack): Measures {
 /** The same token ids as in speed.py. */
 const tokensOf = (row: number, length: number): Int32Array => Int32Array.from({ length }, (_, at) => 5 + row + at);
 
-async function encoding(context: Context, name: ExecutorName, loaded: DisposableStack): Promise<Measures> {
+async function encoding(context: Context, name: ExecutorName, loaded: DisposableStack, now: Now): Promise<Measures> {
   const model = await openEncoder(await openCheckpoint(context.model('minilm')));
   const options = await loadOptions(name, context.folder());
   const length = Math.min(WORK.tokens, model.maxTokens);
   const inputs = Array.from({ length: WORK.batch }, (_, row) => tokensOf(row, length));
   const encoder = await loadEncoder(model, options);
   loaded.defer(() => encoder.dispose());
-  const embedding = () => rateOf(WORK.batch, () => encoder.run(inputs));
+  const embedding = () => rateOf(now, WORK.batch, () => encoder.run(inputs));
   // Adapters are always trained in float32.
   if (name === 'int8') return { embedding };
 
@@ -118,17 +130,17 @@ async function encoding(context: Context, name: ExecutorName, loaded: Disposable
   const size = network.parameters.reduce((sum, { shape }) => sum + elementsOf(shape), 0);
   const weights = Float32Array.from({ length: size }, (_, at) => Math.sin(at) / 100);
   const tensors = viewsOf(weights, network.parameters);
-  const optimizer = new AdamW(size, { momentum: 0.9, maxNorm: 1, weightDecay: 0 });
+  const optimizer = new AdamW(size, { momentum: 0.9, maxNorm: 1, weightDecay: 0 }, name === 'exact');
   const examples = inputs.map((input, target) => ({ input, target, weight: 1 }));
   const step = (): void => {
     const { flat, weight } = session.gradients(examples, tensors);
     optimizer.step(weights, flat, weight, [{ offset: 0, length: size, rate: 0.001, isDecayed: true }]);
   };
-  return { embedding, lora: () => rateOf(WORK.batch, step) };
+  return { embedding, lora: () => rateOf(now, WORK.batch, step) };
 }
 
-async function decoding(context: Context, name: ExecutorName, loaded: DisposableStack): Promise<Measure> {
-  const model = await openDecoder(await openCheckpoint(context.model('smollm2')));
+async function decoding(context: Context, name: ExecutorName, loaded: DisposableStack, now: Now): Promise<Measure> {
+  const model = await openDecoder(await openCheckpoint(context.model('smollm2')), { isExact: name === 'exact' });
   // Without end tokens, every completion has the full length.
   const decoder = await loadDecoder({ ...model, endTokens: [] }, await loadOptions(name, context.folder()));
   loaded.defer(() => decoder.dispose());
@@ -136,14 +148,14 @@ async function decoding(context: Context, name: ExecutorName, loaded: Disposable
     const sampling = { maxTokens: WORK.generated + 1, temperature: 0, seed: 1 };
     const generation = decoder.generate([...tokensOf(0, WORK.prompt)], sampling);
     while (generation.tokens.length === 0) generation.next();
-    return rateOf(WORK.generated, () => {
+    return rateOf(now, WORK.generated, () => {
       while (generation.tokens.length <= WORK.generated) generation.next();
     });
   };
 }
 
-function rateOf(count: number, act: () => unknown): number {
-  const started = performance.now();
+function rateOf(now: Now, count: number, act: () => unknown): number {
+  const started = now();
   act();
-  return (1000 * count) / (performance.now() - started);
+  return (1000 * count) / (now() - started);
 }

@@ -32,6 +32,8 @@ export interface LoadOptions {
   readonly quantize?: 'int8' | undefined;
   /** Lets onnxruntime pack the matrices. That is faster for few rows, but other sessions cannot share their memory. */
   readonly isPacked?: boolean;
+  /** Makes TensorFlow.js read the weights again, even if another session has them in memory. */
+  readonly isUnshared?: boolean;
 }
 
 /** A loaded graph. */

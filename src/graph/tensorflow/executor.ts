@@ -52,7 +52,7 @@ function executorOf(tf: typeof Core, { backend, kernels, maxWasmBytes, isExact }
   const isWasm = backend === 'wasm';
   const isPacking = kernels !== undefined;
   const operators = { ...operatorsOf(tf), ...(kernels && wasmOperatorsOf(tf, kernels)) };
-  const shared = new SharedWeights(tf, kernels);
+  const common = new SharedWeights(tf, kernels);
   const checkMemory = (more: number): void => {
     if (!isWasm || tf.memory().numBytes + more <= maxWasmBytes) return;
     throw new ExecutorLimitError(
@@ -67,7 +67,7 @@ function executorOf(tf: typeof Core, { backend, kernels, maxWasmBytes, isExact }
     name: backend,
     isExact,
     weightBytes: (graph) => bytesOf([...planOf(graph, isPacking).resident.values()]),
-    async load(graph, { quantize }) {
+    async load(graph, { quantize, isUnshared }) {
       if (quantize !== undefined) {
         throw new ExecutorLimitError(
           'quantize',
@@ -76,6 +76,7 @@ function executorOf(tf: typeof Core, { backend, kernels, maxWasmBytes, isExact }
             : `quantize: ${quantize} needs onnxruntime, but this validator computes with TensorFlow.js (${backend}). Use the default image, or remove quantize.`,
         );
       }
+      const shared = isUnshared === true ? new SharedWeights(tf, kernels) : common;
       const plan = planOf(graph, isPacking);
       const forms = [...plan.resident.values()];
       checkMemory(bytesOf(forms.filter((form) => !shared.has(form))));

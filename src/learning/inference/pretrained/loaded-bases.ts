@@ -21,6 +21,8 @@ const MIB = 2 ** 20;
 /** Limits for the key-value caches of all generations together. The lower one is part of what `memoryFor` allows for. */
 const MIN_CACHE_BYTES = 48 * MIB;
 const MAX_CACHE_BYTES = 1024 * MIB;
+/** An answer is signed only if this many copies have given it. */
+const SIGNING_COPIES = 2;
 
 export interface LoadedEncoder {
   readonly kind: 'encoder';
@@ -36,13 +38,13 @@ export interface LoadedDecoder {
 
 export type Loaded = LoadedEncoder | LoadedDecoder;
 
-/** Exact arithmetic has an executor of its own, and so its own copy of a base. */
-type Copy = 'ordinary' | 'exact';
+/** Exact arithmetic has an executor of its own, and so its own copies of a base. */
+type Arithmetic = 'ordinary' | 'exact';
 
 interface Entry {
   /** See `keyOf`. */
   readonly base: string;
-  readonly copy: Copy;
+  readonly arithmetic: Arithmetic;
   readonly loading: Promise<Loaded>;
   loaded?: Loaded;
   weightBytes: number;
@@ -66,7 +68,7 @@ export class LoadedBases {
   /** Loads take turns, so that each knows how much memory the others have taken. */
   #lastLoad: Promise<unknown> = Promise.resolve();
   /** The most that was loaded at once. WebAssembly keeps the memory of unloaded weights, and uses it for the next. */
-  readonly #mostWeightBytes: Record<Copy, number> = { ordinary: 0, exact: 0 };
+  readonly #mostWeightBytes: Record<Arithmetic, number> = { ordinary: 0, exact: 0 };
   /** The sizes of the ordinary copies that were loaded and may be needed again. */
   readonly #ordinaryBytes = new Map<string, number>();
 
@@ -81,9 +83,9 @@ export class LoadedBases {
 
   /** Runs `job` with a base, which is loaded if necessary, and kept meanwhile. @throws PretrainedError, OverloadedError */
   async using<T>(use: BaseUse, isExact: boolean, job: (loaded: Loaded) => Promise<T>): Promise<T> {
-    const copy = isExact ? 'exact' : 'ordinary';
-    const key = `${copy} ${keyOf(use)}`;
-    const entry = this.#entries.get(key) ?? this.#begin(use, copy);
+    const arithmetic = isExact ? 'exact' : 'ordinary';
+    const key = `${arithmetic} ${keyOf(use)}`;
+    const entry = this.#entries.get(key) ?? this.#begin(use, arithmetic);
     this.#entries.delete(key);
     this.#entries.set(key, entry);
     entry.users += 1;
@@ -101,24 +103,24 @@ export class LoadedBases {
     for (const base of this.#ordinaryBytes.keys()) if (!keys.has(base)) this.#ordinaryBytes.delete(base);
   }
 
-  #begin(use: BaseUse, copy: Copy): Entry {
+  #begin(use: BaseUse, arithmetic: Arithmetic): Entry {
     const loading = this.#lastLoad.then(async () => {
-      const executor = await this.#options.executor(copy === 'exact');
+      const executor = await this.#options.executor(arithmetic === 'exact');
       const counting: Executor = {
         name: executor.name,
         isExact: executor.isExact === true,
         weightBytes: (graph, options) => executor.weightBytes(graph, options),
         // It is called only for a model that fits into the limit alone. So one that never fits unloads no other.
         load: async (graph, options) => {
-          this.#makeRoom(entry, executor.weightBytes(graph, options));
-          return executor.load(graph, options);
+          this.#makeRoom(entry, executor.weightBytes(graph, options), use.copy);
+          return executor.load(graph, { ...options, isUnshared: arithmetic === 'exact' });
         },
       };
       const { memoryLimit } = this.#options;
       entry.loaded = await load(use, { ...loadOptionsOf(counting, use.base, use.quantize), memoryLimit });
       return entry.loaded;
     });
-    const entry: Entry = { base: keyOf(use), copy, loading, weightBytes: 0, users: 0 };
+    const entry: Entry = { base: keyOf(use), arithmetic, loading, weightBytes: 0, users: 0 };
     // The jobs that wait for it get the error.
     this.#lastLoad = loading.catch(() => {
       entry.weightBytes = 0;
@@ -126,22 +128,24 @@ export class LoadedBases {
     return entry;
   }
 
-  #makeRoom(own: Entry, bytes: number): void {
+  #makeRoom(own: Entry, bytes: number, copy = 0): void {
     const { memoryLimit, usedBytes } = this.#options;
-    const { copy } = own;
+    const { arithmetic } = own;
     // WebAssembly never returns memory, so one request for a receipt could otherwise end all ordinary answers.
-    const reserved = copy === 'exact' ? Math.max(0, ...this.#ordinaryBytes.values()) : 0;
-    if (memoryFor(reserved + bytes) > memoryLimit) throw noRoomForExact(memoryFor(reserved + bytes), memoryLimit);
+    const reserved = arithmetic === 'exact' ? Math.max(0, ...this.#ordinaryBytes.values()) : 0;
+    // Copies that had to take turns would be loaded again for every answer.
+    if (memoryFor(reserved + (copy + 1) * bytes) > memoryLimit)
+      throw noRoomForExact(memoryFor(reserved + SIGNING_COPIES * bytes), memoryLimit);
     own.weightBytes = bytes;
     const used = usedBytes();
-    const growth = (): number => Math.max(0, this.#weightBytes(copy) - this.#mostWeightBytes[copy]);
+    const growth = (): number => Math.max(0, this.#weightBytes(arithmetic) - this.#mostWeightBytes[arithmetic]);
     const mayGrow = (): boolean =>
-      used + growth() <= memoryLimit && memoryFor(reserved + this.#weightBytes(copy)) <= memoryLimit;
+      used + growth() <= memoryLimit && memoryFor(reserved + this.#weightBytes(arithmetic)) <= memoryLimit;
     const fits = (): boolean => this.#remaining() >= 0 && (growth() === 0 || mayGrow());
     for (const [key, entry] of this.#entries) if (!fits()) this.#unload(key, entry);
     if (fits()) {
-      this.#mostWeightBytes[copy] += growth();
-      if (copy === 'ordinary') this.#ordinaryBytes.set(own.base, bytes);
+      this.#mostWeightBytes[arithmetic] += growth();
+      if (arithmetic === 'ordinary') this.#ordinaryBytes.set(own.base, bytes);
       return;
     }
     if ([...this.#entries.values()].some(({ loaded }) => loaded !== undefined)) {
@@ -157,8 +161,11 @@ export class LoadedBases {
     );
   }
 
-  #weightBytes(copy: Copy): number {
-    return [...this.#entries.values()].reduce((sum, entry) => sum + (entry.copy === copy ? entry.weightBytes : 0), 0);
+  #weightBytes(arithmetic: Arithmetic): number {
+    return [...this.#entries.values()].reduce(
+      (sum, entry) => sum + (entry.arithmetic === arithmetic ? entry.weightBytes : 0),
+      0,
+    );
   }
 
   #remaining(): number {
@@ -176,7 +183,7 @@ export class LoadedBases {
 const noRoomForExact = (needed: number, limit: number): PretrainedError =>
   new PretrainedError(
     'InsufficientMemory',
-    `Exact arithmetic needs a second copy of the model, which does not fit into the memory limit of ${Math.floor(limit / MIB)}Mi. ` +
+    `Receipts need ${SIGNING_COPIES} copies of the model of their own, which do not fit into the memory limit of ${Math.floor(limit / MIB)}Mi. ` +
       `Set resources.limits.memory of the validators to at least ${Math.ceil(needed / MIB / 64) * 64}Mi.`,
   );
 

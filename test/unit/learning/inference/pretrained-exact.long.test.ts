@@ -10,6 +10,7 @@ import { claimSource, loadDecoder, openCheckpoint, openDecoder } from '../../../
 import { scratchFolder } from '../../graph/executors.ts';
 import { editedCheckpoint } from '../../pretrained/edited-checkpoint.ts';
 import { tinyFolder } from '../../pretrained/recorded-encoders.ts';
+import { wasm } from '../fleet.ts';
 
 const MIB = 2 ** 20;
 const scratch = scratchFolder();
@@ -118,9 +119,23 @@ describe('exact answers of pretrained models', () => {
     await run(useOf('bert'), encode(['cat'], false));
     await expect(run(useOf('bert'), encode(['cat']))).rejects.toMatchObject({
       reason: 'InsufficientMemory',
-      message: expect.stringMatching(/second copy.*at least 512Mi/),
+      message: expect.stringMatching(/2 copies.*at least 640Mi/),
     });
     await run(useOf('bert'), encode(['cat'], false));
+  });
+
+  it('come from copies that share no weights, and that must fit together', async () => {
+    const { core } = await wasm();
+    const { run } = engineOf(550 * MIB);
+    const sizes = [core.memory().numBytes];
+    for (const copy of [0, 1]) {
+      await run({ ...useOf('bert'), copy }, encode(['cat']));
+      sizes.push(core.memory().numBytes);
+    }
+    expect(sizes[2]! - sizes[1]!).toBe(sizes[1]! - sizes[0]!);
+    await expect(engineOf(400 * MIB).run({ ...useOf('bert'), copy: 1 }, encode(['cat']))).rejects.toMatchObject({
+      message: expect.stringContaining('at least 512Mi'),
+    });
   });
 
   it('keep their memory after they are unloaded, as WebAssembly does', async () => {
