@@ -39,7 +39,7 @@ export const lazy =
       },
       takeClaims: async () => (trained < honestUpdates ? takeClaims() : untaken.splice(0)),
       async openClaim(claim) {
-        if (last === undefined || claim.counter <= last.claim.counter) return openClaim(claim);
+        if (last === undefined || claim.counter < last.claim.counter) return openClaim(claim);
         return isAnswering ? last.state : undefined;
       },
     } satisfies Partial<Learner>);
