@@ -47,7 +47,10 @@ export interface Session {
 export interface Executor {
   /** `onnxruntime`, or the backend of TensorFlow.js. */
   readonly name: string;
-  /** Whether it gives the same bits on every processor. Results may still depend on padding, and on inputs that `Math` computed. */
+  /**
+   * Whether it gives the same bits on every processor. If a number overflows, all outputs are NaN. Results may still depend on padding,
+   * and on inputs that `Math` computed.
+   */
   readonly isExact?: boolean;
   /** Bytes of main memory that the weights of a graph take once it is loaded. */
   weightBytes(graph: Graph, options: Pick<LoadOptions, 'quantize'>): number;

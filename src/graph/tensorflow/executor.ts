@@ -5,6 +5,7 @@ import { type Executor, ExecutorLimitError, type Graph, type Session } from '../
 import type { OnnxNode } from '../onnx-protobuf.ts';
 import { elementsOf, readRows, type StoredTensor } from '../stored-tensor.ts';
 import { type Operand, type Operators, operatorsOf } from './operators.ts';
+import { OverflowWatch } from './overflow.ts';
 import { onOwnBackend } from './own-backend.ts';
 import { SharedWeights, type WeightForm } from './shared-weights.ts';
 import { WasmKernels } from './wasm-kernels.ts';
@@ -51,7 +52,9 @@ interface Settings {
 function executorOf(tf: typeof Core, { backend, kernels, maxWasmBytes, isExact }: Settings): Executor {
   const isWasm = backend === 'wasm';
   const isPacking = kernels !== undefined;
-  const operators = { ...operatorsOf(tf), ...(kernels && wasmOperatorsOf(tf, kernels)) };
+  const plain = { ...operatorsOf(tf), ...(kernels && wasmOperatorsOf(tf, kernels)) };
+  const watch = isExact && kernels !== undefined ? new OverflowWatch(kernels) : undefined;
+  const operators = watch?.watching(plain) ?? plain;
   const common = new SharedWeights(tf, kernels);
   const checkMemory = (more: number): void => {
     if (!isWasm || tf.memory().numBytes + more <= maxWasmBytes) return;
@@ -103,7 +106,8 @@ function executorOf(tf: typeof Core, { backend, kernels, maxWasmBytes, isExact }
         if (!Array.isArray(value)) constants.push(value);
         fixed.set(name, value);
       }
-      return { run: interpreter(tf, operators, graph, { ...plan, readers }, fixed, () => checkMemory(0)), dispose };
+      const run = interpreter(tf, operators, graph, { ...plan, readers }, fixed, () => checkMemory(0));
+      return { run: watch === undefined ? run : (feeds) => watch.guarded(() => run(feeds)), dispose };
     },
   };
 }

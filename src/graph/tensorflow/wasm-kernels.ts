@@ -52,7 +52,7 @@ export class WasmKernels {
     const count = Math.ceil(PIECE / width);
     for (let first = 0; first < height; first += count) {
       const rows = readFloats(tensor, first * width, Math.min(first + count, height) * width);
-      packRows(rows, first, tensor.shape, isTransposed, this.#view(strips));
+      packRows(rows, first, tensor.shape, isTransposed, this.view(strips));
     }
     return strips;
   }
@@ -60,7 +60,7 @@ export class WasmKernels {
   /** Packs the matrices in the last two axes, or their transposes. */
   pack(b: Core.Tensor, isTransposed: boolean): Core.Tensor {
     const strips = this.#strips(b.shape, isTransposed);
-    const [from, into, sides] = [this.#view(b), this.#view(strips), b.shape.slice(-2)];
+    const [from, into, sides] = [this.view(b), this.view(strips), b.shape.slice(-2)];
     const [size, packedSize] = [elementsOf(sides), elementsOf(strips.shape.slice(1))];
     for (let at = 0; at * size < from.length; at++)
       packRows(from.subarray(at * size, (at + 1) * size), 0, sides, isTransposed, into.subarray(at * packedSize));
@@ -76,7 +76,7 @@ export class WasmKernels {
       throw new RangeError(`[${a.shape}] cannot be multiplied by [${count},${inner},${columns}]`);
     const c = this.#zeros(a.shape.with(-1, width));
     if (bias !== undefined) {
-      const [from, into] = [this.#view(bias), this.#view(c)];
+      const [from, into] = [this.view(bias), this.view(c)];
       for (let at = 0; at < into.length; at += width) into.set(from, at);
     }
     const [atA, atB, atC] = [this.#position(a), this.#position(packed), this.#position(c)];
@@ -102,8 +102,8 @@ export class WasmKernels {
   /** RMSNormalization, or with a bias LayerNormalization. */
   normalize(x: Core.Tensor, epsilon: number, scale: Core.Tensor, bias?: Core.Tensor): Core.Tensor {
     const y = this.#empty(x.shape);
-    const [from, into, scales] = [this.#view(x), this.#view(y), this.#view(scale)];
-    const biases = bias === undefined ? new Float32Array(scale.size) : this.#view(bias);
+    const [from, into, scales] = [this.view(x), this.view(y), this.view(scale)];
+    const biases = bias === undefined ? new Float32Array(scale.size) : this.view(bias);
     for (let start = 0; start < from.length; start += scale.size)
       normalizeRow(from, into, start, scales, biases, bias !== undefined, epsilon);
     return y;
@@ -112,7 +112,7 @@ export class WasmKernels {
   /** RotaryEmbedding. */
   rotate(x: Core.Tensor, cos: Core.Tensor, sin: Core.Tensor): Core.Tensor {
     const y = this.#empty(x.shape);
-    const [from, into, cosines, sines] = [this.#view(x), this.#view(y), this.#view(cos), this.#view(sin)];
+    const [from, into, cosines, sines] = [this.view(x), this.view(y), this.view(cos), this.view(sin)];
     const [, heads = 0, tokens = 0, size = 0] = x.shape;
     for (let row = 0, half = size / 2; row * size < from.length; row++) {
       let angle = (Math.floor(row / (heads * tokens)) * tokens + (row % tokens)) * half;
@@ -137,17 +137,17 @@ export class WasmKernels {
 
   #zeros(shape: number[]): Core.Tensor {
     const tensor = this.#empty(shape);
-    this.#view(tensor).fill(0);
+    this.view(tensor).fill(0);
     return tensor;
   }
 
   /** It is valid only until the next tensor is made, because the memory may grow. */
-  #view(tensor: Core.Tensor): Float32Array {
+  view(tensor: Core.Tensor): Float32Array {
     return this.#backend.typedArrayFromHeap(tensor);
   }
 
   #position(tensor: Core.Tensor): number {
-    return this.#view(tensor).byteOffset / Float32Array.BYTES_PER_ELEMENT;
+    return this.view(tensor).byteOffset / Float32Array.BYTES_PER_ELEMENT;
   }
 }
 

@@ -37,7 +37,7 @@ export async function chatTemplateOf(checkpoint: Checkpoint): Promise<string | u
 /**
  * Returns a function that writes a conversation as the model expects it, or throws BadInputError.
  * A model whose template is missing or broken can still complete texts.
- * @param isExact hides the date, so that the text is the same on every day. Templates such as Llama's then use a fixed one
+ * @param isExact hides the date, so that the text is the same on every day
  */
 export async function loadChatTemplate(
   checkpoint: Checkpoint,

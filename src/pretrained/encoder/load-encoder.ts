@@ -31,8 +31,9 @@ export async function loadEncoder(model: EncoderModel, options: LoadEncoderOptio
   const beyondBatch = Math.max(0, model.activationBytes(model.maxTokens) - BATCH_BYTES);
   // With an adapter, the weights are shared with its training.
   const session = await loadSession(g.build({ result }), { ...options, isPacked: lora === undefined }, beyondBatch);
+  const { isExact = false } = options.executor;
   // Padding changes the order in which softmax adds. Without it, no result depends on the others in its batch.
-  const maxPadding = options.executor.isExact === true ? 0 : MAX_PADDING;
+  const maxPadding = isExact ? 0 : MAX_PADDING;
   return {
     run(inputs, adapter = []) {
       const results = new Float32Array(inputs.length * width);
@@ -41,9 +42,12 @@ export async function loadEncoder(model: EncoderModel, options: LoadEncoderOptio
         index,
         tokens: model.modality === 'text' ? input.length : model.maxTokens,
       }));
-      for (const batch of batchesOf(items, model.activationBytes, maxPadding)) {
+      const batches = [...batchesOf(items, model.activationBytes, maxPadding)];
+      for (const batch of batches) {
         const feeds = { ...model.feeds(batch.map(({ input }) => input)), ...adapterFeeds(adapter) };
         const rows = session.run(feeds).result?.data ?? new Float32Array();
+        // An overflow in one input has spoilt the others.
+        if (isExact && batch.length > 1 && Number.isNaN(rows[0])) batches.push(...batch.map((item) => [item]));
         for (const [row, { index }] of batch.entries())
           results.set(rows.subarray(row * width, (row + 1) * width), index * width);
       }

@@ -16,7 +16,7 @@ import {
   type Value,
 } from '../../../src/graph/index.ts';
 import { wasm } from '../learning/fleet.ts';
-import { EXECUTORS, scratchFolder } from './executors.ts';
+import { EXECUTORS, onExact, scratchFolder } from './executors.ts';
 
 const cache = scratchFolder();
 const random = seeded(1);
@@ -238,6 +238,18 @@ describe('TensorFlow.js on wasm', () => {
     await expect(executor.load(product(store(draw(64, 64))), { cache })).rejects.toThrow('4 GiB');
     expect(() => session.run({ x: draw(100, 64) })).toThrow('4 GiB');
     expect(session.run({ x: draw(1, 64) }).y!.shape).toEqual([1, 64]);
+    session.dispose();
+  });
+
+  it('lets no operator hide an overflow if it is exact', async () => {
+    const g = new GraphBuilder();
+    const x = g.input('x', 'float32', [2]);
+    const session = await (await onExact()).load(g.build({ y: g.elementwise('Sigmoid', g.mul(x, x)) }), { cache });
+    const run = (first: number) => [...session.run({ x: { shape: [2], data: Float32Array.of(first, 0) } }).y!.data];
+    expect([run(1e30), run(0)]).toEqual([
+      [Number.NaN, Number.NaN],
+      [0.5, 0.5],
+    ]);
     session.dispose();
   });
 

@@ -6,7 +6,13 @@ import { PretrainedEngine } from '../../../../src/learning/inference/pretrained/
 import { inferenceExecutors } from '../../../../src/learning/inference/pretrained/executors.ts';
 import { GenerationQueue } from '../../../../src/learning/inference/pretrained/generation-queue.ts';
 import type { BaseUse, Encoded, Notice, Work } from '../../../../src/learning/inference/pretrained/protocol.ts';
-import { claimSource, loadDecoder, openCheckpoint, openDecoder } from '../../../../src/pretrained/index.ts';
+import {
+  claimSource,
+  loadDecoder,
+  openCheckpoint,
+  openDecoder,
+  openEncoder,
+} from '../../../../src/pretrained/index.ts';
 import { scratchFolder } from '../../graph/executors.ts';
 import { editedCheckpoint } from '../../pretrained/edited-checkpoint.ts';
 import { tinyFolder } from '../../pretrained/recorded-encoders.ts';
@@ -58,6 +64,19 @@ describe('exact answers of pretrained models', () => {
       expect(Math.max(...ordinary.map((value, at) => Math.abs(value - together[at]!)))).toBeLessThan(1e-5);
     },
   );
+
+  it('are not spoilt by another input that overflows', async () => {
+    const folder = editedCheckpoint(scratch, 'bert', {});
+    const checkpoint = await openCheckpoint(folder);
+    const [, dog = 0] = await (await openEncoder(checkpoint)).prepare('dog');
+    const { file, offset, shape } = [...checkpoint.tensors.values()].find(({ name }) => name.includes('word_embed'))!;
+    await using weights = await open(file, 'r+');
+    await weights.write(Float32Array.of(Number.POSITIVE_INFINITY), 0, 4, offset + 4 * dog * shape[1]!);
+    const { values } = engineOf();
+    const use: BaseUse = { base: { cid: 'overflowing', folder, cache: scratch }, output: 'embeddings' };
+    const cat = await values(useOf('bert'), encode(['cat']));
+    expect(await values(use, encode(['dog', 'cat']))).toEqual([...cat.map(() => Number.NaN), ...cat]);
+  });
 
   it('stay the same between ordinary answers of another backend of TensorFlow.js', async () => {
     const use = useOf('bert');
