@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { type Receipt, signedReceiptSchema, verifyReceipt } from '../audit/index.ts';
 import { type Clock, deadline, errorMessage, isRecord, type Log, type Random } from '../base/index.ts';
-import { decodeChecked, encodeChecked, MalformedError } from '../codec/index.ts';
+import { bytesUpTo, decodeChecked, encodeChecked, MalformedError } from '../codec/index.ts';
 import { type CharterModel, cidText, uidText } from '../membership/index.ts';
 import { type Overlay, Refusal, RequestError } from '../overlay/index.ts';
 import { errorAnswer } from './answers.ts';
@@ -32,7 +32,7 @@ const callSchema = z.object({
   version: z.string().max(128).optional(),
   // Any text, since a spec can pin something that is not a CID.
   cid: z.string().max(128).optional(),
-  body: z.string(),
+  body: z.union([z.string(), bytesUpTo(MAX_MESSAGE_BYTES)]),
   needsReceipt: z.boolean().optional(),
 });
 const replySchema = z.object({
@@ -98,7 +98,9 @@ export class Forwarder {
     signal: AbortSignal,
     attemptMs: number,
   ): Promise<Answer | undefined> {
-    const { verb, version, cid, body, needsReceipt } = call;
+    const { verb, version, cid, needsReceipt } = call;
+    // Decoding a text drops a byte order mark, and the receipt is for every byte.
+    const body = needsReceipt && call.body.startsWith('\uFEFF') ? Buffer.from(call.body) : call.body;
     const fields = {
       ...(version === undefined ? {} : { version: version.slice(0, 128) }),
       ...(cid && { cid }),
@@ -190,8 +192,9 @@ export function answerForwarded(
   };
   overlay.handle(PREDICT_PROTOCOL, options, async (request, from, signal) => {
     if (!isValidator(from)) throw new Refusal('not-allowed', 'only validators may forward requests');
-    const { model, ...call } = decodeCall(request);
-    const given = await answer(model, { ...call, signal });
+    const { model, body: sent, ...call } = decodeCall(request);
+    const body = typeof sent === 'string' ? sent : Buffer.from(sent).toString();
+    const given = await answer(model, { ...call, body, signal });
     if (given?.status === 429) return encodeChecked({ v: 1, busy: true }, replySchema, REPLY);
     const fits = given !== undefined && Buffer.byteLength(given.body) < MAX_MESSAGE_BYTES - 1024;
     // No refusal, which would count against the reputation of a validator that is only loading.

@@ -12,8 +12,9 @@ import { predictAll } from '../predict/batches.ts';
 import { chooseModel, chooseValidators } from '../predict/choose.ts';
 import { describeVersion } from '../predict/describe.ts';
 import { type InputFile, openInput, recordsOf } from '../predict/input-file.ts';
-import { type Answer, correctionOf } from '../predict/instances.ts';
+import { type Answer, correctionOf, type ReceiptReader } from '../predict/instances.ts';
 import { RAW_BATCH_ROWS, type RawSource, rawRecords } from '../predict/raw-inputs.ts';
+import type { CheckedReceipt } from '../predict/receipts.ts';
 import { answerCsv, answerFields, answerNotes, answerText } from '../render/answer.ts';
 import { printJson } from '../render/json.ts';
 
@@ -28,6 +29,10 @@ export interface PredictFlags extends ClusterFlags {
   readonly version?: string;
   readonly sheet?: string;
   readonly apiKeyFile?: string;
+  readonly verify?: boolean;
+  /** A folder. It implies `verify`. */
+  readonly saveReceipts?: string;
+  readonly authority?: string;
 }
 
 /** A file is started again on the same validator once, if another version begins to answer. */
@@ -44,6 +49,8 @@ export async function predict(flags: PredictFlags, io: Io): Promise<void> {
   }
   if (flags.file === undefined && flags.text === undefined)
     throw usageError('There is nothing to predict.', 'Give --file, or --text for a pretrained model.');
+  if (flags.authority !== undefined && flags.verify !== true)
+    throw usageError('--authority has no effect without --verify.', 'Add --verify.');
   const input = flags.file === undefined ? { texts: flags.text ?? [] } : await openInput(flags.file, io);
   const answer = await withConnection(flags, io, async (connection): Promise<Answer> => {
     const listed = await listFleets(connection.client, connection.namespace, io.signal);
@@ -51,7 +58,7 @@ export async function predict(flags: PredictFlags, io: Io): Promise<void> {
     checkCommand(model, 'predict');
     const pods = chooseValidators(listed, flags.model, connection);
     const apiKey = await apiKeyOf(model, flags.apiKeyFile, connection, io);
-    return firstAnswer(pods, {
+    const question = {
       connection,
       model,
       input,
@@ -59,7 +66,8 @@ export async function predict(flags: PredictFlags, io: Io): Promise<void> {
       flags,
       signal: io.signal,
       time: { now: io.now, wait: io.wait },
-    });
+    };
+    return flags.verify === true ? verifiedAnswer(pods, question, flags, connection, io) : firstAnswer(pods, question);
   }).finally(() => ('close' in input ? input.close() : undefined));
   if (flags.output === 'json') return printJson(io.out, 'Prediction', { model: flags.model, ...answerFields(answer) });
   const lines = flags.output === 'csv' ? answerCsv(answer) : answerText(answer);
@@ -69,6 +77,27 @@ export async function predict(flags: PredictFlags, io: Io): Promise<void> {
   for (const note of answerNotes(answer)) io.err.write(`${note}\n`);
 }
 
+/** The modules for it are large, so they are loaded only here. */
+async function verifiedAnswer(
+  pods: readonly string[],
+  question: Question,
+  { model, authority, saveReceipts: save }: PredictFlags,
+  connection: Connection,
+  io: Io,
+): Promise<Answer> {
+  const { receiptReader, verifyAnswers } = await import('../predict/receipts.ts');
+  const { choose } = await import('../pull/steps.ts');
+  const from = await choose({ model, authority }, connection, io.signal);
+  const { receipts = [], ...answer } = await firstAnswer(pods, {
+    ...question,
+    readReceipt: receiptReader(from, io.now),
+  });
+  return { ...answer, verified: await verifyAnswers(receipts, { from, connection, save }, io) };
+}
+
+/** With `readReceipt`, it has the receipts of all its requests. */
+type SignedAnswer = Answer & { readonly receipts?: readonly CheckedReceipt[] };
+
 /** What to ask, and how. */
 export interface Question {
   readonly connection: Pick<Connection, 'transport' | 'namespace' | 'where'>;
@@ -77,12 +106,14 @@ export interface Question {
   readonly apiKey: string | undefined;
   readonly flags: Pick<PredictFlags, 'version' | 'sheet' | 'column'>;
   readonly signal: AbortSignal;
+  /** With it, only signed answers are accepted. */
+  readonly readReceipt?: ReceiptReader<CheckedReceipt>;
   /** Without it, a busy validator is not asked again. */
   readonly time?: Pick<Io, 'now' | 'wait'>;
 }
 
 /** The predictions of the first validator that answers for the whole file. @throws CommandError */
-export async function firstAnswer(pods: readonly string[], question: Question): Promise<Answer> {
+export async function firstAnswer(pods: readonly string[], question: Question): Promise<SignedAnswer> {
   const refusals: string[] = [];
   for (const pod of pods) {
     const result = await answerOf(pod, question);
@@ -92,7 +123,7 @@ export async function firstAnswer(pods: readonly string[], question: Question): 
   const { connection, model, flags } = question;
   throw failed(
     `No validator answered for model ${model.metadata.name}. ${refusals.join('; ')}.`,
-    flags.version === undefined
+    flags.version === undefined && !refusals.some((refusal) => refusal.endsWith('--version'))
       ? `Check the validators: murmur status ${connection.where}`
       : `List the versions: murmur search -o wide ${connection.where}`,
   );
@@ -108,8 +139,8 @@ function tableOf({ input, flags, model }: Question): InputFile {
 }
 
 /** The answer of one validator, or why it has none. */
-async function answerOf(name: string, question: Question): Promise<Answer | string> {
-  const { connection, input, apiKey, flags, signal, time } = question;
+async function answerOf(name: string, question: Question): Promise<SignedAnswer | string> {
+  const { connection, input, apiKey, flags, signal, time, readReceipt } = question;
   const { label, ignore, missing, missingValues, dialect, classes } = question.model.spec.data ?? {};
   const model = question.model.metadata.name;
   const pod = { transport: connection.transport, namespace: connection.namespace, pod: name };
@@ -122,6 +153,15 @@ async function answerOf(name: string, question: Question): Promise<Answer | stri
     if ('refusal' in described) return described.refusal;
     const { version, task, inputs, raw } = described.value;
     const age = version !== undefined && 'cid' in version ? version.age : undefined;
+    if (readReceipt !== undefined && age === undefined)
+      return 'its weights in training answer, and only certified versions give receipts; choose one with --version';
+    const receipts: CheckedReceipt[] = [];
+    const acceptReceipt: ReceiptReader<undefined> | undefined =
+      readReceipt &&
+      ((...given) => {
+        const read = readReceipt(...given);
+        return typeof read === 'string' ? read : void receipts.push(read);
+      });
     const notes: string[] = [];
     const onNote = (note: string): void => void notes.push(printable(note));
     if (isPretrained && raw === undefined) return 'it has not loaded the pretrained model';
@@ -135,7 +175,7 @@ async function answerOf(name: string, question: Question): Promise<Answer | stri
         outputs: (raw ?? inputs?.schema)?.classes?.length ?? classes ?? 1,
         maxRows: raw && RAW_BATCH_ROWS,
         ask: (instances) =>
-          patiently(() => askValidator({ ...pod, model, age, apiKey, instances, isPretrained, signal })),
+          patiently(() => askValidator({ ...pod, model, age, apiKey, instances, isPretrained, acceptReceipt, signal })),
       },
     );
     if ('predictions' in outcome) {
@@ -144,6 +184,7 @@ async function answerOf(name: string, question: Question): Promise<Answer | stri
           ...outcome,
           validator: name,
           notes,
+          ...(readReceipt && { receipts }),
           isRegression: task === 'regression',
           ...(isPretrained && { isBase: age === 0 }),
         };

@@ -51,14 +51,14 @@ export function unproxied(apiPath: string): (Omit<Pod, 'transport'> & { readonly
 export const keyHeaders = (apiKey: string | undefined): Readonly<Record<string, string>> =>
   apiKey === undefined ? {} : { 'x-api-key': Buffer.from(apiKey).toString('latin1') };
 
-/** Returns status and body. Rejects if there is no answer, or it is too large or too late. */
+/** Returns status, headers and body. Rejects if there is no answer, or it is too large or too late. */
 export async function exchange(
   pod: Pod,
   { maxBytes, timeoutMs = DEFAULT_TIMEOUT_MS, ...request }: PodRequest,
-): Promise<{ readonly status: number; readonly bytes: Buffer }> {
+): Promise<Pick<TransportResponse, 'status' | 'headers'> & { readonly bytes: Buffer }> {
   const signal = AbortSignal.any([request.signal, AbortSignal.timeout(timeoutMs)]);
-  const { status, body } = await send(pod, { ...request, signal });
-  return { status, bytes: await readBytes(body, maxBytes) };
+  const { status, headers, body } = await send(pod, { ...request, signal });
+  return { status, ...(headers && { headers }), bytes: await readBytes(body, maxBytes) };
 }
 
 /** Returns as soon as the answer begins. The caller limits its time and size. */

@@ -111,7 +111,7 @@ export class ForwardFallback implements Transport {
     const origin = `http://127.0.0.1:${await tunnels.to(pod, PORTS.http)}`;
     try {
       const answer = await this.#agent.request({ origin, method, path, headers, body: body ?? null, signal });
-      return { status: answer.statusCode, retryAfter: undefined, body: answer.body };
+      return { status: answer.statusCode, retryAfter: undefined, headers: answer.headers, body: answer.body };
     } catch (error) {
       throw new Error(tunnels.refusal(pod) ?? reasonOf(error));
     }

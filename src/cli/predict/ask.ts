@@ -1,10 +1,11 @@
 /** Sends a prediction request to one validator, through the API server's proxy to its pod. */
+import { RECEIPT_HEADER } from '../../audit/index.ts';
 import type { Instance } from '../../data/index.ts';
 import { reasonOf } from '../errors.ts';
 import { errorIn, exchange, keyHeaders, MAX_JSON_BYTES, type Pod, parseJson, printable } from '../pod/exchange.ts';
 import { INFERENCE_TIMEOUT_MS } from '../pod/inference.ts';
 import { modelPath } from './describe.ts';
-import { overflowIn, type Predictions, readPredictions } from './instances.ts';
+import { overflowIn, type Predictions, type ReceiptReader, readPredictions } from './instances.ts';
 
 /** A prediction request and the pod to send it to. */
 export interface PredictRequest extends Pod {
@@ -14,6 +15,8 @@ export interface PredictRequest extends Pod {
   readonly apiKey?: string | undefined;
   readonly instances: readonly (Instance | string)[];
   readonly isPretrained?: boolean;
+  /** With it, a receipt is asked for, and the answer counts only if this accepts it. */
+  readonly acceptReceipt?: ReceiptReader<undefined> | undefined;
   readonly signal: AbortSignal;
 }
 
@@ -22,20 +25,25 @@ export type Reply = Predictions | { readonly refusal: string; readonly blames: '
 
 /** Asks one pod. Throws only when `signal` is aborted. */
 export async function askValidator(request: PredictRequest): Promise<Reply> {
-  const { model, age, apiKey, instances, signal } = request;
+  const { model, age, apiKey, instances, acceptReceipt, signal } = request;
+  const sent = JSON.stringify({ instances });
   try {
-    const { status, bytes } = await exchange(request, {
+    const { status, headers, bytes } = await exchange(request, {
       path: `${modelPath(model, age)}:predict`,
       accept: 'application/json',
-      headers: keyHeaders(apiKey),
+      headers: { ...keyHeaders(apiKey), ...(acceptReceipt && { [RECEIPT_HEADER]: 'required' }) },
       ...(request.isPretrained && { isSlow: true, timeoutMs: INFERENCE_TIMEOUT_MS }),
-      body: JSON.stringify({ instances }),
+      body: sent,
       maxBytes: MAX_JSON_BYTES,
       signal,
     });
     const body = status < 300 ? parseJson(bytes) : undefined;
     const answer = readPredictions(body);
-    if (answer !== undefined) return answer;
+    if (answer !== undefined) {
+      const header = headers?.[RECEIPT_HEADER]?.toString();
+      const refusal = acceptReceipt?.(header, { input: new TextEncoder().encode(sent), output: bytes }, answer);
+      return refusal === undefined ? answer : { refusal, blames: 'validator' };
+    }
     const overflow = overflowIn(body);
     if (overflow !== undefined) {
       return {

@@ -39,6 +39,22 @@ export interface Predictions {
   readonly version?: AnsweringVersion;
 }
 
+/** Checks the header with a receipt against the bodies of request and answer. A text says why the answer is not accepted. */
+export type ReceiptReader<T> = (
+  header: string | undefined,
+  bodies: { readonly input: Uint8Array; readonly output: Uint8Array },
+  answer: Predictions,
+) => T | string;
+
+/** Present if all answers were signed, and computed again here. */
+export interface Verified {
+  /** Names of the validators that signed. */
+  readonly signers: readonly string[];
+  readonly receipts: number;
+  /** Where they were saved. */
+  readonly files?: readonly string[];
+}
+
 /** The predictions for a file. */
 export interface Answer extends Omit<Predictions, 'predictions'> {
   readonly validator: string;
@@ -50,6 +66,7 @@ export interface Answer extends Omit<Predictions, 'predictions'> {
   readonly files?: readonly string[];
   /** What was inferred about the file. */
   readonly notes?: readonly string[];
+  readonly verified?: Verified;
   readonly isRegression?: boolean;
   /** The version is the base of a pretrained model, which needs no certificate. */
   readonly isBase?: boolean;

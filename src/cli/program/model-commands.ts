@@ -26,6 +26,16 @@ export function addPredict(program: Command, io: Io): void {
     )
     .option('--version <version>', 'CID or number of a certified version (default: the one that the Model serves)')
     .option('--sheet <name>', 'sheet of an Excel workbook')
+    .option('--verify', 'accept only a signed answer, and compute it again here from the certified version')
+    .addOption(
+      new Option('--save-receipts <folder>', 'save each receipt with its request; implies --verify').implies({
+        verify: true,
+      }),
+    )
+    .option(
+      '--authority <peer id>',
+      'with --verify: expected signer of the charter (default: as recorded in the cluster)',
+    )
     .addOption(
       new Option('-o, --output <format>', 'json: machine-readable, with stable fields; csv: one line per row').choices([
         'json',
@@ -36,6 +46,7 @@ export function addPredict(program: Command, io: Io): void {
     ['murmur predict digits --file samples/seven.json', 'class and probability for each row'],
     ['murmur predict churn --file customers.xlsx -o csv', 'columns are found by their names; as CSV'],
     ["murmur predict tickets --text 'Where is my card?'", 'a text, with a pretrained model'],
+    ['murmur predict digits --file samples/seven.json --verify', 'check the signed answer on this machine'],
     ['murmur predict digits --file - -o json < rows.json', "the validator's answer as JSON"],
   ]).action(async (model, flags) => (await import('../commands/predict.ts')).predict({ ...flags, model }, io));
 }

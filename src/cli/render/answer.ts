@@ -83,7 +83,14 @@ export function answerFields({ isRegression, isBase: _, predictions, ...fields }
 }
 
 /** How the file was read, and which weights have answered. */
-export function answerNotes({ notes = [], predictions, version, validator, isBase }: Answer): readonly string[] {
+export function answerNotes({
+  notes = [],
+  predictions,
+  version,
+  validator,
+  isBase,
+  verified,
+}: Answer): readonly string[] {
   const dropped = predictions.filter((outputs) => outputs === null).length;
   const weights =
     version === undefined || 'training' in version
@@ -92,7 +99,16 @@ export function answerNotes({ notes = [], predictions, version, validator, isBas
         ? `The pretrained model (${version.cid}) answered.`
         : `Certified version ${version.age} (${version.cid}) answered.`;
   const without = `No prediction for ${plural(dropped, 'row')} of ${count(predictions.length)}: cells are missing or unknown, and data.missing is drop.`;
-  return [...notes, ...(dropped === 0 ? [] : [without]), weights];
+  return [...notes, ...(dropped === 0 ? [] : [without]), weights, ...verifiedNotes(verified)];
+}
+
+function verifiedNotes(verified: Answer['verified']): readonly string[] {
+  if (verified === undefined || verified.receipts === 0) return [];
+  const { signers, files = [] } = verified;
+  return [
+    `Verified: signed by ${signers.join(', ')}, and this machine has computed the same answer.`,
+    ...files.map((file) => `Wrote ${file}`),
+  ];
 }
 
 function ranked(outputs: readonly number[]): readonly { readonly label: number; readonly value: number }[] {

@@ -29,6 +29,8 @@ export interface TransportResponse {
   readonly retryAfter: string | undefined;
   /** Time at which the server answered, as in the header `date`. */
   readonly date?: string | undefined;
+  /** All headers, by their names in lower case. */
+  readonly headers?: Readonly<Record<string, string | string[] | undefined>>;
   readonly body: AsyncIterable<Uint8Array>;
 }
 
@@ -114,6 +116,7 @@ export class HttpTransport implements Transport {
       status: response.statusCode,
       retryAfter: Array.isArray(retryAfter) ? retryAfter[0] : retryAfter,
       date: Array.isArray(date) ? date[0] : date,
+      headers: response.headers,
       body: response.body,
     };
   }

@@ -2,6 +2,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import {
   createServer,
   request as httpRequest,
+  type IncomingHttpHeaders,
   type IncomingMessage,
   type Server,
   type ServerResponse,
@@ -56,6 +57,8 @@ export class FakeCluster implements AsyncDisposable {
   io: Partial<Io> = {};
   /** Blocks asked for, by pod. */
   readonly asked: string[] = [];
+  /** Changes the headers of the answer to a POST. */
+  meddleHeaders = (headers: IncomingHttpHeaders): IncomingHttpHeaders => headers;
 
   private constructor(folder: string, init: ClusterInit) {
     this.folder = folder;
@@ -104,7 +107,7 @@ export class FakeCluster implements AsyncDisposable {
     if (proxied !== null && request.method === 'POST') {
       const url = `${this.#init.pods().get(proxied[1]!)?.url}${proxied[2]}`;
       const passed = httpRequest(url, { method: 'POST', headers: request.headers, agent: false }, (answer) =>
-        answer.pipe(response.writeHead(answer.statusCode!)),
+        answer.pipe(response.writeHead(answer.statusCode!, this.meddleHeaders(answer.headers))),
       );
       passed.on('error', () => response.destroy());
       response.on('close', () => passed.destroy());

@@ -1,0 +1,102 @@
+import { cp, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { bodyDigest, verifyReceipt } from '../../../src/audit/index.ts';
+import { silent, systemClock } from '../../../src/base/index.ts';
+import { describeModel, PretrainedCache } from '../../../src/learning/index.ts';
+import { type Call, Repeater } from '../../../src/serving/index.ts';
+import { testRequest } from '../../../src/validator/receipts/test-request.ts';
+import { FULL } from '../../full-form.ts';
+import { patient } from '../../time-limits.ts';
+import { scratchFolder } from '../graph/executors.ts';
+import { tinyFolder } from '../pretrained/recorded-encoders.ts';
+import { cidOf } from './fixtures.ts';
+import { tinyModel } from './pretrained-stand.ts';
+import { NEVER, SigningStand, versionOf } from './receipt-stand.ts';
+
+vi.setConfig({ testTimeout: patient(60_000) });
+const scratch = scratchFolder();
+const common = { clock: systemClock, log: silent };
+const cache = new PretrainedCache(common);
+afterAll(() => cache.close());
+
+let bases = 0;
+function standOf(name: string, spec: object = {}, folder = tinyFolder(name)) {
+  const base = { cid: cidOf(++bases), folder, cache: join(scratch, String(bases)) };
+  const stand = new SigningStand(0, { base: () => base, cache });
+  stand.model = tinyModel(name, { ...spec, serving: { version: 'best', receipts: 'always' } });
+  stand.versions = [];
+  onTestFinished(() => stand.server.close());
+  return { stand, base };
+}
+
+/** Signs an answer twice. With `isRepeated`, it is also computed as the command line does, which starts a thread. */
+async function signed(
+  { stand, base }: ReturnType<typeof standOf>,
+  given?: Pick<Call, 'verb' | 'body'>,
+  isRepeated = FULL,
+) {
+  const { body: metadata } = await stand.ask({ verb: 'metadata', body: '', needsReceipt: false });
+  const call = given ?? testRequest({ name: stand.model.name, metadata, features: undefined, random: Math.random });
+  const answer = await stand.ask({ ...call, needsReceipt: false });
+  expect(answer).toMatchObject({ status: 200, served: stand.versions[0]?.cid ?? base.cid });
+  expect(verifyReceipt(answer.receipt!, { input: call.body, output: answer.body })).toBe(true);
+  expect(await stand.ask(call)).toEqual(answer);
+  if (isRepeated) {
+    await using repeater = new Repeater(answer.receipt!.receipt, { base, trained: stand.versions[0] }, common);
+    expect(await repeater.answer(call.body, NEVER)).toBe(answer.body);
+  }
+  return answer;
+}
+
+describe('a pretrained model signs repeatable answers', () => {
+  it('of its own classifier', () => signed(standOf('distilbert')));
+
+  it('with embeddings of images', () => signed(standOf('dinov2', { task: 'embedding' })));
+
+  it('of a trained head', async () => {
+    const data = { source: { configMap: { name: 'rows', key: 'rows.csv' } }, text: ['subject'], label: 'kind' };
+    const bert = standOf('bert', { data });
+    const description = describeModel(bert.stand.model.spec, { columns: 32, classes: 2, scaling: { factor: 1 } });
+    const head = [
+      { name: 'kernel', shape: [32, 2], data: Float32Array.from({ length: 64 }, (_, i) => i % 3) },
+      { name: 'bias', shape: [2], data: Float32Array.of(1, 0) },
+    ];
+    bert.stand.versions = [versionOf(100, { description, base: bert.base.cid }, head)];
+    await signed(bert, undefined, true);
+  });
+
+  it('with completions and chats, whose bytes no release may change', async () => {
+    const llama = standOf('llama', { task: 'generation' });
+    await signed(llama);
+    const body = '{"model": "llama", "messages": [{"role": "user", "content": "Hi"}], "seed": 7, "max_tokens": 4}';
+    const answer = await signed(llama, { verb: 'chat', body });
+    expect(JSON.parse(answer.body)).toMatchObject({ id: `chatcmpl-${bodyDigest(body).slice(0, 32)}`, created: 0 });
+    expect(bodyDigest(answer.body)).toBe('DIGEST');
+  });
+});
+
+it('a chat template with the date gives no receipts', async () => {
+  const folder = join(scratch, 'dated');
+  await cp(tinyFolder('llama'), folder, { recursive: true });
+  await writeFile(join(folder, 'chat_template.jinja'), "{{ strftime_now('%d') }}");
+  const body = '{"model": "llama", "messages": [{"role": "user", "content": "Hi"}], "seed": 7}';
+  const answer = await standOf('llama', { task: 'generation' }, folder).stand.ask({ verb: 'chat', body });
+  expect(answer).toMatchObject({ status: 400, body: expect.stringContaining('Use POST /v1/completions') });
+});
+
+it('each copy has a base of its own, so that a flipped bit in one is not signed', async () => {
+  const folder = join(scratch, 'flipped');
+  await cp(tinyFolder('distilbert'), folder, { recursive: true });
+  const { stand } = standOf('distilbert', {}, folder);
+  // Metadata load only the first copy. The second then reads other weights.
+  await stand.ask({ verb: 'metadata', body: '' });
+  const weights = await readFile(join(folder, 'model.safetensors'));
+  const start = 8 + weights.readUInt32LE(0);
+  await writeFile(
+    join(folder, 'model.safetensors'),
+    weights.map((byte, at) => (at >= start && (at - start) % 4 === 1 ? byte ^ 1 : byte)),
+  );
+  const call = { verb: 'predict', body: '{"instances": ["a bird"]}' } as const;
+  expect(await stand.server.answerForwarded(stand.model.uid, call)).toBeUndefined();
+});

@@ -1,0 +1,119 @@
+import { silent, systemClock } from '../../../src/base/index.ts';
+import { type Manifest, manifestCid } from '../../../src/chunks/index.ts';
+import { encode, type NamedTensor } from '../../../src/codec/index.ts';
+import type { ModelCache, ModelDescription } from '../../../src/learning/index.ts';
+import { type Charter, type CharterModel, generateIdentity, parseIdentity } from '../../../src/membership/index.ts';
+import type { RequestHandler } from '../../../src/overlay/index.ts';
+import { answerForwarded, type Call, Forwarder, ModelServer } from '../../../src/serving/index.ts';
+import type { PretrainedOptions } from '../../../src/serving/pretrained/types.ts';
+import { signerIn, signingAs } from '../../../src/validator/receipts/signing.ts';
+import { digits } from '../validator/flock.ts';
+import { learnerOf } from './fixtures.ts';
+
+export const NEVER = new AbortController().signal;
+export const BODY = '{"instances": [[1]]}';
+
+const identities = await Promise.all([0, 1].map(async () => parseIdentity((await generateIdentity()).key)));
+const charter = {
+  network: 'test/default',
+  members: identities.map(({ peerId }, n) => ({ peerId, role: 'validator', stakeKey: `02${String(n).repeat(64)}` })),
+} as unknown as Charter;
+
+export interface Version {
+  readonly cid: string;
+  readonly age: number;
+  readonly manifest: Manifest;
+  readonly tensors: readonly NamedTensor[];
+}
+
+/** A version whose CID is the hash of its manifest. By default it predicts its age. */
+export function versionOf(age: number, fields: object = {}, tensors?: readonly NamedTensor[]): Version {
+  const { architecture } = digits().spec;
+  const description: ModelDescription = {
+    task: 'regression',
+    architecture,
+    classes: 0,
+    columns: 1,
+    scaling: { factor: 1 },
+  };
+  const manifest = JSON.parse(JSON.stringify({ v: 2, age, updates: age, description, ...fields }));
+  const cid = manifestCid(encode(manifest)).toString();
+  return { cid, age, manifest, tensors: tensors ?? [{ name: 'age', shape: [1], data: Float32Array.of(age) }] };
+}
+
+/** One of two validators that sign, with simulated weights of layers. The last version is the best. */
+export class SigningStand {
+  model: CharterModel = digits({ serving: { version: 'best' } });
+  versions = [versionOf(100), versionOf(200)];
+  neighbour: SigningStand | undefined;
+  /** Changes what it sends to a neighbour. */
+  meddle: (reply: Uint8Array) => Uint8Array = (reply) => reply;
+  /** The weights that are loaded. A test may flip their bits. */
+  readonly loaded = new Set<Float32Array>();
+  readonly peerId: string;
+  readonly server: ModelServer;
+  readonly forwarder: Forwarder;
+  readonly #handlers: RequestHandler[] = [];
+
+  constructor(number = 0, pretrained: Partial<PretrainedOptions> = {}) {
+    const identity = identities[number]!;
+    const common = { clock: systemClock, log: silent, random: () => 0 };
+    this.peerId = identity.peerId;
+    this.forwarder = new Forwarder({
+      ...common,
+      overlay: { request: async (_peer, _protocol, bytes) => this.neighbour!.#reply(bytes) },
+      peers: () => (this.neighbour ? [this.neighbour.peerId] : []),
+      reportOf: () => undefined,
+      signerOf: (peer) => signerIn(charter, peer),
+    });
+    this.server = new ModelServer({
+      ...common,
+      models: () => [this.model],
+      store: {
+        list: () => this.versions,
+        served: ({ spec }) => (spec.serving?.version === 'latest' ? undefined : this.versions.at(-1)),
+        read: async (cid) => {
+          const { manifest, tensors } = this.versions.find((one) => one.cid === cid)!;
+          return { manifest, tensors: structuredClone(tensors) };
+        },
+      },
+      training: () => ({ age: 300, spec: this.model.spec, learner: learnerOf() }),
+      forward: (...call) => this.forwarder.forward(...call),
+      sign: signingAs(identity, () => charter),
+      cache: { load: async (weights) => this.#load(weights) },
+      pretrained: {
+        base: () => 'There is no base.',
+        cache: { predictor: () => undefined as never },
+        usage: { tokens: () => undefined, firstToken: () => undefined },
+        random: Math.random,
+        ...pretrained,
+      },
+    });
+    answerForwarded(
+      { handle: (_protocol, _options, handler) => void this.#handlers.push(handler) },
+      { isValidator: () => true, answer: (uid, call) => this.server.answerForwarded(uid, call) },
+    );
+  }
+
+  ask(call: Partial<Call> = {}) {
+    return this.server.answer(this.model, { verb: 'predict', body: BODY, needsReceipt: true, ...call });
+  }
+
+  async #reply(bytes: Uint8Array): Promise<Uint8Array> {
+    return this.meddle(await this.#handlers[0]!(bytes, 'validator', NEVER));
+  }
+
+  /** Without exact arithmetic the predictions are a little off. */
+  #load({ description, tensors }: Parameters<ModelCache['load']>[0]): Awaited<ReturnType<ModelCache['load']>> {
+    const { data } = tensors[0]!;
+    const loaded = this.loaded.add(data);
+    return {
+      description,
+      get isLoaded() {
+        return loaded.has(data);
+      },
+      predict: async (rows, options) => rows.map(() => [data[0]! + (options?.isExact ? 0 : 0.5)]),
+      unload: () => void loaded.delete(data),
+    };
+  }
+}
