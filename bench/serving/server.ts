@@ -1,4 +1,4 @@
-/** One server of the benchmark, in its own process: `server.ts plain|best|latest <waitMilliseconds>`. It sends its port to the parent. */
+/** One server of the benchmark, in its own process: `server.ts plain|best|latest|paused <waitMilliseconds>`. It sends its port to the parent, and its CPU time in microseconds when asked. */
 import { once } from 'node:events';
 import Fastify from 'fastify';
 import { featuresOf, type Instance } from '../../src/data/index.ts';
@@ -9,6 +9,10 @@ const [kind, wait] = process.argv.slice(2);
 const opened = new AsyncDisposableStack();
 const url = kind === 'plain' ? await startPlain() : await startValidator();
 process.send?.(Number(new URL(url).port));
+process.on('message', () => {
+  const { user, system } = process.cpuUsage();
+  process.send?.(user + system);
+});
 await once(process, 'disconnect');
 await opened.disposeAsync();
 
@@ -30,7 +34,7 @@ async function startPlain(): Promise<string> {
   return http.listen({ host: '127.0.0.1', port: 0 });
 }
 
-/** A validator that trains, and certifies versions alone. */
+/** A validator that trains, and certifies versions alone. `paused` stops training after the first one. */
 async function startValidator(): Promise<string> {
   const flock = opened.use(await Flock.make());
   const bird = await flock.hatch('flock-0');
@@ -38,14 +42,22 @@ async function startValidator(): Promise<string> {
     learning: wait === undefined ? {} : { waitMilliseconds: Number(wait) },
     versions: { minimumVoters: 1 },
     shards: {},
-    serving: { version: kind },
+    serving: { version: kind === 'paused' ? 'best' : kind },
   });
-  await flock.charter([bird.member], [model], [{ model: model.uid, index: 0, of: 1, holders: [bird.member.peerId] }]);
+  const placements = [{ model: model.uid, index: 0, of: 1, holders: [bird.member.peerId] }];
+  await flock.charter([bird.member], [model], placements);
   const { running } = await flock.start(bird);
   await eventually(
     'the first certified version',
     300,
     async () => (await flock.status(bird.name)).models[0]?.certified,
   );
+  if (kind !== 'paused') return running.url;
+  const spec = { ...model.spec, learning: { ...model.spec.learning, waitMilliseconds: 3_600_000 } };
+  await flock.charter([bird.member], [{ ...model, spec, generation: 2 }], placements);
+  await eventually('training to pause', 300, async () => {
+    const { startedFrom } = (await flock.status(bird.name)).models[0] ?? {};
+    return startedFrom === 'checkpoint' || startedFrom === 'certified' || undefined;
+  });
   return running.url;
 }

@@ -72,7 +72,7 @@ describe('a pretrained model signs repeatable answers', () => {
     const body = '{"model": "llama", "messages": [{"role": "user", "content": "Hi"}], "seed": 7, "max_tokens": 4}';
     const answer = await signed(llama, { verb: 'chat', body });
     expect(JSON.parse(answer.body)).toMatchObject({ id: `chatcmpl-${bodyDigest(body).slice(0, 32)}`, created: 0 });
-    expect(bodyDigest(answer.body)).toBe('DIGEST');
+    expect(bodyDigest(answer.body)).toBe('fccf1a61538cd11a1674db5f02bef0ea879f3c7551a77c7082d4f371315b007f');
   });
 });
 
@@ -85,7 +85,7 @@ it('a chat template with the date gives no receipts', async () => {
   expect(answer).toMatchObject({ status: 400, body: expect.stringContaining('Use POST /v1/completions') });
 });
 
-it('each copy has a base of its own, so that a flipped bit in one is not signed', async () => {
+it('the second copy reads a base of its own, and nothing is signed if that has changed', async () => {
   const folder = join(scratch, 'flipped');
   await cp(tinyFolder('distilbert'), folder, { recursive: true });
   const { stand } = standOf('distilbert', {}, folder);
@@ -98,5 +98,5 @@ it('each copy has a base of its own, so that a flipped bit in one is not signed'
     weights.map((byte, at) => (at >= start && (at - start) % 4 === 1 ? byte ^ 1 : byte)),
   );
   const call = { verb: 'predict', body: '{"instances": ["a bird"]}' } as const;
-  expect(await stand.server.answerForwarded(stand.model.uid, call)).toBeUndefined();
+  await expect(stand.ask(call)).rejects.toThrow('has changed');
 });
