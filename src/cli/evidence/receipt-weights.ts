@@ -1,11 +1,10 @@
 /** Gets the weights that a receipt names: from pulled folders, or from the validators. */
 import { readFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { z } from 'zod';
-import { PretrainedPin } from '../../api/index.ts';
 import { assemble, decodeManifest, type Manifest, manifestCid } from '../../chunks/index.ts';
 import type { NamedTensor } from '../../codec/index.ts';
-import { checkPin, matchesPin } from '../../pretrained/index.ts';
 import { cacheFolder } from '../cluster/cache-folder.ts';
 import type { Connection } from '../cluster/connection.ts';
 import { failed, fileReason, usageError } from '../errors.ts';
@@ -16,6 +15,7 @@ import { fetchInto } from '../pull/fetch-version.ts';
 import { inspectFolder, missingIn, readChunk } from '../pull/folder.ts';
 import { MANIFEST_FILE, METADATA_FILE } from '../pull/model-files.ts';
 import type { Chosen } from '../pull/steps.ts';
+import { offlineBase } from './offline-base.ts';
 
 /** The weights of a version, checked against its CID. */
 export interface ReceiptWeights {
@@ -70,14 +70,9 @@ export async function pulledWeights(cid: string, folders: readonly string[], io:
     throw usageError(`No folder has version ${wanted}, which the answer needs.`, `Add the folder of: ${fix}`);
   };
   const damaged = (shown: string) => failed(`${shown} was changed or damaged.`, 'Delete the folder and pull again.');
-  const baseIn = async ({ version, pretrained, folder, shown }: (typeof notes)[number]) => {
-    const pin = PretrainedPin.safeParse(pretrained).data;
-    if (pin === undefined) throw damaged(shown);
-    checkPin(pin);
-    for (const file of pin.files)
-      if (!(await matchesPin(join(folder, file.path), file, io.signal))) throw damaged(shown);
-    return { cid: version.cid, folder };
-  };
+  // Its CID is computed from the files, since other weights would make a right answer look forged.
+  const baseIn = ({ version, shown }: (typeof notes)[number]) =>
+    offlineBase({ cid: version.cid, pretrained: {}, folder: shown, scratch: tmpdir() }, io);
   const note = find(cid, `murmur pull MODEL --version ${cid}`);
   if (note.pretrained !== undefined) return { base: await baseIn(note) };
   const { folder, shown } = note;

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { dropOldest } from '../../base/index.ts';
 import { clamp, convicted, NEUTRAL, type Reputation, scoreOf } from './reputation.ts';
 
-export type Interaction = 'ok' | 'malformed' | 'timeout' | 'refused' | 'oversize' | 'wrong-bytes' | 'no-receipt';
+export type Interaction = 'ok' | 'malformed' | 'timeout' | 'refused' | 'oversize' | 'wrong-bytes';
 
 /**
  * The value of each event (0 bad, 1 good), and how far it moves the component towards that value. Refusals are allowed and timeouts may be the fault of
@@ -12,13 +12,14 @@ const INTERACTIONS: Readonly<Record<Interaction, { readonly value: number; reado
   ok: { value: 1, step: 0.02 },
   refused: { value: 0.4, step: 0.01 },
   timeout: { value: 0.2, step: 0.05 },
-  'no-receipt': { value: 0, step: 0.3 },
   oversize: { value: 0, step: 0.3 },
   malformed: { value: 0, step: 0.3 },
   'wrong-bytes': { value: 0, step: 0.5 },
 };
 const CHALLENGE_PASSED = { value: 1, step: 0.1 };
 const CHALLENGE_FAILED = { value: 0, step: 0.4 };
+/** How far a missing receipt moves the factor of `interactions` towards 0, and a right one towards 1. */
+const RECEIPT_STEP = 0.3;
 const MERGE_STEP = 0.05;
 /** A merged model that raises our loss by this share counts as 0, one that does not raise it as 1. */
 const MERGE_SCALE = 0.5;
@@ -58,6 +59,8 @@ export class ReputationBook {
   readonly #peers = new Map<string, PeerRecord>();
   #convicted: ReadonlySet<string> = new Set();
   #standings: ReadonlyMap<string, number> = new Map();
+  /** The share of `interactions` that peers have lost by missing receipts, and when that was. */
+  readonly #withheld = new Map<string, { readonly share: number; readonly at: number }>();
 
   /** @param clock monotonic milliseconds */
   constructor(clock: { now(): number }) {
@@ -93,6 +96,13 @@ export class ReputationBook {
     this.#standings = standings;
   }
 
+  /** Notes whether a peer gave a receipt that it owed. Such checks are rare, so they set a factor, which other answers do not undo. */
+  receipt(peer: string, isGiven: boolean): void {
+    const share = this.#withheldBy(peer) * (1 - RECEIPT_STEP) + (isGiven ? 0 : RECEIPT_STEP);
+    if (share > 0) this.#withheld.set(peer, { share, at: this.#clock.now() });
+    dropOldest(this.#withheld, MAX_PEERS);
+  }
+
   isConvicted(peer: string): boolean {
     return this.#convicted.has(peer);
   }
@@ -109,7 +119,8 @@ export class ReputationBook {
 
   /** The current reputation of a peer; neutral for an unknown one. */
   of(peer: string): Reputation {
-    const { storage, learning: merged, interactions } = this.#now(peer);
+    const { storage, learning: merged, interactions: answered } = this.#now(peer);
+    const interactions = answered * (1 - this.#withheldBy(peer));
     const learning = merged * (this.#standings.get(peer) ?? 1);
     if (this.#convicted.has(peer)) return convicted({ storage, learning, interactions });
     return { score: scoreOf({ storage, learning, interactions }), storage, learning, interactions };
@@ -150,6 +161,11 @@ export class ReputationBook {
     this.#peers.delete(peer); // a Map keeps the order of insertion, so this peer becomes the last
     this.#peers.set(peer, parts);
     dropOldest(this.#peers, MAX_PEERS);
+  }
+
+  #withheldBy(peer: string): number {
+    const known = this.#withheld.get(peer);
+    return known === undefined ? 0 : known.share * 0.5 ** (Math.max(0, this.#clock.now() - known.at) / HALF_LIFE_MS);
   }
 
   #now(peer: string): PeerRecord {

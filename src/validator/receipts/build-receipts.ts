@@ -25,9 +25,8 @@ export function buildReceipts(context: ValidatorContext, { tasks, ...parts }: Re
     accuse: (accusation) => accusations.add(accusation),
     onOutcome: (peer, { name: model }, outcome) => {
       metrics.answerChecks.inc({ model, outcome });
-      if (outcome !== 'missing') return;
-      log.warn({ peer, model }, 'a validator gave no receipt for an answer');
-      state.reputation.interaction(peer, 'no-receipt');
+      if (outcome === 'missing') log.warn({ peer, model }, 'a validator gave no receipt for an answer');
+      if (outcome === 'missing' || outcome === 'right') state.reputation.receipt(peer, outcome === 'right');
     },
     sleep: world.sleep,
     monotonic: world.monotonic,

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { bodyDigest, type ForgedAnswer, type Receipt, verifyReceipt } from '../../../../src/audit/index.ts';
 import { silent } from '../../../../src/base/index.ts';
 import { featuresOf, type TableSchema } from '../../../../src/data/index.ts';
+import { ReputationBook } from '../../../../src/trust/index.ts';
 import { AnswerChecks } from '../../../../src/validator/receipts/answer-checks.ts';
 import { forgeryCheck } from '../../../../src/validator/receipts/check-forgery.ts';
 import { testRequest } from '../../../../src/validator/receipts/test-request.ts';
@@ -79,6 +80,15 @@ describe('a check of a neighbour', () => {
     const { instances } = JSON.parse(testRequest({ name: 'm', metadata, features, random: Math.random }).body);
     expect(featuresOf(instances, { model: 'm', columns: 5, vocabulary: undefined, schema })).toEqual(features);
   });
+});
+
+it('a missing receipt costs reputation that other answers do not give back, but receipts do', () => {
+  const book = new ReputationBook({ now: () => 0 });
+  book.receipt('silent', false);
+  for (let answers = 0; answers < 500; answers++) book.interaction('silent', 'ok');
+  expect(book.of('silent').interactions).toBeCloseTo(0.7);
+  book.receipt('silent', true);
+  expect(book.of('silent').interactions).toBeCloseTo(0.79);
 });
 
 describe('an accusation', () => {
