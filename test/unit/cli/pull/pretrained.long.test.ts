@@ -3,10 +3,12 @@ import { join } from 'node:path';
 import { PNG } from 'pngjs';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { ModelSpec } from '../../../../src/api/index.ts';
+import { encodeAccusation, RECEIPT_HEADER, receiptInHeader } from '../../../../src/audit/index.ts';
 // Loaded here, so that no test spends its time limit on them.
 import '../../../../src/cli/commands/pull.ts';
 import '../../../../src/cli/pull/base-steps.ts';
 import type { CharterModel } from '../../../../src/membership/index.ts';
+import { FULL } from '../../../full-form.ts';
 import { patient } from '../../../time-limits.ts';
 import { jsonLines, modelFolder, TEXTS } from '../../learning/lora/engines.ts';
 import { eventually, Flock } from '../../validator/flock.ts';
@@ -151,4 +153,28 @@ it('pulls a head that turns embeddings into the predictions of the fleet', { tim
     embedding.reduce((sum, x, i) => sum + (x / length) * at('weight', unit * embedding.length + i), at('bias', unit));
   expect(classes).toEqual(['cards', 'loans']);
   expect(1 / (1 + Math.exp(logit(1) - logit(0)))).toBeCloseTo(predictions[0][0], 3);
+});
+
+it.runIf(FULL)('computes the signed answer of a head again, also from pulled folders', { timeout }, async () => {
+  const { version } = await murmurJson('pull', 'tickets', '--version', 'latest', '--out', 'head');
+  const asked = ['predict', 'tickets', '--text', 'the card', '--version', version.cid];
+  const { verified } = await murmurJson(...asked, '--save-receipts', 'receipts');
+  await murmurJson('pull', 'tickets', '--format', 'transformers', '--out', 'base');
+  const verify = (...folders: string[]) =>
+    cluster.murmur('evidence', 'verify', verified.files[0], '--pulled', ...folders);
+  expect((await verify('head', 'base')).err).toContain('gives the answer that was signed');
+  expect((await verify('head')).err).toContain('murmur pull MODEL --format transformers');
+});
+
+it.runIf(FULL).each([
+  ['completions', { model: 'helper', prompt: 'the', seed: 3, max_tokens: 6 }],
+  ['embeddings', { model: 'bert', input: ['the card', 'a loan'] }],
+])('computes signed %s again', { timeout }, async (route, request) => {
+  const body = JSON.stringify(request);
+  const url = `${flock.birds.get('flock-0')!.running.url}/v1/${route}`;
+  const { headers } = await fetch(url, { method: 'POST', body, headers: { [RECEIPT_HEADER]: 'required' } });
+  const receipt = receiptInHeader(headers.get(RECEIPT_HEADER)!)!;
+  const file = encodeAccusation({ v: 1, reason: 'ForgedAnswer', receipt, input: Buffer.from(body) });
+  await writeFile(join(cluster.folder, route), file);
+  expect((await cluster.murmur('evidence', 'verify', route)).err).toContain('gives the answer that was signed');
 });
