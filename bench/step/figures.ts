@@ -10,6 +10,16 @@ const GOALS = {
   large_dense_steps_s: { least: 0.3 },
   large_images_28_steps_s: { least: 0.3 },
   large_images_64_steps_s: { least: 0.3 },
+  exact_small_step_times: { most: 1.5 },
+  exact_small_answer_times: { most: 1.5 },
+  exact_dense_step_times: { most: 1.5 },
+  exact_dense_answer_times: { most: 1.5 },
+  exact_convolution_step_times: { most: 1.5 },
+  exact_convolution_answer_times: { most: 1.5 },
+  exact_tfjs_dense_step_times: { most: 1.5 },
+  exact_tfjs_dense_answer_times: { most: 1.5 },
+  exact_tfjs_convolution_step_times: { most: 1.5 },
+  exact_tfjs_convolution_answer_times: { most: 1.5 },
   memory_times: { most: 6 },
 } as const satisfies Readonly<Record<string, shared.Goal>>;
 

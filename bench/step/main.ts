@@ -1,6 +1,7 @@
 import { parseArgs } from 'node:util';
 import { writeFigures } from '../figures.ts';
 import { listed, type PartFigures, Parts, wholeNumber } from '../parts.ts';
+import { EXACT_FIGURES, exact } from './exact.ts';
 import { type FigureName, type Row, table } from './figures.ts';
 import { largeSteps } from './large-steps.ts';
 import { memory } from './memory.ts';
@@ -15,11 +16,12 @@ const PARTS = {
     'convolution_28_steps_s',
   ],
   large: ['large_dense_steps_s', 'large_images_28_steps_s', 'large_images_64_steps_s'],
+  exact: EXACT_FIGURES,
   memory: ['memory_times'],
 } as const satisfies PartFigures<FigureName>;
 
 const HELP = `Measures how fast a validator trains, and how much memory a large model takes. The part steps compares with NumPy, the part large
-with TensorFlow for Python, which it installs first (1.6 GB).
+with TensorFlow for Python, which it installs first (1.6 GB). The part exact measures the cost of exact arithmetic.
 
     npm run bench:step -- [--json FILE] [--only NAME[,NAME]] [--rounds N] [--units N]
 
@@ -53,6 +55,7 @@ const [rounds, units] = [wholeNumber('rounds', values.rounds), wholeNumber('unit
 const parts = new Parts<keyof typeof PARTS, Row>(PARTS, values.only, (line) => console.error(line));
 await parts.run('steps', () => steps(rounds));
 await parts.run('large', () => largeSteps(rounds));
+await parts.run('exact', () => exact(rounds));
 await parts.run('memory', async () => memory(units));
 console.log(table(parts.rows));
 if (values.json !== undefined) await writeFigures(values.json, parts.rows);

@@ -46,7 +46,7 @@ export async function steps(rounds: number): Promise<readonly Row[]> {
 }
 
 /** Without a hidden layer, these are the layers of the preset cnn. */
-function layersOf({ columns, hidden }: SmallTask): readonly object[] {
+export function layersOf({ columns, hidden }: Pick<SmallTask, 'columns' | 'hidden'>): readonly object[] {
   const classes = layer('Dense', { units: CLASSES, activation: 'softmax' });
   if (hidden !== null) return [layer('Dense', { units: hidden, activation: 'relu' }), classes];
   const side = Math.sqrt(columns);

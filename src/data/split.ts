@@ -123,7 +123,7 @@ export function scalingOf(dataset: Dataset, rows: Rows, scale: number | undefine
   const means = sums.map((sum) => sum / rows.length);
   const squares = new Float64Array(columns);
   eachValue(dataset, ordered, (value, c) => {
-    squares[c] = (squares[c] as number) + (value - (means[c] as number)) ** 2;
+    squares[c] = (squares[c] as number) + (value - (means[c] as number)) * (value - (means[c] as number));
   });
   squares.forEach((square, c) => {
     const deviation = Math.sqrt(square / rows.length);

@@ -47,6 +47,7 @@ export const v128 = {
   store32_lane: (address: Code, value: Code): Code => [...address, ...value, ...simd(0x5a), ...memarg(0), 0],
   and: (a: Code, b: Code): Code => [...a, ...b, ...simd(0x4e)],
   andnot: (a: Code, b: Code): Code => [...a, ...b, ...simd(0x4f)],
+  or: (a: Code, b: Code): Code => [...a, ...b, ...simd(0x50)],
 };
 
 export const f32x4 = {

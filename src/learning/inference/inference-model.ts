@@ -5,6 +5,7 @@ import { allFinite, fromTensors } from '../model/weight-layout.ts';
 import { CompiledModel } from '../runtime/compiled-model.ts';
 import type { Backend } from '../runtime/tensorflow/backend.ts';
 import { buildModel } from '../runtime/tensorflow/build-model.ts';
+import { withinRange } from '../runtime/tensorflow/range-guard.ts';
 import { taskOf } from '../task/tasks.ts';
 import type { NamedTensor } from '../types.ts';
 
@@ -16,10 +17,18 @@ export class InferenceModel {
   readonly description: ModelDescription;
   /** Whether predictions have the same bits on every processor. */
   readonly isExact: boolean;
+  readonly #backend: Backend;
   readonly #compiled: CompiledModel;
   readonly #scaling: Scaling;
 
-  private constructor(description: ModelDescription, compiled: CompiledModel, scaling: Scaling, isExact: boolean) {
+  private constructor(
+    backend: Backend,
+    description: ModelDescription,
+    compiled: CompiledModel,
+    scaling: Scaling,
+    isExact: boolean,
+  ) {
+    this.#backend = backend;
     this.isExact = isExact;
     this.description = description;
     this.#compiled = compiled;
@@ -44,7 +53,7 @@ export class InferenceModel {
     // Plain SGD has no state, so the runtime reserves memory for the weights only.
     const learning = ModelSpec.shape.learning.parse({ optimizer: { name: 'sgd', momentum: '0' } });
     const compiled = new CompiledModel(backend, model, { architecture, learning }, columns, task, isExact);
-    if (compiled.inexact === undefined) return new InferenceModel(description, compiled, scaling, isExact);
+    if (compiled.inexact === undefined) return new InferenceModel(backend, description, compiled, scaling, isExact);
     compiled.dispose();
     throw new ModelError(compiled.inexact);
   }
@@ -70,27 +79,47 @@ export class InferenceModel {
     this.#compiled.write(fromTensors(tensors, this.#compiled.layout));
   }
 
-  /** One prediction for each row; undefined for a row that overflows float32. The features are scaled in place. */
+  /**
+   * One prediction for each row; undefined for a row that overflows float32. With exact arithmetic, that may also be all rows after it.
+   * The features are scaled in place.
+   */
   predict(features: Float32Array): (number[] | undefined)[] {
     const { columns } = this.description;
     const { task } = this.#compiled;
     const { units } = task.output;
     applyScaling(features, this.#scaling);
-    const predictions: (number[] | undefined)[] = [];
+    const predictions = new Array<number[] | undefined>(features.length / columns).fill(undefined);
     for (let start = 0; start < features.length; start += BATCH_ROWS * columns) {
       const batch = features.subarray(start, start + BATCH_ROWS * columns);
-      const logits = this.#compiled.logits(batch);
-      for (let row = 0; row < batch.length / columns; row++) {
+      const logits = this.#logits(batch);
+      for (let row = 0; row < logits.length / units; row++) {
         const outputs = logits.subarray(row * units, (row + 1) * units);
         // The features are checked too, since an activation can turn infinity into a finite number.
         const areFinite = allFinite(outputs) && allFinite(batch.subarray(row * columns, (row + 1) * columns));
-        predictions.push(areFinite ? task.predict(outputs, this.isExact) : undefined);
+        if (areFinite) predictions[start / columns + row] = task.predict(outputs, this.isExact);
       }
+      if (logits.length / units < batch.length / columns) break;
     }
     return predictions;
   }
 
   dispose(): void {
     this.#compiled.dispose();
+  }
+
+  /** The logits of all rows, or of those before the first one that leaves the range of exact arithmetic. */
+  #logits(batch: Float32Array): Float32Array {
+    if (!this.isExact || this.#compiled.runtime === 'simd') return this.#compiled.logits(batch);
+    const { columns } = this.description;
+    const checked = (rows: Float32Array) => withinRange(this.#backend, () => this.#compiled.logits(rows));
+    const all = checked(batch);
+    if (all !== undefined) return all;
+    const before: number[] = [];
+    for (let at = 0; at < batch.length; at += columns) {
+      const one = checked(batch.subarray(at, at + columns));
+      if (one === undefined) break;
+      for (const logit of one) before.push(logit);
+    }
+    return Float32Array.from(before);
   }
 }

@@ -8,6 +8,7 @@ import { type ClippingTrainer, clipFactor, type Trainer } from '../trainer.ts';
 import type { Backend } from './backend.ts';
 import type { BuiltModel } from './build-model.ts';
 import { Pegasos } from './pegasos.ts';
+import { withinRange } from './range-guard.ts';
 import { Regularization } from './regularization.ts';
 import { TensorFlowAdam } from './tensorflow-adam.ts';
 import { TensorFlowMomentum } from './tensorflow-momentum.ts';
@@ -59,7 +60,7 @@ export class TensorFlowTrainer implements Trainer, ClippingTrainer {
     else if (momentum > 0) this.#optimizer = new TensorFlowMomentum(backend, this.#trainable, options);
     else this.#optimizer = backend.core.train.sgd(rate(1));
     this.#restorable = 'restore' in this.#optimizer ? this.#optimizer : STATELESS;
-    this.#isExact = options.isExact;
+    this.#isExact = options.isExact && tensorFlowRuntime.inexact(backend) === undefined;
   }
 
   write(flat: Float32Array): void {
@@ -108,9 +109,12 @@ export class TensorFlowTrainer implements Trainer, ClippingTrainer {
 
   step(features: Float32Array, labels: Labels, age: number): number {
     return this.#backend.core.tidy(() => {
-      const { value, grads } = this.#gradients(features, labels);
-      this.#apply(grads, age);
-      return value.dataSync()[0] ?? Number.NaN;
+      const compute = () => this.#gradients(features, labels);
+      const found = this.#isExact ? withinRange(this.#backend, compute) : compute();
+      // An overflow counts as divergence, also where a kernel would hide it.
+      if (found === undefined) this.#assign(({ length }) => new Float32Array(length).fill(Number.NaN));
+      else this.#apply(found.grads, age);
+      return found?.value.dataSync()[0] ?? Number.NaN;
     });
   }
 
