@@ -42,7 +42,7 @@ export function balanceOf({ claimed, audited, failed, doubted }: Tally): number 
 
 /**
  * Combines the tallies of a validator's auditors. Pass whole tallies, with the stake of each auditor as `weight`, and `NO_TALLY` for an auditor
- * that reports none: work that was shown only to friends must not count.
+ * that reports none: work that was shown only to friends must not count. In a large fleet, only raters are auditors; see `isRater`.
  *
  * The credit is at most the median of the balances, so a minority cannot raise it. The median alone would overlook a cheater whom most auditors
  * have not caught yet. So lower balances count too, but only by a few draws: a minority that lies can take away little, and less with more work.
