@@ -4,8 +4,8 @@ import { type Row, row } from '../figures.ts';
 import { VotingFleet } from './fleet.ts';
 
 const VALIDATORS = 30;
-/** Number of validators that are offline, or that ignore the factors. */
-const TROUBLED = 9;
+/** Numbers of validators that are offline, and that ignore the factors. Half is the worst case, since neither side has a quorum. */
+const TROUBLED = { offline: 9, ignoring: 15 } as const;
 
 /** The factor of each validator, in percent. */
 const DISTRIBUTIONS: Readonly<Record<string, (index: number) => number>> = {
@@ -29,7 +29,7 @@ export async function livenessRows(heights: number): Promise<readonly Row<string
       row(`${name}_online`, percent(needed, VALIDATORS), '%', 'stake online that is enough, whichever it is'),
       row(`${name}_certified`, offline.certified, '%', 'heights certified with a random 30 % offline'),
       row(`${name}_s`, offline.seconds, 's', 'their mean time to a certificate'),
-      row(`${name}_mixed`, ignoring.certified, '%', 'heights certified while a random 30 % ignore the factors'),
+      row(`${name}_mixed`, ignoring.certified, '%', 'heights certified while a random half ignore the factors'),
     );
   }
   return rows;
@@ -51,7 +51,7 @@ async function run(factors: readonly number[], heights: number, trouble: 'offlin
   const seconds: number[] = [];
   for (let height = 0; height < heights; height++) {
     const drawn = new Set<number>();
-    while (drawn.size < TROUBLED) drawn.add(Math.floor(random() * VALIDATORS));
+    while (drawn.size < TROUBLED[trouble]) drawn.add(Math.floor(random() * VALIDATORS));
     const result = await fleet.certifyNext({ [trouble]: drawn });
     if (result !== undefined) seconds.push(result.seconds);
   }

@@ -3,6 +3,7 @@ import { symlink } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import path from 'node:path';
 import { expect, test } from 'vitest';
+import { votingSetOf } from '../../src/trust/index.ts';
 import type { startValidator } from '../../src/validator/index.ts';
 import { folder } from '../unit/validator/fixtures.ts';
 import { digits, eventually, Flock } from '../unit/validator/flock.ts';
@@ -71,3 +72,18 @@ test('a fleet certifies versions throughout an upgrade from the previous release
     }
   }
 }, 1_200_000);
+
+test('validators of the previous release certify versions with those that count factors', async () => {
+  const previous = await previousRelease();
+  await using flock = await Flock.make();
+  const birds = await Promise.all(['old-0', 'old-1', 'new-0', 'new-1'].map((name) => flock.hatch(name)));
+  // The first three have a quorum of the stake without the majority.
+  const members = birds.map(({ member }, at) => (at < 3 ? { ...member, factor: 25, earlierFactor: 30 } : member));
+  const voting = [{ from: 0, set: votingSetOf(members)!.digest }];
+  await flock.charter(members, [{ ...digits(), voting, factorsFrom: 600 }]);
+  await Promise.all(birds.map((bird, at) => flock.start(bird, {}, at < 2 ? previous : undefined)));
+  await eventually('all to have a late version', 300, async () => {
+    const all = await Promise.all(birds.map(({ name }) => flock.status(name)));
+    return all.every(({ models }) => models[0]?.certified?.age >= 2_000) || undefined;
+  });
+}, 600_000);

@@ -9,12 +9,13 @@ import {
   encodeAgreements,
   quorumOf,
   seatsOf,
+  verifyJointCertificate,
   votingSetOfAgreement,
   withLocalFields,
 } from '../../../../src/joint/index.ts';
 import { encodeSignedCharter, signCharter } from '../../../../src/membership/index.ts';
 import { certificateOf, showCertificate, voteDigest } from '../../../../src/trust/index.ts';
-import { a, b, c, first, MODEL, signed } from '../../joint/owners.ts';
+import { a, b, c, d, first, MODEL, signed } from '../../joint/owners.ts';
 import { FakeCluster } from '../pull/fake-cluster.ts';
 import { DIGESTS } from '../pull/stored-model.ts';
 
@@ -101,6 +102,22 @@ describe('a version of a joint network', () => {
     await write('changed.json', JSON.stringify({ certificate: { ...certificate, ...change } }));
     const end = await cluster.murmur('network', 'verify', 'ward.json', 'changed.json');
     expect(end).toMatchObject({ code: 1, err: expect.stringContaining(words) });
+  });
+
+  it('needs the majority by the factors of the agreement', async () => {
+    // Without the last owner, the others have a quorum of the weight.
+    const owners = [a, b, c, d].map(({ card }, at) => ({ ...card, weight: 1, ...(at < 3 && { factor: 25 }) }));
+    const rated = { ...agreement, owners };
+    const seats = votingSetOfAgreement(rated);
+    const about = { network: agreementDigest(rated), model: MODEL.uid, age: 500, version: String(built.cid) };
+    const ofThree = [a, b, c].flatMap(({ stakeKeys }) =>
+      stakeKeys.map(({ publicKey: voter }) => ({
+        vote: { v: 2, ...about, set: seats.digest, voter } as const,
+        signature: new Uint8Array(64),
+      })),
+    );
+    const check = await verifyJointCertificate([await signed(rated, a, b, c, d)], certificateOf(ofThree, seats)!);
+    expect(check).toEqual({ ok: false, why: 'below-majority' });
   });
 
   it('is not valid under an agreement that lacks a signature', async () => {

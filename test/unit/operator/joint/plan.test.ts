@@ -249,6 +249,14 @@ describe('the terms of a charter', () => {
     expect(seats[1]?.addresses).toEqual(['/ip4/10.0.0.1/tcp/5', '/ip6/::1/tcp/6']);
   });
 
+  it('give seats the factors of their owners, also when the record is lost', async () => {
+    const owners = first.agreement.owners.map((one) => (one.owner === 'c' ? one : { ...one, factor: 40 }));
+    const charter = charterOf(world({ list: [first, await signedBy(successor({ owners }), a, b, c)] }));
+    expect(charter.members.map(({ factor }) => factor)).toEqual([undefined, 40, 40, undefined]);
+    const kept = termsOf(termsWorld(world({ list: [] }), charter));
+    expect(kept?.seats.map(({ factor }) => factor)).toEqual([40, 40, undefined]);
+  });
+
   it('stay when the record is lost, and block all others once we are removed', async () => {
     const second = await signedBy(successor(), a, b, c);
     const charter = charterOf(world({ list: [first, second] }));
