@@ -37,12 +37,11 @@ function polynomial(coefficients: readonly number[], x: number): number {
   return sum;
 }
 
+const POWERS_OF_TWO = new Float64Array(2 * BIAS);
+for (let i = 0, power = MIN_NORMAL; i < POWERS_OF_TWO.length; i++, power *= 2) POWERS_OF_TWO[i] = power;
+
 /** @param exponent a whole number from -1022 to 1023 */
-function powerOfTwo(exponent: number): number {
-  bits.setUint32(0, (exponent + BIAS) << 20);
-  bits.setUint32(4, 0);
-  return bits.getFloat64(0);
-}
+const powerOfTwo = (exponent: number): number => POWERS_OF_TWO[exponent + BIAS - 1] as number;
 
 /** e^x - 1, for |x| <= ln 2 / 2. */
 function expMinusOne(x: number): number {
@@ -55,11 +54,11 @@ export function exactExp(x: number): number {
   if (x < -746) return 0;
   if (!(x < 710)) return x * Number.POSITIVE_INFINITY;
   const exponent = Math.round(x * Math.LOG2E);
+  const power = 1 + expMinusOne(x - exponent * LN2_HIGH - exponent * LN2_LOW);
+  if (exponent > -BIAS && exponent <= BIAS) return power * powerOfTwo(exponent);
+  // Two factors, since 2^exponent itself is out of range.
   const half = exponent >> 1;
-  // Two factors, since 2^exponent itself may be out of range.
-  return (
-    (1 + expMinusOne(x - exponent * LN2_HIGH - exponent * LN2_LOW)) * powerOfTwo(half) * powerOfTwo(exponent - half)
-  );
+  return power * powerOfTwo(half) * powerOfTwo(exponent - half);
 }
 
 /** The natural logarithm, with a relative error below 1e-15. */

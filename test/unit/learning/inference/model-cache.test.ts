@@ -56,6 +56,20 @@ async function trained(given: object = digits, data: Buffer = DIGITS) {
 const closeTo = (rows: number[][]) => rows.map((row) => row.map((value) => expect.closeTo(value, 3)));
 
 describe('a predictor', () => {
+  it('needs memory for a second copy of the weights only for its first exact answer', async () => {
+    const { weights } = await trained();
+    let free = Number.POSITIVE_INFINITY;
+    const predictor = await setUp({ freeBytes: () => free }).cache.load(weights());
+    const exactly = () => predictor.predict([image(1)], { isExact: true });
+    free = 0;
+    await expect(exactly()).rejects.toThrow(/more than is free/);
+    free = Number.POSITIVE_INFINITY;
+    const answer = await exactly();
+    free = 0;
+    expect(await exactly()).toEqual(answer);
+    expect(await predictor.predict([image(1)])).toEqual(closeTo(answer));
+  });
+
   it.each<[string, object, Buffer, Instance[]]>([
     [
       'images',
