@@ -4,9 +4,10 @@ import { ARITHMETIC } from '../../src/base/index.ts';
 import type { Case } from './case.ts';
 import { COMPRESSION, FUNCTIONS } from './functions.ts';
 import { LAYER_CASES } from './layers.ts';
+import { PRETRAINED_CASES } from './pretrained.ts';
 
 /** To add cases, list them here, and write digests.json again. */
-const CASES: readonly Case[] = [FUNCTIONS, COMPRESSION, ...LAYER_CASES];
+const CASES: readonly Case[] = [FUNCTIONS, COMPRESSION, ...LAYER_CASES, ...PRETRAINED_CASES];
 
 const HELP = `Prints digests of training steps and answers. On every machine they must be those of test/exact/digests.json.
 

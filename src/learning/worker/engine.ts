@@ -102,7 +102,8 @@ export class Engine {
     const audits = typeof auditing === 'function' ? auditing(train, scaling) : undefined;
     this.#audits = audits;
     this.audit = typeof auditing === 'object' ? { unaudited: auditing } : audits && { terms: audits.terms };
-    this.#training = new LocalTraining({ model, compiled, rows: this.#trainingRows, dpSgd, audits });
+    const { firstClaimedAge } = oversight;
+    this.#training = new LocalTraining({ model, compiled, rows: this.#trainingRows, dpSgd, audits, firstClaimedAge });
     this.#baseline =
       prepared.copy &&
       new Baseline({

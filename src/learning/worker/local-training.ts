@@ -16,6 +16,8 @@ export interface LocalTrainingOptions {
   readonly dpSgd: DpSgd | undefined;
   /** With `learning.audit`, it selects the rows of the updates that it claims. */
   readonly audits: Audits | undefined;
+  /** See Oversight.firstClaimedAge. */
+  readonly firstClaimedAge?: number | undefined;
 }
 
 type Trained = ReturnType<Trainee['train']>;
@@ -39,7 +41,7 @@ export class LocalTraining {
 
   /** See Trainee.train. */
   train(weights: Float32Array, age: number): Trained {
-    const { model, compiled, rows, dpSgd, audits } = this.#options;
+    const { model, compiled, rows, dpSgd, audits, firstClaimedAge = 0 } = this.#options;
     if (dpSgd !== undefined) {
       return this.#take(this.#leased, weights, age, (step) => {
         dpSgd.step(age + step + 1);
@@ -51,7 +53,7 @@ export class LocalTraining {
         const { features, labels } = batchAt(step);
         return compiled.step(features, labels, age + step + 1);
       });
-    const partition = rows.hasUserRows ? undefined : rows.partition;
+    const partition = rows.hasUserRows || age < firstClaimedAge ? undefined : rows.partition;
     return audits?.train(weights, age, partition, trainOn) ?? trainOn(() => rows.next());
   }
 

@@ -28,6 +28,8 @@ export interface Oversight {
   readonly validationGap?: number;
   /** Computes steps that are not this validator's training, as in a fleet of this size. Needed where steps depend on it, or are counted. */
   readonly repeating?: <T>(validators: number, compute: () => T) => T;
+  /** With audits, updates that start below this age are not claimed. Default: 0. */
+  readonly firstClaimedAge?: number;
   exchange(context: OversightContext): Pick<ParticipantOptions, 'trainee' | 'guard' | 'outliers' | 'isDrifting'>;
 }
 

@@ -9,6 +9,11 @@ import type { LoraModel } from './lora-model.ts';
 const TOKEN_TOLERANCE = 0.1;
 /** Training on a token takes about this many times as long as evaluating it, since the base needs no gradients. */
 const TRAINING_COST = 2;
+/**
+ * A head and half of its adapter start at zero, so gradients reach all weights only after this many steps. Auditors would take an earlier
+ * update for a shortcut.
+ */
+const DORMANT_STEPS = 2;
 
 /** Evaluates as little as possible, because a step of a pretrained model takes seconds. */
 export function loraOversight<Example>(model: LoraModel<Example>, plan: EvaluationPlan): Oversight {
@@ -16,6 +21,7 @@ export function loraOversight<Example>(model: LoraModel<Example>, plan: Evaluati
   return {
     referenceRows: plan.referenceRows,
     validationGap: plan.validationGap,
+    firstClaimedAge: layout.slots.every(isAdapterTensor) ? 0 : DORMANT_STEPS,
     repeating(validators, compute) {
       const own = { validators: model.validators, trained: tokens.trained };
       model.validators = validators;

@@ -1,6 +1,6 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { TrainingSpec } from '../../../../src/api/index.ts';
-import { commitTo, type Opening } from '../../../../src/audit/index.ts';
+import { type AuditTerms, commitTo, type Opening } from '../../../../src/audit/index.ts';
 import { type EmbeddingKeeper, type EmbeddingPlan, repeatOffline } from '../../../../src/learning/index.ts';
 import { CompiledModel } from '../../../../src/learning/runtime/compiled-model.ts';
 import { Engine, type EngineOptions } from '../../../../src/learning/worker/engine.ts';
@@ -45,12 +45,16 @@ async function start(files: ReturnType<typeof filesOf>, options: Partial<EngineO
   return engine;
 }
 
+function termsOf({ audit }: Engine): AuditTerms {
+  if (audit === undefined || !('terms' in audit)) throw new Error(JSON.stringify(audit));
+  return audit.terms;
+}
+
 /** Opens the last claim. @param before is called before the learner repeats the update */
 function openLast(engine: Engine, before = () => {}): Opening {
-  if (engine.audit === undefined || !('terms' in engine.audit)) throw new Error(JSON.stringify(engine.audit));
   const claim = engine.takeClaims().at(-1)!;
   const head = { network: 'test/default', model: 'uid', generation: 1, stakeKey: `02${'a'.repeat(64)}`, run: 7 };
-  const opened = commitTo([claim], { ...head, terms: engine.audit.terms }, identity).open(claim.counter)!;
+  const opened = commitTo([claim], { ...head, terms: termsOf(engine) }, identity).open(claim.counter)!;
   before();
   return { ...opened, state: engine.openClaim(claim)! };
 }
@@ -78,7 +82,13 @@ describe.each([
     // The rate of an adapter grows with the fleet.
     const auditor = await start(files, { partition: { index: 2, of: 3 }, audit: { validator: 'other', run: 1 } });
     expect(honest.backend).toBe('wasm');
-    for (const engine of [honest, honest, auditor]) engine.update();
+    for (const engine of [honest, auditor]) engine.update();
+    // The first updates of an adapter move few weights, and must not look worthless.
+    for (const claim of honest.takeClaims()) {
+      const update = { ...claimant, terms: termsOf(honest), claim, state: honest.openClaim(claim)! };
+      expect(auditor.repeat(update)).toMatchObject({ verdict: 'right', isChanged: true });
+    }
+    honest.update();
     const opening = openLast(honest);
     expect(repeat(auditor, opening)).toMatchObject({ verdict: 'right', isChanged: true });
     if (isOffline) expect(await repeatOffline(files, opening)).toMatchObject({ verdict: 'right' });
