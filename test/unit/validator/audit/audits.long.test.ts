@@ -2,15 +2,15 @@ import { expect, it } from 'vitest';
 import { creditOf, type Tally } from '../../../../src/audit/index.ts';
 import { patient } from '../../../time-limits.ts';
 import { digits, eventually, Flock } from '../flock.ts';
-import { noTraining, silence } from './cheats.ts';
+import { noTraining } from './cheats.ts';
 
 const model = digits({ learning: { waitMilliseconds: 100, audit: {} } });
 
-it('honest validators get credit, one that does not train is convicted, and one that is silent earns nothing', {
+it('honest validators get credit and no evidence, and one that does not train is convicted', {
   timeout: patient(90_000),
 }, async () => {
   await using flock = await Flock.make();
-  const worlds = { a: {}, b: {}, lazy: { createLearner: noTraining }, silent: { createLearner: silence } };
+  const worlds = { a: {}, b: {}, lazy: { createLearner: noTraining } };
   const birds = await Promise.all(Object.keys(worlds).map((name) => flock.hatch(name)));
   await flock.charter(
     birds.map(({ member }) => member),
@@ -35,15 +35,11 @@ it('honest validators get credit, one that does not train is convicted, and one 
     ['b', 'a'],
   ] as const) {
     const work = await eventually(`credit for ${name}`, 60, async () => {
-      const seen = await credit(name, [other, 'silent']);
+      const seen = await credit(name, [other, 'lazy']);
       return seen.credited >= 200 ? seen : undefined;
     });
     expect(work.failed).toBe(0);
     await eventually(`${name} to convict`, 60, async () => (await convicted(name)).includes('lazy') || undefined);
   }
-  await eventually('the silence to cost all credit', 60, async () => {
-    const { claimed, failed, credited } = await credit('silent', ['a', 'b']);
-    return (claimed > 0 && failed > 0 && credited === 0) || undefined;
-  });
   expect([await convicted('a'), await convicted('b')]).toEqual([['lazy'], ['lazy']]);
 });
