@@ -54,14 +54,41 @@ export async function verifyForgedAnswer(
  */
 export async function firstForged<T extends SignedRequest>(
   all: readonly T[],
-  weights: ReceiptWeights,
+  { trained, base }: ReceiptWeights,
   signal: AbortSignal,
 ): Promise<T | undefined> {
-  const found = await firstDifferent(all, weights, signal);
-  if (found === undefined) return undefined;
-  // With weights that are loaded anew, so that a fault of this machine accuses nobody.
-  if ((await firstDifferent([found.signed], weights, signal))?.output === found.output) return found.signed;
-  throw failed('This machine has computed two different answers to one request.', 'Try again, or use another machine.');
+  const asked = all[0]?.receipt.receipt;
+  if (asked === undefined) return undefined;
+  const { model = asked.model, network = asked.network } = trained?.manifest ?? {};
+  if (model !== asked.model || network !== asked.network) throw cannotRepeat('Its version belongs to another model.');
+  await using opened = new AsyncDisposableStack();
+  const cache = await mkdtemp(join(tmpdir(), 'murmur-receipt-'));
+  opened.defer(() => rm(cache, { recursive: true, force: true }));
+  const repeater = opened.use(new Repeater(asked, { clock: systemClock, log: silent }));
+  const load = async (): Promise<void> =>
+    repeater.load({
+      trained: trained && { manifest: trained.manifest, tensors: await trained.tensors() },
+      base: base && { ...base, cache },
+    });
+  const outputFor = async ({ input }: T): Promise<string> => {
+    if (!isUtf8(input)) throw cannotRepeat('Its request is not UTF-8.');
+    return bodyDigest(await repeater.answer(Buffer.from(input).toString(), signal));
+  };
+  try {
+    await load();
+    for (const signed of all) {
+      const output = await outputFor(signed);
+      if (output === signed.receipt.receipt.output) continue;
+      // With weights that are loaded anew, so that a fault of this machine accuses nobody.
+      await load();
+      if ((await outputFor(signed)) === output) return signed;
+      throw failed('This machine has computed two different answers to one request.', 'Try again, or use another one.');
+    }
+    return undefined;
+  } catch (error) {
+    const isRefusal = [BadInputError, ModelError, BaseUnusableError].some((kind) => error instanceof kind);
+    throw isRefusal && error instanceof Error ? cannotRepeat(printable(error.message)) : error;
+  }
 }
 
 /** @throws CommandError */
@@ -71,35 +98,6 @@ export function checkArithmetic({ arithmetic }: Receipt): void {
     `The answer was computed with version ${arithmetic} of the exact arithmetic, and this program has version ${ARITHMETIC}.`,
     'Use the release of murmur that the validators run.',
   );
-}
-
-async function firstDifferent<T extends SignedRequest>(
-  all: readonly T[],
-  { trained, base }: ReceiptWeights,
-  signal: AbortSignal,
-): Promise<{ readonly signed: T; readonly output: string } | undefined> {
-  const asked = all[0]?.receipt.receipt;
-  if (asked === undefined) return undefined;
-  const { model = asked.model, network = asked.network } = trained?.manifest ?? {};
-  if (model !== asked.model || network !== asked.network) throw cannotRepeat('Its version belongs to another model.');
-  await using opened = new AsyncDisposableStack();
-  const cache = await mkdtemp(join(tmpdir(), 'murmur-receipt-'));
-  opened.defer(() => rm(cache, { recursive: true, force: true }));
-  const version = {
-    trained: trained && { manifest: trained.manifest, tensors: await trained.tensors() },
-    base: base && { ...base, cache },
-  };
-  const repeater = opened.use(new Repeater(asked, version, { clock: systemClock, log: silent }));
-  for (const signed of all) {
-    if (!isUtf8(signed.input)) throw cannotRepeat('Its request is not UTF-8.');
-    const body = await repeater.answer(Buffer.from(signed.input).toString(), signal).catch((error: unknown) => {
-      const isRefusal = [BadInputError, ModelError, BaseUnusableError].some((kind) => error instanceof kind);
-      throw isRefusal && error instanceof Error ? cannotRepeat(printable(error.message)) : error;
-    });
-    const output = bodyDigest(body);
-    if (output !== signed.receipt.receipt.output) return { signed, output };
-  }
-  return undefined;
 }
 
 const cannotRepeat = (why: string) =>

@@ -19,28 +19,39 @@ export interface RepeatedVersion {
 
 type Asked = Pick<Receipt, 'model' | 'version' | 'verb'>;
 
+interface Loaded {
+  readonly servable: SingleServable;
+  readonly unload: () => void;
+}
+
 /** Repeats signed answers of one version and verb outside of a validator, in a worker thread. */
 export class Repeater implements AsyncDisposable {
   readonly #asked: Asked;
   readonly #clock: Clock;
   readonly #layers: ModelCache;
   readonly #pretrained: PretrainedCache;
-  readonly #version: RepeatedVersion;
-  #servable: Promise<SingleServable> | undefined;
+  #loaded: Loaded | undefined;
+  #loads = 0;
 
-  constructor(asked: Asked, version: RepeatedVersion, { clock, log }: { readonly clock: Clock; readonly log: Log }) {
+  constructor(asked: Asked, { clock, log }: { readonly clock: Clock; readonly log: Log }) {
     this.#asked = asked;
-    this.#version = version;
     this.#clock = clock;
     this.#layers = new ModelCache({ backend: 'wasm', clock, log });
     this.#pretrained = new PretrainedCache({ backend: 'wasm', clock, log, onBatch: () => undefined });
   }
 
+  /** Replaces the weights, and shares no memory with the earlier ones. @throws BadInputError, and what the predictor throws */
+  async load(version: RepeatedVersion): Promise<void> {
+    this.#loaded?.unload();
+    this.#loaded = undefined;
+    this.#loaded = await this.#load(version);
+  }
+
   /** The body of the right answer. @throws BadInputError if no validator would sign one, and what the predictor throws */
   async answer(body: string, signal: AbortSignal): Promise<string> {
     const { model, verb } = this.#asked;
-    this.#servable ??= this.#load();
-    const servable = await this.#servable;
+    const servable = this.#loaded?.servable;
+    if (servable === undefined) throw new TypeError('no weights are loaded');
     if ('open' in servable) checkRepeatable({ verb, body });
     const answer = await repeatableAnswer(servable, { verb, body, signal }, { name: model, clock: this.#clock });
     if (answer.status !== 200) throw new BadInputError(`The version gives no answer: ${answer.body}`);
@@ -51,9 +62,8 @@ export class Repeater implements AsyncDisposable {
     await Promise.all([this.#layers.close(), this.#pretrained.close()]);
   }
 
-  async #load(): Promise<SingleServable> {
+  async #load({ trained, base }: RepeatedVersion): Promise<Loaded> {
     const { model, version: cid, verb } = this.#asked;
-    const { trained, base } = this.#version;
     const isText = verb === 'completions' || verb === 'chat';
     if (trained === undefined) {
       if (base === undefined) throw new TypeError('there are no weights');
@@ -68,8 +78,8 @@ export class Repeater implements AsyncDisposable {
       throw new BadInputError(`The version has the task ${task}, and does not answer ${verb}.`);
     const version = { cid, age: manifest.age, updates: updatesOf(manifest) };
     if (architecture.pretrained === undefined) {
-      const { predict } = await exactLayers(this.#layers).load({ name: model, description, tensors });
-      return { version, description, predict };
+      const { predict, unload } = await exactLayers(this.#layers).load({ name: model, description, tensors });
+      return { servable: { version, description, predict }, unload };
     }
     if (base === undefined) throw new TypeError('the base is missing');
     const { lora, quantize } = architecture.pretrained;
@@ -84,9 +94,9 @@ export class Repeater implements AsyncDisposable {
     version: SingleServable['version'],
     use: BaseUse,
     trained?: Parameters<PretrainedCache['predictor']>[1],
-  ): Promise<SingleServable> {
-    const predictor = exactPretrained(this.#pretrained, 0).predictor(use, trained);
+  ): Promise<Loaded> {
+    const predictor = exactPretrained(this.#pretrained, this.#loads++).predictor(use, trained);
     const opened = { version, description: trained?.description, predictor, info: await predictor.load() };
-    return { version, open: async () => opened, onUnusable: () => undefined };
+    return { servable: { version, open: async () => opened, onUnusable: () => undefined }, unload: predictor.unload };
   }
 }

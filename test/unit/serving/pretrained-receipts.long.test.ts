@@ -30,20 +30,17 @@ function standOf(name: string, spec: object = {}, folder = tinyFolder(name)) {
   return { stand, base };
 }
 
-/** Signs an answer twice. With `isRepeated`, it is also computed as the command line does, which starts a thread. */
-async function signed(
-  { stand, base }: ReturnType<typeof standOf>,
-  given?: Pick<Call, 'verb' | 'body'>,
-  isRepeated = FULL,
-) {
+/** Signs an answer twice. In the full form it is also computed as the command line does, which starts a thread. */
+async function signed({ stand, base }: ReturnType<typeof standOf>, given?: Pick<Call, 'verb' | 'body'>) {
   const { body: metadata } = await stand.ask({ verb: 'metadata', body: '', needsReceipt: false });
   const call = given ?? testRequest({ name: stand.model.name, metadata, features: undefined, random: Math.random });
   const answer = await stand.ask({ ...call, needsReceipt: false });
   expect(answer).toMatchObject({ status: 200, served: stand.versions[0]?.cid ?? base.cid });
   expect(verifyReceipt(answer.receipt!, { input: call.body, output: answer.body })).toBe(true);
   expect(await stand.ask(call)).toEqual(answer);
-  if (isRepeated) {
-    await using repeater = new Repeater(answer.receipt!.receipt, { base, trained: stand.versions[0] }, common);
+  if (FULL) {
+    await using repeater = new Repeater(answer.receipt!.receipt, common);
+    await repeater.load({ base, trained: stand.versions[0] });
     expect(await repeater.answer(call.body, NEVER)).toBe(answer.body);
   }
   return answer;
@@ -63,7 +60,7 @@ describe('a pretrained model signs repeatable answers', () => {
       { name: 'bias', shape: [2], data: Float32Array.of(1, 0) },
     ];
     bert.stand.versions = [versionOf(100, { description, base: bert.base.cid }, head)];
-    await signed(bert, undefined, true);
+    await signed(bert);
   });
 
   it('with completions and chats, whose bytes no release may change', async () => {

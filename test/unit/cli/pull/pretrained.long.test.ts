@@ -26,6 +26,7 @@ const SPECS = {
     task: 'generation',
     architecture: from('llama', { rank: 2 }),
     data: { source: source('rows.jsonl'), split },
+    ...(FULL && { serving: { version: 'best' } }),
     ...quick,
   },
   tickets: {

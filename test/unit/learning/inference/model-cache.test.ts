@@ -146,6 +146,14 @@ describe('the cache of models', () => {
     await expect(second.predict([image(1)])).rejects.toThrow(InferenceUnavailableError);
   });
 
+  it('keeps the two exact copies that a receipt needs, also if only one fits', async () => {
+    const { weights } = await trained();
+    const { cache } = setUp({ maxBytes: 1 });
+    const load = () => cache.load({ ...weights(), isExact: true });
+    const copies = [await load(), await load(), await load()];
+    expect(copies.map(({ isLoaded }) => isLoaded)).toEqual([false, true, true]);
+  });
+
   it('loads nothing that would exceed the memory limit', async () => {
     const { cache, workers } = setUp({ freeBytes: () => 50_000_000 });
     await expect(cache.load((await trained()).weights())).rejects.toThrow(/needs 57 MiB .* resources.limits.memory/);

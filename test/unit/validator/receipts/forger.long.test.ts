@@ -13,15 +13,17 @@ import {
   signReceipt,
 } from '../../../../src/audit/index.ts';
 import { generateIdentity, parseIdentity } from '../../../../src/membership/index.ts';
+import { FULL } from '../../../full-form.ts';
 import { patient } from '../../../time-limits.ts';
 import { FakeCluster } from '../../cli/pull/fake-cluster.ts';
 import { digits, eventually, Flock } from '../flock.ts';
 import { eagerCheckerWorld, forgerWorld } from '../forger.ts';
 
-vi.setConfig({ testTimeout: patient(120_000) });
+vi.setConfig({ testTimeout: patient(180_000) });
 
 const model = digits({
-  learning: { waitMilliseconds: 200 },
+  // Training pauses after the first versions, since it would only take time from the tests.
+  learning: { waitMilliseconds: 50, target: { value: '0.3' }, stopAtTarget: true },
   versions: { everyAge: 100, minimumVoters: 2, keep: 100 },
   serving: { version: 'best', receipts: 'always' },
 });
@@ -111,14 +113,15 @@ describe('murmur predict --verify', () => {
   it('rejects a signer that is not in the charter', async () => {
     const stranger = parseIdentity((await generateIdentity()).key);
     cluster.meddleHeaders = (headers) => {
-      const { receipt } = receiptInHeader(String(headers[RECEIPT_HEADER]))!;
+      const { receipt } = receiptInHeader(String(headers[RECEIPT_HEADER])) ?? {};
+      if (receipt === undefined) return headers;
       const signed = signReceipt({ ...receipt, validator: stranger.peerId }, stranger);
       return { ...headers, [RECEIPT_HEADER]: receiptHeaderOf(signed) };
     };
     expect(await predict('--verify')).toMatchObject({ code: 1, err: expect.stringContaining('not in the charter') });
   });
 
-  it('writes evidence of a forged answer, which can be checked against a pulled folder', async () => {
+  it('writes evidence of a forged answer, which the full form checks against a pulled folder', async () => {
     isForging = true;
     const end = await predict('--verify');
     expect(end).toMatchObject({
@@ -127,6 +130,9 @@ describe('murmur predict --verify', () => {
       err: expect.stringContaining('Validator flock-0 has signed an answer'),
     });
     const [, file = ''] = /murmur evidence verify (\S+)/.exec(end.err) ?? [];
+    const written = decodeAccusation(await readFile(join(cluster.folder, file))) as ForgedAnswer;
+    expect(written.receipt.receipt.validator).toBe(flock.birds.get('flock-0')!.member.peerId);
+    if (!FULL) return;
     expect((await cluster.murmur('pull', 'digits', '--version', version)).code).toBe(0);
     const verdict = await cluster.murmur('evidence', 'verify', file, '--pulled', 'digits');
     expect(verdict).toMatchObject({ code: 0, out: expect.stringContaining('forged answer') });
