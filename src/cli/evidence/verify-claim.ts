@@ -5,15 +5,17 @@ import { join } from 'node:path';
 import { TrainingSpec } from '../../api/index.ts';
 import type { FalseClaim } from '../../audit/index.ts';
 import { ARITHMETIC } from '../../base/index.ts';
+import { sha256OfData } from '../../data/index.ts';
 import { type Repeated, repeatOffline } from '../../learning/index.ts';
 import { fileFetcher } from '../../validator/index.ts';
+import { usageError } from '../errors.ts';
 import type { Io } from '../io.ts';
 import { printable } from '../pod/exchange.ts';
 import { type ClaimFlags, dataOf, startOf } from './claim-files.ts';
 import { offlineBase } from './offline-base.ts';
 import { undecided, type Verdict } from './verdict.ts';
 
-/** The caller has checked the signature. Spec and files count only if they give the signed terms, such as the SHA-256 of the data. @throws if files are missing or unusable */
+/** The caller has checked the signature. Spec and files count only if they give the signed terms. @throws if files are missing or unusable */
 export async function verifyClaim(accusation: FalseClaim, flags: ClaimFlags, io: Io): Promise<Verdict> {
   const { arithmetic } = accusation.opening.signed.commitment.terms;
   if (arithmetic !== ARITHMETIC)
@@ -21,11 +23,7 @@ export async function verifyClaim(accusation: FalseClaim, flags: ClaimFlags, io:
   const spec = TrainingSpec.safeParse(accusation.model.spec).data;
   if (spec === undefined) return undecided('this release cannot read the spec in it');
   const repeated = await repeat(accusation, spec, flags, io);
-  if (repeated.verdict === 'incomparable')
-    return undecided(
-      repeated.why,
-      'Use the data that the validators train on (--data), and the release that they run.',
-    );
+  if (repeated.verdict === 'incomparable') return undecided(repeated.why);
   if (repeated.verdict === 'wrong') return { finding: 'proven', why: repeated.what };
   return { finding: 'refuted', why: 'the update gives the result that the validator has claimed' };
 }
@@ -44,6 +42,11 @@ async function repeat(
   opened.defer(close);
   const options = { flags, folder: io.folder, fetch, scratch, signal: io.signal };
   const data = await dataOf(spec, options, opened);
+  const digest = await sha256OfData(data, 'the data file');
+  if (digest !== terms.data) {
+    const why = `the data have the SHA-256 ${digest}, but the validator has signed ${terms.data}`;
+    throw usageError(why, 'Name the file that the validators train on with --data.');
+  }
   const start = await startOf(spec, options);
   const { pretrained } = spec.architecture;
   const base =

@@ -416,6 +416,16 @@ describe('the status of a ValidatorNode', () => {
     );
   });
 
+  it.each(['FalseClaim', 'ForgedAnswer'])('records a %s beside `evidence`, for as long as it has the key', (reason) => {
+    const stake = { is: 'key', name: '02ab', uid: undefined, node: 'solo' } as never;
+    const conviction = { reason, id: 'a1'.repeat(16), publicKey: '02ab', model: 'digits' };
+    const { status } = judgeNode({ stake, received: fresh, conviction });
+    expect([status.conviction, status.evidence, isConvicted({ status })]).toEqual([conviction, undefined, true]);
+    expect(judgeNode({ stake, received: fresh }, status)).toMatchObject({ Trusted: `False ${reason}` });
+    const before = { ...status, conviction: { ...conviction, publicKey: 'old' } };
+    expect(judgeNode({ stake, received: fresh }, before)).toMatchObject({ Trusted: 'True Reconciled' });
+  });
+
   it('is not Trusted once there is evidence against its stake key, until it has another key', () => {
     const publicKey = '02ab';
     const stake = { is: 'key', name: publicKey, uid: undefined, node: 'solo' } as never;

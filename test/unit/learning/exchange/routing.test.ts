@@ -124,6 +124,17 @@ describe('with aggregators', () => {
     expect(next(12_001, others)).toEqual([{ way: 'down', to: [] }]);
   });
 
+  it('a convicted validator is no aggregator and is not waited for, but gets the result', () => {
+    const guilty = leaderOf('v0');
+    const knowing = (self: string): View => ({ ...view(self), isConvicted: (peer) => peer === guilty });
+    const leaders = new Set(members.map((self) => routingOf(self).next(knowing(self))[0]?.to[0] ?? self));
+    const [leader = ''] = leaders;
+    expect([leaders.size, leaders.has(guilty)]).toEqual([1, false]);
+    const routing = routingOf(leader);
+    for (const peer of members) if (peer !== guilty) routing.heard(peer, true, 0);
+    expect(routing.next(knowing(leader))).toMatchObject([{ way: 'down', to: expect.arrayContaining([guilty]) }]);
+  });
+
   it('treats only the aggregator as aggregator, and only members as members', () => {
     const leader = leaderOf('v0');
     const [one, two] = members.filter((peer) => peer !== leader);

@@ -247,6 +247,36 @@ describe('the reports of validators', () => {
     expect(reports.received(NETWORK, 'flock-0')?.reputation?.score).toBe(0);
   });
 
+  describe('with convictions', () => {
+    const stakeKey = publicKeyOf(secrets[0]!);
+    const convictions = [
+      { id: 'a'.repeat(32), reason: 'FalseClaim', peerId: firstPeer, stakeKey, model: 'uid-1', bytes: 9 } as const,
+    ];
+
+    it('convict a key only when more than a third of the stake has checked the evidence', () => {
+      const { reports, report, clock, woken } = scene();
+      for (let nth = 0; nth < 3; nth++) report(1, { convictions });
+      report(1);
+      expect(reports.convictionOf(NETWORK, stakeKey)).toBeUndefined();
+      report(2, { convictions });
+      expect(reports.convictionOf(NETWORK, stakeKey)).toMatchObject({ reason: 'FalseClaim', model: 'digits' });
+      clock.passAtOnce(2_000);
+      expect(woken).toContain('nodes garden/flock-0');
+    });
+
+    it('count neither the ratings nor the convictions of a convicted validator', () => {
+      const { reports, report } = scene();
+      const reputation = [{ peerId: peers[1]!, storage: 0, learning: 0, interactions: 0 }];
+      const revenge = [{ ...convictions[0]!, peerId: peers[1]!, stakeKey: publicKeyOf(secrets[1]!) }];
+      report(0, { reputation, convictions: revenge });
+      report(1, { convictions });
+      expect(reports.received(NETWORK, 'flock-1')?.reputation?.score).toBe(0);
+      report(2, { convictions: [...convictions, ...revenge] });
+      report(0, { reputation, convictions: revenge });
+      expect(reports.received(NETWORK, 'flock-1')?.reputation).toBeUndefined();
+    });
+  });
+
   it('ignore evidence that proves nothing, and that against strangers', () => {
     const { reports, report } = scene();
     const stranger = new StakeKey(generateStakeKey());

@@ -18,6 +18,7 @@ export interface Bird {
   /** Its pod runs and reports. */
   up: boolean;
   cordon: boolean;
+  isConvicted?: boolean;
   /** What others say of its storage. */
   storage: number | undefined;
   /** What was recorded of it before. */
@@ -211,7 +212,7 @@ export class ShardFlock {
   }
 
   #around(): NetworkShards {
-    const nodes = [...this.birds].map(([name, { cordon, recorded, size }]) =>
+    const nodes = [...this.birds].map(([name, { cordon, recorded, size, isConvicted }]) =>
       ValidatorNode.parse({
         apiVersion: API,
         kind: 'ValidatorNode',
@@ -219,6 +220,10 @@ export class ShardFlock {
         spec: { cordon, storage: { size } },
         status: {
           peerId: `peer-${name}`,
+          ...(isConvicted && {
+            stake: { publicKey: name, reserved: true },
+            conviction: { reason: 'FalseClaim', id: 'a1', publicKey: name, model: 'digits' },
+          }),
           conditions: [
             { type: 'KeysReady', status: 'True', reason: 'Reconciled', message: '', lastTransitionTime: CREATED },
           ],

@@ -138,6 +138,26 @@ describe('a holder whose storage challenges fail', () => {
   });
 });
 
+describe('a convicted holder', () => {
+  it('keeps its copy until another validator has one', () => {
+    replicated(5);
+    const [first = ''] = flock.wanted('digits-0');
+    flock.birds.get(first)!.isConvicted = true;
+    flock.look();
+    expect(flock.stateOf('digits-0', first)).toBe('Draining');
+    flock.settle();
+    expect(flock.stateOf('digits-0', first)).toBeUndefined();
+    expect([flock.shard('digits-0').status?.availableReplicas, flock.breaches]).toEqual([3, []]);
+  });
+
+  it('keeps it if there would be too few without it', () => {
+    replicated(3);
+    flock.birds.get('flock-0')!.isConvicted = true;
+    flock.settle();
+    expect(flock.shard('digits-0').status).toMatchObject({ availableReplicas: 3, ready: 'yes' });
+  });
+});
+
 describe('an operator that has just begun', () => {
   it('moves nothing before it knows the free space', () => {
     for (let at = 0; at < 8; at++) {

@@ -60,6 +60,15 @@ describe('a round of gossip learning', () => {
     expect(done).toEqual(['merge from bert', 'update', 'send to anna']);
   });
 
+  it('merges no model of a convicted validator, not even one that was waiting', async () => {
+    const convicted = ['bert'];
+    const { loop: one, done } = loop({ isConvicted: (peer) => convicted.includes(peer) });
+    for (const peer of ['anna', 'bert', 'carl']) one.receive(peer, bytes(`from ${peer}`));
+    convicted.push('carl');
+    await one.round(never);
+    expect(done).toEqual(['merge from anna', 'update', 'send to anna']);
+  });
+
   it('only merges received models while training is paused', async () => {
     let isPaused = true;
     const { loop: one, done } = loop({ isPaused: () => isPaused });
