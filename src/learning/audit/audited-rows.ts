@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import {
   type Dataset,
@@ -108,9 +108,7 @@ export class AuditedRows {
   }
 
   #hash({ validator, run }: Claimant, unit: 'epoch' | 'update', number: number): Buffer {
-    return createHash('sha256')
-      .update(JSON.stringify([this.#options.model, validator, run, unit, number]))
-      .digest();
+    return hash('sha256', JSON.stringify([this.#options.model, validator, run, unit, number]), 'buffer');
   }
 
   *#scan(sample: Sample): Generator<ArrayBufferView> {
