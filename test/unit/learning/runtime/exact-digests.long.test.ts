@@ -12,32 +12,43 @@ const folder = await mkdtemp(join(tmpdir(), 'murmuration-exact-'));
 afterAll(() => rm(folder, { recursive: true }));
 
 /** If a digest changes on purpose, raise ARITHMETIC: validators of different releases would accuse each other otherwise. */
-const known: unknown = JSON.parse(await readFile('test/exact/digests.json', 'utf8'));
+const known = JSON.parse(await readFile('test/exact/digests.json', 'utf8')) as { digests: Record<string, string> };
 
 const UNOPTIMIZED = ['--liftoff-only', '--no-opt', '--no-maglev'];
+const TURBOFAN = ['--no-liftoff'];
+const NO_FMA = ['--no-enable-fma3', '--no-enable-avx'];
+const ALL = [''];
+/** Emulation is ten times slower. These cases have the functions and the kernels that are known to depend on the processor. */
+const SOME = [
+  'functions',
+  'compression',
+  'simd cnn',
+  'convolutions',
+  'depthwise',
+  'pretrained bert',
+  'pretrained llama',
+];
 
-async function digestsOf(node: string, flags: readonly string[]): Promise<unknown> {
+/** @param only beginnings of the names of cases */
+async function expectKnown(node: string, flags: readonly string[], only = ALL): Promise<void> {
   const env = { ...process.env, STRIPPED_SOURCES: join(folder, 'sources.json') };
-  const program = ['--import', './test/exact/stripped.js', 'test/exact/main.ts'];
+  const program = ['--import', './test/exact/stripped.js', 'test/exact/main.ts', `--only=${only.join()}`];
   const { stdout } = await run(node, [...flags, ...program], { env, timeout: patient(280_000) });
-  return JSON.parse(stdout);
+  const chosen = Object.entries(known.digests).filter(([name]) => only.some((start) => name.startsWith(start)));
+  expect(JSON.parse(stdout)).toEqual({ ...known, digests: Object.fromEntries(chosen) });
 }
 
 describe('exact steps and answers have the known digests', () => {
-  it.each<[string, readonly string[]]>([
-    ['without optimizing compilers', UNOPTIMIZED],
-    ['with TurboFan for all WebAssembly', ['--no-liftoff']],
-    ['without FMA and AVX', ['--no-enable-fma3', '--no-enable-avx']],
-  ])('%s', async (_what, flags) => {
-    expect(await digestsOf(process.execPath, flags)).toEqual(known);
-  });
+  const settings = [TURBOFAN, [...UNOPTIMIZED, ...NO_FMA], ...(FULL ? [UNOPTIMIZED, [...TURBOFAN, ...NO_FMA]] : [])];
+  for (const flags of settings) it(`with ${flags.join(' ')}`, () => expectKnown(process.execPath, flags));
 
-  it.for<[string, readonly string[]]>([
-    ['without optimizing compilers', UNOPTIMIZED],
-    ...(FULL ? [['with TurboFan for all WebAssembly', ['--no-liftoff']] as [string, string[]]] : []),
-  ])('on emulated arm64, %s', async ([_what, flags], { skip }) => {
-    skip(process.arch === 'arm64', 'the other tests run on arm64 here');
-    const { stdout } = await run('tools/qemu-arm64.sh').catch((cause: Error) => skip(`no emulator: ${cause.message}`));
-    expect(await digestsOf(stdout.trim(), flags)).toEqual(known);
-  });
+  for (const flags of FULL ? [UNOPTIMIZED, TURBOFAN] : [UNOPTIMIZED]) {
+    it(`on emulated arm64 with ${flags.join(' ')}`, async ({ skip }) => {
+      skip(process.arch === 'arm64', 'the other tests run on arm64 here');
+      const { stdout } = await run('tools/qemu-arm64.sh').catch((cause: Error) =>
+        skip(`no emulator: ${cause.message}`),
+      );
+      await expectKnown(stdout.trim(), flags, FULL ? ALL : SOME);
+    });
+  }
 });
