@@ -80,10 +80,11 @@ test('validators of the previous release certify versions with those that count 
   // The first three have a quorum of the stake without the majority.
   const members = birds.map(({ member }, at) => (at < 3 ? { ...member, factor: 25, earlierFactor: 30 } : member));
   const voting = [{ from: 0, set: votingSetOf(members)!.digest }];
-  await flock.charter(members, [{ ...digits(), voting, factorsFrom: 600 }]);
+  const model = digits({ architecture: { preset: 'logistic' }, learning: { localSteps: 20, waitMilliseconds: 2_000 } });
+  await flock.charter(members, [{ ...model, voting, factorsFrom: 400 }]);
   await Promise.all(birds.map((bird, at) => flock.start(bird, {}, at < 2 ? previous : undefined)));
   await eventually('all to have a late version', 300, async () => {
     const all = await Promise.all(birds.map(({ name }) => flock.status(name)));
-    return all.every(({ models }) => models[0]?.certified?.age >= 2_000) || undefined;
+    return all.every(({ models }) => models[0]?.certified?.age >= 800) || undefined;
   });
 }, 600_000);

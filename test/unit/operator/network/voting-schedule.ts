@@ -282,7 +282,7 @@ class Schedule {
     const tables = [...(this.#inUse.get(height) ?? [])].map((one) => factorsOfHeight(one, one.models[0] ?? {}, height));
     if (this.#mistake === 'factors instead of stake') {
       return tables.map(([factors]) => {
-        const sum = (some: typeof voters) =>
+        const sum = (some: typeof set.voters) =>
           weightOf(some.map(({ stakeKey }) => ({ weight: factors?.get(stakeKey) ?? 100 })));
         return isQuorum({ weight: sum(voters), voters: voters.length }, sum(set.voters), RULES);
       });
