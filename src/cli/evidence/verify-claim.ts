@@ -62,5 +62,6 @@ async function repeat(
       io,
     ));
   const init = { uid, name: printable(model.name), spec, probeSeed: model.probeSeed };
-  return repeatOffline({ model: init, data, start, base, scratch }, opening);
+  // The scratch folder and the files must stay until it has ended.
+  return await repeatOffline({ model: init, data, start, base, scratch }, opening);
 }

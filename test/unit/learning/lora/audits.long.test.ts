@@ -1,11 +1,17 @@
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { TrainingSpec } from '../../../../src/api/index.ts';
 import { type AuditTerms, commitTo, type Opening } from '../../../../src/audit/index.ts';
-import { type EmbeddingKeeper, type EmbeddingPlan, repeatOffline } from '../../../../src/learning/index.ts';
+import { verifyClaim } from '../../../../src/cli/evidence/verify-claim.ts';
+import type { Io } from '../../../../src/cli/io.ts';
+import type { EmbeddingKeeper, EmbeddingPlan } from '../../../../src/learning/index.ts';
 import { CompiledModel } from '../../../../src/learning/runtime/compiled-model.ts';
 import { Engine, type EngineOptions } from '../../../../src/learning/worker/engine.ts';
 import { LoraModel } from '../../../../src/learning/worker/lora/lora-model.ts';
 import { generateIdentity, parseIdentity } from '../../../../src/membership/index.ts';
+import { filesInFolder } from '../../../../src/pretrained/index.ts';
+import { cidOfFiles } from '../../../../src/validator/index.ts';
 import { FULL } from '../../../full-form.ts';
 import { scratchFolder } from '../../graph/executors.ts';
 import { wasm } from '../fleet.ts';
@@ -14,6 +20,7 @@ import { jsonLines, modelFolder, TEXTS } from './engines.ts';
 
 const cache = scratchFolder();
 const identity = parseIdentity((await generateIdentity()).key);
+const signal = new AbortController().signal;
 const claimant = { validator: identity.peerId, run: 7 };
 
 function filesOf(family: 'bert' | 'llama', pretrained: object, changes: { learning?: object; data?: object } = {}) {
@@ -28,7 +35,7 @@ function filesOf(family: 'bert' | 'llama', pretrained: object, changes: { learni
   return {
     model: { uid: 'uid', name: 'audited', probeSeed: 1, spec },
     data: isText ? jsonLines(TEXTS) : ticketsCsv(60),
-    base: { cid: family, folder: modelFolder(family), cache },
+    base: { cid: family as string, folder: modelFolder(family), cache },
   };
 }
 
@@ -62,6 +69,15 @@ function openLast(engine: Engine, before = () => {}): Opening {
 const repeat = (auditor: Engine, { signed, claim, state }: Opening) =>
   auditor.repeat({ ...signed.commitment, claim, state });
 
+/** What `murmur evidence verify --data --base` finds. */
+async function offline({ model, data, base }: ReturnType<typeof filesOf>, opening: Opening): Promise<string> {
+  const file = join(cache, model.spec.data.source.claim!.path);
+  await writeFile(file, data);
+  const io = { env: {}, folder: cache, signal } as Io;
+  return (await verifyClaim({ v: 1, reason: 'FalseClaim', opening, model }, { data: file, base: base.folder }, io))
+    .finding;
+}
+
 describe.each([
   { name: 'a head', files: filesOf('bert', {}), trained: CompiledModel, isOffline: true },
   {
@@ -74,10 +90,12 @@ describe.each([
     name: 'an adapter of a decoder',
     files: filesOf('llama', { lora: { rank: 2 } }),
     trained: LoraModel,
-    isOffline: true,
+    isOffline: FULL,
   },
-])('an update of $name', ({ files, trained, isOffline }) => {
+])('an update of $name', ({ files: { base, ...rest }, trained, isOffline }) => {
   it('is right for a validator that knows another fleet, and wrong without one of its steps', async () => {
+    const cid = await cidOfFiles(base.folder, await filesInFolder(base.folder, 'base'), signal);
+    const files = { ...rest, base: { ...base, cid } };
     const honest = await start(files);
     // The rate of an adapter grows with the fleet.
     const auditor = await start(files, { partition: { index: 2, of: 3 }, audit: { validator: 'other', run: 1 } });
@@ -91,7 +109,7 @@ describe.each([
     honest.update();
     const opening = openLast(honest);
     expect(repeat(auditor, opening)).toMatchObject({ verdict: 'right', isChanged: true });
-    if (isOffline) expect(await repeatOffline(files, opening)).toMatchObject({ verdict: 'right' });
+    if (isOffline) expect(await offline(files, opening)).toBe('refuted');
 
     const step = vi.spyOn(trained.prototype, 'step');
     onTestFinished(() => step.mockRestore());
@@ -100,7 +118,7 @@ describe.each([
     honest.update();
     const skipped = openLast(honest, skip);
     expect(repeat(auditor, skipped)).toEqual({ verdict: 'wrong', what: 'the update gives other weights' });
-    if (FULL) expect(await repeatOffline(files, skipped)).toMatchObject({ verdict: 'wrong' });
+    if (FULL) expect(await offline(files, skipped)).toBe('proven');
   });
 });
 
