@@ -1,0 +1,182 @@
+import type { BaseVersion, Metrics, PretrainedPin, Unaudited } from '../../api/index.ts';
+import type { AuditReport } from './audit-reports.ts';
+import type { ConvictionReport } from './convictions.ts';
+
+/** The newest certified version of a model on one validator. */
+export interface CertifiedReport {
+  readonly cid: string;
+  readonly age: number;
+  readonly bytes: number;
+  readonly chunks: number;
+  readonly voters: number;
+  /** Unix milliseconds. */
+  readonly at: number;
+}
+
+/** A certified version that has a role, such as the best or the served one. */
+export interface VersionReport {
+  readonly cid: string;
+  /** The height at which it was certified. */
+  readonly age: number;
+  /** Number of training updates in its weights. */
+  readonly updates: number;
+  /** On the test rows. Absent until they are measured, and if the version was trained on other data. */
+  readonly metrics?: Metrics;
+}
+
+/** A problem to show to users. `reason` is in CamelCase and stable, `message` says how to fix it. */
+export interface ProblemReport {
+  readonly reason: string;
+  readonly message: string;
+}
+
+/** How far a validator has got with the pretrained base of a model. */
+export interface PretrainedReport {
+  /** The files that it has found on the hub or in the claim. Sent only while the charter has no pin. */
+  readonly pin?: PretrainedPin;
+  /** Present while it gets the files. */
+  readonly download?: { readonly from: 'hub' | 'claim' | 'peers'; readonly bytes: number; readonly of: number };
+  /** The version with the pinned files, once it has checked all of them against their hashes. */
+  readonly base?: BaseVersion;
+  /** Present if those files have a chat template. */
+  readonly chat?: true;
+}
+
+/** The steps of `learning.privacy` that a validator has. */
+export interface LeaseReport {
+  /** Random, and new after each start. */
+  readonly holder: string;
+  /** Steps that it may still take. */
+  readonly left: number;
+  /** The highest number of spent steps in any charter that it has seen. */
+  readonly seen: number;
+}
+
+/** State of one model on one validator. Numbers that are not known yet are null, because DAG-CBOR has no NaN. */
+export interface ModelReport {
+  readonly uid: string;
+  /** Generation of the spec that the validator runs. Releases up to 0.2.0 do not send it. */
+  readonly generation?: number;
+  readonly age: number;
+  readonly loss: number | null;
+  /** 0..1 */
+  readonly accuracy: number | null;
+  /** >= 0 */
+  readonly divergence: number | null;
+  /** All metrics of the weights in training, on the test rows. */
+  readonly metrics?: Metrics;
+  /** With `learning.baseline`: the same metrics of a copy that is trained without the other validators. */
+  readonly alone?: Metrics;
+  readonly certified?: CertifiedReport;
+  /** With `data.probe: own`: losses of the best and the newest versions on the sender's validation rows. */
+  readonly losses?: readonly { readonly cid: string; readonly loss: number }[];
+  /** Only in reports to other owners: the age up to which heights are open on the sender. */
+  readonly votingAge?: number;
+  /** Only from seats: their owner has spent the budget of `learning.privacy`, or would stop early. */
+  readonly isDone?: true;
+  /** The best version, as the newest certified one names it, or as the owner's validators have chosen it by `losses`. */
+  readonly best?: VersionReport;
+  /** The version that the spec pins, if it is known to be certified. */
+  readonly pinned?: VersionReport;
+  /** CID of the version that answers requests here, or `training` for the weights in training. Absent if none can. */
+  readonly serves?: string;
+  readonly pretrained?: PretrainedReport;
+  /** Present while it can train a model with `learning.privacy`. */
+  readonly privacy?: LeaseReport;
+  /** With `learning.audit`: the sender's newest signed commitment, encoded. */
+  readonly commitment?: Uint8Array;
+  /** With `learning.audit`: why the sender makes no claims. */
+  readonly unaudited?: Unaudited;
+  readonly problem?: ProblemReport;
+  /** How far its data are read, while it is being loaded: `reading train.csv, 40 %`. */
+  readonly loading?: string;
+  /** What was assumed of the shared data, in sentences that are the same on all validators. Absent until the data are read. */
+  readonly notes?: readonly string[];
+  /** Which shared data were read last, where they can change: a digest, and the generation of the spec that names them. */
+  readonly data?: { readonly generation: number; readonly digest: string };
+}
+
+/** Reputation of a peer with the sender. Each part is between 0 and 1. */
+export interface ReputationReport {
+  readonly peerId: string;
+  readonly storage: number;
+  readonly learning: number;
+  readonly interactions: number;
+}
+
+/** The chunks of one version that the sender holds. */
+export interface HeldReport {
+  /** uid of the model. */
+  readonly model: string;
+  /** CID of the version's manifest. */
+  readonly cid: string;
+  /** Number of chunks of the version. */
+  readonly chunks: number;
+  /** ceil(chunks / 8) bytes. Chunk i is bit i % 8 (lowest first) of byte floor(i / 8). */
+  readonly bitmap: Uint8Array;
+}
+
+/** Heights of a model at which the sender no longer votes with the voting set that it has used so far. */
+export interface ClosedReport {
+  readonly uid: string;
+  /** The first of these heights. Those above it are closed too, until a charter names their voting set. */
+  readonly from: number;
+}
+
+/** What another owner says of one model. Nobody can check it, since the rows stay with that owner. */
+export interface OwnerModelReport {
+  readonly uid: string;
+  /** On that owner's test rows. */
+  readonly metrics?: Metrics;
+  /** What it reaches with its own rows only. */
+  readonly alone?: Metrics;
+}
+
+/** What a seat of a joint network knows of another owner. */
+export interface OwnerReport {
+  readonly name: string;
+  /** Number of its seats that are connected to the sender. */
+  readonly connected: number;
+  /** Unix milliseconds on the sender's clock. Relayed messages count too. */
+  readonly lastContact?: number;
+  /** Why none of its seats is connected. */
+  readonly problem?: string;
+  readonly models: readonly OwnerModelReport[];
+}
+
+/** The regular report of a validator about itself. */
+export interface Report {
+  readonly v: 1;
+  /** Name of the ValidatorNode. */
+  readonly node: string;
+  /** Unix milliseconds on the sender's clock, which may be wrong. Compare it only with other times of the same report. */
+  readonly at: number;
+  /** Which report of its sender this is: `number` counts up, `run` is another random number after each start. Release 0.1.0 does not send it. */
+  readonly sent?: { readonly run: number; readonly number: number };
+  readonly charterSeq: number;
+  readonly peers: number;
+  /** What trains its first model, such as `wasm`, `tensorflow` or `onnxruntime`. All releases accept any name. */
+  readonly backend: string;
+  /** Bytes that chunks use, and bytes that are still free for them. */
+  readonly disk: { readonly usedBytes: number; readonly freeBytes: number };
+  readonly models: readonly ModelReport[];
+  readonly reputation: readonly ReputationReport[];
+  /** The sender's tallies of the validators that it audits, in turn if they do not fit. */
+  readonly audits?: readonly AuditReport[];
+  readonly held: readonly HeldReport[];
+  readonly problems: readonly ProblemReport[];
+  /** The newest version of votes that the sender understands. Absent: 1. */
+  readonly votes?: number;
+  /** Whether the sender counts the factors of the charter in votes. */
+  readonly countsFactors?: boolean;
+  /** The newest format of manifests that the sender can read. Absent: 1. */
+  readonly manifests?: number;
+  readonly closed?: readonly ClosedReport[];
+  /** Encoded evidence of double votes by members. Receivers verify it; it may be different in each report. */
+  readonly evidence?: readonly Uint8Array[];
+  readonly convictions?: readonly ConvictionReport[];
+  /** The other owners of a joint network. Only seats send it, and only to their own owner's members. */
+  readonly owners?: readonly OwnerReport[];
+  /** Changes whenever the agreements in the mailbox of a seat change, so that the operator knows when to exchange them. */
+  readonly mail?: string;
+}
