@@ -29,10 +29,16 @@ export async function whenFree<T extends object>(
   }
 }
 
-/** Refuses a model whose task needs another command. @throws CommandError */
+/** Refuses a model that this command cannot ask. @throws CommandError */
 export function checkCommand({ metadata: { name }, spec }: Model, command: 'embed' | 'chat' | 'predict'): void {
   const { task = 'classification' } = spec;
   const right = task === 'embedding' ? 'embed' : task === 'generation' ? 'chat' : 'predict';
+  if (right === 'chat' && command === 'chat' && spec.serving?.receipts === 'always') {
+    throw usageError(
+      `murmur chat cannot use model ${name}: it streams, and serving.receipts always allows no streams.`,
+      'Use POST /v1/chat/completions with a seed, or remove serving.receipts.',
+    );
+  }
   if (right === command) return;
   throw usageError(`murmur ${command} cannot use model ${name}: its task is ${task}.`, `Use: murmur ${right} ${name}`);
 }

@@ -2,9 +2,10 @@ import { createHash, createPublicKey, verify } from 'node:crypto';
 import { peerIdFromString } from '@libp2p/peer-id';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
-import { ModelSpec } from '../../../src/api/index.ts';
+import { type Model, ModelSpec } from '../../../src/api/index.ts';
 import { receiptHeaderOf, receiptInHeader, verifyReceipt } from '../../../src/audit/index.ts';
 import { systemClock } from '../../../src/base/index.ts';
+import { checkCommand } from '../../../src/cli/pod/inference.ts';
 import { decodeChecked, encode } from '../../../src/codec/index.ts';
 import { type Answer, Drain, serveOpenAi, servePredictions } from '../../../src/serving/index.ts';
 import { createServer } from '../../../src/validator/http/json-server.ts';
@@ -93,6 +94,11 @@ describe('what cannot be signed is refused:', () => {
     expect(await stand.ask()).toMatchObject({ status: 400, body: expect.stringContaining('serving.version to best') });
     expect((await stand.ask({ version: '150' })).status).toBe(503);
     expect((await stand.ask({ version: '100' })).receipt).toBeDefined();
+  });
+
+  it('murmur chat, which streams', () => {
+    const model = { metadata: { name: 'llama' }, spec: { task: 'generation', serving: { receipts: 'always' } } };
+    expect(() => checkCommand(model as Model, 'chat')).toThrow('allows no streams');
   });
 
   it('a request before the first certificate', async () => {
