@@ -1,6 +1,6 @@
 import { type Credit, creditOf, NO_TALLY, type Tally } from '../../audit/index.ts';
 import type { Charter, Member } from '../../membership/index.ts';
-import type { Report } from '../../overlay/index.ts';
+import { isRater, type Report } from '../../overlay/index.ts';
 
 /** How long a tally counts after it was last reported. Tallies that do not fit into one report are sent in turn. */
 export const TALLY_KEPT_MS = 15 * 60_000;
@@ -41,14 +41,14 @@ export class AuditTallies {
     }
   }
 
-  /** The work of a validator on a model; undefined if none of these auditors has a current tally of it. */
+  /** The work of a validator on a model, as its raters among `auditors` have seen it; undefined if none has a current tally. */
   credit(uid: string, peerId: string, auditors: readonly Auditor[], now: number): Credit | undefined {
     const reported = this.#models.get(uid)?.get(peerId);
     let isSeen = false;
     const tallies = auditors.flatMap(({ peerId: auditor, weight, isActive }) => {
+      if (!isRater(auditor, peerId, this.#validators.size)) return [];
       const last = reported?.get(auditor);
-      if (last === undefined || now - last.at > TALLY_KEPT_MS)
-        return isActive && auditor !== peerId ? [{ ...NO_TALLY, weight }] : [];
+      if (last === undefined || now - last.at > TALLY_KEPT_MS) return isActive ? [{ ...NO_TALLY, weight }] : [];
       isSeen = true;
       return [{ ...last.tally, weight }];
     });

@@ -4,10 +4,10 @@ import type { Tally } from '../../../src/audit/index.ts';
 import { type Charter, generateIdentity } from '../../../src/membership/index.ts';
 import { operatorMetrics } from '../../../src/operator/metrics.ts';
 import { type Learner, type ModelWorld, modelStatus } from '../../../src/operator/model/status.ts';
-import { TALLY_KEPT_MS } from '../../../src/operator/network/audit-tallies.ts';
+import { AuditTallies, TALLY_KEPT_MS } from '../../../src/operator/network/audit-tallies.ts';
 import { NetworkReports } from '../../../src/operator/network/network-reports.ts';
 import { workEvents, workStatus } from '../../../src/operator/node/work.ts';
-import type { ModelReport, Report } from '../../../src/overlay/index.ts';
+import { isRater, type ModelReport, type Report } from '../../../src/overlay/index.ts';
 import { NOW, nodeOf, receivedReport, reportOf } from './cluster.ts';
 
 const UID = 'uid-1';
@@ -59,6 +59,17 @@ describe('the credit of a validator', () => {
     expect(credit()?.credited).toBe(0);
     for (const from of [2, 3]) send(from, { models: [trained({ unaudited: NATIVE })] });
     expect(credit()?.credited).toBe(1000);
+  });
+
+  it('comes only from its raters in a large fleet', () => {
+    const all = Array.from({ length: 60 }, (_, at) => `peer-${at}`);
+    const tallies = new AuditTallies();
+    const charter = { models: [{ uid: UID, spec: modelOf().spec }] } as never;
+    tallies.adopt(charter, new Map(all.map((peerId) => [peerId, true])));
+    for (const peerId of all.filter((one) => isRater(one, 'peer-0', all.length)))
+      tallies.add(peerId, { audits: [{ model: UID, peerId: 'peer-0', ...CLEAN }] }, 0);
+    const auditors = all.map((peerId) => ({ peerId, weight: 1, isActive: true }));
+    expect(tallies.credit(UID, 'peer-0', auditors, 0)?.credited).toBe(1000);
   });
 
   it('neither comes from nor goes to a key with evidence against it', () => {
