@@ -30,6 +30,7 @@ export interface FleetOptions {
   /** Path of the own data file of a validator. */
   readonly ownData?: (validator: number) => string;
   readonly isLikeImage?: boolean;
+  readonly script?: (validator: number) => ValidatorConfig['script'];
   /** Folder for this fleet only. */
   readonly folder: string;
   readonly mounts: string;
@@ -196,6 +197,7 @@ export class Fleet implements AsyncDisposable {
           isLikeImage,
           ownData: this.#options.ownData?.(at),
           recorded: this.#options.recorded?.(at),
+          script: this.#options.script?.(at),
         };
         const member = { peerId: identity.peerId, name, stakeKey: publicKeyOf(stake), weight: 1, notAfter: 0 };
         return { config, member: { ...member, role: 'validator' as const } };

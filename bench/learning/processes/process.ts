@@ -13,11 +13,12 @@ const LIKE_IMAGE = { ...IMAGE_ENV, NODE_OPTIONS: `--import=data:text/javascript,
 /** A validator in its own process. */
 export class ValidatorProcess extends BenchProcess<Command, Event> {
   constructor(config: ValidatorConfig) {
+    const [script, ...given] = config.script ?? [join(import.meta.dirname, 'validator.ts')];
     super({
       name: config.name,
       folder: config.folder,
       start: (stderr) =>
-        fork(join(import.meta.dirname, 'validator.ts'), [JSON.stringify(config)], {
+        fork(script, [JSON.stringify(config), ...given], {
           execArgv: [...process.execArgv, ...IMAGE_FLAGS],
           env: { ...process.env, ...(config.isLikeImage && LIKE_IMAGE) },
           stdio: ['ignore', 'ignore', stderr, 'ipc'],

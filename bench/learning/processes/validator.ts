@@ -12,20 +12,23 @@ import { type Command, type Event, monotonicMs, type ValidatorConfig } from './m
 import { Recorder } from './recording.ts';
 import { UpdateLimiter } from './update-limiter.ts';
 
-if (import.meta.main) {
-  run(JSON.parse(process.argv[2] ?? '') as ValidatorConfig).catch((error: unknown) => {
+if (import.meta.main) serve(JSON.parse(process.argv[2] ?? '') as ValidatorConfig);
+
+/** Runs the validator of this process. @param world what differs from the real world */
+export function serve(config: ValidatorConfig, world: Partial<World> = {}): void {
+  run(config, world).catch((error: unknown) => {
     send({ event: 'failed', why: error instanceof Error ? (error.stack ?? error.message) : String(error) });
   });
 }
 
-async function run(config: ValidatorConfig): Promise<void> {
+async function run(config: ValidatorConfig, world: Partial<World>): Promise<void> {
   const { name, network, authority, folder, charter, mounts, recorded, ownData, isLikeImage } = config;
   const log = pino({ level: process.env.LOG_LEVEL ?? 'warn' }, pino.destination(2));
   const stop = new AbortController();
   const limiter = new UpdateLimiter(() => send({ event: 'paused' }));
   const recorder = recorded && new Recorder(recorded, monotonicMs);
   const createLearner: World['createLearner'] = (options) => {
-    const learner = realWorld.createLearner(options);
+    const learner = (world.createLearner ?? realWorld.createLearner)(options);
     recorder?.watch(learner);
     limiter.watch(learner);
     return learner;
@@ -59,7 +62,7 @@ async function run(config: ValidatorConfig): Promise<void> {
     ...(ownData === undefined ? {} : { ownData }),
     env: isLikeImage ? {} : { MURMURATION_BACKEND: process.env.MURMURATION_BACKEND ?? 'wasm' },
     log,
-    world: { createLearner },
+    world: { ...world, createLearner },
     signal: stop.signal,
   });
   send({ event: 'up', addresses: running.addresses, url: running.url });

@@ -12,13 +12,20 @@ export interface LazyOptions {
   readonly isAnswering: boolean;
   /** The digest of the weights after an update that was not computed. Default: random. */
   readonly end?: (last: Claim) => string;
+  /** Makes the learner that it starts from. */
+  readonly create?: Cheat;
 }
 
 /** Stops training, and goes on claiming updates that start where its last real one started. */
 export const lazy =
-  ({ honestUpdates = 1, isAnswering, end = () => randomBytes(32).toString('hex') }: LazyOptions): Cheat =>
+  ({
+    honestUpdates = 1,
+    isAnswering,
+    end = () => randomBytes(32).toString('hex'),
+    create = createLearner,
+  }: LazyOptions): Cheat =>
   (init) => {
-    const learner = createLearner(init);
+    const learner = create(init);
     const { update, takeClaims, openClaim } = learner;
     const untaken: Claim[] = [];
     let last: { claim: Claim; state: Uint8Array | undefined; age: number; loss: number } | undefined;
