@@ -15,7 +15,7 @@ const linesOf = (text: string, name: string): readonly string[] =>
   text.split('\n').flatMap((line) => (line.startsWith(name) ? [line.slice(name.length)] : []));
 
 describe('the metrics of the operator say of a validator', () => {
-  const node = nodeOf('flock-0', { network: 'default' }) as unknown as ValidatorNode;
+  const node = nodeOf('flock-0', { network: 'default', stake: { amount: 1 } }) as unknown as ValidatorNode;
   const judged = (status: 'True' | 'False', reason: string): ValidatorNodeStatus => ({
     conditions: ['Ready', 'PodReady', 'Reconciling'].map((type) => ({
       type,
