@@ -2,10 +2,11 @@ import { type AuditTerms, type Claim, differingTerm } from '../../audit/index.ts
 import type { Examples, PartitionSlot } from '../../data/index.ts';
 import { LearnerStoppedError } from '../errors.ts';
 import type { Payload } from '../exchange/strategy.ts';
+import { normOf } from '../model/weight-layout.ts';
 import type { Compiled } from '../runtime/compiled-model.ts';
 import type { LearnerLog } from '../types.ts';
 import type { AuditedRows } from './audited-rows.ts';
-import { isChangedByRows, normOf } from './effort.ts';
+import { isChangedByRows } from './effort.ts';
 import { KeptStates, type KeptStatesOptions } from './kept-states.ts';
 import type { Repeater } from './repeater.ts';
 import { fastDigest, writeState } from './start-state.ts';

@@ -5,12 +5,6 @@ import type { Stepper } from './stepper.ts';
 /** Honest models differ in their dead units, but not by this much. */
 const MIN_SHARE = 1 / 4;
 
-export function normOf(weights: Float32Array): number {
-  let squares = 0;
-  for (let i = 0; i < weights.length; i++) squares += (weights[i] as number) * (weights[i] as number);
-  return Math.sqrt(squares);
-}
-
 /** A true update, and the weights of the validator that has repeated it. */
 export interface Effort {
   readonly start: Start;

@@ -4,6 +4,7 @@ import type { BlendTerms, MergeOutcome, Sender } from '../types.ts';
 import { ageAmongOwners, believableAge } from './believable-age.ts';
 import { ErrorFeedback } from './compression.ts';
 import { decodeFrame, encodeFrame, type FramePacking, maxFrameBytes } from './frame.ts';
+import { growthLimit } from './growth-limit.ts';
 import { FAR, type Judge } from './guard.ts';
 import { mergeShare } from './merge.ts';
 import type { Outliers } from './outliers.ts';
@@ -25,6 +26,8 @@ export interface ParticipantOptions {
   readonly packing: FramePacking;
   /** Judges received models. */
   readonly guard: Judge;
+  /** Set with audits; see growth-limit.ts. */
+  readonly limitsGrowth?: boolean;
   /** Absent where distant models count fully. */
   readonly outliers?: Outliers | undefined;
   /**
@@ -135,7 +138,9 @@ export class Participant {
     if (reason !== undefined) {
       return { ...measured, age: this.own.age, accepted: false, isNews, reason: `Message refused: ${reason}.` };
     }
-    const strength = allowed * (outliers?.weigh(measured.distance, candidate.flat, this.average) ?? 1);
+    const weighed = allowed * (outliers?.weigh(measured.distance, candidate.flat, this.average) ?? 1);
+    const isLimited = this.#options.limitsGrowth === true && !isWhole;
+    const strength = Math.min(weighed, isLimited ? growthLimit(this.own, candidate, measured.distance) : 1);
     const share = candidate.share * strength;
     const isTakeover = share >= TAKEOVER_SHARE;
     // Momentum would make a harmful model that passed the guard more harmful.

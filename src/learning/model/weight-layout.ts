@@ -96,3 +96,10 @@ export function allFinite(values: Float32Array): boolean {
   for (let i = 0; i < values.length; i++) if (!Number.isFinite(values[i])) return false;
   return true;
 }
+
+/** The Euclidean norm. */
+export function normOf(weights: Float32Array): number {
+  let squares = 0;
+  for (let i = 0; i < weights.length; i++) squares += (weights[i] as number) * (weights[i] as number);
+  return Math.sqrt(squares);
+}

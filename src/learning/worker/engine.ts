@@ -115,6 +115,7 @@ export class Engine {
       start,
       strategy: createStrategy(spec.learning, compiled.layout.size),
       packing: packingOf(spec.learning.compression),
+      limitsGrowth: audits !== undefined,
       sentTrained: audits && ((payload, frame) => audits.sent(payload, frame)),
       ...oversight.exchange({
         reference,

@@ -7,6 +7,8 @@ const second = 1000;
 const MAX_RATIO = 2;
 /** and must have this share of it. */
 const MIN_RATIO = 1 / 4;
+/** The greatest norm of a version, relative to a voter's weights. Honest weights then still have more than MIN_RATIO of it. */
+const MAX_PROPOSED_RATIO = 3;
 /** A claim may be this much older than the auditor's own weights, */
 const LAG_MS = 15 * second;
 /** and its weights may be this many updates ahead or behind. */
@@ -35,6 +37,15 @@ export function isUsualNorm(norm: number, reference: Reference, task: Pick<Audit
   const most = MAX_RATIO * reference.norm * Math.max(1, (age + lead) / reference.age);
   const least = MIN_RATIO * reference.norm * Math.max(0, 1 - lag / Math.max(1, age));
   return least <= norm && norm <= most;
+}
+
+/**
+ * Whether a proposed version has a far greater norm than the voter's own weights. If it were certified, it would be the reference: saturated
+ * weights would count as usual, and honest ones would not.
+ */
+export function isInflated(proposed: Snapshot, own: Snapshot): boolean {
+  const most = MAX_PROPOSED_RATIO * referenceOf(own).norm * Math.max(1, proposed.age / own.age);
+  return referenceOf(proposed).norm > most;
 }
 
 export interface UsualNormsOptions {

@@ -7,6 +7,7 @@ import { ModelError } from '../../data/index.ts';
 import { type Learner, maxLossOf, type Snapshot } from '../../learning/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import type { Proposal, Verdict } from '../../trust/index.ts';
+import { isInflated } from '../audit/usual-norms.ts';
 import { hasSameBase } from '../learn/training-run.ts';
 import { canDescribe, type VersionContext } from './propose-version.ts';
 
@@ -29,7 +30,7 @@ export interface VoterContext extends VersionContext {
   readonly hasFormat2: boolean;
 }
 
-type Judged = Pick<Learner, 'score' | 'validate'>;
+type Judged = Pick<Learner, 'score' | 'validate' | 'snapshot'>;
 
 export interface JudgeOptions {
   readonly model: (uid: string) => CharterModel | undefined;
@@ -136,6 +137,8 @@ async function checkWeights(
   { incumbent }: VoterContext,
   spec: CharterModel['spec'],
 ): Promise<Objection | undefined> {
+  if (spec.learning.audit !== undefined && isInflated(await snapshot(), await learner.snapshot()))
+    return { why: 'its norm is far above that of the local model' };
   const nearLocal = (theirs: number, ours: number): Objection | undefined =>
     theirs <= maxLossOf(spec, ours)
       ? undefined

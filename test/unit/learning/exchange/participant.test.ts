@@ -26,6 +26,7 @@ function participant(
   guard = new Guard(trainee, { clips: false, isIid: false }),
   own = trainee,
   isDrifting = false,
+  limitsGrowth = false,
 ): Participant {
   const { learning: chosen } = ModelSpec.parse({
     data: { source: { builtin: 'digits' }, classes: 10 },
@@ -39,6 +40,7 @@ function participant(
     packing: packingOf(chosen.compression),
     guard,
     isDrifting: () => isDrifting,
+    limitsGrowth,
   });
 }
 
@@ -116,6 +118,25 @@ describe('the served weights of a validator that drifts', () => {
       other.update();
     }
     expect(one.average[0]).toBeGreaterThan(10.5);
+  });
+});
+
+describe('a model with a far greater norm', () => {
+  /** The first weight of an audited validator, which was 1 at age 10, after a merge. */
+  function merged(weight: number, age: number): number {
+    const [audited, sender] = [participant({ strategy: 'gossip' }, undefined, trainee, false, true), participant()];
+    audited.load(new Float32Array(4).fill(1), 10);
+    sender.load(new Float32Array(4).fill(weight), age);
+    expect(audited.merge(sender.frame()).accepted).toBe(true);
+    return audited.own.flat[0]!;
+  }
+
+  it('moves the weights of an audited validator only a little', () => {
+    expect(merged(9, 10)).toBeCloseTo(1.05);
+  });
+
+  it('counts fully if its age explains its norm', () => {
+    expect(merged(9, 90)).toBeCloseTo(8.2);
   });
 });
 

@@ -30,6 +30,11 @@ const run = {
 };
 const context: VoterContext = { run, incumbent: undefined, needsFormat1: false, certifiedAge: 100, hasFormat2: false };
 
+const weights = (norm: number) => ({
+  age: 200,
+  tensors: [{ name: 'kernel', shape: [1], data: Float32Array.of(norm) }],
+});
+
 /** How a proposal whose weights have this loss on the reference set is judged. */
 function judged(theirs: number, overrides: Partial<JudgeOptions> = {}, manifest: Manifest = built.manifest) {
   const { log, lines } = keptLog();
@@ -38,6 +43,7 @@ function judged(theirs: number, overrides: Partial<JudgeOptions> = {}, manifest:
     learner: () => ({
       score: async (snapshot) => ({ loss: snapshot === undefined ? ours : theirs, accuracy: 0 }),
       validate: async (snapshot) => (snapshot === undefined ? ours : theirs),
+      snapshot: async () => weights(1),
     }),
     context: async () => context,
     open: async () => ({ manifest, snapshot: async () => ({ age: 200, tensors: [] }) }),
@@ -56,6 +62,16 @@ describe('a proposal', () => {
   it('is accepted when it is about as good as the local model', async () => {
     expect(await judged(ours).verdict).toBe('accept');
     expect(await judged(ours * 1.5 + 0.249).verdict).toBe('accept');
+  });
+
+  it('of an audited model is rejected if its weights are saturated', async () => {
+    const verdictOn = (norm: number, model = digits({ learning: { audit: {} } })) =>
+      judged(ours, {
+        model: () => model,
+        open: async () => ({ manifest: built.manifest, snapshot: async () => weights(norm) }),
+      }).verdict;
+    expect([await verdictOn(2.9), await verdictOn(3.1)]).toEqual(['accept', 'reject']);
+    expect(await verdictOn(100, digits())).toBe('accept');
   });
 
   it('of a language model may exceed the local loss by the margin only', async () => {
