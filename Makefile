@@ -1,5 +1,5 @@
 # All targets install what they need. See `make help`.
-.PHONY: help up joint down build lint unit coverage apiserver-test fault-test e2e test test-cluster test-full
+.PHONY: help up joint down build lint unit coverage contracts apiserver-test fault-test e2e test test-cluster test-full
 .DEFAULT_GOAL := help
 SHELL := bash
 
@@ -49,6 +49,9 @@ unit: ## Run the unit tests
 coverage: ## Run the unit tests, and report the lines of src/ that they run in coverage/index.html
 	@tools/deps.sh
 	@$(NODE) npx vitest run --project unit --coverage
+
+contracts: ## Check and test the contracts
+	@tools/contracts.sh
 
 apiserver-test: ## Run the tests against a real kube-apiserver and etcd
 	@tools/deps.sh

@@ -21,6 +21,7 @@ lock 7 || die "tools/test-cluster.sh is already running with the cluster \"$clus
 begin_run test-cluster
 runs=("$reports")
 if [[ $what == all ]]; then runs=("$(reports_of test)" "$reports"); fi
+if [[ $what != e2e ]]; then runs+=("$(reports_of contracts)"); fi
 
 if docker info > /dev/null 2>&1; then daemon=present; else daemon=ours; fi
 
@@ -132,6 +133,8 @@ bin=$("$TOOLS/node.sh")
 export PATH=$bin:$PATH
 "$TOOLS/deps.sh"
 if [[ $what != e2e ]]; then
+  # its result is in its reports too
+  "$TOOLS/contracts.sh" | sed -u 's/^[0-9]* passed, .* skipped$/-- make contracts: &/' || true
   # these mostly wait, so they run beside the long ones
   apart "$reports/apiserver.log" with_api_server apiserver
   api_pid=$!

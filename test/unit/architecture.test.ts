@@ -10,7 +10,7 @@ const layers = [
   ['base'],
   ['api', 'codec', 'disk', 'metrics', 'simd'],
   ['chunks', 'data', 'graph', 'kube', 'membership', 'trust'],
-  ['audit', 'joint', 'pretrained'],
+  ['audit', 'chain', 'joint', 'pretrained'],
   ['learning', 'overlay'],
   ['serving', 'user'],
   ['operator', 'validator', 'embedded', 'ui'],
