@@ -71,7 +71,7 @@ contract InvariantsTest is Participants {
     /// @dev Otherwise the invariants could hold because nothing happens.
     function test_TheRandomStepsReachEveryPartOfTheMarket() public {
         vm.recordLogs();
-        for (uint256 i; i < 1500; ++i) {
+        for (uint256 i; i < 1000; ++i) {
             step(i);
         }
         Vm.Log[] memory logs = vm.getRecordedLogs();
@@ -91,9 +91,11 @@ contract InvariantsTest is Participants {
             Storage.Kept.selector,
             Storage.Reclaimed.selector
         ];
+        string memory missing;
         for (uint256 i; i < events.length; ++i) {
-            require(wasEmitted[events[i]], string.concat("never emitted: event ", vm.toString(i)));
+            if (!wasEmitted[events[i]]) missing = cell(missing, i);
         }
+        require(bytes(missing).length == 0, string.concat("events that were never emitted:", missing));
         invariant_TheBooksBalanceAndBudgetsHold();
         afterInvariant();
     }

@@ -21,8 +21,8 @@ abstract contract Participants is Market {
         uint256 r = uint256(keccak256(abi.encode(seed)));
         (uint256 action, uint256 i) = (r % 20, (r >> 8) % 4);
         uint256 count = jobs.jobCount();
-        // One of the three newest jobs, or one that does not exist yet.
-        uint256 id = count + 1 - (r >> 16) % (count < 3 ? count + 1 : 4);
+        // Mostly the newest job. Otherwise one of the three before it, or one that does not exist yet.
+        uint256 id = (r >> 24) % 2 == 0 ? count : count + 1 - (r >> 16) % (count < 4 ? count + 1 : 5);
         r >>= 32;
         if (action < 3) return settleAtRandom(id, r);
         if (action < 9) return useJobs(action - 3, id, i, r);
@@ -100,11 +100,13 @@ abstract contract Participants is Market {
         it.accounts = jobs.digestOf(accounts);
         vm.roll(block.number + 1);
         vm.assertTrue(attempt(STRANGER, jobs, abi.encodeCall(jobs.settle, (it, certify(it, 4), accounts))));
-        // Few results would be kept if only chance brought these three together.
+        // Few results would be kept if only chance brought these steps together.
         if (accounts.reports[0].isDone) {
             attempt(STRANGER, jobs, abi.encodeCall(jobs.close, (id)));
             useStorage(0, id, 0, r >> 96);
             useStorage(1, id, r % 2, 0);
+            useStorage(3, id, r % 2, r >> 120);
+            useJobs(2, id, 0, 1);
         }
         if (jobs.jobOf(id).assignedIn != block.number) return;
         delete paysOf[id];
@@ -117,17 +119,18 @@ abstract contract Participants is Market {
         bytes memory call;
         if (action == 0) {
             call =
-                abi.encodeCall(jobs.submit, (bytes32(r % 64), terms(uint16(1 + (r >> 8) % 5)), r % 400_000, "p", "s"));
+                abi.encodeCall(jobs.submit, (bytes32(r % 256), terms(uint16(1 + (r >> 8) % 5)), r % 400_000, "p", "s"));
         } else if (action == 1) {
             call = abi.encodeCall(jobs.take, (id, keys[i]));
         } else if (action == 2) {
-            call = r % 4 == 0 ? abi.encodeCall(jobs.cancel, (id)) : abi.encodeCall(jobs.returnBond, (id, keys[i]));
+            call = r % 2 == 0 ? abi.encodeCall(jobs.cancel, (id)) : abi.encodeCall(jobs.returnBond, (id, keys[i]));
         } else if (action < 5 && i < paysOf[id].length) {
             call = abi.encodeCall(jobs.collect, (id, paysOf[id][i], jobs.proofOf(paysOf[id], i)));
         } else {
             call = abi.encodeCall(jobs.close, (id));
         }
         attempt(action == 1 ? operator(i) : BUYER, jobs, call);
+        if (action == 0) useJobs(1, jobs.jobCount(), i, r);
     }
 
     function useStorage(uint256 action, uint256 id, uint256 i, uint256 r) private {
