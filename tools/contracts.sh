@@ -50,14 +50,16 @@ forge_tests() {
 all_checks() {
   "$TOOLS/deps.sh"
   if [[ ${MURMURATION_FULL:-} == 1 ]]; then export FOUNDRY_PROFILE=full; fi
-  # beside the others, since it takes about as long as they do
-  check "compiled contracts" node "$folder/scripts/compile.ts" --check > "$reports/compiled.log" 2>&1 &
-  check "format of the contracts" forge fmt --check
-  check "test vectors of the contracts" node "$folder/scripts/vectors.ts" --check
+  # beside the tests, which take about as long
+  {
+    check "format of the contracts" forge fmt --check
+    check "lint of the contracts" forge_lint
+    check "test vectors of the contracts" node "$folder/scripts/vectors.ts" --check
+    check "compiled contracts" node "$folder/scripts/compile.ts" --check
+  } > "$reports/checks.log" 2>&1 &
   check "tests of the contracts" forge_tests
-  check "lint of the contracts" forge_lint
   wait
-  cat "$reports/compiled.log"
+  cat "$reports/checks.log"
   end_run "$reports"
 }
 
