@@ -91,6 +91,10 @@ beforeAll(async () => {
     return model.spec.data ? { ...model, generation: 2, spec: ModelSpec.parse(spec) } : model;
   });
   await flock.charter([bird.member], models, placements);
+  for (const model of models.filter(({ spec }) => spec.data))
+    await eventually(`${model.name} to be loaded again`, 120, async () => {
+      return (await reported(model, 'startedFrom')) !== 'scratch' || undefined;
+    });
 }, patient(240_000));
 
 afterAll(async () => {
