@@ -18,6 +18,9 @@ export function laterLife(home: () => Home): void {
   test('is read by Prometheus, with data for every panel of the dashboards', async ({ skip }) => {
     const programs = await findPrometheus();
     if ('why' in programs) return skip(`no Prometheus: ${programs.why}`);
+    const setAudit = (audit: object | null) =>
+      home().client.patch(Model, { namespace: 'default', name: 'digits' }, { spec: { learning: { audit } } });
+    await setAudit({});
     const { items } = await home().client.list(Pod);
     await using prometheus = await startPrometheus(join(programs.folder, 'prometheus'), home().folder, items);
     // Some panels show what happened since the last reading, so something has to happen.
@@ -30,6 +33,7 @@ export function laterLife(home: () => Home): void {
     };
     await expect.poll(() => empty().catch(String), { timeout: patient(60_000), interval: 1000 }).toEqual([]);
     expect(await prometheus.valuesOf('count(up == 1)')).toEqual([String(NODES.length + 1)]);
+    await setAudit(null);
   });
 
   test('scales up and down', async () => {
