@@ -137,16 +137,16 @@ async function checkWeights(
   { incumbent }: VoterContext,
   spec: CharterModel['spec'],
 ): Promise<Objection | undefined> {
-  if (spec.learning.audit !== undefined && isInflated(await snapshot(), await learner.snapshot()))
+  const proposed = await snapshot();
+  if (spec.learning.audit !== undefined && isInflated(proposed, await learner.snapshot()))
     return { why: 'its norm is far above that of the local model' };
   const nearLocal = (theirs: number, ours: number): Objection | undefined =>
     theirs <= maxLossOf(spec, ours)
       ? undefined
       : { why: 'its loss is far above that of the local model', theirs, ours };
   const claimed = manifest.v === 2 ? manifest.validationLoss : undefined;
-  if (claimed === undefined)
-    return nearLocal((await learner.score(await snapshot())).loss, (await learner.score()).loss);
-  const measured = (await learner.validate(await snapshot())) ?? Number.NaN;
+  if (claimed === undefined) return nearLocal((await learner.score(proposed)).loss, (await learner.score()).loss);
+  const measured = (await learner.validate(proposed)) ?? Number.NaN;
   if (!(Math.abs(measured - claimed) <= Math.max(MIN_LOSS_TOLERANCE, claimed * toleranceOf(spec))))
     return { why: 'its validation loss is not what it claims', theirs: claimed, ours: measured };
   // Not on the reference set: a model that overfits has memorized those rows, and would reject better weights from earlier.
