@@ -1,9 +1,16 @@
 import { z } from 'zod';
-import { bytesUpTo, decodeChecked, encode, encodeChecked } from '../codec/index.ts';
+import {
+  bytesUpTo,
+  decodeChecked,
+  encode,
+  encodeChecked,
+  type MerkleProof,
+  merkleTree,
+  verifyMerkleProof,
+} from '../codec/index.ts';
 import { count, digestText, type Identity, peerIdText, uidText, wireNameText } from '../membership/index.ts';
 import { type AuditTerms, auditTermsSchema, type Claim, claimSchema } from './claim.ts';
 import { identitySignature, signAsIdentity, stakeKeyText, verifyAsIdentity } from './identity-signature.ts';
-import { type MerkleProof, merkleTree, verifyMerkleProof } from './merkle.ts';
 
 const DOMAIN = 'murmuration/commitment/1';
 

@@ -7,5 +7,4 @@ export * from './credit.ts';
 export * from './draw.ts';
 export * from './findings.ts';
 export * from './identity-signature.ts';
-export * from './merkle.ts';
 export * from './receipt.ts';

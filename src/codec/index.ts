@@ -1,10 +1,11 @@
-// Encodes and decodes DAG-CBOR, with a size limit and a schema, for all data of peers and most files. Also bitmaps, and the
-// type, size and byte order of tensors.
+// Encodes and decodes DAG-CBOR, with a size limit and a schema, for all data of peers and most files. Also bitmaps, Merkle
+// trees, and the type, size and byte order of tensors.
 // Every module may import this file. It imports no other module, and no other module imports a CBOR library.
 
 export * from './bitmap.ts';
 export * from './checked.ts';
 export { fromLittleEndian, littleEndian } from './little-endian.ts';
 export { MalformedError } from './malformed.ts';
+export * from './merkle.ts';
 export { encodeInParts } from './parts.ts';
 export { elementsOf, type NamedTensor } from './tensor.ts';

@@ -4,14 +4,12 @@ import {
   commitTo,
   decodeCommitment,
   encodeCommitment,
-  merkleTree,
   type Opening,
   signAsIdentity,
   verifyAsIdentity,
-  verifyMerkleProof,
   verifyOpening,
 } from '../../../src/audit/index.ts';
-import { encode, MalformedError } from '../../../src/codec/index.ts';
+import { encode, MalformedError, merkleTree, verifyMerkleProof } from '../../../src/codec/index.ts';
 import { generateIdentity, parseIdentity } from '../../../src/membership/index.ts';
 
 const identity = parseIdentity((await generateIdentity()).key);

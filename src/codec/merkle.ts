@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { plain } from '../codec/index.ts';
+import { plain } from './checked.ts';
 
 // The Merkle tree of RFC 9162, section 2.1. Leaves and nodes have different prefixes, so that a node cannot pass for a leaf.
 
