@@ -86,6 +86,17 @@ export class MissingChunkError extends Error {
   }
 }
 
+/** The chunks of a version in their order, each checked against its CID. @throws MissingChunkError, WrongBytesError */
+export async function* checkedChunks(manifest: Manifest, getChunk: GetChunk): AsyncIterable<Uint8Array> {
+  for (const [index, cid] of manifest.chunks.entries()) {
+    const bytes = await getChunk(cid, index);
+    if (bytes === undefined) throw new MissingChunkError(cid.toString(), index, manifest.chunks.length);
+    if (bytes.byteLength !== chunkLength(manifest, index) || !matches(cid, bytes))
+      throw new WrongBytesError(cid.toString(), bytes.byteLength);
+    yield bytes;
+  }
+}
+
 /**
  * Assembles the tensors of a version from its chunks. Every chunk is checked against its CID.
  * @throws MissingChunkError, WrongBytesError; MalformedError if a tensor is not float32
@@ -94,13 +105,8 @@ export async function assemble(manifest: Manifest, getChunk: GetChunk): Promise<
   const other = manifest.tensors.find(({ dtype }) => dtype !== 'float32');
   if (other !== undefined) throw new MalformedError('a version', `tensor ${other.name} is ${other.dtype}, not float32`);
   const stream = new Uint8Array(manifest.bytes);
-  for (const [index, cid] of manifest.chunks.entries()) {
-    const bytes = await getChunk(cid, index);
-    if (bytes === undefined) throw new MissingChunkError(cid.toString(), index, manifest.chunks.length);
-    if (bytes.byteLength !== chunkLength(manifest, index) || !matches(cid, bytes))
-      throw new WrongBytesError(cid.toString(), bytes.byteLength);
-    stream.set(bytes, index * manifest.chunkBytes);
-  }
+  let index = 0;
+  for await (const bytes of checkedChunks(manifest, getChunk)) stream.set(bytes, index++ * manifest.chunkBytes);
   const values = fromLittleEndian(stream.buffer);
   let offset = 0;
   return manifest.tensors.map(({ name, shape, bytes }) => {

@@ -9,8 +9,8 @@ const hash = (prefix: number, ...parts: readonly Uint8Array[]): Uint8Array =>
       .update(Buffer.concat([Uint8Array.of(prefix), ...parts]))
       .digest(),
   );
-const hashLeaf = (leaf: Uint8Array): Uint8Array => hash(0, leaf);
-const hashPair = (left: Uint8Array, right: Uint8Array): Uint8Array => hash(1, left, right);
+export const hashLeaf = (leaf: Uint8Array): Uint8Array => hash(0, leaf);
+export const hashPair = (left: Uint8Array, right: Uint8Array): Uint8Array => hash(1, left, right);
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 
 /** The hashes beside the path from a leaf to the root, lowest first. */
