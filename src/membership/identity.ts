@@ -1,6 +1,6 @@
 import { generateKeyPair, privateKeyFromProtobuf, privateKeyToProtobuf } from '@libp2p/crypto/keys';
 import type { PrivateKey } from '@libp2p/interface';
-import { peerIdFromPrivateKey } from '@libp2p/peer-id';
+import { peerIdFromPrivateKey, peerIdFromString } from '@libp2p/peer-id';
 
 /** The private key of a peer, and its peer id. */
 export interface Identity {
@@ -50,4 +50,14 @@ export function parseIdentity(key: Uint8Array): Identity {
   }
   if (privateKey.type !== 'Ed25519') throw new MalformedKeyError(`it is a ${privateKey.type} key, not an Ed25519 key`);
   return { privateKey, peerId: peerIdFromPrivateKey(privateKey).toString() };
+}
+
+/**
+ * The `identity` of a deposit: the 32 bytes of the ed25519 public key in a peer id, as hex.
+ * @throws Error when it is not the peer id of such a key
+ */
+export function depositIdentity(peerId: string): `0x${string}` {
+  const key = peerIdFromString(peerId).publicKey;
+  if (key?.type !== 'Ed25519') throw new Error(`${peerId.slice(0, 80)} is not an ed25519 peer id`);
+  return `0x${Buffer.from(key.raw).toString('hex')}`;
 }

@@ -121,6 +121,9 @@ const report = z.object({
     .exactOptional(),
   evidence: z.array(bytesUpTo(reportLimits.evidenceBytes)).max(reportLimits.evidence).exactOptional(),
   convictions: convictionsSchema.exactOptional(),
+  consent: z
+    .object({ owner: z.templateLiteral(['0x', z.string().regex(/^[0-9a-f]{40}$/)]), signature: bytesUpTo(64) })
+    .exactOptional(),
   owners: z.array(owner).max(reportLimits.owners).exactOptional(),
   mail: z.string().max(64).exactOptional(),
 });

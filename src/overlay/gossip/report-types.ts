@@ -144,6 +144,14 @@ export interface OwnerReport {
   readonly models: readonly OwnerModelReport[];
 }
 
+/** A stake key's signature of `Deposit(identity, owner)` for the chain and contract of the charter. */
+export interface ConsentReport {
+  /** The withdrawal address, in lower case. */
+  readonly owner: `0x${string}`;
+  /** 64 bytes, without the recovery bit. The identity that it covers is `depositIdentity` of the sender's peer id. */
+  readonly signature: Uint8Array;
+}
+
 /** The regular report of a validator about itself. */
 export interface Report {
   readonly v: 1;
@@ -175,6 +183,8 @@ export interface Report {
   /** Encoded evidence of double votes by members. Receivers verify it; it may be different in each report. */
   readonly evidence?: readonly Uint8Array[];
   readonly convictions?: readonly ConvictionReport[];
+  /** Present if the charter names a withdrawal address. Receivers verify it: it may be for an earlier charter. */
+  readonly consent?: ConsentReport;
   /** The other owners of a joint network. Only seats send it, and only to their own owner's members. */
   readonly owners?: readonly OwnerReport[];
   /** Changes whenever the agreements in the mailbox of a seat change, so that the operator knows when to exchange them. */
