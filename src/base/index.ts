@@ -8,6 +8,7 @@ export * from './duration.ts';
 export * from './errors.ts';
 export * from './exact-math.ts';
 export * from './factor.ts';
+export * from './hosts.ts';
 export * from './json.ts';
 export * from './log.ts';
 export * from './one-at-a-time.ts';

@@ -81,14 +81,16 @@ const seat = z.strictObject({
 const cardFields = { owner: label(63), authority: peerIdText, seats: z.array(seat).min(1).max(MAX_SEATS) };
 export const cardSchema: z.ZodType<Card> = z.strictObject(cardFields);
 
+export const agreedSpecSchema = z.custom<AgreedModel['spec']>(
+  (spec) => isRecord(spec) && isPlainJson(spec, MAX_SPEC_DEPTH),
+  { error: `must be a JSON object of at most ${MAX_SPEC_DEPTH} levels`, abort: true },
+);
+
 const model = z.strictObject({
   // Validators use it in file names.
   uid: z.string().regex(/^[a-z0-9][-a-z0-9]{0,63}$/, 'must be up to 64 lower-case letters, digits and "-"'),
   name: label(NAME_MAX),
-  spec: z.custom<AgreedModel['spec']>((spec) => isRecord(spec) && isPlainJson(spec, MAX_SPEC_DEPTH), {
-    error: `must be a JSON object of at most ${MAX_SPEC_DEPTH} levels`,
-    abort: true,
-  }),
+  spec: agreedSpecSchema,
 });
 
 export const agreementSchema: z.ZodType<Agreement> = z

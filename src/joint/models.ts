@@ -49,16 +49,23 @@ function unknownFields(given: unknown, parsed: unknown, path: string): readonly 
   });
 }
 
-/** Why a spec cannot be in an agreement, as sentences that are safe to print; none if it can. */
-export function modelProblems(spec: unknown): string[] {
+/** Where a spec comes from, for messages. */
+const PLACES = {
+  agreement: { within: 'a joint network', partOf: 'an agreement' },
+  job: { within: 'a job', partOf: 'a job' },
+} as const;
+
+/** Why a spec cannot be in an agreement or a job, as sentences that are safe to print; none if it can. */
+export function modelProblems(spec: unknown, place: keyof typeof PLACES = 'agreement'): string[] {
   const parsed = ModelSpec.safeParse(spec);
   const problems = parsed.success
-    ? problemsOf(spec, parsed.data)
+    ? problemsOf(spec, parsed.data, place)
     : parsed.error.issues.map(({ path, message }) => `${path.map(String).join('.') || 'spec'}: ${message}`);
   return problems.slice(0, 16).map((problem) => printable(problem.slice(0, 400)));
 }
 
-function problemsOf(given: unknown, spec: ModelSpec): readonly string[] {
+function problemsOf(given: unknown, spec: ModelSpec, place: keyof typeof PLACES): readonly string[] {
+  const { within, partOf } = PLACES[place];
   const isSet = (path: string): boolean => valueAt(given, path) !== undefined;
   const { hub, revision = '' } = spec.architecture.pretrained ?? {};
   const weights = leastWeights(spec.architecture);
@@ -66,10 +73,11 @@ function problemsOf(given: unknown, spec: ModelSpec): readonly string[] {
     ...unknownFields(given, spec, '').map((path) => `${path} is unknown to this release: remove it, or upgrade.`),
     ...Object.entries(FORBIDDEN_FIELDS)
       .filter(([path]) => isSet(path))
-      .map(([path, fix]) => `${path} cannot be used in a joint network: ${fix}.`),
-    ...UNAGREED_FIELDS.filter(isSet).map((path) => `${path} is not part of an agreement: remove it.`),
-    spec.learning.strategy !== 'gossip' && 'learning.strategy must be gossip in a joint network.',
-    spec.data?.partition !== 'own' && 'data.partition must be own in a joint network: each owner has its own rows.',
+      .map(([path, fix]) => `${path} cannot be used in ${within}: ${place === 'job' ? fix.split(', or ')[0] : fix}.`),
+    ...UNAGREED_FIELDS.filter(isSet).map((path) => `${path} is not part of ${partOf}: remove it.`),
+    spec.learning.strategy !== 'gossip' && `learning.strategy must be gossip in ${within}.`,
+    spec.data === undefined &&
+      `data is required in ${within}: set it, since only models that are trained can be shared.`,
     hub !== undefined &&
       !/^[0-9a-f]{40}$/.test(revision) &&
       'architecture.pretrained.revision must be a commit of 40 hex digits, so that all owners get the same files.',
