@@ -1,10 +1,11 @@
-// The contracts of a network on an EVM chain: their ABIs, and the bytecode of those that are deployed (docs/contracts.md).
-// The files in compiled/ are generated from contracts/.
+// The client of a network's contracts on an EVM chain (docs/contracts.md): views of their state, and a sender of transactions.
+// This file loads neither viem nor the files in compiled/, which are generated from contracts/. Its async functions do.
 // Other modules import this file only.
 
-export { governanceAbi, governanceBytecode } from './compiled/governance.ts';
-export { jobsAbi, jobsBytecode } from './compiled/jobs.ts';
-export { rulesAbi } from './compiled/rules.ts';
-export { stakesAbi, stakesBytecode } from './compiled/stakes.ts';
-export { storageAbi, storageBytecode } from './compiled/storage.ts';
-export { timelockAbi } from './compiled/timelock.ts';
+export * from './amounts.ts';
+export * from './calls.ts';
+export type * from './chain.ts';
+export * from './errors.ts';
+export * from './keys.ts';
+export * from './schemas.ts';
+export type * from './types.ts';

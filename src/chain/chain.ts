@@ -1,0 +1,163 @@
+import type { Clock } from '../base/index.ts';
+import type { Call } from './calls.ts';
+import type { ChainError } from './errors.ts';
+import type {
+  Accounts,
+  Address,
+  Attestation,
+  Bonds,
+  ChainJob,
+  ChainView,
+  Deployment,
+  Hex,
+  Holder,
+  Member,
+  Proposal,
+  Statement,
+} from './types.ts';
+
+export interface ReadOptions {
+  /** The default is `finalized`. */
+  readonly at?: 'finalized' | 'latest' | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface ViewOptions extends ReadOptions {
+  /** Keys to show even if they have no deposit. */
+  readonly keys?: readonly Address[] | undefined;
+  /** Further accounts for `owed`. */
+  readonly accounts?: readonly Address[] | undefined;
+}
+
+/** One deployment behind one RPC endpoint. All methods throw {@link ChainError}. */
+export interface Chain {
+  readonly deployment: Deployment;
+  /** Returns the same object while block and options are the same. */
+  view(options?: ViewOptions): Promise<ChainView>;
+  /** Also finds jobs that a view leaves out. */
+  job(id: number, options?: ReadOptions): Promise<ChainJob | undefined>;
+  /** The first attestation of a version, with the period of its statement and its block. */
+  attestation(
+    version: Hex,
+    options?: ReadOptions,
+  ): Promise<(Attestation & { readonly period: number; readonly block: number }) | undefined>;
+  /** Oldest first. The default block is the latest. */
+  proposals(options?: ReadOptions): Promise<readonly Proposal[]>;
+  /** At the latest block. `gas` is in wei. */
+  balances(account: Address): Promise<{ readonly gas: bigint; readonly token: bigint }>;
+  allowance(account: Address, contract: Holder): Promise<bigint>;
+  /**
+   * The gas of a call at the latest block, and its fee in wei. A call that first needs an approval cannot be tried in full, so its gas is
+   * an upper estimate.
+   */
+  simulate(call: Call, from: Address): Promise<{ readonly gas: bigint; readonly fee: bigint }>;
+  sender(options: SenderOptions): Sender;
+}
+
+export interface ConnectOptions {
+  /** An HTTP or HTTPS address. Errors show only its host. */
+  readonly rpc: string;
+  readonly deployment: Deployment;
+  readonly clock?: Clock | undefined;
+  /** Aborts all requests of this connection. */
+  readonly signal?: AbortSignal | undefined;
+  /** The time limit of one request. The default is 20 s. */
+  readonly timeoutMs?: number | undefined;
+}
+
+export interface SenderOptions {
+  /** The private key. */
+  readonly account: Uint8Array;
+  /** Without one, transactions are remembered in memory only. */
+  readonly journal?: Journal | undefined;
+  readonly clock?: Clock | undefined;
+  /** No transaction offers more, in wei per gas. The default is 500 gwei. */
+  readonly maxFeePerGas?: bigint | undefined;
+}
+
+/** Where a sender records its transactions. The text has no secrets, and stays below 512 KiB. */
+export interface Journal {
+  load(): Promise<string | undefined>;
+  save(text: string): Promise<void>;
+}
+
+/** What became of a call in one step. */
+export interface Outcome {
+  readonly id: string;
+  readonly call: Call;
+  /**
+   * - `Sent`: it was sent in this step.
+   * - `Pending`: it was sent earlier, and is in no block.
+   * - `Mined`: it is in a block, and views may not show that yet.
+   * - `Waiting`: it comes after an approval or other transactions.
+   * - `Skipped`: it would change nothing.
+   * - `Failed`: see `error`. It is tried again when it is asked for again.
+   */
+  readonly state: 'Sent' | 'Pending' | 'Mined' | 'Waiting' | 'Skipped' | 'Failed';
+  readonly hash?: Hex;
+  readonly error?: ChainError;
+}
+
+export interface Receipt {
+  readonly hash: Hex;
+  readonly block: number;
+  readonly gasUsed: bigint;
+  /** In wei. */
+  readonly fee: bigint;
+  /** The id that `submit` gave. */
+  readonly job?: number;
+  /** The id that `propose` gave. */
+  readonly proposal?: bigint;
+}
+
+export interface Sender {
+  readonly address: Address;
+  /** The number of transactions that were in no block at the last step. */
+  readonly pending: number;
+  /**
+   * One step, which never waits for a block. Call it regularly with all that the newest view asks for, also if that is nothing. Outcomes
+   * are in the order of the calls. It throws only if the endpoint or the journal fails.
+   */
+  send(calls: readonly Call[]): Promise<Outcome[]>;
+  /** For commands: approves tokens if needed, sends, and waits until the call is in a block. */
+  sendAndWait(call: Call, options?: { readonly signal?: AbortSignal | undefined }): Promise<Receipt>;
+}
+
+export interface AccountOptions {
+  readonly rpc: string;
+  /** The private key. */
+  readonly account: Uint8Array;
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface DeployOptions extends AccountOptions {
+  readonly token: Address;
+  /** The name in votes: 32 to 128 bytes that no other deployment has. */
+  readonly network: string;
+  readonly unit: bigint;
+  readonly periodSeconds: number;
+  /** In basis points. */
+  readonly fee: number;
+  readonly bonds: Bonds;
+  readonly founders: readonly Member[];
+}
+
+/** What can be known before a deployment. */
+export interface ChainFacts {
+  readonly chainId: number;
+  readonly token: ChainView['token'];
+  /** Of the account, in wei. */
+  readonly balance: bigint;
+  /** An upper estimate for the four contracts, in wei. */
+  readonly deploymentFee: bigint;
+}
+
+export interface Encodings {
+  /** `Jobs.digestOf`. */
+  accountsDigest(deployment: { readonly contracts: { readonly jobs: Address } }, accounts: Accounts): Hex;
+  /** `Stakes.versionOf`. */
+  statementVersion(
+    deployment: { readonly chainId: number; readonly contracts: { readonly stakes: Address } },
+    statement: Statement,
+  ): Hex;
+}
