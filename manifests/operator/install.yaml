@@ -660,6 +660,70 @@ spec:
                       description: Its stake in the voting set times its factor. Besides the quorum of the stake, a version needs more than half of this weight.
                       type: string
                       maxLength: 32
+                    address:
+                      description: Address of the stake key, if the network has a chain.
+                      type: string
+                      maxLength: 42
+                    consent:
+                      description: Consent of the stake key to a deposit. `murmur stake deposit` needs it.
+                      type: object
+                      properties:
+                        owner:
+                          type: string
+                          maxLength: 42
+                          description: "The account that may deposit: spec.chain.withdrawalAddress of the Network."
+                        identity:
+                          type: string
+                          maxLength: 66
+                          description: Public identity key of the validator, in hex.
+                        signature:
+                          type: string
+                          maxLength: 132
+                          description: Signature of the stake key, in hex.
+                      required:
+                        - owner
+                        - identity
+                        - signature
+                    deposit:
+                      description: Its deposit, in the last finalized block.
+                      type: object
+                      properties:
+                        state:
+                          type: string
+                          enum:
+                            - Active
+                            - Leaving
+                            - Slashed
+                            - Withdrawn
+                          description: Only an active deposit has a weight.
+                        amount:
+                          type: string
+                          maxLength: 100
+                          description: What is left of it.
+                        weight:
+                          type: integer
+                          minimum: 0
+                          description: Its weight.
+                          format: int64
+                        limit:
+                          type: integer
+                          minimum: 0
+                          description: The highest weight that the key is admitted with.
+                          format: int64
+                        earned:
+                          type: string
+                          maxLength: 100
+                          description: What the key has earned with jobs so far.
+                        freeAt:
+                          description: When it can be withdrawn.
+                          type: string
+                          format: date-time
+                      required:
+                        - state
+                        - amount
+                        - weight
+                        - limit
+                        - earned
                   required:
                     - reserved
                 evidence:
@@ -3936,13 +4000,14 @@ spec:
               type: object
               properties:
                 owner:
+                  description: Our name among the owners. Absent in a network of one owner.
                   type: string
                   maxLength: 63
                   x-kubernetes-validations:
                     - rule: self.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
                       message: owner must be lower-case letters, digits and "-", beginning with a letter, such as "default".
-                  description: Our name among the owners.
                 seats:
+                  description: "Our validators that vote and connect to other owners. Without owner: those that buyers can reach."
                   minItems: 1
                   maxItems: 3
                   type: array
@@ -3996,7 +4061,164 @@ spec:
                   x-kubernetes-validations:
                     - rule: self.all(a, self.exists_one(b, a.node == b.node))
                       message: seats must name each ValidatorNode only once.
-                  description: Our validators that vote and connect to other owners.
+                chain:
+                  description: "The chain that holds deposits and jobs. Default: none."
+                  type: object
+                  properties:
+                    rpc:
+                      description: Address of a JSON-RPC endpoint. Use rpcSecretRef if it contains an API key.
+                      type: string
+                      maxLength: 2048
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^https?:\/\/[^\s]+$')
+                          message: chain.rpc must be an address that begins with http:// or https://.
+                    rpcSecretRef:
+                      description: Secret with that address, under url.
+                      type: object
+                      properties:
+                        name:
+                          type: string
+                          maxLength: 253
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                              message: 'chain.rpcSecretRef.name must be the name of an object: lower-case letters, digits, "-" and ".".'
+                          description: Name of the Secret with the address of the endpoint, in the same namespace.
+                      required:
+                        - name
+                    chainId:
+                      type: integer
+                      minimum: 1
+                      description: Id of the chain. An endpoint with another is not used.
+                      format: int64
+                    contracts:
+                      type: object
+                      properties:
+                        stakes:
+                          type: string
+                          maxLength: 42
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^0x[0-9a-fA-F]{40}$')
+                              message: 'contracts.stakes must be an address: "0x" and 40 hex digits, in quotes.'
+                          description: Address of the contract Stakes.
+                        jobs:
+                          type: string
+                          maxLength: 42
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^0x[0-9a-fA-F]{40}$')
+                              message: 'contracts.jobs must be an address: "0x" and 40 hex digits, in quotes.'
+                          description: Address of the contract Jobs.
+                        storage:
+                          type: string
+                          maxLength: 42
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^0x[0-9a-fA-F]{40}$')
+                              message: 'contracts.storage must be an address: "0x" and 40 hex digits, in quotes.'
+                          description: Address of the contract Storage.
+                        governance:
+                          type: string
+                          maxLength: 42
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^0x[0-9a-fA-F]{40}$')
+                              message: 'contracts.governance must be an address: "0x" and 40 hex digits, in quotes.'
+                          description: Address of the contract Governance.
+                      required:
+                        - stakes
+                        - jobs
+                        - storage
+                        - governance
+                      description: The deployment.
+                    gasAccount:
+                      type: object
+                      properties:
+                        secretRef:
+                          type: object
+                          properties:
+                            name:
+                              type: string
+                              maxLength: 253
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                  message: 'chain.gasAccount.secretRef.name must be the name of an object: lower-case letters, digits, "-" and ".".'
+                              description: Name of the Secret with the key of the account, in the same namespace.
+                          required:
+                            - name
+                          description: Secret with the private key in hex under account.key, or with a keystore there and its password.
+                      required:
+                        - secretRef
+                      description: Account from which the operator sends transactions and posts bonds. It cannot move deposits or pay.
+                    withdrawalAddress:
+                      description: Account that may deposit for our stake keys. It owns the deposits and gets the pay.
+                      type: string
+                      maxLength: 42
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^0x[0-9a-fA-F]{40}$')
+                          message: 'chain.withdrawalAddress must be an address: "0x" and 40 hex digits, in quotes.'
+                    slashing:
+                      default: Report
+                      description: Whether the operator only reports a double vote, or also submits it, which burns part of a deposit.
+                      type: string
+                      enum:
+                        - Report
+                        - Submit
+                    accepts:
+                      description: "Which jobs the network takes. Default: none."
+                      type: object
+                      properties:
+                        minPrice:
+                          type: string
+                          maxLength: 49
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[0-9]{1,30}(\.[0-9]{1,18})?$')
+                              message: accepts.minPrice must be a number of tokens in quotes, such as "12.5".
+                          description: Lowest price for a million audited training steps, in tokens.
+                        minGainPrice:
+                          description: "Lowest price for a fall of the validation loss by 1, in tokens. Default: such jobs are refused."
+                          type: string
+                          maxLength: 49
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[0-9]{1,30}(\.[0-9]{1,18})?$')
+                              message: accepts.minGainPrice must be a number of tokens in quotes, such as "12.5".
+                        maxWeights:
+                          type: integer
+                          minimum: 1
+                          maximum: 1000000000
+                          description: Largest number of trained weights in the model of a job.
+                          format: int32
+                        maxJobs:
+                          type: integer
+                          minimum: 1
+                          maximum: 16
+                          description: Number of jobs that are trained at the same time.
+                          format: int32
+                        hosts:
+                          maxItems: 32
+                          type: array
+                          items:
+                            type: string
+                            maxLength: 260
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?(:[0-9]{1,5})?$')
+                                message: accepts.hosts must be host names in lower case, such as "data.example.org".
+                          description: Hosts from which validators may download the data and pretrained models of jobs.
+                        minStoragePay:
+                          description: "Lowest pay for keeping a result, in tokens. Default: no offer is taken."
+                          type: string
+                          maxLength: 49
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[0-9]{1,30}(\.[0-9]{1,18})?$')
+                              message: accepts.minStoragePay must be a number of tokens in quotes, such as "12.5".
+                      required:
+                        - minPrice
+                        - maxWeights
+                        - maxJobs
+                        - hosts
+                  required:
+                    - chainId
+                    - contracts
+                    - gasAccount
+                  x-kubernetes-validations:
+                    - rule: "(has(self.rpc) ? 1 : 0) + (has(self.rpcSecretRef) ? 1 : 0) == 1"
+                      message: chain must have exactly one of rpc and rpcSecretRef.
                 agreements:
                   description: Content of an agreement file. The operator adds it to its record.
                   type: string
@@ -4049,11 +4271,15 @@ spec:
                     required:
                       - owner
                       - addresses
-              required:
-                - owner
-                - seats
               x-kubernetes-validations:
-                - rule: "!has(self.blocked) || !(self.owner in self.blocked)"
+                - rule: "has(self.owner) ? has(self.seats) : has(self.chain)"
+                  message: A Network must have owner and seats, or chain. A network of one owner without a chain needs no Network.
+                - rule: has(self.owner) || !(has(self.agreements) || has(self.approved) || has(self.blocked) || has(self.addresses))
+                  message: "agreements, approved, blocked and addresses are about other owners: remove them, or set owner."
+                - rule: "!has(self.owner) || !has(self.chain) || !has(self.chain.accepts)"
+                  message: "chain.accepts is not allowed with owner: propose the policy in an agreement with murmur network propose --chain."
+                  fieldPath: .chain
+                - rule: "!has(self.blocked) || !has(self.owner) || !(self.owner in self.blocked)"
                   message: "blocked must not contain our own name: remove it."
                   fieldPath: .blocked
                 - rule: has(self.owner) == has(oldSelf.owner) && (!has(self.owner) || self.owner == oldSelf.owner)
@@ -4359,6 +4585,144 @@ spec:
                   description: Owners that we hear from and all owners, such as "2/3".
                   type: string
                   maxLength: 16
+                chain:
+                  description: What the operator has read from the chain.
+                  type: object
+                  properties:
+                    network:
+                      type: string
+                      maxLength: 128
+                      description: Name of the deployment, which votes carry.
+                    block:
+                      type: integer
+                      minimum: 0
+                      description: The finalized block that was read last.
+                      format: int64
+                    period:
+                      type: integer
+                      minimum: 0
+                      description: Period of that block.
+                      format: int64
+                    settledPeriod:
+                      description: Period of the last statement that the chain has accepted.
+                      type: integer
+                      minimum: 0
+                      format: int64
+                    token:
+                      type: object
+                      properties:
+                        symbol:
+                          type: string
+                          maxLength: 32
+                          description: Its symbol.
+                        decimals:
+                          type: integer
+                          minimum: 0
+                          description: Its number of decimal places.
+                          format: int64
+                      required:
+                        - symbol
+                        - decimals
+                      description: The token of all amounts.
+                    gasAccount:
+                      description: Account that pays for transactions. Absent while its Secret cannot be used.
+                      type: object
+                      properties:
+                        address:
+                          type: string
+                          maxLength: 42
+                          description: Its address.
+                        balance:
+                          type: string
+                          maxLength: 100
+                          description: Its balance in ether.
+                      required:
+                        - address
+                        - balance
+                    pendingTransactions:
+                      type: integer
+                      minimum: 0
+                      description: Number of transactions that are not final.
+                      format: int64
+                    deposited:
+                      type: string
+                      maxLength: 100
+                      description: Sum of the deposits of our keys.
+                    earned:
+                      type: string
+                      maxLength: 100
+                      description: What our keys have earned with jobs so far.
+                    release:
+                      description: The release that governance recommends.
+                      type: object
+                      properties:
+                        version:
+                          type: string
+                          maxLength: 128
+                          description: Its version.
+                        digest:
+                          type: string
+                          maxLength: 128
+                          description: Digest of its image.
+                      required:
+                        - version
+                        - digest
+                    jobs:
+                      maxItems: 64
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          id:
+                            type: integer
+                            minimum: 0
+                            description: Id of the job.
+                            format: int64
+                          model:
+                            description: Name of its Model.
+                            type: string
+                            maxLength: 253
+                          phase:
+                            type: string
+                            enum:
+                              - Refused
+                              - Waiting
+                              - Training
+                              - Paused
+                              - Ended
+                            description: What the network does with it.
+                          message:
+                            description: Why it is not trained.
+                            type: string
+                            maxLength: 1024
+                          price:
+                            type: string
+                            maxLength: 100
+                            description: Its price for a million units of work.
+                          budget:
+                            type: string
+                            maxLength: 100
+                            description: Its budget.
+                          earned:
+                            type: string
+                            maxLength: 100
+                            description: What our keys have earned with it.
+                        required:
+                          - id
+                          - phase
+                          - price
+                          - budget
+                          - earned
+                      description: The jobs on the chain.
+                  required:
+                    - network
+                    - block
+                    - period
+                    - token
+                    - pendingTransactions
+                    - deposited
+                    - earned
+                    - jobs
           required:
             - spec
           x-kubernetes-validations:

@@ -111,6 +111,12 @@ export const NETWORK_CONDITIONS = {
   Connected: 'Connected',
   /** The seats that we hear from have enough weight to certify versions. */
   QuorumReachable: 'QuorumReachable',
+  /** The operator reads finalized blocks of the chain in spec.chain, and the network uses that deployment. */
+  ChainConnected: 'ChainConnected',
+  /** The gas account can pay for transactions. */
+  GasAvailable: 'GasAvailable',
+  /** No statement is overdue. */
+  StatementsSettled: 'StatementsSettled',
 } as const;
 export type NetworkConditionType = (typeof NETWORK_CONDITIONS)[keyof typeof NETWORK_CONDITIONS];
 

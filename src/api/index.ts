@@ -1,6 +1,7 @@
 // The custom resources as zod schemas, from which TypeScript types, defaults, validation and crds/*.yaml are made.
 // A schema and its type have the same name: `ValidatorNode.parse(json)` returns a `ValidatorNode` with its defaults.
 // Every module may import this one. It imports only base. generate.ts writes crds/ and is not exported.
+export * from './chain.ts';
 export * from './conditions.ts';
 export { type CustomResourceDefinition, customResourceDefinition } from './crd.ts';
 export { KINDS, type Kind, type KindName } from './kinds.ts';

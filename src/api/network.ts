@@ -1,8 +1,9 @@
 import { z } from 'zod';
+import { ChainSpec, ChainStatus } from './chain.ts';
 import { ready, statusBase } from './conditions.ts';
 import { annotations, label, object, objectName, plainName } from './metadata.ts';
 import { statusMetrics } from './model/model.ts';
-import { immutable, integer, type Transition, text, withRules } from './rules.ts';
+import { immutable, integer, setCount, type Transition, text, withRules } from './rules.ts';
 
 const MAX_OWNERS = 16;
 const MAX_SEATS = 3;
@@ -34,6 +35,8 @@ const seat = z.object({
   service: service.optional().describe('Service for port 4003 of the seat. Default: none.'),
 });
 
+const JOINT_FIELDS = ['agreements', 'approved', 'blocked', 'addresses'];
+
 /** Rules about changes of a Network's spec. */
 export const networkTransitions: readonly Transition[] = [
   immutable('owner', 'Delete the Network, and join again under the other name.'),
@@ -42,14 +45,17 @@ export const networkTransitions: readonly Transition[] = [
 /** Spec of a Network. */
 export const NetworkSpec = withRules(
   z.object({
-    owner: label('owner').describe('Our name among the owners.'),
+    owner: label('owner').optional().describe('Our name among the owners. Absent in a network of one owner.'),
     seats: withRules(z.array(seat).min(1).max(MAX_SEATS), [
       {
         cel: 'self.all(a, self.exists_one(b, a.node == b.node))',
         says: 'seats must name each ValidatorNode only once.',
         holds: (self) => new Set(self.map(({ node }) => node)).size === self.length,
       },
-    ]).describe('Our validators that vote and connect to other owners.'),
+    ])
+      .optional()
+      .describe('Our validators that vote and connect to other owners. Without owner: those that buyers can reach.'),
+    chain: ChainSpec.optional().describe('The chain that holds deposits and jobs. Default: none.'),
     agreements: z
       .string()
       .max(MAX_AGREEMENTS_LENGTH)
@@ -82,10 +88,26 @@ export const NetworkSpec = withRules(
   }),
   [
     {
-      cel: '!has(self.blocked) || !(self.owner in self.blocked)',
+      cel: 'has(self.owner) ? has(self.seats) : has(self.chain)',
+      says: 'A Network must have owner and seats, or chain. A network of one owner without a chain needs no Network.',
+      holds: (self) => (self.owner === undefined ? self.chain : self.seats) !== undefined,
+    },
+    {
+      cel: 'has(self.owner) || !(has(self.agreements) || has(self.approved) || has(self.blocked) || has(self.addresses))',
+      says: 'agreements, approved, blocked and addresses are about other owners: remove them, or set owner.',
+      holds: (self) => self.owner !== undefined || setCount(self, JOINT_FIELDS) === 0,
+    },
+    {
+      cel: '!has(self.owner) || !has(self.chain) || !has(self.chain.accepts)',
+      says: 'chain.accepts is not allowed with owner: propose the policy in an agreement with murmur network propose --chain.',
+      at: '.chain',
+      holds: (self) => self.owner === undefined || self.chain?.accepts === undefined,
+    },
+    {
+      cel: '!has(self.blocked) || !has(self.owner) || !(self.owner in self.blocked)',
       says: 'blocked must not contain our own name: remove it.',
       at: '.blocked',
-      holds: (self) => self.blocked?.includes(self.owner) !== true,
+      holds: (self) => self.owner === undefined || self.blocked?.includes(self.owner) !== true,
     },
   ],
   networkTransitions,
@@ -164,9 +186,17 @@ const networkStatus = z.object({
   pendingCount: count.optional().describe('Number of agreements that lack signatures.'),
   owners: z.array(owner).max(MAX_OWNERS).optional().describe('The owners of the agreement in force, including us.'),
   connected: z.string().max(16).optional().describe('Owners that we hear from and all owners, such as "2/3".'),
+  chain: ChainStatus.optional().describe('What the operator has read from the chain.'),
 });
 
-/** Our part in a network of several owners. It has the name of the network. */
+/** Our part in a network of several owners, and the chain of a network. It has the name of the network. */
 export const Network = object('Network', NetworkSpec, networkStatus, [plainName('Network', 63)]);
 export type Network = z.output<typeof Network>;
+export type SeatSpec = z.output<typeof seat>;
+
+/** The spec of a Network of several owners. */
+export type JointSpec = NetworkSpec & { owner: string; seats: SeatSpec[] };
+export type JointNetwork = Network & { spec: JointSpec };
+export const isJointNetwork = <T extends Network>(network: T): network is T & JointNetwork =>
+  network.spec.owner !== undefined && network.spec.seats !== undefined;
 export type NetworkStatus = z.output<typeof networkStatus>;

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { isQuantity, parseQuantity } from '../base/index.ts';
+import { stakeOnChain } from './chain.ts';
 import { ready, statusBase } from './conditions.ts';
 import { annotations, filePath, label, labels, localRef, object, objectName, plainName } from './metadata.ts';
 import { WorkStatus } from './model/audit.ts';
@@ -328,6 +329,7 @@ const nodeStatus = z.object({
         .describe(
           'Its stake in the voting set times its factor. Besides the quorum of the stake, a version needs more than half of this weight.',
         ),
+      ...stakeOnChain,
     })
     .optional(),
   evidence: z

@@ -1,8 +1,16 @@
 import { createHash, ECDH } from 'node:crypto';
 import { z } from 'zod';
-import { NAME_MAX } from '../api/index.ts';
+import { Accepts, NAME_MAX } from '../api/index.ts';
 import { isRecord } from '../base/index.ts';
-import { addressText, digestText, factorPercent, MAX_OWNERS, peerIdText } from '../membership/index.ts';
+import {
+  addressText,
+  chainAddressText,
+  digestText,
+  factorPercent,
+  MAX_OWNERS,
+  peerIdText,
+  SETTLEMENT_MODEL,
+} from '../membership/index.ts';
 
 export const MAX_SEATS = 3;
 export const MAX_OWNER_WEIGHT = 100;
@@ -42,6 +50,13 @@ export interface AgreedModel {
   readonly spec: Readonly<Record<string, unknown>>;
 }
 
+/** The deployment of a joint network, whose name is the network's id, and the jobs that all owners take. */
+export interface AgreedChain {
+  readonly chainId: number;
+  readonly contracts: Readonly<Record<'stakes' | 'jobs' | 'storage' | 'governance', `0x${string}`>>;
+  readonly accepts?: Accepts;
+}
+
 /** Who takes part in a joint network, and which models it trains. */
 export interface Agreement {
   readonly v: 1;
@@ -52,6 +67,7 @@ export interface Agreement {
   readonly predecessor?: string;
   readonly owners: readonly Owner[];
   readonly models: readonly AgreedModel[];
+  readonly chain?: AgreedChain;
 }
 
 export interface SignedAgreement {
@@ -88,9 +104,23 @@ export const agreedSpecSchema = z.custom<AgreedModel['spec']>(
 
 const model = z.strictObject({
   // Validators use it in file names.
-  uid: z.string().regex(/^[a-z0-9][-a-z0-9]{0,63}$/, 'must be up to 64 lower-case letters, digits and "-"'),
+  uid: z
+    .string()
+    .regex(/^[a-z0-9][-a-z0-9]{0,63}$/, 'must be up to 64 lower-case letters, digits and "-"')
+    .refine((uid) => uid !== SETTLEMENT_MODEL, 'is reserved for statements'),
   name: label(NAME_MAX),
   spec: agreedSpecSchema,
+});
+
+const chain = z.strictObject({
+  chainId: z.int().min(1),
+  contracts: z.strictObject({
+    stakes: chainAddressText,
+    jobs: chainAddressText,
+    storage: chainAddressText,
+    governance: chainAddressText,
+  }),
+  accepts: Accepts.strict().exactOptional(),
 });
 
 export const agreementSchema: z.ZodType<Agreement> = z
@@ -110,6 +140,7 @@ export const agreementSchema: z.ZodType<Agreement> = z
       .min(1)
       .max(MAX_OWNERS),
     models: z.array(model).max(MAX_AGREED_MODELS),
+    chain: chain.exactOptional(),
   })
   .superRefine((agreement, context) => {
     const problem = problemOf(agreement);
@@ -119,6 +150,8 @@ export const agreementSchema: z.ZodType<Agreement> = z
 function problemOf(agreement: Agreement): string | undefined {
   const { number, predecessor, owners, models } = agreement;
   if ((number === 1) !== (predecessor === undefined)) return 'must have either the number 1 or a predecessor';
+  if (number === 1 && agreement.chain !== undefined)
+    return 'cannot name a chain, since it is the first: the name of the deployment is its digest';
   const seats = owners.flatMap((owner) => owner.seats);
   const unique = {
     owner: owners.map(({ owner }) => owner),

@@ -1,6 +1,7 @@
 import { CID } from 'multiformats/cid';
 import { z } from 'zod';
 import { BaseVersion, ModelSpec, PretrainedPin } from '../api/index.ts';
+import { SETTLEMENT_MODEL } from './chain-charter.ts';
 import { type CharterModel, MAX_LEASES, MAX_MODEL_LABELS, type UnreadableModel } from './charter.ts';
 import {
   addressText,
@@ -30,6 +31,7 @@ export const rootSchema = z.object({
   members: cidLink,
   models: cidLink,
   placements: cidLink,
+  chain: cidLink.exactOptional(),
   factorsAt: count.exactOptional(),
   joint: z
     .object({ id: digestText, owner: ownerText, number: count, blocked: z.array(ownerText).max(MAX_OWNERS) })
@@ -79,7 +81,7 @@ const votingEntries = z
 export const modelsSchema = z
   .array(
     z.object({
-      uid: uidText,
+      uid: uidText.refine((uid) => uid !== SETTLEMENT_MODEL, 'is reserved for statements'),
       name: nameText,
       generation: count,
       spec: z.record(z.string(), z.unknown()),
@@ -132,12 +134,12 @@ export const placementsSchema = z
  * Prepares models for encoding: fields of a spec that are undefined are removed, as in JSON. Releases up to 0.2.0 ignore
  * `architecture.pretrained`, `data.schema`, `learning.privacy`, `learning.audit` and `serving.receipts`, and would train another model
  * or not sign. So such a spec is put into the field `v2`, where they cannot read it.
- * So are all specs of a joint network, whose votes they would sign under another name.
+ * So are all specs of a network with several owners or a chain, whose votes they would sign under another name.
  */
-export function encodedModels(models: readonly CharterModel[], isJoint = false): z.input<typeof modelsSchema> {
+export function encodedModels(models: readonly CharterModel[], isRenamed = false): z.input<typeof modelsSchema> {
   return models.map((m) => {
     const spec = JSON.parse(JSON.stringify(m.spec)) as Record<string, unknown>;
-    return { ...m, spec: isJoint || hasNewFields(m.spec) ? { v2: spec } : spec };
+    return { ...m, spec: isRenamed || hasNewFields(m.spec) ? { v2: spec } : spec };
   });
 }
 

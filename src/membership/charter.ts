@@ -1,4 +1,5 @@
 import { type BaseVersion, isTraining, type ModelSpec, type PretrainedPin, type TrainingSpec } from '../api/index.ts';
+import type { ChainCharter } from './chain-charter.ts';
 import type { VotingEntry } from './voting.ts';
 
 /**
@@ -135,6 +136,8 @@ export interface Charter {
   readonly placements: readonly Placement[];
   /** Absent in a network of one owner. */
   readonly joint?: JointCharter;
+  /** Absent in a network without a chain. */
+  readonly chain?: ChainCharter;
   /** When the factors last changed, in unix seconds. Absent once no member has an earlier factor. */
   readonly factorsAt?: number;
   /** Models that `openCharter` left out of `models`, to be reported. Not part of the signed charter. */
@@ -153,7 +156,8 @@ export const localMembers = (charter: Pick<Charter, 'joint' | 'members'>): reado
   charter.joint === undefined ? charter.members : charter.members.filter((member) => !isForeign(charter, member));
 
 /** The name of the network in votes, certificates and manifests. All owners of a joint network use the same one. */
-export const wireName = (charter: Pick<Charter, 'joint' | 'network'>): string => charter.joint?.id ?? charter.network;
+export const wireName = (charter: Pick<Charter, 'joint' | 'chain' | 'network'>): string =>
+  charter.joint?.id ?? charter.chain?.network ?? charter.network;
 
 /** Whether the membership has not ended at `nowSeconds` (unix seconds). */
 export function isCurrent(member: Member, nowSeconds: number): boolean {

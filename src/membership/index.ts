@@ -2,6 +2,7 @@
 // It imports base, api, codec and disk. Other modules import only this file.
 export * from './api-key.ts';
 export * from './authority.ts';
+export * from './chain-charter.ts';
 export * from './charter.ts';
 export * from './charter-keeper.ts';
 export * from './charter-store.ts';

@@ -27,7 +27,7 @@ export const holderText = z.string().regex(/^[0-9a-f]{32}$/, 'is not 32 hex digi
 /** A SHA-256 digest in hex. */
 export const digestText = z.string().regex(/^[0-9a-f]{64}$/, 'is not a digest of 64 hex digits');
 
-/** The name of a network in votes and manifests: `namespace/network`, or the id of a joint network. */
+/** The name of a network in votes and manifests: `namespace/network`, or the 64 hex digits of a joint network or a deployment. */
 export const wireNameText = z.union([networkText, digestText]);
 
 /** The name of an owner of a joint network: a DNS label. */

@@ -5,6 +5,7 @@ import { sha256 } from 'multiformats/hashes/sha2';
 import { z } from 'zod';
 import { shortErrorMessage } from '../base/index.ts';
 import { bytesUpTo, DAG_CBOR, decodeChecked, encode, encodeChecked, MalformedError, plain } from '../codec/index.ts';
+import { chainCharterSchema } from './chain-charter.ts';
 import type { Charter } from './charter.ts';
 import {
   encodedModels,
@@ -19,9 +20,9 @@ import { parseIdentity } from './identity.ts';
 /** A signed charter as one file. It has to fit into one ConfigMap of 1 MiB, with its metadata. */
 export const MAX_CHARTER_BYTES = (1024 - 16) * 1024;
 
-/** A charter as it is sent and stored: a small signed root that names three blocks by CID, and the blocks. */
+/** A charter as it is sent and stored: a small signed root that names its blocks by CID, and the blocks. */
 export interface SignedCharter {
-  /** DAG-CBOR `{v: 1, network, seq, issuedAt, members: CID, models: CID, placements: CID, joint?, factorsAt?}`. */
+  /** DAG-CBOR `{v: 1, network, seq, issuedAt, members: CID, models: CID, placements: CID, chain?: CID, joint?, factorsAt?}`. */
   readonly root: Uint8Array;
   /** ed25519 over `murmuration/charter/1\0` followed by `root`. */
   readonly signature: Uint8Array;
@@ -52,7 +53,7 @@ const MAX_ROOT_BYTES = 2048;
 const fileSchema = z.object({
   root: bytesUpTo(MAX_ROOT_BYTES),
   signature: bytesUpTo(64),
-  blocks: z.array(bytesUpTo(MAX_CHARTER_BYTES)).max(3),
+  blocks: z.array(bytesUpTo(MAX_CHARTER_BYTES)).max(4),
 });
 
 /**
@@ -65,11 +66,12 @@ export async function signCharter(charter: Charter, authorityKey: Uint8Array): P
   return refusing(async () => {
     const members = encodeChecked(charter.members, membersSchema, block('members'));
     const models = encodeChecked(
-      encodedModels(charter.models, charter.joint !== undefined),
+      encodedModels(charter.models, (charter.joint ?? charter.chain) !== undefined),
       modelsSchema,
       block('models'),
     );
     const placements = encodeChecked(charter.placements, placementsSchema, block('placements'));
+    const chain = charter.chain && encodeChecked(charter.chain, chainCharterSchema, block('chain'));
     const [membersCid, modelsCid, placementsCid] = await Promise.all([members, models, placements].map(cidOf));
     const root = encodeChecked(
       {
@@ -80,6 +82,7 @@ export async function signCharter(charter: Charter, authorityKey: Uint8Array): P
         members: membersCid,
         models: modelsCid,
         placements: placementsCid,
+        ...(chain === undefined ? {} : { chain: await cidOf(chain) }),
         ...(charter.joint === undefined ? {} : { joint: charter.joint }),
         ...(charter.factorsAt === undefined ? {} : { factorsAt: charter.factorsAt }),
       },
@@ -87,7 +90,11 @@ export async function signCharter(charter: Charter, authorityKey: Uint8Array): P
       { what: 'charter root', maxBytes: MAX_ROOT_BYTES },
     );
     const signature = plain(await privateKey.sign(signedBytes(root)));
-    const signed = { root, signature, blocks: await distinct([members, models, placements]) };
+    const signed = {
+      root,
+      signature,
+      blocks: await distinct([members, models, placements, ...(chain ? [chain] : [])]),
+    };
     encodeSignedCharter(signed);
     return signed;
   });
@@ -111,8 +118,8 @@ export async function openCharter(
       throw new InvalidCharterError('WrongNetwork', `it is for network ${root.network}, this is ${expected.network}`);
     }
     const byCid = new Map(await Promise.all(blocks.map(async (b) => [(await cidOf(b)).toString(), b] as const)));
-    const blockOf = (what: 'members' | 'models' | 'placements'): Uint8Array => {
-      const bytes = byCid.get(root[what].toString());
+    const blockOf = (what: 'members' | 'models' | 'placements' | 'chain'): Uint8Array => {
+      const bytes = byCid.get(String(root[what]));
       if (bytes === undefined) throw new MalformedError('charter', `block ${root[what]} (${what}) is missing`);
       return bytes;
     };
@@ -124,6 +131,7 @@ export async function openCharter(
       members: decodeChecked(blockOf('members'), membersSchema, block('members')),
       models,
       placements: decodeChecked(blockOf('placements'), placementsSchema, block('placements')),
+      ...(root.chain && { chain: decodeChecked(blockOf('chain'), chainCharterSchema, block('chain')) }),
       ...(root.joint === undefined ? {} : { joint: root.joint }),
       ...(root.factorsAt === undefined ? {} : { factorsAt: root.factorsAt }),
       unreadable,

@@ -1,8 +1,8 @@
 /** Turns the status of a Network into what the page shows of its owners. Pure. */
-import { findCondition, NETWORK_CONDITIONS, type Network, parseMetrics } from '../api/index.ts';
+import { findCondition, type JointNetwork, NETWORK_CONDITIONS, parseMetrics } from '../api/index.ts';
 import type { ShownJoint } from './page-state.ts';
 
-export function jointOf(network: Network): ShownJoint {
+export function jointOf(network: JointNetwork): ShownJoint {
   const { spec, status } = network;
   const agreed = findCondition(network, NETWORK_CONDITIONS.Agreed);
   return {

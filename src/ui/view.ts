@@ -1,6 +1,7 @@
 /** Turns the listed objects into what the page shows. Pure. */
 import {
   findCondition,
+  isJointNetwork,
   MODEL_CONDITIONS,
   type Model,
   type ModelShard,
@@ -75,7 +76,9 @@ export function viewOf(
   const nodes = Map.groupBy(listed.nodes, ({ spec }) => spec.network);
   const models = Map.groupBy(listed.models, ({ spec }) => spec.network);
   const fleets = Map.groupBy(listed.fleets, ({ spec }) => spec.template.spec.network);
-  const joint = new Map(listed.networks?.map((network) => [network.metadata.name, jointOf(network)]));
+  const joint = new Map(
+    listed.networks?.filter(isJointNetwork).map((network) => [network.metadata.name, jointOf(network)]),
+  );
   const names = [...new Set([...nodes.keys(), ...models.keys(), ...fleets.keys(), ...joint.keys()])].sort(byNumber);
   const networks = names.map(
     (name): ShownNetwork => ({

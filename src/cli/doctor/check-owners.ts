@@ -1,5 +1,5 @@
 /** Says which owners of a joint network can be reached, and why not, from the status of its Network. Pure. */
-import type { Network, NetworkStatus } from '../../api/index.ts';
+import { isJointNetwork, type Network, type NetworkStatus } from '../../api/index.ts';
 import type { Facts } from './facts.ts';
 import { type Finding, findingsOf, whyUnknown } from './finding.ts';
 
@@ -16,7 +16,7 @@ const EXPOSE =
 
 export function checkOwners({ networks, serverNow, where }: Facts): readonly Finding[] {
   if ('unknown' in networks) return networks.unknown === 'Forbidden' ? [unknown(whyUnknown(networks, 'networks'))] : [];
-  return networks.value.flatMap((network) => checkOne(network, serverNow, where));
+  return networks.value.filter(isJointNetwork).flatMap((network) => checkOne(network, serverNow, where));
 }
 
 function checkOne({ metadata: { name }, spec, status }: Network, now: number, where: string): readonly Finding[] {

@@ -1,5 +1,5 @@
 /** Summarises a Network. `murmur network status` has the details. Pure. */
-import type { Network } from '../../api/index.ts';
+import type { JointNetwork } from '../../api/index.ts';
 
 export interface NetworkLine {
   readonly namespace: string;
@@ -14,7 +14,7 @@ export interface NetworkLine {
   readonly pending: number;
 }
 
-export const networkLine = ({ metadata, spec, status }: Network): NetworkLine => ({
+export const networkLine = ({ metadata, spec, status }: JointNetwork): NetworkLine => ({
   namespace: metadata.namespace ?? '',
   name: metadata.name,
   owner: spec.owner,

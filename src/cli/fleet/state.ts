@@ -6,6 +6,7 @@ import {
   type Condition,
   type Conditioned,
   findCondition,
+  isJointNetwork,
   type MetricName,
   type Metrics,
   MODEL_CONDITIONS,
@@ -159,7 +160,7 @@ export function fleetState(listed: Listed, now: number): FleetState {
   const fleets = listed.fleets.map(fleetLine).sort(byName);
   const validators = listed.nodes.map(validatorLine).sort(byName);
   const problems = problemsOf(listed, now);
-  const networks = (listed.networks ?? []).map(networkLine).sort(byName);
+  const networks = (listed.networks ?? []).filter(isJointNetwork).map(networkLine).sort(byName);
   const verdict = verdictOf(models, validators, problems);
   return { verdict, models, fleets, validators, ...(networks.length === 0 ? {} : { networks }), problems };
 }

@@ -1,5 +1,12 @@
 /** A Network in the cluster, with the operator's record of its agreements. */
-import { AGREEMENTS_FILE, agreementsName, KINDS, type Network } from '../../api/index.ts';
+import {
+  AGREEMENTS_FILE,
+  agreementsName,
+  isJointNetwork,
+  type JointSpec,
+  KINDS,
+  type Network,
+} from '../../api/index.ts';
 import {
   type Agreement,
   type Card,
@@ -27,7 +34,7 @@ export interface NetworkFlags extends ClusterFlags, OutputFlags {
 
 export interface JointNetwork {
   readonly name: string;
-  readonly object: Existing<Network>;
+  readonly object: Existing<Network> & { readonly spec: JointSpec };
   /** With verified signatures. */
   readonly record: readonly SignedAgreement[];
 }
@@ -48,7 +55,15 @@ export async function readNetwork(
   preferred?: string,
 ): Promise<JointNetwork> {
   const { client, namespace, where } = connection;
-  const all = await listNetworks(connection);
+  const listed = await listNetworks(connection);
+  const all = listed.filter(isJointNetwork);
+  const single = listed.find((one) => !isJointNetwork(one) && one.metadata.name === (name ?? one.metadata.name));
+  if (single !== undefined && (name !== undefined || all.length === 0)) {
+    throw failed(
+      `Network ${single.metadata.name} has one owner, so it has no agreements.`,
+      `To see its chain: kubectl describe net ${single.metadata.name} ${where}`,
+    );
+  }
   const only = name === undefined && all.length === 1 ? all[0] : undefined;
   const object = all.find(({ metadata }) => metadata.name === (name ?? preferred)) ?? only;
   if (object === undefined && name === undefined && all.length > 1) {

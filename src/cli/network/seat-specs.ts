@@ -1,5 +1,5 @@
 /** Chooses the seats of a new Network, and how they are reached. Pure. */
-import type { NetworkSpec, ValidatorNode } from '../../api/index.ts';
+import type { SeatSpec, ValidatorNode } from '../../api/index.ts';
 import { MAX_SEATS } from '../../joint/index.ts';
 import { failed, usageError } from '../errors.ts';
 import { compareNames } from '../text.ts';
@@ -11,7 +11,7 @@ export interface SeatFlags {
   readonly expose?: 'NodePort' | 'LoadBalancer';
 }
 
-type Seats = NetworkSpec['seats'];
+type Seats = SeatSpec[];
 
 /** The default range of node ports. */
 const NODE_PORTS = { from: 30_000, to: 32_767 } as const;

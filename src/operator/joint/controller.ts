@@ -1,4 +1,4 @@
-import { LABELS, type NetworkStatus } from '../../api/index.ts';
+import { isJointNetwork, LABELS, type NetworkStatus } from '../../api/index.ts';
 import {
   ConfigMap,
   Controller,
@@ -81,6 +81,7 @@ async function reconcileJoint(
   const network = stores.of(Network).get(key);
   if (
     network === undefined ||
+    !isJointNetwork(network) ||
     network.metadata.deletionTimestamp !== undefined ||
     lookup.isTerminating(stores, key.namespace)
   ) {

@@ -1,7 +1,7 @@
-import { seatServiceName } from '../../api/index.ts';
+import { type JointNetwork, seatServiceName } from '../../api/index.ts';
 import { type Existing, Pod, type ReconcileContext, Service } from '../../kube/index.ts';
 import type { Dependencies } from '../dependencies.ts';
-import { Model, type Network, ValidatorNode } from '../kinds.ts';
+import { Model, ValidatorNode } from '../kinds.ts';
 import type { Authority } from '../network/authority-keeper.ts';
 import { lookup } from '../watch/watched.ts';
 import { readAgreements } from './record.ts';
@@ -11,7 +11,7 @@ import type { JointWorld, SeatWorld } from './world.ts';
 export async function observe(
   { stores, client, key }: ReconcileContext,
   { reports, now }: Pick<Dependencies, 'reports' | 'now'>,
-  network: Existing<Network>,
+  network: Existing<JointNetwork>,
   authority: Authority,
 ): Promise<JointWorld> {
   const { namespace, name } = key;

@@ -1,3 +1,4 @@
+import { isJointNetwork } from '../../api/index.ts';
 import { ConfigMap, type Stores } from '../../kube/index.ts';
 import type { Dependencies } from '../dependencies.ts';
 import type { Authority } from '../network/authority-keeper.ts';
@@ -26,5 +27,6 @@ export async function readTerms(
   // After a restore from a backup, validators have a newer charter than the recorded one.
   const heard = overlays.peerCharter(network);
   const last = heard !== undefined && heard.seq > (charter?.seq ?? 0) ? heard : charter;
-  return termsOf({ spec: object?.spec, record, authority: authority.peerId, models, charter: last, sets });
+  const spec = object !== undefined && isJointNetwork(object) ? object.spec : undefined;
+  return termsOf({ spec, record, authority: authority.peerId, models, charter: last, sets });
 }

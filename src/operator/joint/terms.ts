@@ -1,4 +1,4 @@
-import { agreedUidOf, ModelSpec, type NetworkSpec, REASONS } from '../../api/index.ts';
+import { agreedUidOf, type JointSpec, ModelSpec, REASONS } from '../../api/index.ts';
 import {
   type AgreedModel,
   type AgreedSeat,
@@ -35,7 +35,7 @@ export interface TermsModel extends AgreedModel {
 /** What the terms of a network depend on. */
 export interface TermsWorld {
   /** Undefined if there is no Network object. */
-  readonly spec: NetworkSpec | undefined;
+  readonly spec: JointSpec | undefined;
   readonly record: AgreementRecord;
   /** Peer id of our authority. */
   readonly authority: string;
@@ -72,7 +72,7 @@ export function termsOf(world: TermsWorld): Terms | undefined {
   return agreedTerms(agreement, id, spec);
 }
 
-function agreedTerms(agreement: Agreement, id: string, spec: NetworkSpec): Terms {
+function agreedTerms(agreement: Agreement, id: string, spec: JointSpec): Terms {
   const seats = withOverrides(seatsOf(agreement), spec);
   const set = votingSetOfAgreement(agreement);
   return {
@@ -130,7 +130,7 @@ const isAlone = ({ members, joint }: Charter): boolean =>
 const blockedOf = (seats: readonly AgreedSeat[], ours: string, wanted: readonly string[]): readonly string[] =>
   [...new Set(seats.map(({ owner }) => owner))].filter((owner) => owner !== ours && wanted.includes(owner)).sort();
 
-const withOverrides = (seats: readonly AgreedSeat[], { addresses }: NetworkSpec): readonly AgreedSeat[] =>
+const withOverrides = (seats: readonly AgreedSeat[], { addresses }: JointSpec): readonly AgreedSeat[] =>
   seats.map((seat) => {
     const override = addresses?.find(({ owner }) => owner === seat.owner);
     return override === undefined ? seat : { ...seat, addresses: override.addresses.flatMap(multiaddrsOf) };

@@ -1,12 +1,12 @@
-import type { NetworkSpec } from '../../api/index.ts';
+import type { JointNetwork, SeatSpec } from '../../api/index.ts';
 import type { ConfigMap, Existing, Pod, Service } from '../../kube/index.ts';
-import type { Model, Network, ValidatorNode } from '../kinds.ts';
+import type { Model, ValidatorNode } from '../kinds.ts';
 import type { ReceivedReport } from '../network/received-report.ts';
 import type { AgreementRecord } from './record.ts';
 
 /** One entry of `spec.seats`, and what the cluster has for it. */
 export interface SeatWorld {
-  readonly spec: NetworkSpec['seats'][number];
+  readonly spec: SeatSpec;
   readonly node: ValidatorNode | undefined;
   /** The Service with its name, whoever has created it. */
   readonly service: Existing<Service> | undefined;
@@ -14,7 +14,7 @@ export interface SeatWorld {
 
 /** Everything known about one Network at one moment. Its plan and its status depend on nothing else. */
 export interface JointWorld {
-  readonly network: Existing<Network>;
+  readonly network: Existing<JointNetwork>;
   /** Unix ms. */
   readonly now: number;
   /** Peer id of our authority. */

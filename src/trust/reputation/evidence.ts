@@ -47,13 +47,16 @@ export const areTwoVersions = (one: string, other: string): boolean =>
  */
 export function isAgainstMember({ a }: Evidence, charter: MembersOfNetwork | undefined): boolean {
   const { network, voter } = a.vote;
-  if (charter === undefined || network !== (charter.joint?.id ?? charter.network)) return false;
+  if (charter === undefined || network !== (charter.joint?.id ?? charter.chain?.network ?? charter.network))
+    return false;
   return charter.members.some(({ stakeKey }) => stakeKey === voter);
 }
 
 /** The part of a charter that says who votes in which network. */
 export interface MembersOfNetwork {
   readonly network: string;
+  /** Votes of a network with a chain carry the name of its deployment. */
+  readonly chain?: { readonly network: string };
   /** Votes of a joint network carry its id instead of the name. */
   readonly joint?: { readonly id: string };
   readonly members: readonly { readonly stakeKey: string }[];

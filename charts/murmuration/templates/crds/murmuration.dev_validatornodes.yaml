@@ -660,6 +660,70 @@ spec:
                       description: Its stake in the voting set times its factor. Besides the quorum of the stake, a version needs more than half of this weight.
                       type: string
                       maxLength: 32
+                    address:
+                      description: Address of the stake key, if the network has a chain.
+                      type: string
+                      maxLength: 42
+                    consent:
+                      description: Consent of the stake key to a deposit. `murmur stake deposit` needs it.
+                      type: object
+                      properties:
+                        owner:
+                          type: string
+                          maxLength: 42
+                          description: "The account that may deposit: spec.chain.withdrawalAddress of the Network."
+                        identity:
+                          type: string
+                          maxLength: 66
+                          description: Public identity key of the validator, in hex.
+                        signature:
+                          type: string
+                          maxLength: 132
+                          description: Signature of the stake key, in hex.
+                      required:
+                        - owner
+                        - identity
+                        - signature
+                    deposit:
+                      description: Its deposit, in the last finalized block.
+                      type: object
+                      properties:
+                        state:
+                          type: string
+                          enum:
+                            - Active
+                            - Leaving
+                            - Slashed
+                            - Withdrawn
+                          description: Only an active deposit has a weight.
+                        amount:
+                          type: string
+                          maxLength: 100
+                          description: What is left of it.
+                        weight:
+                          type: integer
+                          minimum: 0
+                          description: Its weight.
+                          format: int64
+                        limit:
+                          type: integer
+                          minimum: 0
+                          description: The highest weight that the key is admitted with.
+                          format: int64
+                        earned:
+                          type: string
+                          maxLength: 100
+                          description: What the key has earned with jobs so far.
+                        freeAt:
+                          description: When it can be withdrawn.
+                          type: string
+                          format: date-time
+                      required:
+                        - state
+                        - amount
+                        - weight
+                        - limit
+                        - earned
                   required:
                     - reserved
                 evidence:

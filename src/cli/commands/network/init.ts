@@ -32,8 +32,10 @@ export async function networkInit(name: string, flags: InitFlags, io: Io): Promi
     const present = (await listNetworks(connection)).find(({ metadata }) => metadata.name === name);
     if (present !== undefined && present.spec.owner !== owner) {
       throw usageError(
-        `Network ${name} exists with the owner ${present.spec.owner}.`,
-        'Use that name, or delete the Network.',
+        `Network ${name} exists ${present.spec.owner === undefined ? 'with a chain, and without an owner' : `with the owner ${present.spec.owner}`}.`,
+        present.spec.owner === undefined
+          ? 'A joint network needs a deployment of its own. Use another network, or delete the Network.'
+          : 'Use that name, or delete the Network.',
       );
     }
     const { items } = await client.list(listedKinds.nodes, { namespace });

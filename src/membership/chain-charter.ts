@@ -1,0 +1,142 @@
+import { z } from 'zod';
+import { count, uidText } from './schemas.ts';
+
+/** What a charter says about the chain of its network. Amounts are decimal strings of the token's smallest unit. */
+
+type Hex = `0x${string}`;
+
+/** The model in the votes for statements. No Model may have this uid. */
+export const SETTLEMENT_MODEL = 'settlement';
+
+export const MAX_CHARTER_KEYS = 2000;
+export const MAX_CHARTER_JOBS = 256;
+
+export interface CharterKey {
+  /** Address of the stake key. */
+  readonly key: Hex;
+  /** Its limit on the chain. */
+  readonly limit: number;
+  /** The limit that our charter or agreement gives it. 0: the key is to be removed. */
+  readonly wanted: number;
+  /** Absent if it has no deposit. */
+  readonly state?: 'Active' | 'Leaving' | 'Slashed' | 'Withdrawn';
+  /** Whether a verdict against it has been applied. */
+  readonly isJudged?: boolean;
+}
+
+/** The weights at the start of a period, which decide its statement. */
+export interface CharterSnapshot {
+  readonly period: number;
+  readonly weights: readonly { readonly key: Hex; readonly weight: number }[];
+}
+
+/** A job that the network has accepted, or for which a key holds a bond. */
+export interface CharterJob {
+  readonly id: number;
+  /** uid of its model. */
+  readonly model?: string;
+  /** The buyer's peer id. It comes from the chain, and may be any text. */
+  readonly peerId: string;
+  readonly specDigest: Hex;
+  readonly pay: 'audits' | 'gain';
+  /** The work that is wanted in each period. */
+  readonly work: number;
+  /** Periods, as in the contract. */
+  readonly start: number;
+  readonly end: number;
+  readonly budget: string;
+  readonly price: string;
+  readonly maxPrice: string;
+  readonly earned: string;
+  /** The cumulative pay of each key. */
+  readonly pays: readonly { readonly key: Hex; readonly amount: string }[];
+  readonly bonded: readonly Hex[];
+  /** Below the minimum price, or ended: it is not trained. */
+  readonly isPaused: boolean;
+  readonly isClosed: boolean;
+  readonly result?: { readonly version: Hex; readonly height: number };
+}
+
+export interface ChainCharter {
+  readonly chainId: number;
+  readonly stakes: Hex;
+  readonly jobs: Hex;
+  /** The name in votes. */
+  readonly network: string;
+  /** Unix seconds at which period 0 began. */
+  readonly genesis: number;
+  readonly periodSeconds: number;
+  /** The first period that no statement has covered. */
+  readonly nextPeriod: number;
+  /** Whether enough founders have deposited for statements to count. */
+  readonly isOpen: boolean;
+  /** The owner to whose deposits our signers consent. */
+  readonly withdrawal?: Hex;
+  readonly keys: readonly CharterKey[];
+  readonly snapshots: readonly CharterSnapshot[];
+  /** Jobs stay until their results need no longer be kept. */
+  readonly work: readonly CharterJob[];
+  /** Where data and bases of the models of jobs may come from, also after redirects. */
+  readonly hosts: readonly string[];
+}
+
+/** The job that a model is trained for. */
+export const jobOf = (charter: { readonly chain?: ChainCharter }, uid: string): CharterJob | undefined =>
+  charter.chain?.work.find((job) => job.model === uid);
+
+const hex = (digits: number, what: string) => {
+  const pattern = new RegExp(`^0x[0-9a-f]{${digits}}$`);
+  return z.custom<Hex>((text) => typeof text === 'string' && pattern.test(text), `is not ${what} in lower case`);
+};
+/** An address on a chain. */
+export const chainAddressText = hex(40, 'an address');
+const word = hex(64, '32 bytes of hex');
+const amount = z.string().regex(/^(0|[1-9][0-9]{0,77})$/, 'is not a whole amount');
+const perKey = <T extends z.ZodType>(item: T) => z.array(item).max(MAX_CHARTER_KEYS).readonly();
+
+const job = z.object({
+  id: count,
+  model: uidText.exactOptional(),
+  peerId: z.string().max(256),
+  specDigest: word,
+  pay: z.enum(['audits', 'gain']),
+  work: count,
+  start: count,
+  end: count,
+  budget: amount,
+  price: amount,
+  maxPrice: amount,
+  earned: amount,
+  pays: perKey(z.object({ key: chainAddressText, amount })),
+  bonded: perKey(chainAddressText),
+  isPaused: z.boolean(),
+  isClosed: z.boolean(),
+  result: z.object({ version: word, height: count }).exactOptional(),
+});
+
+export const chainCharterSchema: z.ZodType<ChainCharter> = z.object({
+  chainId: count,
+  stakes: chainAddressText,
+  jobs: chainAddressText,
+  network: z.string().min(32).max(128),
+  genesis: count,
+  periodSeconds: z.int().min(1),
+  nextPeriod: count,
+  isOpen: z.boolean(),
+  withdrawal: chainAddressText.exactOptional(),
+  keys: perKey(
+    z.object({
+      key: chainAddressText,
+      limit: count,
+      wanted: count,
+      state: z.enum(['Active', 'Leaving', 'Slashed', 'Withdrawn']).exactOptional(),
+      isJudged: z.boolean().exactOptional(),
+    }),
+  ),
+  snapshots: z
+    .array(z.object({ period: count, weights: perKey(z.object({ key: chainAddressText, weight: count })) }))
+    .max(16)
+    .readonly(),
+  work: z.array(job).max(MAX_CHARTER_JOBS).readonly(),
+  hosts: z.array(z.string().max(260)).max(64).readonly(),
+});
