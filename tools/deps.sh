@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # deps.sh: installs the packages in package-lock.json if node_modules is not up to date.
-# deps.sh run: installs only the packages that the program needs at run time, which takes
+# deps.sh run: installs only the packages that the program needs without a chain, which takes
 # half as long. Does not remove others.
 # Install scripts are disabled: those of our packages only download files that we do not use.
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -16,12 +16,12 @@ in_step() { [[ -f $stamp && ($(cat "$stamp") == "$want" || $purpose/$(cat "$stam
 npm_ci() { # in a folder of its own, so that node_modules is never half of one
   rm -rf "$aside"
   mkdir -p "$aside"
-  cp package.json .npmrc "$aside"
+  cp .npmrc "$aside"
   # packages have to match the Node that will run them, not the one that runs npm
   local options=(--ignore-scripts --no-audit --no-fund --engine-strict=false ${purpose:+--omit=dev})
-  if ! { node "$TOOLS/addresses.cjs" "$aside" && (cd "$aside" && npm ci "${options[@]}"); }; then
+  if ! { node "$TOOLS/addresses.cjs" "$aside" "$purpose" && (cd "$aside" && npm ci "${options[@]}"); }; then
     echo "again, asking the registry for the address of each package"
-    cp package-lock.json "$aside"
+    cp package.json package-lock.json "$aside"
     (cd "$aside" && npm ci "${options[@]}")
   fi
   rm -rf node_modules

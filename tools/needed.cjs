@@ -1,0 +1,31 @@
+// The packages that the program needs in a network without a chain. viem is left out: it has
+// as many files as all others together, and would make `make up` slower.
+const WITH_A_CHAIN = 'viem';
+
+/** The path in a lockfile at which Node finds a package, starting at another one. */
+function resolve(packages, from, name) {
+  const path = `${from === '' ? '' : `${from}/`}node_modules/${name}`;
+  if (path in packages) return path;
+  if (from === '') return undefined;
+  return resolve(packages, from.slice(0, Math.max(0, from.lastIndexOf('/node_modules/'))), name);
+}
+
+/** A package.json, or the root entry of its lockfile, with only those dependencies. */
+function manifestToRun({ devDependencies: _, dependencies: { [WITH_A_CHAIN]: __, ...dependencies }, ...rest }) {
+  return { ...rest, dependencies };
+}
+
+/** The `packages` of a lockfile with only those packages. */
+function packagesToRun(packages) {
+  const needed = new Map([['', manifestToRun(packages[''])]]);
+  for (const [path, { dependencies, optionalDependencies, peerDependencies, peerDependenciesMeta }] of needed) {
+    const peers = Object.keys(peerDependencies ?? {}).filter((name) => !peerDependenciesMeta?.[name]?.optional);
+    for (const name of [...Object.keys({ ...dependencies, ...optionalDependencies }), ...peers]) {
+      const found = resolve(packages, path, name);
+      if (found !== undefined) needed.set(found, packages[found]);
+    }
+  }
+  return Object.fromEntries(needed);
+}
+
+module.exports = { manifestToRun, packagesToRun };
