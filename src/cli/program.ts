@@ -2,10 +2,12 @@
 import { Command } from 'commander';
 import { withExamples } from './flags.ts';
 import type { Io } from './io.ts';
+import { addChain } from './program/chain-commands.ts';
 import { addDown, addStatus, addTop, addUp } from './program/cluster-commands.ts';
 import { clusterFlagsAnywhere } from './program/cluster-flags.ts';
 import { addEvidence } from './program/evidence-commands.ts';
 import { addHelp, debugAnywhere, pointToHelp } from './program/help.ts';
+import { addJob } from './program/job-commands.ts';
 import { addKey } from './program/key-commands.ts';
 import { addDoctor, addDrain, addLogs, addPeers, addSupportBundle } from './program/maintenance-commands.ts';
 import { addData, addPlot, addPredict, addPull, addSearch } from './program/model-commands.ts';
@@ -57,6 +59,8 @@ export function createProgram(io: Io): Command {
   addPull(program, io);
   addUser(program, io);
   addNetwork(program, io);
+  addChain(program, io);
+  addJob(program, io);
   addKey(program, io);
   addEvidence(program, io);
   program.commandsGroup('Run in pods:');

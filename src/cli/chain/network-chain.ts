@@ -1,0 +1,58 @@
+/** The chain of a Network in the cluster. */
+import { CHAIN_SECRET_KEYS, type ChainSpec, type Network } from '../../api/index.ts';
+import type { Address, Deployment } from '../../chain/index.ts';
+import { type Existing, Secret } from '../../kube/index.ts';
+import type { Connection } from '../cluster/connection.ts';
+import { failed, usageError } from '../errors.ts';
+import { listNetworks } from '../network/joint-network.ts';
+
+export interface NetworkChain {
+  readonly network: Existing<Network>;
+  readonly spec: ChainSpec;
+  readonly deployment: Deployment;
+  /** It may need the permission to read a Secret. */
+  readonly readRpc: () => Promise<string>;
+}
+
+/** An address of a spec or a status, as it is compared. */
+export const lowerCase = (address: string): Address => `0x${address.slice(2).toLowerCase()}`;
+
+export const deploymentOf = ({ chainId, contracts }: Pick<ChainSpec, 'chainId' | 'contracts'>): Deployment => ({
+  chainId,
+  contracts: {
+    stakes: lowerCase(contracts.stakes),
+    jobs: lowerCase(contracts.jobs),
+    storage: lowerCase(contracts.storage),
+    governance: lowerCase(contracts.governance),
+  },
+});
+
+/** The Network with a name, or the only one that has a chain. @throws CommandError */
+export async function chainOfNetwork(connection: Connection, name: string | undefined): Promise<NetworkChain> {
+  const { namespace, where } = connection;
+  const all = (await listNetworks(connection)).filter(({ spec }) => spec.chain !== undefined);
+  const [network, ...others] = all.filter(({ metadata }) => name === undefined || metadata.name === name);
+  if (others.length > 0) {
+    const names = all.map(({ metadata }) => metadata.name).join(', ');
+    throw usageError(
+      `Namespace ${namespace} has several Networks with a chain: ${names}.`,
+      'Choose one with --network.',
+    );
+  }
+  const spec = network?.spec.chain;
+  if (network === undefined || spec === undefined) {
+    throw failed(
+      `Namespace ${namespace} has no Network${name === undefined ? '' : ` ${name}`} with a chain.`,
+      `Name a deployment with --chain FILE, or connect the network: murmur chain connect FILE ${where}`,
+    );
+  }
+  return { network, spec, deployment: deploymentOf(spec), readRpc: () => rpcOf(connection, spec) };
+}
+
+async function rpcOf({ client, namespace }: Connection, { rpc, rpcSecretRef }: ChainSpec): Promise<string> {
+  if (rpc !== undefined) return rpc;
+  const name = rpcSecretRef?.name ?? '';
+  const stored = (await client.find(Secret, { namespace, name }))?.data?.[CHAIN_SECRET_KEYS.rpc];
+  if (stored !== undefined) return Buffer.from(stored, 'base64').toString().trim();
+  throw failed(`Secret ${name} does not exist, or has no ${CHAIN_SECRET_KEYS.rpc}.`, 'Add --rpc URL.');
+}

@@ -1,0 +1,100 @@
+/** Shows what transactions will do, asks, and sends them. */
+import type { Call, Deployment, Receipt } from '../../chain/index.ts';
+import { printable } from '../../joint/index.ts';
+import { failed, timedOut, usageError } from '../errors.ts';
+import type { Io } from '../io.ts';
+import { duration } from '../render/duration.ts';
+import { ether } from './amounts.ts';
+import type { ConnectedChain } from './connect.ts';
+import type { Wallet, WalletFlags } from './wallet.ts';
+
+/** Lines with a heading each. */
+export type Rows = readonly (readonly [head: string, text: string])[];
+
+export interface Review {
+  /** Such as `Cancel job 3`. */
+  readonly title: string;
+  readonly rows: Rows;
+  /** What can be lost. */
+  readonly warnings?: readonly string[];
+}
+
+export interface Plan extends Review {
+  readonly contract: keyof Deployment['contracts'];
+  /** They are sent one after the other. */
+  readonly calls: readonly Call[];
+}
+
+export interface Sending {
+  readonly connected: ConnectedChain;
+  readonly wallet: Wallet;
+  readonly flags: Pick<WalletFlags, 'yes' | 'timeout'>;
+}
+
+/** Indented, aligned, and safe to print. */
+export function rowLines(rows: Rows): string[] {
+  const width = Math.max(...rows.map(([head]) => head.length));
+  return rows.map(([head, text]) => printable(`  ${head.padEnd(width)}  ${text}`));
+}
+
+/** Shows a review on standard error, and asks unless --yes is given. @throws CommandError if the answer is not yes */
+export async function agree({ title, rows, warnings = [] }: Review, yes: boolean | undefined, io: Io): Promise<void> {
+  const lines = [printable(title), ...rowLines(rows), ...warnings.map((line) => printable(`! ${line}`))];
+  io.err.write(`${lines.join('\n')}\n\n`);
+  if (yes === true) return;
+  const prompt = io.openPrompt?.();
+  if (prompt === undefined) throw usageError('There is no terminal to ask on.', 'If you agree, add --yes.');
+  try {
+    io.err.write('Type yes to go on.\n');
+    if (!/^y(es)?$/i.test((await prompt.ask())?.line.trim() ?? '')) throw failed('Nothing was done.');
+  } finally {
+    prompt.close();
+  }
+}
+
+/** Shows a plan with chain, contract, account and gas, asks, and sends it. @throws CommandError, ChainError */
+export async function transact({ connected, wallet, flags }: Sending, plan: Plan, io: Io): Promise<Receipt[]> {
+  const { chain, deployment, host } = connected;
+  const estimates = await Promise.all(plan.calls.map((call) => chain.simulate(call, wallet.address)));
+  const fee = estimates.reduce((sum, one) => sum + one.fee, 0n);
+  const { gas: balance } = await chain.balances(wallet.address);
+  checkGas(wallet, balance, fee);
+  const rows: Rows = [
+    ['chain', `${deployment.chainId}, through ${host}`],
+    ['contract', `${deployment.contracts[plan.contract]} (${plan.contract})`],
+    ['account', wallet.address],
+    ...plan.rows,
+    ['gas', `about ${ether(fee)}`],
+  ];
+  await agree({ ...plan, rows }, flags.yes, io);
+  const sender = chain.sender({ account: wallet.account });
+  const receipts: Receipt[] = [];
+  for (const call of plan.calls) {
+    const receipt = await inTime(flags.timeout, io, (signal) => sender.sendAndWait(call, { signal }));
+    io.err.write(`Transaction ${receipt.hash} is in block ${receipt.block}.\n`);
+    receipts.push(receipt);
+  }
+  return receipts;
+}
+
+/** @param balance in wei, like `fee`. @throws CommandError */
+export function checkGas({ address }: Wallet, balance: bigint, fee: bigint): void {
+  if (balance >= fee) return;
+  throw failed(
+    `The account ${address} has ${ether(balance)} for gas, and needs about ${ether(fee)}.`,
+    "Send it some of the chain's own currency.",
+  );
+}
+
+/** Runs what waits for a block, until the time is over or the command is interrupted. @throws CommandError */
+export async function inTime<T>(timeout: number, io: Io, wait: (signal: AbortSignal) => Promise<T>): Promise<T> {
+  const signal = AbortSignal.any([io.signal, AbortSignal.timeout(timeout)]);
+  try {
+    return await wait(signal);
+  } catch (error) {
+    if (!signal.aborted) throw error;
+    const fix = 'It may still arrive. Run the same command again: it pays nothing twice.';
+    if (io.signal.aborted) throw failed('The command was interrupted while it sent a transaction.', fix);
+    throw timedOut(`The transaction is in no block after ${duration(timeout)}.`, fix);
+  }
+}
