@@ -11,7 +11,7 @@ const layers = [
   ['api', 'codec', 'disk', 'metrics', 'simd'],
   ['chunks', 'data', 'graph', 'kube', 'membership', 'trust'],
   ['audit', 'chain', 'joint', 'pretrained'],
-  ['learning', 'overlay'],
+  ['learning', 'overlay', 'settlement'],
   ['serving', 'user'],
   ['operator', 'validator', 'embedded', 'ui'],
   ['cli'],

@@ -189,4 +189,6 @@ export interface Report {
   readonly owners?: readonly OwnerReport[];
   /** Changes whenever the agreements in the mailbox of a seat change, so that the operator knows when to exchange them. */
   readonly mail?: string;
+  /** The newest certified statement that the sender has. */
+  readonly statement?: { readonly period: number };
 }
