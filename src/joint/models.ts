@@ -1,4 +1,4 @@
-import { ModelSpec, modelTransitions } from '../api/index.ts';
+import { hasValidationRows, ModelSpec, modelTransitions, servingPolicyOf } from '../api/index.ts';
 import { isRecord } from '../base/index.ts';
 import type { AgreedModel, Agreement } from './agreement.ts';
 import { printable } from './file.ts';
@@ -123,5 +123,12 @@ export function withLocalFields(agreedSpec: Json, localSpec: object | undefined)
     const after = withValue(before, path, valueAt(localSpec, path));
     return ModelSpec.safeParse(after).success ? after : before;
   }, withoutLocalFields(agreedSpec));
-  return ModelSpec.parse(spec);
+  const merged = ModelSpec.parse(spec);
+  return changesSharedRows(merged) ? ModelSpec.parse(withValue(spec, 'serving.version', 'best')) : merged;
+}
+
+/** An owner that serves the latest weights would train on the others' validation rows, and could check neither their updates nor their versions. */
+function changesSharedRows(spec: ModelSpec): boolean {
+  const isShared = spec.data !== undefined && spec.data.partition !== 'own';
+  return isShared && spec.serving?.version === 'latest' && !hasValidationRows(spec, servingPolicyOf(spec));
 }

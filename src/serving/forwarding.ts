@@ -3,13 +3,16 @@ import { type Receipt, signedReceiptSchema, verifyReceipt } from '../audit/index
 import { type Clock, deadline, errorMessage, isRecord, type Log, type Random } from '../base/index.ts';
 import { bytesUpTo, decodeChecked, encodeChecked, MalformedError } from '../codec/index.ts';
 import { type CharterModel, cidText, uidText } from '../membership/index.ts';
-import { type Overlay, Refusal, RequestError } from '../overlay/index.ts';
+import { type HandleOptions, type Overlay, Refusal, RequestError } from '../overlay/index.ts';
 import { errorAnswer } from './answers.ts';
 import type { Answer, Call } from './types.ts';
 import { VERBS } from './verbs.ts';
 
 /** A client's call that the sender cannot answer: see docs/protocols.md. */
 export const PREDICT_PROTOCOL = '/murmuration/predict/1.0.0';
+
+/** The same messages, with which a seat checks the signed answers of another owner. */
+export const CHECK_ANSWER_PROTOCOL = '/murmuration/check-answer/1.0.0';
 
 const mib = 1024 * 1024;
 /** Bodies of requests have at most 4 MiB. Answers can be larger. */
@@ -53,6 +56,8 @@ const REPLY = { what: 'the answer to a forwarded request', maxBytes: MAX_MESSAGE
 
 export interface ForwarderOptions {
   readonly overlay: Pick<Overlay, 'request'>;
+  /** Whether a peer is a seat of another owner. Default: none is. */
+  readonly isForeign?: (peer: string) => boolean;
   /** The connected validators. */
   readonly peers: () => readonly string[];
   /** What a peer has last reported about a model; undefined if no report of it has arrived yet. */
@@ -157,7 +162,8 @@ export class Forwarder {
         signal: limit.signal,
         isCancellable: attemptMs > ATTEMPT_MS,
       };
-      const reply = decodeChecked(await overlay.request(peer, PREDICT_PROTOCOL, bytes, options), replySchema, REPLY);
+      const protocol = this.#options.isForeign?.(peer) ? CHECK_ANSWER_PROTOCOL : PREDICT_PROTOCOL;
+      const reply = decodeChecked(await overlay.request(peer, protocol, bytes, options), replySchema, REPLY);
       return reply.busy === true ? errorAnswer(429, BUSY) : reply.answer;
     } catch (error) {
       if (!(error instanceof RequestError || error instanceof MalformedError)) throw error;
@@ -175,14 +181,11 @@ export class Forwarder {
 export interface AnswerForwardedOptions {
   readonly isValidator: (peer: string) => boolean;
   /** Undefined if this validator cannot answer. */
-  readonly answer: (uid: string, call: Call) => Promise<Answer | undefined>;
+  readonly answer: (uid: string, call: Call, from: string) => Promise<Answer | undefined>;
 }
 
 /** Answers the calls that other validators forward. They have checked the API key. Users are members too, and are refused. */
-export function answerForwarded(
-  overlay: Pick<Overlay, 'handle'>,
-  { isValidator, answer }: AnswerForwardedOptions,
-): void {
+export function answerForwarded(overlay: Pick<Overlay, 'handle'>, answering: AnswerForwardedOptions): void {
   const options = {
     maxRequestBytes: MAX_MESSAGE_BYTES,
     timeoutMs: PROTOCOL_TIMEOUT_MS,
@@ -190,11 +193,26 @@ export function answerForwarded(
     maxConcurrentPerPeer: 2 * MAX_CALLS_PER_PEER,
     isFrequent: true,
   };
-  overlay.handle(PREDICT_PROTOCOL, options, async (request, from, signal) => {
+  answerCalls(overlay, PREDICT_PROTOCOL, options, answering);
+}
+
+/** Answers the checks of other owners' seats. */
+export function answerChecks(overlay: Pick<Overlay, 'handle'>, answering: AnswerForwardedOptions): void {
+  const options = { maxRequestBytes: 5 * mib, timeoutMs: PROTOCOL_TIMEOUT_MS, maxConcurrentPerPeer: 2, isJoint: true };
+  answerCalls(overlay, CHECK_ANSWER_PROTOCOL, options, answering);
+}
+
+function answerCalls(
+  overlay: Pick<Overlay, 'handle'>,
+  protocol: string,
+  options: HandleOptions,
+  { isValidator, answer }: AnswerForwardedOptions,
+): void {
+  overlay.handle(protocol, options, async (request, from, signal) => {
     if (!isValidator(from)) throw new Refusal('not-allowed', 'only validators may forward requests');
     const { model, body: sent, ...call } = decodeCall(request);
     const body = typeof sent === 'string' ? sent : Buffer.from(sent).toString();
-    const given = await answer(model, { ...call, body, signal });
+    const given = await answer(model, { ...call, body, signal }, from);
     if (given?.status === 429) return encodeChecked({ v: 1, busy: true }, replySchema, REPLY);
     const fits = given !== undefined && Buffer.byteLength(given.body) < MAX_MESSAGE_BYTES - 1024;
     // No refusal, which would count against the reputation of a validator that is only loading.

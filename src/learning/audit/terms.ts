@@ -40,7 +40,8 @@ export function termsOf({ model, effective, dataSha256, base, table, task, rows,
   const specs = [model.spec, effective].map((spec) => {
     const { source, ...data } = spec.data;
     const { from, ...architecture } = withoutAccess(spec.architecture);
-    return { task: spec.task, architecture, data, learning: spec.learning };
+    // Each owner of a joint network chooses the baseline, which is another copy of the model.
+    return { task: spec.task, architecture, data, learning: { ...spec.learning, baseline: undefined } };
   });
   const { shape, classes } = table;
   const classWeights = Array.from({ length: classes }, (_, label) => task.weight(label));

@@ -1,4 +1,4 @@
-import { REASONS, unauditedBySpec } from '../../api/index.ts';
+import { agreedUidOf, REASONS, unauditedBySpec } from '../../api/index.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
 import type { Findings } from './findings.ts';
@@ -6,7 +6,8 @@ import { counts, isScaledToZero, outdatedLearners } from './world.ts';
 
 /** Whether the work of all validators is audited. Undefined without `learning.audit`. */
 export function auditedCondition(found: Findings): DesiredCondition | undefined {
-  const { model, learners, reports, isWaiting, hasAudits } = found;
+  const { model, learners, reports, isWaiting } = found;
+  const hasAudits = found.hasAudits || reports.some(({ report }) => (report.credit?.audited ?? 0) > 0);
   const { network, learning } = model.spec;
   if (learning.audit === undefined) return undefined;
   const bySpec = unauditedBySpec(model.spec);
@@ -14,7 +15,8 @@ export function auditedCondition(found: Findings): DesiredCondition | undefined 
   if (isScaledToZero(found))
     return falseCondition('Audited', REASONS.ScaledToZero, `The validators of network ${network} are scaled to zero.`);
   const staying = learners.filter(({ leaving, stopped }) => !leaving && stopped !== true).length;
-  if (staying < 2) {
+  // In a joint network, the seats of other owners audit too.
+  if (staying < (agreedUidOf(model) === undefined ? 2 : 1)) {
     return falseCondition(
       'Audited',
       REASONS.TooFewValidators,

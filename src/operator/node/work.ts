@@ -28,9 +28,9 @@ export function workStatus(
     .map((model): WorkStatus => {
       const { name } = model.metadata;
       const before = node.status?.work?.find((one) => one.model === name);
-      // An operator that has just started has heard only some of the auditors.
-      const credit = (listening ? undefined : before) ?? creditIn(modelUid(model)) ?? NO_WORK;
       const report = received && modelReport(received, modelUid(model));
+      // An operator that has just started has heard only some of the auditors. Those of other owners are heard only by the seat.
+      const credit = (listening ? undefined : before) ?? report?.credit ?? creditIn(modelUid(model)) ?? NO_WORK;
       const reported = report !== undefined && isCurrent(model, report) ? report.unaudited : undefined;
       const unaudited = unauditedBySpec(model.spec) ?? (listening || report ? reported : before?.unaudited);
       const { claimed, audited, failed, credited } = credit;

@@ -98,6 +98,7 @@ const report = z.object({
         pretrained: pretrained.exactOptional(),
         privacy: z.object({ holder: holderText, left: count, seen: count }).exactOptional(),
         commitment: bytesUpTo(MAX_COMMITMENT_BYTES).exactOptional(),
+        credit: z.object({ claimed: count, audited: count, failed: count, credited: count }).exactOptional(),
         unaudited: Unaudited.exactOptional(),
         problem: problem.exactOptional(),
         loading: z.string().max(reportLimits.loading).exactOptional(),

@@ -1,4 +1,5 @@
 import type { BaseVersion, Metrics, PretrainedPin, Unaudited } from '../../api/index.ts';
+import type { Credit } from '../../audit/index.ts';
 import type { AuditReport } from './audit-reports.ts';
 import type { ConvictionReport } from './convictions.ts';
 
@@ -85,6 +86,8 @@ export interface ModelReport {
   readonly privacy?: LeaseReport;
   /** With `learning.audit`: the sender's newest signed commitment, encoded. */
   readonly commitment?: Uint8Array;
+  /** Only from a seat to its own owner: its work, as the seats of other owners have seen it. */
+  readonly credit?: Credit;
   /** With `learning.audit`: why the sender makes no claims. */
   readonly unaudited?: Unaudited;
   readonly problem?: ProblemReport;

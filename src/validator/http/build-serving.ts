@@ -58,6 +58,7 @@ export function buildServing(
   const forwarder = new Forwarder({
     overlay,
     peers,
+    isForeign: (peer) => roster.ownerOf(peer) !== undefined,
     signerOf: (peer) => signerIn(overlay.charter, peer),
     reportOf: (peer, uid) => neighbours.report(peer)?.models.find((one) => one.uid === uid),
     clock,
@@ -90,7 +91,7 @@ export function buildServing(
     isValidator: roster.isValidator,
     answer: (uid, call) => server.answerForwarded(uid, call),
   });
-  const checks = buildReceipts(context, { server, forwarder, stored, tasks, peers });
+  const checks = buildReceipts(context, { server, forwarder, stored, tasks });
   return {
     stored,
     routes: {

@@ -5,6 +5,8 @@ export interface JointReportOptions {
   readonly joint: JointCharter;
   /** uids of the agreement's models. A model of the owner alone may still be stopping. */
   readonly models: readonly string[];
+  /** Whether a peer is a seat of another owner. Only the tallies of those are shared. */
+  readonly isForeign?: (peer: string) => boolean;
   readonly votingAge: (uid: string) => number | undefined;
   /** Evidence and convictions in the joint network. */
   readonly evidence: Pick<Report, 'evidence' | 'convictions'>;
@@ -14,7 +16,9 @@ export interface JointReportOptions {
  * The part of a seat's report that other owners get. Each field is named here, so that a new one is not sent by accident: problems and
  * notes can quote rows, and the rest describes the owner's cluster. Required fields that are not shared are empty.
  */
-export function jointReportOf(report: Report, { joint, models, votingAge, evidence }: JointReportOptions): Report {
+export function jointReportOf(report: Report, options: JointReportOptions): Report {
+  const { joint, models, votingAge, evidence, isForeign } = options;
+  const audits = report.audits?.filter(({ model, peerId }) => models.includes(model) && isForeign?.(peerId)) ?? [];
   const shared = ({ uid, age, accuracy, metrics, alone, certified, isDone, commitment }: ModelReport): ModelReport => {
     const votes = votingAge(uid);
     return {
@@ -44,6 +48,7 @@ export function jointReportOf(report: Report, { joint, models, votingAge, eviden
     reputation: [],
     held: [],
     problems: [],
+    ...(audits.length > 0 && { audits }),
     ...evidence,
   };
 }

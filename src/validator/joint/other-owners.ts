@@ -1,10 +1,11 @@
+import { type Credit, creditOf, type Tally } from '../../audit/index.ts';
 import type { Member } from '../../membership/index.ts';
 import { type ModelReport, type Overlay, type OwnerReport, type Report, reportLimits } from '../../overlay/index.ts';
 import { Neighbours } from '../neighbours.ts';
 import type { Roster } from '../roster.ts';
 
 export interface OtherOwnersOptions {
-  readonly overlay: Pick<Overlay, 'charter' | 'foreignSeats'>;
+  readonly overlay: Pick<Overlay, 'peerId' | 'charter' | 'foreignSeats'>;
   readonly roster: Pick<Roster, 'foreign'>;
   /** Monotonic clock, in milliseconds. */
   readonly monotonic: () => number;
@@ -17,6 +18,8 @@ export interface OtherOwnersOptions {
 export class OtherOwners {
   readonly #options: OtherOwnersOptions;
   readonly #reports: Neighbours;
+  /** The work of this seat, by auditor and model. Tallies take turns in reports. */
+  readonly #tallies = new Map<string, Map<string, Tally>>();
 
   constructor(options: OtherOwnersOptions) {
     this.#options = options;
@@ -24,12 +27,33 @@ export class OtherOwners {
   }
 
   onReport(from: string, report: Report): void {
+    const { peerId: self, charter } = this.#options.overlay;
     this.#reports.onReport(from, report);
+    for (const { peerId, model, ...tally } of report.audits ?? []) {
+      if (peerId !== self || !charter?.models.some(({ uid }) => uid === model)) continue;
+      this.#tallies.set(from, (this.#tallies.get(from) ?? new Map()).set(model, tally));
+    }
+  }
+
+  /** The work of this seat on a model, as the foreign seats that report have seen it; undefined if none audits it. */
+  credit(uid: string): Credit | undefined {
+    const tallies = this.#options.roster.foreign().flatMap(({ peerId, weight }) => {
+      const tally = this.report(peerId) && this.#tallies.get(peerId)?.get(uid);
+      return tally === undefined ? [] : [{ ...tally, weight }];
+    });
+    return tallies.length === 0 ? undefined : creditOf(tallies);
   }
 
   /** Forgets seats that have left. */
   follow(): void {
-    this.#reports.keepOnly(new Set(this.#options.roster.foreign().map(({ peerId }) => peerId)));
+    const { roster, overlay } = this.#options;
+    const seats = new Set(roster.foreign().map(({ peerId }) => peerId));
+    this.#reports.keepOnly(seats);
+    for (const [seat, tallies] of this.#tallies) {
+      if (!seats.has(seat)) this.#tallies.delete(seat);
+      for (const uid of tallies.keys())
+        if (!overlay.charter?.models.some((one) => one.uid === uid)) tallies.delete(uid);
+    }
   }
 
   /** The last report of a foreign seat, unless it is stale. */

@@ -28,7 +28,7 @@ export type CheckOutcome = 'right' | 'forged' | 'missing' | 'skipped';
 
 export interface AnswerChecksOptions extends Pick<World, 'sleep' | 'monotonic'> {
   readonly models: () => readonly CharterModel[];
-  /** The connected validators that are not convicted. */
+  /** The connected validators and seats that are not convicted. */
   readonly peers: () => readonly string[];
   /** See ModelReport.serves. */
   readonly servedBy: (peer: string, uid: string) => string | undefined;

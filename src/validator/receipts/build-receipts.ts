@@ -1,26 +1,38 @@
-import type { Forwarder, ModelServer, VersionStore } from '../../serving/index.ts';
+import { answerChecks, type Forwarder, type ModelServer, type VersionStore } from '../../serving/index.ts';
 import type { ModelTasks } from '../learn/model-tasks.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import { AnswerChecks } from './answer-checks.ts';
 import { forgeryCheck } from './check-forgery.ts';
+import { ForeignChecks, isCheckedByOthers } from './foreign-checks.ts';
 
 export interface ReceiptsOptions {
   readonly server: ModelServer;
   readonly forwarder: Forwarder;
   readonly stored: VersionStore;
   readonly tasks: Pick<ModelTasks, 'get'>;
-  /** The connected validators that are not convicted. */
-  readonly peers: () => readonly string[];
 }
 
 /** Lets the validator judge accusations of forged answers, and look for such answers itself. */
 export function buildReceipts(context: ValidatorContext, { tasks, ...parts }: ReceiptsOptions): AnswerChecks {
-  const { overlay, neighbours, accusations, state, metrics, world, log } = context;
+  const { overlay, roster, neighbours, otherOwners, accusations, state, metrics, world, log } = context;
   accusations.checkWith('ForgedAnswer', forgeryCheck(parts.server));
+  const models = () => overlay.charter?.models ?? [];
+  const isShared = (uid: string): boolean => models().some((one) => one.uid === uid && isCheckedByOthers(one));
+  const foreign = new ForeignChecks({ isShared, server: parts.server, monotonic: world.monotonic });
+  answerChecks(overlay, {
+    isValidator: (peer) => roster.ownerOf(peer) !== undefined,
+    answer: (uid, call, from) => foreign.answer(uid, call, roster.ownerOf(from) ?? ''),
+  });
   return new AnswerChecks({
     ...parts,
-    models: () => overlay.charter?.models ?? [],
-    servedBy: (peer, uid) => neighbours.report(peer)?.models.find((one) => one.uid === uid)?.serves,
+    models,
+    peers: () => roster.allPeers().filter((peer) => !state.reputation.isConvicted(peer)),
+    servedBy(peer, uid) {
+      const own = neighbours.report(peer)?.models.find((one) => one.uid === uid)?.serves;
+      // Other owners do not say what they serve.
+      const theirs = isShared(uid) ? otherOwners.report(peer)?.models.find((one) => one.uid === uid) : undefined;
+      return own ?? theirs?.certified?.cid;
+    },
     validationRow: (uid, at) => tasks.get(uid)?.learner?.validationRow(at),
     accuse: (accusation) => accusations.add(accusation),
     onOutcome: (peer, { name: model }, outcome) => {

@@ -76,12 +76,16 @@ export function buildReporting(
     if (joint === undefined) return;
     const report = {
       ...plain,
-      models: plain.models.map((model) => (isDone(model.uid) ? { ...model, isDone: true as const } : model)),
+      models: plain.models.map((model) => {
+        const credit = otherOwners.credit(model.uid);
+        return { ...model, ...(isDone(model.uid) && { isDone: true as const }), ...(credit && { credit }) };
+      }),
     };
     votingAges.onReport(overlay.peerId, report);
     const shared = jointReportOf(report, {
       joint,
       models: models.map(({ uid }) => uid),
+      isForeign: (peer) => roster.ownerOf(peer) !== undefined,
       votingAge: (uid) => votingAges.of(uid),
       evidence: evidence.reported('others'),
     });

@@ -22,7 +22,7 @@ describe('a model of an agreement', () => {
     ['data.source.configMap', withData({ source: { configMap: { name: 'ours' } } })],
     ['data.source.claim', withData({ source: { claim: { claimName: 'ours', path: 'a.csv' } } })],
     ['data.users', withData({ source: { builtin: 'digits' }, users: {} })],
-    ['data.partition', { data: { source: { builtin: 'digits' } } }],
+    ['data is required', { task: 'embedding', architecture: { pretrained: { hub: 'some/model', revision } } }],
     ['learning.strategy', { ...SPEC, learning: { strategy: 'federated' } }],
     ['serving', { ...SPEC, serving: { apiKeySecretRef: { name: 'ours' } } }],
     ['versions.quorum', { ...SPEC, versions: { quorum: '2/3' } }],
@@ -40,6 +40,13 @@ describe('a model of an agreement', () => {
     ['learning.new\\u{1b} is unknown', { ...SPEC, learning: { 'new\u001b': 1 } }],
   ])('is refused for %s', (words, spec) => {
     expect(modelProblems(spec).map((problem) => problem.slice(0, words.length))).toEqual([words]);
+  });
+
+  it('can have shared data, of which every owner then holds out the same rows', () => {
+    const { spec } = agreedSpecOf({ data: { source: { builtin: 'digits' } } });
+    expect(modelProblems(spec)).toEqual([]);
+    const serving = { version: 'latest', apiKeySecretRef: { name: 'ours', key: 'key' } };
+    expect(withLocalFields(spec, { serving }).serving).toEqual({ ...serving, version: 'best' });
   });
 
   it('has the limit of weights that validators have', () => {

@@ -10,6 +10,7 @@ import {
 } from '../../../../src/membership/index.ts';
 import { createOverlay, jointAddress, type Overlay, type Report } from '../../../../src/overlay/index.ts';
 import { type Certificate, decodeVotesMessage, type VotingSet } from '../../../../src/trust/index.ts';
+import type { World } from '../../../../src/validator/world.ts';
 import { patient } from '../../../time-limits.ts';
 import { silent } from '../fixtures.ts';
 import { Flock } from '../flock.ts';
@@ -79,8 +80,8 @@ export class Consortium implements AsyncDisposable {
     return { name, flock, birds, isExposed: kind === 'exposed', operator: { overlay, reports } };
   }
 
-  async start({ flock, birds }: Owner): Promise<void> {
-    await Promise.all(birds.map((bird) => flock.start(bird, { monotonic: quickClock() })));
+  async start({ flock, birds }: Owner, world: Partial<World> = {}): Promise<void> {
+    await Promise.all(birds.map((bird) => flock.start(bird, { monotonic: quickClock(), ...world })));
   }
 
   /** Gives these owners the charters of the next agreement. */
