@@ -37,6 +37,12 @@ const updateStrategy = z.object({
     .boolean()
     .optional()
     .describe('Update no validators while this is true. Commands `murmur upgrade pause` and `resume` change it.'),
+  followRecommendedRelease: z
+    .boolean()
+    .optional()
+    .describe(
+      "Upgrade to the image that the governance of the network's chain recommends. This trusts a majority of the deposits with your keys.",
+    ),
 });
 
 /** Rules about changes of a fleet's spec. Fields that are immutable in a ValidatorNode are immutable in the template too. */
@@ -78,7 +84,14 @@ export const ValidatorFleetSpec = withRules(
       .prefault({})
       .describe('How validators are numbered in their names.'),
   }),
-  [],
+  [
+    {
+      cel: '!has(self.updateStrategy.followRecommendedRelease) || !self.updateStrategy.followRecommendedRelease || !has(self.template.spec.image)',
+      says: 'updateStrategy.followRecommendedRelease chooses the image: remove it, or template.spec.image.',
+      at: '.updateStrategy.followRecommendedRelease',
+      holds: (self) => self.updateStrategy.followRecommendedRelease !== true || self.template.spec.image === undefined,
+    },
+  ],
   fleetTransitions,
 );
 export type ValidatorFleetSpec = z.output<typeof ValidatorFleetSpec>;

@@ -1,5 +1,5 @@
 /** What the page shows, as JSON between server and browser. Types only, so that the page can import them. */
-import type { MetricName, Metrics, TaskName, WorkStatus } from '../api/index.ts';
+import type { DepositStatus, JobStatus, MetricName, Metrics, TaskName, WorkStatus } from '../api/index.ts';
 
 export type { MetricName, Metrics, WorkStatus };
 
@@ -174,14 +174,27 @@ export interface ShownJoint {
   readonly pending: readonly ShownPending[];
 }
 
+/** The chain of a Network. Amounts are whole tokens. */
+export interface ShownMarket {
+  readonly symbol: string;
+  readonly period: number;
+  readonly settledPeriod?: number;
+  /** Balance of the gas account, in ether. */
+  readonly gas?: string;
+  readonly earned: string;
+  readonly deposits: readonly (DepositStatus & { readonly name: string })[];
+  readonly jobs: readonly JobStatus[];
+}
+
 /** Validators that learn together, and what they learn. */
 export interface ShownNetwork {
   readonly name: string;
   readonly validators: readonly ShownValidator[];
   readonly models: readonly ShownModel[];
   readonly fleets: readonly ShownFleet[];
-  /** Set if the network has a Network object. */
+  /** Set if the network has several owners. */
   readonly joint?: ShownJoint;
+  readonly market?: ShownMarket;
 }
 
 /** Objects that have the same problem. */

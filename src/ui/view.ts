@@ -15,6 +15,7 @@ import {
   whyUnaudited,
 } from '../api/index.ts';
 import type { KubeObject } from '../kube/index.ts';
+import { marketOf } from './market-view.ts';
 import { jointOf } from './owners-view.ts';
 import type {
   Health,
@@ -79,6 +80,10 @@ export function viewOf(
   const joint = new Map(
     listed.networks?.filter(isJointNetwork).map((network) => [network.metadata.name, jointOf(network)]),
   );
+  const marketIn = (name: string) => {
+    const chain = listed.networks?.find(({ metadata }) => metadata.name === name)?.status?.chain;
+    return chain && marketOf(chain, nodes.get(name)?.toSorted((a, b) => byName(a.metadata, b.metadata)) ?? []);
+  };
   const names = [...new Set([...nodes.keys(), ...models.keys(), ...fleets.keys(), ...joint.keys()])].sort(byNumber);
   const networks = names.map(
     (name): ShownNetwork => ({
@@ -88,7 +93,7 @@ export function viewOf(
         .map((model) => modelOf(model, shards.get(model.metadata.name) ?? [], troubled, nodes.get(name) ?? []))
         .sort(byName),
       fleets: (fleets.get(name) ?? []).map(fleetOf).sort(byName),
-      ...defined({ joint: joint.get(name) }),
+      ...defined({ joint: joint.get(name), market: marketIn(name) }),
     }),
   );
   const grouped = groupProblems(problems);

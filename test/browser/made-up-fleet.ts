@@ -62,6 +62,15 @@ function networkStatus(text: string) {
       { ...owner('west', 0, '0.864'), lastContact: at(0), problem },
     ],
     pending: [{ digest, number: 2, signedBy: ['south'], missing: ['north', 'west'], conflictsWith: [] }],
+    chain: {
+      ...{ network: digest, block: 90, period: 4, settledPeriod: 3, pendingTransactions: 0, deposited: '1000' },
+      ...{ token: { symbol: '<img src=x>', decimals: 18 }, earned: '12.345678901234567891' },
+      gasAccount: { address: `0x${'a'.repeat(40)}`, balance: '0.000123456' },
+      jobs: [
+        { id: 1, phase: 'Training', price: '250.5', budget: '1200', earned: '12.345678901234567891' },
+        { id: 2, phase: 'Refused', price: '1', budget: '5', earned: '0', message: `Its price is too low. ${text}` },
+      ],
+    },
   };
 }
 

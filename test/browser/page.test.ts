@@ -169,7 +169,7 @@ it('shows a regression with its served version, and no accuracy', async () => {
   await browser.until('document.documentElement.scrollWidth === 360');
 });
 
-it('shows the owners of a joint network, and takes no text of theirs for markup', async () => {
+it('shows the owners and the jobs of a joint network, and takes no text of theirs for markup', async () => {
   const namespace = await api.namespace('page');
   await makeUp(api, namespace, { validators: 4, isJoint: true, text: markup });
   await browser.open((await serve(namespace)).url, desk);
@@ -179,6 +179,10 @@ it('shows the owners of a joint network, and takes no text of theirs for markup'
   expect(text).toMatch(/Alone\s+Together\s+north\s+0\.881\s+0\.957/);
   expect(text).toContain(`west: Its port is closed. ${markup}`);
   expect(text).toContain('murmur network approve abababababab --network default');
+  const market = await browser.value<string>("document.querySelector('.market').innerText");
+  expect(market).toContain('Earned 12.3456 <img src=x>. Period 4, last statement for 3. The gas account has 0.0001234 ether.');
+  expect(market).toMatch(/1: Training\s+250\.5\s+1\s200\s+12\.3456/);
+  expect(market).toContain(`Job 2: Its price is too low. ${markup}`);
   expect(await browser.value("document.querySelector('.problems h2').textContent")).toBe('OwnerUnreachable');
   expect(await browser.value("document.querySelectorAll('main img, main script').length")).toBe(0);
   await browser.resize(phone);

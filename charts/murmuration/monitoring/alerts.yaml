@@ -371,3 +371,44 @@ groups:
           summary: "An agreement of network {{ $labels.namespace }}/{{ $labels.network }} is waiting for signatures."
           description: "An owner has proposed a change, which takes effect only when it is signed."
           runbook: docs/runbooks.md#murmurationagreementpending
+  - name: murmuration.chain
+    rules:
+      - alert: MurmurationChainNotConnected
+        expr: >-
+          max by (namespace, network, reason) (murmuration_network_unmet_condition{condition="ChainConnected"}) == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Network {{ $labels.namespace }}/{{ $labels.network }} cannot use its chain: {{ $labels.reason }}."
+          description: "Learning, voting and serving continue, but the operator sends no statements, evidence or answers to challenges."
+          runbook: docs/runbooks.md#murmurationchainnotconnected
+      - alert: MurmurationGasLow
+        expr: >-
+          max by (namespace, network) (murmuration_network_unmet_condition{condition="GasAvailable"}) == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The gas account of network {{ $labels.namespace }}/{{ $labels.network }} cannot pay for transactions."
+          description: "Its balance is low, or its Secret cannot be used. Pay is not collected, and storage challenges are not answered."
+          runbook: docs/runbooks.md#murmurationgaslow
+      - alert: MurmurationStatementsOverdue
+        expr: >-
+          max by (namespace, network) (murmuration_network_unmet_condition{condition="StatementsSettled"}) == 1 unless on (namespace, network) max_over_time(murmuration_network_scaled_to_zero_bool[5m]) == 1
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The statements of network {{ $labels.namespace }}/{{ $labels.network }} are overdue."
+          description: "Work is paid only if a statement arrives before its job can be closed."
+          runbook: docs/runbooks.md#murmurationstatementsoverdue
+      - alert: MurmurationDepositPenalized
+        expr: >-
+          max by (namespace, network, validator) (murmuration_validator_deposit_tokens{state=~"Active|Leaving|Slashed"}) < max by (namespace, network, validator) (max_over_time(murmuration_validator_deposit_tokens[1h]))
+        labels:
+          severity: critical
+        annotations:
+          summary: "The deposit of validator {{ $labels.namespace }}/{{ $labels.validator }} has lost tokens."
+          description: "It was slashed for a double vote, or a statement had a verdict against it."
+          runbook: docs/runbooks.md#murmurationdepositpenalized

@@ -90,6 +90,7 @@ export const upgradeUndo = (flags: UpgradeFlags & { readonly toRevision?: number
       ...(isPinned
         ? [`Its spec names this image now. To follow the operator's image again, remove spec.template.spec.image.`]
         : []),
+      ...(fleet.spec.updateStrategy.followRecommendedRelease ? ['It no longer follows the recommended release.'] : []),
       'If a tool applies this fleet from a file, make the same change there.',
     ].join('\n');
   });

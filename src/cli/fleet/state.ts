@@ -26,6 +26,7 @@ import {
 } from '../../api/index.ts';
 import { compareNames } from '../text.ts';
 import type { Listed } from './listed.ts';
+import { type ChainLine, chainLines } from './chain-line.ts';
 import { type NetworkLine, networkLine } from './network-line.ts';
 import { type PretrainedLine, pretrainedLine } from './pretrained-line.ts';
 import { type Problem, problemsOf } from './problems.ts';
@@ -151,6 +152,8 @@ export interface FleetState {
   readonly validators: readonly ValidatorLine[];
   /** Absent if the namespace has no Network. */
   readonly networks?: readonly NetworkLine[];
+  /** Absent if none has a chain. */
+  readonly chains?: readonly ChainLine[];
   readonly problems: readonly Problem[];
 }
 
@@ -161,8 +164,9 @@ export function fleetState(listed: Listed, now: number): FleetState {
   const validators = listed.nodes.map(validatorLine).sort(byName);
   const problems = problemsOf(listed, now);
   const networks = (listed.networks ?? []).filter(isJointNetwork).map(networkLine).sort(byName);
+  const chains = (listed.networks ?? []).flatMap(chainLines).sort(byName);
   const verdict = verdictOf(models, validators, problems);
-  return { verdict, models, fleets, validators, ...(networks.length === 0 ? {} : { networks }), problems };
+  return { verdict, models, fleets, validators, ...(networks.length === 0 ? {} : { networks }), ...(chains.length === 0 ? {} : { chains }), problems };
 }
 
 function verdictOf(

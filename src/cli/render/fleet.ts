@@ -7,6 +7,7 @@ import { bar } from './bar.ts';
 import { duration } from './duration.ts';
 import { metricsText, metricText } from './metrics.ts';
 import { count, measure, part, plural, share } from './numbers.ts';
+import { chainText } from './chain-summary.ts';
 import { pretrainedText, storingText } from './pretrained.ts';
 import { type Column, cut, table } from './table.ts';
 import { workText } from './work.ts';
@@ -42,6 +43,7 @@ export function fleetText(state: FleetState, width: number): readonly string[] {
     ...workText(state, width),
     ...toleranceText(state.models).map((line) => cut(line, width)),
     ...(state.networks ?? []).map(networkText),
+    ...(state.chains ?? []).flatMap(chainText).map((line) => cut(line, width)),
     ...warningsText(state.models),
     ...problemsText(state.problems),
   ];

@@ -47,5 +47,10 @@ export function returnTo({ spec, status }: ValidatorFleet, revision: Revision): 
   const pick = (from: Readonly<Record<string, unknown>>) =>
     Object.fromEntries(POD_FIELDS.map((field) => [field, from[field]]));
   const patch = mergePatchOf(pick(present), pick(earlier));
-  return { patch: patch === undefined ? undefined : { spec: { template: { spec: patch } } }, isPinned };
+  const changes = {
+    ...(patch && { template: { spec: patch } }),
+    // The recommended release would replace the revision again.
+    ...(spec.updateStrategy.followRecommendedRelease && { updateStrategy: { followRecommendedRelease: null } }),
+  };
+  return { patch: Object.keys(changes).length === 0 ? undefined : { spec: changes }, isPinned };
 }

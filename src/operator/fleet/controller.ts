@@ -15,7 +15,7 @@ import {
   type Stores,
 } from '../../kube/index.ts';
 import type { Dependencies } from '../dependencies.ts';
-import { Model, ModelShard, ValidatorFleet, ValidatorNode } from '../kinds.ts';
+import { Model, ModelShard, Network, ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { type PodSetting, plannedPodHash } from '../node/children/pod.ts';
 import { isPodReady } from '../node/pod-state.ts';
 import { checkUnchanged } from '../reconcile/check-unchanged.ts';
@@ -32,6 +32,7 @@ import { electorateOf, leavingBy } from './electorate.ts';
 import { eventOf } from './events.ts';
 import { planFleet } from './plan.ts';
 import { fleetStatus } from './status.ts';
+import { followingRelease, releaseRefusals } from './upgrade/recommended-release.ts';
 import { isRecorded, isWanted } from './upgrade/rollout.ts';
 import type { FleetWorld } from './world.ts';
 
@@ -76,17 +77,14 @@ export function fleetController(deps: Dependencies): Controller<ValidatorFleet> 
         ...watched.kubeNodes,
         on: relevant.cordon,
       })
-      .watches(
-        Model,
-        ({ metadata, spec }, stores) =>
-          keysOf(
-            stores
-              .of(ValidatorFleet)
-              .list(metadata.namespace)
-              .filter((fleet) => fleet.spec.template.spec.network === spec.network),
-          ),
-        { ...watched.models, on: 'spec' },
-      )
+      .watches(Model, ({ metadata, spec }, stores) => keysOf(fleetsOf(stores, metadata.namespace, spec.network)), {
+        ...watched.models,
+        on: 'spec',
+      })
+      .watches(Network, ({ metadata }, stores) => keysOf(fleetsOf(stores, metadata.namespace, metadata.name)), {
+        ...watched.networks,
+        on: ({ spec, status }) => [spec.chain !== undefined, status?.chain?.release],
+      })
       .reads(Namespace)
       .run(throttled(THROTTLE_MS, deps.now, (context) => reconcileFleet(context, deps, writer)))
   );
@@ -98,11 +96,19 @@ function eventsOf(before: ValidatorFleetStatus | undefined, next: ValidatorFleet
   return events.filter(({ reason }, index) => events.findIndex((event) => event.reason === reason) === index);
 }
 
+const fleetsOf = (stores: Stores, namespace: string | undefined, network: string | undefined) =>
+  stores
+    .of(ValidatorFleet)
+    .list(namespace)
+    .filter((fleet) => fleet.spec.template.spec.network === network);
+
+const networkOf = (stores: Stores, { metadata, spec }: ValidatorFleet): Network | undefined =>
+  stores.of(Network).get({ namespace: metadata.namespace ?? '', name: spec.template.spec.network });
+
 /** The other fleets of a pod's network. */
 function otherFleets({ metadata }: Pod, stores: Stores): readonly ObjectKey[] {
   const { [LABELS.fleet]: own, [LABELS.network]: network } = metadata.labels ?? {};
-  const fleets = stores.of(ValidatorFleet).list(metadata.namespace);
-  return keysOf(fleets.filter((fleet) => fleet.spec.template.spec.network === network && fleet.metadata.name !== own));
+  return keysOf(fleetsOf(stores, metadata.namespace, network).filter((fleet) => fleet.metadata.name !== own));
 }
 
 async function reconcileFleet(
@@ -136,7 +142,7 @@ async function reconcileFleet(
   }
   const after = actions.length === 0 ? world : observeFleet(context, deps);
   if (after === undefined) return {};
-  const status = fleetStatus(after, refused);
+  const status = fleetStatus(after, [...refused, ...releaseRefusals(after.fleet, networkOf(context.stores, after.fleet))]);
   const afterMs = await writer.write(context, after.fleet, status, deps.now());
   deps.metrics.observeFleet(after.fleet, status);
   const [refusal] = refused;
@@ -168,8 +174,9 @@ function cachedPodHash(node: ValidatorNode, { spec }: ValidatorFleet, setting: P
 
 /** Reads everything that the plan and the status of a fleet depend on; undefined if it does not exist. */
 function observeFleet({ stores, key }: ReconcileContext, deps: Dependencies): FleetWorld | undefined {
-  const fleet = stores.of(ValidatorFleet).get(key);
-  if (fleet === undefined) return undefined;
+  const stored = stores.of(ValidatorFleet).get(key);
+  if (stored === undefined) return undefined;
+  const fleet = followingRelease(stored, networkOf(stores, stored), deps.settings.image);
   const { namespace } = key;
   const nodes = stores.of(ValidatorNode);
   const mine = nodes.byOwner(fleet.metadata.uid).filter((node) => controllerOf(node)?.uid === fleet.metadata.uid);

@@ -36,3 +36,21 @@ export function set<L extends string>(to: Gauge<L>, labels: Record<L, string>, v
   if (value === undefined) to.remove(labels);
   else to.set(labels, value);
 }
+
+/** Remembers which series belong to each object, for objects whose labels come and go. */
+export class SeriesSets {
+  readonly #removers = new Map<string, (() => void)[]>();
+
+  /** Removes the series of an object. @returns a function that adds one, unless it has no value */
+  replace(key: string): <L extends string>(to: Gauge<L>, labels: Record<L, string>, value: number | undefined) => void {
+    for (const remove of this.#removers.get(key) ?? []) remove();
+    this.#removers.delete(key);
+    const removers: (() => void)[] = [];
+    return (to, labels, value) => {
+      if (value === undefined) return;
+      to.set(labels, value);
+      removers.push(() => to.remove(labels));
+      this.#removers.set(key, removers);
+    };
+  }
+}

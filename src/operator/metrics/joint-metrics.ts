@@ -1,14 +1,14 @@
-import type { Gauge } from 'prom-client';
 import { type NetworkStatus, parseMetrics } from '../../api/index.ts';
 import type { OwnerState } from '../joint/owners.ts';
 import type { Network } from '../kinds.ts';
-import type { Gauges } from './gauges.ts';
+import { chainMetrics } from './chain-metrics.ts';
+import { type Gauges, SeriesSets } from './gauges.ts';
 import { UNMET_HELP, unmetConditions } from './unmet-conditions.ts';
 
 const NETWORK = ['namespace', 'network'] as const;
 const OWNER = [...NETWORK, 'owner'] as const;
 
-/** Metrics of joint networks and their owners. */
+/** Metrics of Networks: their agreements, owners and chains. */
 export function jointMetrics(gauges: Gauges) {
   const unmet = gauges.facts(
     { name: 'murmuration_network_unmet_condition', help: `Networks' ${UNMET_HELP}` },
@@ -45,27 +45,15 @@ export function jointMetrics(gauges: Gauges) {
     help: 'Metrics that an owner reports on its own test rows, by metric and training: joint or alone.',
     labels: [...OWNER, 'model', 'metric', 'training'],
   });
-  /** Functions that remove the series of a network, by `namespace/network`. */
-  const shown = new Map<string, readonly (() => void)[]>();
-
-  function forgetJoint(namespace: string, network: string): void {
-    for (const remove of shown.get(`${namespace}/${network}`) ?? []) remove();
-    shown.delete(`${namespace}/${network}`);
-    unmet.set({ namespace, network }, []);
-  }
+  const setChain = chainMetrics(gauges);
+  const series = new SeriesSets();
 
   return {
     /** Called after each reconcile of a Network. */
     observeJoint({ metadata }: Network, status: NetworkStatus, owners: readonly OwnerState[]): void {
       const of = { namespace: metadata.namespace ?? '', network: metadata.name };
-      forgetJoint(of.namespace, of.network);
-      const removers: (() => void)[] = [];
-      shown.set(`${of.namespace}/${of.network}`, removers);
-      const show = <L extends string>(gauge: Gauge<L>, labels: Record<L, string>, value: number | undefined): void => {
-        if (value === undefined) return;
-        gauge.set(labels, value);
-        removers.push(() => gauge.remove(labels));
-      };
+      const show = series.replace(`${of.namespace}/${of.network}`);
+      setChain(metadata, status.chain);
       unmet.set(of, unmetConditions(status.conditions));
       show(number, of, status.agreement?.number);
       show(pending, of, status.pendingCount);
@@ -87,6 +75,10 @@ export function jointMetrics(gauges: Gauges) {
       }
     },
     /** Removes the series of a deleted Network. */
-    forgetJoint,
+    forgetJoint(namespace: string, network: string): void {
+      series.replace(`${namespace}/${network}`);
+      unmet.set({ namespace, network }, []);
+      setChain({ namespace, name: network });
+    },
   };
 }

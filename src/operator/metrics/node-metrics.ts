@@ -2,6 +2,7 @@ import { isTrue, type ValidatorNodeStatus } from '../../api/index.ts';
 import type { ValidatorNode } from '../kinds.ts';
 import { isFresh, type ReceivedReport } from '../network/received-report.ts';
 import { isStopped } from '../node/stopped.ts';
+import { depositMetrics } from './chain-metrics.ts';
 import { type Gauges, set } from './gauges.ts';
 import { UNMET_HELP, unmetConditions } from './unmet-conditions.ts';
 import { workMetrics } from './work-metrics.ts';
@@ -87,6 +88,7 @@ export function nodeMetrics(gauges: Gauges) {
     labels: ofNode,
   });
   const setWork = workMetrics(gauges);
+  const setDeposit = depositMetrics(gauges);
 
   /** Removes the series of a validator that is deleted, or stopped because its fleet is scaled to zero. */
   const forgetNode = (namespace: string, network: string, validator: string): void => {
@@ -95,6 +97,7 @@ export function nodeMetrics(gauges: Gauges) {
     for (const one of [unmet, info]) one.set(labels, []);
     for (const state of CHUNKS) chunks.remove({ ...labels, state });
     setWork(labels);
+    setDeposit(labels);
     for (const state of DISK) disk.remove({ ...labels, state });
     for (const part of PARTS) reputation.remove({ ...labels, part });
   };
@@ -118,6 +121,7 @@ export function nodeMetrics(gauges: Gauges) {
       doubleVote.set(labels, status.evidence === undefined ? 0 : 1);
       if (status.conviction !== undefined) convicted.set({ ...labels, reason: status.conviction.reason }, 1);
       setWork(labels, status.work);
+      setDeposit(labels, status.stake?.deposit);
       for (const state of CHUNKS) set(chunks, { ...labels, state }, status.chunks?.[state]);
     },
     /** Called for each validator that has reported, before the metrics are returned. @param now unix ms */

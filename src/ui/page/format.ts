@@ -44,3 +44,11 @@ export function ago(at: number, now: number): string {
   const span = now - at;
   return span < 5000 ? 'now' : `${duration(span).split(' ').slice(0, 2).join(' ')} ago`;
 }
+
+/** A decimal amount with at most four significant digits after the point, rounded down: `1 200.5`, `0.0001234`. */
+export function tokens(amount: string): string {
+  const [whole = '0', fraction = ''] = amount.split('.');
+  const zeros = whole === '0' ? Math.max(0, fraction.search(/[1-9]/)) : 0;
+  const shown = fraction.slice(0, zeros + 4).replace(/0{1,4}$/, '');
+  return shown === '' ? group(whole) : `${group(whole)}.${shown}`;
+}

@@ -9,6 +9,7 @@ import { makeFlock } from './flock.ts';
 import { makeLegend } from './legend.ts';
 import { makeList } from './list.ts';
 import { makeModels } from './models.ts';
+import { makeMarket } from './market.ts';
 import { makeOwners } from './owners.ts';
 import { makeProblems } from './problems.ts';
 import { refreshTimes } from './times.ts';
@@ -56,10 +57,11 @@ function makeNetwork({ name }: ShownNetwork): Part {
   const details = makeDetails(() => choose(undefined));
   const legend = makeLegend();
   const owners = makeOwners(name);
+  const market = makeMarket();
   const models = makeModels();
   const figure = el('div', { class: 'card picture' }, el('div', {}, flock.element, legend.element), details.element);
   return {
-    element: el('section', { class: 'network' }, heading, owners.element, figure, models.element),
+    element: el('section', { class: 'network' }, heading, owners.element, market.element, figure, models.element),
     show: (network, isOnly) => {
       heading.className = isOnly ? 'unseen' : '';
       figure.hidden = network.validators.length === 0;
@@ -71,6 +73,7 @@ function makeNetwork({ name }: ShownNetwork): Part {
         network.validators.find((validator) => validator.name === chosen),
       );
       owners.show(network.joint, network.models);
+      market.show(network.market);
       models.show(network.models, curves);
     },
   };

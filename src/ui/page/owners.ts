@@ -3,6 +3,7 @@ import type { MetricName, ShownJoint, ShownModel, ShownOwner, ShownPending } fro
 import { type Child, el, whenChanged } from './dom.ts';
 import { count, unknown } from './format.ts';
 import { metricLabel, metricValue } from './metrics.ts';
+import { tableOf } from './table.ts';
 import { time } from './times.ts';
 
 /** As many digits of a digest as `murmur network` shows. */
@@ -19,7 +20,7 @@ export function makeOwners(network: string): {
   readonly element: HTMLElement;
   readonly show: (joint: ShownJoint | undefined, models: readonly ShownModel[]) => void;
 } {
-  const element = el('section', { class: 'card owners' });
+  const element = el('section', { class: 'card tables owners' });
   const draw = whenChanged((shown: Shown) => {
     element.replaceChildren(...partsOf(shown));
     element.hidden = shown.joint === undefined;
@@ -46,19 +47,6 @@ function partsOf({ network, joint, metrics }: Shown): readonly HTMLElement[] {
     ...models.map((model) => resultsTable(owners, model, Object.hasOwn(metrics, model) ? metrics[model] : undefined)),
     el('ul', { class: 'notes' }, ...notes),
   ];
-}
-
-/** The first cell of each row is its heading. */
-function tableOf([corner, ...heads]: readonly string[], rows: readonly (readonly Child[])[]): HTMLElement {
-  const head = (text: Child, scope: string, kind?: string) => el('th', { scope, class: kind }, text);
-  const rowOf = ([name, ...cells]: readonly Child[]) =>
-    el('tr', {}, head(name, 'row', 'text'), ...cells.map((cell) => el('td', {}, cell)));
-  return el(
-    'table',
-    {},
-    el('thead', {}, el('tr', {}, head(corner, 'col', 'text'), ...heads.map((text) => head(text, 'col')))),
-    el('tbody', {}, ...rows.map(rowOf)),
-  );
 }
 
 function ownersTable(owners: readonly ShownOwner[], us: string): HTMLElement {

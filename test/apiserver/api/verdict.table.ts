@@ -282,6 +282,11 @@ const FLEETS: readonly Case[] = [
     'supported values: "Pause", "Rollback"',
   ),
   fleet(
+    'that follows the recommended release and names an image',
+    { updateStrategy: { followRecommendedRelease: true }, template: { spec: { image: 'murmuration:one' } } },
+    'followRecommendedRelease chooses the image',
+  ),
+  fleet(
     'with one stake key for all validators',
     { template: { spec: { stake: { keySecretRef: { name: 'a' } } } } },
     'every validator needs keys of its own',

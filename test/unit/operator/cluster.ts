@@ -1,3 +1,5 @@
+import type { Network } from '../../../src/api/index.ts';
+import { followingRelease } from '../../../src/operator/fleet/upgrade/recommended-release.ts';
 import {
   Model,
   ModelShard,
@@ -292,8 +294,9 @@ export class Cluster {
   }
 
   fleetWorld(name: string): FleetWorld {
-    const fleet = this.get<ValidatorFleet>('ValidatorFleet', name);
-    if (fleet === undefined) throw new Error(`there is no fleet ${name}`);
+    const stored = this.get<ValidatorFleet>('ValidatorFleet', name);
+    if (stored === undefined) throw new Error(`there is no fleet ${name}`);
+    const fleet = followingRelease(stored, this.network, this.setting?.image ?? SETTING.image);
     const nodes = this.list<ValidatorNode>('ValidatorNode');
     const mine = nodes.filter((node) => controllerOf(node)?.uid === fleet.metadata.uid);
     const { setting } = this;
@@ -320,6 +323,9 @@ export class Cluster {
       electorate: () => this.electorate(fleet.spec.template.spec.network),
     };
   }
+
+  /** The Network whose recommended release fleets can follow. */
+  network: Network | undefined;
 
   /** The last report of a validator. Tests can replace it. */
   received: (node: string) => NonNullable<NodeWorld['received']> | undefined = (node) => {

@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import type { ValidatorFleet, ValidatorNode } from '../../../../src/api/index.ts';
+import type { Network, ValidatorFleet, ValidatorNode } from '../../../../src/api/index.ts';
 import type { KubeObject, Pod } from '../../../../src/kube/index.ts';
+import { returnTo } from '../../../../src/cli/upgrade/earlier-spec.ts';
+import { releaseRefusals } from '../../../../src/operator/fleet/upgrade/recommended-release.ts';
 import { Cluster, fleetOf, NAMESPACE, receivedReport, SETTING } from '../cluster.ts';
 import { fleetPass, nodePass, nodes, settle, up } from './passes.ts';
 
@@ -204,5 +206,61 @@ describe('an upgrade of a fleet', () => {
     pass(cluster, 2);
     expect(images(cluster)).toEqual([DEFAULT, DEFAULT, DEFAULT, NEW]);
     expect(fleet(cluster).status?.revisions?.map(({ image }) => image)).toEqual([DEFAULT, NEW]);
+  });
+});
+
+describe('a fleet that follows the recommended release', () => {
+  const strategy = { followRecommendedRelease: true, onRegression: 'Rollback' };
+  const recommend = (cluster: Cluster, version: string, digit: string): string => {
+    const digest = `sha256:${digit.repeat(64)}`;
+    cluster.network = { spec: { chain: {} }, status: { chain: { release: { version, digest } } } } as Network;
+    return `murmuration:${version}@${digest}`;
+  };
+
+  it('upgrades to it with a canary, and keeps it while the chain is not known', () => {
+    const cluster = settled(DEFAULT, strategy);
+    const image = recommend(cluster, '0.4.0', 'a');
+    pass(cluster, 2);
+    expect(images(cluster)).toEqual([DEFAULT, DEFAULT, DEFAULT, image]);
+    pass(cluster, 10);
+    cluster.network = undefined;
+    pass(cluster, 1);
+    expect(images(cluster)).toEqual([image, image, image, image]);
+  });
+
+  it('rolls a broken one back, and tries the next', () => {
+    const cluster = settled(DEFAULT, strategy);
+    pass(cluster, 3, [recommend(cluster, '0.4.0', 'a')]);
+    expect([phase(cluster), ...images(cluster)]).toEqual(['RolledBack', DEFAULT, DEFAULT, DEFAULT, DEFAULT]);
+    const next = recommend(cluster, '0.4.1', 'b');
+    pass(cluster, 1);
+    expect(images(cluster)).toContain(next);
+  });
+
+  it('lets governance choose no other repository', () => {
+    const cluster = settled(DEFAULT, strategy);
+    recommend(cluster, '1/../other', 'a');
+    pass(cluster, 1);
+    expect(images(cluster)).toContain(`murmuration@sha256:${'a'.repeat(64)}`);
+  });
+
+  it('stops following it with `murmur upgrade undo`', () => {
+    const cluster = settled(DEFAULT, strategy);
+    recommend(cluster, '0.4.0', 'a');
+    pass(cluster, 1);
+    const { patch } = returnTo(fleet(cluster), fleet(cluster).status!.revisions![0]!);
+    expect(patch).toEqual({ spec: { updateStrategy: { followRecommendedRelease: null } } });
+  });
+
+  it('is refused in a network without a chain', () => {
+    const [refusal] = releaseRefusals(fleet(settled(DEFAULT, strategy)), undefined);
+    expect(refusal?.message).toContain('needs a chain, but network default has none');
+  });
+
+  it('does not include fleets without the field', () => {
+    const cluster = settled(DEFAULT);
+    recommend(cluster, '0.4.0', 'a');
+    pass(cluster, 1);
+    expect(new Set(images(cluster))).toEqual(new Set([DEFAULT]));
   });
 });

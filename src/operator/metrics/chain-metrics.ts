@@ -1,0 +1,72 @@
+import type { ChainStatus, DepositStatus } from '../../api/index.ts';
+import type { Network } from '../kinds.ts';
+import { type Gauges, SeriesSets, set } from './gauges.ts';
+
+const NETWORK = ['namespace', 'network'] as const;
+const JOB = [...NETWORK, 'job_id'] as const;
+const OF_NODE = [...NETWORK, 'validator'] as const;
+
+/** Metrics of networks with a chain. Amounts are whole tokens. */
+export function chainMetrics(gauges: Gauges) {
+  const ofNetwork = (name: string, help: string) => gauges.add({ name, help, labels: NETWORK });
+  const ofJob = (name: string, help: string) => gauges.add({ name, help, labels: JOB });
+  const block = ofNetwork('murmuration_chain_finalized_block', 'Number of the last finalized block that was read.');
+  const period = ofNetwork('murmuration_chain_period', 'Period of that block.');
+  const settled = ofNetwork('murmuration_chain_settled_period', 'Period of the last statement on the chain.');
+  const gas = ofNetwork('murmuration_chain_gas_balance_ether', 'Balance of the gas account.');
+  const pending = ofNetwork('murmuration_chain_pending_transactions', 'Our transactions that are not final.');
+  const earned = ofNetwork('murmuration_network_earned_tokens', 'What our stake keys have earned with jobs.');
+  const jobs = gauges.add({
+    name: 'murmuration_jobs',
+    help: 'Number of jobs in the status of a Network, by phase.',
+    labels: [...NETWORK, 'phase'],
+  });
+  const price = ofJob('murmuration_job_price_tokens', 'Price of an accepted job, for a million units of work.');
+  const budget = ofJob('murmuration_job_budget_tokens', 'Budget of an accepted job.');
+  const ofOurKeys = ofJob('murmuration_job_earned_tokens', 'What our stake keys have earned with an accepted job.');
+  const series = new SeriesSets();
+
+  /** Replaces the series of a network; removes them if there is no status. */
+  return ({ namespace = '', name }: Pick<Network['metadata'], 'namespace' | 'name'>, chain?: ChainStatus): void => {
+    const of = { namespace, network: name };
+    const show = series.replace(`${namespace}/${name}`);
+    if (chain === undefined) return;
+    show(block, of, chain.block);
+    show(period, of, chain.period);
+    show(settled, of, chain.settledPeriod);
+    show(gas, of, chain.gasAccount && Number(chain.gasAccount.balance));
+    show(pending, of, chain.pendingTransactions);
+    show(earned, of, Number(chain.earned));
+    for (const [phase, { length }] of Map.groupBy(chain.jobs, (job) => job.phase)) show(jobs, { ...of, phase }, length);
+    // Anybody can submit jobs, so refused ones get no series.
+    for (const job of chain.jobs.filter(({ phase }) => phase !== 'Refused')) {
+      const labels = { ...of, job_id: String(job.id) };
+      show(price, labels, Number(job.price));
+      show(budget, labels, Number(job.budget));
+      show(ofOurKeys, labels, Number(job.earned));
+    }
+  };
+}
+
+/**
+ * Metrics of the deposits of validators.
+ * @returns a function that replaces the series of one validator
+ */
+export function depositMetrics(gauges: Gauges) {
+  const amount = gauges.add({
+    name: 'murmuration_validator_deposit_tokens',
+    help: "What is left of the deposit of the validator's stake key, by state: Active, Leaving, Slashed or Withdrawn.",
+    labels: [...OF_NODE, 'state'],
+  });
+  const earned = gauges.add({
+    name: 'murmuration_validator_earned_tokens',
+    help: "What the validator's stake key has earned with jobs.",
+    labels: OF_NODE,
+  });
+  const series = new SeriesSets();
+  return (labels: Readonly<Record<(typeof OF_NODE)[number], string>>, deposit?: DepositStatus): void => {
+    const show = series.replace(OF_NODE.map((name) => labels[name]).join('/'));
+    if (deposit !== undefined) show(amount, { ...labels, state: deposit.state }, Number(deposit.amount));
+    set(earned, labels, deposit && Number(deposit.earned));
+  };
+}
