@@ -180,7 +180,9 @@ it('shows the owners and the jobs of a joint network, and takes no text of their
   expect(text).toContain(`west: Its port is closed. ${markup}`);
   expect(text).toContain('murmur network approve abababababab --network default');
   const market = await browser.value<string>("document.querySelector('.market').innerText");
-  expect(market).toContain('Earned 12.3456 <img src=x>. Period 4, last statement for 3. The gas account has 0.0001234 ether.');
+  expect(market).toContain(
+    'Earned 12.3456 <img src=x>. Period 4, last statement for 3. The gas account has 0.0001234 ether.',
+  );
   expect(market).toMatch(/1: Training\s+250\.5\s+1\s200\s+12\.3456/);
   expect(market).toContain(`Job 2: Its price is too low. ${markup}`);
   expect(await browser.value("document.querySelector('.problems h2').textContent")).toBe('OwnerUnreachable');

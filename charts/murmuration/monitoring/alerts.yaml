@@ -371,7 +371,7 @@ groups:
           summary: "An agreement of network {{ $labels.namespace }}/{{ $labels.network }} is waiting for signatures."
           description: "An owner has proposed a change, which takes effect only when it is signed."
           runbook: docs/runbooks.md#murmurationagreementpending
-  - name: murmuration.chain
+  - name: murmuration-chains
     rules:
       - alert: MurmurationChainNotConnected
         expr: >-

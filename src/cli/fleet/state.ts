@@ -25,8 +25,8 @@ import {
   whyUnaudited,
 } from '../../api/index.ts';
 import { compareNames } from '../text.ts';
-import type { Listed } from './listed.ts';
 import { type ChainLine, chainLines } from './chain-line.ts';
+import type { Listed } from './listed.ts';
 import { type NetworkLine, networkLine } from './network-line.ts';
 import { type PretrainedLine, pretrainedLine } from './pretrained-line.ts';
 import { type Problem, problemsOf } from './problems.ts';
@@ -166,7 +166,15 @@ export function fleetState(listed: Listed, now: number): FleetState {
   const networks = (listed.networks ?? []).filter(isJointNetwork).map(networkLine).sort(byName);
   const chains = (listed.networks ?? []).flatMap(chainLines).sort(byName);
   const verdict = verdictOf(models, validators, problems);
-  return { verdict, models, fleets, validators, ...(networks.length === 0 ? {} : { networks }), ...(chains.length === 0 ? {} : { chains }), problems };
+  return {
+    verdict,
+    models,
+    fleets,
+    validators,
+    ...(networks.length === 0 ? {} : { networks }),
+    ...(chains.length === 0 ? {} : { chains }),
+    problems,
+  };
 }
 
 function verdictOf(

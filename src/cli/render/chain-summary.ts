@@ -8,6 +8,8 @@ export function chainText({ name, token, deposited, earned, gasAccount, period, 
     `Chain of ${name}: period ${period}, ${deposited} ${symbol} deposited, ${earned} ${symbol} earned${gas}`,
     ...jobs
       .filter(({ phase }) => phase !== 'Refused')
-      .map((job) => `  job ${job.id}: ${job.phase}, price ${job.price}, earned ${job.earned} of ${job.budget} ${symbol}`),
+      .map(
+        (job) => `  job ${job.id}: ${job.phase}, price ${job.price}, earned ${job.earned} of ${job.budget} ${symbol}`,
+      ),
   ];
 }

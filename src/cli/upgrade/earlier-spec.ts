@@ -48,7 +48,7 @@ export function returnTo({ spec, status }: ValidatorFleet, revision: Revision): 
     Object.fromEntries(POD_FIELDS.map((field) => [field, from[field]]));
   const patch = mergePatchOf(pick(present), pick(earlier));
   const changes = {
-    ...(patch && { template: { spec: patch } }),
+    ...(patch === undefined ? {} : { template: { spec: patch } }),
     // The recommended release would replace the revision again.
     ...(spec.updateStrategy.followRecommendedRelease && { updateStrategy: { followRecommendedRelease: null } }),
   };

@@ -142,7 +142,10 @@ async function reconcileFleet(
   }
   const after = actions.length === 0 ? world : observeFleet(context, deps);
   if (after === undefined) return {};
-  const status = fleetStatus(after, [...refused, ...releaseRefusals(after.fleet, networkOf(context.stores, after.fleet))]);
+  const status = fleetStatus(after, [
+    ...refused,
+    ...releaseRefusals(after.fleet, networkOf(context.stores, after.fleet)),
+  ]);
   const afterMs = await writer.write(context, after.fleet, status, deps.now());
   deps.metrics.observeFleet(after.fleet, status);
   const [refusal] = refused;

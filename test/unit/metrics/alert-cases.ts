@@ -208,8 +208,22 @@ export const cases: Readonly<Record<string, AlertCase>> = {
     unmet('SeatsReady'),
   ),
   MurmurationAgreementPending: one(network, 'murmuration_agreements_pending', '1x120', '0x120'),
-  MurmurationChainNotConnected: one({ ...network, reason: 'WrongChain' }, 'murmuration_network_unmet_condition', '1x120', '1x60 stale', unmet('ChainConnected')),
+  MurmurationChainNotConnected: one(
+    { ...network, reason: 'WrongChain' },
+    'murmuration_network_unmet_condition',
+    '1x120',
+    '1x60 stale',
+    unmet('ChainConnected'),
+  ),
   MurmurationGasLow: one(network, 'murmuration_network_unmet_condition', '1x120', '1x60 stale', unmet('GasAvailable')),
-  MurmurationStatementsOverdue: one(network, 'murmuration_network_unmet_condition', '1x120', '1x60 stale', unmet('StatementsSettled')),
-  MurmurationDepositPenalized: one(node, 'murmuration_validator_deposit_tokens', '100x90 99x30', '100x120', { state: 'Active' }),
+  MurmurationStatementsOverdue: one(
+    network,
+    'murmuration_network_unmet_condition',
+    '1x120',
+    '1x60 stale',
+    unmet('StatementsSettled'),
+  ),
+  MurmurationDepositPenalized: one(node, 'murmuration_validator_deposit_tokens', '100x90 99x30', '100x120', {
+    state: 'Active',
+  }),
 };

@@ -1,5 +1,4 @@
 import type { Network } from '../../../src/api/index.ts';
-import { followingRelease } from '../../../src/operator/fleet/upgrade/recommended-release.ts';
 import {
   Model,
   ModelShard,
@@ -24,6 +23,7 @@ import {
 } from '../../../src/kube/index.ts';
 import { isRestored } from '../../../src/operator/fleet/adoption.ts';
 import { fleetStatus } from '../../../src/operator/fleet/status.ts';
+import { followingRelease } from '../../../src/operator/fleet/upgrade/recommended-release.ts';
 import { isWanted } from '../../../src/operator/fleet/upgrade/rollout.ts';
 import type { Electorate } from '../../../src/operator/fleet/votes.ts';
 import type { FleetWorld } from '../../../src/operator/fleet/world.ts';

@@ -447,6 +447,9 @@ spec:
                     paused:
                       description: Update no validators while this is true. Commands `murmur upgrade pause` and `resume` change it.
                       type: boolean
+                    followRecommendedRelease:
+                      description: Upgrade to the image that the governance of the network's chain recommends. This trusts a majority of the deposits with your keys.
+                      type: boolean
                 ordinals:
                   description: How validators are numbered in their names.
                   default: {}
@@ -460,6 +463,9 @@ spec:
                       maximum: 8999
                       format: int32
               x-kubernetes-validations:
+                - rule: "!has(self.updateStrategy.followRecommendedRelease) || !self.updateStrategy.followRecommendedRelease || !has(self.template.spec.image)"
+                  message: "updateStrategy.followRecommendedRelease chooses the image: remove it, or template.spec.image."
+                  fieldPath: .updateStrategy.followRecommendedRelease
                 - rule: has(self.template.spec.network) == has(oldSelf.template.spec.network) && (!has(self.template.spec.network) || self.template.spec.network == oldSelf.template.spec.network)
                   message: template.spec.network cannot be changed once set. Create a new ValidatorFleet in the other network.
                   fieldPath: .template.spec.network
