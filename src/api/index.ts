@@ -46,12 +46,14 @@ export * from './names.ts';
 export * from './network.ts';
 export {
   CHARTER_FILE,
+  CONFIRMATION_FILE,
   FILES,
   KEY_FILE,
   MOUNTS,
   PORTS,
   ROTATION_FILE,
   SET_FILE,
+  SIGNER_VARIABLES,
   STAKE_KEY_VARIABLE,
 } from './pod-layout.ts';
 export * from './stake-key-reservation.ts';

@@ -40,3 +40,15 @@ export const ROTATION_FILE = { identity: 'identity.rotation', stake: 'stake.rota
 
 /** Environment variable of the signer: the public stake key that is reserved for its pod, in lower-case hex. */
 export const STAKE_KEY_VARIABLE = 'STAKE_PUBLIC_KEY';
+
+/** Environment variables of the signer: the mounted charter, who signs it for which network, and the uids of the pod and of its claim. */
+export const SIGNER_VARIABLES = {
+  charter: 'CHARTER_FILE',
+  authority: 'CHARTER_AUTHORITY',
+  network: 'CHARTER_NETWORK',
+  pod: 'POD_UID',
+  volume: 'VOLUME_UID',
+} as const;
+
+/** Data key in the Secret of a stake key: the id of the gap in its history that a person has confirmed. */
+export const CONFIRMATION_FILE = 'stake.confirmed';

@@ -9,6 +9,7 @@ export * from './charter-store.ts';
 export * from './factors.ts';
 export * from './identity.ts';
 export * from './identity-rotation.ts';
+export * from './mounted-terms.ts';
 export * from './renewal.ts';
 export * from './schemas.ts';
 export * from './signed-charter.ts';

@@ -17,6 +17,7 @@ export {
   type Reputation,
 } from './reputation/reputation.ts';
 export { type Interaction, ReputationBook } from './reputation/reputation-book.ts';
+export type { GapCause } from './signer/continuity.ts';
 export { stakePublicKey } from './signer/key-file.ts';
 export { readLastVotes } from './signer/last-votes.ts';
 export * from './signer/protection.ts';
@@ -28,10 +29,12 @@ export * from './signer/signer-api.ts';
 export * from './signer/signer-client.ts';
 export { type SignerServerOptions, type Signing, signerServer } from './signer/signer-server.ts';
 export * from './signer/stake-key.ts';
+export type { SignerTerms } from './signer/terms.ts';
 export * from './signer/vote-history.ts';
 export * from './votes/certificate.ts';
 export * from './votes/certifier.ts';
 export * from './votes/certifier-options.ts';
+export * from './votes/consent.ts';
 export * from './votes/fault-tolerance.ts';
 export * from './votes/majority.ts';
 export * from './votes/messages.ts';

@@ -1,5 +1,7 @@
-import { join } from 'node:path';
-import { STAKE_KEY_VARIABLE } from '../../api/pod-layout.ts';
+import { dirname, join } from 'node:path';
+import type { Logger } from 'pino';
+import { CONFIRMATION_FILE, SIGNER_VARIABLES, STAKE_KEY_VARIABLE } from '../../api/pod-layout.ts';
+import type { SignerOptions } from '../../trust/index.ts';
 import type { Io } from '../io.ts';
 import { podLogger } from './pod-logger.ts';
 
@@ -25,8 +27,21 @@ export async function signer(flags: SignerFlags, io: Io): Promise<void> {
     protectionDir,
     lastVotesFile: TERMINATION_MESSAGE,
     only: io.env[STAKE_KEY_VARIABLE],
+    terms: await termsOf(io.env, log),
+    confirmationFile: join(dirname(flags.key), CONFIRMATION_FILE),
+    pod: io.env[SIGNER_VARIABLES.pod],
+    volume: io.env[SIGNER_VARIABLES.volume],
     log,
     signal: io.signal,
   });
   await running.closed;
+}
+
+/** undefined outside of a pod, and in one that an operator up to release 0.2.0 has created. */
+async function termsOf(env: Io['env'], log: Logger): Promise<SignerOptions['terms']> {
+  const file = env[SIGNER_VARIABLES.charter];
+  if (file === undefined) return undefined;
+  const { mountedTerms } = await import('../../membership/index.ts');
+  const [authority = '', network = ''] = [env[SIGNER_VARIABLES.authority], env[SIGNER_VARIABLES.network]];
+  return mountedTerms({ file, authority, network, log });
 }

@@ -127,7 +127,7 @@ function planPod(world: NodeWorld): readonly Action[] {
     if (mustStop(node) || setting === undefined || !mayRun(world) || !world.isInCharter) return [];
     if (world.volume?.metadata.deletionTimestamp !== undefined || isVolumeTaken(world)) return [];
     if (world.forceDeleted !== undefined && !isProtected(world)) return [];
-    return [{ do: 'create', kind: Pod, object: buildPod(node, setting) }];
+    return [{ do: 'create', kind: Pod, object: buildPod(node, setting, world.volume?.metadata.uid) }];
   }
   // This holds on a lost node too: the pod is not replaced until it is gone, or a user confirms that it has stopped.
   if (pod.metadata.deletionTimestamp !== undefined) return confirmedGone(node, pod);

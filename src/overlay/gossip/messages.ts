@@ -125,6 +125,7 @@ const report = z.object({
   consent: z
     .object({ owner: z.templateLiteral(['0x', z.string().regex(/^[0-9a-f]{40}$/)]), signature: bytesUpTo(64) })
     .exactOptional(),
+  gap: z.object({ id: z.string().regex(/^[0-9a-f]{16}$/), cause: z.string().max(32) }).exactOptional(),
   owners: z.array(owner).max(reportLimits.owners).exactOptional(),
   mail: z.string().max(64).exactOptional(),
   statement: z.object({ period: count }).exactOptional(),

@@ -188,6 +188,8 @@ export interface Report {
   readonly convictions?: readonly ConvictionReport[];
   /** Present if the charter names a withdrawal address. Receivers verify it: it may be for an earlier charter. */
   readonly consent?: ConsentReport;
+  /** The gap in its history for which the sender's signer has stopped. */
+  readonly gap?: { readonly id: string; readonly cause: string };
   /** The other owners of a joint network. Only seats send it, and only to their own owner's members. */
   readonly owners?: readonly OwnerReport[];
   /** Changes whenever the agreements in the mailbox of a seat change, so that the operator knows when to exchange them. */

@@ -1,3 +1,4 @@
+import { consentDigest } from '../votes/consent.ts';
 import { voteDigest } from '../votes/vote.ts';
 import { parseKeyDescription } from './key-description.ts';
 import { PinGuard, type PinSource } from './pin-guard.ts';
@@ -23,7 +24,12 @@ export function openVoteSigner(
   if (description !== undefined)
     return 'pkcs11' in description ? pkcs11Signer(description, new PinGuard(source), load) : web3Signer(description);
   const key = new StakeKey(parseStakeKey(bytes, where));
-  return { publicKey: key.publicKey, formats: [1, 2], sign: async (vote) => key.sign(voteDigest(vote)) };
+  return {
+    publicKey: key.publicKey,
+    formats: [1, 2],
+    sign: async (vote) => key.sign(voteDigest(vote)),
+    consent: async (consent) => key.sign(consentDigest(consent)),
+  };
 }
 
 /** The public key of a key file. @throws MalformedKeyError */

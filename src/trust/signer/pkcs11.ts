@@ -1,8 +1,10 @@
 import { secp256k1 } from '@noble/curves/secp256k1.js';
 import { errorMessage, oneAtATime } from '../../base/index.ts';
-import { type Vote, verifyVote, voteDigest } from '../votes/vote.ts';
+import { consentDigest } from '../votes/consent.ts';
+import { voteDigest } from '../votes/vote.ts';
 import type { Pkcs11Description } from './key-description.ts';
 import type { PinGuard } from './pin-guard.ts';
+import { verifySignature } from './stake-key.ts';
 import type { VoteSigner } from './vote-signer.ts';
 import { RemoteSignerError } from './vote-signer.ts';
 
@@ -99,34 +101,37 @@ export function pkcs11Signer(
     return open.cryptoki.C_SignAsync(open.session, Buffer.from(digest), Buffer.alloc(64));
   };
 
+  const signChecked = (digest: Uint8Array): Promise<Uint8Array> =>
+    inTurn(async () => {
+      if (isClosed) throw new RemoteSignerError('the key file has changed, or the signer is stopping; try again');
+      let signature: Uint8Array;
+      try {
+        signature = withLowS(await sign(digest));
+      } catch (cause) {
+        // The next vote reconnects: the device may be back by then.
+        cryptoki = undefined;
+        try {
+          close();
+        } catch {
+          // The session is gone with the device.
+        }
+        if (cause instanceof RemoteSignerError) throw cause;
+        await guard.stopIfRefused(cause);
+        throw new RemoteSignerError(
+          `key "${key}" on token "${token}" of ${module} did not sign: ${firstLine(cause)}; check the device and the labels`,
+          { cause },
+        );
+      }
+      if (!verifySignature(digest, signature, publicKey))
+        throw new RemoteSignerError(`key "${key}" on token "${token}" is not the private key of ${publicKey}`);
+      return signature;
+    });
+
   return {
     publicKey,
     formats: [1, 2],
-    sign: (vote: Vote) =>
-      inTurn(async () => {
-        if (isClosed) throw new RemoteSignerError('the key file has changed, or the signer is stopping; try again');
-        let signature: Uint8Array;
-        try {
-          signature = withLowS(await sign(voteDigest(vote)));
-        } catch (cause) {
-          // The next vote reconnects: the device may be back by then.
-          cryptoki = undefined;
-          try {
-            close();
-          } catch {
-            // The session is gone with the device.
-          }
-          if (cause instanceof RemoteSignerError) throw cause;
-          await guard.stopIfRefused(cause);
-          throw new RemoteSignerError(
-            `key "${key}" on token "${token}" of ${module} did not sign: ${firstLine(cause)}; check the device and the labels`,
-            { cause },
-          );
-        }
-        if (!verifyVote({ vote, signature }))
-          throw new RemoteSignerError(`key "${key}" on token "${token}" is not the private key of ${publicKey}`);
-        return signature;
-      }),
+    sign: (vote) => signChecked(voteDigest(vote)),
+    consent: (consent) => signChecked(consentDigest(consent)),
     close: () =>
       inTurn(async () => {
         isClosed = true;

@@ -65,6 +65,8 @@ export class ProtectionStore {
   readonly #publicKey: string;
   #record: string = randomUUID();
   #unmarked = false;
+  /** Of the newest state that was found when the store was opened. */
+  previous: Stamp | undefined;
   #seq = 0;
   #signed: ReadonlyMap<string, SignedAges> = new Map();
   /** When the lowest entry of a model last changed. */
@@ -220,6 +222,7 @@ export class ProtectionStore {
   #begin(owner: string | undefined): void {
     const now = this.#now();
     const last = owner === undefined ? undefined : readStamp(owner);
+    this.previous = last;
     if (canContinue(last, now)) this.#record = last.record;
     this.#unmarked = owner !== undefined && last === undefined;
     this.#openedAt = Math.min(last?.at ?? now, now);

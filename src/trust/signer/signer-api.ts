@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { ageSchema, publicKeySchema, versionFields, votingSetDigestSchema } from '../schemas.ts';
+import { GAP_CAUSES } from './continuity.ts';
 
 /** Bodies of requests and replies of the signer's HTTP interface, which uses a Unix socket. Version 1; paths begin with /v1. */
 export const voteBodySchema = z
@@ -23,6 +24,8 @@ export const identityReplySchema = z.object({
   record: z.string().max(64).optional(),
   /** The record was written by release 0.1.0, which does not mark a clean shutdown. */
   unmarked: z.boolean().optional(),
+  /** The key has a deposit, and does not vote until a person confirms this gap in its history. */
+  gap: z.object({ id: z.string().regex(/^[0-9a-f]{16}$/), cause: z.enum(GAP_CAUSES) }).optional(),
 });
 export type SignerIdentity = z.infer<typeof identityReplySchema>;
 
@@ -33,7 +36,7 @@ export const historyReplySchema = z.object({
 });
 export type SignerHistory = z.infer<typeof historyReplySchema>;
 
-/** 64 bytes as hex. */
+/** The signature of a vote or of a consent: 64 bytes as hex. */
 export const voteReplySchema = z.object({ signature: z.string().regex(/^[0-9a-f]{128}$/) });
 
 /**
@@ -41,6 +44,9 @@ export const voteReplySchema = z.object({ signature: z.string().regex(/^[0-9a-f]
  * - `DoubleVote` (409): the key has signed, or may have signed, a contradicting vote. Retrying does not help.
  * - `TooFar` (409): the vote is too far ahead of the recorded ones. It may be possible later.
  * - `OtherKey` (409): the signer has another key than the one that should sign.
+ * - `OtherNetwork` (409): the signer's charter gives votes another name, or has no chain for a statement.
+ * - `HistoryGap` (409): the key has a deposit, and its history may lack votes.
+ * - `NoConsent` (409): the signer's charter has no withdrawal address, or no member with the key.
  * - `NotReady` (503): the key cannot be used yet.
  * - `ProtectionTaken` (503): another signer uses the protection store.
  * - `ProtectionFailed` (503): the vote could not be recorded in the protection store.
@@ -51,6 +57,9 @@ const refusalReasons = [
   'DoubleVote',
   'TooFar',
   'OtherKey',
+  'OtherNetwork',
+  'HistoryGap',
+  'NoConsent',
   'NotReady',
   'ProtectionTaken',
   'ProtectionFailed',

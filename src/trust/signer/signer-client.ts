@@ -90,6 +90,12 @@ export class SignerClient {
     return signature;
   }
 
+  /** The key's signature of the deposit that the signer's charter describes. The caller verifies it. Throws as {@link SignerClient.sign}. */
+  async consent(signal?: AbortSignal): Promise<Uint8Array> {
+    const reply = await this.#request('POST', '/v1/consent', undefined, voteReplySchema, signal);
+    return new Uint8Array(Buffer.from(reply.signature, 'hex'));
+  }
+
   async close(): Promise<void> {
     await this.#client.destroy();
   }

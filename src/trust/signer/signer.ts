@@ -6,6 +6,7 @@ import type { FastifyBaseLogger } from 'fastify';
 import { errorMessage } from '../../base/index.ts';
 import { errorCode, realDisk, removeIfThere } from '../../disk/index.ts';
 import type { Vote } from '../votes/vote.ts';
+import { GapGuard, type GapGuardOptions } from './gap-guard.ts';
 import { openVoteSigner } from './key-file.ts';
 import { LastVotes } from './last-votes.ts';
 import type { Cryptoki } from './pkcs11.ts';
@@ -13,8 +14,9 @@ import { ProtectionStore } from './protection.ts';
 import { protectionFolder } from './protection-folder.ts';
 import { type Signing, signerServer } from './signer-server.ts';
 import { MalformedKeyError } from './stake-key.ts';
+import type { SignerTerms } from './terms.ts';
 
-export interface SignerOptions {
+export interface SignerOptions extends GapGuardOptions {
   /** File with the stake key, from a mounted Secret. */
   readonly keyFile: string;
   /** Path of the Unix socket. Its mode is 0660, so only its owner and group can connect. */
@@ -25,6 +27,10 @@ export interface SignerOptions {
   readonly lastVotesFile?: string;
   /** The only public key to sign with: the one that is reserved for this signer. Default: any. */
   readonly only?: string | undefined;
+  /** Reads the charter. Without it, the signer votes under any name, consents to nothing, and knows of no deposit. */
+  readonly terms?: (() => Promise<SignerTerms>) | undefined;
+  /** Unix milliseconds. */
+  readonly clock?: () => number;
   /** pino. */
   readonly log: FastifyBaseLogger;
   /** Aborting it closes the signer. */
@@ -75,6 +81,7 @@ class OtherKeyError extends Error {
  */
 export async function startSigner(options: SignerOptions): Promise<Signer> {
   const { keyFile, socket, protectionDir, lastVotesFile, log, retryMs = 2_000, recheckMs = 10_000 } = options;
+  const { terms, clock = Date.now } = options;
   const stopping = new AbortController();
   let signing: Signing | { readonly waiting: string } = { waiting: 'the signer has just started' };
 
@@ -82,7 +89,7 @@ export async function startSigner(options: SignerOptions): Promise<Signer> {
   await mkdir(dirname(socket), { recursive: true });
   const lastVotes = lastVotesFile === undefined ? undefined : new LastVotes(lastVotesFile);
   const onVote = async ({ model, age }: Vote): Promise<void> => lastVotes?.add(model, age);
-  const server = signerServer({ signing: () => signing, log, onVote });
+  const server = signerServer({ signing: () => signing, log, terms, clock, onVote });
   const umask = process.umask(0o117); // the socket is created with mode 0660, so that others can never connect
   try {
     await server.listen({ path: socket });
@@ -111,7 +118,12 @@ export async function startSigner(options: SignerOptions): Promise<Signer> {
       await before.key.close?.();
     } else {
       const dir = await protectionFolder(protectionDir, publicKey);
-      signing = { key, protection: await ProtectionStore.open(dir, publicKey) };
+      const protection = await ProtectionStore.open(dir, publicKey, { now: clock });
+      signing = {
+        key,
+        protection,
+        gaps: await GapGuard.open(dir, publicKey, protection, { ...options, now: clock() }),
+      };
       log.info({ publicKey, protectionDir: dir, before: before?.key.publicKey }, 'ready to sign');
       started.resolve(publicKey);
       await before?.protection.stop();

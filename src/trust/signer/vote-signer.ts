@@ -1,3 +1,4 @@
+import type { Consent } from '../votes/consent.ts';
 import type { Vote } from '../votes/vote.ts';
 
 /** Signs votes with a stake key, wherever the key is. It has no slashing protection: the caller records each vote first. */
@@ -8,6 +9,8 @@ export interface VoteSigner {
   readonly formats: readonly Vote['v'][];
   /** Compact signature of the vote's digest, 64 bytes with low s. @throws RemoteSignerError */
   sign(vote: Vote): Promise<Uint8Array>;
+  /** The same for the consent to a deposit. @throws RemoteSignerError */
+  consent(consent: Consent): Promise<Uint8Array>;
   close?(): Promise<void>;
 }
 

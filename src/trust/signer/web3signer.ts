@@ -1,9 +1,11 @@
 import { Client } from 'undici';
 import { errorMessage } from '../../base/index.ts';
 import { errorCode } from '../../disk/index.ts';
-import { type Vote, verifyVote, votePreimage } from '../votes/vote.ts';
+import { consentPreimage } from '../votes/consent.ts';
+import { keccak } from '../votes/typed-data.ts';
+import { type Vote, votePreimage } from '../votes/vote.ts';
 import type { Web3SignerDescription } from './key-description.ts';
-import { uncompressedKey } from './stake-key.ts';
+import { uncompressedKey, verifySignature } from './stake-key.ts';
 import type { VoteSigner } from './vote-signer.ts';
 import { RemoteSignerError } from './vote-signer.ts';
 
@@ -48,26 +50,31 @@ export function web3Signer(description: Web3SignerDescription, timeoutMs = 4_000
     return 'see its log';
   };
 
+  const sign = async (preimage: Uint8Array): Promise<Uint8Array> => {
+    const { status, text } = await ask(preimage);
+    // r, s and a recovery byte, which votes do not have.
+    const [, hex] = /^"?0x([0-9a-fA-F]{128})[0-9a-fA-F]{2}"?$/.exec(text.trim()) ?? [];
+    if (status !== 200 || hex === undefined) {
+      const shown = plainText(text);
+      const body = shown === '' ? '' : ` (${shown})`;
+      throw new RemoteSignerError(
+        `the Web3Signer at ${origin} answered with status ${status}${body} and no signature; ${fixFor(status)}`,
+      );
+    }
+    const signature = new Uint8Array(Buffer.from(hex, 'hex'));
+    if (!verifySignature(keccak(preimage), signature, publicKey))
+      throw new RemoteSignerError(`the signature of the Web3Signer at ${origin} is not from the key ${publicKey}`);
+    return signature;
+  };
+
   return {
     publicKey,
     formats: [2],
     sign: async (vote: Vote) => {
       if (vote.v !== 2) throw new RemoteSignerError('a Web3Signer can only sign votes of version 2');
-      const { status, text } = await ask(votePreimage(vote));
-      // r, s and a recovery byte, which votes do not have.
-      const [, hex] = /^"?0x([0-9a-fA-F]{128})[0-9a-fA-F]{2}"?$/.exec(text.trim()) ?? [];
-      if (status !== 200 || hex === undefined) {
-        const shown = plainText(text);
-        const body = shown === '' ? '' : ` (${shown})`;
-        throw new RemoteSignerError(
-          `the Web3Signer at ${origin} answered with status ${status}${body} and no signature; ${fixFor(status)}`,
-        );
-      }
-      const signature = new Uint8Array(Buffer.from(hex, 'hex'));
-      if (!verifyVote({ vote, signature }))
-        throw new RemoteSignerError(`the signature of the Web3Signer at ${origin} is not from the key ${publicKey}`);
-      return signature;
+      return sign(votePreimage(vote));
     },
+    consent: (consent) => sign(consentPreimage(consent)),
     close: () => client.destroy(),
   };
 }

@@ -9,6 +9,7 @@ import type { Bases } from '../pretrained/bases.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import { closedHeights } from '../versions/closed-heights.ts';
+import { DepositWatch } from '../versions/deposit-watch.ts';
 import type { Versions } from '../versions/versions.ts';
 import { composeReport, type ReportOptions } from './report.ts';
 import { encodeFitting } from './report-size.ts';
@@ -19,10 +20,11 @@ export interface Reporting {
   readonly facts: ReportOptions;
   readonly reporter: Reporter;
   readonly mailbox: SeatMailbox;
+  readonly deposit: DepositWatch;
 }
 
 export function buildReporting(
-  { options, state, overlay, roster, otherOwners, votingAges, problems, world, log }: ValidatorContext,
+  { options, state, overlay, roster, otherOwners, votingAges, signer, problems, world, log }: ValidatorContext,
   { holdings }: Chunks,
   versions: Versions,
   { tasks, isDone }: Pick<Learning, 'tasks' | 'isDone'>,
@@ -71,6 +73,13 @@ export function buildReporting(
     monotonic: world.monotonic,
     log,
   });
+  const deposit = new DepositWatch({
+    signer,
+    charter: () => overlay.charter,
+    self: overlay.peerId,
+    onNews: () => reporter.reportNow(),
+    log,
+  });
   /** A seat tells its own owner more, and the others less. */
   const publishAsSeat = async (plain: Report, { joint, models }: Charter): Promise<void> => {
     if (joint === undefined) return;
@@ -98,12 +107,16 @@ export function buildReporting(
     peers: () => peers().length,
     publish: async () => {
       await audits.takeClaims();
-      const report = { ...(await composeReport(facts, fitting)), sent: { run, number: number++ } };
+      const report = {
+        ...(await composeReport(facts, fitting)),
+        ...deposit.reported(),
+        sent: { run, number: number++ },
+      };
       if (overlay.charter !== undefined && roster.isSeat()) await publishAsSeat(report, overlay.charter);
       else await overlay.publish('reports', encodeFitting(report));
     },
     sleep: world.sleep,
     onError: (error) => log.warn({ err: error }, 'could not send a report'),
   });
-  return { facts, reporter, mailbox };
+  return { facts, reporter, mailbox, deposit };
 }

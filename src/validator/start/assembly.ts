@@ -129,10 +129,10 @@ export async function assemble(
   log.info({ peerId: overlay.peerId, network: options.network, addresses: overlay.addresses, url }, 'validator runs');
 
   const running = new AbortController();
-  const { reporter, mailbox } = reporting;
+  const { reporter, mailbox, deposit } = reporting;
   const loops = runLoops(
     context,
-    { chunks, bases, learning, versions, reporter, mailbox, announcer, userRequests, serving, evidence, save },
+    { chunks, bases, learning, versions, reporter, mailbox, deposit, announcer, userRequests, serving, evidence, save },
     running.signal,
   );
   opened.defer(() => loops);

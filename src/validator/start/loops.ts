@@ -9,6 +9,7 @@ import type { DhtAnnouncer } from '../replicas/dht-announcer.ts';
 import { challengeRandomPeer } from '../replicas/storage-challenges.ts';
 import type { Reporter } from '../report/reporter.ts';
 import type { UserRequests } from '../users/index.ts';
+import type { DepositWatch } from '../versions/deposit-watch.ts';
 import type { Versions } from '../versions/versions.ts';
 import { followFile } from './charter-file.ts';
 import type { ValidatorContext } from './context.ts';
@@ -38,6 +39,7 @@ export interface LoopsOptions {
   readonly versions: Versions;
   readonly reporter: Reporter;
   readonly mailbox: Pick<SeatMailbox, 'deliver'>;
+  readonly deposit: Pick<DepositWatch, 'look'>;
   readonly announcer: DhtAnnouncer;
   readonly userRequests: UserRequests;
   readonly serving: Pick<Serving, 'refresh' | 'checkAnswers'>;
@@ -70,6 +72,7 @@ export async function runLoops(context: ValidatorContext, parts: LoopsOptions, u
     followFile(options.charter, mountedCharter, until),
     again(VERSIONS_MS, 'continue votes on versions', () => versions.tick()),
     again(VERSIONS_MS, 'measure versions', () => versions.reports.measure(overlay.charter?.models ?? [], until)),
+    again(VERSIONS_MS, 'ask the signer about the deposit', () => parts.deposit.look()),
     again(REPLICAS_MS, 'fetch or delete chunks as the charter places them', () => replicas.sync(until)),
     again(BASES_MS, 'follow the pretrained models of the charter', () => bases.sync()),
     again(REPLICAS_MS, 'hold the chunks of pretrained models', () => baseReplicas.sync(until)),

@@ -72,6 +72,8 @@ export class DoppelgangerProtection {
   async sign(vote: Vote): Promise<Uint8Array> {
     const unsureUpTo = await this.#inTurn(() => this.#unsureUpTo(vote));
     const signature = await this.#options.signer.sign(vote, unsureUpTo).catch((error: unknown) => {
+      if (error instanceof SignerRefusedError && error.code === 'HistoryGap')
+        throw new NotVotingError('NotYet', error.message);
       const isExpected = error instanceof SignerRefusedError && vote.age <= unsureUpTo;
       throw isExpected ? new NotVotingError('DoubleVote', error.message) : error;
     });

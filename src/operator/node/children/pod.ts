@@ -7,6 +7,7 @@ import { digestOf } from '../../reconcile/digest.ts';
 import { type DataVolume, dataVolumes, type ModelFiles } from './data-volumes.ts';
 import { keySecretName } from './key-secret.ts';
 import { withPullSecrets } from './pull-secrets.ts';
+import { withSignerContext } from './signer-context.ts';
 import { strategicMerge } from './strategic-merge.ts';
 import { userIds, withoutUserIds } from './user-ids.ts';
 
@@ -83,8 +84,8 @@ export function plannedPodHash(node: ValidatorNode, setting: PodSetting): string
   return hash;
 }
 
-/** The planned pod, with the hash of the plan in an annotation. */
-export function buildPod(node: ValidatorNode, setting: PodSetting): Pod {
+/** The planned pod, with the hash of the plan in an annotation. @param volume uid of its claim */
+export function buildPod(node: ValidatorNode, setting: PodSetting, volume?: string): Pod {
   const { name, namespace } = node.metadata;
   const source = podSource(node);
   const plan = podPlan(source, setting);
@@ -93,7 +94,8 @@ export function buildPod(node: ValidatorNode, setting: PodSetting): Pod {
   const { spec: planned } = setting.clusterUserIds
     ? podPlan(source, setting, withoutUserIds(podSpec(source, setting)))
     : plan;
-  const spec = withSignerLimit(withPullSecrets(planned, setting.pullSecrets));
+  const context = { authority: setting.authority, network: `${source.namespace}/${node.spec.network}`, volume };
+  const spec = withSignerContext(withSignerLimit(withPullSecrets(planned, setting.pullSecrets)), context);
   return {
     apiVersion: 'v1',
     kind: 'Pod',

@@ -215,7 +215,7 @@ describe('a strategic merge', () => {
 it('the signer is told which stake key is reserved for it, and pods of earlier releases are not replaced for that', () => {
   const publicKey = `02${'a'.repeat(64)}`;
   const pod = buildPod({ ...node(), status: { stake: { publicKey, reserved: true } } }, SETTING);
-  expect(pod.spec?.initContainers?.[0]?.env).toEqual([{ name: 'STAKE_PUBLIC_KEY', value: publicKey }]);
+  expect(pod.spec?.initContainers?.[0]?.env).toContainEqual({ name: 'STAKE_PUBLIC_KEY', value: publicKey });
   expect(podHashOf(pod)).toBe(podHashOf(buildPod(node(), SETTING)));
 });
 
@@ -230,4 +230,21 @@ describe('why a pod is replaced', () => {
       'spec.containers[0].resources.limits.memory',
     );
   });
+});
+
+it('the signer gets the charter and the uid of its volume, and no pod is replaced for that', () => {
+  const pod = buildPod(node(), SETTING, 'claim-uid');
+  const [signer] = pod.spec!.initContainers!;
+  expect(signer!.volumeMounts).toContainEqual({
+    name: 'charter',
+    mountPath: '/etc/murmuration/charter',
+    readOnly: true,
+  });
+  expect(Object.fromEntries(signer!.env!.map(({ name, value }) => [name, value]))).toMatchObject({
+    CHARTER_AUTHORITY: SETTING.authority,
+    CHARTER_NETWORK: 'garden/default',
+    VOLUME_UID: 'claim-uid',
+  });
+  expect(podHashOf(pod)).toBe(podHashOf(buildPod(node(), SETTING)));
+  expect(changedField(pod, buildPod(node(), SETTING))).toBeUndefined();
 });
