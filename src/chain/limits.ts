@@ -1,0 +1,14 @@
+import { addressOfKey } from './keys.ts';
+import type { Member } from './types.ts';
+
+/** Weights are whole numbers, so a limit leaves room for a penalty of 0.1 % to show. The largest stake still fits into 40 bits. */
+export const LIMIT_FACTOR = 1000;
+
+/**
+ * The limits with which validators are admitted, in the ascending order of keys.
+ * @param validators with one owner, `stake.amount` as weight; in a joint network, `seatsOf` the agreement
+ */
+export const wantedLimits = (validators: readonly { readonly stakeKey: string; readonly weight: number }[]): Member[] =>
+  validators
+    .map(({ stakeKey, weight }) => ({ key: addressOfKey(stakeKey), limit: weight * LIMIT_FACTOR }))
+    .sort((a, b) => (a.key < b.key ? -1 : 1));

@@ -1,0 +1,92 @@
+import type { ChainSpec } from '../../api/index.ts';
+import type { Address, Call } from '../../chain/index.ts';
+import { keyText, type ObjectKey, Pod, type Stores } from '../../kube/index.ts';
+import type { Dependencies } from '../dependencies.ts';
+import type { Terms } from '../joint/terms.ts';
+import { dialable } from '../network/plan.ts';
+import { isFresh, type ReceivedReport } from '../network/received-report.ts';
+import { lookup } from '../watch/watched.ts';
+import { planCalls } from './calls.ts';
+import type { Duties, Round } from './follower.ts';
+import { admittedKeys, keyAddress, ourKeys } from './keys.ts';
+import { readChainUse } from './read-use.ts';
+import type { ChainUse } from './use.ts';
+
+/** One of our validators that reports. */
+export interface Reporting {
+  readonly name: string;
+  readonly peerId: string;
+  /** The address of its stake key. */
+  readonly key: Address;
+  /** The multiaddr of its pod. */
+  readonly address: string | undefined;
+  readonly report: ReceivedReport['report'];
+}
+
+/** A round of sending, for a deployment that the network uses. */
+export interface CallContext extends Round {
+  /** `namespace/network`. */
+  readonly network: string;
+  readonly spec: ChainSpec;
+  readonly use: ChainUse;
+  readonly terms: Terms | undefined;
+  /** Our keys that have a deposit. */
+  readonly ours: ReadonlySet<Address>;
+  readonly validators: readonly Reporting[];
+  /** Unix ms. */
+  readonly now: number;
+}
+
+/** Connects the follower of a Network to the caches and the reports. */
+export function dutiesOf(stores: Stores, deps: Dependencies, key: ObjectKey): Duties {
+  const { namespace, name } = key;
+  const network = keyText(key);
+  const nodes = () => lookup.nodesOf(stores, namespace, name);
+  const specOf = () => lookup.network(stores, namespace, name)?.spec;
+  const read = () => deps.authority.current && readChainUse(stores, deps, deps.authority.current, namespace, name);
+  const callsOf = async (context: CallContext): Promise<readonly Call[]> => [
+    ...planCalls({
+      ...context,
+      slashing: context.spec.slashing,
+      evidence: deps.reports.doubleVotes(network),
+      statements: [],
+      owners: placeOf(context.terms),
+    }),
+  ];
+  return {
+    keys: async () => {
+      const { use, terms } = (await read()) ?? {};
+      const recorded = use?.recorded?.keys.map((one) => one.key) ?? [];
+      return [...new Set([...admittedKeys(nodes(), terms).keys(), ...recorded])].sort();
+    },
+    ours: (view) => {
+      const spec = specOf();
+      return spec === undefined ? new Set() : ourKeys(view, spec, nodes());
+    },
+    calls: async (round) => {
+      const { use, terms } = (await read()) ?? {};
+      const spec = specOf();
+      if (use?.live?.view !== round.view || spec?.chain === undefined) return [];
+      const ours = ourKeys(round.view, spec, nodes());
+      const validators = reporting(stores, deps, key);
+      return callsOf({ ...round, network, spec: spec.chain, use, terms, ours, validators, now: deps.now() });
+    },
+  };
+}
+
+function reporting(stores: Stores, { reports, now }: Dependencies, key: ObjectKey): readonly Reporting[] {
+  return lookup.nodesOf(stores, key.namespace, key.name).flatMap((node) => {
+    const { name } = node.metadata;
+    const { peerId, stake } = node.status ?? {};
+    const received = reports.received(keyText(key), name);
+    if (peerId === undefined || stake?.publicKey === undefined || !isFresh(received, now())) return [];
+    const pod = stores.of(Pod).get({ namespace: key.namespace, name });
+    const address = dialable({ nodes: [{ node, pod }] }).get(peerId);
+    return [{ name, peerId, key: keyAddress(stake.publicKey), address, report: received.report }];
+  });
+}
+
+function placeOf(terms: Terms | undefined): { readonly place: number; readonly count: number } {
+  const owners = [...new Set(terms?.seats.map(({ owner }) => owner))].sort();
+  return { place: Math.max(0, owners.indexOf(terms?.joint.owner ?? '')), count: Math.max(1, owners.length) };
+}

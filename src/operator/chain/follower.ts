@@ -1,0 +1,225 @@
+import { type ChainSpec, REASONS } from '../../api/index.ts';
+import { type Clock, deepEqual, errorMessage, sleep } from '../../base/index.ts';
+import {
+  type Address,
+  addressOfAccount,
+  type Call,
+  type Chain,
+  ChainError,
+  type ChainView,
+  type ConnectOptions,
+  type Deployment,
+  type Outcome,
+  type Sender,
+} from '../../chain/index.ts';
+import type { Client, EventRecorder, Existing, Log } from '../../kube/index.ts';
+import type { Network } from '../kinds.ts';
+import type { Refusal } from '../reconcile/refusal.ts';
+import { deploymentOf } from './deployment.ts';
+import { type Earnings, NO_EARNINGS, readEarnings, withPay } from './earnings.ts';
+import { outcomeEvent } from './events.ts';
+import { ChainRecord, RecordTakenError } from './record.ts';
+import { ChainSecrets, SecretError } from './secrets.ts';
+
+/** How often the Secrets are read while all is well. */
+const SECRETS_MS = 30_000;
+const FIRST_RETRY_MS = 1_000;
+const MAX_WAIT_MS = 30_000;
+
+/** What is known of one deployment. */
+export interface Followed {
+  readonly deployment: Deployment;
+  /** The last finalized block that was read. It stays while the chain cannot be read. */
+  readonly view?: ChainView | undefined;
+  /** Why the last attempt to read failed. */
+  readonly problem?: Refusal | undefined;
+  /** The balance is in wei. */
+  readonly gas?: { readonly address: Address; readonly balance: bigint } | undefined;
+  /** Why transactions cannot be sent. */
+  readonly sendProblem?: Refusal | undefined;
+  readonly pending: number;
+  readonly earnings: Earnings;
+}
+
+/** One round of sending. */
+export interface Round {
+  readonly chain: Chain;
+  readonly view: ChainView;
+  /** The gas account. */
+  readonly account: Address;
+  /** What became of the calls of the last round. */
+  readonly outcomes: readonly Outcome[];
+  readonly signal: AbortSignal;
+  readonly log: Log;
+}
+
+/** What the network needs of its follower. It is asked in each round. */
+export interface Duties {
+  /** The keys whose limits are needed, also without a deposit. */
+  keys(): Promise<readonly Address[]>;
+  /** The keys whose pay is ours. */
+  ours(view: ChainView): ReadonlySet<Address>;
+  calls(round: Round): Promise<readonly Call[]>;
+}
+
+export interface FollowerTools {
+  readonly client: Pick<Client, 'find' | 'create' | 'patch'>;
+  readonly events: EventRecorder;
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly connect: (options: ConnectOptions) => Promise<Chain>;
+}
+
+export interface FollowerOptions extends FollowerTools {
+  readonly network: Existing<Network>;
+  readonly spec: ChainSpec;
+  readonly duties: Duties;
+  /** What an earlier follower knew of this deployment. */
+  readonly known: Followed | undefined;
+  readonly onChange: (before: Followed, next: Followed) => void;
+  readonly signal: AbortSignal;
+}
+
+/** A twentieth of a period, within half a second and half a minute. */
+export const pollMs = (periodSeconds: number): number => Math.min(MAX_WAIT_MS, Math.max(500, periodSeconds * 50));
+
+/** Reads the finalized blocks of one Network's deployment, and sends its transactions. Controllers only read `state`, so they never wait. */
+export class ChainFollower {
+  readonly #options: FollowerOptions;
+  readonly #secrets: ChainSecrets;
+  readonly #record: ChainRecord;
+  #state: Followed;
+  #connection: { readonly rpc: string; readonly chain: Chain } | undefined;
+  #sending: { readonly chain: Chain; readonly account: Uint8Array; readonly sender: Sender } | undefined;
+  /** Monotonic ms. */
+  #secretsAt = Number.NEGATIVE_INFINITY;
+  #savedEarnings: Earnings | undefined;
+  #outcomes: readonly Outcome[] = [];
+
+  constructor(options: FollowerOptions) {
+    const { client, network, spec, known, signal } = options;
+    const deployment = deploymentOf(spec);
+    this.#options = options;
+    this.#secrets = new ChainSecrets(client, network.metadata.namespace ?? '');
+    this.#record = new ChainRecord(client, network, deployment, signal);
+    this.#state = known ?? { deployment, pending: 0, earnings: NO_EARNINGS };
+  }
+
+  get state(): Followed {
+    return this.#state;
+  }
+
+  /** Resolves when the signal is aborted, and never rejects. */
+  async run(): Promise<void> {
+    const { clock, signal } = this.#options;
+    for (let failures = 0; !signal.aborted; ) {
+      await this.#step();
+      const { view, problem } = this.#state;
+      failures = problem === undefined ? 0 : failures + 1;
+      const longest = Math.min(MAX_WAIT_MS, Math.max(FIRST_RETRY_MS, (view?.periodSeconds ?? 40) * 250));
+      const wait =
+        view !== undefined && failures === 0
+          ? pollMs(view.periodSeconds)
+          : Math.min(longest, FIRST_RETRY_MS * 2 ** (failures - 1));
+      await sleep(clock, wait, signal).catch(() => undefined);
+    }
+  }
+
+  async #step(): Promise<void> {
+    const now = this.#options.clock.monotonic();
+    const { problem, sendProblem } = this.#state;
+    const isDue = (problem ?? sendProblem) !== undefined || now - this.#secretsAt >= SECRETS_MS;
+    if (isDue) this.#secretsAt = now;
+    const read = await this.#read(isDue).catch((error: unknown) => this.#fail('problem', error));
+    if (read === undefined) return;
+    await this.#send(read.chain, read.view, isDue).catch((error: unknown) => this.#fail('sendProblem', error));
+  }
+
+  async #read(isDue: boolean): Promise<{ readonly chain: Chain; readonly view: ChainView }> {
+    const { spec, duties, connect, clock, signal } = this.#options;
+    const rpc = isDue || this.#connection === undefined ? await this.#secrets.rpc(spec) : this.#connection.rpc;
+    if (this.#connection?.rpc !== rpc)
+      this.#connection = { rpc, chain: await connect({ rpc, deployment: this.#state.deployment, clock, signal }) };
+    const { chain } = this.#connection;
+    const accounts = this.#sending === undefined ? [] : [this.#sending.sender.address];
+    const view = await chain.view({ keys: await duties.keys(), accounts, signal });
+    const last = this.#state.view?.block.number ?? 0;
+    if (view.block.number < last)
+      throw new ChainError('Behind', `the endpoint has finalized block ${view.block.number}, but ${last} was final`);
+    // The record is read before the first view is shown, or the earnings would seem to fall. Sending reports a foreign record.
+    this.#savedEarnings ??= await this.#record.earnings.load().then(readEarnings, (error: unknown) => {
+      if (error instanceof RecordTakenError) return undefined;
+      throw error;
+    });
+    const earnings = withPay(this.#savedEarnings ?? NO_EARNINGS, view, duties.ours(view));
+    this.#set({ view, earnings, problem: undefined });
+    return { chain, view };
+  }
+
+  async #send(chain: Chain, view: ChainView, isDue: boolean): Promise<void> {
+    const { duties, events, network, log, signal } = this.#options;
+    const { earnings } = this.#state;
+    if (!deepEqual(earnings, this.#savedEarnings)) {
+      await this.#record.earnings.save(JSON.stringify(earnings));
+      this.#savedEarnings = earnings;
+    }
+    const sender = await this.#sender(chain, isDue);
+    const { address } = sender;
+    this.#set({ gas: { address, balance: (await chain.balances(address)).gas } });
+    const calls = await duties.calls({ chain, view, account: address, outcomes: this.#outcomes, signal, log });
+    signal.throwIfAborted();
+    const outcomes = await sender.send(calls);
+    for (const outcome of outcomes) {
+      const before = this.#outcomes.find(({ id }) => id === outcome.id);
+      const event = before?.state === outcome.state ? undefined : outcomeEvent(outcome, view);
+      if (event === undefined) continue;
+      events.record(network, event);
+      log[event.type === 'Warning' ? 'warn' : 'info']({ call: outcome.id, hash: outcome.hash }, event.note);
+    }
+    this.#outcomes = outcomes;
+    const unpaid = outcomes.find(({ error }) => error?.reason === 'NoGas')?.error;
+    this.#set({ pending: sender.pending, sendProblem: unpaid && refusalOfError(unpaid) });
+  }
+
+  async #sender(chain: Chain, isDue: boolean): Promise<Sender> {
+    const { spec, clock } = this.#options;
+    const last = this.#sending;
+    const account = isDue || last === undefined ? await this.#secrets.account(spec) : last.account;
+    if (last?.chain === chain && last.account === account) return last.sender;
+    const sender = chain.sender({ account, clock, journal: this.#record.journal(addressOfAccount(account)) });
+    this.#sending = { chain, account, sender };
+    return sender;
+  }
+
+  #fail(field: 'problem' | 'sendProblem', error: unknown): undefined {
+    const { signal, log } = this.#options;
+    if (signal.aborted) return;
+    const refusal = refusalOfError(error);
+    if (this.#state[field]?.reason !== refusal.reason) log.warn({ reason: refusal.reason }, refusal.message);
+    const isKeyLost = field === 'sendProblem' && error instanceof SecretError;
+    this.#set({ [field]: refusal, ...(isKeyLost && { gas: undefined }) });
+  }
+
+  #set(change: Partial<Followed>): void {
+    const before = this.#state;
+    this.#state = { ...before, ...change };
+    if (!this.#options.signal.aborted) this.#options.onChange(before, this.#state);
+  }
+}
+
+function refusalOfError(error: unknown): Refusal {
+  if (error instanceof SecretError || error instanceof RecordTakenError)
+    return { reason: error.reason, message: error.message };
+  const why = errorMessage(error).slice(0, 800).replace(/\.$/, '');
+  switch (error instanceof ChainError ? error.reason : undefined) {
+    case 'WrongChain':
+    case 'WrongContracts':
+      return { reason: REASONS.WrongDeployment, message: `spec.chain does not fit the endpoint: ${why}.` };
+    case 'Behind':
+      return { reason: REASONS.ChainBehind, message: `The endpoint is behind: ${why}.` };
+    case 'NoGas':
+      return { reason: REASONS.GasLow, message: `A transaction cannot be paid: ${why}.` };
+    default:
+      return { reason: REASONS.ChainUnreachable, message: `The chain cannot be used: ${why}.` };
+  }
+}

@@ -1,0 +1,84 @@
+import { once } from 'node:events';
+import { deepEqual } from '../../base/index.ts';
+import type { ChainView } from '../../chain/index.ts';
+import { type Existing, keyOf, keyText, type ObjectKey } from '../../kube/index.ts';
+import type { Network } from '../kinds.ts';
+import { deploymentOf } from './deployment.ts';
+import { ChainFollower, type Duties, type Followed, type FollowerTools } from './follower.ts';
+
+export interface FollowersOptions extends FollowerTools {
+  /** Called with the key of a Network. `isNews` is false if only the block, the balance or a problem has changed. */
+  readonly onChange: (key: ObjectKey, isNews: boolean) => void;
+}
+
+interface Running {
+  readonly network: Existing<Network>;
+  readonly follower: ChainFollower;
+  readonly stop: AbortController;
+  readonly stopped: Promise<void>;
+}
+
+/** The followers of all Networks that name a chain. They run only while this operator leads. */
+export class ChainFollowers {
+  readonly #options: FollowersOptions;
+  /** By `namespace/network`. */
+  readonly #running = new Map<string, Running>();
+  #term: AbortSignal | undefined;
+
+  constructor(options: FollowersOptions) {
+    this.#options = options;
+  }
+
+  /** Allows followers until the term as leader ends. */
+  async run(term: AbortSignal): Promise<void> {
+    this.#term = term;
+    if (!term.aborted) await once(term, 'abort');
+    this.#running.clear();
+  }
+
+  /** Follows the chain that a Network names, or stops if it names none. Does not wait. */
+  follow(network: Existing<Network>, duties: () => Duties): void {
+    const key = keyOf(network);
+    const { chain: spec } = network.spec;
+    const last = this.#running.get(keyText(key));
+    const isSame = last?.network.metadata.uid === network.metadata.uid;
+    if (isSame && deepEqual(last?.network.spec.chain, spec)) return;
+    const known = isSame && spec && deepEqual(last?.follower.state.deployment, deploymentOf(spec));
+    this.stop(key);
+    if (spec === undefined || this.#term === undefined || this.#term.aborted) return;
+    const { onChange, log } = this.#options;
+    const stop = new AbortController();
+    const follower = new ChainFollower({
+      ...{ ...this.#options, network, spec, duties: duties() },
+      log: log.child({ network: keyText(key) }),
+      known: known ? last?.follower.state : undefined,
+      signal: AbortSignal.any([stop.signal, this.#term]),
+      onChange: (before, next) => {
+        if (!deepEqual(before, next)) onChange(key, !deepEqual(factsOf(before), factsOf(next)));
+      },
+    });
+    // Two senders must not use one journal at the same time.
+    const stopped = (last?.stopped ?? Promise.resolve()).then(() => follower.run());
+    this.#running.set(keyText(key), { network, follower, stop, stopped });
+  }
+
+  stop(key: ObjectKey): void {
+    const last = this.#running.get(keyText(key));
+    if (last === undefined) return;
+    last.stop.abort();
+    this.#running.delete(keyText(key));
+    this.#options.onChange(key, true);
+  }
+
+  /** @param network `namespace/network` */
+  stateOf(network: string): Followed | undefined {
+    return this.#running.get(network)?.follower.state;
+  }
+
+  /** The last view, even of a deployment that the network refuses: see `readChainUse`. @param network `namespace/network` */
+  viewOf(network: string): ChainView | undefined {
+    return this.stateOf(network)?.view;
+  }
+}
+
+const factsOf = ({ view, earnings }: Followed): unknown => [view && { ...view, block: undefined }, earnings];

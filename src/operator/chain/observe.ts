@@ -1,0 +1,24 @@
+import { type Existing, keyText, type ReconcileContext } from '../../kube/index.ts';
+import type { Dependencies } from '../dependencies.ts';
+import type { Network } from '../kinds.ts';
+import type { Authority } from '../network/authority-keeper.ts';
+import { lookup } from '../watch/watched.ts';
+import { dutiesOf } from './duties.ts';
+import { ourKeys } from './keys.ts';
+import { readChainUse } from './read-use.ts';
+import type { ChainWorld } from './status.ts';
+
+/** Starts or stops the follower of a Network, and reads what is known of its chain. */
+export async function observeChain(
+  { stores, key }: ReconcileContext,
+  deps: Dependencies,
+  network: Existing<Network>,
+  authority: Authority,
+): Promise<ChainWorld> {
+  const { namespace, name } = key;
+  deps.chains.follow(network, () => dutiesOf(stores, deps, key));
+  const { use } = await readChainUse(stores, deps, authority, namespace, name);
+  const ours = use.live && ourKeys(use.live.view, network.spec, lookup.nodesOf(stores, namespace, name));
+  const followed = deps.chains.stateOf(keyText(key));
+  return { network, use, followed, ours: ours ?? new Set(), jobs: [], now: deps.now() };
+}

@@ -1,0 +1,37 @@
+import { modelUid } from '../../api/index.ts';
+import type { Stores } from '../../kube/index.ts';
+import type { Charter } from '../../membership/index.ts';
+import type { Dependencies } from '../dependencies.ts';
+import { readLastCharter, readTerms } from '../joint/read-terms.ts';
+import type { Terms } from '../joint/terms.ts';
+import type { Authority } from '../network/authority-keeper.ts';
+import { lookup } from '../watch/watched.ts';
+import { type ChainUse, chainUseOf } from './use.ts';
+
+/** How a network uses a chain, with its terms and its last charter, from the caches. */
+export async function readChainUse(
+  stores: Stores,
+  deps: Pick<Dependencies, 'overlays' | 'reports' | 'chains'>,
+  authority: Authority,
+  namespace: string,
+  name: string,
+): Promise<{ readonly use: ChainUse; readonly terms: Terms | undefined; readonly last: Charter | undefined }> {
+  const network = `${namespace}/${name}`;
+  const [terms, { charter: last }] = await Promise.all([
+    readTerms(stores, deps, authority, namespace, name),
+    readLastCharter(stores, deps, authority, namespace, name),
+  ]);
+  const versioned = (): string[] =>
+    lookup
+      .modelsOf(stores, namespace, name)
+      .filter((model) => {
+        const { status, metadata } = model;
+        const uid = modelUid(model);
+        const isStored = metadata.deletionTimestamp === undefined && (last?.models.some((one) => one.uid === uid) ?? true);
+        // The reports are ahead of the status.
+        return isStored && (status?.version ?? status?.pretrained?.base ?? deps.reports.version(network, uid)) !== undefined;
+      })
+      .map(({ metadata }) => metadata.name);
+  const spec = lookup.network(stores, namespace, name)?.spec;
+  return { terms, last, use: chainUseOf({ spec, terms, last, followed: deps.chains.stateOf(network), versioned }) };
+}

@@ -1,0 +1,127 @@
+import { type ChainStatus, type JobStatus, NETWORK_CONDITIONS, REASONS } from '../../api/index.ts';
+import { type Address, type ChainView, formatAmount } from '../../chain/index.ts';
+import { printable } from '../../joint/index.ts';
+import type { Network } from '../kinds.ts';
+import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
+import { unchangedCondition } from '../reconcile/reported-conditions.ts';
+import { timeText } from '../reconcile/time-text.ts';
+import { earnedBy } from './earnings.ts';
+import type { Followed } from './follower.ts';
+import type { ChainUse } from './use.ts';
+
+const { ChainConnected, GasAvailable, StatementsSettled } = NETWORK_CONDITIONS;
+export const CHAIN_CONDITIONS: readonly string[] = [ChainConnected, GasAvailable, StatementsSettled];
+
+const ETHER_DECIMALS = 18;
+/** A balance below 0.002 ether is low. */
+const LOW_GAS = 2n * 10n ** 15n;
+/** A statement is overdue when this many whole periods have passed after its own. */
+const OVERDUE_PERIODS = 2;
+/** The finalized block may always be this old, and otherwise one period. */
+const MIN_LAG_SECONDS = 120;
+const NOT_READ = 'The chain has not been read yet.';
+
+/** What the status of a Network's chain depends on. */
+export interface ChainWorld {
+  readonly network: Network;
+  readonly use: ChainUse;
+  readonly followed: Followed | undefined;
+  /** Our keys that have a deposit. */
+  readonly ours: ReadonlySet<Address>;
+  readonly jobs: readonly JobStatus[];
+  /** Unix ms. */
+  readonly now: number;
+}
+
+export interface ChainFindings {
+  readonly status: ChainStatus | undefined;
+  /** The first is ChainConnected. Empty if neither spec nor agreement names a chain. */
+  readonly conditions: readonly DesiredCondition[];
+}
+
+/** `status.chain` and its conditions. The last figures stay while the chain cannot be read. */
+export function chainFindings(world: ChainWorld): ChainFindings {
+  const { network, use } = world;
+  if (network.spec.chain === undefined) {
+    const { refusal } = use;
+    return { status: undefined, conditions: refusal ? [falseCondition(ChainConnected, refusal.reason, refusal.message)] : [] };
+  }
+  const last = network.status?.chain;
+  const kept = last?.network === use.recorded?.network ? last : undefined;
+  return {
+    status: use.live === undefined ? kept : statusOf(use.live.view, world),
+    conditions: [connectedCondition(world), gasCondition(world), settledCondition(world)],
+  };
+}
+
+function statusOf(view: ChainView, { network, followed, ours, jobs }: ChainWorld): ChainStatus {
+  const { block, period, nextPeriod, token, rules } = view;
+  const { gas, sendProblem, earnings, pending = 0 } = followed ?? {};
+  const gasAccount =
+    gas === undefined
+      ? sendProblem === undefined && network.status?.chain?.gasAccount
+      : { address: gas.address, balance: formatAmount(gas.balance, ETHER_DECIMALS) };
+  const deposited = view.keys.reduce((sum, { key, deposit }) => sum + (deposit && ours.has(key) ? deposit.amount : 0n), 0n);
+  return {
+    ...{ network: view.network, block: block.number, period },
+    ...(nextPeriod > 0 && { settledPeriod: nextPeriod - 1 }),
+    token: { symbol: printable(token.symbol).slice(0, 32), decimals: token.decimals },
+    ...(gasAccount && { gasAccount }),
+    pendingTransactions: pending,
+    deposited: formatAmount(deposited, token.decimals),
+    earned: formatAmount(earnings === undefined ? 0n : earnedBy(earnings), token.decimals),
+    ...(rules.release && {
+      release: {
+        version: printable(rules.release.version).slice(0, 128),
+        digest: `sha256:${rules.release.digest.slice(2)}`,
+      },
+    }),
+    jobs: [...jobs],
+  };
+}
+
+function connectedCondition({ network, use, followed, now }: ChainWorld): DesiredCondition {
+  const problem = use.refusal ?? followed?.problem;
+  if (problem !== undefined) return falseCondition(ChainConnected, problem.reason, problem.message);
+  if (use.live === undefined) {
+    // What was true before a restart stays, but says nothing about a new deployment.
+    return use.policy === undefined || use.recorded === undefined
+      ? unknownCondition(ChainConnected, REASONS.Pending, NOT_READ)
+      : unchangedCondition(network, ChainConnected, NOT_READ);
+  }
+  const { view, deployment } = use.live;
+  if (now / 1000 - view.block.time <= Math.max(MIN_LAG_SECONDS, view.periodSeconds))
+    return trueCondition(ChainConnected, REASONS.Reconciled, `The operator follows chain ${deployment.chainId}.`);
+  return falseCondition(
+    ChainConnected,
+    REASONS.ChainBehind,
+    `The last finalized block is from ${timeText(view.block.time * 1000)}. Check whether the chain finalizes blocks, or use another endpoint.`,
+  );
+}
+
+function gasCondition({ network, followed }: ChainWorld): DesiredCondition {
+  const { gas, sendProblem, problem } = followed ?? {};
+  if (sendProblem !== undefined && problem === undefined)
+    return falseCondition(GasAvailable, sendProblem.reason, sendProblem.message);
+  if (gas === undefined || problem !== undefined) return unchangedCondition(network, GasAvailable, NOT_READ);
+  if (gas.balance >= LOW_GAS)
+    return trueCondition(GasAvailable, REASONS.Reconciled, `Account ${gas.address} can pay for transactions.`);
+  const low = formatAmount(LOW_GAS, ETHER_DECIMALS);
+  return falseCondition(GasAvailable, REASONS.GasLow, `Account ${gas.address} has less than ${low} ether. Send it some.`);
+}
+
+function settledCondition({ network, use }: ChainWorld): DesiredCondition {
+  if (use.live === undefined) return unchangedCondition(network, StatementsSettled, NOT_READ);
+  const { openedAt, genesis, periodSeconds, period, nextPeriod } = use.live.view;
+  if (openedAt === 0) {
+    const message = 'Founders with more than two thirds of the limits must deposit first: murmur stake deposit.';
+    return falseCondition(StatementsSettled, REASONS.WaitingForDeposits, message);
+  }
+  const due = Math.max(nextPeriod, Math.floor((openedAt - genesis) / periodSeconds) + 1);
+  if (period <= due + OVERDUE_PERIODS) return trueCondition(StatementsSettled, REASONS.Reconciled, 'No statement is overdue.');
+  return falseCondition(
+    StatementsSettled,
+    REASONS.StatementsOverdue,
+    `The chain has no statement from period ${due} on. Check that validators with more than two thirds of the deposits are running, and see condition GasAvailable.`,
+  );
+}
