@@ -5132,6 +5132,7 @@ rules:
       - watch
       - create
       - patch
+      - delete
   - apiGroups:
       - murmuration.dev
     resources:

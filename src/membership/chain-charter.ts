@@ -41,6 +41,8 @@ export interface CharterJob {
   readonly pay: 'audits' | 'gain';
   /** The work that is wanted in each period. */
   readonly work: number;
+  /** With `pay: gain`: the training steps of all validators that the pay of a period is worth. Absent: any number. */
+  readonly steps?: number;
   /** Periods, as in the contract. */
   readonly start: number;
   readonly end: number;
@@ -54,6 +56,8 @@ export interface CharterJob {
   /** Below the minimum price, or ended: it is not trained. */
   readonly isPaused: boolean;
   readonly isClosed: boolean;
+  /** Once it is closed: unix seconds until which its model is kept, unless a key holds the result for pay. */
+  readonly keptUntil?: number;
   readonly result?: { readonly version: Hex; readonly height: number };
 }
 
@@ -78,6 +82,8 @@ export interface ChainCharter {
   readonly work: readonly CharterJob[];
   /** Where data and bases of the models of jobs may come from, also after redirects. */
   readonly hosts: readonly string[];
+  /** The most weights that the model of a job may train. */
+  readonly maxWeights?: number;
 }
 
 /** The job that a model is trained for. */
@@ -101,6 +107,7 @@ const job = z.object({
   specDigest: word,
   pay: z.enum(['audits', 'gain']),
   work: count,
+  steps: count.exactOptional(),
   start: count,
   end: count,
   budget: amount,
@@ -111,6 +118,7 @@ const job = z.object({
   bonded: perKey(chainAddressText),
   isPaused: z.boolean(),
   isClosed: z.boolean(),
+  keptUntil: count.exactOptional(),
   result: z.object({ version: word, height: count }).exactOptional(),
 });
 
@@ -139,4 +147,5 @@ export const chainCharterSchema: z.ZodType<ChainCharter> = z.object({
     .readonly(),
   work: z.array(job).max(MAX_CHARTER_JOBS).readonly(),
   hosts: z.array(z.string().max(260)).max(64).readonly(),
+  maxWeights: count.exactOptional(),
 });

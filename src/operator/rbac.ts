@@ -14,8 +14,8 @@ const READ = ['get', 'list', 'watch'] as const;
  */
 export const NAMESPACED_RULES: readonly PolicyRule[] = [
   { apiGroups: ['murmuration.dev'], resources: ['validatorfleets', 'networks'], verbs: [...READ] },
-  // For the models of an agreement.
-  { apiGroups: ['murmuration.dev'], resources: ['models'], verbs: [...READ, 'create', 'patch'] },
+  // For the models of an agreement, and of jobs.
+  { apiGroups: ['murmuration.dev'], resources: ['models'], verbs: [...READ, 'create', 'patch', 'delete'] },
   {
     apiGroups: ['murmuration.dev'],
     resources: ['validatornodes', 'modelshards'],

@@ -20,7 +20,7 @@ rules:
   # Created by users, or by the operator for the agreement of a joint network. It never deletes a model.
   - apiGroups: [murmuration.dev]
     resources: [models]
-    verbs: [get, list, watch, create, patch]
+    verbs: [get, list, watch, create, patch, delete]
   # Created by users, or by the operator for a fleet or a model.
   - apiGroups: [murmuration.dev]
     resources: [validatornodes, modelshards]

@@ -8,8 +8,9 @@ import {
   votingSetOfAgreement,
   withLocalFields,
 } from '../../joint/index.ts';
-import type { Charter, JointCharter } from '../../membership/index.ts';
+import { type Charter, type JointCharter, jobOf } from '../../membership/index.ts';
 import { exactVotingSet, type VotingSet } from '../../trust/index.ts';
+import { jobIdOf } from '../jobs/models.ts';
 import type { Model } from '../kinds.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import { multiaddrsOf } from './addresses.ts';
@@ -117,7 +118,9 @@ function lastTerms({ spec, record, authority, models, charter, sets }: TermsWorl
   return {
     joint: { ...joint, blocked: blockedOf(seats, joint.owner, blocked) },
     seats: spec === undefined ? seats : withOverrides(seats, spec),
-    models: kept.map(({ uid, name, spec: agreed }) => ({ uid, name, spec: agreed, quorum: agreed.versions.quorum })),
+    models: kept
+      .filter(({ uid }) => jobOf(charter, uid) === undefined)
+      .map(({ uid, name, spec: agreed }) => ({ uid, name, spec: agreed, quorum: agreed.versions.quorum })),
     voting: { digest, set },
     hasLeft,
   };
@@ -150,6 +153,7 @@ export function specOf({ spec, quorum }: TermsModel, local: object): ModelSpec {
 export function notAgreed(model: Model, terms: Terms | undefined): readonly Refusal[] {
   const { network } = model.spec;
   const isAgreed = agreedUidOf(model) !== undefined;
+  if (jobIdOf(model) !== undefined && isAgreed === (terms !== undefined)) return [];
   if (terms === undefined ? !isAgreed : terms.models.some((one) => standsFor(model, one))) return [];
   const why =
     terms === undefined

@@ -10,6 +10,8 @@ import {
   type Placement,
   type RecordedCharter,
 } from '../../membership/index.ts';
+import { jobIdOf } from '../jobs/models.ts';
+import type { JobsPlan } from '../jobs/plan.ts';
 import type { Terms } from '../joint/terms.ts';
 import type { Model, ModelShard } from '../kinds.ts';
 import { effectiveSpec } from '../model/default-version.ts';
@@ -37,6 +39,8 @@ export interface NetworkWorld extends MemberWorld {
   /** The models of the recorded charter. */
   readonly recordedModels?: readonly CharterModel[];
   readonly models: readonly Model[];
+  /** Absent without a chain. */
+  readonly jobs?: Pick<JobsPlan, 'work' | 'models' | 'awaited'> | undefined;
   /** Digests of the API keys that are known, by uid of the Model. */
   readonly apiKeyDigests?: ReadonlyMap<string, string>;
   readonly shards: readonly ModelShard[];
@@ -143,23 +147,26 @@ export function charterContent(world: NetworkWorld): CharterContent {
   // Users can have the same names as validators.
   const validators = members.filter(({ role }) => role === 'validator');
   const peers = new Map(validators.map(({ name, peerId }) => [name, peerId]));
-  const { terms, recordedModels = [] } = world;
+  const { terms, jobs, recordedModels = [] } = world;
   const wanted =
     terms === undefined
-      ? world.models.filter((model) => agreedUidOf(model) === undefined)
+      ? world.models.filter((model) => agreedUidOf(model) === undefined && jobIdOf(model) === undefined)
       : agreedModels(world.models, terms);
-  const models = fittingModels(wanted).toSorted(byName);
+  const models = fittingModels([...wanted, ...(jobs?.models ?? [])]).toSorted(byName);
   return {
     members,
     models: [
       ...models.map((model) => charterModel(model, members, world.apiKeyDigests?.get(model.metadata.uid ?? ''))),
       ...(terms === undefined ? [] : awaitedModels(models, terms, recordedModels)),
+      ...(jobs?.awaited ?? []),
     ],
     placements: placementsOf({ ...world, models }, peers),
   };
 }
 
-const madeAt = ({ metadata }: Model): string => `${metadata.creationTimestamp ?? ''} ${metadata.name}`;
+/** Jobs are last, so that they never push out another model. */
+const madeAt = ({ metadata }: Model): string =>
+  `${jobIdOf({ metadata }) === undefined ? 0 : 1} ${metadata.creationTimestamp ?? ''} ${metadata.name}`;
 
 /** Space for the specs, labels and pins of all models in a charter. The whole charter has to fit into a ConfigMap. */
 export const MAX_MODELS_BYTES = 512 * 1024;

@@ -1,0 +1,70 @@
+import type { Accepts } from '../../api/index.ts';
+import type { ChainJob, ChainView } from '../../chain/index.ts';
+import { type CharterJob, MAX_CHARTER_JOBS } from '../../membership/index.ts';
+import { keptSeconds, type Match } from './match.ts';
+import { priceOf } from './policy.ts';
+
+export interface CharterJobsOptions {
+  readonly view: ChainView;
+  readonly accepts: Accepts | undefined;
+  /** The uid by which validators know the model of a job; undefined while it has no Model. */
+  readonly uidOf: (match: Match) => string | undefined;
+  /** The jobs of the recorded charter, if that is about the same deployment. */
+  readonly recorded?: readonly CharterJob[];
+}
+
+/** The jobs that have a model or a bond, in the order of their ids. */
+export function charterJobs(matches: readonly Match[], options: CharterJobsOptions): CharterJob[] {
+  const listed = matches
+    .filter(({ job, model }) => model !== undefined || job.bonds.some(({ state }) => state === 'Held'))
+    .map((match) => charterJob(match, options));
+  // If there are too many, jobs that can still be paid matter most, and then the newest.
+  return [...listed, ...vanished(options)]
+    .sort((a, b) => Number(a.isClosed) - Number(b.isClosed) || b.id - a.id)
+    .slice(0, MAX_CHARTER_JOBS)
+    .sort((a, b) => a.id - b.id);
+}
+
+/** A view leaves out closed jobs once all their tokens have moved. Their results are still kept. */
+function vanished({ view, recorded = [] }: CharterJobsOptions): readonly CharterJob[] {
+  const { time } = view.block;
+  return recorded
+    .filter(({ id, model }) => model !== undefined && !view.jobs.some((job) => job.id === id))
+    .map((job) => ({
+      ...job,
+      ...{ bonded: [], isPaused: true, isClosed: true },
+      keptUntil: job.keptUntil ?? time + keptSeconds(view),
+    }))
+    .filter(({ keptUntil }) => time < keptUntil);
+}
+
+function charterJob(match: Match, { view, accepts, uidOf }: CharterJobsOptions): CharterJob {
+  const { job, phase } = match;
+  const { id, specDigest, terms, start, end, result, closedAt } = job;
+  const model = uidOf(match);
+  const steps = terms.pay === 'gain' && accepts !== undefined ? stepsFor(job, accepts, view) : undefined;
+  return {
+    id,
+    ...(model === undefined ? {} : { model }),
+    peerId: job.peerId.slice(0, 256),
+    ...{ specDigest, pay: terms.pay, work: terms.work, start, end },
+    ...(steps === undefined ? {} : { steps }),
+    budget: String(job.budget),
+    price: String(job.price),
+    maxPrice: String(terms.maxPrice),
+    earned: String(job.earned),
+    pays: job.pays.map(({ key, amount }) => ({ key, amount: String(amount) })),
+    bonded: job.bonds.flatMap(({ key, state }) => (state === 'Held' ? [key] : [])),
+    isPaused: phase !== 'Training',
+    isClosed: closedAt !== 0,
+    ...(closedAt === 0 ? {} : { keptUntil: closedAt + keptSeconds(view) }),
+    ...(result && { result: { version: result.version, height: result.height } }),
+  };
+}
+
+/** The steps that a period's highest pay would buy at `minPrice`. Otherwise a buyer could want little gain, and get the rest for nothing. */
+function stepsFor({ terms, price }: ChainJob, accepts: Accepts, { token }: ChainView): number | undefined {
+  const minPrice = priceOf(accepts.minPrice, token);
+  if (minPrice === 0n) return undefined;
+  return Math.min(Number((BigInt(terms.work) * price) / minPrice), Number.MAX_SAFE_INTEGER);
+}

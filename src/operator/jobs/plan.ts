@@ -1,0 +1,93 @@
+import { type Accepts, modelUid } from '../../api/index.ts';
+import type { Address, ChainView } from '../../chain/index.ts';
+import type { Existing } from '../../kube/index.ts';
+import type { Charter, CharterJob, CharterModel } from '../../membership/index.ts';
+import type { Model } from '../kinds.ts';
+import type { Action } from '../reconcile/action.ts';
+import { charterJobs } from './charter-jobs.ts';
+import { type JobModel, jobModelName, jobUid, type Match, matchJobs } from './match.ts';
+import { isModelOf, type JobNetwork, jobIdOf, jobSpecOf, planJobModels } from './models.ts';
+
+/** A job whose Model has not begun to train after this time leaves its place to the next. */
+const STUCK_SECONDS = 600;
+
+/** What the jobs of a network depend on. */
+export interface JobsWorld {
+  readonly network: JobNetwork;
+  /** Undefined while the chain cannot be read. */
+  readonly view: ChainView | undefined;
+  readonly accepts: Accepts | undefined;
+  readonly ourKeys: readonly Address[];
+  /** The Models of the network. */
+  readonly models: readonly Existing<Model>[];
+  /** Whether the namespace has a Model of this name. */
+  readonly hasModel: (name: string) => boolean;
+  readonly recorded: Pick<Charter, 'chain' | 'models'> | undefined;
+  readonly nowSeconds: number;
+}
+
+export interface JobsPlan {
+  readonly matches: readonly Match[];
+  /** `Charter.chain.work`. */
+  readonly work: readonly CharterJob[];
+  /** The Models for the charter, with the specs of their jobs whatever the objects say. */
+  readonly models: readonly Model[];
+  /** In a joint network: models whose Model was deleted. They stay as they were until it is created again, so that their versions are kept. */
+  readonly awaited: readonly CharterModel[];
+  readonly actions: readonly Action[];
+}
+
+/** Matches the jobs of a view with the Models of a network. Without a view, everything stays as the recorded charter has it. */
+export function planJobs(world: JobsWorld): JobsPlan {
+  const { view, accepts, network, models, recorded } = world;
+  const name = view?.network ?? recorded?.chain?.network ?? '';
+  const before = recorded?.chain?.network === name ? recorded.chain.work : [];
+  const objectOf = (wanted: JobModel) => models.find((model) => isModelOf(model, wanted));
+  const isTaken = (wanted: JobModel): boolean => objectOf(wanted) === undefined && world.hasModel(wanted.name);
+  const liveOf = (wanted: JobModel) => [objectOf(wanted)].find((one) => one?.metadata.deletionTimestamp === undefined);
+  const uidOf = ({ model }: Match): string | undefined => {
+    const object = model && liveOf(model);
+    return network.quorum === undefined ? object && modelUid(object) : model?.uid;
+  };
+  const matches = view === undefined ? [] : matchJobs({ ...world, view, ...progressOf(world, name) });
+  const work = view === undefined ? before : charterJobs(matches, { view, accepts, uidOf, recorded: before });
+  const wanted = work.flatMap(({ id, model: uid }): readonly JobModel[] => {
+    const matched = matches.find(({ job }) => job.id === id);
+    if (matched !== undefined) return matched.model === undefined ? [] : [matched.model];
+    const spec = recorded?.models.find((model) => model.uid === uid)?.spec;
+    return spec === undefined ? [] : [{ name: jobModelName(id), uid: jobUid(id, name), spec }];
+  });
+  const present = wanted.flatMap((one) => {
+    const model = liveOf(one);
+    // A model without its job in the charter would be trained without any limit.
+    const isListed = model !== undefined && work.some((job) => job.model === modelUid(model));
+    return isListed ? [{ ...model, spec: jobSpecOf(one, network, model.spec) }] : [];
+  });
+  const isAwaited = ({ uid }: CharterModel): boolean =>
+    wanted.some((one) => one.uid === uid && !isTaken(one)) && !present.some((model) => modelUid(model) === uid);
+  return {
+    matches: matches.map((match) => (match.model && isTaken(match.model) ? blocked(match) : match)),
+    work,
+    models: present,
+    awaited: recorded?.models.filter(isAwaited) ?? [],
+    actions: view === undefined ? [] : planJobModels(wanted, network, models, isTaken),
+  };
+}
+
+function progressOf({ models, nowSeconds }: JobsWorld, network: string): Record<'present' | 'stuck', Set<number>> {
+  const [present, stuck] = [new Set<number>(), new Set<number>()];
+  for (const model of models) {
+    const id = jobIdOf(model);
+    if (id === undefined || !isModelOf(model, { name: jobModelName(id), uid: jobUid(id, network) })) continue;
+    present.add(id);
+    const age = nowSeconds - Date.parse(model.metadata.creationTimestamp ?? '') / 1000;
+    if (age > STUCK_SECONDS && (model.status?.updates ?? 0) === 0) stuck.add(id);
+  }
+  return { present, stuck };
+}
+
+const blocked = ({ job, phase }: Match): Match => ({
+  job,
+  phase: phase === 'Ended' ? phase : 'Waiting',
+  message: `Model ${jobModelName(job.id)} exists, but does not belong to this job. Delete it, or create it again under another name.`,
+});

@@ -1,0 +1,54 @@
+import type { Accepts, ModelSpec } from '../../api/index.ts';
+import { type ChainJob, type ChainView, formatAmount, parseAmount } from '../../chain/index.ts';
+import { type VettedJobSpec, vetJobSpec } from '../../joint/index.ts';
+
+/** A smaller job would take a place, and earn next to nothing. */
+export const MIN_WORK = 100;
+/** Prices in a policy have at most this many decimal places. */
+const POLICY_DECIMALS = 18;
+
+type Token = ChainView['token'];
+
+/** A price of a policy in the token's smallest unit, rounded up. */
+export function priceOf(text: string, { decimals }: Token): bigint {
+  const one = 10n ** BigInt(POLICY_DECIMALS);
+  return (parseAmount(text, POLICY_DECIMALS) * 10n ** BigInt(decimals) + one - 1n) / one;
+}
+
+/** The lowest price at which a job is trained; undefined if the policy has none for its kind of pay. */
+export function minPriceOf({ terms }: ChainJob, accepts: Accepts | undefined, token: Token): bigint | undefined {
+  const text = terms.pay === 'audits' ? accepts?.minPrice : accepts?.minGainPrice;
+  return text === undefined ? undefined : priceOf(text, token);
+}
+
+/** A view is matched many times, and reading a spec costs most. */
+const vetted = new WeakMap<Uint8Array, Map<string, VettedJobSpec>>();
+
+function vet({ spec, terms: { pay } }: ChainJob, accepts: Accepts | undefined): VettedJobSpec {
+  const known = vetted.get(spec) ?? new Map<string, VettedJobSpec>();
+  const key = JSON.stringify([pay, accepts?.maxWeights, accepts?.hosts]);
+  const result = known.get(key) ?? vetJobSpec(spec, accepts, pay);
+  vetted.set(spec, known.set(key, result));
+  return result;
+}
+
+/** The spec of a job, whatever the policy says; undefined if no network would train it. */
+export function specOfJob(job: ChainJob): ModelSpec | undefined {
+  const result = vet(job, undefined);
+  return 'spec' in result ? result.spec : undefined;
+}
+
+/** Why a job cannot be trained under this policy at any price that it can reach; undefined if it can. */
+export function refusalOf(job: ChainJob, accepts: Accepts | undefined, token: Token): string | undefined {
+  if (accepts === undefined) return 'The network accepts no jobs. Set a policy with accepts.';
+  const minPrice = minPriceOf(job, accepts, token);
+  const { maxPrice, work } = job.terms;
+  if (minPrice === undefined) return 'It pays by gain, and the policy has no minGainPrice.';
+  if (maxPrice < minPrice) {
+    const [most, least] = [maxPrice, minPrice].map((price) => formatAmount(price, token.decimals));
+    return `Its highest price is ${most}, but the lowest that the policy accepts is ${least}.`;
+  }
+  if (work < MIN_WORK) return `It wants a work of ${work} in each period, but at least ${MIN_WORK} is required.`;
+  const result = vet(job, accepts);
+  return 'problems' in result ? result.problems.join(' ') : undefined;
+}
