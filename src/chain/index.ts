@@ -7,5 +7,7 @@ export * from './calls.ts';
 export type * from './chain.ts';
 export * from './errors.ts';
 export * from './keys.ts';
+export * from './keystore.ts';
+export * from './limits.ts';
 export * from './schemas.ts';
 export type * from './types.ts';

@@ -2,10 +2,10 @@
 import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { generateKeyPairFromSeed, privateKeyToProtobuf } from '@libp2p/crypto/keys';
 import { secp256k1 } from '@noble/curves/secp256k1.js';
+import { decryptKeystore, encryptKeystore, KeystoreError, looksLikeKeystore } from '../../chain/index.ts';
 import { parseIdentity } from '../../membership/index.ts';
 import { addressOf as addressBytes, parseStakeKey, publicKeyOf } from '../../trust/index.ts';
 import { failed, reasonOf, usageError } from '../errors.ts';
-import { decryptKeystore, encryptKeystore, KeystoreError, looksLikeKeystore } from './keystore.ts';
 
 export const keyKinds = ['stake', 'identity'] as const;
 export type KeyKind = (typeof keyKinds)[number];

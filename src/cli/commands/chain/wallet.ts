@@ -1,11 +1,10 @@
 import { secp256k1 } from '@noble/curves/secp256k1.js';
-import { addressOfKey } from '../../../chain/index.ts';
+import { addressOfKey, encryptKeystore } from '../../../chain/index.ts';
 import { publicKeyOf } from '../../../trust/index.ts';
 import { usageError } from '../../errors.ts';
 import type { OutputFlags } from '../../flags.ts';
 import type { Io } from '../../io.ts';
 import { writeKeyFile } from '../../keys/key-file.ts';
-import { encryptKeystore } from '../../keys/keystore.ts';
 import { newPassword, type PasswordFlags } from '../../keys/password.ts';
 import { printJson } from '../../render/json.ts';
 

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { encryptKeystore } from '../../../../src/chain/keystore.ts';
 import { CommandError } from '../../../../src/cli/errors.ts';
 import {
   type KeyFormat,
@@ -8,7 +9,6 @@ import {
   type ValidatorKey,
   writeKey,
 } from '../../../../src/cli/keys/formats.ts';
-import { encryptKeystore } from '../../../../src/cli/keys/keystore.ts';
 import { generateIdentity } from '../../../../src/membership/index.ts';
 import { generateStakeKey } from '../../../../src/trust/index.ts';
 
