@@ -1,5 +1,17 @@
-// The statement of a period (docs/market/statements.md): what it says, and how validators check it and agree on it.
+// The statement of a period (docs/market/statements.md): the ledger of work, drafts and their checks, and how voters agree on one.
 // It uses neither clock nor disk, and the network is passed in. Other modules import this file only.
 
+export * from './board.ts';
+export * from './certificate.ts';
+export * from './check.ts';
+export { draftOf, isNeeded } from './draft.ts';
+export * from './electorate.ts';
+export type { Draft, Facts, Worker } from './facts.ts';
 export * from './fetch-statements.ts';
-export * from './statement-schemas.ts';
+export * from './ledger.ts';
+export * from './messages.ts';
+export * from './next-step.ts';
+export * from './periods.ts';
+export { type PricedJob, quote } from './price.ts';
+export type { Row, Sheet } from './sheet.ts';
+export { decodeCertified, encodeCertified, MAX_STATEMENT_BYTES } from './statement-schemas.ts';
