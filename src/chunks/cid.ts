@@ -7,7 +7,7 @@ import { z } from 'zod';
 export const RAW = 0x55;
 /** Multicodec of a manifest: DAG-CBOR. */
 export const DAG_CBOR = 0x71;
-const SHA2_256 = 0x12;
+export const SHA2_256 = 0x12;
 
 export type Codec = typeof RAW | typeof DAG_CBOR;
 

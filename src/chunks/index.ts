@@ -13,6 +13,7 @@ export * from './manifest.ts';
 export { merkleRoot } from './merkle.ts';
 export type { ChunkNetwork, FetchOutcome, Misbehaviour } from './network.ts';
 export * from './pieces.ts';
+export * from './result-protocol.ts';
 export * from './retention.ts';
 export * from './store.ts';
 export type { Unit } from './swarm/chunk-requests.ts';

@@ -1,11 +1,13 @@
 // The peer-to-peer layer of validators and the operator: connections, gossip, requests, DHT. Everything that a peer
 // sends is checked, every read has a limit and a deadline, and only members of the charter can use any protocol.
+// The buyers of jobs are the exception: they get their results from the joint node.
 // It imports api, base, codec and membership. Other modules import this file only.
 export * from './dht/provider-keys.ts';
 export type { AuditReport } from './gossip/audit-reports.ts';
 export * from './gossip/convictions.ts';
 export * from './gossip/messages.ts';
 export * from './gossip/models-in-turn.ts';
+export * from './joint/buyer-node.ts';
 export { jointAddress } from './joint/seats.ts';
 export * from './overlay.ts';
 export * from './peers/raters.ts';

@@ -240,8 +240,8 @@ class Peer implements Overlay {
   }
 
   handle(protocol: string, options: HandleOptions, f: RequestHandler): void {
-    this.#messaging.handle(protocol, options, f);
-    if (options.isJoint === true) this.#joint.handle(protocol, options, f);
+    if (options.isForBuyers !== true) this.#messaging.handle(protocol, options, f);
+    if (options.isJoint === true || options.isForBuyers === true) this.#joint.handle(protocol, options, f);
   }
 
   channels(protocol: string, options: ChannelOptions, events: ChannelEvents): Channels {

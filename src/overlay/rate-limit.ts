@@ -23,10 +23,10 @@ export class RateLimit {
     return (this.#counts.get(key) ?? 0) < this.#max;
   }
 
-  /** Counts an event, if there is room for it. */
-  take(key: string): boolean {
+  /** Counts events, if there is room for one more. */
+  take(key: string, events = 1): boolean {
     if (!this.hasRoom(key)) return false;
-    this.#counts.set(key, (this.#counts.get(key) ?? 0) + 1);
+    this.#counts.set(key, (this.#counts.get(key) ?? 0) + events);
     return true;
   }
 }

@@ -27,7 +27,7 @@ export interface OverlayOptions {
   readonly listen: readonly string[];
   /** Port for direct channels. Default: the port of the first address in `listen`, plus one. */
   readonly directPort?: number | undefined;
-  /** Multiaddr on which the joint node listens while this peer is a seat of a joint network. Absent: it is never a seat. */
+  /** Multiaddr on which the joint node listens while this peer is a seat, or serves buyers. Absent: it does neither. */
   readonly jointListen?: string | undefined;
   readonly charters: CharterStore;
   readonly log: Logger;
@@ -55,6 +55,8 @@ export interface HandleOptions {
   readonly isFrequent?: boolean;
   /** Seats of other owners may use the protocol too. */
   readonly isJoint?: boolean;
+  /** The protocol is for the peers that the charter's jobs name, on the joint node, and for nobody else. */
+  readonly isForBuyers?: boolean;
 }
 
 export interface ChannelOptions {

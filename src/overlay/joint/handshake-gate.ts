@@ -1,4 +1,4 @@
-import type { ConnectionGater, MultiaddrConnection } from '@libp2p/interface';
+import type { ConnectionGater, MultiaddrConnection, PeerId } from '@libp2p/interface';
 import type { Logger } from 'pino';
 import { dropOldest } from '../../base/index.ts';
 import { hostOf } from '../peers/membership.ts';
@@ -42,8 +42,8 @@ export class HandshakeGate {
     this.#lines = new RateLimit(1, LOG_EVERY_MS, now);
   }
 
-  /** Adds these limits to the gater that knows the seats. */
-  around(seats: ConnectionGater): ConnectionGater {
+  /** Adds these limits to the gater that knows who may connect. @param isBuyer the source of a buyer stays that of a stranger */
+  around(seats: ConnectionGater, isBuyer: (peer: PeerId) => boolean = () => false): ConnectionGater {
     return {
       ...seats,
       denyInboundConnection: (connection) => !this.#admit(connection),
@@ -51,7 +51,7 @@ export class HandshakeGate {
         if (await seats.denyInboundEncryptedConnection?.(peer, connection)) return true;
         const source = this.#pending.get(connection);
         this.#pending.delete(connection);
-        if (source !== undefined) dropOldest(this.#known.set(source, true), MAX_KNOWN_SOURCES);
+        if (source !== undefined && !isBuyer(peer)) dropOldest(this.#known.set(source, true), MAX_KNOWN_SOURCES);
         return source === undefined;
       },
     };
@@ -79,16 +79,15 @@ export class HandshakeGate {
       this.#drop(oldest, 'too many handshakes are pending');
   }
 
-  /** libp2p would buffer 4 MiB of each. A listener for messages cannot count them: it would take data that the handshake has yet to read. */
+  /** libp2p would buffer 4 MiB of each. */
   #limitBytes(connection: MultiaddrConnection): void {
-    const stream = connection as MultiaddrConnection & { onData(data: { readonly byteLength: number }): void };
-    const onData = stream.onData.bind(stream);
-    let bytes = 0;
-    stream.onData = (data) => {
-      bytes += data.byteLength;
-      if (bytes > MAX_HANDSHAKE_BYTES && this.#pending.has(connection)) this.#drop(connection, 'too long a handshake');
-      else onData(data);
-    };
+    let total = 0;
+    watchBytes(connection, (bytes) => {
+      total += bytes;
+      const isTooLong = total > MAX_HANDSHAKE_BYTES && this.#pending.has(connection);
+      if (isTooLong) this.#drop(connection, 'too long a handshake');
+      return !isTooLong;
+    });
   }
 
   #drop(connection: MultiaddrConnection, reason: string): void {
@@ -105,6 +104,15 @@ export class HandshakeGate {
     this.#log.info({ connections: this.#strangers, last: source }, 'closed connections that did not come from a seat');
     this.#strangers = 0;
   }
+}
+
+/** Passes on only the data that `accept` allows. A listener for messages cannot count them: it would take data that others have yet to read. */
+export function watchBytes(connection: MultiaddrConnection, accept: (bytes: number) => boolean): void {
+  const stream = connection as MultiaddrConnection & { onData(data: { readonly byteLength: number }): void };
+  const onData = stream.onData.bind(stream);
+  stream.onData = (data) => {
+    if (accept(data.byteLength)) onData(data);
+  };
 }
 
 /** An IPv4 address, or the first 64 bits of an IPv6 address, since one machine can have all addresses that share them. */

@@ -1,6 +1,6 @@
 import type { GossipSub } from '@libp2p/gossipsub';
 import { type Identify, identify } from '@libp2p/identify';
-import type { ConnectionGater, Libp2p, PrivateKey } from '@libp2p/interface';
+import type { ConnectionGater, Libp2p, PrivateKey, StreamMiddleware } from '@libp2p/interface';
 import { tcp } from '@libp2p/tcp';
 import { yamux } from '@libp2p/yamux';
 import { createLibp2p } from 'libp2p';
@@ -23,10 +23,13 @@ export interface JointNodeOptions {
   readonly gater: ConnectionGater;
   /** Full names of the gossip topics. Others are ignored. */
   readonly topics: readonly string[];
+  /** Asked for each stream in both directions, also those of identify and gossip. */
+  readonly allows: (peer: string, protocol: string) => boolean;
 }
 
-/** Creates the libp2p node that seats of other owners connect to. It has no DHT, and no protocol besides identify and gossip yet. */
-export async function createJointNode({ privateKey, listen, gater, topics }: JointNodeOptions): Promise<JointNode> {
+/** Creates the libp2p node that seats of other owners and buyers connect to. It has no DHT, and no protocol besides identify and gossip yet. */
+export async function createJointNode(options: JointNodeOptions): Promise<JointNode> {
+  const { privateKey, listen, gater, topics, allows } = options;
   return createLibp2p({
     start: false,
     privateKey,
@@ -53,6 +56,7 @@ export async function createJointNode({ privateKey, listen, gater, topics }: Joi
     // Hellos find silent peers, and keep the entries of NAT devices alive.
     connectionMonitor: { enabled: false },
     services: {
+      guard: streamGuard(allows),
       // Gossip learns from it which peers take part.
       identify: identify(),
       // An exposed seat may be the only link between the others, so it never removes one from its mesh.
@@ -60,3 +64,19 @@ export async function createJointNode({ privateKey, listen, gater, topics }: Joi
     },
   });
 }
+
+/**
+ * Puts a check before every protocol. `use` cannot do that: it is for one protocol, and libp2p appends the handler to its list with each
+ * stream.
+ */
+const streamGuard =
+  (allows: JointNodeOptions['allows']) =>
+  ({ registrar }: { readonly registrar: { getMiddleware(protocol: string): StreamMiddleware[] } }): object => {
+    registrar.getMiddleware = (protocol) => [
+      (stream, connection, next) => {
+        if (!allows(connection.remotePeer.toString(), protocol)) throw new Error(`the peer may not use ${protocol}`);
+        next(stream, connection);
+      },
+    ];
+    return {};
+  };

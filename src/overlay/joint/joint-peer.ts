@@ -2,13 +2,12 @@ import type { PrivateKey } from '@libp2p/interface';
 import type { Logger } from 'pino';
 import { shortErrorMessage } from '../../base/index.ts';
 import type { Charter } from '../../membership/index.ts';
-import { Gossip, topicName, topics } from '../gossip/gossip.ts';
+import { type Gossip, topicName, topics } from '../gossip/gossip.ts';
 import type { Report } from '../gossip/messages.ts';
 import { HELLO_LIMITS } from '../limits.ts';
 import { Connections } from '../peers/connections.ts';
 import { helloProtocol } from '../peers/greeter.ts';
 import { Membership } from '../peers/membership.ts';
-import { RateLimit } from '../rate-limit.ts';
 import type {
   ChannelEvents,
   ChannelOptions,
@@ -20,16 +19,16 @@ import type {
   RequestOptions,
   Topic,
 } from '../types.ts';
+import { Buyers } from './buyers.ts';
 import { HandshakeGate } from './handshake-gate.ts';
 import { createJointNode, type JointNode } from './joint-node.ts';
 import { BLOCKED, dialProblem, ONLY_DIALS } from './problems.ts';
+import { seatGossip } from './seat-gossip.ts';
 import { type Seats, seatsIn } from './seats.ts';
 import { StreamMessaging } from './stream-messaging.ts';
 
 /** Each owner has its own charter, so hellos between seats name none: this is the CID of no bytes. */
 const NO_CHARTER = { seq: 0, charter: 'bafkqaaa' } as const;
-/** Gossip messages of one signer that are accepted from one neighbour. A seat sends a few in a second. */
-const GOSSIP_RATE = { messages: 500, windowMs: 10_000 } as const;
 
 export interface JointPeerOptions {
   readonly self: string;
@@ -50,13 +49,14 @@ export interface JointPeerOptions {
 
 /**
  * Links a seat to the seats of other owners, over a second libp2p node that runs while the charter makes this peer a seat. Seats of one owner
- * connect there too, but only to pass on gossip: one of them may be the only one that others can dial.
+ * connect there too, but only to pass on gossip: one of them may be the only one that others can dial. Buyers dial it too.
  */
 export class JointPeer {
   readonly #options: JointPeerOptions;
   readonly #membership: Membership;
   readonly #connections: Connections;
   readonly #messaging: StreamMessaging;
+  readonly #buyers: Buyers;
   readonly #lastContact = new Map<string, number>();
   readonly #dialProblems = new Map<string, string>();
   #seats: Seats | undefined;
@@ -73,12 +73,15 @@ export class JointPeer {
     const { self, changed, log, clock, random } = options;
     const membership = new Membership(clock);
     const onInteraction = (peer: string, event: Interaction) => this.#interacted(peer, event);
+    const isSeat = (peer: string): boolean => membership.current(peer) !== undefined;
     this.#membership = membership;
+    this.#buyers = new Buyers({ isSeat, log, now: () => performance.now() });
     this.#connections = new Connections({
       self,
       network: () => this.#running?.id ?? '',
       membership,
       isFullMesh: true,
+      isGuest: (peer) => this.#buyers.has(peer),
       head: () => NO_CHARTER,
       heard: (peer) => {
         this.#dialProblems.delete(peer);
@@ -93,7 +96,7 @@ export class JointPeer {
       random,
     });
     this.#messaging = new StreamMessaging({
-      isMember: (peer) => membership.current(peer) !== undefined,
+      isMember: isSeat,
       connect: (peer, signal) => this.#connections.to(peer, signal),
       onInteraction,
       log,
@@ -119,11 +122,12 @@ export class JointPeer {
     for (const known of [this.#lastContact, this.#dialProblems])
       for (const peer of known.keys()) if (!this.isForeign(peer)) known.delete(peer);
     const members = [...(seats?.all.values() ?? [])].filter(({ peerId }) => !seats?.blocked.has(peerId));
+    this.#membership.apply({ members });
+    this.#buyers.apply(seats === undefined ? [] : (charter.chain?.work ?? []).map(({ peerId }) => peerId));
     // Most charters change only versions and placements. They must not end the backoff of dials.
     const admitted = JSON.stringify([seats?.id, members]);
     if (admitted === this.#admitted) return;
     this.#admitted = admitted;
-    this.#membership.apply({ members });
     this.#connections.disconnectNonMembers();
     if (seats?.id === this.#running?.id) this.#connections.charterChanged();
     void this.#settle();
@@ -131,6 +135,7 @@ export class JointPeer {
 
   /** Call it every few seconds. */
   check(): void {
+    this.#buyers.check();
     if (this.#running !== undefined) this.#connections.check();
     else if (this.#startProblem !== undefined) void this.#settle();
   }
@@ -164,15 +169,17 @@ export class JointPeer {
   /** Does nothing while the node is not running. */
   async publish(topic: Topic, bytes: Uint8Array): Promise<void> {
     const running = this.#running;
-    if (running?.node.status === 'started' && running.id === this.#seats?.id)
+    if (running?.node.status === 'started' && running.id === this.#seats?.id && this.#seats.all.size > 0)
       await running.gossip.publish(topic, bytes);
   }
 
   handle(protocol: string, options: HandleOptions, handler: RequestHandler): void {
-    this.#messaging.answer(protocol, options, (request, { remotePeer }, signal) => {
-      this.#heardDirectly(remotePeer.toString());
-      return handler(request, remotePeer.toString(), signal);
-    });
+    if (options.isForBuyers === true) this.#buyers.handle(protocol, options, handler);
+    else
+      this.#messaging.answer(protocol, options, (request, { remotePeer }, signal) => {
+        this.#heardDirectly(remotePeer.toString());
+        return handler(request, remotePeer.toString(), signal);
+      });
   }
 
   /** Channels to all members. @param internal those to members of our owner */
@@ -236,14 +243,24 @@ export class JointPeer {
 
   async #startNode(id: string, listen: string): Promise<void> {
     const { privateKey, log } = this.#options;
-    const gater = new HandshakeGate(log, () => performance.now()).around(this.#membership.gater());
-    const node = await createJointNode({ privateKey, listen, gater, topics: topics.map((t) => topicName(id, t)) });
-    const gossip = this.#createGossip(id);
+    const [buyers, gate] = [this.#buyers, new HandshakeGate(log, () => performance.now())];
+    const gater = gate.around(buyers.around(this.#membership.gater()), (peer) => buyers.has(peer.toString()));
+    const allows = (peer: string, protocol: string): boolean => buyers.allows(peer, protocol);
+    const names = topics.map((topic) => topicName(id, topic));
+    const node = await createJointNode({ privateKey, listen, gater, allows, topics: names });
+    const gossip = seatGossip({
+      ...this.#options,
+      id,
+      seats: () => this.#seats,
+      onContact: (peer) => this.#contact(peer),
+      onInteraction: (peer, event) => this.#interacted(peer, event),
+    });
     this.#running = { id, node, gossip };
     try {
       this.#connections.attach(node);
       gossip.attach(node.services.pubsub);
       await this.#messaging.attach(node);
+      await buyers.attach(node);
       await node.start();
       gossip.join();
       await this.#connections.start();
@@ -252,7 +269,7 @@ export class JointPeer {
       await this.#stopNode();
       throw error;
     }
-    log.info({ listen, id }, 'this validator is a seat, the joint node has started');
+    log.info({ listen, id }, 'the joint node has started');
   }
 
   async #stopNode(): Promise<void> {
@@ -262,29 +279,8 @@ export class JointPeer {
     this.#connections.stop();
     gossip.detach();
     this.#messaging.stop();
+    this.#buyers.detach();
     await node.stop();
     this.#connections.detach();
-  }
-
-  #createGossip(id: string): Gossip {
-    const { self, onVotes, onReport, log } = this.#options;
-    const gossip = new Gossip({
-      self,
-      network: id,
-      member: (peer) => this.#seats?.all.get(peer),
-      rate: new RateLimit(GOSSIP_RATE.messages, GOSSIP_RATE.windowMs),
-      onInteraction: (peer, event) => this.#interacted(peer, event),
-      log,
-    });
-    // Messages of our own seats are only passed on. The internal node delivers them.
-    gossip.subscribe('votes', (bytes, from) => {
-      this.#contact(from);
-      if (this.isForeign(from)) onVotes(bytes, from);
-    });
-    gossip.subscribe('reports', (report, from) => {
-      this.#contact(from);
-      if (this.isForeign(from) && !this.#seats?.blocked.has(from)) onReport(report, from);
-    });
-    return gossip;
   }
 }

@@ -16,9 +16,11 @@ export interface Seats {
 /** A host and a TCP port. Another owner must not make us dial other kinds of addresses, such as Unix sockets. */
 const TCP_ADDRESS = /^\/(?:ip[46]|dns[46]?)\/[^/]+\/tcp\/\d+$/;
 
-/** Undefined unless the charter makes this peer a seat. */
+/** Undefined unless the charter makes this peer a seat. With a chain and one owner, validators have a node without seats, for buyers. */
 export function seatsIn(charter: Charter, self: string): Seats | undefined {
-  const { joint } = charter;
+  const { joint, chain, members } = charter;
+  if (joint === undefined && chain !== undefined && members.some((m) => m.peerId === self && m.role === 'validator'))
+    return { id: chain.network, all: new Map(), foreign: new Map(), blocked: new Set() };
   const seats = charter.members.filter(isSeat);
   if (joint === undefined || !seats.some((seat) => seat.peerId === self && !isForeign(charter, seat))) return undefined;
   const all = new Map<string, Member>();

@@ -20,6 +20,8 @@ export interface ConnectionsOptions {
   readonly membership: Membership;
   /** Connect to all members, however many they are. */
   readonly isFullMesh?: boolean;
+  /** Whether a peer is admitted without being a member. Its connections are left alone. */
+  readonly isGuest?: (peer: string) => boolean;
   /** The active charter. */
   readonly head: () => Head | undefined;
   /** A peer said which charter it uses. */
@@ -181,6 +183,7 @@ export class Connections {
   }
 
   readonly #opened = ({ detail: connection }: Libp2pEvents['connection:open']): void => {
+    if (this.#options.isGuest?.(connection.remotePeer.toString()) === true) return;
     this.#greeter.opened(connection);
     // The connection was let in under the charter of that moment. A newer one may have come since.
     this.#greeter.disconnectNonMembers();
