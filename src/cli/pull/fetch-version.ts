@@ -37,6 +37,11 @@ export interface PullContext {
   readonly signal: AbortSignal;
 }
 
+/** How blocks are requested: from the pods of a cluster, or in another way, with the fix for a block that nobody has. */
+export type FetchContext =
+  | PullContext
+  | (Omit<PullContext, 'connection'> & Pick<BlockOptions, 'ask'> & { readonly fix: string });
+
 /** The manifest of a version, decoded and as the block it came in. */
 export interface FetchedManifest {
   readonly manifest: Manifest;
@@ -64,7 +69,7 @@ export async function fetchManifestBlock(
   version: string,
   sources: readonly Source[],
   model: string,
-  context: PullContext,
+  context: FetchContext,
 ): Promise<Uint8Array> {
   let manifestBlock = new Uint8Array();
   await fetchBlocks([{ cid: cidOf(version) }], sources, {
@@ -108,7 +113,7 @@ export async function readManifest(
 export async function fetchChunks(
   target: Target,
   located: LocatedVersion,
-  context: PullContext,
+  context: FetchContext,
   say: (line: string) => void,
 ): Promise<FetchedChunks> {
   const { manifest, version } = located;
@@ -129,7 +134,7 @@ export async function fetchInto(
   folder: Pick<PulledFolder, 'missing' | 'write'>,
   { model, shown }: Pick<Target, 'model' | 'shown'>,
   { manifest, sources }: LocatedVersion,
-  context: PullContext,
+  context: FetchContext,
   say: (line: string) => void,
 ): Promise<Map<string, number>> {
   const places = Map.groupBy(folder.missing, (chunk) => String(manifest.chunks[chunk]));
@@ -215,10 +220,10 @@ class Progress {
   }
 }
 
-const optionsOf = ({ connection, io, signal }: PullContext): Omit<BlockOptions, 'onBlock'> => ({
-  ask: (pod, block, until) => fetchBlock(pod, block, connection, until),
-  wait: io.wait,
-  signal,
+const optionsOf = (context: FetchContext): Omit<BlockOptions, 'onBlock'> => ({
+  ask: 'ask' in context ? context.ask : (pod, block, until) => fetchBlock(pod, block, context.connection, until),
+  wait: context.io.wait,
+  signal: context.signal,
 });
 
 async function fetchBlock(
@@ -240,11 +245,12 @@ async function fetchBlock(
   throw new Error(refusalOf(answer.status, bytes));
 }
 
-function missing(error: unknown, model: string, { connection }: PullContext): unknown {
+function missing(error: unknown, model: string, context: FetchContext): unknown {
   if (!(error instanceof BlockMissing)) return error;
+  if ('fix' in context) return failed(error.message, context.fix);
   return failed(
     error.message,
-    `Validators keep only the best and the newest few versions. Pull the newest one: murmur pull ${model} --version latest ${connection.where}`,
+    `Validators keep only the best and the newest few versions. Pull the newest one: murmur pull ${model} --version latest ${context.connection.where}`,
   );
 }
 

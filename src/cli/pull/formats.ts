@@ -78,10 +78,19 @@ export const hasFormat = (folder: string, format: Format): Promise<boolean> =>
     () => false,
   );
 
+/** What the files of a format are made from, besides the weights. */
+export interface Exported extends Pick<PulledVersion, 'manifest' | 'description' | 'version' | 'release'> {
+  readonly model: {
+    readonly name: string;
+    readonly spec: Pick<ModelSpec, 'architecture'>;
+    readonly pin?: { readonly commit?: string | undefined } | undefined;
+  };
+}
+
 /** The files of a format; the last one is the one to open. @param folder has the weights @throws CommandError */
 export async function formatFiles(
   format: Format,
-  pulled: PulledVersion,
+  pulled: Exported,
   folder: string,
 ): Promise<readonly PulledFile[]> {
   if (format === 'tfjs') return tfjsFiles(pulled);
@@ -106,7 +115,7 @@ export async function formatFiles(
 }
 
 /** TensorFlow.js reads the weights from the files that the chunks were written to. */
-function tfjsFiles({ manifest, description, release }: PulledVersion): readonly PulledFile[] {
+function tfjsFiles({ manifest, description, release }: Exported): readonly PulledFile[] {
   const { topology, scaling } = layersModelOf(description);
   const weights = (tensors: readonly { readonly name: string; readonly shape: readonly number[] }[]) =>
     tensors.map(({ name, shape }) => ({ name, shape, dtype: 'float32' }));

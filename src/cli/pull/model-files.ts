@@ -33,12 +33,17 @@ export interface PulledVersion extends Omit<VerifiedVersion, 'claims' | 'sources
 export function modelFiles(pulled: PulledVersion): readonly PulledFile[] {
   const { description, manifestBlock, namedBy } = pulled;
   return [
-    { name: schemaName, content: json(schemaOf(description)) },
+    schemaFile(description),
     { name: MANIFEST_FILE, content: manifestBlock },
     ...(namedBy === undefined ? [] : [{ name: linkName, content: namedBy }]),
     { name: METADATA_FILE, content: json(metadataOf(pulled)) },
   ];
 }
+
+export const schemaFile = (description: ModelDescription): PulledFile => ({
+  name: schemaName,
+  content: json(schemaOf(description)),
+});
 
 /** What a row consists of, and what the outputs mean. The names are left out if the data have none. */
 function schemaOf(description: ModelDescription): object {
@@ -69,6 +74,18 @@ export const verifiedThrough = ({ namedBy }: Pick<VerifiedVersion, 'namedBy'>): 
 const provenanceOf = (manifest: Manifest): object =>
   manifest.v === 1 ? {} : { sha256: manifest.sha256, validationLoss: manifest.validationLoss };
 
+/** A version in {@link METADATA_FILE}. */
+export const versionJson = (version: string, manifest: Manifest): object => ({
+  cid: version,
+  updates: manifest.age,
+  trainedUpdates: updatesOf(manifest),
+  manifestFormat: manifest.v,
+  ...provenanceOf(manifest),
+  bytes: manifest.bytes,
+  chunkBytes: manifest.chunkBytes,
+  chunks: manifest.chunks.map(String),
+});
+
 /** Describes the version and how it was verified, in enough detail to verify it again without the cluster. */
 function metadataOf(pulled: PulledVersion): object {
   const { namespace, model, version, manifest, certificate, votingSet, signers, input, authority, charterSeq, now } =
@@ -78,16 +95,7 @@ function metadataOf(pulled: PulledVersion): object {
     apiVersion: 'murmuration.dev/pulled/v1',
     model: { namespace, network: certificate.network, name: model.name, uid: model.uid, labels: model.labels ?? {} },
     task: pulled.description.task,
-    version: {
-      cid: version,
-      updates: manifest.age,
-      trainedUpdates: updatesOf(manifest),
-      manifestFormat: manifest.v,
-      ...provenanceOf(manifest),
-      bytes: manifest.bytes,
-      chunkBytes: manifest.chunkBytes,
-      chunks: manifest.chunks.map(String),
-    },
+    version: versionJson(version, manifest),
     certificate: showCertificate(certificate, votingSet),
     ...(through === undefined ? {} : { verifiedThrough: { version: through, manifest: linkName, link: 'best' } }),
     vouchedFor: pulled.isVouchedFor,

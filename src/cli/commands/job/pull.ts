@@ -1,0 +1,135 @@
+import { resolve } from 'node:path';
+import { shortCid } from '../../../api/index.ts';
+import type { ChainJob } from '../../../chain/index.ts';
+import { updatesOf, versionOfDigest } from '../../../chunks/index.ts';
+import { vetJobSpec } from '../../../joint/index.ts';
+import { isEndpoint, startBuyerNode } from '../../../overlay/index.ts';
+import { shown as safe } from '../../chain/amounts.ts';
+import { type ChainFlags, type ConnectedChain, withChain } from '../../chain/connect.ts';
+import { failed, usageError } from '../../errors.ts';
+import type { Io } from '../../io.ts';
+import { type FetchContext, fetchChunks, fetchManifestBlock, unwritable } from '../../pull/fetch-version.ts';
+import { addFiles, inspectFolder } from '../../pull/folder.ts';
+import { checkFormat, chooseFormat, FORMATS, type Format, formatFiles, hasFormat } from '../../pull/formats.ts';
+import { METADATA_FILE } from '../../pull/model-files.ts';
+import { chunksText, once } from '../../pull/steps.ts';
+import { printJson } from '../../render/json.ts';
+import { bytes, count, plural } from '../../render/numbers.ts';
+import { quoted } from '../../repeated-flags.ts';
+import { ResultDownload } from '../../results/download.ts';
+import { findJob, resultOf } from '../../results/find-job.ts';
+import { describedManifest, resultFiles } from '../../results/job-folder.ts';
+import { runSteps, type Step } from '../../up/show-steps.ts';
+import { identityFile, readIdentity } from '../../user/identity.ts';
+
+/** Flags of `murmur job pull`. */
+export interface JobPullFlags extends ChainFlags {
+  readonly out?: string;
+  readonly format?: Exclude<Format, 'transformers'>;
+  readonly from?: readonly string[];
+  readonly identity?: string;
+  /** Release of this program. */
+  readonly release: string;
+}
+
+/** Downloads the version that the chain names as the result of a job, and writes a folder like `murmur pull`. */
+export async function jobPull(id: number, flags: JobPullFlags, io: Io): Promise<void> {
+  const shown = flags.out ?? `./job-${id}`;
+  const out = resolve(io.folder, shown);
+  const present = await inspectFolder(out, METADATA_FILE);
+  if (present.is === 'other')
+    throw usageError(`${shown} exists and is not a pulled model: ${present.what}.`, 'Choose another folder with --out.');
+  const { connected, job } = await withChain(flags, io, async (connected) => ({
+    connected,
+    job: await findJob(connected, id, 'finalized'),
+  }));
+  const { deployment, where } = connected;
+  const version = versionOfDigest(resultOf(job, connected).version).toString();
+  const vetted = vetJobSpec(job.spec);
+  if ('problems' in vetted) throw failed(`The spec of job ${id} cannot be read. ${vetted.problems[0]}`);
+  const { spec, name = `job-${id}` } = vetted;
+  const format = chooseFormat(name, spec, flags.format);
+  const sources = endpointsOf(flags, connected).map((endpoint) => ({ name: endpoint }));
+
+  await using node = await startBuyerNode(await buyerKey(job, flags, io));
+  const download = new ResultDownload(node, id);
+  const abort = new AbortController();
+  const signal = AbortSignal.any([io.signal, abort.signal]);
+  const fix =
+    'Try again in a moment, or name another validator with --from. ' +
+    `Validators keep a result only for a while after its job has ended: murmur job status ${id} ${where}`;
+  const context: FetchContext = { ask: download.ask, fix, io, signal };
+  const described = once(async () => {
+    const found = describedManifest(version, await fetchManifestBlock(version, sources, name, context));
+    checkFormat(format, found.description);
+    return found;
+  });
+  let fetched: ReadonlyMap<string, number> = new Map();
+  const save: Step['run'] = async (report) => {
+    const found = await described();
+    report.begin();
+    const target = { model: name, out, shown, present };
+    const got = await fetchChunks(target, { ...found, version, sources }, context, report.say);
+    const certificate = await download.certificate(version, signal);
+    const { hub, revision } = spec.architecture.pretrained ?? {};
+    const model = { name, spec, pin: hub === undefined || revision === undefined ? undefined : { commit: revision } };
+    const about = { ...found, version, name, model, job, deployment, certificate, release: flags.release };
+    try {
+      const { folder } = got;
+      if (folder !== undefined)
+        await folder.finish([
+          ...(await formatFiles(format, about, folder.part)),
+          ...resultFiles({ ...about, now: io.now() }),
+        ]);
+      else if (!(await hasFormat(out, format))) await addFiles(out, await formatFiles(format, about, out));
+    } catch (error) {
+      throw unwritable(shown, error);
+    }
+    fetched = got.fetched;
+    return chunksText(found.manifest, got);
+  };
+  const steps: readonly Step[] = [
+    { name: 'manifest', run: async () => `${shortCid(version)} at ${plural((await described()).manifest.age, 'update')}` },
+    { name: 'chunks', run: save },
+  ];
+  await runSteps(steps, io, (reason) => abort.abort(reason)).catch((error: unknown) => {
+    if (!io.signal.aborted) throw error;
+    throw failed('Interrupted. The chunks downloaded so far are kept.', 'Run the same command again.');
+  });
+
+  const { manifest, description } = await described();
+  const isFinal = job.closedAt !== 0;
+  if (flags.output === 'json') {
+    const { age: updates, bytes: size, chunks } = manifest;
+    const counts = { updates, trainedUpdates: updatesOf(manifest), bytes: size, chunks: chunks.length };
+    const about = { job: id, isFinal, model: name, folder: out, format, task: description.task };
+    const named = { cid: version, short: shortCid(version), ...counts };
+    return printJson(io.out, 'PulledResult', { ...about, version: named, fetched: Object.fromEntries(fetched) });
+  }
+  const lines = [
+    `The result of job ${id} at ${count(manifest.age)} updates, as the chain names it: ${bytes(manifest.bytes)} in ${shown}`,
+    `version ${version}`,
+    ...(isFinal ? [] : ['The job is not closed yet, so a later version can replace this one.']),
+    `Check: murmur provenance ${quoted(shown)} ${where}`,
+    `Next:  ${FORMATS[format].usage(`${shown}/${FORMATS[format].file}`)}`,
+  ];
+  io.out.write(`${lines.join('\n')}\n`);
+}
+
+function endpointsOf({ from }: JobPullFlags, { file }: ConnectedChain): readonly string[] {
+  const example = 'Name a validator, like --from /dns4/market.example.org/tcp/4003';
+  const wrong = from?.find((endpoint) => !isEndpoint(endpoint));
+  if (wrong !== undefined) throw usageError(`--from ${safe(wrong)} is not a host with a TCP port.`, example);
+  const endpoints = from ?? file?.endpoints.filter(isEndpoint) ?? [];
+  if (endpoints.length > 0) return [...new Set(endpoints)];
+  throw usageError('The deployment names no validator that buyers can dial.', example);
+}
+
+async function buyerKey(job: ChainJob, flags: JobPullFlags, io: Io): Promise<Uint8Array> {
+  const { key, peerId, file } = await readIdentity(identityFile(flags.identity, io));
+  if (peerId === job.peerId) return key;
+  throw failed(
+    `Only the peer id ${safe(job.peerId, 64)} can pull job ${job.id}, but the key in ${file} is ${peerId}.`,
+    'Use the key that the job was submitted with: --identity FILE',
+  );
+}
