@@ -14,6 +14,7 @@ import { addData, addPlot, addPredict, addPull, addSearch } from './program/mode
 import { addNetwork } from './program/network-commands.ts';
 import { addCluster, addOperator, addSigner, addValidator } from './program/pod-commands.ts';
 import { addChat, addEmbed } from './program/pretrained-commands.ts';
+import { addProvenance } from './program/result-commands.ts';
 import { addCompletion } from './program/shell-commands.ts';
 import { addUi } from './program/ui-command.ts';
 import { addUpgrade } from './program/upgrade-commands.ts';
@@ -61,6 +62,7 @@ export function createProgram(io: Io): Command {
   addNetwork(program, io);
   addChain(program, io);
   addJob(program, io);
+  addProvenance(program, io);
   addKey(program, io);
   addEvidence(program, io);
   program.commandsGroup('Run in pods:');

@@ -12,9 +12,10 @@ export function addResults(job: Command, io: Io): void {
     .argument('<id>', 'number of the job', readCount)
     .option('--out <folder>', 'folder to create (default: job-<id>)')
     .addOption(
-      new Option('--format <format>', 'format of the model (default: tfjs; peft for LoRA, safetensors for a head)').choices(
-        ['tfjs', 'keras', 'onnx', 'peft', 'safetensors'],
-      ),
+      new Option(
+        '--format <format>',
+        'format of the model (default: tfjs; peft for LoRA, safetensors for a head)',
+      ).choices(['tfjs', 'keras', 'onnx', 'peft', 'safetensors']),
     )
     .option(
       '--from <multiaddr>',

@@ -88,11 +88,7 @@ export interface Exported extends Pick<PulledVersion, 'manifest' | 'description'
 }
 
 /** The files of a format; the last one is the one to open. @param folder has the weights @throws CommandError */
-export async function formatFiles(
-  format: Format,
-  pulled: Exported,
-  folder: string,
-): Promise<readonly PulledFile[]> {
+export async function formatFiles(format: Format, pulled: Exported, folder: string): Promise<readonly PulledFile[]> {
   if (format === 'tfjs') return tfjsFiles(pulled);
   const { manifest, description, model, version, release } = pulled;
   const tensors = await assemble(manifest, (_, chunk) => readChunk(folder, manifest, chunk));

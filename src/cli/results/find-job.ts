@@ -4,7 +4,11 @@ import type { ConnectedChain } from '../chain/connect.ts';
 import { failed } from '../errors.ts';
 
 /** @throws CommandError */
-export async function findJob({ chain, where }: ConnectedChain, id: number, at: 'finalized' | 'latest'): Promise<ChainJob> {
+export async function findJob(
+  { chain, where }: ConnectedChain,
+  id: number,
+  at: 'finalized' | 'latest',
+): Promise<ChainJob> {
   const job = await chain.job(id, { at });
   if (job !== undefined) return job;
   throw failed(
@@ -16,7 +20,8 @@ export async function findJob({ chain, where }: ConnectedChain, id: number, at: 
 /** @throws CommandError if no statement has named one */
 export function resultOf({ id, result, closedAt }: ChainJob, { where }: ConnectedChain): JobResult {
   if (result !== undefined) return result;
-  if (closedAt !== 0) throw failed(`Job ${id} has ended without a result.`, `See why: murmur job status ${id} ${where}`);
+  if (closedAt !== 0)
+    throw failed(`Job ${id} has ended without a result.`, `See why: murmur job status ${id} ${where}`);
   throw failed(
     `Job ${id} has no result yet.`,
     `Validators attest one after each period of training. See how far it is: murmur job status ${id} ${where}`,

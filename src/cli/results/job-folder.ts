@@ -44,6 +44,8 @@ export interface PulledResult extends DescribedManifest {
   readonly job: ChainJob;
   readonly deployment: Deployment;
   readonly certificate: Uint8Array | undefined;
+  /** Release of this program. */
+  readonly release: string;
   /** Milliseconds since the epoch. */
   readonly now: number;
 }
@@ -57,6 +59,7 @@ export function resultFiles(pulled: PulledResult): readonly PulledFile[] {
     task: description.task,
     version: versionJson(version, manifest),
     job: { id: job.id, chainId: deployment.chainId, contract: deployment.contracts.jobs, specDigest: job.specDigest },
+    release: pulled.release,
     pulledAt: new Date(now).toISOString(),
   };
   return [

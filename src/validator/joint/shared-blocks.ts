@@ -1,6 +1,6 @@
 import type { CID } from 'multiformats/cid';
 import type { Holdings, Manifest } from '../../chunks/index.ts';
-import type { Charter } from '../../membership/index.ts';
+import { type Charter, jobOf } from '../../membership/index.ts';
 
 export interface SharedBlocksOptions {
   readonly charter: () => Charter | undefined;
@@ -9,7 +9,7 @@ export interface SharedBlocksOptions {
   readonly embeddings: () => readonly string[];
 }
 
-/** Decides which blocks of the store other owners may get: the manifests and chunks of versions of the agreement's models. */
+/** Decides which blocks of the store other owners may get: the manifests and chunks of versions of the agreement's models and of jobs. */
 export class SharedBlocks {
   readonly #options: SharedBlocksOptions;
   /** Chunks of versions that the owner has trained alone, for one charter. */
@@ -25,7 +25,9 @@ export class SharedBlocks {
 
   isSharedVersion({ network, model }: Pick<Manifest, 'network' | 'model'>): boolean {
     const charter = this.#options.charter();
-    return network === charter?.joint?.id && charter.models.some(({ uid }) => uid === model);
+    if (network !== charter?.joint?.id) return false;
+    // The result of a job is kept for longer than its model.
+    return charter.models.some(({ uid }) => uid === model) || jobOf(charter, model) !== undefined;
   }
 
   isSharedManifest(cid: CID): boolean {

@@ -3,8 +3,7 @@ import { CID } from 'multiformats/cid';
 import { hasOwnProbe, type TrainingSpec } from '../../api/index.ts';
 import { deepEqual } from '../../base/index.ts';
 import type { Provenance } from '../../chunks/index.ts';
-import { encode } from '../../codec/index.ts';
-import { describeModel, type ModelInput, withoutAccess } from '../../learning/index.ts';
+import { describeModel, type ModelInput, sha256OfJson, specSha256Of } from '../../learning/index.ts';
 import type { LoadedData } from './start-learner.ts';
 
 /** What is trained, on which data and how. It is equal on all validators with the same spec and data, and versions carry it. */
@@ -15,19 +14,14 @@ export type TrainingRun = Pick<Provenance, 'description' | 'sha256' | 'base'>;
  * @param base CID of the pretrained model, if there is one
  */
 export function trainingRunOf(spec: TrainingSpec, input: ModelInput, dataSha256: string, base?: string): TrainingRun {
-  const { task, architecture } = spec;
-  // `probe` only repeats whether there is a source.
-  const { probe, ...data } = spec.data;
-  // The baseline is a local choice that changes no version.
-  const { baseline, ...learning } = spec.learning;
-  const { source, sha256, users, partition, ...reading } = data;
-  const { classWeights } = learning;
+  const { source, sha256, users, partition, probe, ...reading } = spec.data;
+  const { classWeights } = spec.learning;
   return {
     description: { ...describeModel(spec, input) },
     sha256: {
-      spec: digestOf({ task, architecture: withoutAccess(architecture), data, learning }),
+      spec: specSha256Of(spec),
       data: dataSha256,
-      validation: digestOf({ reading, classWeights }),
+      validation: sha256OfJson({ reading, classWeights }),
     },
     ...(base === undefined ? {} : { base: CID.parse(base) }),
   };
@@ -44,14 +38,11 @@ export const hasSameBase = (a: TrainingRun, b: TrainingRun): boolean => a.base?.
 
 /** The digest of the shared data. If there are none, it is the same on all validators and says nothing about their rows. */
 export function dataSha256Of({ data: spec }: TrainingSpec, { digest, data }: LoadedData): string {
-  if (hasOwnProbe(spec)) return digestOf(spec.source);
+  if (hasOwnProbe(spec)) return sha256OfJson(spec.source);
   // Only a built-in dataset has neither, and it is in memory.
   const known = digest ?? spec.sha256?.toLowerCase();
   if (known !== undefined) return known;
-  return data instanceof Uint8Array ? sha256Of(data) : digestOf(spec.source);
+  return data instanceof Uint8Array ? sha256Of(data) : sha256OfJson(spec.source);
 }
 
 const sha256Of = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex');
-
-/** SHA-256 of the DAG-CBOR of a JSON value, which does not depend on the order of fields. */
-const digestOf = (value: unknown): string => sha256Of(encode(JSON.parse(JSON.stringify(value))));

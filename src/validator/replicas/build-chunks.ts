@@ -3,6 +3,7 @@ import { CHUNKS_PROTOCOL, ChunkFetcher, Holdings, MAX_CHUNKS_FRAME_BYTES, Swarm 
 import { SharedBlocks } from '../joint/shared-blocks.ts';
 import type { Bases } from '../pretrained/bases.ts';
 import { reportChunks } from '../report/reporter.ts';
+import { KeptResults } from '../results/kept-results.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import type { Versions } from '../versions/versions.ts';
 import { BaseReplicas } from './base-replicas.ts';
@@ -23,6 +24,7 @@ export interface Chunks {
   readonly fetcher: ChunkFetcher;
   readonly replicas: Replicas;
   readonly baseReplicas: BaseReplicas;
+  readonly results: KeptResults;
   readonly sharedBlocks: SharedBlocks;
 }
 
@@ -87,15 +89,17 @@ export function buildChunks(
     bases,
     others: () => roster.others().map(({ peerId }) => peerId),
   });
+  const results = new KeptResults({ ...shared, peers: roster.allPeers, log });
   const replicas = new Replicas({
     ...shared,
     peers: roster.allPeers,
     holdsAll: roster.isSeat,
     bases: baseReplicas,
+    results,
     kept: () => versions().stored.kept(),
     selected: () => versions().stored.selected(),
     inUse: () => versions().inUse(),
     log,
   });
-  return { holdings, swarm, fetcher, replicas, baseReplicas, sharedBlocks };
+  return { holdings, swarm, fetcher, replicas, baseReplicas, results, sharedBlocks };
 }

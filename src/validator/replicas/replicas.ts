@@ -13,6 +13,7 @@ import {
 import type { Charter } from '../../membership/index.ts';
 import type { Neighbours } from '../neighbours.ts';
 import type { Problems } from '../problems.ts';
+import type { KeptResults } from '../results/kept-results.ts';
 import type { BaseReplicas } from './base-replicas.ts';
 import { assignedChunks, notYetElsewhere, pinnedVersions } from './placement.ts';
 
@@ -49,6 +50,8 @@ export interface ReplicasOptions {
   readonly inUse: () => ReadonlySet<string>;
   /** Holds the base versions of pretrained models. */
   readonly bases?: Pick<BaseReplicas, 'inUse' | 'standing'>;
+  /** Holds the results of jobs. */
+  readonly results?: Pick<KeptResults, 'inUse'>;
   readonly problems: Problems;
   readonly log: Logger;
 }
@@ -194,11 +197,12 @@ export class Replicas {
     }
   }
 
-  /** Undefined while it is not known which blocks the bases need. */
+  /** Undefined while it is not known which blocks the bases and the results of jobs need. */
   #inUse(): ReadonlySet<string> | undefined {
-    const { inUse, bases } = this.#options;
+    const { inUse, bases, results } = this.#options;
     const ofBases = bases === undefined ? [] : bases.inUse();
-    return ofBases && new Set([...inUse(), ...ofBases]);
+    const ofResults = results === undefined ? [] : results.inUse();
+    return ofBases && ofResults && new Set([...inUse(), ...ofBases, ...ofResults]);
   }
 
   /** Every kept version with its manifest; undefined while a manifest is missing. */

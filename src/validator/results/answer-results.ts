@@ -56,7 +56,8 @@ export function answerResults(options: AnswerResultsOptions): void {
       const found = certificates.list(result.manifest.model).find(({ version }) => version === result.cid.toString());
       return encodeBlockReply(found && encodeCertificate(found));
     }
-    if (cid.equals(result.cid) || result.parents.includes(cid.toString())) return encodeBlockReply(await store.get(cid));
+    if (cid.equals(result.cid) || result.parents.includes(cid.toString()))
+      return encodeBlockReply(await store.get(cid));
     const index = result.chunks.get(cid.toString());
     if (index === undefined || !isShared(cid, result.manifest))
       throw new Refusal('not-here', `the block is not part of the result that it knows for job ${id}`);

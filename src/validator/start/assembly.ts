@@ -13,6 +13,7 @@ import { buildChunks } from '../replicas/build-chunks.ts';
 import { DhtAnnouncer } from '../replicas/dht-announcer.ts';
 import { buildReporting, type Reporting } from '../report/build-report.ts';
 import { saveReputation } from '../report/reputation-file.ts';
+import { answerResults } from '../results/answer-results.ts';
 import { slotOf } from '../roster.ts';
 import { answerUsers, openUserRows } from '../users/index.ts';
 import { buildVersions } from '../versions/build-versions.ts';
@@ -80,6 +81,13 @@ export async function assemble(
     isValidator: (peer) => isValidator(peer) || ownerOf(peer) !== undefined,
     mayGet: (peer, cid) => !isOutsider(peer) || chunks.sharedBlocks.isSharedManifest(cid),
     sleep: world.sleep,
+  });
+  answerResults({
+    overlay,
+    results: chunks.results,
+    store: state.chunks,
+    certificates: state.certificates,
+    isShared: (cid, version) => overlay.charter?.joint === undefined || chunks.sharedBlocks.isSharedChunk(cid, version),
   });
   const userRequests = answerUsers(context, users, tasks);
   follow(context, learning);

@@ -76,6 +76,9 @@ export async function runLoops(context: ValidatorContext, parts: LoopsOptions, u
     again(REPLICAS_MS, 'fetch or delete chunks as the charter places them', () => replicas.sync(until)),
     again(BASES_MS, 'follow the pretrained models of the charter', () => bases.sync()),
     again(REPLICAS_MS, 'hold the chunks of pretrained models', () => baseReplicas.sync(until)),
+    again(REPLICAS_MS, 'keep the results of jobs', () =>
+      context.problems.writing('results', () => chunks.results.sync(until)),
+    ),
     again(SERVING_MS, 'load the served versions', () => serving.refresh()),
     again(ANNOUNCE_MS, 'announce in the DHT what is here', () => announcer.sync()),
     again(MAIL_MS, 'send agreements to other owners', () => mailbox.deliver(until)),

@@ -1,5 +1,12 @@
 import { randomInt } from 'node:crypto';
-import { type Address, type Call, ChainError, type ChainView, type JobStorage, type OpenChallenge } from '../../../chain/index.ts';
+import {
+  type Address,
+  type Call,
+  ChainError,
+  type ChainView,
+  type JobStorage,
+  type OpenChallenge,
+} from '../../../chain/index.ts';
 import { timeText, tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, type ConnectedChain, withChain } from '../../chain/connect.ts';
 import { type Sending, transact } from '../../chain/transact.ts';
@@ -54,10 +61,17 @@ export async function jobChallenge(id: number, flags: ChallengeFlags, io: Io): P
     }
     const missed = missedIn(now).filter(isChosen);
     if (missed.length > 0) await enforce(id, missed, now, sending, io);
-    const outcomes = asked.map(({ key, index, deadline }) => ({ key, index, deadline, state: stateOf({ key, index }, now) }));
+    const outcomes = asked.map(({ key, index, deadline }) => ({
+      key,
+      index,
+      deadline,
+      state: stateOf({ key, index }, now),
+    }));
     print(id, outcomes, flags, io);
     if (missed.length > 0 || outcomes.some(({ state }) => state === 'Missed'))
-      throw failed(`A holder of job ${id} has missed a challenge. It has lost its bond, and its pay goes back to the buyer.`);
+      throw failed(
+        `A holder of job ${id} has missed a challenge. It has lost its bond, and its pay goes back to the buyer.`,
+      );
   });
 }
 
@@ -87,7 +101,9 @@ function nobodyHolds(id: number, { view, storage }: Standing, holder: Address | 
   const canCome = vacant > 0 && (registerUntil === 0 || registerUntil > view.block.time);
   return failed(
     `${holder === undefined ? 'No validator holds' : `${holder} does not hold`} the result of job ${id}.`,
-    canCome ? 'Validators take an offer after the job is closed, if its pay is high enough. Try again later.' : undefined,
+    canCome
+      ? 'Validators take an offer after the job is closed, if its pay is high enough. Try again later.'
+      : undefined,
   );
 }
 
@@ -99,7 +115,11 @@ async function challenge(id: number, keys: readonly Address[], now: Standing, se
     ['fee', `${fee}, which a holder gets if it answers within one period`] as const,
   ];
   const warnings = ['Each answer makes 1 KiB of the weights public.'];
-  await transact(sending, { title: `Challenge the holders of job ${id}`, contract: 'storage', rows, warnings, calls }, io);
+  await transact(
+    sending,
+    { title: `Challenge the holders of job ${id}`, contract: 'storage', rows, warnings, calls },
+    io,
+  );
   return calls;
 }
 
@@ -112,7 +132,7 @@ async function newChallenge(job: number, key: Address, pieces: number, { connect
       await connected.chain.simulate(call, wallet.address);
       return call;
     } catch (error) {
-      if (!(error instanceof ChainError && error.revert === 'AlreadyChallenged')) throw error;
+      if (!(error instanceof ChainError && error.contractError === 'AlreadyChallenged')) throw error;
     }
   }
   throw failed(
@@ -136,7 +156,12 @@ async function enforce(id: number, missed: readonly OpenChallenge[], now: Standi
 
 function print(id: number, outcomes: readonly Outcome[], { output }: ChallengeFlags, io: Io): void {
   if (output === 'json') {
-    const challenges = outcomes.map(({ key, index, deadline, state }) => ({ holder: key, piece: index, deadline: timeText(deadline), state }));
+    const challenges = outcomes.map(({ key, index, deadline, state }) => ({
+      holder: key,
+      piece: index,
+      deadline: timeText(deadline),
+      state,
+    }));
     printJson(io.out, 'StorageChallenges', { job: id, challenges });
     return;
   }

@@ -24,7 +24,7 @@ export interface KeepFlags extends ChainFlags, Omit<WalletFlags, keyof ChainFlag
 export async function jobKeep(id: number, flags: KeepFlags, io: Io): Promise<void> {
   const { holders, periods } = flags;
   for (const name of ['holders', 'periods'] as const) {
-    if (flags[name] < 1 || flags[name] > MAX[name])
+    if (flags[name] > MAX[name])
       throw usageError(`--${name} is ${flags[name]}.`, `Write a number from 1 to ${MAX[name]}.`);
   }
   await withChain(flags, io, async (connected) => {
@@ -65,7 +65,12 @@ export async function jobKeep(id: number, flags: KeepFlags, io: Io): Promise<voi
     }
     const wanted = earlier === undefined ? holders : earlier.vacant + earlier.holdings.length;
     if (flags.output === 'json')
-      return printJson(io.out, 'StorageOffer', { job: id, holders: wanted, periods, pay: formatAmount(pay, token.decimals) });
+      return printJson(io.out, 'StorageOffer', {
+        job: id,
+        holders: wanted,
+        periods,
+        pay: formatAmount(pay, token.decimals),
+      });
     const done = earlier === undefined ? `Job ${id} offers ${offer}.` : `Job ${id} already has this offer.`;
     io.out.write(`${done}\nTo test its holders later: murmur job challenge ${id} ${connected.where}\n`);
   });

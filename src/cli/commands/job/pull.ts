@@ -38,7 +38,10 @@ export async function jobPull(id: number, flags: JobPullFlags, io: Io): Promise<
   const out = resolve(io.folder, shown);
   const present = await inspectFolder(out, METADATA_FILE);
   if (present.is === 'other')
-    throw usageError(`${shown} exists and is not a pulled model: ${present.what}.`, 'Choose another folder with --out.');
+    throw usageError(
+      `${shown} exists and is not a pulled model: ${present.what}.`,
+      'Choose another folder with --out.',
+    );
   const { connected, job } = await withChain(flags, io, async (connected) => ({
     connected,
     job: await findJob(connected, id, 'finalized'),
@@ -89,7 +92,10 @@ export async function jobPull(id: number, flags: JobPullFlags, io: Io): Promise<
     return chunksText(found.manifest, got);
   };
   const steps: readonly Step[] = [
-    { name: 'manifest', run: async () => `${shortCid(version)} at ${plural((await described()).manifest.age, 'update')}` },
+    {
+      name: 'manifest',
+      run: async () => `${shortCid(version)} at ${plural((await described()).manifest.age, 'update')}`,
+    },
     { name: 'chunks', run: save },
   ];
   await runSteps(steps, io, (reason) => abort.abort(reason)).catch((error: unknown) => {
