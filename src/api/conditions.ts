@@ -309,10 +309,25 @@ export const REASONS = {
   AgreementsConflict: 'AgreementsConflict',
   /** The agreement in force does not list us, or does not have this model. */
   NotInAgreement: 'NotInAgreement',
-  /** An agreement is complete, but the network does not join it yet, since one of its Models would lose its versions. */
+  /** The network does not join a complete agreement or use a deployment yet, since one of its Models would lose its versions. */
   ModelInTheWay: 'ModelInTheWay',
   /** Our seats do not hear from an owner. */
   OwnerUnreachable: 'OwnerUnreachable',
+
+  /** The RPC endpoint does not answer, limits the rate, or gives answers that cannot be right. */
+  ChainUnreachable: 'ChainUnreachable',
+  /** The last finalized block of the endpoint is old. */
+  ChainBehind: 'ChainBehind',
+  /** spec.chain does not fit the endpoint, the agreement or the name of the network. */
+  WrongDeployment: 'WrongDeployment',
+  /** A Secret that spec.chain names is missing, or has no usable address or key. */
+  SecretInvalid: 'SecretInvalid',
+  /** The gas account has too little ether. */
+  GasLow: 'GasLow',
+  /** Too few founders have deposited for statements to count. */
+  WaitingForDeposits: 'WaitingForDeposits',
+  /** A statement has not reached the chain within two periods. */
+  StatementsOverdue: 'StatementsOverdue',
 } as const;
 export type Reason = (typeof REASONS)[keyof typeof REASONS];
 

@@ -186,6 +186,11 @@ const networkStatus = z.object({
   pendingCount: count.optional().describe('Number of agreements that lack signatures.'),
   owners: z.array(owner).max(MAX_OWNERS).optional().describe('The owners of the agreement in force, including us.'),
   connected: z.string().max(16).optional().describe('Owners that we hear from and all owners, such as "2/3".'),
+  endpoints: z
+    .array(z.string().max(640))
+    .max(8 * MAX_SEATS)
+    .optional()
+    .describe('Multiaddrs at which buyers reach the seats of a network of one owner.'),
   chain: ChainStatus.optional().describe('What the operator has read from the chain.'),
 });
 

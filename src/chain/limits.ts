@@ -8,7 +8,10 @@ export const LIMIT_FACTOR = 1000;
  * The limits with which validators are admitted, in the ascending order of keys.
  * @param validators with one owner, `stake.amount` as weight; in a joint network, `seatsOf` the agreement
  */
-export const wantedLimits = (validators: readonly { readonly stakeKey: string; readonly weight: number }[]): Member[] =>
+export const wantedLimits = (
+  validators: readonly { readonly stakeKey: string; readonly weight: number }[],
+  addressOf = addressOfKey,
+): Member[] =>
   validators
-    .map(({ stakeKey, weight }) => ({ key: addressOfKey(stakeKey), limit: weight * LIMIT_FACTOR }))
+    .map(({ stakeKey, weight }) => ({ key: addressOf(stakeKey), limit: weight * LIMIT_FACTOR }))
     .sort((a, b) => (a.key < b.key ? -1 : 1));

@@ -20,6 +20,10 @@ export interface CharterKey {
   readonly wanted: number;
   /** Absent if it has no deposit. */
   readonly state?: 'Active' | 'Leaving' | 'Slashed' | 'Withdrawn';
+  /** The weight of its deposit. */
+  readonly weight?: number;
+  /** The period since which no validator has this key. */
+  readonly missingIn?: number;
   /** Whether a verdict against it has been applied. */
   readonly isJudged?: boolean;
 }
@@ -67,6 +71,8 @@ export interface ChainCharter {
   readonly jobs: Hex;
   /** The name in votes. */
   readonly network: string;
+  /** The finalized block at which these facts last changed. */
+  readonly block?: number;
   /** Unix seconds at which period 0 began. */
   readonly genesis: number;
   readonly periodSeconds: number;
@@ -127,6 +133,7 @@ export const chainCharterSchema: z.ZodType<ChainCharter> = z.object({
   stakes: chainAddressText,
   jobs: chainAddressText,
   network: z.string().min(32).max(128),
+  block: count.exactOptional(),
   genesis: count,
   periodSeconds: z.int().min(1),
   nextPeriod: count,
@@ -138,6 +145,8 @@ export const chainCharterSchema: z.ZodType<ChainCharter> = z.object({
       limit: count,
       wanted: count,
       state: z.enum(['Active', 'Leaving', 'Slashed', 'Withdrawn']).exactOptional(),
+      weight: count.exactOptional(),
+      missingIn: count.exactOptional(),
       isJudged: z.boolean().exactOptional(),
     }),
   ),

@@ -1,3 +1,4 @@
+import type { ChainFollowers } from './chain/followers.ts';
 import type { Leaving } from './fleet/electorate.ts';
 import type { OperatorMetrics } from './metrics.ts';
 import type { ApiKeys } from './model/api-keys.ts';
@@ -17,6 +18,7 @@ export interface Dependencies {
   readonly authority: AuthorityKeeper;
   readonly reports: ValidatorReports;
   readonly overlays: Overlays;
+  readonly chains: ChainFollowers;
   readonly chartered: CharteredPeers;
   readonly metrics: OperatorMetrics;
   readonly settings: PodSettings;

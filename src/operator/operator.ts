@@ -15,6 +15,8 @@ import {
 } from '../kube/index.ts';
 import { generateIdentity } from '../membership/index.ts';
 import { generateStakeKey } from '../trust/index.ts';
+import { ChainFollowers } from './chain/followers.ts';
+import { wakeForChain } from './chain/wake.ts';
 import type { Dependencies } from './dependencies.ts';
 import { fleetController } from './fleet/controller.ts';
 import { serveHttp } from './http.ts';
@@ -141,6 +143,16 @@ export async function startOperator(options: OperatorOptions): Promise<RunningOp
     authority,
     reports,
     overlays,
+    chains: new ChainFollowers({
+      ...{
+        client: manager.client,
+        events: manager.events,
+        clock,
+        log,
+        connect: async (how) => (await import('../chain/index.ts')).connectChain(how),
+      },
+      onChange: (key, isNews) => wakeForChain(manager.caches, reports, key, isNews),
+    }),
     chartered: new CharteredPeers(),
     metrics,
     settings: new PodSettings(options.image, () => authority.current?.peerId, {
@@ -166,6 +178,7 @@ export async function startOperator(options: OperatorOptions): Promise<RunningOp
     .add(jointController(deps))
     .add(reservationController(deps, served))
     .addTask({ name: 'overlays', run: (term) => leaveAtEnd(deps, term) })
+    .addTask({ name: 'chains', run: (term) => deps.chains.run(term) })
     .addTask({ name: 'metrics', run: (term) => forgetMetrics(manager.caches, metrics, term) });
   // Also while another replica leads, so that this one knows what happened before it took over.
   manager.caches.of(Pod).subscribe(deps.terminatedPods.onChange);

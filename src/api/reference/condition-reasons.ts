@@ -227,7 +227,7 @@ const shard: Readonly<Record<ShardConditionType, ConditionReasons>> = {
 const network: Readonly<Record<NetworkConditionType, ConditionReasons>> = {
   Ready: {
     reasons: [REASONS.Pending, ...REFUSALS],
-    or: 'that of `SeatsReady`, `Agreed`, `ModelsCreated` or `QuorumReachable`',
+    or: 'that of `SeatsReady`, `Agreed`, `ModelsCreated` or `QuorumReachable`, and without `owner` that of `ChainConnected`',
   },
   ...kstatus,
   SeatsReady: {
@@ -246,6 +246,19 @@ const network: Readonly<Record<NetworkConditionType, ConditionReasons>> = {
   ModelsCreated: { reasons: [REASONS.NoAgreement, REASONS.InProgress, REASONS.NameTaken] },
   Connected: { reasons: [REASONS.NoAgreement, REASONS.NoReports, REASONS.OwnerUnreachable] },
   QuorumReachable: { reasons: [REASONS.NoAgreement, REASONS.NoReports, REASONS.QuorumLost] },
+  ChainConnected: {
+    reasons: [
+      ...[REASONS.Pending, REASONS.ChainUnreachable, REASONS.ChainBehind, REASONS.WrongDeployment],
+      ...[REASONS.SecretInvalid, REASONS.ModelInTheWay, REASONS.NoAgreement, REASONS.NotInAgreement],
+    ],
+  },
+  GasAvailable: {
+    reasons: [
+      ...[REASONS.Pending, REASONS.GasLow, REASONS.SecretInvalid, REASONS.NameTaken],
+      ...[REASONS.ChainUnreachable, REASONS.ChainBehind, REASONS.WrongDeployment],
+    ],
+  },
+  StatementsSettled: { reasons: [REASONS.Pending, REASONS.WaitingForDeposits, REASONS.StatementsOverdue] },
 };
 
 /** Reasons by kind and condition, for the reference. */

@@ -1,8 +1,7 @@
 import { type Address, addressOfKey, type Call, type CertifiedStatement, type ChainView } from '../../chain/index.ts';
+import { STATEMENT_PERIODS } from '../../settlement/index.ts';
 import type { Evidence } from '../../trust/index.ts';
 
-/** A statement is accepted for so many periods after its own. */
-export const STATEMENT_PERIODS = 7;
 const MAX_TURN_MS = 300_000;
 
 /** A certified statement, and when the operator got it, in unix ms. */

@@ -1,6 +1,7 @@
 import type { ChainSpec } from '../../api/index.ts';
 import type { Address, Call } from '../../chain/index.ts';
 import { keyText, type ObjectKey, Pod, type Stores } from '../../kube/index.ts';
+import { fetchStatements } from '../../settlement/index.ts';
 import type { Dependencies } from '../dependencies.ts';
 import type { Terms } from '../joint/terms.ts';
 import { dialable } from '../network/plan.ts';
@@ -10,6 +11,7 @@ import { planCalls } from './calls.ts';
 import type { Duties, Round } from './follower.ts';
 import { admittedKeys, keyAddress, ourKeys } from './keys.ts';
 import { readChainUse } from './read-use.ts';
+import { Statements } from './statements.ts';
 import type { ChainUse } from './use.ts';
 
 /** One of our validators that reports. */
@@ -44,12 +46,15 @@ export function dutiesOf(stores: Stores, deps: Dependencies, key: ObjectKey): Du
   const nodes = () => lookup.nodesOf(stores, namespace, name);
   const specOf = () => lookup.network(stores, namespace, name)?.spec;
   const read = () => deps.authority.current && readChainUse(stores, deps, deps.authority.current, namespace, name);
+  const statements = new Statements(async ({ peerId, address }, signal) =>
+    fetchStatements(await deps.overlays.reach(network, peerId, address), peerId, signal),
+  );
   const callsOf = async (context: CallContext): Promise<readonly Call[]> => [
     ...planCalls({
       ...context,
       slashing: context.spec.slashing,
       evidence: deps.reports.doubleVotes(network),
-      statements: [],
+      statements: await statements.refresh(context),
       owners: placeOf(context.terms),
     }),
   ];

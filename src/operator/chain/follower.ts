@@ -1,5 +1,5 @@
 import { type ChainSpec, REASONS } from '../../api/index.ts';
-import { type Clock, deepEqual, errorMessage, sleep } from '../../base/index.ts';
+import { type Clock, deepEqual, errorMessage, type Log, sleep } from '../../base/index.ts';
 import {
   type Address,
   addressOfAccount,
@@ -12,7 +12,7 @@ import {
   type Outcome,
   type Sender,
 } from '../../chain/index.ts';
-import type { Client, EventRecorder, Existing, Log } from '../../kube/index.ts';
+import type { Client, EventRecorder, Existing } from '../../kube/index.ts';
 import type { Network } from '../kinds.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import { deploymentOf } from './deployment.ts';

@@ -1,6 +1,6 @@
+import type { NetworkSpec } from '../../api/index.ts';
 import { dropOldest } from '../../base/index.ts';
 import { type Address, addressOfKey, type ChainView, wantedLimits } from '../../chain/index.ts';
-import type { NetworkSpec } from '../../api/index.ts';
 import type { Terms } from '../joint/terms.ts';
 import type { ValidatorNode } from '../kinds.ts';
 import { lowerCase } from './deployment.ts';
@@ -34,7 +34,9 @@ export function ourKeys(view: ChainView, spec: NetworkSpec, nodes: readonly Vali
   const withdrawal = spec.chain?.withdrawalAddress && lowerCase(spec.chain.withdrawalAddress);
   return new Set(
     view.keys
-      .filter(({ key, deposit }) => deposit && (spec.owner === undefined || own.has(key) || deposit.owner === withdrawal))
+      .filter(
+        ({ key, deposit }) => deposit && (spec.owner === undefined || own.has(key) || deposit.owner === withdrawal),
+      )
       .map(({ key }) => key),
   );
 }

@@ -27,9 +27,12 @@ export async function readChainUse(
       .filter((model) => {
         const { status, metadata } = model;
         const uid = modelUid(model);
-        const isStored = metadata.deletionTimestamp === undefined && (last?.models.some((one) => one.uid === uid) ?? true);
+        const isStored =
+          metadata.deletionTimestamp === undefined && (last?.models.some((one) => one.uid === uid) ?? true);
         // The reports are ahead of the status.
-        return isStored && (status?.version ?? status?.pretrained?.base ?? deps.reports.version(network, uid)) !== undefined;
+        return (
+          isStored && (status?.version ?? status?.pretrained?.base ?? deps.reports.version(network, uid)) !== undefined
+        );
       })
       .map(({ metadata }) => metadata.name);
   const spec = lookup.network(stores, namespace, name)?.spec;

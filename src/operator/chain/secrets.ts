@@ -60,9 +60,9 @@ async function accountIn(secret: Secret): Promise<Uint8Array> {
   const { account, password } = CHAIN_SECRET_KEYS;
   const text = textOf(secret, account);
   try {
-    if (!looksLikeKeystore(text)) return parseStakeKey(Buffer.from(text.trim().replace(/^0x/, '')));
+    if (!looksLikeKeystore(text)) return parseStakeKey(Buffer.from(secret.data?.[account] ?? '', 'base64'));
     const opened = await decryptKeystore(text, textOf(secret, password).replace(/\r?\n$/, ''));
-    return parseStakeKey(Buffer.from(Buffer.from(opened.secret).toString('hex')));
+    return parseStakeKey(opened.secret);
   } catch (error) {
     const { name } = secret.metadata;
     if (error instanceof KeystoreError)

@@ -44,7 +44,10 @@ export function chainFindings(world: ChainWorld): ChainFindings {
   const { network, use } = world;
   if (network.spec.chain === undefined) {
     const { refusal } = use;
-    return { status: undefined, conditions: refusal ? [falseCondition(ChainConnected, refusal.reason, refusal.message)] : [] };
+    return {
+      status: undefined,
+      conditions: refusal ? [falseCondition(ChainConnected, refusal.reason, refusal.message)] : [],
+    };
   }
   const last = network.status?.chain;
   const kept = last?.network === use.recorded?.network ? last : undefined;
@@ -61,7 +64,10 @@ function statusOf(view: ChainView, { network, followed, ours, jobs }: ChainWorld
     gas === undefined
       ? sendProblem === undefined && network.status?.chain?.gasAccount
       : { address: gas.address, balance: formatAmount(gas.balance, ETHER_DECIMALS) };
-  const deposited = view.keys.reduce((sum, { key, deposit }) => sum + (deposit && ours.has(key) ? deposit.amount : 0n), 0n);
+  const deposited = view.keys.reduce(
+    (sum, { key, deposit }) => sum + (deposit && ours.has(key) ? deposit.amount : 0n),
+    0n,
+  );
   return {
     ...{ network: view.network, block: block.number, period },
     ...(nextPeriod > 0 && { settledPeriod: nextPeriod - 1 }),
@@ -107,7 +113,11 @@ function gasCondition({ network, followed }: ChainWorld): DesiredCondition {
   if (gas.balance >= LOW_GAS)
     return trueCondition(GasAvailable, REASONS.Reconciled, `Account ${gas.address} can pay for transactions.`);
   const low = formatAmount(LOW_GAS, ETHER_DECIMALS);
-  return falseCondition(GasAvailable, REASONS.GasLow, `Account ${gas.address} has less than ${low} ether. Send it some.`);
+  return falseCondition(
+    GasAvailable,
+    REASONS.GasLow,
+    `Account ${gas.address} has less than ${low} ether. Send it some.`,
+  );
 }
 
 function settledCondition({ network, use }: ChainWorld): DesiredCondition {
@@ -118,7 +128,8 @@ function settledCondition({ network, use }: ChainWorld): DesiredCondition {
     return falseCondition(StatementsSettled, REASONS.WaitingForDeposits, message);
   }
   const due = Math.max(nextPeriod, Math.floor((openedAt - genesis) / periodSeconds) + 1);
-  if (period <= due + OVERDUE_PERIODS) return trueCondition(StatementsSettled, REASONS.Reconciled, 'No statement is overdue.');
+  if (period <= due + OVERDUE_PERIODS)
+    return trueCondition(StatementsSettled, REASONS.Reconciled, 'No statement is overdue.');
   return falseCondition(
     StatementsSettled,
     REASONS.StatementsOverdue,

@@ -6,7 +6,7 @@ import { REPLACE_POD } from '../labels.ts';
 import { isConvicted, minimumVotersOf, trustedVoters } from '../network/weights.ts';
 import { podHashOf } from '../node/children/pod.ts';
 import { isPodReady, isUnschedulable } from '../node/pod-state.ts';
-import { factorOf } from '../node/stake-status.ts';
+import { factorOf, stakeOf } from '../node/stake-status.ts';
 import { isStopped } from '../node/stopped.ts';
 import type { Action } from '../reconcile/action.ts';
 import { lookup } from '../watch/watched.ts';
@@ -43,7 +43,7 @@ export function electorateOf(
   // In a joint network only seats vote, with equal weights. Others may need them all, so they stop one at a time.
   const weighted = members.map((node) => ({
     node,
-    weight: seats === undefined ? node.spec.stake.amount : Number(seats.has(node.status?.stake?.publicKey)),
+    weight: seats === undefined ? stakeOf(node) : Number(seats.has(node.status?.stake?.publicKey)),
   }));
   const minimumVoters = minimumVotersOf(
     lookup.modelsOf(stores, namespace, network).filter(({ spec }) => isTraining(spec)),

@@ -11,6 +11,8 @@ import {
   type ReconcileResult,
   Service,
 } from '../../kube/index.ts';
+import { observeChain } from '../chain/observe.ts';
+import { CHAIN_CONDITIONS, chainFindings } from '../chain/status.ts';
 import type { Dependencies } from '../dependencies.ts';
 import { Model, Network, ValidatorNode } from '../kinds.ts';
 import type { Action } from '../reconcile/action.ts';
@@ -21,9 +23,10 @@ import { StatusWriter } from '../reconcile/status-writer.ts';
 import { throttled } from '../reconcile/throttle.ts';
 import { keysOf, lookup, relevant, watched } from '../watch/watched.ts';
 import { Mail } from './mail.ts';
-import { observe } from './observe.ts';
+import { observe, observeSeats } from './observe.ts';
+import { oneOwnerStatus } from './one-owner.ts';
 import { ownersOf } from './owners.ts';
-import { labelled, planJoint } from './plan.ts';
+import { labelled, planJoint, planSeats } from './plan.ts';
 import { agreementOf } from './seats.ts';
 import { jointStatus } from './status.ts';
 import { updateRecord } from './update-record.ts';
@@ -36,15 +39,20 @@ const POLL_MS = 5_000;
 type Mailboxes = Map<string, { readonly uid: string | undefined; readonly mail: Mail }>;
 type Writer = StatusWriter<Network, NetworkStatus>;
 
-/** Reconciles Networks: their cards, their records of agreements, the Models of the agreement and the Services of seats. */
+/** Reconciles Networks: their chains, their cards, their records of agreements, the Models of the agreement and the Services of seats. */
 export function jointController(deps: Dependencies): Controller<Network> {
   const writer: Writer = new StatusWriter(
-    ({ card, agreement, pending, connected, owners }) => [
-      ...[card, agreement, pending, connected],
+    ({ card, agreement, pending, connected, owners, endpoints, chain }) => [
+      ...[card, agreement, pending, connected, endpoints],
+      chain && { ...chain, block: 0, gasAccount: chain.gasAccount?.address },
       owners?.map(({ name, connected: seats, blocked }) => [name, seats, blocked]),
     ],
     (_, before, next) =>
-      conditionEvents(['Ready', 'SeatsReady', 'Agreed', 'Settled', 'Connected'], before?.conditions, next.conditions),
+      conditionEvents(
+        ['Ready', 'SeatsReady', 'Agreed', 'Settled', 'Connected', ...CHAIN_CONDITIONS],
+        before?.conditions,
+        next.conditions,
+      ),
   );
   const mailboxes: Mailboxes = new Map();
   return (
@@ -81,11 +89,11 @@ async function reconcileJoint(
   const network = stores.of(Network).get(key);
   if (
     network === undefined ||
-    !isJointNetwork(network) ||
     network.metadata.deletionTimestamp !== undefined ||
     lookup.isTerminating(stores, key.namespace)
   ) {
     mailboxes.delete(keyText(key));
+    deps.chains.stop(key);
     deps.metrics.forgetJoint(key.namespace, key.name);
     const exposed = stores.of(Pod).byIndex('exposedSeat', keyText(key));
     await perform(
@@ -96,6 +104,14 @@ async function reconcileJoint(
   }
   const authority = deps.authority.current;
   if (authority === undefined) return { requeueAfterMs: POLL_MS };
+  const chain = chainFindings(await observeChain(context, deps, network, authority));
+  if (!isJointNetwork(network)) {
+    const world = await observeSeats(context, deps, network);
+    const status = oneOwnerStatus(world, chain, await perform(context, planSeats(world)));
+    const afterMs = await writer.write(context, network, status, deps.now());
+    deps.metrics.observeJoint(network, status, []);
+    return requeueAfter(afterMs, POLL_MS);
+  }
   const seen = await observe(context, deps, network, authority);
   const {
     world,
@@ -110,7 +126,7 @@ async function reconcileJoint(
   const refused = [...unrecorded, ...(await perform(context, planJoint(world), { onDone }))];
   const agreement = agreementOf(world);
   const owners = agreement === undefined ? [] : ownersOf(world, agreement);
-  const status = jointStatus(world, { approvals, owners, refused });
+  const status = jointStatus(world, { approvals, owners, refused, chain });
   const afterMs = await writer.write(context, network, status, deps.now());
   deps.metrics.observeJoint(network, status, owners);
   return requeueAfter(afterMs, POLL_MS);

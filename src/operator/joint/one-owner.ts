@@ -1,5 +1,5 @@
 import { type NetworkStatus, REASONS, readyText } from '../../api/index.ts';
-import { type ChainFindings } from '../chain/status.ts';
+import type { ChainFindings } from '../chain/status.ts';
 import { falseCondition, kstatusOf, trueCondition, updateConditions } from '../reconcile/conditions.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import { addressesOf, seatProblem } from './seats.ts';

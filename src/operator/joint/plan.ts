@@ -7,16 +7,18 @@ import { buildModel } from './children/model.ts';
 import { buildSeatService, isOwnService } from './children/service.ts';
 import { agreementOf } from './seats.ts';
 import { modelsOf, specOf, standsFor, type TermsModel } from './terms.ts';
-import type { JointWorld } from './world.ts';
+import type { JointWorld, SeatsWorld } from './world.ts';
 
 /** Creates the Services of seats and the Models of the agreement. Models are never deleted, since their versions would go with them. */
 export const planJoint = (world: JointWorld): readonly Action[] => [
-  ...planServices(world),
-  ...planLabels(world),
+  ...planSeats(world),
   ...modelStates(world).flatMap(({ action }) => action ?? []),
 ];
 
-function planServices({ network, seats, services }: JointWorld): readonly Action[] {
+/** Exposes the seats. */
+export const planSeats = (world: SeatsWorld): readonly Action[] => [...planServices(world), ...planLabels(world)];
+
+function planServices({ network, seats, services }: SeatsWorld): readonly Action[] {
   const wanted = seats.flatMap(({ spec, node, service }) => {
     // A Service outlasts its validator, so that it keeps its address.
     const isEarly = service === undefined && node?.spec.network !== network.metadata.name;
@@ -38,7 +40,7 @@ function planServices({ network, seats, services }: JointWorld): readonly Action
 }
 
 /** The NetworkPolicy of the chart opens the joint port of pods with this label. It is patched, so that no pod is replaced. */
-function planLabels({ seats, validators }: JointWorld): readonly Action[] {
+function planLabels({ seats, validators }: SeatsWorld): readonly Action[] {
   const exposed = new Set(
     seats.flatMap(({ spec }) => ((spec.address ?? spec.service) === undefined ? [] : [spec.node])),
   );

@@ -2,7 +2,7 @@ import { isJointNetwork } from '../../api/index.ts';
 import { ConfigMap, type Stores } from '../../kube/index.ts';
 import type { Dependencies } from '../dependencies.ts';
 import type { Authority } from '../network/authority-keeper.ts';
-import { readRecord } from '../network/charter-record.ts';
+import { type CharterRecord, readRecord } from '../network/charter-record.ts';
 import { networkKey } from '../network/network-key.ts';
 import { lookup, watched } from '../watch/watched.ts';
 import { readAgreements } from './record.ts';
@@ -16,17 +16,28 @@ export async function readTerms(
   namespace: string,
   name: string,
 ): Promise<Terms | undefined> {
-  const network = `${namespace}/${name}`;
   const object = lookup.network(stores, namespace, name);
   const models = lookup.modelsOf(stores, namespace, name);
-  const charters = stores.of(ConfigMap, watched.charters.selector);
-  const [record, { charter, sets }] = await Promise.all([
+  const [record, { charter: last, sets }] = await Promise.all([
     readAgreements(lookup.agreementsOf(stores, namespace, name), object, authority),
-    readRecord(charters.get(networkKey(namespace, name)), { authority: authority.peerId, network }),
+    readLastCharter(stores, { overlays }, authority, namespace, name),
   ]);
-  // After a restore from a backup, validators have a newer charter than the recorded one.
-  const heard = overlays.peerCharter(network);
-  const last = heard !== undefined && heard.seq > (charter?.seq ?? 0) ? heard : charter;
   const spec = object !== undefined && isJointNetwork(object) ? object.spec : undefined;
   return termsOf({ spec, record, authority: authority.peerId, models, charter: last, sets });
+}
+
+/** The newest charter that is known, with the recorded voting sets. */
+export async function readLastCharter(
+  stores: Stores,
+  { overlays }: Pick<Dependencies, 'overlays'>,
+  authority: Authority,
+  namespace: string,
+  name: string,
+): Promise<Pick<CharterRecord, 'charter' | 'sets'>> {
+  const network = `${namespace}/${name}`;
+  const stored = stores.of(ConfigMap, watched.charters.selector).get(networkKey(namespace, name));
+  const { charter, sets } = await readRecord(stored, { authority: authority.peerId, network });
+  // After a restore from a backup, validators have a newer charter than the recorded one.
+  const heard = overlays.peerCharter(network);
+  return { charter: heard !== undefined && heard.seq > (charter?.seq ?? 0) ? heard : charter, sets };
 }

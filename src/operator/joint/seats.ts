@@ -6,7 +6,7 @@ import { type DesiredCondition, falseCondition, trueCondition } from '../reconci
 import { multiaddrOf, multiaddrsOf } from './addresses.ts';
 import { isOwnService } from './children/service.ts';
 import { ourAgreement } from './terms.ts';
-import type { JointWorld, SeatWorld } from './world.ts';
+import type { JointWorld, SeatsWorld, SeatWorld } from './world.ts';
 
 /** Whether a validator has both keys of a seat. */
 export const holds = ({ status }: ValidatorNode, { peerId, stakeKey }: Seat): boolean =>
@@ -42,7 +42,7 @@ export function cardOf({ network, authority, seats }: JointWorld): Card | undefi
 }
 
 /** Undefined if the seat should have an address, but none is known. */
-function addressesOf({ spec, service }: SeatWorld): readonly string[] | undefined {
+export function addressesOf({ spec, service }: SeatWorld): readonly string[] | undefined {
   if (spec.address === undefined && spec.service === undefined) return [];
   const ingress = spec.service?.type === 'LoadBalancer' ? service?.status?.loadBalancer?.ingress : undefined;
   const hosts = (ingress ?? []).flatMap(({ hostname, ip }) => hostname || ip || []).slice(0, 8);
@@ -57,7 +57,7 @@ const PROPOSE = 'propose an agreement with our new card: murmur network propose'
 
 /** Whether our seats exist, and are those of the agreement. */
 export function seatsCondition(world: JointWorld): DesiredCondition {
-  const problem = world.seats.map((seat) => problemOf(seat, world)).find((one) => one !== undefined);
+  const problem = seatProblem(world);
   if (problem !== undefined) return problem;
   const agreement = agreementOf(world);
   const agreed = agreement?.owners.find(({ authority }) => authority === world.authority)?.seats;
@@ -85,7 +85,11 @@ export function seatsCondition(world: JointWorld): DesiredCondition {
   return trueCondition('SeatsReady', REASONS.Reconciled, `All ${world.seats.length} seats have their keys.${moved}`);
 }
 
-function problemOf(seat: SeatWorld, { network }: JointWorld): DesiredCondition | undefined {
+/** The first seat that lacks its validator, its keys or its address. */
+export const seatProblem = (world: SeatsWorld): DesiredCondition | undefined =>
+  world.seats.map((seat) => problemOf(seat, world)).find((one) => one !== undefined);
+
+function problemOf(seat: SeatWorld, { network }: SeatsWorld): DesiredCondition | undefined {
   const { spec, node, service } = seat;
   const { name } = network.metadata;
   const missing = (what: string, fix: string) =>

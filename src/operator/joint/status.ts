@@ -1,5 +1,6 @@
 import { findCondition, MAX_PENDING, type NetworkStatus, REASONS, readyText } from '../../api/index.ts';
 import { agreementDigest, modelsInTheWay, type PendingAgreement } from '../../joint/index.ts';
+import type { ChainFindings } from '../chain/status.ts';
 import {
   type DesiredCondition,
   falseCondition,
@@ -21,12 +22,13 @@ export interface JointFindings {
   readonly approvals: readonly Approval[];
   readonly owners: readonly OwnerState[];
   readonly refused: readonly Refusal[];
+  readonly chain?: ChainFindings;
 }
 
 /** The status of a Network. */
 export function jointStatus(
   world: JointWorld,
-  { approvals, owners, refused: [refusal] }: JointFindings,
+  { approvals, owners, refused: [refusal], chain }: JointFindings,
 ): NetworkStatus {
   const { network, record, now, isListening } = world;
   const { generation } = network.metadata;
@@ -49,13 +51,22 @@ export function jointStatus(
           `Agreement ${agreement?.number} is in force, and versions can be certified.`,
         )
       : falseCondition('Ready', failed.reason, failed.message);
-  const all = [ready, ...needed, settledCondition(world, approvals), keep(connected), ...kstatusOf(ready)];
+  const all = [
+    ready,
+    ...needed,
+    settledCondition(world, approvals),
+    keep(connected),
+    ...(chain?.conditions ?? []),
+    ...kstatusOf(ready),
+  ];
+  const before = network.status?.conditions?.filter(({ type }) => all.some((one) => one.type === type));
   const card = cardOf(world);
   return {
     ...(generation === undefined ? {} : { observedGeneration: generation }),
     ready: readyText(ready),
-    conditions: updateConditions(network.status?.conditions, all, generation, now),
+    conditions: updateConditions(before, all, generation, now),
     ...(card && { card: { ...card, seats: card.seats.map((seat) => ({ ...seat, addresses: [...seat.addresses] })) } }),
+    ...(chain?.status && { chain: chain.status }),
     pending: pending.slice(-MAX_PENDING).map((one) => pendingStatus(one, approvals)),
     pendingCount: pending.length,
     ...(agreement === undefined || id === undefined

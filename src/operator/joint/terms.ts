@@ -1,5 +1,6 @@
 import { agreedUidOf, type JointSpec, ModelSpec, REASONS } from '../../api/index.ts';
 import {
+  type AgreedChain,
   type AgreedModel,
   type AgreedSeat,
   type Agreement,
@@ -25,6 +26,8 @@ export interface Terms {
   readonly models: readonly TermsModel[];
   /** The voting set of the seats. Only its digest may be known after a restore from a backup. */
   readonly voting: { readonly digest: string; readonly set: VotingSet | undefined };
+  /** That of the agreement; `unknown` if these terms come from the last charter. */
+  readonly chain?: AgreedChain | 'unknown' | undefined;
   /** We are no longer an owner. The models are kept and served, but nobody else is connected to. */
   readonly hasLeft: boolean;
 }
@@ -86,6 +89,7 @@ function agreedTerms(agreement: Agreement, id: string, spec: JointSpec): Terms {
     seats,
     models: modelsOf(agreement),
     voting: { digest: set.digest, set },
+    chain: agreement.chain,
     hasLeft: false,
   };
 }
@@ -99,8 +103,6 @@ export const modelsOf = (agreement: Agreement): readonly TermsModel[] =>
 function lastTerms({ spec, record, authority, models, charter, sets }: TermsWorld): Terms | undefined {
   if (charter?.joint === undefined) return undefined;
   const kept = charter.models.filter((one) => models.some((model) => standsFor(model, one)));
-  const digest = kept[0]?.voting?.[0]?.set;
-  if (digest === undefined) return undefined;
   const { joint } = charter;
   const { id, current } = record.resolved;
   const isRemoved =
@@ -110,6 +112,10 @@ function lastTerms({ spec, record, authority, models, charter, sets }: TermsWorl
     !current.owners.some((one) => one.authority === authority);
   const hasLeft =
     spec?.owner !== joint.owner || isRemoved || (id ?? joint.id) !== joint.id || (id === undefined && isAlone(charter));
+  // A network that only trains jobs has no agreed model. It stays joint while its Network exists.
+  const isMarket = charter.chain !== undefined && !hasLeft;
+  const digest = kept[0]?.voting?.[0]?.set ?? (isMarket ? [...sets.keys()][0] : undefined);
+  if (digest === undefined) return undefined;
   const seats = charter.members.flatMap(({ owner, name, peerId, stakeKey, weight, factor, addresses }) =>
     owner === undefined ? [] : [{ owner, name, peerId, stakeKey, weight, ...(factor && { factor }), addresses }],
   );
@@ -122,6 +128,7 @@ function lastTerms({ spec, record, authority, models, charter, sets }: TermsWorl
       .filter(({ uid }) => jobOf(charter, uid) === undefined)
       .map(({ uid, name, spec: agreed }) => ({ uid, name, spec: agreed, quorum: agreed.versions.quorum })),
     voting: { digest, set },
+    chain: 'unknown',
     hasLeft,
   };
 }

@@ -1,6 +1,6 @@
 import type { JointNetwork, SeatSpec } from '../../api/index.ts';
 import type { ConfigMap, Existing, Pod, Service } from '../../kube/index.ts';
-import type { Model, ValidatorNode } from '../kinds.ts';
+import type { Model, Network, ValidatorNode } from '../kinds.ts';
 import type { ReceivedReport } from '../network/received-report.ts';
 import type { AgreementRecord } from './record.ts';
 
@@ -12,16 +12,11 @@ export interface SeatWorld {
   readonly service: Existing<Service> | undefined;
 }
 
-/** Everything known about one Network at one moment. Its plan and its status depend on nothing else. */
-export interface JointWorld {
-  readonly network: Existing<JointNetwork>;
+/** What the seats of a Network depend on, with one owner or several. */
+export interface SeatsWorld {
+  readonly network: Existing<Network>;
   /** Unix ms. */
   readonly now: number;
-  /** Peer id of our authority. */
-  readonly authority: string;
-  readonly record: AgreementRecord;
-  /** The ConfigMap that the record was read from. */
-  readonly stored: Existing<ConfigMap> | undefined;
   readonly seats: readonly SeatWorld[];
   /** All validators of the network. */
   readonly validators: readonly {
@@ -31,6 +26,16 @@ export interface JointWorld {
   }[];
   /** The Services that the Network controls. */
   readonly services: readonly Existing<Service>[];
+}
+
+/** Everything known about a Network of several owners at one moment. Its plan and its status depend on nothing else. */
+export interface JointWorld extends SeatsWorld {
+  readonly network: Existing<JointNetwork>;
+  /** Peer id of our authority. */
+  readonly authority: string;
+  readonly record: AgreementRecord;
+  /** The ConfigMap that the record was read from. */
+  readonly stored: Existing<ConfigMap> | undefined;
   /** All Models of the namespace. */
   readonly models: readonly Existing<Model>[];
   /** Whether the operator has listened for long enough to call a seat or an owner silent. */

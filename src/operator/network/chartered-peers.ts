@@ -1,5 +1,5 @@
 import { deepEqual, FULL_FACTOR } from '../../base/index.ts';
-import type { Charter } from '../../membership/index.ts';
+import type { ChainCharter, Charter } from '../../membership/index.ts';
 import { cappedWeights, type VotingSet, weightIn } from '../../trust/index.ts';
 
 /** How much the vote of a member counts. */
@@ -21,6 +21,8 @@ function votesOf({ members, models }: Charter, sets: ReadonlyMap<string, VotingS
   );
 }
 
+const termsOfDeposits = (chain: ChainCharter | undefined): unknown => [chain?.network, chain?.withdrawal];
+
 /**
  * Peer ids in the charter of each network, as last recorded in its ConfigMap. A validator gets a pod only once it is among
  * them.
@@ -28,12 +30,16 @@ function votesOf({ members, models }: Charter, sets: ReadonlyMap<string, VotingS
 export class CharteredPeers {
   /** By `namespace/network`. */
   readonly #peerIds = new Map<string, ReadonlyMap<string, CharteredVote>>();
+  readonly #chains = new Map<string, { readonly charter: ChainCharter | undefined }>();
   /** Networks whose charter cannot be recorded, since a foreign ConfigMap has its name. */
   readonly #nameTaken = new Set<string>();
 
-  /** Remembers a recorded charter. @returns peer ids that were not in the last one or had another vote there, or all if its name was taken before */
+  /** Remembers a recorded charter. @returns peer ids that were not in the last one or had another vote there, or all if its name was taken before or its chain has changed */
   replace(network: string, charter: Charter, sets: ReadonlyMap<string, VotingSet>): ReadonlySet<string> {
-    const before = this.#nameTaken.delete(network) ? undefined : this.#peerIds.get(network);
+    const wasTaken = this.#nameTaken.delete(network);
+    const isSameChain = deepEqual(termsOfDeposits(this.#chains.get(network)?.charter), termsOfDeposits(charter.chain));
+    const before = wasTaken || !isSameChain ? undefined : this.#peerIds.get(network);
+    this.#chains.set(network, { charter: charter.chain });
     const votes = votesOf(charter, sets);
     this.#peerIds.set(network, votes);
     return new Set([...votes].flatMap(([peerId, vote]) => (deepEqual(before?.get(peerId), vote) ? [] : peerId)));
@@ -42,6 +48,11 @@ export class CharteredPeers {
   /** Undefined for a peer that is not in the charter, and until the charter was read. */
   voteOf(network: string, peerId: string): CharteredVote | undefined {
     return this.#peerIds.get(network)?.get(peerId);
+  }
+
+  /** What the charter says of a chain; undefined until it was read. */
+  chainOf(network: string): { readonly charter: ChainCharter | undefined } | undefined {
+    return this.#chains.get(network);
   }
 
   has(network: string, peerId: string): boolean {
@@ -63,11 +74,13 @@ export class CharteredPeers {
   forget(network: string): void {
     this.#nameTaken.delete(network);
     this.#peerIds.delete(network);
+    this.#chains.delete(network);
   }
 
   /** For an operator that no longer leads: another one records charters now. */
   forgetAll(): void {
     this.#peerIds.clear();
+    this.#chains.clear();
     this.#nameTaken.clear();
   }
 }

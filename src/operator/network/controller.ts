@@ -12,8 +12,9 @@ import {
   Secret,
 } from '../../kube/index.ts';
 import { type Charter, localMembers, signCharter, untilRenewal } from '../../membership/index.ts';
+import { chainCharterOf } from '../chain/charter.ts';
+import { readChainUse } from '../chain/read-use.ts';
 import type { Dependencies } from '../dependencies.ts';
-import { readTerms } from '../joint/read-terms.ts';
 import { Model, ModelShard, Network, StakeKeyReservation, ValidatorNode } from '../kinds.ts';
 import { isOwnKey, keySecretName } from '../node/children/key-secret.ts';
 import { areAllStopped, isStopped } from '../node/stopped.ts';
@@ -85,13 +86,17 @@ async function reconcileNetwork(context: ReconcileContext, deps: Dependencies): 
   if (authority === undefined) return {};
   // A charter is needed only once there are validators.
   if (nodes.length === 0 && present === undefined) return {};
-  const [record, terms] = await Promise.all([
+  const [record, { terms, use }] = await Promise.all([
     readRecord(present, { authority: authority.peerId, network }),
-    readTerms(stores, deps, authority, namespace, name),
+    readChainUse(stores, deps, authority, namespace, name),
   ]);
+  // The follower wakes this controller.
+  if (use.isNameUnknown) return {};
   const world: NetworkWorld = {
     network,
     terms,
+    chain: chainCharterOf({ use, terms, nodes }),
+    isChainAbandoned: use.isAbandoned,
     recordedModels: record.charter?.models ?? [],
     nodes: nodes.map((node) => ({
       node,

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Credit } from '../../audit/index.ts';
 import { type Charter, localMembers, type Member } from '../../membership/index.ts';
 import { type FullReport, ModelsInTurn, type Report } from '../../overlay/index.ts';
-import { convicted, NEUTRAL, type VotingSet } from '../../trust/index.ts';
+import { convicted, type Evidence, NEUTRAL, type VotingSet } from '../../trust/index.ts';
 import { statusIntervalMs } from '../reconcile/numbers.ts';
 import { AuditTallies } from './audit-tallies.ts';
 import { type CertifiedVersion, CertifiedVersions } from './certified-versions.ts';
@@ -192,6 +192,10 @@ export class NetworkReports {
   /** The double vote of a stake key; undefined if there is no evidence of one. */
   evidenceAgainst(publicKey: string): DoubleVote | undefined {
     return this.#evidence.against(publicKey);
+  }
+
+  get doubleVotes(): readonly Evidence[] {
+    return this.#evidence.all;
   }
 
   convictionOf(publicKey: string): Conviction | undefined {

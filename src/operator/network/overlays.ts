@@ -144,10 +144,15 @@ export class Overlays {
     address: string | undefined,
     text: string,
   ): Promise<readonly string[]> {
+    return exchangeAgreements(await this.reach(network, seat, address), seat, text);
+  }
+
+  /** The overlay of a network, once it is connected to a validator. @throws Error if that cannot be reached */
+  async reach(network: string, peerId: string, address: string | undefined): Promise<Overlay> {
     const overlay = this.#joined.get(network)?.overlay;
     if (overlay === undefined) throw new Error(`the operator is not a peer of network ${network} yet`);
-    if (address !== undefined && !overlay.peers().includes(seat)) await overlay.dial(address);
-    return exchangeAgreements(overlay, seat, text);
+    if (address !== undefined && !overlay.peers().includes(peerId)) await overlay.dial(address);
+    return overlay;
   }
 
   /** Leaves a network. Nothing is sent or received from now on. Resolves when the last connection is closed. */

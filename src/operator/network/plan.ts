@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { agreedUidOf, isTraining, modelUid, PORTS, pinOf } from '../../api/index.ts';
 import {
+  type ChainCharter,
   type Charter,
   type CharterModel,
   hasData,
@@ -10,6 +11,7 @@ import {
   type Placement,
   type RecordedCharter,
 } from '../../membership/index.ts';
+import { withDeposits } from '../chain/charter.ts';
 import { jobIdOf } from '../jobs/models.ts';
 import type { JobsPlan } from '../jobs/plan.ts';
 import type { Terms } from '../joint/terms.ts';
@@ -26,16 +28,26 @@ import { type LeaseWorld, type RecordedLeases, withLeases } from './privacy-leas
 import { planVoting, type RecordedVoting, type VoterStates, type VotingPlan } from './voting-sets.ts';
 
 /** The content of a charter, without its number and date. */
-export type CharterContent = Pick<Charter, 'members' | 'models' | 'placements' | 'joint' | 'factorsAt'>;
+export type CharterContent = Pick<Charter, 'members' | 'models' | 'placements' | 'joint' | 'chain' | 'factorsAt'>;
 
 /** Digest of a charter's content. Certified versions are left out, since most of them need no new charter, see renewal.ts. */
-export const contentDigest = ({ members, models, placements, joint }: CharterContent): string =>
-  digestOf({ members, models: models.map(({ certified: _, ...model }) => model), placements, ...(joint && { joint }) });
+export const contentDigest = ({ members, models, placements, joint, chain }: CharterContent): string =>
+  digestOf({
+    members,
+    models: models.map(({ certified: _, ...model }) => model),
+    placements,
+    ...(joint && { joint }),
+    ...(chain && { chain }),
+  });
 
 /** Everything known about one network at one moment. Its charter depends on nothing else. */
 export interface NetworkWorld extends MemberWorld {
   /** `namespace/network`. */
   readonly network: string;
+  /** Absent in a network without a chain. */
+  readonly chain?: ChainCharter | undefined;
+  /** The Network that named that chain is gone. */
+  readonly isChainAbandoned?: boolean | undefined;
   /** The models of the recorded charter. */
   readonly recordedModels?: readonly CharterModel[];
   readonly models: readonly Model[];
@@ -143,11 +155,12 @@ function withVoting(
 
 /** The content of the charter. Everything is sorted, so that equal input gives equal bytes. */
 export function charterContent(world: NetworkWorld): CharterContent {
-  const members = membersOf(world);
+  const { terms, chain, jobs, recordedModels = [] } = world;
+  const plain = membersOf(world);
+  const members = chain && terms === undefined ? withDeposits(plain, chain, world.isChainAbandoned) : plain;
   // Users can have the same names as validators.
   const validators = members.filter(({ role }) => role === 'validator');
   const peers = new Map(validators.map(({ name, peerId }) => [name, peerId]));
-  const { terms, jobs, recordedModels = [] } = world;
   const wanted =
     terms === undefined
       ? world.models.filter((model) => agreedUidOf(model) === undefined && jobIdOf(model) === undefined)
@@ -161,6 +174,7 @@ export function charterContent(world: NetworkWorld): CharterContent {
       ...(jobs?.awaited ?? []),
     ],
     placements: placementsOf({ ...world, models }, peers),
+    ...(chain && { chain }),
   };
 }
 

@@ -17,16 +17,17 @@ export interface DoubleVote {
 /** Evidence against the stake keys of a network's members. It is verified, so it does not matter who reports it. */
 export class ProvenEvidence {
   /** By stake key: the first that was received. */
-  readonly #against = new Map<string, DoubleVote>();
+  readonly #against = new Map<string, { readonly found: DoubleVote; readonly evidence: Evidence }>();
   readonly #inbox = new EvidenceInbox();
 
   /** Takes evidence from a report. @returns the stake keys that there was no evidence against before */
   add(reported: readonly Uint8Array[], charter: Charter): readonly string[] {
     return reported.flatMap((bytes) => {
       const evidence = this.#inbox.take(bytes);
-      const found = typeof evidence === 'string' ? undefined : doubleVoteOf(evidence, charter);
+      if (typeof evidence === 'string') return [];
+      const found = doubleVoteOf(evidence, charter);
       if (found === undefined || this.#against.has(found.publicKey)) return [];
-      this.#against.set(found.publicKey, found);
+      this.#against.set(found.publicKey, { found, evidence });
       return [found.publicKey];
     });
   }
@@ -40,7 +41,12 @@ export class ProvenEvidence {
 
   /** The double vote of a stake key; undefined if none is known. */
   against(publicKey: string): DoubleVote | undefined {
-    return this.#against.get(publicKey);
+    return this.#against.get(publicKey)?.found;
+  }
+
+  /** One proof for each key. */
+  get all(): readonly Evidence[] {
+    return [...this.#against.values()].map(({ evidence }) => evidence);
   }
 }
 

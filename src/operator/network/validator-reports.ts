@@ -5,7 +5,13 @@ import type { ObjectKey } from '../../kube/index.ts';
 import { Wakeups } from '../../kube/index.ts';
 import { type Charter, factorsOfHeight, isSeat } from '../../membership/index.ts';
 import type { Report } from '../../overlay/index.ts';
-import { decodeVotesMessage, type RatedVoter, type VotingMember, type VotingSet } from '../../trust/index.ts';
+import {
+  decodeVotesMessage,
+  type Evidence,
+  type RatedVoter,
+  type VotingMember,
+  type VotingSet,
+} from '../../trust/index.ts';
 import { BatchedWakeups } from './batched-wakeups.ts';
 import type { CertifiedVersion } from './certified-versions.ts';
 import type { Conviction } from './confirmed-convictions.ts';
@@ -153,6 +159,11 @@ export class ValidatorReports {
   /** The double vote of a stake key; undefined if there is no evidence of one. */
   evidenceAgainst(network: string, publicKey: string): DoubleVote | undefined {
     return this.#networks.get(network)?.reports.evidenceAgainst(publicKey);
+  }
+
+  /** The proofs of all double votes of members, also of the seats of other owners. */
+  doubleVotes(network: string): readonly Evidence[] {
+    return this.#networks.get(network)?.reports.doubleVotes ?? [];
   }
 
   /** The false claim or forged answer of a stake key, if enough validators have confirmed it. */

@@ -14,6 +14,7 @@ import {
   Service,
   type Stores,
 } from '../../kube/index.ts';
+import { depositEvents } from '../chain/events.ts';
 import type { Dependencies } from '../dependencies.ts';
 import { Model, ModelShard, StakeKeyReservation, ValidatorNode } from '../kinds.ts';
 import { whyPaused } from '../model/improving.ts';
@@ -59,6 +60,7 @@ export function nodeController(deps: Dependencies): Controller<ValidatorNode> {
   const writer = new StatusWriter<ValidatorNode, ValidatorNodeStatus>(importantFields, (_, before, next) => [
     ...conditionEvents(WITH_EVENTS, before?.conditions, next.conditions),
     ...workEvents(before, next),
+    ...depositEvents(before, next),
   ]);
   return new Controller(ValidatorNode, { ...watched.nodes, concurrency: 32 })
     .owns(Pod, watched.pods)

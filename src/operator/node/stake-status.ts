@@ -1,5 +1,7 @@
 import type { ValidatorNodeStatus } from '../../api/index.ts';
 import { FULL_FACTOR } from '../../base/index.ts';
+import { stakeOnChain } from '../chain/stake-status.ts';
+import type { ValidatorNode } from '../kinds.ts';
 import { mustStop } from './stopped.ts';
 import type { NodeWorld } from './world.ts';
 
@@ -14,6 +16,17 @@ export function voteStatus({ node, vote }: Pick<NodeWorld, 'node' | 'vote'>): Pi
     };
   const { factor, votingWeight } = node.status?.stake ?? {};
   return factor === undefined || votingWeight === undefined || mustStop(node) ? {} : { factor, votingWeight };
+}
+
+/** Address, consent and deposit of its stake key, in a network with a chain. */
+export const depositStatus = ({ node: { status }, chain, received }: NodeWorld, publicKey: string) =>
+  stakeOnChain({ chain, publicKey, peerId: status?.peerId, before: status?.stake, consent: received?.report.consent });
+
+/** The stake that a validator votes with: in a network with a chain, that of the charter, where deposits may count. */
+export function stakeOf({ spec, status }: Pick<ValidatorNode, 'spec' | 'status'>): number {
+  const { address, votingWeight } = status?.stake ?? {};
+  if (address === undefined || votingWeight === undefined) return spec.stake.amount;
+  return Math.round((Number(votingWeight) * FULL_FACTOR) / factorOf({ status }));
 }
 
 /** The factor in the status of a validator, in percent. */

@@ -31,7 +31,7 @@ import { keysCondition } from './keys-state.ts';
 import { whyUpdateWaits } from './plan.ts';
 import { failedPodCondition } from './pod-failures.ts';
 import { podCondition, validatorImage } from './pod-state.ts';
-import { voteStatus } from './stake-status.ts';
+import { depositStatus, voteStatus } from './stake-status.ts';
 import { mustStop } from './stopped.ts';
 import { takenName } from './taken-names.ts';
 import { isAboutSize, sizeOf, volumeCondition } from './volume-state.ts';
@@ -86,6 +86,7 @@ export function nodeStatus(
             publicKey,
             reserved: world.reservation !== undefined && isReservedFor(world.reservation, node),
             ...voteStatus(world),
+            ...depositStatus(world, publicKey),
           },
         }),
     ...podOf(world),

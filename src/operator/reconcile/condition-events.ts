@@ -27,6 +27,7 @@ const ASKED_FOR: ReadonlySet<string> = new Set<Reason>([
   'PrivacyBudgetSpent',
   'NoAgreement',
   'WaitingForSignatures',
+  'WaitingForDeposits',
 ]);
 
 /** Reasons that a normal start passes through: a Warning only if the condition was True before. */

@@ -68,6 +68,8 @@ const STALLED: ReadonlySet<string> = new Set<Reason>([
   REASONS.SeatChanged,
   REASONS.AgreementRefused,
   REASONS.NotInAgreement,
+  REASONS.WrongDeployment,
+  REASONS.SecretInvalid,
 ]);
 
 /**

@@ -650,6 +650,13 @@ spec:
                   description: Owners that we hear from and all owners, such as "2/3".
                   type: string
                   maxLength: 16
+                endpoints:
+                  description: Multiaddrs at which buyers reach the seats of a network of one owner.
+                  maxItems: 24
+                  type: array
+                  items:
+                    type: string
+                    maxLength: 640
                 chain:
                   description: What the operator has read from the chain.
                   type: object

@@ -77,7 +77,7 @@ function world({
   const received = { at: NOW, report: { at: 500_000, models: [], owners } };
   return {
     ...{ network, now: NOW, authority: a.card.authority, record: recordOf(list, isSealed), stored: undefined },
-    seats: [{ spec: network.spec.seats[0], node, service: undefined }],
+    seats: [{ spec: network.spec.seats![0], node, service: undefined }],
     ...{ validators: [{ node, pod: undefined, received }], services: [], models, isListening: true },
   } as never;
 }
