@@ -3,6 +3,7 @@ import type { Claim } from '../audit/index.ts';
 import type { NamedTensor } from '../codec/index.ts';
 import type {
   DataFile,
+  DataLimits,
   InputScaling,
   Instance,
   Labels,
@@ -180,6 +181,10 @@ export interface LearnerInit {
   readonly schema?: TableSchema | undefined;
   /** Folder for tables that are too large for memory. Default: the system's temporary folder. */
   readonly scratch?: string | undefined;
+  /** Default: DEFAULT_DATA_LIMITS. */
+  readonly limits?: DataLimits | undefined;
+  /** For the model of a job: the most weights to train. Its batches must be small too. */
+  readonly maxWeights?: number | undefined;
   /** Weights to start from, usually from `CheckpointStore.load()`. They are moved to the worker, and cannot be used afterwards. */
   readonly resume?: Snapshot | undefined;
   /** With `learning.audit`: in whose name updates are claimed. Absent: none are claimed or repeated. */

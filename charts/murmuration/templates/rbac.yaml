@@ -17,7 +17,7 @@ rules:
   - apiGroups: [murmuration.dev]
     resources: [validatorfleets, networks]
     verbs: [get, list, watch]
-  # Created by users, or by the operator for the agreement of a joint network. It never deletes a model.
+  # Created by users, or by the operator for an agreement or a job. It deletes only the models of jobs.
   - apiGroups: [murmuration.dev]
     resources: [models]
     verbs: [get, list, watch, create, patch, delete]

@@ -14,6 +14,7 @@ import type { Auditability, ClaimedUpdate, Committed, Repeated } from '../audit/
 import { Participant } from '../exchange/participant.ts';
 import { createStrategy, packingOf } from '../exchange/strategies.ts';
 import type { Way } from '../exchange/strategy.ts';
+import { checkJobWeights } from '../model/job-size.ts';
 import { fromTensors, toTensors } from '../model/weight-layout.ts';
 import type { Compiled } from '../runtime/compiled-model.ts';
 import type { Backend } from '../runtime/tensorflow/backend.ts';
@@ -137,6 +138,7 @@ export class Engine {
   ): Promise<Engine> {
     const prepared = await prepareWith(loadBackend, given);
     try {
+      if (given.maxWeights !== undefined) checkJobWeights(prepared.compiled.layout.size, given.maxWeights);
       return new Engine(prepared, await prepareAudits(given, prepared));
     } catch (error) {
       prepared.compiled.dispose();

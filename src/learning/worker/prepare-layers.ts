@@ -1,6 +1,8 @@
 import { seedOf } from '../../base/index.ts';
 import { ModelError, type Tables } from '../../data/index.ts';
 import { checkTokens } from '../model/check-tokens.ts';
+import { graphFor } from '../model/graph.ts';
+import { checkJobLayers } from '../model/job-size.ts';
 import { type Start, startOf } from '../model/start-model.ts';
 import { vocabularyOf } from '../model/topology.ts';
 import { CompiledModel } from '../runtime/compiled-model.ts';
@@ -28,6 +30,12 @@ export async function prepareLayers(backend: Backend, given: EngineOptions, tabl
     checkTokens({ ...tables, shared: withProgress(shared, init) }, spec);
     // An existing model defines the shape of its records itself.
     const record = start === undefined ? shared : { columns: shared.columns };
+    if (given.maxWeights !== undefined)
+      checkJobLayers(
+        graphFor(spec.architecture, record, task.output).layers,
+        spec.learning.batchSize,
+        given.maxWeights,
+      );
     const compile = async (): Promise<CompiledModel> => {
       const model = await buildModel(backend, spec.architecture, record, task, seedOf(uid));
       return new CompiledModel(backend, model, spec, shared.columns, task);

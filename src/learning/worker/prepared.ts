@@ -1,11 +1,4 @@
-import {
-  type DataLimits,
-  type Dataset,
-  fileNameOf,
-  type ReadContext,
-  type splitRows,
-  type Tables,
-} from '../../data/index.ts';
+import { type Dataset, fileNameOf, type ReadContext, type splitRows, type Tables } from '../../data/index.ts';
 import type { LoadModelOptions } from '../../pretrained/index.ts';
 import type { Compiled } from '../runtime/compiled-model.ts';
 import type { BackendName, BaseModel, LearnerInit, LearnerLog, ModelInput, TrainingBackend } from '../types.ts';
@@ -27,11 +20,12 @@ export interface EngineOptions
     | 'targetScaling'
     | 'schema'
     | 'scratch'
+    | 'limits'
+    | 'maxWeights'
     | 'resume'
     | 'audit'
     | 'onProgress'
   > {
-  readonly limits?: DataLimits | undefined;
   /** LearnerInit.backend. It chooses the executor of a pretrained model. */
   readonly wantedBackend?: BackendName | undefined;
   readonly log?: LearnerLog | undefined;

@@ -1,5 +1,5 @@
 import { everyAgeOf } from '../../api/index.ts';
-import type { Charter, CharterModel, Member } from '../../membership/index.ts';
+import { type Charter, type CharterModel, jobOf, type Member } from '../../membership/index.ts';
 import type { Report } from '../../overlay/index.ts';
 import { isMajority, isQuorum, weightOf } from '../../trust/index.ts';
 import { Neighbours } from '../neighbours.ts';
@@ -62,8 +62,11 @@ export class VotingAges {
     const allSteps = (spec.learning.privacy?.steps ?? 0) * new Set(seats.map(({ owner }) => owner)).size;
     const oldest = Math.max(0, ...reported.map(({ age, isDone }) => (isDone ? nextHeight(age) : age)));
     const along = Math.min(oldest, nextHeight(allSteps));
+    // The same holds for a job that is finished. It has no known number of steps, so a seat goes at most one height beyond its own.
+    const isJob = jobOf(this.#options.charter() ?? {}, uid) !== undefined;
+    const lastOf = (age: number): number => (isJob ? Math.min(oldest, nextHeight(age + everyAge)) : along);
     const ages = reported
-      .map(({ age, isDone, ...voter }) => ({ ...voter, age: isDone ? Math.max(age, along) : age }))
+      .map(({ age, isDone, ...voter }) => ({ ...voter, age: isDone ? Math.max(age, lastOf(age)) : age }))
       .sort((a, b) => b.age - a.age);
     const hasQuorum = (voters: number): boolean =>
       isQuorum({ weight: weightOf(ages.slice(0, voters)), voters }, weightOf(seats), spec.versions) &&

@@ -2,6 +2,8 @@ import { randomBytes } from 'node:crypto';
 import { CheckpointStore } from '../../learning/index.ts';
 import { trustInModels } from '../../trust/index.ts';
 import type { AuditStore } from '../audit/audit-store.ts';
+import { jobLimitsOf } from '../jobs/job-limits.ts';
+import { JobTraining } from '../jobs/job-training.ts';
 import { encodeLearn, LEARN_PROTOCOL } from '../member-protocols.ts';
 import type { BaseSource } from '../pretrained/types.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
@@ -24,6 +26,7 @@ const SEND_MS = 10_000;
 export interface Learning {
   readonly tasks: ModelTasks;
   readonly pause: TrainingPause;
+  readonly jobs: Pick<JobTraining, 'look'>;
   readonly curves: LearningCurves;
   /** See ModelReport.isDone. */
   readonly isDone: (uid: string) => boolean;
@@ -49,19 +52,36 @@ export function buildLearning(context: ValidatorContext, links: LearningLinks): 
   /** Tasks whose privacy budget is spent. */
   const spent = new WeakSet<ModelTask>();
   const isDone = (uid: string): boolean =>
-    hasStopped(uid) || tasks.list().some((task) => task.model.uid === uid && spent.has(task));
+    hasStopped(uid) || jobs.isFinished(uid) || tasks.list().some((task) => task.model.uid === uid && spent.has(task));
   const options = modelTaskOptions(
     context,
     links,
     buildEmbeddings(context),
     // Owners can reach their plateau at different times. The versions that show it to the others need our updates too.
-    (uid) => pause.isPaused(uid) || (hasStopped(uid) && !otherOwners.isTraining(uid)),
+    (uid) => pause.isPaused(uid) || jobs.isPaused(uid) || (hasStopped(uid) && !otherOwners.isTraining(uid)),
     (uid) => {
       const task = tasks.get(uid);
       if (task !== undefined) spent.add(task);
     },
   );
-  const tasks: ModelTasks = new ModelTasks((model, slot) => new ModelTask(model, slot, options), log);
+  const jobs: JobTraining = new JobTraining({
+    charter: () => overlay.charter,
+    tasks: () => tasks.list(),
+    colleagues: (uid) =>
+      roster.voters().flatMap(({ peerId }) => {
+        const isColleague = peerId !== overlay.peerId && !state.reputation.isConvicted(peerId);
+        const report = isColleague ? (neighbours.report(peerId) ?? otherOwners.report(peerId)) : undefined;
+        return report?.models.find((model) => model.uid === uid) ?? [];
+      }),
+    certifyAt: (uid, height) => links.versions().advance(uid, height),
+    now: world.now,
+    log,
+  });
+  const aged = (task: ModelTask): void => {
+    jobs.updated(task);
+    options.aged(task);
+  };
+  const tasks: ModelTasks = new ModelTasks((model, slot) => new ModelTask(model, slot, { ...options, aged }), log);
   const pause: TrainingPause = new TrainingPause({
     self: overlay.peerId,
     // A seat trains until the other owners have reached the target too. Nobody waits for a convicted validator.
@@ -83,7 +103,7 @@ export function buildLearning(context: ValidatorContext, links: LearningLinks): 
     onUnreadable: (file, error) => log.warn({ file, err: error }, 'cannot be read and is left out'),
     disk: world.disk,
   });
-  return { tasks, pause, curves, isDone };
+  return { tasks, pause, jobs, curves, isDone };
 }
 
 /** Real data, real training workers, and neighbours over the overlay. */
@@ -103,20 +123,27 @@ function modelTaskOptions(
     loadData: async (model, signal, onProgress) => {
       const base = model.spec.architecture.pretrained && (await bases.ready(model, signal));
       return {
-        ...(await loadFiles(model, { ...options, onProgress }, signal)),
+        ...(await loadFiles(
+          model,
+          { ...options, onProgress, limits: jobLimitsOf(overlay.charter, model.uid) },
+          signal,
+        )),
         base,
         embeddings: keepers(model, signal),
       };
     },
     watchData: (model) => watchFiles(model, options, world.monotonic),
-    createLearner: (init) =>
-      startRun(
+    createLearner(init) {
+      const limits = jobLimitsOf(overlay.charter, init.model.uid);
+      return startRun(
         {
           ...init,
+          ...(limits && { limits: limits.data, maxWeights: limits.maxWeights }),
           spent: (operation, seconds) => metrics.learnerCpuSeconds.inc({ model: init.model.name, operation }, seconds),
         },
         world.createLearner,
-      ),
+      );
+    },
     backend,
     scratch: options.scratch,
     checkpoints: ({ uid, name }) =>

@@ -1,4 +1,5 @@
-import { EnvHttpProxyAgent, interceptors, request } from 'undici';
+import { type Dispatcher, EnvHttpProxyAgent, interceptors, request } from 'undici';
+import { isOnHosts } from '../../base/index.ts';
 import type { FetchLike } from '../../data/index.ts';
 
 const MAX_REDIRECTS = 10;
@@ -14,14 +15,15 @@ export interface FileFetcher {
 /**
  * Fetches files as servers store them, through the proxy that `HTTP_PROXY`, `HTTPS_PROXY` and `NO_PROXY` name (also in lower
  * case). User name and password of an address are sent as basic authentication.
+ * @param hosts see {@link withRedirects}
  */
-export function fileFetcher(env: Environment = {}): FileFetcher {
+export function fileFetcher(env: Environment = {}, hosts?: readonly string[]): FileFetcher {
   let agent: EnvHttpProxyAgent | undefined;
   return {
     async fetch(address, { signal }) {
       // Only now, so that a proxy that cannot be used does not stop models that download nothing.
       agent ??= agentFor(env);
-      const dispatcher = agent.compose(interceptors.redirect({ maxRedirections: MAX_REDIRECTS }));
+      const dispatcher = withRedirects(agent, hosts);
       const url = new URL(address);
       const { username, password } = url;
       url.username = '';
@@ -47,6 +49,31 @@ export function fileFetcher(env: Environment = {}): FileFetcher {
     },
     close: async () => agent?.destroy(),
   };
+}
+
+/** A download for a job has led to a host that the policy does not allow. */
+export class HostRefusedError extends Error {
+  override readonly name = 'HostRefusedError';
+}
+
+/**
+ * Follows redirects, and removes `authorization` when one leads to another origin.
+ * @param hosts if given, no request goes to any other host. It fails with HostRefusedError
+ */
+export function withRedirects(agent: Dispatcher, hosts: readonly string[] | undefined): Dispatcher {
+  const redirect = interceptors.redirect({ maxRedirections: MAX_REDIRECTS });
+  if (hosts === undefined) return agent.compose(redirect);
+  const guard: Dispatcher.DispatcherComposeInterceptor = (dispatch) => (options, handler) => {
+    const origin = String(options.origin);
+    if (isOnHosts(origin, hosts)) return dispatch(options, handler);
+    const host = URL.parse(origin)?.host.slice(0, 100);
+    const error = new HostRefusedError(`it leads to ${host}, which is not in accepts.hosts of the network`);
+    // There is no controller before a request has started.
+    handler.onResponseError?.(undefined as unknown as Dispatcher.DispatchController, error);
+    return false;
+  };
+  // The first is the innermost, so it sees every hop.
+  return agent.compose(guard, redirect);
 }
 
 /** Connects through the proxy that the environment names. @throws Error if a proxy's address cannot be used */

@@ -12,6 +12,7 @@ import {
 } from '../../data/index.ts';
 import { loadStart } from '../../learning/index.ts';
 import type { TrainingModel } from '../../membership/index.ts';
+import type { JobLimits } from '../jobs/job-limits.ts';
 import type { ValidatorOptions } from '../start/options.ts';
 import { DataWatch } from './data-watch.ts';
 import { fileFetcher } from './fetch-file.ts';
@@ -19,6 +20,8 @@ import type { LoadedData } from './start-learner.ts';
 
 export interface LoadFilesOptions extends Pick<ValidatorOptions, 'mounts' | 'ownData' | 'dataDir' | 'scratch' | 'env'> {
   readonly onProgress?: OnDataProgress | undefined;
+  /** For the model of a job. */
+  readonly limits?: JobLimits | undefined;
 }
 
 /**
@@ -31,7 +34,7 @@ export async function loadFiles(
   options: LoadFilesOptions,
   signal: AbortSignal,
 ): Promise<LoadedData> {
-  const fetcher = fileFetcher(options.env);
+  const fetcher = fileFetcher(options.env, options.limits?.hosts);
   try {
     return await load(model, options, { fetch: fetcher.fetch, signal });
   } finally {
@@ -74,8 +77,8 @@ async function load(
   { fetch, signal }: Pick<SourceContext, 'fetch'> & { readonly signal: AbortSignal },
 ): Promise<LoadedData> {
   const { spec } = model;
-  const { mounts, ownData: ownFile, scratch, onProgress } = options;
-  const common = { dataDir: dataDirOf(options), fetch, signal, scratch, onProgress };
+  const { mounts, ownData: ownFile, scratch, onProgress, limits } = options;
+  const common = { dataDir: dataDirOf(options), fetch, signal, scratch, onProgress, maxBytes: limits?.data.fileBytes };
   const { from } = spec.architecture;
   const startClaim = from?.claim && path.join(mounts, 'claim', from.claim.claimName);
   const start = from && (await loadStart(from, { fetch, signal, claim: startClaim }));

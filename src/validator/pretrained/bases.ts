@@ -202,11 +202,11 @@ export class Bases implements BaseSource {
       cache,
       peers: roster.peers,
       origins: () =>
-        this.#naming(key).map(({ pretrained, pin: own = pin }) => ({
+        this.#naming(key).map(({ model, pretrained, pin: own = pin }) => ({
           from: pretrained.claim === undefined ? 'hub' : 'claim',
           // The same files may have another commit in another repository.
           open: () => {
-            const origin = source(pretrained);
+            const origin = source(pretrained, model.uid);
             return { ...origin, read: (_pin, ...rest) => origin.read(own, ...rest) };
           },
         })),

@@ -1,9 +1,10 @@
 import path from 'node:path';
+import { jobLimitsOf } from '../jobs/job-limits.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
 import type { ValidatorContext } from '../start/context.ts';
 import { quotaOf } from '../start/volume.ts';
 import { Bases } from './bases.ts';
-import { hubFetcher, sourceOf } from './sources.ts';
+import { hubFetcher, jobSourceOf, sourceOf } from './sources.ts';
 
 /** @param onChange others wait for the next report */
 export function buildBases(
@@ -29,7 +30,12 @@ export function buildBases(
     folders: path.join(options.stateDir, 'bases'),
     // Not the system's temporary folder: what no Model names is deleted, and other validators may use that folder too.
     caches: path.join(options.scratch ?? options.stateDir, 'converted', options.name),
-    source: (pretrained) => sourceOf(pretrained, options.mounts, fetch),
+    source(pretrained, uid) {
+      const limits = jobLimitsOf(overlay.charter, uid);
+      return limits
+        ? jobSourceOf(pretrained, options.mounts, fetch, limits)
+        : sourceOf(pretrained, options.mounts, fetch);
+    },
     onReceived: (source, bytes) => metrics.pretrainedDownloadBytes.inc({ source }, bytes),
     onChange,
     onReserved: limitChunks,

@@ -34,7 +34,7 @@ function checkFamily(family: string): void {
 }
 
 export interface PretrainedModelOptions {
-  readonly source: (pretrained: Pretrained) => PretrainedSource;
+  readonly source: (pretrained: Pretrained, uid: string) => PretrainedSource;
   readonly monotonic: () => number;
   readonly onChange: () => void;
   readonly log: Logger;
@@ -91,7 +91,7 @@ export class PretrainedModel {
     if (this.pin !== undefined || !this.#search.isDue) return;
     this.#searching ??= this.#attempt(this.#search, async () => {
       const begun = monotonic();
-      this.found = await source(this.pretrained).pin({ checkFamily, signal: this.#stop.signal });
+      this.found = await source(this.pretrained, this.model.uid).pin({ checkFamily, signal: this.#stop.signal });
       this.#search.reset(Math.max(ASK_AGAIN_MS, (monotonic() - begun) / MAX_ASKING_SHARE));
     }).finally(() => {
       this.#searching = undefined;

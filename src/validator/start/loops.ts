@@ -87,6 +87,7 @@ export async function runLoops(context: ValidatorContext, parts: LoopsOptions, u
     again(CHALLENGE_MS, 'challenge the storage of a neighbour', () => challengeRandomPeer(challenged, until)),
     again(CURVES_MS, 'update learning curves', () => curves.look()),
     again(CURVES_MS, 'decide whether to pause training', () => pause.look()),
+    again(VERSIONS_MS, 'finish the versions of jobs', () => learning.jobs.look()),
     again(SAVE_CURVES_MS, 'save learning curves', save.curves),
     again(REPUTATION_MS, 'save reputation', save.reputation),
     again(AUDITS_MS, 'save the results of audits', save.audits),

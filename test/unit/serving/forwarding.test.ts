@@ -14,7 +14,7 @@ function handlerOf(answer: (uid: string, call: Call) => Answer | undefined): Req
   const handlers: RequestHandler[] = [];
   answerForwarded(
     { handle: (_protocol, _options, given) => void handlers.push(given) },
-    { isValidator: (peer) => peer === 'validator', answer: async (...asked) => answer(...asked) },
+    { isValidator: (peer) => peer === 'validator', answer: async (uid, asked) => answer(uid, asked) },
   );
   return handlers[0]!;
 }

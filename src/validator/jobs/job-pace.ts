@@ -1,0 +1,52 @@
+import type { ChainCharter, CharterJob } from '../../membership/index.ts';
+
+/** Validators offer this much more than is paid for. It makes up for work that is not credited, and lets the price fall. */
+const SURPLUS = 1.25;
+/** A price is for so many units of work. */
+const WORK_UNITS = 1_000_000n;
+
+/** `resting`: the work of this period is done. `finished`: no more work is expected, so the last weights should be certified. */
+export type Pace = 'training' | 'resting' | 'finished';
+
+export interface PaceOptions {
+  readonly chain: Pick<ChainCharter, 'genesis' | 'periodSeconds' | 'nextPeriod'>;
+  readonly job: CharterJob;
+  /** The validators that share the work, this one included. */
+  readonly workers: number;
+  /** Unix milliseconds. */
+  readonly now: number;
+}
+
+const periodAt = ({ chain, now }: Pick<PaceOptions, 'chain' | 'now'>): number =>
+  Math.floor((now / 1000 - chain.genesis) / chain.periodSeconds);
+
+/** Counts this validator's steps for one job, so that it trains little more than its share of what the buyer pays for. */
+export class JobPace {
+  /** By period, for those that are not settled. */
+  readonly #steps = new Map<number, number>();
+
+  count(steps: number, options: Pick<PaceOptions, 'chain' | 'now'>): void {
+    const period = periodAt(options);
+    this.#steps.set(period, (this.#steps.get(period) ?? 0) + steps);
+    for (const old of this.#steps.keys()) if (old < options.chain.nextPeriod) this.#steps.delete(old);
+  }
+
+  of(options: PaceOptions): Pace {
+    const { chain, job, workers } = options;
+    const period = periodAt(options);
+    // The clock is ahead of the finalized blocks, and goes on while the chain cannot be read.
+    if (job.isPaused || period >= job.end) return 'finished';
+    const wanted = job.pay === 'audits' ? job.work : job.steps;
+    if (wanted === undefined) return 'training';
+    const share = (SURPLUS * wanted) / workers;
+    // Statements come late, and work beyond the budget is not paid. What a gain will cost cannot be foreseen.
+    const unsettled = [...this.#steps].reduce((sum, [of, steps]) => (of < chain.nextPeriod ? sum : sum + steps), 0);
+    if (job.pay === 'audits' && unsettled > (SURPLUS * affordable(job)) / workers) return 'finished';
+    if ((this.#steps.get(period) ?? 0) < share) return 'training';
+    return period + 1 >= job.end ? 'finished' : 'resting';
+  }
+}
+
+/** The work that the rest of the budget pays for. */
+const affordable = ({ budget, earned, price }: CharterJob): number =>
+  BigInt(price) === 0n ? 0 : Number(((BigInt(budget) - BigInt(earned)) * WORK_UNITS) / BigInt(price));

@@ -1,0 +1,86 @@
+import type { Logger } from 'pino';
+import { everyAgeOf, loraSettingsOf } from '../../api/index.ts';
+import { type Charter, jobOf } from '../../membership/index.ts';
+import type { ModelReport } from '../../overlay/index.ts';
+import type { ModelTask } from '../learn/model-task.ts';
+import { JobPace, type Pace } from './job-pace.ts';
+
+type Task = Pick<ModelTask, 'model' | 'progress' | 'learner'>;
+
+export interface JobTrainingOptions {
+  readonly charter: () => Charter | undefined;
+  readonly tasks: () => readonly Task[];
+  /** What the other voters that are not convicted report of a model. */
+  readonly colleagues: (uid: string) => readonly ModelReport[];
+  /** Has the last weights certified at this height, which no update will reach. */
+  readonly certifyAt: (uid: string, height: number) => void;
+  /** Unix milliseconds. */
+  readonly now: () => number;
+  readonly log: Logger;
+}
+
+/** Decides when the models of jobs are trained: only while the work is paid. */
+export class JobTraining {
+  readonly #options: JobTrainingOptions;
+  readonly #jobs = new Map<string, { readonly steps: JobPace; logged: Pace }>();
+
+  constructor(options: JobTrainingOptions) {
+    this.#options = options;
+  }
+
+  /** False for a model that belongs to no job. */
+  isPaused(uid: string): boolean {
+    return this.#paceOf(uid) !== 'training';
+  }
+
+  isFinished(uid: string): boolean {
+    return this.#paceOf(uid) === 'finished';
+  }
+
+  /** Counts an update. */
+  updated({ model: { uid, spec } }: Pick<Task, 'model'>): void {
+    const charter = this.#options.charter();
+    if (charter?.chain === undefined || jobOf(charter, uid) === undefined) return;
+    const { localSteps } = spec.architecture.pretrained?.lora === undefined ? spec.learning : loraSettingsOf(spec);
+    this.#stateOf(uid).steps.count(localSteps, { chain: charter.chain, now: this.#options.now() });
+  }
+
+  /** Opens a last height for each job that is finished. To be called regularly. */
+  look(): void {
+    const { tasks, colleagues, certifyAt, log } = this.#options;
+    for (const uid of this.#jobs.keys()) if (!tasks().some(({ model }) => model.uid === uid)) this.#jobs.delete(uid);
+    for (const { model, progress, learner } of tasks()) {
+      const pace = this.#paceOf(model.uid);
+      const state = this.#jobs.get(model.uid);
+      if (state !== undefined && state.logged !== pace) {
+        state.logged = pace;
+        log.info({ model: model.name, age: progress.age, pace }, 'the pace of a job has changed');
+      }
+      if (pace !== 'finished' || learner === undefined) continue;
+      // All should open the same height, but nobody may push it far.
+      const everyAge = everyAgeOf(model.spec);
+      const oldest = Math.max(progress.age, ...colleagues(model.uid).map(({ age }) => age));
+      certifyAt(model.uid, Math.ceil(Math.min(oldest, progress.age + everyAge) / everyAge) * everyAge);
+    }
+  }
+
+  #paceOf(uid: string): Pace {
+    const { tasks, colleagues, now } = this.#options;
+    const charter = this.#options.charter();
+    const job = charter && jobOf(charter, uid);
+    if (charter?.chain === undefined || job === undefined) return 'training';
+    const isAudited = job.pay === 'audits';
+    const workers = 1 + colleagues(uid).filter(({ unaudited }) => !isAudited || unaudited === undefined).length;
+    const pace = this.#stateOf(uid).steps.of({ chain: charter.chain, job, workers, now: now() });
+    const audit = tasks().find(({ model }) => model.uid === uid)?.learner?.audit;
+    // Work that nobody measures is not paid.
+    const isPaid = workers > 1 && !(isAudited && audit !== undefined && 'unaudited' in audit);
+    return pace === 'training' && !isPaid ? 'resting' : pace;
+  }
+
+  #stateOf(uid: string) {
+    const state = this.#jobs.get(uid) ?? { steps: new JobPace(), logged: 'training' };
+    this.#jobs.set(uid, state);
+    return state;
+  }
+}

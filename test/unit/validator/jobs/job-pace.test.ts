@@ -1,0 +1,35 @@
+import { expect, it } from 'vitest';
+import type { CharterJob } from '../../../../src/membership/index.ts';
+import { JobPace } from '../../../../src/validator/jobs/job-pace.ts';
+
+const chain = { genesis: 1000, periodSeconds: 10, nextPeriod: 1 };
+/** A step costs 1. */
+const JOB = { pay: 'audits', work: 800, end: 5, budget: '100000', earned: '0', price: '1000000', isPaused: false };
+
+/** The pace of one of two validators, after these steps in the periods from 1 on. */
+function paceAfter(steps: readonly number[], job: Partial<CharterJob> = {}, nextPeriod = 1) {
+  const pace = new JobPace();
+  const at = (period: number) => ({ chain: { ...chain, nextPeriod }, now: (1000 + period * 10) * 1000 });
+  for (const [index, count] of steps.entries()) pace.count(count, at(index + 1));
+  return pace.of({ ...at(steps.length), job: { ...JOB, ...job } as CharterJob, workers: 2 });
+}
+
+it('a validator rests after a quarter more than its share of a period, until the next one', () => {
+  expect([[490], [500], [500, 0]].map((steps) => paceAfter(steps))).toEqual(['training', 'resting', 'training']);
+});
+
+it('a job is finished when it is paused, by the clock at its end, and with the work of its last period', () => {
+  expect(paceAfter([0], { isPaused: true })).toBe('finished');
+  expect(paceAfter([0, 0], { end: 2 })).toBe('finished');
+  expect(paceAfter([0, 500], { end: 3 })).toBe('finished');
+});
+
+it('a validator stops at the budget before a statement says so, and goes on if some of it is left', () => {
+  expect(paceAfter([500, 200], { budget: '1000' })).toBe('finished');
+  expect(paceAfter([500, 200], { budget: '1000', earned: '400' }, 2)).toBe('training');
+});
+
+it('a job that pays by gain gets the steps that its pay is worth', () => {
+  expect(paceAfter([5000], { pay: 'gain' })).toBe('training');
+  expect(paceAfter([5000], { pay: 'gain', steps: 8000 })).toBe('resting');
+});
