@@ -41,7 +41,7 @@ export const Accepts = z.object({
     .describe('Hosts from which validators may download the data and pretrained models of jobs.'),
   minStoragePay: tokens('accepts.minStoragePay')
     .optional()
-    .describe('Lowest pay for keeping a result, in tokens. Default: no offer is taken.'),
+    .describe('Lowest pay for keeping a result for one period, in tokens. Default: no offer is taken.'),
 });
 export type Accepts = z.output<typeof Accepts>;
 

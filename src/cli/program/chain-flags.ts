@@ -42,4 +42,4 @@ export const withPolicyFlags = (command: Command): Command =>
     .option('--max-weights <count>', 'the largest model of a job (default: 1000000)', readCount)
     .option('--max-jobs <count>', 'jobs at the same time (default: 2)', readCount)
     .option('--hosts <names>', 'hosts that data and base models of jobs may come from (default: none)', readNames)
-    .option('--min-storage-pay <tokens>', 'also keep results, for at least this pay');
+    .option('--min-storage-pay <tokens>', 'also keep results, for at least this pay in each period');
