@@ -32,14 +32,19 @@ export function addResults(job: Command, io: Io): void {
 
   const keep = job
     .command('keep')
-    .description('Offer pay to validators that keep the result of your job. Later, see the offer and take back pay that is due.')
+    .description(
+      'Offer pay to validators that keep the result of your job. Later, see the offer and take back pay that is due.',
+    )
     .argument('<id>', 'number of the job', readCount)
     .option('--pay <tokens>', 'for each holder, for all periods together')
     .option('--periods <count>', 'how long the result is kept', readCount)
     .option('--holders <count>', 'how many validators are paid', readCount, 1);
   withExamples(withWalletFlags(withChainFlags(keep)), [
     ['murmur job keep 1 --pay 5 --periods 30 --chain market.json --wallet buyer.json', 'one holder, 30 periods'],
-    ['murmur job keep 1 --chain market.json --wallet buyer.json', 'see the holders, and take back what none has earned'],
+    [
+      'murmur job keep 1 --chain market.json --wallet buyer.json',
+      'see the holders, and take back what none has earned',
+    ],
   ]).action(async (id, flags) => (await import('../commands/job/keep.ts')).jobKeep(id, flags, io));
 
   const challenge = job

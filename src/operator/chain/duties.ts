@@ -6,6 +6,7 @@ import type { Dependencies } from '../dependencies.ts';
 import type { Terms } from '../joint/terms.ts';
 import { dialable } from '../network/plan.ts';
 import { isFresh, type ReceivedReport } from '../network/received-report.ts';
+import { StorageCalls } from '../storage/calls.ts';
 import { lookup } from '../watch/watched.ts';
 import { planCalls } from './calls.ts';
 import type { Duties, Round } from './follower.ts';
@@ -49,6 +50,9 @@ export function dutiesOf(stores: Stores, deps: Dependencies, key: ObjectKey): Du
   const statements = new Statements(async ({ peerId, address }, signal) =>
     fetchStatements(await deps.overlays.reach(network, peerId, address), peerId, signal),
   );
+  const storage = new StorageCalls(async ({ peerId, address }, ...request) =>
+    (await deps.overlays.reach(network, peerId, address)).request(peerId, ...request),
+  );
   const callsOf = async (context: CallContext): Promise<readonly Call[]> => [
     ...planCalls({
       ...context,
@@ -57,6 +61,7 @@ export function dutiesOf(stores: Stores, deps: Dependencies, key: ObjectKey): Du
       statements: await statements.refresh(context),
       owners: placeOf(context.terms),
     }),
+    ...(await storage.calls({ ...context, minStoragePay: context.use.policy?.accepts?.minStoragePay })),
   ];
   return {
     keys: async () => {

@@ -34,7 +34,12 @@ export interface StorageRound extends StorageWorld {
   readonly log: Log;
 }
 
-export type AskKeeper = (to: Keeper, protocol: string, bytes: Uint8Array, options: RequestOptions) => Promise<Uint8Array>;
+export type AskKeeper = (
+  to: Keeper,
+  protocol: string,
+  bytes: Uint8Array,
+  options: RequestOptions,
+) => Promise<Uint8Array>;
 
 /** A piece that is needed. */
 interface Need {
@@ -79,7 +84,9 @@ export class StorageCalls {
         return { id: answerId(job, index), job, result, index, from };
       }),
       ...vacancies.flatMap(({ job, result, keys }) =>
-        keys.map((key): Need => ({ id: holdId(job, key), job, result, index: randomInt(result.pieces), from: own(key) })),
+        keys.map(
+          (key): Need => ({ id: holdId(job, key), job, result, index: randomInt(result.pieces), from: own(key) }),
+        ),
       ),
     ];
     const ids = new Set(needs.map(({ id }) => id));

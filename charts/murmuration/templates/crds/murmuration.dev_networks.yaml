@@ -266,7 +266,7 @@ spec:
                                 message: accepts.hosts must be host names in lower case, such as "data.example.org".
                           description: Hosts from which validators may download the data and pretrained models of jobs.
                         minStoragePay:
-                          description: "Lowest pay for keeping a result, in tokens. Default: no offer is taken."
+                          description: "Lowest pay for keeping a result for one period, in tokens. Default: no offer is taken."
                           type: string
                           maxLength: 49
                           x-kubernetes-validations:

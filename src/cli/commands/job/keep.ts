@@ -100,10 +100,20 @@ function print({ connected, view: { token }, job, flags }: Keeping, storage: Job
   const { pay, periods, vacant } = storage;
   const holders = storage.holdings.map(({ key, state, until }) => ({ key, state, until: timeText(until) }));
   if (flags.output === 'json') {
-    printJson(io.out, 'StorageOffer', { job: job.id, pay: formatAmount(pay, token.decimals), periods, vacant, holders });
+    printJson(io.out, 'StorageOffer', {
+      job: job.id,
+      pay: formatAmount(pay, token.decimals),
+      periods,
+      vacant,
+      holders,
+    });
     return;
   }
-  const says = { Open: 'keeps it until', Kept: 'has kept it until', Failed: 'missed a challenge; it was to keep it until' };
+  const says = {
+    Open: 'keeps it until',
+    Kept: 'has kept it until',
+    Failed: 'missed a challenge; it was to keep it until',
+  };
   const lines = [
     `Job ${job.id} offers ${tokens(pay, token)} for keeping its result for ${plural(periods, 'period')}.`,
     ...rowLines([

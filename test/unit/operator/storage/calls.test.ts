@@ -35,7 +35,10 @@ async function callsOf({ offer, job, has = { a: BYTES, b: BYTES }, tokens = 9n *
     encodePieceReply(await pieceProof([has[name] ?? new Uint8Array()], decodePieceRequest(request).index)),
   );
   const round: StorageRound = {
-    view: aView({ keys: [A, B, FOREIGN].map((key) => aKey(key)), jobs: [aJob({ closedAt: time, result, storage, ...job })] }),
+    view: aView({
+      keys: [A, B, FOREIGN].map((key) => aKey(key)),
+      jobs: [aJob({ closedAt: time, result, storage, ...job })],
+    }),
     ...{ minStoragePay: '1', ours: new Set([A, B]), account: anAddress(0xa2), now: 0 },
     chain: { balances: async () => ({ gas: 0n, token: tokens }) },
     validators: Object.entries({ a: A, b: B }).map(([name, key]) => ({ name, key, peerId: name, address: undefined })),
@@ -64,7 +67,13 @@ describe('an offer', () => {
 });
 
 describe('a holding', () => {
-  const challenge = (key: typeof A, index: number, deadline = time + 1) => ({ key, index, deadline, challenger: FOREIGN, fee: 1n });
+  const challenge = (key: typeof A, index: number, deadline = time + 1) => ({
+    key,
+    index,
+    deadline,
+    challenger: FOREIGN,
+    fee: 1n,
+  });
 
   it('has its challenges answered by any of our validators, also without a policy', async () => {
     const challenges = [challenge(A, 4), challenge(A, 1, time), challenge(FOREIGN, 2)];

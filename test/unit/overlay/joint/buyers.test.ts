@@ -61,11 +61,14 @@ describe('a seat with buyers', () => {
     expect(hub.overlay.peers()).toEqual([other.id]);
   });
 
-  it.each(['/ipfs/id/1.0.0', '/meshsub/1.2.0', '/murmuration/hello/1.0.0'])('resets a stream of %s', async (protocol) => {
-    const connection = await dial();
-    const read = async () => Array.fromAsync(await connection.newStream(protocol));
-    await expect(read()).rejects.toThrow(/reset|EOF|closed/i);
-  });
+  it.each(['/ipfs/id/1.0.0', '/meshsub/1.2.0', '/murmuration/hello/1.0.0'])(
+    'resets a stream of %s',
+    async (protocol) => {
+      const connection = await dial();
+      const read = async () => Array.fromAsync(await connection.newStream(protocol));
+      await expect(read()).rejects.toThrow(/reset|EOF|closed/i);
+    },
+  );
 
   it('keeps two connections of a buyer, and none once its job is gone', async () => {
     const connections = [await dial(), await dial(), await dial()];

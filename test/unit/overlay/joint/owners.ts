@@ -1,4 +1,4 @@
-import type { JointCharter, Member } from '../../../../src/membership/index.ts';
+import type { ChainCharter, JointCharter, Member } from '../../../../src/membership/index.ts';
 import { type ForeignSeat, jointAddress, type Overlay } from '../../../../src/overlay/index.ts';
 import { eventually, Fleet, type TestPeer } from '../fleet.ts';
 import { freePorts } from '../ports.ts';
@@ -43,10 +43,13 @@ export class Owners implements AsyncDisposable {
     own: readonly OwnedPeer[],
     foreign: readonly Member[],
     more: Partial<JointCharter> = {},
+    chain?: ChainCharter,
   ): Promise<void> {
     const { owner } = own[0]!;
     const joint = { id: JOINT_ID, owner, number: 1, blocked: [], ...more };
-    const signed = await this.#fleets.get(owner)!.charter([...own.map(({ member }) => member), ...foreign], { joint });
+    const signed = await this.#fleets
+      .get(owner)!
+      .charter([...own.map(({ member }) => member), ...foreign], { joint, ...(chain && { chain }) });
     await Promise.all(own.map(({ overlay }) => overlay.adopt(signed)));
   }
 
