@@ -724,6 +724,21 @@ spec:
                         - weight
                         - limit
                         - earned
+                    gap:
+                      description: The gap in its history for which the signer has stopped. See `murmur key confirm`.
+                      type: object
+                      properties:
+                        id:
+                          type: string
+                          maxLength: 64
+                          description: A confirmation counts only for this id.
+                        message:
+                          type: string
+                          maxLength: 256
+                          description: Why votes may be missing.
+                      required:
+                        - id
+                        - message
                   required:
                     - reserved
                 evidence:

@@ -191,6 +191,8 @@ export const REASONS = {
   ForgedAnswer: 'ForgedAnswer',
   /** Doppelganger detected: another signer votes with this stake key, perhaps in another cluster. The validator has stopped voting. */
   KeyUsedElsewhere: 'KeyUsedElsewhere',
+  /** The stake key has a deposit, and its signer may not know all of its votes. It votes again after `murmur key confirm`. */
+  HistoryGap: 'HistoryGap',
   /** The stake key was revoked with `murmur key revoke`. */
   KeyRevoked: 'KeyRevoked',
 

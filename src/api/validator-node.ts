@@ -330,6 +330,13 @@ const nodeStatus = z.object({
           'Its stake in the voting set times its factor. Besides the quorum of the stake, a version needs more than half of this weight.',
         ),
       ...stakeOnChain,
+      gap: z
+        .object({
+          id: z.string().max(64).describe('A confirmation counts only for this id.'),
+          message: z.string().max(256).describe('Why votes may be missing.'),
+        })
+        .optional()
+        .describe('The gap in its history for which the signer has stopped. See `murmur key confirm`.'),
     })
     .optional(),
   evidence: z

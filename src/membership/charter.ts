@@ -159,6 +159,10 @@ export const localMembers = (charter: Pick<Charter, 'joint' | 'members'>): reado
 export const wireName = (charter: Pick<Charter, 'joint' | 'chain' | 'network'>): string =>
   charter.joint?.id ?? charter.chain?.network ?? charter.network;
 
+/** Whether a certificate or a manifest can be of this network. One owner's versions from before it named a chain carry `namespace/network`. */
+export const isVersionName = (charter: Pick<Charter, 'joint' | 'chain' | 'network'>, name: string): boolean =>
+  name === wireName(charter) || (charter.joint === undefined && name === charter.network);
+
 /** Whether the membership has not ended at `nowSeconds` (unix seconds). */
 export function isCurrent(member: Member, nowSeconds: number): boolean {
   return member.notAfter === 0 || nowSeconds <= member.notAfter;

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { identitySignature } from '../audit/index.ts';
 import type { Accounts, CertifiedStatement, Hex, Statement } from '../chain/index.ts';
 import { decodeChecked, encode } from '../codec/index.ts';
-import { chainAddressText, count, MAX_CHARTER_JOBS, MAX_CHARTER_KEYS } from '../membership/index.ts';
+import { chainAddressText, count, MAX_CHARTER_JOBS, MAX_CHARTER_KEYS, stakeKeyText } from '../membership/index.ts';
 
 /** More would not fit into a transaction. */
 export const MAX_STATEMENT_BYTES = 512 * 1024;
@@ -64,7 +64,7 @@ const certifiedSchema: z.ZodType<CertifiedStatement> = z.object({
   statement: statementSchema,
   accounts: accountsSchema,
   votingSet: wordText,
-  signatures: perKey(z.object({ stakeKey: z.string().regex(/^0[23][0-9a-f]{64}$/), signature: identitySignature })),
+  signatures: perKey(z.object({ stakeKey: stakeKeyText, signature: identitySignature })),
 });
 
 /** Amounts can exceed the integers of CBOR, so they are sent as text. */

@@ -166,6 +166,15 @@ groups:
           summary: "Validator {{ $labels.namespace }}/{{ $labels.validator }} fails audits of model {{ $labels.model }}."
           description: "Less than 90 % of the training that it claims is credited, and its reputation falls."
           runbook: docs/runbooks.md#murmurationauditsfail
+      - alert: MurmurationHistoryGap
+        expr: >-
+          max by (namespace, network, validator) (murmuration_validator_unmet_condition{condition="KeysReady",reason="HistoryGap"}) == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "Validator {{ $labels.namespace }}/{{ $labels.validator }} has stopped voting, to protect its deposit."
+          description: "Its signer may not know all votes of its key. It waits until a person confirms, or replaces the key."
+          runbook: docs/runbooks.md#murmurationhistorygap
       - alert: MurmurationSignerRefuses
         expr: >-
           sum by (namespace, pod, outcome) (increase(murmuration_signatures_total{outcome!="signed"}[15m])) > 3 unless on (namespace, pod) sum by (namespace, pod) (increase(murmuration_signatures_total{outcome="signed"}[15m])) > 0

@@ -48,6 +48,7 @@ const node: Readonly<Record<NodeConditionType, ConditionReasons>> = {
       REASONS.KeyInUse,
       REASONS.KeyRevoked,
       REASONS.KeyUsedElsewhere,
+      REASONS.HistoryGap,
       REASONS.NameTaken,
     ],
   },

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { ACCUSATION_REASONS } from '../../audit/index.ts';
 import { MalformedError } from '../../codec/index.ts';
-import { count, peerIdText, uidText, wireNameText } from '../../membership/index.ts';
+import { count, peerIdText, stakeKeyText, uidText, wireNameText } from '../../membership/index.ts';
 import { type Evidence, evidenceId, readEvidence } from '../../trust/index.ts';
 import { withSource } from '../errors.ts';
 import { fetchJson, type Pod } from '../pod/exchange.ts';
@@ -17,7 +17,7 @@ const convictionSchema = z.object({
   reason: z.enum(ACCUSATION_REASONS),
   network: wireNameText,
   peerId: peerIdText,
-  stakeKey: z.string().regex(/^0[23][0-9a-f]{64}$/),
+  stakeKey: stakeKeyText,
   model: uidText,
   bytes: count,
 });

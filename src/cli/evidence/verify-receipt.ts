@@ -60,7 +60,10 @@ export async function firstForged<T extends SignedRequest>(
   const asked = all[0]?.receipt.receipt;
   if (asked === undefined) return undefined;
   const { model = asked.model, network = asked.network } = trained?.manifest ?? {};
-  if (model !== asked.model || network !== asked.network) throw cannotRepeat('Its version belongs to another model.');
+  // A version from before its network named a chain is served under the name of the deployment.
+  const isRenamed = network.includes('/') && !asked.network.includes('/');
+  if (model !== asked.model || (network !== asked.network && !isRenamed))
+    throw cannotRepeat('Its version belongs to another model.');
   await using opened = new AsyncDisposableStack();
   const cache = await mkdtemp(join(tmpdir(), 'murmur-receipt-'));
   opened.defer(() => rm(cache, { recursive: true, force: true }));

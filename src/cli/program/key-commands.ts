@@ -18,6 +18,7 @@ export function addKey(program: Command, io: Io): void {
   addImport(key, io);
   addRotate(key, io);
   addRevoke(key, io);
+  addConfirm(key, io);
 }
 
 function addList(key: Command, io: Io): void {
@@ -86,4 +87,15 @@ function addRevoke(key: Command, io: Io): void {
   withExamples(withOutput(withCluster(revoke)), [
     ['murmur key revoke flock-0', 'the validator restarts with a new key'],
   ]).action(async (validator, flags) => (await import('../commands/key/revoke.ts')).keyRevoke(validator, flags, io));
+}
+
+function addConfirm(key: Command, io: Io): void {
+  const confirm = key
+    .command('confirm')
+    .description('Let a validator with a deposit vote again after a gap in the history of its votes.')
+    .argument('<validator>', 'name of the ValidatorNode')
+    .option('--yes', 'do not ask');
+  withExamples(withOutput(withCluster(confirm)), [
+    ['murmur key confirm flock-0', 'shows what is at risk, and asks first'],
+  ]).action(async (validator, flags) => (await import('../commands/key/confirm.ts')).keyConfirm(validator, flags, io));
 }

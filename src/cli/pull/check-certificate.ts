@@ -5,9 +5,9 @@ import {
   type CharterModel,
   currentMembers,
   factorsOfHeight,
+  isVersionName,
   isVouchedFor,
   votingRuleAt,
-  wireName,
 } from '../../membership/index.ts';
 import {
   type Certificate,
@@ -104,7 +104,8 @@ export type Checked = Certified | { readonly refusal: string };
 /** Checks a certificate of either version. @param votingSet the voters of a certificate of version 2, as the validator claims */
 export function check(shown: Certificate, expected: Expected, votingSet?: VotingSet): Checked {
   const { charter, model, version } = expected;
-  if (shown.network !== wireName(charter) || shown.model !== model.uid) return { refusal: 'it is for another model' };
+  if (!isVersionName(charter, shown.network) || shown.model !== model.uid)
+    return { refusal: 'it is for another model' };
   if (version !== undefined && shown.version !== version) return { refusal: 'it is for another version' };
   return shown.v === 2 ? checkInSet(shown, votingSet, expected) : checkAmongMembers(shown, expected);
 }

@@ -3,7 +3,7 @@ import type { CID } from 'multiformats/cid';
 import { PORTS, shortCid } from '../../api/index.ts';
 import { chunkLength, decodeManifest, MAX_MANIFEST_BYTES, type Manifest, parseBlockCid } from '../../chunks/index.ts';
 import { MalformedError } from '../../codec/index.ts';
-import { type Charter, type CharterModel, wireName } from '../../membership/index.ts';
+import { type Charter, type CharterModel, isVersionName } from '../../membership/index.ts';
 import type { Connection } from '../cluster/connection.ts';
 import { CommandError, failed, reasonOf, usageError } from '../errors.ts';
 import type { Io } from '../io.ts';
@@ -95,7 +95,7 @@ export async function readManifest(
     const manifest = decodeManifest(manifestBlock);
     if (
       manifest.model === model.uid &&
-      manifest.network === wireName(charter) &&
+      isVersionName(charter, manifest.network) &&
       manifest.age === (age ?? manifest.age)
     ) {
       return { manifest, manifestBlock };

@@ -1,5 +1,6 @@
 /** Reads certificates of version 2 from the answers of validators. */
 import { z } from 'zod';
+import { stakeKeyText } from '../../membership/index.ts';
 import {
   certificateOf,
   exactVotingSet,
@@ -16,8 +17,6 @@ const signature = z
   .regex(/^[0-9a-f]{128}$/)
   .transform((hex) => new Uint8Array(Buffer.from(hex, 'hex')));
 
-const stakeKey = z.string().regex(/^0[23][0-9a-f]{64}$/);
-
 /** The certificate and its voters, with keys and signatures in hex. */
 export const setAnswerFields = {
   certificate: z.looseObject({
@@ -30,7 +29,7 @@ export const setAnswerFields = {
   }),
   votingSet: z.object({
     voters: z
-      .array(z.object({ stakeKey, weight: z.int().min(1) }))
+      .array(z.object({ stakeKey: stakeKeyText, weight: z.int().min(1) }))
       .min(1)
       .max(MAX_VOTERS),
   }),

@@ -60,11 +60,14 @@ export function nodeMetrics(gauges: Gauges) {
     help: "1 if there is evidence that the validator's stake key has voted for two versions of one height, else 0.",
     labels: ofNode,
   });
-  const convicted = gauges.add({
-    name: 'murmuration_validator_convicted_bool',
-    help: 'Present, with the value 1, if the validator is convicted of a FalseClaim or a ForgedAnswer.',
-    labels: [...ofNode, 'reason'],
-  });
+  const convicted = gauges.facts(
+    {
+      name: 'murmuration_validator_convicted_bool',
+      help: 'Present, with the value 1, if the validator is convicted of a FalseClaim or a ForgedAnswer.',
+    },
+    ofNode,
+    ['reason'],
+  );
   const peers = gauges.add({
     name: 'murmuration_validator_peers',
     formerly: 'murmuration_validator_peers_count',
@@ -94,7 +97,7 @@ export function nodeMetrics(gauges: Gauges) {
   const forgetNode = (namespace: string, network: string, validator: string): void => {
     const labels = { namespace, network, validator };
     for (const one of [stake, factor, votingWeight, ready, doubleVote, peers, reportedAt]) one.remove(labels);
-    for (const one of [unmet, info]) one.set(labels, []);
+    for (const one of [unmet, info, convicted]) one.set(labels, []);
     for (const state of CHUNKS) chunks.remove({ ...labels, state });
     setWork(labels);
     setDeposit(labels);
@@ -119,7 +122,7 @@ export function nodeMetrics(gauges: Gauges) {
       const { version = '', backend = '', nodeName: machine = '' } = status;
       info.set(labels, [{ version, backend, machine }]);
       doubleVote.set(labels, status.evidence === undefined ? 0 : 1);
-      if (status.conviction !== undefined) convicted.set({ ...labels, reason: status.conviction.reason }, 1);
+      convicted.set(labels, status.conviction === undefined ? [] : [{ reason: status.conviction.reason }]);
       setWork(labels, status.work);
       setDeposit(labels, status.stake?.deposit);
       for (const state of CHUNKS) set(chunks, { ...labels, state }, status.chunks?.[state]);

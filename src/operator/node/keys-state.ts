@@ -3,6 +3,7 @@ import { isFresh } from '../network/received-report.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
 import { isReservedFor, revokedAt } from './children/reservation.ts';
 import { DELETION_WARNING } from './deletion-warning.ts';
+import { gapCondition } from './history-gap.ts';
 import { checkKey } from './keys.ts';
 import type { NodeWorld } from './world.ts';
 
@@ -51,6 +52,8 @@ export function keysCondition(world: NodeWorld): DesiredCondition {
     ? received.report.problems.find(({ reason }) => reason === REASONS.KeyUsedElsewhere)
     : undefined;
   if (elsewhere !== undefined) return falseCondition('KeysReady', REASONS.KeyUsedElsewhere, elsewhere.message);
+  const gap = gapCondition(world);
+  if (gap !== undefined) return gap;
   return trueCondition(
     'KeysReady',
     REASONS.Reconciled,

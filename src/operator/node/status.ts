@@ -26,6 +26,7 @@ import { connectedCondition, isReporterGone, peersOf } from './connection-state.
 import { drainOf } from './drain.ts';
 import { convictionOf, evidenceOf, trustedCondition } from './evidence.ts';
 import { forceDeletedCondition } from './force-deleted-pod.ts';
+import { gapStatus } from './history-gap.ts';
 import { checkKey } from './keys.ts';
 import { keysCondition } from './keys-state.ts';
 import { whyUpdateWaits } from './plan.ts';
@@ -87,6 +88,7 @@ export function nodeStatus(
             reserved: world.reservation !== undefined && isReservedFor(world.reservation, node),
             ...voteStatus(world),
             ...depositStatus(world, publicKey),
+            ...gapStatus(world),
           },
         }),
     ...podOf(world),

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { count, peerIdText, uidText } from '../../membership/index.ts';
+import { count, peerIdText, stakeKeyText, uidText } from '../../membership/index.ts';
 
 /** A stake key that the sender has found guilty by checking an accusation itself. */
 export interface ConvictionReport {
@@ -21,7 +21,7 @@ const conviction = z.object({
   id: z.string().regex(/^[0-9a-f]{32}$/),
   reason: z.string().max(64),
   peerId: peerIdText,
-  stakeKey: z.string().regex(/^0[23][0-9a-f]{64}$/),
+  stakeKey: stakeKeyText,
   model: uidText,
   bytes: count,
 });

@@ -33,8 +33,10 @@ export type VotingRule =
 export type Verdict = 'accept' | 'reject' | 'later';
 
 export interface CertifierOptions {
-  /** Read each time, since it changes when the network becomes joint. */
+  /** Read each time, since it changes when the network becomes joint, or names a chain. */
   readonly network: string;
+  /** Whether a certificate counts although it carries an earlier name of the network. */
+  readonly isFromBefore?: (certificate: Certificate) => boolean;
   /** This peer. */
   readonly self: { readonly peerId: string; readonly stakeKey: string };
   /** The validators of the charter. If `self` is not among them, this peer only accepts certificates. */
@@ -64,7 +66,7 @@ export interface CertifierOptions {
   readonly fetch?: (peer: string, model: string) => Promise<Certificate | undefined>;
   readonly onEvidence?: (evidence: Evidence) => void;
   /** A valid vote of our stake key came from others, alone or in a certificate, and this certifier did not request it. */
-  readonly onOwnVote?: (vote: Pick<Vote, 'model' | 'age' | 'version'>) => void;
+  readonly onOwnVote?: (vote: Pick<Vote, 'network' | 'model' | 'age' | 'version'>) => void;
   /** A peer answered a request with a certificate that has wrong signatures. */
   readonly onForged?: (peer: string) => void;
   /** A task failed. It is retried at the next tick. */

@@ -2,7 +2,7 @@ import { MalformedError } from '../../codec/index.ts';
 import { type Certificate, verifyCertificate, votesOf } from './certificate.ts';
 import type { CertifierOptions, MessageOutcome, ModelRules, VotingRule } from './certifier-options.ts';
 import { certificateFor, countedWeight, doubleVotesIn } from './counting.ts';
-import { dropPast, isHeight, isNear, type ModelState, newModel } from './heights.ts';
+import { dropPast, isHeight, isNear, type ModelState, newModel, underName } from './heights.ts';
 import {
   decodeVotesMessage,
   encodeVotesMessage,
@@ -131,7 +131,7 @@ export class Certifier {
         state.tally.prune(Number.POSITIVE_INFINITY);
         continue;
       }
-      dropPast(state, rules);
+      dropPast(underName(state, this.#options.network), rules);
       const { pending } = state;
       if (pending !== undefined) {
         state.pending = undefined;
@@ -187,7 +187,8 @@ export class Certifier {
 
   #onCertificate(certificate: Certificate): MessageOutcome {
     const rules = this.#options.rules(certificate.model);
-    if (rules === undefined || certificate.network !== this.#options.network) return 'ignored';
+    const isOurs = certificate.network === this.#options.network || this.#options.isFromBefore?.(certificate) === true;
+    if (rules === undefined || !isOurs) return 'ignored';
     const state = this.#state(certificate.model);
     const { latest } = state;
     if (latest !== undefined && certificate.age < latest.age) return 'ignored';
@@ -264,10 +265,10 @@ export class Certifier {
     return voter === this.#options.self.stakeKey && state.own.get(age) !== version;
   }
 
-  #onLocalKeyVote(state: ModelState, { model, age, version }: Vote): void {
+  #onLocalKeyVote(state: ModelState, { network, model, age, version }: Vote): void {
     state.votedAge = Math.max(state.votedAge, age);
     state.requestedAge = Math.max(state.requestedAge, age);
-    this.#options.onOwnVote?.({ model, age, version });
+    this.#options.onOwnVote?.({ network, model, age, version });
   }
 
   #rule(model: string, height: number): VotingRule {
@@ -276,10 +277,9 @@ export class Certifier {
 
   #state(model: string): ModelState {
     const known = this.#models.get(model);
-    if (known !== undefined) return known;
-    const state = newModel(model, new Tally(this.#verify));
+    const state = known ?? newModel(model, new Tally(this.#verify));
     this.#models.set(model, state);
-    return state;
+    return underName(state, this.#options.network);
   }
 
   #send(message: VotesMessage): void {

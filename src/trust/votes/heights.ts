@@ -44,6 +44,8 @@ interface Turns {
 /** State of one model in the certifier. */
 export interface ModelState {
   readonly model: string;
+  /** The name in its open heights and its tally. */
+  network?: string;
   readonly tally: Tally;
   readonly heights: Map<number, Height>;
   /** Age of the local model. */
@@ -94,6 +96,17 @@ export function newModel(model: string, tally = new Tally()): ModelState {
     announcedAt: Number.NEGATIVE_INFINITY,
     sentAt: Number.NEGATIVE_INFINITY,
   };
+}
+
+/** Drops open heights and votes when the network gets another name: a certificate cannot mix two. */
+export function underName(state: ModelState, network: string): ModelState {
+  if ((state.network ?? network) !== network) {
+    state.heights.clear();
+    state.withoutMajority.clear();
+    state.tally.prune(Number.POSITIVE_INFINITY);
+  }
+  state.network = network;
+  return state;
 }
 
 export function newHeight(age: number, now: number): Height {

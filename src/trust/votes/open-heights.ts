@@ -8,6 +8,7 @@ import {
   newHeight,
   nextStep,
   type PendingProposal,
+  underName,
 } from './heights.ts';
 import { type Proposal, type VotesMessage, voteMessage } from './messages.ts';
 import type { SignedVote, Vote } from './vote.ts';
@@ -38,6 +39,7 @@ export class OpenHeights {
 
   /** Opens the height of the local age, and runs the next step for each open height. */
   work(state: ModelState): void {
+    underName(state, this.#options.network);
     const rules = this.#options.rules(state.model);
     const members = this.#options.members();
     if (
@@ -137,6 +139,7 @@ export class OpenHeights {
       height.vote = signed;
       height.sentAt = this.#options.clock.now();
       state.votedAge = Math.max(state.votedAge, age);
+      if (vote.network !== this.#options.network) return;
       this.#links.send(voteMessage(signed));
       this.#links.onVoted(state, rules, signed);
     });

@@ -41,7 +41,7 @@ export class NotVotingError extends Error {
   }
 }
 
-type HeardVote = Pick<Vote, 'model' | 'age' | 'version'>;
+type HeardVote = Pick<Vote, 'network' | 'model' | 'age' | 'version'>;
 
 /**
  * Doppelganger protection: signs with the stake key only where no other vote of it can exist.
@@ -220,8 +220,8 @@ const isKnown = (last: HeardVote | undefined, { age, version }: HeardVote): bool
   last !== undefined && (age < last.age || (age === last.age && version === last.version));
 
 /** Whether the signer has made the vote, or one for a later age: then it cannot tell. */
-function isRecorded({ votes }: SignerHistory, { model, age, version }: HeardVote): boolean {
-  const ages = votes.filter((one) => one.model === model);
+function isRecorded({ votes }: SignerHistory, { network, model, age, version }: HeardVote): boolean {
+  const ages = votes.filter((one) => one.network === network && one.model === model);
   return (
     ages.some((one) => one.age === age && one.version === version) ||
     (ages.length > 0 && age < Math.min(...ages.map((one) => one.age)))

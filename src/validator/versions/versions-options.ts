@@ -22,7 +22,7 @@ import type { StoredVersions } from './stored-versions.ts';
 
 export interface VersionsOptions extends Pick<OwnBestOptions, 'colleagues'> {
   readonly overlay: Overlay;
-  /** The name in votes and manifests. Read each time, since it changes when the network becomes joint. */
+  /** The name in votes and manifests. Read each time, since it changes when the network becomes joint, or names a chain. */
   readonly network: string;
   /** Stake public key of this validator in the active charter; empty while it is not a member. */
   readonly stakeKey: () => string;
@@ -31,7 +31,7 @@ export interface VersionsOptions extends Pick<OwnBestOptions, 'colleagues'> {
   /** Highest age of a model for which the stake key may have voted before this start; undefined while that is not known. */
   readonly votedBefore: (uid: string) => Promise<number | undefined>;
   /** A vote of the local stake key came from a peer. */
-  readonly onOwnVote?: (vote: Pick<Vote, 'model' | 'age' | 'version'>) => void;
+  readonly onOwnVote?: (vote: Pick<Vote, 'network' | 'model' | 'age' | 'version'>) => void;
   /** Called about once a second, before there is a vote to sign. */
   readonly prepareKey: () => void;
   /** Signs through the signer. */

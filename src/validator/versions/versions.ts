@@ -1,6 +1,6 @@
 import { everyAgeOf } from '../../api/index.ts';
 import type { Snapshot } from '../../learning/index.ts';
-import { type CharterModel, factorsOfHeight } from '../../membership/index.ts';
+import { type CharterModel, factorsOfHeight, isVersionName } from '../../membership/index.ts';
 import { type Certificate, Certifier, encodeCertificate, VOTES_TOPIC, type VotingSet } from '../../trust/index.ts';
 import { decodeLatest, encodeLatestReply, VERSIONS_PROTOCOL } from '../member-protocols.ts';
 import { askLatest } from './ask-latest.ts';
@@ -38,6 +38,11 @@ export class Versions {
       get network() {
         return options.network;
       },
+      // Only up to the age that the charter vouches for: a double vote under another name would cost no deposit.
+      isFromBefore: ({ network, model, age }) =>
+        overlay.charter !== undefined &&
+        isVersionName(overlay.charter, network) &&
+        age <= (this.#model(model)?.certified?.age ?? 0),
       isRelay: () => roster.isSeat(),
       self: {
         peerId: overlay.peerId,

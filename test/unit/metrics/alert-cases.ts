@@ -141,6 +141,17 @@ export const cases: Readonly<Record<string, AlertCase>> = {
     // Model n has no credit yet, since too little was drawn.
     silent: { ...work('m', 1000, 1, 950), ...work('n', 1000, 0, 0) },
   },
+  MurmurationHistoryGap: {
+    labels: node,
+    fires: {
+      [series('murmuration_validator_unmet_condition', { ...node, condition: 'KeysReady', reason: 'HistoryGap' })]:
+        '1x120',
+    },
+    silent: {
+      [series('murmuration_validator_unmet_condition', { ...node, condition: 'KeysReady', reason: 'Pending' })]:
+        '1x120',
+    },
+  },
   MurmurationSignerRefuses: {
     ...one({ ...pod, outcome: 'NotReady' }, 'murmuration_signatures_total', '0+1x120', '3x120'),
     silent: {

@@ -416,6 +416,23 @@ describe('the status of a ValidatorNode', () => {
     );
   });
 
+  it('is not ready after a gap in the history of its signer, and says how to confirm it', () => {
+    const gap = { id: 'ab'.repeat(8), cause: 'OtherVolume' };
+    const cluster = new Cluster();
+    const node = cluster.put(nodeOf('solo') as never);
+    const key = (name: string) => ({ is: 'key', name, uid: name, node: 'solo' }) as const;
+    const world = cluster.nodeWorld('solo', {
+      identity: key('peer'),
+      stake: key('02ab'),
+      reservation: { metadata: {}, spec: { nodeRef: { uid: node.metadata.uid } } } as never,
+      received: { ...fresh, report: { ...fresh.report, gap } },
+    })!;
+    const { conditions, stake } = nodeStatus(world, new Map());
+    expect(stake?.gap).toEqual({ id: gap.id, message: 'Its volume is a copy of an earlier one.' });
+    const message = expect.stringContaining('murmur key confirm solo');
+    expect(conditions).toContainEqual(expect.objectContaining({ type: 'Ready', reason: 'HistoryGap', message }));
+  });
+
   it.each(['FalseClaim', 'ForgedAnswer'])('records a %s beside `evidence`, for as long as it has the key', (reason) => {
     const stake = { is: 'key', name: '02ab', uid: undefined, node: 'solo' } as never;
     const conviction = { reason, id: 'a1'.repeat(16), publicKey: '02ab', model: 'digits' };

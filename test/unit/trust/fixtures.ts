@@ -52,3 +52,10 @@ export function setVote(
   const vote: SetVote = { ...fieldsOf(voter), v: 2, set: digest, ...change };
   return { vote, signature: voter.sign(voteDigest(vote)) };
 }
+
+export const CONSENT = {
+  chainId: 31337,
+  stakes: `0x${'5a'.repeat(20)}`,
+  identity: `0x${'1d'.repeat(32)}`,
+  owner: `0x${'0a'.repeat(20)}`,
+} as const;

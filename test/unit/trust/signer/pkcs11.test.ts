@@ -2,12 +2,13 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { secp256k1 } from '@noble/curves/secp256k1.js';
 import { describe, expect, it } from 'vitest';
+import { depositDigest } from '../../../../src/chain/index.ts';
 import { realDisk } from '../../../../src/disk/index.ts';
-import { MalformedKeyError, type Vote, verifyVote } from '../../../../src/trust/index.ts';
+import { MalformedKeyError, type Vote, verifySignature, verifyVote } from '../../../../src/trust/index.ts';
 import { stakePublicKey } from '../../../../src/trust/signer/key-file.ts';
 import { PinGuard, type PinSource } from '../../../../src/trust/signer/pin-guard.ts';
 import { type Cryptoki, pkcs11Signer } from '../../../../src/trust/signer/pkcs11.ts';
-import { folder, versionCid } from '../fixtures.ts';
+import { CONSENT, folder, versionCid } from '../fixtures.ts';
 
 const secret = new Uint8Array(32).fill(7);
 const publicKey = Buffer.from(secp256k1.getPublicKey(secret)).toString('hex');
@@ -87,6 +88,11 @@ describe('a key on a PKCS #11 device', () => {
     expect(device.sessions).toBe(1);
     await key.close?.();
     expect(device.sessions).toBe(0);
+  });
+
+  it('consents to a deposit', async () => {
+    const key = signer(new Device());
+    expect(verifySignature(depositDigest(CONSENT), await key.consent(CONSENT), key.publicKey)).toBe(true);
   });
 
   it('signs again when the device is back', async () => {

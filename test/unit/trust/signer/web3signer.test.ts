@@ -4,9 +4,10 @@ import { text } from 'node:stream/consumers';
 import { secp256k1 } from '@noble/curves/secp256k1.js';
 import { keccak_256 } from '@noble/hashes/sha3.js';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { MalformedKeyError, type Vote, verifyVote } from '../../../../src/trust/index.ts';
+import { depositDigest } from '../../../../src/chain/index.ts';
+import { MalformedKeyError, type Vote, verifySignature, verifyVote } from '../../../../src/trust/index.ts';
 import { openVoteSigner, stakePublicKey } from '../../../../src/trust/signer/key-file.ts';
-import { versionCid } from '../fixtures.ts';
+import { CONSENT, versionCid } from '../fixtures.ts';
 
 const secret = new Uint8Array(32).fill(7);
 const publicKey = Buffer.from(secp256k1.getPublicKey(secret)).toString('hex');
@@ -53,6 +54,11 @@ describe('a key in a Web3Signer', () => {
     expect(signer.publicKey).toBe(publicKey);
     expect(verifyVote({ vote, signature: await signer.sign(vote) })).toBe(true);
     expect(signer.formats).toEqual([2]);
+  });
+
+  it('consents to a deposit', async () => {
+    const signer = open({ web3signer: await server({ [identifier]: secret }), publicKey });
+    expect(verifySignature(depositDigest(CONSENT), await signer.consent(CONSENT), publicKey)).toBe(true);
   });
 
   it('says why there is no signature', async () => {

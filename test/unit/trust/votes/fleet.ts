@@ -38,6 +38,7 @@ export class Fleet {
   readonly members;
   readonly sent: Uint8Array[] = [];
   time = 0;
+  network = 'testnet';
   loss: number;
   readonly #random: () => number;
   readonly #dead: readonly number[];
@@ -73,7 +74,10 @@ export class Fleet {
         onCertified: (certificate) => certified.push(certificate),
         onEvidence: (one) => evidence.push(one),
       };
-      this.validators.push({ certifier: new Certifier({ ...base, ...change(index, base) }), certified, evidence });
+      const options = Object.defineProperty({ ...base, ...change(index, base) }, 'network', {
+        get: () => this.network,
+      });
+      this.validators.push({ certifier: new Certifier(options), certified, evidence });
     }
   }
 

@@ -180,7 +180,8 @@ describe('the stake key of a validator', () => {
     const world = new World();
     const volume = new Volume();
     const { own, problems, store } = await world.start(volume);
-    const heard = (age: number, version = 9) => own.heard({ model: 'digits', age, version: versionCid(version) });
+    const heard = (age: number, version = 9) =>
+      own.heard({ network: 'n', model: 'digits', age, version: versionCid(version) });
     await own.prepare(KEY);
     // From before the start: this may have been the same validator.
     await heard(world.age + EVERY);
@@ -198,7 +199,8 @@ describe('the stake key of a validator', () => {
     const world = new World();
     const { own, problems } = await world.start(new Volume(), { since: world.seconds });
     await world.live(own, 2, 1);
-    const heard = (age: number, version: number) => own.heard({ model: 'digits', age, version: versionCid(version) });
+    const heard = (age: number, version: number) =>
+      own.heard({ network: 'n', model: 'digits', age, version: versionCid(version) });
     await heard(world.age, 1);
     await heard(world.age - EVERY, 1);
     expect(await world.live(own, 1, 1)).toHaveLength(1);
