@@ -9,7 +9,7 @@ import { sendRequest, streamTransport } from '../requests/ask.ts';
 import type { RequestOptions } from '../types.ts';
 
 /** A host, a TCP port and perhaps a peer id. A file from a stranger must not make a buyer dial other kinds, such as Unix sockets. */
-const ENDPOINT = /^\/(?:ip[46]|dns[46]?)\/[^/]+\/tcp\/\d+(?:\/p2p\/[^/]+)?$/;
+const ENDPOINT = /^\/(?:ip[46]|dns[46]?)\/[^/]+\/tcp\/\d+(?:\/p2p\/[1-9A-HJ-NP-Za-km-z]{46,53})?$/;
 
 /** Whether a text is an address at which a buyer can dial a validator. */
 export function isEndpoint(text: string): boolean {

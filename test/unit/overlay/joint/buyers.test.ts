@@ -65,8 +65,9 @@ describe('a seat with buyers', () => {
     'resets a stream of %s',
     async (protocol) => {
       const connection = await dial();
-      const read = async () => Array.fromAsync(await connection.newStream(protocol));
-      await expect(read()).rejects.toThrow(/reset|EOF|closed/i);
+      const stream = await connection.newStream(protocol).catch(() => undefined);
+      await eventually('the stream is reset', 5000, () => (stream?.status ?? 'reset') === 'reset');
+      expect([stream?.readBufferLength ?? 0, connection.status]).toEqual([0, 'open']);
     },
   );
 
