@@ -45,7 +45,7 @@ export const factorsOfAgreement = (agreement: Pick<Agreement, 'owners'>): Factor
  * of the largest owner, and at least 1/3. Two such quorums have more than w in common, and so an owner besides any one that lies.
  * An owner that is left alone has the quorum of an ordinary network.
  */
-export function quorumOf({ owners }: Pick<Agreement, 'owners'>): string {
+export function quorumOf({ owners }: { readonly owners: readonly { readonly weight: number }[] }): string {
   if (owners.length === 1) return '2/3';
   const total = owners.reduce((sum, { weight }) => sum + weight, 0);
   const thriceLargest = Math.max(total, ...owners.map(({ weight }) => 3 * weight));

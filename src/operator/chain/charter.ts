@@ -38,6 +38,7 @@ export function chainCharterOf(world: ChainCharterWorld): ChainCharter | undefin
     keys: withWanted(facts.keys, world),
     work: world.work ?? recorded?.work ?? [],
     hosts: policy.accepts?.hosts ?? [],
+    ...(policy.accepts && { maxWeights: policy.accepts.maxWeights }),
   };
   return deepEqual({ ...next, block: 0 }, { ...recorded, block: 0 }) ? recorded : next;
 }

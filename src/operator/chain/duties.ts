@@ -3,6 +3,8 @@ import type { Address, Call } from '../../chain/index.ts';
 import { keyText, type ObjectKey, Pod, type Stores } from '../../kube/index.ts';
 import { fetchStatements } from '../../settlement/index.ts';
 import type { Dependencies } from '../dependencies.ts';
+import { jobCalls, reportedWork } from '../jobs/calls.ts';
+import { readJobs, type UsedChain } from '../jobs/read-jobs.ts';
 import type { Terms } from '../joint/terms.ts';
 import { dialable } from '../network/plan.ts';
 import { isFresh, type ReceivedReport } from '../network/received-report.ts';
@@ -13,7 +15,6 @@ import type { Duties, Round } from './follower.ts';
 import { admittedKeys, keyAddress, ourKeys } from './keys.ts';
 import { readChainUse } from './read-use.ts';
 import { Statements } from './statements.ts';
-import type { ChainUse } from './use.ts';
 
 /** One of our validators that reports. */
 export interface Reporting {
@@ -27,12 +28,10 @@ export interface Reporting {
 }
 
 /** A round of sending, for a deployment that the network uses. */
-export interface CallContext extends Round {
+export interface CallContext extends Round, UsedChain {
   /** `namespace/network`. */
   readonly network: string;
   readonly spec: ChainSpec;
-  readonly use: ChainUse;
-  readonly terms: Terms | undefined;
   /** Our keys that have a deposit. */
   readonly ours: ReadonlySet<Address>;
   readonly validators: readonly Reporting[];
@@ -53,6 +52,12 @@ export function dutiesOf(stores: Stores, deps: Dependencies, key: ObjectKey): Du
   const storage = new StorageCalls(async ({ peerId, address }, ...request) =>
     (await deps.overlays.reach(network, peerId, address)).request(peerId, ...request),
   );
+  const callsForJobs = (context: CallContext): readonly Call[] => {
+    const { view, ours, account: address, validators, now } = context;
+    const { matches = [], work = [] } = readJobs(stores, key, context, now) ?? {};
+    const account = { address, tokens: deps.chains.stateOf(network)?.gas?.tokens ?? 0n };
+    return jobCalls({ view, matches, ourKeys: [...ours], account, isWorking: reportedWork(validators, work) });
+  };
   const callsOf = async (context: CallContext): Promise<readonly Call[]> => [
     ...planCalls({
       ...context,
@@ -61,6 +66,7 @@ export function dutiesOf(stores: Stores, deps: Dependencies, key: ObjectKey): Du
       statements: await statements.refresh(context),
       owners: placeOf(context.terms),
     }),
+    ...callsForJobs(context),
     ...(await storage.calls({ ...context, minStoragePay: context.use.policy?.accepts?.minStoragePay })),
   ];
   return {
@@ -74,12 +80,12 @@ export function dutiesOf(stores: Stores, deps: Dependencies, key: ObjectKey): Du
       return spec === undefined ? new Set() : ourKeys(view, spec, nodes());
     },
     calls: async (round) => {
-      const { use, terms } = (await read()) ?? {};
+      const { use, terms, last } = (await read()) ?? {};
       const spec = specOf();
       if (use?.live?.view !== round.view || spec?.chain === undefined) return [];
       const ours = ourKeys(round.view, spec, nodes());
       const validators = reporting(stores, deps, key);
-      return callsOf({ ...round, network, spec: spec.chain, use, terms, ours, validators, now: deps.now() });
+      return callsOf({ ...round, network, spec: spec.chain, use, terms, last, ours, validators, now: deps.now() });
     },
   };
 }

@@ -33,8 +33,8 @@ export interface Followed {
   readonly view?: ChainView | undefined;
   /** Why the last attempt to read failed. */
   readonly problem?: Refusal | undefined;
-  /** The balance is in wei. */
-  readonly gas?: { readonly address: Address; readonly balance: bigint } | undefined;
+  /** The balance is in wei. `tokens` are for bonds. */
+  readonly gas?: { readonly address: Address; readonly balance: bigint; readonly tokens?: bigint } | undefined;
   /** Why transactions cannot be sent. */
   readonly sendProblem?: Refusal | undefined;
   readonly pending: number;
@@ -165,7 +165,8 @@ export class ChainFollower {
     }
     const sender = await this.#sender(chain, isDue);
     const { address } = sender;
-    this.#set({ gas: { address, balance: (await chain.balances(address)).gas } });
+    const { gas: balance, token: tokens } = await chain.balances(address);
+    this.#set({ gas: { address, balance, tokens } });
     const calls = await duties.calls({ chain, view, account: address, outcomes: this.#outcomes, signal, log });
     signal.throwIfAborted();
     const outcomes = await sender.send(calls);

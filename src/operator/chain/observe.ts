@@ -1,5 +1,7 @@
 import { type Existing, keyText, type ReconcileContext } from '../../kube/index.ts';
 import type { Dependencies } from '../dependencies.ts';
+import { readJobs } from '../jobs/read-jobs.ts';
+import { jobStatuses } from '../jobs/status.ts';
 import type { Network } from '../kinds.ts';
 import type { Authority } from '../network/authority-keeper.ts';
 import { lookup } from '../watch/watched.ts';
@@ -17,8 +19,11 @@ export async function observeChain(
 ): Promise<ChainWorld> {
   const { namespace, name } = key;
   deps.chains.follow(network, () => dutiesOf(stores, deps, key));
-  const { use } = await readChainUse(stores, deps, authority, namespace, name);
+  const used = await readChainUse(stores, deps, authority, namespace, name);
+  const { use } = used;
   const ours = use.live && ourKeys(use.live.view, network.spec, lookup.nodesOf(stores, namespace, name));
   const followed = deps.chains.stateOf(keyText(key));
-  return { network, use, followed, ours: ours ?? new Set(), jobs: [], now: deps.now() };
+  const { matches = [] } = readJobs(stores, key, used, deps.now()) ?? {};
+  const jobs = use.live ? jobStatuses(matches, use.live.view, [...(ours ?? [])], followed?.gas) : [];
+  return { network, use, followed, ours: ours ?? new Set(), jobs, now: deps.now() };
 }

@@ -1,4 +1,6 @@
 import { type Address, type Call, type ChainJob, type ChainView, formatAmount } from '../../chain/index.ts';
+import type { CharterJob } from '../../membership/index.ts';
+import type { ModelReport } from '../../overlay/index.ts';
 import type { Match } from './match.ts';
 
 export interface JobCallsOptions {
@@ -11,6 +13,19 @@ export interface JobCallsOptions {
   /** Whether the validator with this key trains the job in a way that is paid. A promise is made only then, so that no buyer can burn bonds. */
   readonly isWorking: (key: Address, job: ChainJob) => boolean;
 }
+
+/** `isWorking`, by what our validators report. */
+export const reportedWork =
+  (
+    validators: readonly { readonly key: Address; readonly report: { readonly models: readonly ModelReport[] } }[],
+    work: readonly CharterJob[],
+  ): JobCallsOptions['isWorking'] =>
+  (key, { id, terms }) => {
+    const uid = work.find((job) => job.id === id)?.model;
+    const model = validators.find((one) => one.key === key)?.report.models.find((one) => one.uid === uid);
+    if (model === undefined || model.age === 0 || model.problem !== undefined) return false;
+    return terms.pay === 'gain' || model.unaudited === undefined;
+  };
 
 export interface Bonding {
   readonly calls: readonly Call[];

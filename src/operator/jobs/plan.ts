@@ -69,7 +69,7 @@ export function planJobs(world: JobsWorld): JobsPlan {
     matches: matches.map((match) => (match.model && isTaken(match.model) ? blocked(match) : match)),
     work,
     models: present,
-    awaited: recorded?.models.filter(isAwaited) ?? [],
+    awaited: (network.quorum !== undefined && recorded?.models.filter(isAwaited)) || [],
     actions: view === undefined ? [] : planJobModels(wanted, network, models, isTaken),
   };
 }

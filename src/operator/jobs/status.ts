@@ -1,5 +1,6 @@
 import { type JobStatus, MAX_STATUS_JOBS } from '../../api/index.ts';
 import { type Address, type ChainView, formatAmount } from '../../chain/index.ts';
+import { planBonds } from './calls.ts';
 import type { Match } from './match.ts';
 
 /** If there are too many jobs, those of the last phases are left out. */
@@ -7,20 +8,22 @@ const PHASES: readonly JobStatus['phase'][] = ['Training', 'Paused', 'Waiting', 
 
 /**
  * `status.chain.jobs` of a Network.
- * @param problems see `planBonds`
+ * @param gas the gas account, once it is known
  */
 export function jobStatuses(
   matches: readonly Match[],
-  { token }: ChainView,
+  view: ChainView,
   ourKeys: readonly Address[],
-  problems: ReadonlyMap<number, string> = new Map(),
+  gas?: { readonly address: Address; readonly tokens?: bigint },
 ): JobStatus[] {
-  const tokens = (amount: bigint): string => formatAmount(amount, token.decimals);
+  const tokens = (amount: bigint): string => formatAmount(amount, view.token.decimals);
+  const account = gas?.tokens === undefined ? undefined : { address: gas.address, tokens: gas.tokens };
+  const { problems } = (account && planBonds({ view, matches, ourKeys, account, isWorking: () => true })) ?? {};
   return matches
     .toSorted((a, b) => PHASES.indexOf(a.phase) - PHASES.indexOf(b.phase) || b.job.id - a.job.id)
     .slice(0, MAX_STATUS_JOBS)
     .sort((a, b) => a.job.id - b.job.id)
-    .map(({ job, phase, model, message = problems.get(job.id) }) => ({
+    .map(({ job, phase, model, message = problems?.get(job.id) }) => ({
       id: job.id,
       ...(model && { model: model.name }),
       phase,

@@ -15,9 +15,11 @@ import { type Charter, localMembers, signCharter, untilRenewal } from '../../mem
 import { chainCharterOf } from '../chain/charter.ts';
 import { readChainUse } from '../chain/read-use.ts';
 import type { Dependencies } from '../dependencies.ts';
+import { readJobs } from '../jobs/read-jobs.ts';
 import { Model, ModelShard, Network, StakeKeyReservation, ValidatorNode } from '../kinds.ts';
 import { isOwnKey, keySecretName } from '../node/children/key-secret.ts';
 import { areAllStopped, isStopped } from '../node/stopped.ts';
+import { perform } from '../reconcile/perform.ts';
 import { throttled } from '../reconcile/throttle.ts';
 import { lookup, relevant, watched } from '../watch/watched.ts';
 import type { Authority } from './authority-keeper.ts';
@@ -86,16 +88,19 @@ async function reconcileNetwork(context: ReconcileContext, deps: Dependencies): 
   if (authority === undefined) return {};
   // A charter is needed only once there are validators.
   if (nodes.length === 0 && present === undefined) return {};
-  const [record, { terms, use }] = await Promise.all([
+  const [record, used] = await Promise.all([
     readRecord(present, { authority: authority.peerId, network }),
     readChainUse(stores, deps, authority, namespace, name),
   ]);
+  const { terms, use } = used;
   // The follower wakes this controller.
   if (use.isNameUnknown) return {};
+  const jobs = readJobs(stores, { namespace, name }, used, deps.now());
   const world: NetworkWorld = {
     network,
     terms,
-    chain: chainCharterOf({ use, terms, nodes }),
+    chain: chainCharterOf({ use, terms, nodes, work: jobs?.work }),
+    jobs,
     isChainAbandoned: use.isAbandoned,
     recordedModels: record.charter?.models ?? [],
     nodes: nodes.map((node) => ({
@@ -138,6 +143,9 @@ async function reconcileNetwork(context: ReconcileContext, deps: Dependencies): 
   const shards = world.shards.map(({ metadata }) => metadata.name);
   deps.metrics.observeScaledToZero(namespace, name, areAllStopped(nodes) ? shards : undefined);
   const isConnected = deps.overlays.dial(network, dialable(world));
+  // Only now, so that a Model is never deleted while the recorded charter still needs it.
+  for (const { message } of await perform(context, jobs?.actions ?? []))
+    context.log.warn({ network }, `could not write the Model of a job: ${message}`);
   if (!isConnected || current.isVotingChanging) return { requeueAfterMs: DIAL_MS };
   const now = deps.now();
   const due = [untilRenewal(charter, now), untilFactors(charter, now), untilNextEnd(charter.members, now) ?? HOUR_MS];

@@ -1,0 +1,48 @@
+import { quorumOf } from '../../joint/index.ts';
+import type { ObjectKey, Stores } from '../../kube/index.ts';
+import type { Charter } from '../../membership/index.ts';
+import { ourKeys } from '../chain/keys.ts';
+import type { ChainUse } from '../chain/use.ts';
+import type { Terms } from '../joint/terms.ts';
+import { Model } from '../kinds.ts';
+import { lookup } from '../watch/watched.ts';
+import { type JobsPlan, planJobs } from './plan.ts';
+
+/** What `readChainUse` returns. */
+export interface UsedChain {
+  readonly use: ChainUse;
+  readonly terms: Terms | undefined;
+  readonly last: Charter | undefined;
+}
+
+/**
+ * The plan for the jobs of a network, from the caches; undefined if it uses no chain.
+ * @param key of the Network
+ * @param now unix ms
+ */
+export function readJobs(
+  stores: Stores,
+  { namespace, name }: ObjectKey,
+  { use: { live, recorded, policy }, terms, last }: UsedChain,
+  now: number,
+): JobsPlan | undefined {
+  if (live === undefined && recorded === undefined) return undefined;
+  const spec = lookup.network(stores, namespace, name)?.spec;
+  const ours = live && spec && ourKeys(live.view, spec, lookup.nodesOf(stores, namespace, name));
+  return planJobs({
+    network: { namespace, name, quorum: terms && quorumOfSeats(terms) },
+    view: live?.view,
+    accepts: policy?.accepts,
+    ourKeys: [...(ours ?? [])],
+    models: lookup.modelsOf(stores, namespace, name),
+    hasModel: (model) => stores.of(Model).get({ namespace, name: model }) !== undefined,
+    recorded: recorded && { chain: recorded, models: last?.models ?? [] },
+    nowSeconds: Math.floor(now / 1000),
+  });
+}
+
+/** The quorum of the agreement. It depends only on the shares of the owners. */
+function quorumOfSeats({ seats }: Terms): string {
+  const owners = [...Map.groupBy(seats, ({ owner }) => owner).values()];
+  return quorumOf({ owners: owners.map((own) => ({ weight: own.reduce((sum, { weight }) => sum + weight, 0) })) });
+}
