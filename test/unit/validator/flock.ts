@@ -15,13 +15,19 @@ import {
   signCharter,
   type TrainingModel,
 } from '../../../src/membership/index.ts';
-import { generateStakeKey, publicKeyOf, type Signer, startSigner } from '../../../src/trust/index.ts';
+import {
+  generateStakeKey,
+  publicKeyOf,
+  type Signer,
+  type SignerOptions,
+  startSigner,
+} from '../../../src/trust/index.ts';
 import { type RunningValidator, startValidator } from '../../../src/validator/index.ts';
 import type { World } from '../../../src/validator/world.ts';
 import { limit } from '../../time-limits.ts';
 import { freePorts } from '../overlay/ports.ts';
 
-const NETWORK = 'test/default';
+export const NETWORK = 'test/default';
 
 export interface Bird {
   readonly name: string;
@@ -40,6 +46,10 @@ export class Flock implements AsyncDisposable {
   /** Where the charter is mounted. */
   readonly charterFile: string;
   readonly birds = new Map<string, Bird>();
+  /** Further options of the signers that start from now on. */
+  signerOptions: (name: string) => Partial<SignerOptions> = () => ({});
+  /** For the next charters. */
+  chain: Charter['chain'];
   #seq = 0;
 
   private constructor(folder: string, authority: { readonly key: Uint8Array; readonly peerId: string }) {
@@ -95,6 +105,7 @@ export class Flock implements AsyncDisposable {
       // biome-ignore lint/suspicious/noExplicitAny: fastify's logger type
       log: log as any,
       signal: stop.signal,
+      ...this.signerOptions(bird.name),
     });
     const running = await release({
       name: bird.name,
@@ -141,6 +152,7 @@ export class Flock implements AsyncDisposable {
       models,
       placements,
       ...(joint && { joint }),
+      ...(this.chain && { chain: this.chain }),
     };
     await writeFile(this.charterFile, encodeSignedCharter(await signCharter(charter, this.#authority.key)));
   }
