@@ -25,6 +25,8 @@ export interface ReadOptions {
 export interface ViewOptions extends ReadOptions {
   /** Keys to show even if they have no deposit. */
   readonly keys?: readonly Address[] | undefined;
+  /** Ids of jobs to show in any case, such as those that are being trained. */
+  readonly jobs?: readonly number[] | undefined;
   /** Further accounts for `owed`. */
   readonly accounts?: readonly Address[] | undefined;
 }

@@ -9,5 +9,6 @@ export * from './errors.ts';
 export * from './keys.ts';
 export * from './keystore.ts';
 export * from './limits.ts';
+export * from './load.ts';
 export * from './schemas.ts';
 export type * from './types.ts';

@@ -1,0 +1,78 @@
+import { z } from 'zod';
+import type { Chain, ConnectOptions } from './chain.ts';
+import { readHead, readJob } from './read/job.ts';
+import { JobMemory } from './read/job-memory.ts';
+import { readDepositors } from './read/keys.ts';
+import { readProposals } from './read/proposals.ts';
+import * as record from './read/records.ts';
+import { readSetup } from './read/setup.ts';
+import { Views } from './read/views.ts';
+import { hexNumber, quantity } from './rpc/blocks.ts';
+import { Endpoint } from './rpc/endpoint.ts';
+import { JournalSender } from './send/sender.ts';
+import { DEFAULT_CEILING, readFees } from './send/transactions.ts';
+import { readAllowance, tryCall } from './send/trial.ts';
+
+/** An upper estimate for an approval and the call that needs it, and for each byte of that call. */
+const UNAPPROVED_GAS = 600_000n;
+const GAS_PER_BYTE = 50n;
+
+export async function connectChain(options: ConnectOptions): Promise<Chain> {
+  const endpoint = new Endpoint(options);
+  const setup = await readSetup(endpoint.open(), options.deployment);
+  const views = new Views(endpoint, setup);
+  const latest = () => views.reader({ at: 'latest' });
+  return {
+    deployment: setup.deployment,
+    view: (how = {}) => views.view(how),
+
+    async job(id, how = {}) {
+      if (!Number.isSafeInteger(id) || id < 1) return undefined;
+      const reader = await views.reader(how);
+      const [head, depositors, nextPeriod] = await Promise.all([
+        readHead(reader, id),
+        readDepositors(reader),
+        reader.read('jobs', 'nextPeriod', [], record.number),
+      ]);
+      return head.job.end === 0 ? undefined : readJob({ reader, setup, depositors, nextPeriod }, head, new JobMemory());
+    },
+
+    async attestation(version, how = {}) {
+      const reader = await views.reader(how);
+      const block = await reader.read('jobs', 'attestedIn', [version], record.number);
+      if (block === 0) return undefined;
+      const schema = z.object({ period: record.number, attestation: record.attestation });
+      const [first] = await reader.events('jobs', 'Attested', version, block, schema);
+      if (first?.attestation.version !== version.toLowerCase())
+        throw endpoint.badAnswer('gave the attestation of another version');
+      return { ...first.attestation, period: first.period, block };
+    },
+
+    proposals: async ({ at = 'latest', signal } = {}) => readProposals(await views.reader({ at, signal }), setup),
+
+    async balances(account) {
+      const reader = await latest();
+      const [gas, token] = await Promise.all([
+        reader.rpc.ask('eth_getBalance', [account, hexNumber(reader.block.number)], quantity),
+        reader.read('token', 'balanceOf', [account], record.amount),
+      ]);
+      return { gas, token };
+    },
+
+    allowance: async (account, contract) => readAllowance(await latest(), account, contract),
+
+    async simulate(call, from) {
+      const reader = await latest();
+      const [trial, { tip }] = await Promise.all([
+        tryCall({ reader, setup, from }, call, true),
+        readFees(reader.rpc, reader.block, DEFAULT_CEILING),
+      ]);
+      if (trial.is === 'refused') throw trial.error;
+      const bytes = trial.is === 'unapproved' ? BigInt(trial.request.data.length / 2) : 0n;
+      const gas = trial.is === 'ready' ? trial.gas : UNAPPROVED_GAS + GAS_PER_BYTE * bytes;
+      return { gas, fee: gas * (reader.block.baseFee + tip) };
+    },
+
+    sender: (how) => new JournalSender(endpoint, views, setup, how),
+  };
+}

@@ -1,0 +1,133 @@
+import { getContractAddress } from 'viem/utils';
+import { ABIS, encodeValues } from './abi.ts';
+import type { AccountOptions, ChainFacts, DeployOptions } from './chain.ts';
+import { governanceBytecode } from './compiled/governance.ts';
+import { jobsBytecode } from './compiled/jobs.ts';
+import { stakesBytecode } from './compiled/stakes.ts';
+import { storageBytecode } from './compiled/storage.ts';
+import { testtokenBytecode } from './compiled/testtoken.ts';
+import { ChainError } from './errors.ts';
+import { addressOfAccount } from './keys.ts';
+import { Reader } from './read/reader.ts';
+import { amount } from './read/records.ts';
+import { ifMissing, readToken } from './read/setup.ts';
+import { blockAt, count, quantity } from './rpc/blocks.ts';
+import { Endpoint, type Rpc } from './rpc/endpoint.ts';
+import { addressSchema } from './schemas.ts';
+import {
+  broadcast,
+  DEFAULT_CEILING,
+  estimate,
+  findReceipt,
+  noGas,
+  readFees,
+  sign,
+  withMargin,
+} from './send/transactions.ts';
+import { waitFor } from './send/wait-for.ts';
+import type { Address, DeploymentFile, Hex } from './types.ts';
+
+/** An upper estimate for the four contracts, and for each founder. */
+const DEPLOYMENT_GAS = 20_000_000n;
+const FOUNDER_GAS = 30_000n;
+
+export const BYTECODES = {
+  governance: governanceBytecode,
+  stakes: stakesBytecode,
+  jobs: jobsBytecode,
+  storage: storageBytecode,
+  token: testtokenBytecode,
+} as const;
+
+const createdBy = (from: Address, nonce: number): Address =>
+  addressSchema.parse(getContractAddress({ from, nonce: BigInt(nonce) }));
+
+/** Creates contracts with consecutive nonces, so that their addresses are known before. */
+async function creator(options: AccountOptions) {
+  const rpc = new Endpoint(options).open();
+  const from = addressOfAccount(options.account);
+  const [chainId, first] = await Promise.all([
+    rpc.ask('eth_chainId', [], count),
+    rpc.ask('eth_getTransactionCount', [from, 'pending'], count),
+  ]);
+  const transactions: Hex[] = [];
+  const create = async (contract: keyof typeof BYTECODES, ...args: readonly unknown[]): Promise<Address> => {
+    const what = `the creation of ${contract}`;
+    const inputs = ABIS[contract].find((it) => it.type === 'constructor')?.inputs ?? [];
+    const data: Hex = `${BYTECODES[contract]}${encodeValues(inputs, args).slice(2)}`;
+    const [gas, fees, balance] = await Promise.all([
+      estimate(rpc, what, from, { data }).then(withMargin),
+      blockAt(rpc, 'latest').then((block) => readFees(rpc, block, DEFAULT_CEILING)),
+      rpc.ask('eth_getBalance', [from, 'latest'], quantity),
+    ]);
+    if (balance < gas * fees.maxFee) throw noGas(from, balance, gas * fees.maxFee);
+    const nonce = first + transactions.length;
+    const signed = sign(options.account, { chainId, nonce, gas, data, ...fees });
+    const refusal = await broadcast(rpc, signed);
+    if (refusal !== undefined) throw refusal;
+    const poll = () => findReceipt(rpc, [signed.hash]);
+    const { status } = await waitFor(rpc.endpoint, options.signal, { what, sent: () => signed.hash, poll });
+    if (status !== 1) throw new ChainError('Reverted', `${what} failed in the transaction ${signed.hash}`);
+    transactions.push(signed.hash);
+    return createdBy(from, nonce);
+  };
+  return { rpc, from, chainId, first, transactions, create };
+}
+
+/** A reader of a single contract. */
+async function readerOf(rpc: Rpc, address: Address): Promise<Reader> {
+  const all = { stakes: address, jobs: address, storage: address, governance: address, rules: address, token: address };
+  return new Reader(rpc, all, await blockAt(rpc, 'latest'));
+}
+
+async function factsOf(rpc: Rpc, from: Address, address: Address, founders: number): Promise<ChainFacts> {
+  const reader = await readerOf(rpc, addressSchema.parse(address));
+  const [chainId, token, held, balance, { tip }] = await Promise.all([
+    rpc.ask('eth_chainId', [], count),
+    readToken(reader),
+    reader.read('token', 'balanceOf', [from], amount).catch(ifMissing(undefined)),
+    rpc.ask('eth_getBalance', [from, 'latest'], quantity),
+    readFees(rpc, reader.block, DEFAULT_CEILING),
+  ]);
+  if (held === undefined)
+    throw new ChainError('WrongContracts', `chain ${chainId} has no ERC-20 token at ${address}; check the address`);
+  const gas = DEPLOYMENT_GAS + FOUNDER_GAS * BigInt(founders);
+  return { chainId, token, balance, deploymentFee: gas * (reader.block.baseFee + tip) };
+}
+
+export const inspectChain = (options: AccountOptions & { token: Address }): Promise<ChainFacts> =>
+  factsOf(new Endpoint(options).open(), addressOfAccount(options.account), options.token, 0);
+
+/** What the constructors would refuse. Stakes is created second, when gas was already spent. */
+function problemOf({ network, unit, periodSeconds, fee, founders, bonds }: DeployOptions): string | undefined {
+  const isIn = (value: number, least: number, most: number) =>
+    Number.isInteger(value) && value >= least && value <= most;
+  if (!isIn(Buffer.byteLength(network), 32, 128)) return 'the name of the network must have 32 to 128 bytes';
+  if (unit <= 0n || unit >= 2n ** 80n) return 'the unit must be above 0, and below 2^80 of the smallest unit';
+  if (!isIn(periodSeconds, 1, 30 * 86_400)) return 'a period must be whole seconds, from 1 s to 30 days';
+  if (!isIn(fee, 0, 1000)) return 'the fee must be 0 to 10 %, in whole basis points';
+  if (Object.values(bonds).some((bond) => bond < 0n || bond >= 2n ** 128n)) return 'a bond is too large, or negative';
+  if (founders.length === 0) return 'there must be a founder';
+  if (new Set(founders.map(({ key }) => key.toLowerCase())).size < founders.length) return 'a founder is listed twice';
+  if (!founders.every(({ limit }) => isIn(limit, 1, 2 ** 40 - 1))) return 'each limit must be from 1 to 2^40 - 1';
+  return undefined;
+}
+
+export async function deployContracts(options: DeployOptions): Promise<DeploymentFile> {
+  const { token, network, unit, periodSeconds, fee, bonds, founders } = options;
+  const problem = problemOf(options);
+  if (problem !== undefined)
+    throw new ChainError('Reverted', `the contracts cannot be deployed: ${problem}`, 'BadSetup');
+  const { rpc, from, chainId, first, transactions, create } = await creator(options);
+  const { balance, deploymentFee } = await factsOf(rpc, from, token, founders.length);
+  if (balance < deploymentFee) throw noGas(from, balance, deploymentFee);
+  const governance = await create('governance', createdBy(from, first + 1), periodSeconds, fee, bonds);
+  const rules = await (await readerOf(rpc, governance)).read('governance', 'rules', [], addressSchema);
+  const stakes = await create('stakes', token, rules, network, unit, founders);
+  const jobs = await create('jobs', stakes);
+  const storage = await create('storage', jobs);
+  return { v: 1, chainId, contracts: { stakes, jobs, storage, governance }, network, endpoints: [], transactions };
+}
+
+export const deployTestToken = async (options: AccountOptions): Promise<Address> =>
+  (await creator(options)).create('token');

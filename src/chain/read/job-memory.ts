@@ -1,0 +1,26 @@
+import type { Address, ChainJob, Hex, Holding, OpenChallenge, Pay } from '../types.ts';
+
+/** What is remembered about one job between finalized views. With 100 keys, most of a view would be these values. */
+export class JobMemory {
+  submitted: Pick<ChainJob, 'peerId' | 'spec'> | undefined;
+  payList: { readonly root: Hex; readonly pays: readonly Pay[] } | undefined;
+  readonly bonds = new Map<Address, 'None' | ChainJob['bonds'][number]['state']>();
+  readonly collected = new Map<Address, bigint>();
+  readonly holdings = new Map<Address, readonly { holding: Holding; challenges: readonly OpenChallenge[] }[]>();
+  /** The pieces whose challenge was open when it was last read. */
+  readonly challenged = new Map<Address, readonly number[]>();
+
+  /** Forgets what may have changed for one key, or for all. */
+  forget(key?: Address): void {
+    for (const values of [this.bonds, this.collected, this.holdings]) {
+      if (key === undefined) values.clear();
+      else values.delete(key);
+    }
+  }
+}
+
+export async function remembered<K, V>(values: Map<K, V>, key: K, read: () => Promise<V>): Promise<V> {
+  const value = values.get(key) ?? (await read());
+  values.set(key, value);
+  return value;
+}

@@ -1,0 +1,108 @@
+import { sha256 } from 'viem/utils';
+import { z } from 'zod';
+import { payTree } from '../encodings.ts';
+import { fromHex, ZERO_HASH } from '../keys.ts';
+import { bytes } from '../rpc/blocks.ts';
+import type { Address, ChainJob, Pay } from '../types.ts';
+import { type JobMemory, remembered } from './job-memory.ts';
+import type { Reader } from './reader.ts';
+import * as record from './records.ts';
+import { periodAt, type Setup } from './setup.ts';
+import { readStorage } from './storage.ts';
+
+/** As in Rules.sol. */
+export const STATEMENT_PERIODS = 7;
+const MAX_SPEC_BYTES = 32 * 1024;
+
+/** The part of a job that is cheap to read. */
+export interface JobHead {
+  readonly id: number;
+  readonly job: record.JobRecord;
+  readonly offer: record.OfferRecord;
+}
+
+export interface JobContext {
+  readonly reader: Reader;
+  readonly setup: Setup;
+  readonly depositors: readonly Address[];
+  readonly nextPeriod: number;
+}
+
+export async function readHead(reader: Reader, id: number): Promise<JobHead> {
+  const [job, offer] = await Promise.all([
+    reader.read('jobs', 'jobOf', [id], record.job),
+    reader.read('storage', 'offerOf', [id], record.offer),
+  ]);
+  return { id, job, offer };
+}
+
+export const isOver = ({ reader, setup, nextPeriod }: JobContext, { end }: record.JobRecord): boolean =>
+  nextPeriod >= end || periodAt(setup, reader.block.time) >= end + STATEMENT_PERIODS;
+
+async function readSubmitted(reader: Reader, { id, job }: JobHead): Promise<Pick<ChainJob, 'peerId' | 'spec'>> {
+  const schema = z.object({ peerId: z.string().max(128), spec: bytes });
+  const found = (await reader.events('jobs', 'Submitted', id, job.submittedIn, schema)).find(
+    ({ spec }) => spec.length <= 2 + 2 * MAX_SPEC_BYTES && sha256(spec) === job.spec,
+  );
+  if (found === undefined)
+    throw reader.rpc.endpoint.badAnswer(`gave a spec for job ${id} that does not match its digest`);
+  return { peerId: found.peerId, spec: fromHex(found.spec) };
+}
+
+/** The newest pay list of a job, checked against its root. */
+export async function readPays(reader: Reader, id: number, job: record.JobRecord): Promise<readonly Pay[]> {
+  if (job.payRoot === ZERO_HASH) return [];
+  const events = await reader.events('jobs', 'PayAssigned', id, job.assignedIn, z.object({ pays: record.pays }));
+  const found = events.findLast(({ pays }) => payTree(pays).at(-1)?.[0] === job.payRoot);
+  if (found === undefined)
+    throw reader.rpc.endpoint.badAnswer(`gave a pay list for job ${id} that does not match its root`);
+  return found.pays;
+}
+
+async function readCollected(reader: Reader, { id, job }: JobHead, memory: JobMemory): Promise<ChainJob['pays']> {
+  if (memory.payList?.root !== job.payRoot)
+    memory.payList = { root: job.payRoot, pays: await readPays(reader, id, job) };
+  const collectedBy = async (key: Address): Promise<bigint> =>
+    job.collected === 0n ? 0n : reader.read('jobs', 'collectedBy', [id, key], record.amount);
+  return Promise.all(
+    memory.payList.pays.map(async (pay) => ({
+      ...pay,
+      collected: await remembered(memory.collected, pay.key, () => collectedBy(pay.key)),
+    })),
+  );
+}
+
+async function readBonds({ reader, depositors }: JobContext, id: number, memory: JobMemory) {
+  const all = depositors.toSorted().map(async (key): Promise<ChainJob['bonds']> => {
+    const state = await remembered(memory.bonds, key, () => reader.read('jobs', 'bondOf', [id, key], record.bondState));
+    return state === 'None' ? [] : [{ key, state }];
+  });
+  return (await Promise.all(all)).flat();
+}
+
+export async function readJob(context: JobContext, head: JobHead, memory: JobMemory): Promise<ChainJob> {
+  const { reader } = context;
+  const { id, job } = head;
+  const [submitted, price, result, pays, bonds, storage] = await Promise.all([
+    memory.submitted ?? readSubmitted(reader, head),
+    reader.read('jobs', 'priceOf', [id], record.amount),
+    reader.read('jobs', 'resultOf', [id], record.result),
+    readCollected(reader, head, memory),
+    readBonds(context, id, memory),
+    readStorage(reader, head, context.depositors, memory),
+  ]);
+  memory.submitted = submitted;
+  const { spec: specDigest, submittedIn: _submittedIn, assignedIn: _assignedIn, payRoot: _payRoot, ...plain } = job;
+  return {
+    id,
+    ...plain,
+    ...submitted,
+    specDigest,
+    price,
+    isOver: isOver(context, job),
+    pays,
+    bonds,
+    ...(result.version === ZERO_HASH ? {} : { result }),
+    ...(storage === undefined ? {} : { storage }),
+  };
+}
