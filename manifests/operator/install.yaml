@@ -4005,6 +4005,16 @@ spec:
           jsonPath: .status.agreement.id
           description: digest of the first agreement
           priority: 1
+        - name: Period
+          type: integer
+          jsonPath: .status.chain.period
+          description: period of the last finalized block
+          priority: 1
+        - name: Earned
+          type: string
+          jsonPath: .status.chain.earned
+          description: tokens that our keys have earned
+          priority: 1
       subresources:
         status: {}
       schema:
@@ -4962,6 +4972,8 @@ spec:
     - ports:
         - port: 443
         - port: 6443
+    - ports:
+        - port: 443
     - to:
         - namespaceSelector: {}
           podSelector:

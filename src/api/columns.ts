@@ -93,6 +93,8 @@ export const COLUMNS: Readonly<Record<KindName, readonly Column[]>> = {
     text('Ready', '.status.ready', 'yes, or no and the reason; kubectl describe has the fix'),
     AGE,
     wide(text('ID', '.status.agreement.id', 'digest of the first agreement')),
+    wide(number('Period', '.status.chain.period', 'period of the last finalized block')),
+    wide(text('Earned', '.status.chain.earned', 'tokens that our keys have earned')),
   ],
   StakeKeyReservation: [
     text('Namespace', '.spec.nodeRef.namespace'),

@@ -55,6 +55,13 @@ spec:
         {{- range .Values.networkPolicy.operator.apiServerPorts }}
         - port: {{ . }}
         {{- end }}
+    {{- with .Values.networkPolicy.operator.rpcPorts }}
+    # RPC endpoints of chains.
+    - ports:
+        {{- range . }}
+        - port: {{ . }}
+        {{- end }}
+    {{- end }}
     # Validators in all namespaces, since the operator is a peer in their networks.
     - to:
         - namespaceSelector: {}
@@ -120,7 +127,7 @@ spec:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 ---
-# Seats of joint networks that have an address or a Service. They admit only the seats of the agreement.
+# Seats that have an address or a Service. They admit only the seats of the agreement and the buyers of jobs.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

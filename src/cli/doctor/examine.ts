@@ -1,4 +1,6 @@
 /** All checks of `murmur doctor`, in the order in which they are shown. Pure. */
+
+import { checkChains } from './check-chains.ts';
 import { checkKinds, checkOperator, checkVersion } from './check-installation.ts';
 import { checkModels } from './check-models.ts';
 import { checkPodSecurity, checkQuotas } from './check-namespace.ts';
@@ -26,6 +28,7 @@ const checks: readonly ((facts: Facts) => readonly Finding[])[] = [
   checkStakes,
   checkModels,
   checkOwners,
+  checkChains,
 ];
 
 export const examine = (facts: Facts): readonly Finding[] => checks.flatMap((check) => check(facts));

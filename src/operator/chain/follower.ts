@@ -1,5 +1,5 @@
-import { type ChainSpec, REASONS } from '../../api/index.ts';
-import { type Clock, deepEqual, errorMessage, type Log, sleep } from '../../base/index.ts';
+import type { ChainSpec } from '../../api/index.ts';
+import { type Clock, deepEqual, type Log, sleep } from '../../base/index.ts';
 import {
   type Address,
   addressOfAccount,
@@ -14,10 +14,10 @@ import {
 } from '../../chain/index.ts';
 import type { Client, EventRecorder, Existing } from '../../kube/index.ts';
 import type { Network } from '../kinds.ts';
-import type { Refusal } from '../reconcile/refusal.ts';
 import { deploymentOf } from './deployment.ts';
 import { type Earnings, NO_EARNINGS, readEarnings, withPay } from './earnings.ts';
 import { outcomeEvent } from './events.ts';
+import { type Problem, problemOf } from './problem.ts';
 import { ChainRecord, RecordTakenError } from './record.ts';
 import { ChainSecrets, SecretError } from './secrets.ts';
 
@@ -32,11 +32,11 @@ export interface Followed {
   /** The last finalized block that was read. It stays while the chain cannot be read. */
   readonly view?: ChainView | undefined;
   /** Why the last attempt to read failed. */
-  readonly problem?: Refusal | undefined;
+  readonly problem?: Problem | undefined;
   /** The balance is in wei. `tokens` are for bonds. */
   readonly gas?: { readonly address: Address; readonly balance: bigint; readonly tokens?: bigint } | undefined;
   /** Why transactions cannot be sent. */
-  readonly sendProblem?: Refusal | undefined;
+  readonly sendProblem?: Problem | undefined;
   readonly pending: number;
   readonly earnings: Earnings;
 }
@@ -179,7 +179,7 @@ export class ChainFollower {
     }
     this.#outcomes = outcomes;
     const unpaid = outcomes.find(({ error }) => error?.reason === 'NoGas')?.error;
-    this.#set({ pending: sender.pending, sendProblem: unpaid && refusalOfError(unpaid) });
+    this.#set({ pending: sender.pending, sendProblem: unpaid && problemOf(unpaid) });
   }
 
   async #sender(chain: Chain, isDue: boolean): Promise<Sender> {
@@ -195,32 +195,15 @@ export class ChainFollower {
   #fail(field: 'problem' | 'sendProblem', error: unknown): undefined {
     const { signal, log } = this.#options;
     if (signal.aborted) return;
-    const refusal = refusalOfError(error);
-    if (this.#state[field]?.reason !== refusal.reason) log.warn({ reason: refusal.reason }, refusal.message);
+    const found = problemOf(error);
+    if (this.#state[field]?.reason !== found.reason) log.warn({ reason: found.reason }, found.message);
     const isKeyLost = field === 'sendProblem' && error instanceof SecretError;
-    this.#set({ [field]: refusal, ...(isKeyLost && { gas: undefined }) });
+    this.#set({ [field]: found, ...(isKeyLost && { gas: undefined }) });
   }
 
   #set(change: Partial<Followed>): void {
     const before = this.#state;
     this.#state = { ...before, ...change };
     if (!this.#options.signal.aborted) this.#options.onChange(before, this.#state);
-  }
-}
-
-function refusalOfError(error: unknown): Refusal {
-  if (error instanceof SecretError || error instanceof RecordTakenError)
-    return { reason: error.reason, message: error.message };
-  const why = errorMessage(error).slice(0, 800).replace(/\.$/, '');
-  switch (error instanceof ChainError ? error.reason : undefined) {
-    case 'WrongChain':
-    case 'WrongContracts':
-      return { reason: REASONS.WrongDeployment, message: `spec.chain does not fit the endpoint: ${why}.` };
-    case 'Behind':
-      return { reason: REASONS.ChainBehind, message: `The endpoint is behind: ${why}.` };
-    case 'NoGas':
-      return { reason: REASONS.GasLow, message: `A transaction cannot be paid: ${why}.` };
-    default:
-      return { reason: REASONS.ChainUnreachable, message: `The chain cannot be used: ${why}.` };
   }
 }

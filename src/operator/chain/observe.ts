@@ -9,6 +9,7 @@ import { dutiesOf } from './duties.ts';
 import { ourKeys } from './keys.ts';
 import { readChainUse } from './read-use.ts';
 import type { ChainWorld } from './status.ts';
+import { isFollowed } from './use.ts';
 
 /** Starts or stops the follower of a Network, and reads what is known of its chain. */
 export async function observeChain(
@@ -18,9 +19,10 @@ export async function observeChain(
   authority: Authority,
 ): Promise<ChainWorld> {
   const { namespace, name } = key;
-  deps.chains.follow(network, () => dutiesOf(stores, deps, key));
   const used = await readChainUse(stores, deps, authority, namespace, name);
-  const { use } = used;
+  const { use, terms } = used;
+  if (isFollowed(network.spec, terms)) deps.chains.follow(network, () => dutiesOf(stores, deps, key));
+  else deps.chains.stop(key);
   const ours = use.live && ourKeys(use.live.view, network.spec, lookup.nodesOf(stores, namespace, name));
   const followed = deps.chains.stateOf(keyText(key));
   const { matches = [] } = readJobs(stores, key, used, deps.now()) ?? {};

@@ -1,16 +1,14 @@
-import { FIELD_MANAGER, LABELS, REASONS } from '../../api/index.ts';
+import { FIELD_MANAGER, LABELS } from '../../api/index.ts';
 import type { Address, Deployment, Journal } from '../../chain/index.ts';
 import { type Client, ConfigMap, type Existing, ownerReference, selects } from '../../kube/index.ts';
 import type { Network } from '../kinds.ts';
 import { managed } from '../labels.ts';
-import type { Refusal } from '../reconcile/refusal.ts';
 
 const labels = { ...managed, 'app.kubernetes.io/component': 'chain' } as const;
 
 /** A foreign ConfigMap has the name of the record. */
-export class RecordTakenError extends Error implements Refusal {
+export class RecordTakenError extends Error {
   override readonly name = 'RecordTakenError';
-  readonly reason = REASONS.NameTaken;
 }
 
 type Part = 'journal' | 'earnings';

@@ -1,14 +1,12 @@
-import { CHAIN_SECRET_KEYS, type ChainSpec, REASONS } from '../../api/index.ts';
+import { CHAIN_SECRET_KEYS, type ChainSpec } from '../../api/index.ts';
 import { errorMessage } from '../../base/index.ts';
 import { decryptKeystore, KeystoreError, looksLikeKeystore } from '../../chain/index.ts';
 import { type Client, KubeError, Secret } from '../../kube/index.ts';
 import { MalformedKeyError, parseStakeKey } from '../../trust/index.ts';
-import type { Refusal } from '../reconcile/refusal.ts';
 
 /** A Secret of `spec.chain` cannot be used. The message has nothing of its content. */
-export class SecretError extends Error implements Refusal {
+export class SecretError extends Error {
   override readonly name = 'SecretError';
-  readonly reason = REASONS.SecretInvalid;
 }
 
 /** Reads the two Secrets of a Network by name. They lack the operator's label, so they are in no cache. */

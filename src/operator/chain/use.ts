@@ -3,9 +3,9 @@ import { deepEqual } from '../../base/index.ts';
 import type { Address, ChainView, Deployment } from '../../chain/index.ts';
 import { type ChainCharter, type Charter, digestText } from '../../membership/index.ts';
 import type { Terms } from '../joint/terms.ts';
-import type { Refusal } from '../reconcile/refusal.ts';
 import { deploymentOf, isAbout, lowerCase } from './deployment.ts';
 import type { Followed } from './follower.ts';
+import type { Problem } from './problem.ts';
 
 /** What decides whether a network uses a deployment. */
 export interface UseWorld {
@@ -32,14 +32,21 @@ export interface ChainUse {
   /** The last charter is lost, and only the chain can tell which name the versions carry. No charter is written until then. */
   readonly isNameUnknown?: boolean;
   /** Why `spec.chain` is not used. */
-  readonly refusal?: Refusal;
+  readonly refusal?: Problem;
 }
 
 /** Decides which deployment a network uses. Votes carry its name, so that changes only while no Model has versions. */
 export const chainUseOf = (world: UseWorld): ChainUse =>
   world.terms === undefined ? withOneOwner(world) : inJointNetwork(world, world.terms);
 
-const wrong = (message: string): Refusal => ({ reason: REASONS.WrongDeployment, message });
+/** Whether the chain of a spec is worth reading. In a joint network, only that of the agreement is. */
+export function isFollowed({ owner, chain }: NetworkSpec, terms: Terms | undefined): boolean {
+  if (chain === undefined || terms === undefined) return chain !== undefined && owner === undefined;
+  const agreed = terms.chain === 'unknown' ? undefined : terms.chain;
+  return deepEqual(deploymentOf(chain), { chainId: agreed?.chainId, contracts: agreed?.contracts });
+}
+
+const wrong = (message: string): Problem => ({ reason: REASONS.WrongDeployment, message });
 
 function withOneOwner(world: UseWorld): ChainUse {
   const { spec, last, versioned } = world;

@@ -915,7 +915,23 @@ const network = (title: string, spec: Fields, says?: string): Case => ({
 });
 const seatAt = (address: string): Fields => ({ seats: [{ node: 'flock-0', address }] });
 
+const ADDRESS = `0x${'aB'.repeat(20)}`;
+const chain = {
+  rpcSecretRef: { name: 'rpc' },
+  chainId: 31_337,
+  contracts: { stakes: ADDRESS, jobs: ADDRESS, storage: ADDRESS, governance: ADDRESS },
+  gasAccount: { secretRef: { name: 'gas' } },
+};
+const accepts = { minPrice: '0.5', maxWeights: 1000, maxJobs: 1, hosts: ['data.example'] };
+const alone = { owner: undefined, seats: undefined };
 const NETWORKS: readonly Case[] = [
+  network('with one owner and a chain', { ...alone, chain: { ...chain, accepts } }),
+  network('with neither owner nor chain', { owner: undefined }, 'must have owner and seats, or chain'),
+  network('with an owner but no seats', { seats: undefined, chain }, 'must have owner and seats, or chain'),
+  network('that blocks without an owner', { ...alone, chain, blocked: ['b'] }, 'are about other owners'),
+  network('with an owner and its own policy', { chain: { ...chain, accepts } }, 'is not allowed with owner'),
+  network('without an endpoint', { chain: { ...chain, rpcSecretRef: undefined } }, 'exactly one of rpc and'),
+  network('with a short address', { chain: { ...chain, withdrawalAddress: '0x1' } }, 'must be an address'),
   network('with every field set', {
     seats: [
       {

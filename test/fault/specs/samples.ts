@@ -1,3 +1,5 @@
+import { CHAIN_SAMPLES } from './chain-samples.ts';
+
 /** Test values for fields whose type does not determine them: texts, maps and lists. */
 export interface Sample {
   /** Values that are valid in the simulated cluster of cluster.ts. */
@@ -445,6 +447,7 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
     nonsense: [[], ['b.example']],
     alongside: { addresses: [{ owner: 'clinic-b' }] },
   },
+  ...CHAIN_SAMPLES,
   'StakeKeyReservation.publicKey': { valid: [KEY], nonsense: ['abc', 'A'.repeat(64)] },
   'StakeKeyReservation.nodeRef.namespace': objectName,
   'StakeKeyReservation.nodeRef.name': objectName,

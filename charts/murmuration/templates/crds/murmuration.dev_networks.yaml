@@ -49,6 +49,16 @@ spec:
           jsonPath: .status.agreement.id
           description: digest of the first agreement
           priority: 1
+        - name: Period
+          type: integer
+          jsonPath: .status.chain.period
+          description: period of the last finalized block
+          priority: 1
+        - name: Earned
+          type: string
+          jsonPath: .status.chain.earned
+          description: tokens that our keys have earned
+          priority: 1
       subresources:
         status: {}
       schema:

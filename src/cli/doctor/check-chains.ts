@@ -1,0 +1,35 @@
+/** Says whether each Network can use its chain, from its conditions. Pure. */
+import { findCondition, NETWORK_CONDITIONS, type Network, REASONS } from '../../api/index.ts';
+import { printable } from '../../joint/index.ts';
+import type { Facts } from './facts.ts';
+import { type Finding, findingsOf } from './finding.ts';
+
+const { ok, warning, error } = findingsOf('chain');
+const { ChainConnected, GasAvailable, StatementsSettled } = NETWORK_CONDITIONS;
+
+export function checkChains({ networks, where }: Facts): readonly Finding[] {
+  // The check of the owners says why they cannot be read.
+  return 'unknown' in networks ? [] : networks.value.flatMap((network) => checkOne(network, where));
+}
+
+function checkOne(network: Network, where: string): readonly Finding[] {
+  const { name } = network.metadata;
+  const [connected, ...others] = [ChainConnected, GasAvailable, StatementsSettled].map((type) =>
+    findCondition(network, type),
+  );
+  if (network.spec.chain === undefined && connected === undefined) return [];
+  const see = `See kubectl describe net ${name} ${where}.`;
+  if (connected?.status === 'False') {
+    const isCutOff = connected.reason === REASONS.ChainUnreachable;
+    const policy = 'If the port of the endpoint is not 443, add it to networkPolicy.operator.rpcPorts of the chart.';
+    return [
+      error(`Network ${name} does not follow its chain. ${printable(connected.message)}`, isCutOff ? policy : see),
+    ];
+  }
+  if (connected?.status !== 'True')
+    return [warning(`The operator has not read the chain of network ${name} yet.`, see)];
+  const unmet = others.flatMap((one) => (one?.status === 'False' ? [printable(one.message)] : []));
+  return unmet.length === 0
+    ? [ok(`Network ${name} follows its chain.`)]
+    : unmet.map((message) => warning(`Network ${name}: ${message}`, see));
+}
