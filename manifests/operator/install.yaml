@@ -4228,8 +4228,8 @@ spec:
                             type: string
                             maxLength: 260
                             x-kubernetes-validations:
-                              - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?(:[0-9]{1,5})?$')
-                                message: accepts.hosts must be host names in lower case, such as "data.example.org".
+                              - rule: self.matches(r'^(\*\.)?[a-z0-9]([-a-z0-9.]*[a-z0-9])?(:[0-9]{1,5})?$')
+                                message: accepts.hosts must be host names in lower case, such as "data.example.org" or "*.example.org".
                           description: Hosts from which validators may download the data and pretrained models of jobs.
                         minStoragePay:
                           description: "Lowest pay for keeping a result for one period, in tokens. Default: no offer is taken."

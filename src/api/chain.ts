@@ -32,9 +32,9 @@ export const Accepts = z.object({
   hosts: z
     .array(
       text(
-        /^[a-z0-9]([-a-z0-9.]*[a-z0-9])?(:[0-9]{1,5})?$/,
+        /^(\*\.)?[a-z0-9]([-a-z0-9.]*[a-z0-9])?(:[0-9]{1,5})?$/,
         260,
-        'accepts.hosts must be host names in lower case, such as "data.example.org".',
+        'accepts.hosts must be host names in lower case, such as "data.example.org" or "*.example.org".',
       ),
     )
     .max(32)

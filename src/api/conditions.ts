@@ -265,6 +265,8 @@ export const REASONS = {
   EarlyStopped: 'EarlyStopped',
   /** Training has stopped for good, since all steps of learning.privacy are spent. */
   PrivacyBudgetSpent: 'PrivacyBudgetSpent',
+  /** A job is not trained, since more work would not be paid now. */
+  JobPaused: 'JobPaused',
   /** The network has fewer validators than versions.minimumVoters, or none. Audits need two. */
   TooFewValidators: 'TooFewValidators',
   /** The validators that are reporting have too little stake, or stake times factor, to certify a version. */

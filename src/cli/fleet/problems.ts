@@ -39,6 +39,7 @@ const normalReasons: ReadonlySet<string> = new Set<string>([
   REASONS.BelowTarget,
   REASONS.TargetReached,
   REASONS.PrivacyBudgetSpent,
+  REASONS.JobPaused,
   REASONS.NoVersion,
   REASONS.ValidatorsNotReady,
   REASONS.NoAgreement,

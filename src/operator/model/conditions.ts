@@ -14,7 +14,7 @@ import { unchangedCondition } from '../reconcile/reported-conditions.ts';
 import { auditedCondition } from './audited-condition.ts';
 import { differingData } from './data-status.ts';
 import type { Findings } from './findings.ts';
-import { EARLY_STOPPED, isEarlyStopped } from './improving.ts';
+import { EARLY_STOPPED, isEarlyStopped, JOB_PAUSED } from './improving.ts';
 import { notStored, reportedProblem } from './pretrained-condition.ts';
 import { budgetSpent, waitsForLease } from './privacy-status.ts';
 import { reportingVotes } from './reporting-votes.ts';
@@ -150,6 +150,7 @@ function learningCondition(found: Findings): DesiredCondition {
       'Training has stopped because the target is reached and learning.stopAtTarget is true.',
     );
   if (isEarlyStopped(model, found.improving)) return falseCondition('Learning', REASONS.EarlyStopped, EARLY_STOPPED);
+  if (reports.every(({ report }) => report.isPaused)) return falseCondition('Learning', REASONS.JobPaused, JOB_PAUSED);
   const waiting = waitsForLease(reports);
   if (waiting !== undefined) return waiting;
   const began = reports.some(({ trainedAt }) => trainedAt !== undefined);

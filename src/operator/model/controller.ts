@@ -9,6 +9,7 @@ import {
   Service,
 } from '../../kube/index.ts';
 import type { Dependencies } from '../dependencies.ts';
+import { withoutChain } from '../jobs/models.ts';
 import { readTerms } from '../joint/read-terms.ts';
 import { leftWarning, notAgreed } from '../joint/terms.ts';
 import { Model, ModelShard, Network, ValidatorNode } from '../kinds.ts';
@@ -114,6 +115,7 @@ async function reconcileModel(
   const terms = authority && (await readTerms(stores, deps, authority, namespace, model.spec.network));
   const refused = [
     ...(authority === undefined ? [] : notAgreed(model, terms)),
+    ...withoutChain(model, deps.chartered.chainOf(`${namespace}/${model.spec.network}`)),
     ...(await perform(context, actions)),
     ...takenNames(seen),
     ...tooLarge(model, lookup.modelsOf(stores, namespace, model.spec.network)),

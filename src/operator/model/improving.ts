@@ -15,6 +15,9 @@ import type { FindMajority } from './majority.ts';
 import { isTrainingStopped } from './target-progress.ts';
 
 /** Message of condition Learning while `learning.earlyStopping` pauses the training. */
+export const JOB_PAUSED =
+  'Jobs are trained only while the work is paid. See status.chain.jobs of the Network, and condition Audited of the Model.';
+
 export const EARLY_STOPPED =
   'Training has stopped because it no longer improves the model and learning.earlyStopping is set. ' +
   'To continue, raise its patience or remove it.';

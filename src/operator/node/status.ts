@@ -6,7 +6,7 @@ import {
   readyText,
   type ValidatorNodeStatus,
 } from '../../api/index.ts';
-import { EARLY_STOPPED } from '../model/improving.ts';
+import { EARLY_STOPPED, JOB_PAUSED } from '../model/improving.ts';
 import { BUDGET_SPENT } from '../model/privacy-status.ts';
 import { isFresh, type ReceivedReport, STUCK_MS } from '../network/received-report.ts';
 import {
@@ -298,6 +298,9 @@ function learningCondition(world: NodeWorld, paused: PausedModels): DesiredCondi
   if (pauses.every((why) => why !== undefined) && pauses.includes(REASONS.PrivacyBudgetSpent))
     return falseCondition('Learning', REASONS.PrivacyBudgetSpent, BUDGET_SPENT);
   const trainedAt = received.trainedAt.size === 0 ? undefined : Math.max(...received.trainedAt.values());
+  const isResting =
+    models.some(({ isPaused }) => isPaused) && models.every(({ isPaused }, at) => isPaused ?? pauses[at]);
+  if (isResting && now - (trainedAt ?? 0) >= STUCK_MS) return falseCondition('Learning', REASONS.JobPaused, JOB_PAUSED);
   if (trainedAt === undefined) {
     const loading = models.map((model) => model.loading).find((one) => one !== undefined);
     const why = loading === undefined ? '' : `: the validator is ${loading}`;

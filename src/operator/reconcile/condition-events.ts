@@ -25,6 +25,7 @@ const ASKED_FOR: ReadonlySet<string> = new Set<Reason>([
   'Plateau',
   'EarlyStopped',
   'PrivacyBudgetSpent',
+  'JobPaused',
   'NoAgreement',
   'WaitingForSignatures',
   'WaitingForDeposits',

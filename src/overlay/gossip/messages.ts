@@ -92,6 +92,7 @@ const report = z.object({
           .exactOptional(),
         votingAge: count.exactOptional(),
         isDone: z.literal(true).exactOptional(),
+        isPaused: z.literal(true).exactOptional(),
         best: version.exactOptional(),
         pinned: version.exactOptional(),
         serves: z.union([cidText, z.literal('training')]).exactOptional(),

@@ -73,8 +73,10 @@ export interface ModelReport {
   readonly losses?: readonly { readonly cid: string; readonly loss: number }[];
   /** Only in reports to other owners: the age up to which heights are open on the sender. */
   readonly votingAge?: number;
-  /** Only from seats: their owner has spent the budget of `learning.privacy`, or would stop early. */
+  /** Only from seats: their owner has spent the budget of `learning.privacy`, would stop early, or has finished a job. */
   readonly isDone?: true;
+  /** The model of a job is not trained now, since the work would not be paid. */
+  readonly isPaused?: true;
   /** The best version, as the newest certified one names it, or as the owner's validators have chosen it by `losses`. */
   readonly best?: VersionReport;
   /** The version that the spec pins, if it is known to be certified. */

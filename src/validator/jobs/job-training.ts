@@ -70,7 +70,9 @@ export class JobTraining {
     const job = charter && jobOf(charter, uid);
     if (charter?.chain === undefined || job === undefined) return 'training';
     const isAudited = job.pay === 'audits';
-    const workers = 1 + colleagues(uid).filter(({ unaudited }) => !isAudited || unaudited === undefined).length;
+    // Metrics show that a validator has loaded the model. Before that, it can neither train nor audit.
+    const working = colleagues(uid).filter(({ metrics, unaudited }) => metrics && !(isAudited && unaudited));
+    const workers = 1 + working.length;
     const pace = this.#stateOf(uid).steps.of({ chain: charter.chain, job, workers, now: now() });
     const audit = tasks().find(({ model }) => model.uid === uid)?.learner?.audit;
     // Work that nobody measures is not paid.

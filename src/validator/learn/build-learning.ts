@@ -26,7 +26,7 @@ const SEND_MS = 10_000;
 export interface Learning {
   readonly tasks: ModelTasks;
   readonly pause: TrainingPause;
-  readonly jobs: Pick<JobTraining, 'look'>;
+  readonly jobs: Pick<JobTraining, 'look' | 'isPaused'>;
   readonly curves: LearningCurves;
   /** See ModelReport.isDone. */
   readonly isDone: (uid: string) => boolean;

@@ -44,6 +44,8 @@ export interface ReportOptions {
   /** Members whose reputation is reported, those first that must not be missing. */
   readonly members: () => ReadonlySet<string>;
   readonly audits?: Pick<Audits, 'commitment' | 'unaudited' | 'tallies' | 'nextTallies'>;
+  /** See ModelReport.isPaused. */
+  readonly isJobPaused?: (uid: string) => boolean;
   readonly problems: Problems;
   /** Evidence and convictions that are passed on with this report. */
   readonly evidence: () => Pick<Report, 'evidence' | 'convictions'>;
@@ -208,9 +210,13 @@ function modelReport(
   };
 }
 
-function auditReport(task: ModelTask, { audits }: ReportOptions): Pick<ModelReport, 'commitment' | 'unaudited'> {
+function auditReport(
+  task: ModelTask,
+  { audits, isJobPaused }: ReportOptions,
+): Pick<ModelReport, 'commitment' | 'unaudited' | 'isPaused'> {
   const [commitment, unaudited] = [audits?.commitment(task.model.uid), audits?.unaudited(task)];
-  return { ...(commitment && { commitment }), ...(unaudited && { unaudited }) };
+  const isPaused = task.learner !== undefined && isJobPaused?.(task.model.uid) === true;
+  return { ...(commitment && { commitment }), ...(unaudited && { unaudited }), ...(isPaused && { isPaused }) };
 }
 
 /** Truncates notes to the limits of a report. The last one says how many are missing. */

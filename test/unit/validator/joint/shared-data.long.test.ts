@@ -1,21 +1,23 @@
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { FULL } from '../../../full-form.ts';
 import { patient } from '../../../time-limits.ts';
+import { anAddress } from '../../chain/views.ts';
 import { noTraining } from '../audit/cheats.ts';
 import { digits, eventually } from '../flock.ts';
 import { eagerCheckerWorld, forgerWorld } from '../forger.ts';
-import { Consortium, type Owner } from './consortium.ts';
+import { Consortium, JOINT_ID, type Owner } from './consortium.ts';
 
 vi.setConfig({ testTimeout: patient(120_000) });
 
-const consortium = new Consortium(
-  digits({
-    architecture: { preset: 'logistic' },
-    learning: { waitMilliseconds: 200, localSteps: 20, audit: {} },
-    versions: { everyAge: 200 },
-    serving: { version: 'best' },
-  }),
-);
+const WORK = 1_000_000;
+const model = digits({
+  architecture: { preset: 'logistic' },
+  learning: { waitMilliseconds: 200, localSteps: 20, audit: {} },
+  versions: { everyAge: 210 },
+  serving: { version: 'best' },
+});
+const consortium = new Consortium(model);
+const genesis = Math.floor(Date.now() / 1000);
 const checks = Promise.withResolvers<void>();
 let [a, b, c] = [] as unknown as [Owner, Owner, Owner];
 
@@ -25,12 +27,27 @@ const convicts = (owner: Owner, guilty: Owner, reason: string) =>
     reportOf(owner)?.convictions?.find((one) => one.peerId === guilty.birds[0].member.peerId && one.reason === reason),
   );
 
+/** Makes the model that of a job, in a period that has just begun. */
+async function asJob(job: { readonly work: number; readonly isPaused: boolean }): Promise<void> {
+  const terms = { id: 1, model: model.uid, peerId: 'buyer', specDigest: `0x${JOINT_ID}`, pay: 'audits' } as const;
+  const money = { budget: '1000000', price: '8', maxPrice: '8', earned: '0', pays: [], bonded: [] };
+  for (const owner of [a, b, c]) {
+    owner.flock.chain = {
+      ...{ chainId: 1, stakes: anAddress(1), jobs: anAddress(2), network: JOINT_ID, isOpen: false },
+      ...{ genesis, periodSeconds: 86_400, nextPeriod: 0, keys: [], snapshots: [], hosts: [], maxWeights: 650 },
+      work: [{ ...terms, ...money, ...job, start: 0, end: 9, isClosed: false }],
+    };
+    await consortium.charter(owner);
+  }
+}
+
 // The tests follow one another on one network, since starting validators takes most of the time.
 beforeAll(async () => {
   a = await consortium.owner('a', 'exposed', ['']);
   b = await consortium.owner('b', 'exposed', ['']);
   c = await consortium.owner('c', 'dials', ['']);
   await consortium.agree([a, b, c]);
+  await asJob({ work: WORK, isPaused: false });
   await Promise.all([
     consortium.start(a, eagerCheckerWorld(200, checks.promise)),
     consortium.start(b, forgerWorld()),
@@ -51,6 +68,18 @@ it('owners with one validator each credit the work of the others, and certify ve
   }
 });
 
+it('they rest after their share of a job, and certify the last weights when it is paused', async () => {
+  const modelsOf = () => [a, b, c].map((owner) => reportOf(owner)?.models[0]);
+  expect(modelsOf().map((one) => one?.isPaused)).not.toContain(true);
+  await asJob({ work: 100, isPaused: false });
+  await eventually('all to rest', 90, async () => modelsOf().every((one) => one?.isPaused) || undefined);
+  const youngest = Math.min(...modelsOf().map((one) => one!.age));
+  await asJob({ work: WORK, isPaused: true });
+  await eventually('a last version', 90, async () => {
+    return modelsOf().every((one) => one?.isDone && one.certified!.age >= youngest) || undefined;
+  });
+});
+
 it('one owner finds the forged answer of another, and the third convicts it too', async () => {
   checks.resolve();
   await Promise.all([convicts(a, b, 'ForgedAnswer'), convicts(c, b, 'ForgedAnswer')]);
@@ -58,6 +87,7 @@ it('one owner finds the forged answer of another, and the third convicts it too'
 });
 
 it.runIf(FULL)('an owner that claims steps without training is convicted', async () => {
+  await asJob({ work: WORK, isPaused: false });
   await c.flock.stop(c.birds[0].name);
   await consortium.start(c, { createLearner: noTraining });
   await convicts(a, c, 'FalseClaim');
