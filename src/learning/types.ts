@@ -62,6 +62,8 @@ export interface MergeOutcome {
    * read or was not evaluated. See Judgement.gain.
    */
   readonly gain: number;
+  /** The validation loss of the weights in training, if `Sender.isMeasured` and the message was merged. */
+  readonly losses?: { readonly before: number; readonly after: number };
 }
 
 /** The outcome of an update. */
@@ -84,6 +86,8 @@ export interface Sender {
   readonly ages?: readonly number[];
   /** Present if it is a seat of another owner. Then `ages` does not count, but the highest age that is proven. */
   readonly foreign?: { readonly provenAge: number };
+  /** Whether it is paid by what its models do to the validation loss. Without validation rows, the reference set is used. */
+  readonly isMeasured?: boolean;
 }
 
 /** The input of a model: rows of `columns` numbers, each scaled as `(x - offset) * factor` before the first layer. */

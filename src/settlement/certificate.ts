@@ -1,30 +1,22 @@
-import { CID } from 'multiformats/cid';
-import { create as multihash } from 'multiformats/hashes/digest';
 import {
   type Accounts,
   addressOfKey,
   type CertifiedStatement,
   type Encodings,
-  fromHex,
   type Hex,
   type Statement,
 } from '../chain/index.ts';
-import { DAG_CBOR } from '../codec/index.ts';
+import { versionOfDigest } from '../chunks/index.ts';
 import { type ChainCharter, SETTLEMENT_MODEL } from '../membership/index.ts';
 import { type SetVote, verifyVote } from '../trust/index.ts';
 import type { Electorate } from './electorate.ts';
 import type { Draft } from './facts.ts';
-
-const SHA_256 = 0x12;
 
 /** A statement, and the accounts that it names. */
 export interface Proposed {
   readonly statement: Statement;
   readonly accounts: Accounts;
 }
-
-/** The CID of a version or a statement with this digest. */
-export const cidOfDigest = (digest: Hex): CID => CID.createV1(DAG_CBOR, multihash(SHA_256, fromHex(digest)));
 
 /** The digests and votes of one period's statements in one deployment. */
 export class StatementVotes {
@@ -59,7 +51,7 @@ export class StatementVotes {
 
   voteFor(version: Hex, voter: string): SetVote {
     const { period: age, digest } = this.electorate;
-    const cid = cidOfDigest(version).toString();
+    const cid = versionOfDigest(version).toString();
     return { v: 2, network: this.network, model: SETTLEMENT_MODEL, age, version: cid, voter, set: digest.slice(2) };
   }
 
@@ -70,7 +62,9 @@ export class StatementVotes {
     const version = this.versionOf(certified);
     if (version === undefined || votingSet !== digest || signatures.length > keys.length) return false;
     // The signatures come first: a key that is no point of the curve has no address.
-    if (!signatures.every(({ stakeKey, signature }) => verifyVote({ vote: this.voteFor(version, stakeKey), signature })))
+    if (
+      !signatures.every(({ stakeKey, signature }) => verifyVote({ vote: this.voteFor(version, stakeKey), signature }))
+    )
       return false;
     const signers = signatures.map(({ stakeKey }) => addressOfKey(stakeKey));
     return new Set(signers).size === signers.length && this.electorate.isQuorum(signers);

@@ -36,7 +36,8 @@ export function objectionTo(draft: Draft, facts: Facts, options: CheckOptions): 
 function* wrongKeys({ members, verdicts }: Draft, facts: Facts): Iterable<string> {
   const { keys, network } = facts.chain;
   for (const { key, limit } of members)
-    if (keys.find((one) => one.key === key)?.wanted !== limit) yield `the charter does not give ${key} the limit ${limit}`;
+    if (keys.find((one) => one.key === key)?.wanted !== limit)
+      yield `the charter does not give ${key} the limit ${limit}`;
   for (const { key, evidence } of verdicts)
     if (offenceOf(facts, key) === undefined || evidence !== verdictDigest(network, key))
       yield `no quorum has convicted ${key}`;

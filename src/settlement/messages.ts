@@ -4,7 +4,13 @@ import { identitySignature, signAsIdentity, verifyAsIdentity } from '../audit/in
 import { bytesUpTo, decodeChecked, encode, MalformedError } from '../codec/index.ts';
 import { count, type Identity, peerIdText } from '../membership/index.ts';
 import { sheetSchema } from './sheet.ts';
-import { accountsForWire, accountsSchema, MAX_STATEMENT_BYTES, statementSchema, wordText } from './statement-schemas.ts';
+import {
+  accountsForWire,
+  accountsSchema,
+  MAX_STATEMENT_BYTES,
+  statementSchema,
+  wordText,
+} from './statement-schemas.ts';
 
 /** The messages with which voters agree on a statement. They are signed by the identity of their author, so others can pass them on. */
 

@@ -195,7 +195,12 @@ export class Engine {
 
   merge(bytes: Uint8Array, sender?: Sender): MergeOutcome {
     this.#evaluation = undefined;
-    return this.#participant.merge(bytes, sender);
+    if (sender?.isMeasured !== true) return this.#participant.merge(bytes, sender);
+    const { own } = this.#participant;
+    const loss = () => this.#validation?.lossOf(own.flat) ?? this.#evaluator.evaluate(own.flat, this.#reference).loss;
+    const before = loss();
+    const outcome = this.#participant.merge(bytes, sender);
+    return outcome.accepted ? { ...outcome, losses: { before, after: loss() } } : outcome;
   }
 
   frame(): Uint8Array {

@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import { type AuditOutcome, drawClaims, findingsOf } from '../../audit/index.ts';
+import { type AuditOutcome, drawClaims, type Findings, findingsOf } from '../../audit/index.ts';
 import type { Random } from '../../base/index.ts';
 import { LearnerStoppedError } from '../../learning/index.ts';
 import { type Charter, isForeign, type Member, wireName } from '../../membership/index.ts';
@@ -28,6 +28,7 @@ export interface AuditorOptions {
   readonly on: {
     readonly commitment: (model: string, outcome: CommitmentOutcome) => void;
     readonly audit: (model: string, outcome: AuditOutcome) => void;
+    readonly findings?: (subject: Subject, findings: Findings) => void;
     /** A draw has failed, and is in the book. */
     readonly failure: () => void;
   };
@@ -113,7 +114,9 @@ export class Auditor {
     try {
       const samples = indices.map((index) => ({ task, signed, counter: first + index }));
       const outcomes = await Promise.all(samples.map((sample) => this.#examine(sample, sender, budget, auditors)));
-      book.add(subject, findingsOf({ count, steps: task.steps, stride, outcomes }));
+      const findings = findingsOf({ count, steps: task.steps, stride, outcomes });
+      book.add(subject, findings);
+      on.findings?.(subject, findings);
       if (outcomes.some((outcome) => outcome !== 'passed')) on.failure();
     } finally {
       open.draws -= indices.length;

@@ -91,6 +91,7 @@ export function buildAudits(
     on: {
       commitment: (model, outcome) => metrics.audit.commitments.inc({ model, outcome }),
       audit: (model, outcome) => metrics.audit.draws.inc({ model, outcome }),
+      findings: ({ model, peerId }, findings) => context.settling.current?.audited(model, peerId, findings),
       failure: rate,
     },
     log,

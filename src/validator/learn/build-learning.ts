@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { CheckpointStore } from '../../learning/index.ts';
+import { jobOf } from '../../membership/index.ts';
 import { trustInModels } from '../../trust/index.ts';
 import type { AuditStore } from '../audit/audit-store.ts';
 import { jobLimitsOf } from '../jobs/job-limits.ts';
@@ -172,6 +173,10 @@ function modelTaskOptions(
       await overlay.request(peer, LEARN_PROTOCOL, encodeLearn(uid, frame), limits);
     },
     judged: (peer, gain) => reputation.mergeEffect(peer, gain),
+    gains: {
+      isPaid: (uid) => jobOf(overlay.charter ?? {}, uid)?.pay === 'gain',
+      measured: (uid, peer, losses) => context.settling.current?.merged(uid, peer, losses),
+    },
     aged: ({ model: { uid }, progress }) => versions().advance(uid, progress.age),
     isPaused,
     privacy: {

@@ -33,6 +33,8 @@ export interface ExchangeLoopOptions {
   readonly send: (peer: string, message: Uint8Array, signal: AbortSignal) => Promise<void>;
   /** While this is true nothing is trained or sent, but received models are merged. Default: never. */
   readonly isPaused?: (() => boolean) | undefined;
+  /** See Sender.isMeasured. Default: never. */
+  readonly isMeasured?: (() => boolean) | undefined;
   /** 0 <= x < 1. */
   readonly random: () => number;
   /** Resolves after the given time, rejects when aborted. */
@@ -155,8 +157,9 @@ export class ExchangeLoop {
   async #take(received: Received): Promise<number> {
     const { routing, sendPolicy, learner, monotonic, on } = this.#options;
     const { peer, message } = received;
+    const isMeasured = this.#options.isMeasured?.() === true;
     const { byteLength } = message; // merging transfers the bytes to the worker
-    const outcome = await learner.merge(message, this.#senderOf(received));
+    const outcome = await learner.merge(message, { ...this.#senderOf(received), ...(isMeasured && { isMeasured }) });
     routing.heard?.(peer, outcome.accepted || !Number.isNaN(outcome.gain), monotonic());
     on.merged(peer, byteLength, outcome);
     return outcome.accepted ? sendPolicy.reactive(outcome.isNews) : 0;

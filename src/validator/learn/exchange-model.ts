@@ -42,6 +42,11 @@ export interface NeighbourOptions {
   readonly send: (peer: string, model: TrainingModel, message: Uint8Array, signal: AbortSignal) => Promise<void>;
   /** A neighbour's model was scored on the reference set. */
   readonly judged: (peer: string, gain: number) => void;
+  /** For jobs with `pay: gain`. */
+  readonly gains?: {
+    readonly isPaid: (uid: string) => boolean;
+    readonly measured: (uid: string, peer: string, losses: NonNullable<MergeOutcome['losses']>) => void;
+  };
   /** Whether training of a model is paused. */
   readonly isPaused?: (uid: string) => boolean;
   /** What the other validators report of a model. */
@@ -91,6 +96,7 @@ export function exchangeLoopOf(
     waitMilliseconds,
     isPaused: () =>
       options.isPaused?.(uid) === true || (leased?.isPaused?.() === true && seat?.isAnyTraining(uid) !== true),
+    isMeasured: () => options.gains?.isPaid(uid) === true,
     members,
     neighbours,
     trust,
@@ -119,6 +125,7 @@ export function exchangeLoopOf(
         metrics.exchangeBytes.inc({ model: name, direction: 'in' }, bytes);
         // Refused models count too: they are what lowers the reputation of an attacker.
         if (!Number.isNaN(outcome.gain)) judged(peer, outcome.gain);
+        if (outcome.losses !== undefined) options.gains?.measured(uid, peer, outcome.losses);
         if (outcome.accepted) merged(outcome);
         // A few percent of honest models are refused as well, so this is not logged as a warning. Metrics show the reputation of each peer.
         else log.debug({ peer, reason: outcome.reason }, "refused a neighbour's model");

@@ -36,7 +36,7 @@ export interface ChunksLinks {
 }
 
 export function buildChunks(
-  { state, overlay, roster, neighbours, problems, world, log }: ValidatorContext,
+  { state, overlay, roster, neighbours, settling, problems, world, log }: ValidatorContext,
   { versions, bases, onHeld }: ChunksLinks,
   opened: AsyncDisposableStack,
 ): Chunks {
@@ -98,7 +98,7 @@ export function buildChunks(
     results,
     kept: () => versions().stored.kept(),
     selected: () => versions().stored.selected(),
-    inUse: () => versions().inUse(),
+    inUse: () => new Set([...versions().inUse(), ...(settling.current?.inUse() ?? [])]),
     log,
   });
   return { holdings, swarm, fetcher, replicas, baseReplicas, results, sharedBlocks };

@@ -24,7 +24,19 @@ export interface Reporting {
 }
 
 export function buildReporting(
-  { options, state, overlay, roster, otherOwners, votingAges, signer, problems, world, log }: ValidatorContext,
+  {
+    options,
+    state,
+    overlay,
+    roster,
+    otherOwners,
+    votingAges,
+    signer,
+    settling,
+    problems,
+    world,
+    log,
+  }: ValidatorContext,
   { holdings }: Chunks,
   versions: Versions,
   { tasks, jobs, isDone }: Pick<Learning, 'tasks' | 'jobs' | 'isDone'>,
@@ -111,6 +123,7 @@ export function buildReporting(
       const report = {
         ...(await composeReport(facts, fitting)),
         ...deposit.reported(),
+        ...settling.current?.reported(),
         sent: { run, number: number++ },
       };
       if (overlay.charter !== undefined && roster.isSeat()) await publishAsSeat(report, overlay.charter);

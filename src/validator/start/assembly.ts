@@ -15,6 +15,7 @@ import { buildReporting, type Reporting } from '../report/build-report.ts';
 import { saveReputation } from '../report/reputation-file.ts';
 import { answerResults } from '../results/answer-results.ts';
 import { slotOf } from '../roster.ts';
+import { followChain } from '../settlement/follow-chain.ts';
 import { answerUsers, openUserRows } from '../users/index.ts';
 import { buildVersions } from '../versions/build-versions.ts';
 import type { Versions } from '../versions/versions.ts';
@@ -143,6 +144,8 @@ export async function assemble(
     { chunks, bases, learning, versions, reporter, mailbox, deposit, announcer, userRequests, serving, evidence, save },
     running.signal,
   );
+  const statements = followChain(context, { learning, versions, chunks, onCertified: onNews }, running.signal);
+  opened.defer(() => statements);
   opened.defer(() => loops);
   opened.defer(() => running.abort());
   opened.defer(() => http.close());

@@ -11,6 +11,7 @@ import { Problems } from '../problems.ts';
 import { MeteredSigner } from '../report/metered-signer.ts';
 import { createValidatorMetrics, type ValidatorMetrics } from '../report/metrics.ts';
 import { Roster } from '../roster.ts';
+import type { SettlementLink } from '../settlement/link.ts';
 import { VotingSets } from '../versions/voting-sets.ts';
 import type { World } from '../world.ts';
 import { backendOf } from './backend-choice.ts';
@@ -38,6 +39,7 @@ export interface ValidatorContext {
   readonly neighbours: Neighbours;
   readonly otherOwners: OtherOwners;
   readonly votingAges: VotingAges;
+  readonly settling: SettlementLink;
   readonly metrics: ValidatorMetrics;
   readonly problems: Problems;
 }
@@ -102,6 +104,7 @@ export async function openContext(
       seats: () => (roster.isSeat() ? roster.seats() : []),
       monotonic: world.monotonic,
     }),
+    settling: {},
     metrics,
     problems,
   };

@@ -1,7 +1,14 @@
 import { everyAgeOf } from '../../api/index.ts';
 import type { Snapshot } from '../../learning/index.ts';
 import { type CharterModel, factorsOfHeight, isVersionName } from '../../membership/index.ts';
-import { type Certificate, Certifier, encodeCertificate, VOTES_TOPIC, type VotingSet } from '../../trust/index.ts';
+import {
+  type Certificate,
+  Certifier,
+  encodeCertificate,
+  VOTES_TOPIC,
+  type Vote,
+  type VotingSet,
+} from '../../trust/index.ts';
 import { decodeLatest, encodeLatestReply, VERSIONS_PROTOCOL } from '../member-protocols.ts';
 import { askLatest } from './ask-latest.ts';
 import { catchUp } from './catch-up.ts';
@@ -100,6 +107,11 @@ export class Versions {
       },
     );
     overlay.onCharter(({ models }) => this.#proposals.protected.keepOnly(new Set(models.map(({ uid }) => uid))));
+  }
+
+  /** Signs another kind of vote, with the same protection. @throws as `DoppelgangerProtection.sign` */
+  sign(vote: Vote): Promise<Uint8Array> {
+    return this.#options.sign(vote);
   }
 
   /** The newest certificate of a model. */

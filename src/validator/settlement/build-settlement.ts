@@ -1,0 +1,65 @@
+import { loadEncodings } from '../../chain/index.ts';
+import { Refusal } from '../../overlay/index.ts';
+import { encodeStatements, STATEMENTS_PROTOCOL, STATEMENTS_TIMEOUT_MS } from '../../settlement/index.ts';
+import type { ValidatorContext } from '../start/context.ts';
+import { Books } from './books.ts';
+import type { SettlementParts } from './parts.ts';
+import { answerWithNews } from './protocol.ts';
+import { Settlement } from './settlement.ts';
+import { Voters } from './voters.ts';
+
+const VOTING_STEP_MS = 100;
+const STEP_MS = 500;
+
+/** Connects the making of statements to the overlay. @returns what runs it until aborted, and can be called again if it fails */
+export async function buildSettlement(
+  context: ValidatorContext,
+  parts: SettlementParts,
+): Promise<(until: AbortSignal) => Promise<void>> {
+  const { options, overlay, roster, settling, problems, world, log } = context;
+  const encodings = await loadEncodings();
+  const voters = new Voters(roster);
+  let settlement: Settlement | undefined;
+  const of = (network: string) => (settlement?.books.network === network ? settlement : undefined);
+  answerWithNews(overlay, {
+    mayAsk: (peer) => voters.of(peer) !== undefined,
+    messages: (network, period) => of(network)?.messages(period) ?? [],
+    statements: (network) => of(network)?.books.statements ?? [],
+  });
+  const limits = { maxRequestBytes: 0, timeoutMs: STATEMENTS_TIMEOUT_MS, maxConcurrentPerPeer: 2 };
+  overlay.handle(STATEMENTS_PROTOCOL, limits, async (_, from) => {
+    if (overlay.charter?.members.find(({ peerId }) => peerId === from)?.role === 'user')
+      throw new Refusal('not-allowed', 'users may not ask for statements');
+    return encodeStatements(settlement?.books.statements ?? []);
+  });
+
+  const close = async (): Promise<void> => {
+    const closed = settlement;
+    settlement = undefined;
+    delete settling.current;
+    await closed?.stop();
+  };
+  /** Each deployment has its own books. */
+  const step = async (): Promise<boolean> => {
+    const chain = overlay.charter?.chain;
+    if (settlement?.books.network !== chain?.network) await close();
+    if (chain === undefined) return false;
+    if (settlement === undefined) {
+      const { stateDir } = options;
+      const books = await Books.open({ stateDir, network: chain.network, disk: world.disk, problems, log });
+      settlement = new Settlement({ context, parts, books, voters, encodings });
+      settling.current = settlement;
+    }
+    return settlement.step(chain);
+  };
+  return async (until) => {
+    while (!until.aborted) {
+      const isVoting = await step().catch((error: unknown) => {
+        log.error({ err: error }, 'could not continue with the statement; trying again');
+        return false;
+      });
+      await world.sleep(isVoting ? VOTING_STEP_MS : STEP_MS, until).catch(() => undefined);
+    }
+    await close();
+  };
+}

@@ -1,0 +1,17 @@
+import type { Findings } from '../../audit/index.ts';
+import type { MergeOutcome } from '../../learning/index.ts';
+import type { Report } from '../../overlay/index.ts';
+
+/** What the rest of a validator needs of the making of statements. Models are named by uid. */
+export interface Settling {
+  audited(model: string, peer: string, findings: Findings): void;
+  merged(model: string, peer: string, losses: NonNullable<MergeOutcome['losses']>): void;
+  reported(): Pick<Report, 'statement'>;
+  /** The blocks of results that are being attested, until the charter names them. */
+  inUse(): readonly string[];
+}
+
+/** Empty unless the network names a chain. */
+export interface SettlementLink {
+  current?: Settling;
+}

@@ -1,0 +1,56 @@
+import { meets, metricOf } from '../../api/index.ts';
+import { encode } from '../../codec/index.ts';
+import { type ChainCharter, type CharterJob, isForeign } from '../../membership/index.ts';
+import { abandonPeriods, type Ledger, MAX_MESSAGE_BYTES, type Sheet } from '../../settlement/index.ts';
+import type { ValidatorContext } from '../start/context.ts';
+import type { SettlementParts } from './parts.ts';
+import type { Voter } from './voters.ts';
+
+/** Leaves room for the envelope of the message. */
+const MAX_SHEET_BYTES = MAX_MESSAGE_BYTES - 1024;
+
+export interface OwnSheetOptions {
+  readonly chain: ChainCharter;
+  readonly period: number;
+  /** The period of the newest certified statement, or -1. */
+  readonly certified: number;
+  readonly ledger: Ledger;
+  readonly voters: readonly Voter[];
+}
+
+/** What this validator has seen until the end of a period. */
+export function ownSheet(context: ValidatorContext, parts: SettlementParts, options: OwnSheetOptions): Sheet {
+  const { overlay, accusations, state } = context;
+  const { chain, period, certified, ledger, voters } = options;
+  const first = Math.min(Math.max(chain.nextPeriod, certified + 1), period - abandonPeriods(chain) + 1);
+  const running = chain.work.filter(({ isClosed }) => !isClosed);
+  const sheet: Sheet = {
+    rows: ledger.rows(first, period).filter(({ job }) => running.some(({ id }) => id === job)),
+    convicted: voters.flatMap((voter) => {
+      const offence = accusations.against(voter)?.reason ?? (state.evidence.has(voter.stakeKey) && 'DoubleVote');
+      return offence === false ? [] : [{ key: voter.key, offence }];
+    }),
+    members: chain.keys
+      .filter(({ limit, wanted }) => limit !== wanted)
+      .map(({ key, wanted }) => ({ key, limit: wanted })),
+    done: running.filter((job) => hasReachedTarget(job, parts)).map(({ id }) => id),
+    unexposed: voters
+      .filter((voter) => isForeign(overlay.charter ?? {}, voter) && voter.addresses.length === 0)
+      .map(({ key }) => key),
+  };
+  // The oldest periods matter least: they are settled, unless statements have failed for long.
+  let { rows } = sheet;
+  while (rows.length > 0 && encode({ ...sheet, rows }).length > MAX_SHEET_BYTES)
+    rows = rows.slice(Math.ceil(rows.length / 8));
+  return { ...sheet, rows };
+}
+
+/** By this validator's own measurement, so that no other can keep a job running with a wrong report. */
+function hasReachedTarget({ model: uid }: CharterJob, { learning, versions }: SettlementParts): boolean {
+  const task = uid === undefined ? undefined : learning.tasks.get(uid);
+  const target = task?.model.spec.learning.target;
+  if (task === undefined || target === undefined || versions.stored.newest(task.model.uid) === undefined) return false;
+  if (learning.pause.isPaused(task.model.uid)) return true;
+  const { best } = versions.reports.of(task.model);
+  return meets(target, best === undefined ? metricOf(task.progress, target.metric) : best.metrics?.[target.metric]);
+}

@@ -1,0 +1,106 @@
+import { z } from 'zod';
+import type { CertifiedStatement } from '../../chain/index.ts';
+import { bytesUpTo, decodeChecked, encode, MalformedError } from '../../codec/index.ts';
+import { count } from '../../membership/index.ts';
+import { type Overlay, Refusal } from '../../overlay/index.ts';
+import {
+  decodeCertified,
+  encodeCertified,
+  MAX_MESSAGE_BYTES,
+  MAX_STATEMENT_BYTES,
+  MESSAGE_ID_BYTES,
+  STATEMENT_PERIODS,
+} from '../../settlement/index.ts';
+
+/**
+ * Voters ask their neighbours for what they lack: `{v, network, period, have, statements}` in, `{v, messages, statements}` back. So messages
+ * reach seats that only a third connects, and a voter that has restarted gets its own back.
+ */
+export const SETTLEMENT_PROTOCOL = '/murmuration/settlement/1.0.0';
+
+const TIMEOUT_MS = 20_000;
+const MAX_IDS = 32_768;
+/** A signature of each is checked, so the rest waits for the next request. */
+const MAX_MESSAGES = 256;
+const REQUEST = { what: 'a request about a statement', maxBytes: MAX_IDS * MESSAGE_ID_BYTES + 1024 } as const;
+const REPLY = { what: 'messages about a statement', maxBytes: 8 * MAX_STATEMENT_BYTES } as const;
+
+const requestSchema = z.object({
+  v: z.literal(1),
+  network: z.string().max(128),
+  period: count,
+  /** The ids of the messages that it has, one after another. */
+  have: bytesUpTo(MAX_IDS * MESSAGE_ID_BYTES),
+  /** The periods whose certified statements it asks for. */
+  statements: z.array(count).max(STATEMENT_PERIODS),
+});
+const replySchema = z.object({
+  v: z.literal(1),
+  messages: z.array(bytesUpTo(MAX_MESSAGE_BYTES)).max(MAX_MESSAGES),
+  statements: z.array(bytesUpTo(MAX_STATEMENT_BYTES)).max(STATEMENT_PERIODS),
+});
+
+export interface Asked {
+  readonly network: string;
+  readonly period: number;
+  /** Ids of messages. */
+  readonly have: Iterable<string>;
+  readonly statements: readonly number[];
+}
+
+export interface News {
+  readonly messages: readonly Uint8Array[];
+  readonly statements: readonly CertifiedStatement[];
+}
+
+/** @throws RequestError, MalformedError */
+export async function askForNews(
+  overlay: Pick<Overlay, 'request'>,
+  peer: string,
+  asked: Asked,
+  signal: AbortSignal,
+): Promise<News> {
+  const have = Buffer.from([...asked.have].slice(-MAX_IDS).join(''), 'hex');
+  const limits = { timeoutMs: TIMEOUT_MS, maxReplyBytes: REPLY.maxBytes, signal };
+  const reply = await overlay.request(peer, SETTLEMENT_PROTOCOL, encode({ v: 1, ...asked, have }), limits);
+  const { messages, statements } = decodeChecked(reply, replySchema, REPLY);
+  return { messages, statements: statements.map(decodeCertified) };
+}
+
+export interface AnswerNewsOptions {
+  readonly mayAsk: (peer: string) => boolean;
+  /** By id. */
+  readonly messages: (network: string, period: number) => Iterable<readonly [string, Uint8Array]>;
+  readonly statements: (network: string) => readonly CertifiedStatement[];
+}
+
+export function answerWithNews(overlay: Pick<Overlay, 'handle'>, options: AnswerNewsOptions): void {
+  const limits = { maxRequestBytes: REQUEST.maxBytes, timeoutMs: TIMEOUT_MS, maxConcurrentPerPeer: 2, isJoint: true };
+  overlay.handle(SETTLEMENT_PROTOCOL, limits, async (request, from) => {
+    if (!options.mayAsk(from)) throw new Refusal('not-allowed', 'only voters may ask for messages about statements');
+    const { network, period, have, statements: wanted } = requestIn(request);
+    const ids = new Set<string>();
+    for (let at = 0; at < have.length; at += MESSAGE_ID_BYTES)
+      ids.add(Buffer.from(have.subarray(at, at + MESSAGE_ID_BYTES)).toString('hex'));
+    const statements = options
+      .statements(network)
+      .filter(({ statement }) => wanted.includes(statement.period))
+      .map(encodeCertified);
+    const messages: Uint8Array[] = [];
+    let room = statements.reduce((rest, { length }) => rest - length, REPLY.maxBytes - 4096);
+    for (const [id, bytes] of options.messages(network, period)) {
+      if (ids.has(id)) continue;
+      room -= bytes.length;
+      if (room < 0 || messages.push(bytes) === MAX_MESSAGES) break;
+    }
+    return encode({ v: 1, messages, statements });
+  });
+}
+
+function requestIn(bytes: Uint8Array): z.output<typeof requestSchema> {
+  try {
+    return decodeChecked(bytes, requestSchema, REQUEST);
+  } catch (error) {
+    throw error instanceof MalformedError ? new Refusal('malformed', error.message) : error;
+  }
+}

@@ -1,0 +1,240 @@
+import type { Findings } from '../../audit/index.ts';
+import type { CertifiedStatement, Encodings } from '../../chain/index.ts';
+import { MalformedError } from '../../codec/index.ts';
+import { type ChainCharter, jobOf, parseIdentity } from '../../membership/index.ts';
+import { RequestError } from '../../overlay/index.ts';
+import {
+  Electorate,
+  type Entry,
+  endOf,
+  periodAt,
+  periodsFrom,
+  STATEMENT_PERIODS,
+  StatementVotes,
+  turnAt,
+  turnMs,
+} from '../../settlement/index.ts';
+import type { ValidatorContext } from '../start/context.ts';
+import { Attestations } from './attestations.ts';
+import { Ballot } from './ballot.ts';
+import type { Books } from './books.ts';
+import type { Settling } from './link.ts';
+import { ownSheet } from './own-sheet.ts';
+import type { SettlementParts } from './parts.ts';
+import { askForNews, type News } from './protocol.ts';
+import type { Voters } from './voters.ts';
+
+/** Neighbours that are asked at once. */
+const FANOUT = 4;
+/** Neighbours are asked so often in a turn, or once while no statement is needed. */
+const ASKS_PER_TURN = 12;
+const MAX_ASK_PAUSE_MS = 60_000;
+const SAVE_MS = 10_000;
+
+export interface SettlementOptions {
+  readonly context: ValidatorContext;
+  readonly parts: SettlementParts;
+  readonly books: Books;
+  readonly voters: Voters;
+  readonly encodings: Encodings;
+}
+
+/** Keeps the ledger of one deployment, and after each period gets its statement certified. */
+export class Settlement implements Settling {
+  readonly books: Books;
+  readonly #options: SettlementOptions;
+  readonly #attestations: Attestations;
+  /** Requests that are open, by peer. */
+  readonly #asking = new Map<string, Promise<void>>();
+  readonly #stop = new AbortController();
+  #ballot: Ballot | undefined;
+  /** Whether a neighbour has answered since the start. It may have messages that this validator has sent before. */
+  #hasHeard = false;
+  #askedAt = Number.NEGATIVE_INFINITY;
+  #savedAt = Number.NEGATIVE_INFINITY;
+
+  constructor(options: SettlementOptions) {
+    const { context, parts, books } = options;
+    const { overlay, roster, state, world, log } = context;
+    this.books = books;
+    this.#options = options;
+    this.#attestations = new Attestations({
+      charter: () => overlay.charter,
+      stored: parts.versions.stored,
+      store: state.chunks,
+      fetcher: parts.chunks.fetcher,
+      peers: roster.allPeers,
+      now: world.now,
+      log,
+    });
+  }
+
+  audited(model: string, peer: string, findings: Findings): void {
+    const entry = this.#entry(model, peer, 'audits');
+    if (entry !== undefined) this.books.ledger.addFindings(entry, findings);
+  }
+
+  merged(model: string, peer: string, losses: { readonly before: number; readonly after: number }): void {
+    const entry = this.#entry(model, peer, 'gain');
+    if (entry !== undefined) this.books.ledger.addMerge(entry, losses);
+  }
+
+  reported(): ReturnType<Settling['reported']> {
+    const period = this.books.statements.at(-1)?.statement.period;
+    return period === undefined ? {} : { statement: { period } };
+  }
+
+  inUse(): readonly string[] {
+    return this.#attestations.inUse();
+  }
+
+  messages(period: number): ReadonlyMap<string, Uint8Array> {
+    return this.#ballot?.period === period ? this.#ballot.board.messages : new Map();
+  }
+
+  /** Does what is due. @returns whether a vote is under way, so that it should be called again soon */
+  async step(chain: ChainCharter): Promise<boolean> {
+    const { overlay, roster, world } = this.#options.context;
+    if (overlay.charter?.joint !== undefined && !roster.isSeat()) return false;
+    const now = world.now();
+    const period = periodAt(chain, now) - 1;
+    this.#observe(chain, period + 1);
+    const turn = turnAt(chain, period, now);
+    const ballot = this.#ballotOf(chain, period);
+    const isOpen = ballot !== undefined && chain.nextPeriod <= period && !this.books.has(period);
+    if (isOpen && (this.#hasHeard || turn >= 0 || this.#options.voters.all().length === 1)) {
+      await ballot.act(chain, turn);
+      const certified = ballot.board.certified();
+      if (certified !== undefined) this.#keep(certified);
+    }
+    const isBusy = isOpen && (!ballot.isIdle || ballot.board.stances.proposal.length > 0);
+    const pause = Math.min(MAX_ASK_PAUSE_MS, turnMs(chain, Math.max(0, turn)) / (isBusy ? ASKS_PER_TURN : 1));
+    if (isOpen && (now - this.#askedAt >= pause || now < this.#askedAt)) this.#ask(ballot, chain, turn);
+    if (Math.abs(now - this.#savedAt) >= SAVE_MS) {
+      this.#savedAt = now;
+      await this.books.save();
+    }
+    return isBusy && pause < 1000;
+  }
+
+  async stop(): Promise<void> {
+    this.#stop.abort();
+    await Promise.all([this.#attestations.stop(), ...this.#asking.values()]);
+    await this.books.save();
+  }
+
+  #entry(model: string, peer: string, pay: 'audits' | 'gain'): Entry | undefined {
+    const { overlay, world } = this.#options.context;
+    const { charter } = overlay;
+    const [job, voter] = [charter && jobOf(charter, model), this.#options.voters.of(peer)];
+    if (charter?.chain === undefined || job?.pay !== pay || job.isClosed || voter === undefined) return undefined;
+    return { job: job.id, period: periodAt(charter.chain, world.now()), key: voter.key };
+  }
+
+  #observe(chain: ChainCharter, current: number): void {
+    const { ledger, statements } = this.books;
+    const running = chain.work.filter(({ isClosed }) => !isClosed);
+    for (const { id, isPaused, end, bonded } of running)
+      ledger.watch(id, current, isPaused || current >= end ? [] : bonded);
+    ledger.prune(current, (job) => running.some(({ id }) => id === job));
+    const promised = statements
+      .filter(({ statement }) => statement.period >= chain.nextPeriod)
+      .flatMap(({ accounts }) => accounts.versions.map(({ version }) => version));
+    // The clocks of validators differ a little.
+    this.#attestations.look(endOf(chain, current - 1) - turnMs(chain), promised);
+  }
+
+  #votesOf(chain: ChainCharter, period: number): StatementVotes | undefined {
+    const snapshot = chain.isOpen ? chain.snapshots.find((one) => one.period === period) : undefined;
+    if (snapshot === undefined || !snapshot.weights.some(({ weight }) => weight > 0)) return undefined;
+    return new StatementVotes(chain, new Electorate(snapshot), this.#options.encodings);
+  }
+
+  /** Undefined while the charter does not have the weights of the period. */
+  #ballotOf(chain: ChainCharter, period: number): Ballot | undefined {
+    const { context, parts, books, voters } = this.#options;
+    const { state, log } = context;
+    const last = this.#ballot;
+    if (last?.period === period) return last;
+    if (last !== undefined && !last.isIdle && !books.has(last.period) && chain.nextPeriod <= last.period)
+      log.warn(
+        { period: last.period, why: last.obstacle },
+        'no statement was certified; the next one covers the period',
+      );
+    const votes = this.#votesOf(chain, period);
+    this.#askedAt = Number.NEGATIVE_INFINITY;
+    this.#ballot =
+      votes &&
+      new Ballot(votes, {
+        identity: parseIdentity(state.identity),
+        voters,
+        books,
+        attestations: this.#attestations,
+        sheet: (now) => {
+          const certified = this.reported().statement?.period ?? -1;
+          return ownSheet(context, parts, {
+            chain: now,
+            period,
+            certified,
+            ledger: books.ledger,
+            voters: voters.all(),
+          });
+        },
+        sign: (vote) => parts.versions.sign(vote),
+        log,
+      });
+    return this.#ballot;
+  }
+
+  /** Does not wait for the answers, so that a slow neighbour delays nothing. */
+  #ask(ballot: Ballot, chain: ChainCharter, turn: number): void {
+    const { context, voters } = this.#options;
+    const { overlay, roster, state, world, log } = context;
+    const { period, board } = ballot;
+    this.#askedAt = world.now();
+    const peers = roster
+      .allPeers()
+      .filter((peer) => voters.of(peer) !== undefined && !this.#asking.has(peer))
+      .map((peer) => ({ peer, rank: world.random() }))
+      .sort((a, b) => a.rank - b.rank);
+    const pending = periodsFrom(Math.max(chain.nextPeriod, period - STATEMENT_PERIODS + 1), period);
+    const statements = pending.filter((one) => !this.books.has(one));
+    for (const { peer } of peers.slice(0, FANOUT)) {
+      const asked = { network: chain.network, period, have: board.messages.keys(), statements };
+      const asking = askForNews(overlay, peer, asked, this.#stop.signal)
+        .then((news) => this.#take(news, ballot, chain, turn))
+        .catch((error: unknown) => {
+          if (error instanceof MalformedError) state.reputation.interaction(peer, 'malformed');
+          const isExpected =
+            error instanceof MalformedError || error instanceof RequestError || this.#stop.signal.aborted;
+          log[isExpected ? 'debug' : 'error']({ err: error, peer }, 'could not get messages about a statement');
+        })
+        .finally(() => this.#asking.delete(peer));
+      this.#asking.set(peer, asking);
+    }
+  }
+
+  async #take({ messages, statements }: News, { board }: Ballot, chain: ChainCharter, turn: number): Promise<void> {
+    const { context, voters } = this.#options;
+    this.#hasHeard = true;
+    const votes = board.signed.length;
+    for (const bytes of messages) board.add(bytes, voters.of, turn + 2);
+    for (const certified of statements) {
+      const { period } = certified.statement;
+      if (!this.books.has(period) && this.#votesOf(chain, period)?.isCertified(certified)) this.#keep(certified);
+    }
+    for (const evidence of board.signed.length > votes ? board.evidence() : [])
+      await context.problems.writing('evidence', async () => void (await context.state.evidence.add(evidence)));
+  }
+
+  #keep(certified: CertifiedStatement): void {
+    const { context, parts } = this.#options;
+    const { statement, accounts, signatures } = certified;
+    if (this.books.has(statement.period)) return;
+    this.books.add(certified);
+    this.#savedAt = Number.NEGATIVE_INFINITY;
+    const counts = { jobs: accounts.reports.length, verdicts: statement.verdicts.length, voters: signatures.length };
+    context.log.info({ period: statement.period, ...counts }, 'a statement is certified');
+    parts.onCertified();
+  }
+}
