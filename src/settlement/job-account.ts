@@ -5,6 +5,7 @@ import { byKey, type Facts, whoSays } from './facts.ts';
 import { STATEMENT_PERIODS } from './fetch-statements.ts';
 import { periodsFrom } from './periods.ts';
 import { type Quote, quote, smaller } from './price.ts';
+import { MAX_PERIODS } from './statement-schemas.ts';
 
 /** What a voter computes for one job. */
 export interface JobAccount {
@@ -59,8 +60,11 @@ export function accountOf(facts: Facts, credits: Credits, job: CharterJob): JobA
     const report = reported.find(({ at }) => at === first);
     return (report && workIn(report, report.at, one)) ?? 0;
   };
-  const from = Math.max(job.start, Math.min(unsettled, period - STATEMENT_PERIODS));
-  const work = periodsFrom(from, period).map(workOf);
+  const expired = earlier.findLast((statement) => statement.period < period - STATEMENT_PERIODS)?.period ?? -1;
+  const from = Math.max(job.start, Math.min(unsettled, expired + 1));
+  const all = periodsFrom(Math.max(from, period - MAX_PERIODS), period).map(workOf);
+  // Periods before the list had no work.
+  const work = all.slice(all.findIndex((one) => one > 0));
   const { earned, costs } = quoteOf(facts, job, { work });
 
   const onChain = job.pays.map(({ key, amount }) => ({ key, amount: BigInt(amount) }));
@@ -74,8 +78,8 @@ export function accountOf(facts: Facts, credits: Credits, job: CharterJob): JobA
     const cost = smaller(costs[one - unsettled] ?? 0n, room);
     if (cost <= 0n) continue;
     room -= cost;
-    const all = BigInt(workOf(one));
-    for (const [key, share] of shares) pays.set(key, (pays.get(key) ?? 0n) + (cost * BigInt(share)) / all);
+    const total = BigInt(workOf(one));
+    for (const [key, share] of shares) pays.set(key, (pays.get(key) ?? 0n) + (cost * BigInt(share)) / total);
   }
 
   const idle = [...new Set([...credits.abandoned(job), ...reported.flatMap(({ abandoned }) => abandoned)])].sort();

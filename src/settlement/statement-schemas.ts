@@ -7,7 +7,7 @@ import { chainAddressText, count, MAX_CHARTER_JOBS, MAX_CHARTER_KEYS, stakeKeyTe
 /** More would not fit into a transaction. */
 export const MAX_STATEMENT_BYTES = 512 * 1024;
 /** The most periods that a job can have. */
-const MAX_PERIODS = 1000;
+export const MAX_PERIODS = 1000;
 
 export const wordText = z.custom<Hex>(
   (text) => typeof text === 'string' && /^0x[0-9a-f]{64}$/.test(text),
