@@ -78,7 +78,7 @@ function* wrongJobs({ reports }: Draft, facts: Facts, isApproved: boolean): Iter
 function* faultsOf(report: JobReport, own: JobAccount, job: CharterJob, facts: Facts): Iterable<string> {
   const { period } = facts.electorate;
   for (const one of periodsFrom(own.unsettled, own.open - 1))
-    if ((workIn(report, period, one) ?? 0) !== workIn(own.report, period, one))
+    if ((workIn(report, period, one) ?? 0) !== (workIn(own.report, period, one) ?? 0))
       yield `the work of period ${one} differs from the certified statement`;
   if (!isAscending(report.pays.map(({ key }) => key))) yield 'the pay is not sorted';
   if (totalOf(report.pays) > quoteOf(facts, job, report).earned) yield 'the pay exceeds what the work has earned';

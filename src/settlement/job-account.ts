@@ -40,7 +40,7 @@ export function quoteOf({ chain, electorate }: Facts, job: CharterJob, report: P
 
 /**
  * Voters whose charters lag differently get the same pay: a statement that has arrived for one of them is repeated by the other. The work of
- * settled periods is listed too, so that the report is complete for those that lag.
+ * the last settled periods is listed too, so that the report is complete for those that lag.
  */
 export function accountOf(facts: Facts, credits: Credits, job: CharterJob): JobAccount {
   const { chain, electorate, earlier } = facts;
@@ -60,8 +60,7 @@ export function accountOf(facts: Facts, credits: Credits, job: CharterJob): JobA
     const report = reported.find(({ at }) => at === first);
     return (report && workIn(report, report.at, one)) ?? 0;
   };
-  const expired = earlier.findLast((statement) => statement.period < period - STATEMENT_PERIODS)?.period ?? -1;
-  const from = Math.max(job.start, Math.min(unsettled, expired + 1));
+  const from = Math.max(job.start, Math.min(unsettled, period - STATEMENT_PERIODS));
   const all = periodsFrom(Math.max(from, period - MAX_PERIODS), period).map(workOf);
   // Periods before the list had no work.
   const work = all.slice(all.findIndex((one) => one > 0));

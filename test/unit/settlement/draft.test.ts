@@ -55,7 +55,9 @@ describe('pay', () => {
           factsOf(at, sheetOf({ rows }), { chain: chains[Math.max(0, chains.length - 1 - behind)]!, earlier });
         const [proposer, voter] = [seenWith(lags[0]), seenWith(lags[1])];
         const draft = draftOf(proposer);
-        expect([undefined, 'it changes nothing']).toContain(objection(draft, voter));
+        // A voter that lags by more than seven periods has to wait for its charter.
+        if (voter.chain.nextPeriod >= Math.min(proposer.chain.nextPeriod, at - 7))
+          expect([undefined, 'it changes nothing']).toContain(objection(draft, voter));
         if (!isCertified) continue;
         earlier.push({ period: at, accounts: draft });
         if (!arrives) continue;

@@ -32,11 +32,12 @@ function quickClock(): () => number {
 
 type Egg = Awaited<ReturnType<Flock['hatch']>>;
 
-/** One owner. Its first validator is its only seat. */
+/** One owner. Its first validators are its seats. */
 export interface Owner {
   readonly name: string;
   readonly flock: Flock;
   readonly birds: readonly [Egg, ...Egg[]];
+  readonly seats: number;
   readonly isExposed: boolean;
   /** An overlay in the place of its operator, and the last report that it has got of each validator. */
   readonly operator: { readonly overlay: Overlay; readonly reports: Map<string, Report> };
@@ -61,7 +62,7 @@ export class Consortium implements AsyncDisposable {
   }
 
   /** Makes an owner with a network of its own, whose validators do not run yet. @param files the rows of each validator */
-  async owner(name: string, kind: 'exposed' | 'dials', files: readonly string[]): Promise<Owner> {
+  async owner(name: string, kind: 'exposed' | 'dials', files: readonly string[], seats = 1): Promise<Owner> {
     const flock = this.#opened.use(await Flock.make());
     const birds = (await Promise.all(files.map((_, i) => flock.hatch(`flock-${name}${i}`)))) as [Egg, ...Egg[]];
     await Promise.all(birds.map(({ folder }, i) => writeFile(path.join(folder, 'own.csv'), files[i]!)));
@@ -77,7 +78,7 @@ export class Consortium implements AsyncDisposable {
       birds.map(({ member }) => member),
       [],
     );
-    return { name, flock, birds, isExposed: kind === 'exposed', operator: { overlay, reports } };
+    return { name, flock, birds, seats, isExposed: kind === 'exposed', operator: { overlay, reports } };
   }
 
   async start({ flock, birds }: Owner, world: Partial<World> = {}): Promise<void> {
@@ -92,15 +93,17 @@ export class Consortium implements AsyncDisposable {
   }
 
   /** Writes the charter that the owner's operator would. Its last validator holds all shards. */
-  async charter({ name, flock, birds, operator }: Owner, blocked: readonly string[] = []): Promise<void> {
+  async charter({ name, flock, birds, seats, operator }: Owner, blocked: readonly string[] = []): Promise<void> {
     const agreement = this.#agreement();
     const plain = { role: 'validator', notAfter: 0 } as const;
-    const [seat, ...others] = birds.map(({ member }) => member);
+    const own = birds.map(({ member }) => member);
     const members: Member[] = [
       ...seatsOf(agreement).map((one) =>
-        one.owner === name ? { ...seat!, weight: one.weight, owner: name } : { ...one, ...plain },
+        one.owner === name
+          ? { ...own.find(({ peerId }) => peerId === one.peerId)!, weight: one.weight, owner: name }
+          : { ...one, ...plain },
       ),
-      ...others.map((member) => ({ ...member, weight: 0 })),
+      ...own.slice(seats).map((member) => ({ ...member, weight: 0 })),
       {
         ...plain,
         peerId: operator.overlay.peerId,
@@ -143,17 +146,15 @@ export class Consortium implements AsyncDisposable {
 
   #agreement(): { readonly owners: readonly (Card & { readonly weight: number })[] } {
     return {
-      owners: this.#owners.map(({ name, flock, birds: [{ member }], isExposed }) => ({
+      owners: this.#owners.map(({ name, flock, birds, seats, isExposed }) => ({
         owner: name,
         authority: flock.authority,
         weight: 1,
-        seats: [
-          {
-            peerId: member.peerId,
-            stakeKey: member.stakeKey,
-            addresses: isExposed ? member.addresses.map(jointAddress) : [],
-          },
-        ],
+        seats: birds.slice(0, seats).map(({ member }) => ({
+          peerId: member.peerId,
+          stakeKey: member.stakeKey,
+          addresses: isExposed ? member.addresses.map(jointAddress) : [],
+        })),
       })),
     };
   }
