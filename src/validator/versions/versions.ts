@@ -1,4 +1,5 @@
 import { everyAgeOf } from '../../api/index.ts';
+import { versionOfDigest } from '../../chunks/index.ts';
 import type { Snapshot } from '../../learning/index.ts';
 import { type CharterModel, factorsOfHeight, isVersionName } from '../../membership/index.ts';
 import {
@@ -201,7 +202,9 @@ export class Versions {
     times.record(version, world.now());
     if (model !== undefined) metrics.certification.certified(uid, age, model.name, world.monotonic());
     log.info({ model: model?.name, age, version, voters: signatures.length }, 'a version is certified');
-    const selected = this.stored.selected().map(({ cid }) => cid.toString());
+    const work = this.#options.overlay.charter?.chain?.work ?? [];
+    const results = work.flatMap(({ result }) => (result === undefined ? [] : [versionOfDigest(result.version)]));
+    const selected = [...this.stored.selected().map(({ cid }) => cid), ...results].map(String);
     this.#keep('certificates', async () => {
       await certificates.add(certificate, model?.spec.versions.keep ?? 1, selected);
       await times.keepOnly(new Set(certificates.list().map((kept) => kept.version)));
