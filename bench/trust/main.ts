@@ -25,15 +25,22 @@ type Name = keyof typeof SCENARIOS;
 const HELP = `Checks on a kind cluster that no failure makes a validator sign two versions of one height, or loses a chunk.
 
     npm run test:trust -- [--only NAME[,NAME]] [--before COMMIT]
+    npm run test:trust -- --deposits [--rounds N]
 
   --only NAMES     run only these comma-separated scenarios
   --before COMMIT  the earlier release for the scenario "releases" (default 0c13d63, release 0.1.0)
+  --deposits       instead, run validators with deposits in this process, and the contracts on Anvil
+  --rounds N       how often --deposits causes each fault (default 1)
   --help           show this help
 
 It creates the kind cluster "murmuration-trust" and deletes it at the end; KEEP=1 keeps it for the next run. It takes about half
 an hour. Four validators learn and vote all the time. Every five seconds the signing records, certificates and evidence on all
 volumes are read. They are merged at the end. The exit code is 1 if a scenario fails, or if a key has signed two versions of one
 height, a height has two certified versions, or a chunk was on no disk.
+
+With --deposits it needs no cluster, and takes a few minutes. Signers are killed, lose their volumes, get old ones back, and run
+twice. Each is then asked for a second version at its earlier heights, and every double vote is sent to the contract. The exit code
+is 1 if an honest key is slashed, or a deliberate double vote is not.
 
 Scenarios:
 ${Object.entries(SCENARIOS)
@@ -44,6 +51,8 @@ const { values } = parseArgs({
   options: {
     only: { type: 'string' },
     before: { type: 'string', default: '0c13d63' },
+    deposits: { type: 'boolean', default: false },
+    rounds: { type: 'string', default: '1' },
     help: { type: 'boolean', default: false },
   },
 });
@@ -56,6 +65,13 @@ const unknown = names.find((name) => !(name in SCENARIOS));
 if (unknown !== undefined) refuse(`There is no scenario "${unknown}". See --help.`);
 
 const progress = (line: string): void => console.error(`${new Date().toISOString().slice(11, 19)} ${line}`);
+if (values.deposits) {
+  if (values.only !== undefined)
+    refuse('--only chooses scenarios on the cluster, so it does not work with --deposits.');
+  if (!/^[1-9]\d{0,3}$/.test(values.rounds)) refuse('--rounds must be a number from 1 to 9999.');
+  const { runWithDeposits } = await import('./deposits/main.ts');
+  process.exit((await runWithDeposits(Number(values.rounds), progress)) ? 0 : 1);
+}
 const stage = await Stage.make(progress);
 const records = new Records(stage);
 const rows: string[][] = [];
