@@ -2,6 +2,7 @@
 # image.sh tag                  prints the image name, with a hash of the files in the image
 # image.sh base                 pulls or builds the base image
 # image.sh build TARGET TAG     builds a target of the Dockerfile, unless TAG exists
+# image.sh anvil FOLDER TAG     builds an image of the program FOLDER/anvil, unless TAG exists
 # image.sh load TAG CLUSTER     loads TAG into the nodes of a kind cluster
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
@@ -58,6 +59,13 @@ build() {
   say "built image $tag in $(since "$start")"
 }
 
+anvil_image() {
+  docker image inspect "$2" > /dev/null 2>&1 && return
+  "$TOOLS/image.sh" base
+  printf '%s\n' "FROM $NODE_BASE_IMAGE" 'COPY anvil /usr/local/bin/' 'USER 65532:65532' 'ENTRYPOINT ["anvil"]' > "$1/Dockerfile"
+  DOCKER_BUILDKIT=0 patiently "building image $2" "$CACHE/log/image-anvil.log" docker build --tag "$2" "$1"
+}
+
 load() {
   local tag=$1 cluster=$2 kind
   kind=$("$TOOLS/get.sh" kind)
@@ -73,7 +81,8 @@ case ${1:-} in
     "$TOOLS/docker.sh" start > /dev/null
     once "image-$2" build "$2" "$3"
     ;;
+  anvil) once image-anvil anvil_image "$2" "$3" ;;
   load) load "$2" "$3" ;;
   base) once base-image base_image ;;
-  *) die "usage: tools/image.sh tag | base | build TARGET TAG | load TAG CLUSTER" ;;
+  *) die "usage: tools/image.sh tag | base | build TARGET TAG | anvil FOLDER TAG | load TAG CLUSTER" ;;
 esac

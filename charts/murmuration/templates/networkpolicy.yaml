@@ -72,6 +72,13 @@ spec:
       ports:
         - port: 4001
         - port: 4002
+    # The pod of `murmur chain start`.
+    - to:
+        - podSelector:
+            matchLabels:
+              murmuration.dev/trial-chain: "true"
+      ports:
+        - port: 8545
     {{- with .Values.networkPolicy.operator.extraEgress }}
     {{- toYaml . | nindent 4 }}
     {{- end }}

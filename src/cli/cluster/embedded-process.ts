@@ -59,7 +59,8 @@ export async function stopProcess(paths: ClusterPaths, { now, wait, signal }: Pr
   }
 }
 
-function killProcess(pid: number, by: NodeJS.Signals): void {
+/** Sends a signal to a process, which may have ended already. */
+export function killProcess(pid: number, by: NodeJS.Signals): void {
   try {
     process.kill(pid, by);
   } catch (error) {

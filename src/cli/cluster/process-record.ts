@@ -76,7 +76,7 @@ export async function isCluster(pid: number, { name }: ClusterPaths): Promise<bo
 }
 
 /** Read from /proc on Linux, from `ps` on macOS. Empty if the process has ended. */
-async function commandLine(pid: number): Promise<string> {
+export async function commandLine(pid: number): Promise<string> {
   try {
     return (await readFile(`/proc/${pid}/cmdline`, 'utf8')).replaceAll('\0', ' ');
   } catch {

@@ -1,3 +1,5 @@
+import { existsSync } from 'node:fs';
+import { chainFolder, removeChain } from '../trial-chain/chain-process.ts';
 import { type Connection, connect, toCommandError } from '../cluster/connection.ts';
 import { clusterExists, clusterPaths } from '../cluster/embedded-paths.ts';
 import { removeFiles, stopProcess } from '../cluster/embedded-process.ts';
@@ -41,8 +43,20 @@ async function deleteClusterSteps(
 ): Promise<readonly Step[]> {
   const embedded = cluster !== 'kind' && clusterExists(clusterPaths(name, io.env));
   const kind = cluster !== 'embedded' && isCheckout() && (cluster === 'kind' || (await hasTracesOfKind(name, io.env)));
-  return [...(embedded ? [embeddedStep(name, io, signal)] : []), ...(kind ? [kindStep(name, io, signal)] : [])];
+  return [
+    ...(embedded ? [embeddedStep(name, io, signal)] : []),
+    ...(kind ? [kindStep(name, io, signal)] : []),
+    ...(existsSync(chainFolder(name, io.env)) ? [chainStep(name, io, signal)] : []),
+  ];
 }
+
+const chainStep = (name: string, io: Io, signal: AbortSignal): Step => ({
+  name: 'chain',
+  run: async () => {
+    await removeChain(chainFolder(name, io.env), { ...io, signal });
+    return `trial chain "${name}" deleted`;
+  },
+});
 
 function embeddedStep(name: string, io: Io, signal: AbortSignal): Step {
   return {

@@ -43,12 +43,7 @@ export function readSettings(flags: SettingFlags, io: Io): RequestedSettings {
       'Add --cluster current to use the existing cluster.',
     );
   }
-  if (!/^[a-z0-9]([-a-z0-9]{0,40}[a-z0-9])?$/.test(flags.name)) {
-    throw usageError(
-      `"${flags.name}" is not a valid cluster name.`,
-      'Use at most 42 lower-case letters, digits and "-".',
-    );
-  }
+  checkName(flags.name);
   if (cluster === 'kind' && !isCheckout()) {
     throw usageError(
       'Kind clusters can only be created from a checkout of the project, which has the scripts for it.',
@@ -62,6 +57,12 @@ export function readSettings(flags: SettingFlags, io: Io): RequestedSettings {
     chart: join(projectFolder, 'charts', 'murmuration'),
     image: io.env.IMAGE === undefined || io.env.IMAGE === '' ? undefined : io.env.IMAGE,
   };
+}
+
+/** The name of a cluster is also part of file names. */
+export function checkName(name: string): void {
+  if (/^[a-z0-9]([-a-z0-9]{0,40}[a-z0-9])?$/.test(name)) return;
+  throw usageError(`"${name}" is not a valid cluster name.`, 'Use at most 42 lower-case letters, digits and "-".');
 }
 
 function fromEnvironment(requested: string | undefined): ClusterKind | undefined {
