@@ -1,5 +1,5 @@
 # All targets install what they need. See `make help`.
-.PHONY: help up joint down build lint unit coverage contracts apiserver-test fault-test e2e test test-cluster test-full
+.PHONY: help up joint market down build lint unit coverage contracts apiserver-test fault-test e2e test test-cluster test-full
 .DEFAULT_GOAL := help
 SHELL := bash
 
@@ -13,6 +13,7 @@ help: ## Show this list
 	@echo
 	@echo '  CLUSTER=current   use the cluster of the current kubeconfig context (up, down)'
 	@echo '  IMAGE=name:tag    use an image that the cluster can pull (up)'
+	@echo '  PERIOD=20         length of a period in seconds (market)'
 	@echo '  KEEP=1            keep the cluster "murmuration-e2e" for the next run (test-cluster, e2e)'
 
 up: ## Create a cluster with four validators that learn handwritten digits
@@ -21,9 +22,13 @@ up: ## Create a cluster with four validators that learn handwritten digits
 joint: ## Create three embedded clusters whose owners train one model, each on its own rows
 	@tools/joint.sh up
 
-down: ## Remove everything that `make up` and `make joint` created
+market: ## Create four owners with deposits on a trial chain, a buyer who pays them, and a cheater
+	@tools/market.sh up
+
+down: ## Remove everything that `make up`, `make joint` and `make market` created
 	@tools/up.sh down
 	@tools/joint.sh down
+	@tools/market.sh down
 
 build: ## Compile src/ to dist/
 	@tools/build.sh

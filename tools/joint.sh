@@ -1,47 +1,20 @@
 #!/usr/bin/env bash
 # joint.sh up|down: the demo of docs/joint-networks.md. Three post offices, each with an embedded cluster and a third of the
 # handwritten digits, train one model. North and south listen on 127.0.0.1, at JOINT_PORTS; west only dials out.
-source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
-
+demo=joint
 owners=(north south west)
+source "$(dirname "${BASH_SOURCE[0]}")/owners.sh"
+
 read -r north_port south_port <<< "${JOINT_PORTS:-30401 30402}"
-manifests=$REPO/manifests/joint
-files=$CACHE/joint
-start=$(date +%s)
+agreement=post.json
 # Seconds to wait for results. A busy machine needs several minutes.
 patience=900
 
-if [[ $1 == down && (! -d $files || ${CLUSTER:-} == current) ]]; then exit 0; fi
-unset CLUSTER IMAGE
-"$TOOLS/deps.sh" run
-PATH=$("$TOOLS/node.sh"):$PATH
-mkdir -p "$files"
-cd "$files"
-
-murmur() { node --disable-warning=ExperimentalWarning "$REPO/src/cli/main.ts" "$@"; }
-
-# as OWNER WORDS...: shows a command of murmur, and runs it in the cluster of an owner. Its output is shown if it fails.
-as() {
-  local owner=$1 words
-  shift
-  words=$*
-  say "  $owner\$ murmur ${words//"$REPO/"/}"
-  KUBECONFIG=$CACHE/kubeconfig-joint-$owner murmur "$@" > "$owner.log" 2>&1 ||
-    die "$(tail -n 25 "$owner.log")" "This failed for $owner. To continue: make joint. To remove everything: make down"
-}
-
-# each FUNCTION: calls it for all owners at once
-each() {
-  local owner pid pids=() status=0
-  for owner in "${owners[@]}"; do
-    "$1" "$owner" &
-    pids+=($!)
-  done
-  for pid in "${pids[@]}"; do wait "$pid" || status=$?; done
-  return "$status"
-}
-
-step() { say "$1 ($(since "$start"))"; }
+if [[ $1 == down ]]; then
+  down
+  exit
+fi
+prepare run
 
 # with_rows REMAINDER: prints an owner's validators, and a ConfigMap with every third row
 with_rows() {
@@ -59,17 +32,7 @@ init() {
     west) as west network init post --owner west ;;
   esac
 }
-sign() { as "$1" network sign post.json --yes --out "signed-$1.json"; }
-join() { as "$1" network join signed-north.json signed-south.json signed-west.json; }
 measure() { as "$1" up --name "joint-$1" --manifest "$manifests/local.yaml"; }
-remove() { as "$1" down --cluster embedded --name "joint-$1"; }
-
-if [[ $1 == down ]]; then
-  say 'Removing the clusters of make joint'
-  each remove
-  rm -rf "$files"
-  exit 0
-fi
 
 step '1/6 Each owner starts a cluster with its own rows'
 for index in 0 1 2; do with_rows "$index" > "${owners[index]}.yaml"; done
@@ -93,7 +56,7 @@ step '6/6 Waiting for the results, as west sees them'
 say '  west$ murmur network status'
 deadline=$(($(date +%s) + patience))
 while :; do
-  status=$(KUBECONFIG=$CACHE/kubeconfig-joint-west murmur network status)
+  status=$(in_cluster west network status)
   # The table has a line for each owner.
   owned=$(grep -cE '^(north|south|west)( \(you\))? +[0-9]' <<< "$status" || true)
   measured=$(grep -c '(alone' <<< "$status" || true)

@@ -2,6 +2,7 @@
 import type { Command } from 'commander';
 import { withExamples, withOutput } from '../flags.ts';
 import type { Io } from '../io.ts';
+import { addTrialChain } from './trial-chain-commands.ts';
 
 export function addChain(program: Command, io: Io): void {
   const chain = program
@@ -13,6 +14,7 @@ export function addChain(program: Command, io: Io): void {
     ['murmur chain connect market.json --withdrawal-address 0x…', 'have the operator use them'],
   ]);
   addWallet(chain, io);
+  addTrialChain(chain, io);
 }
 
 function addWallet(chain: Command, io: Io): void {
