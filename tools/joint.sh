@@ -38,25 +38,38 @@ step '1/6 Each owner starts a cluster with its own rows'
 for index in 0 1 2; do with_rows "$index" > "${owners[index]}.yaml"; done
 each create
 
-step '2/6 Each writes a card with its public keys and its address'
-each init
+# After an earlier run, an owner may have left.
+members=()
+for owner in "${owners[@]}"; do
+  if [[ -f $agreement && $(in_cluster "$owner" network status) == *'does not list us'* ]]; then
+    say "  $owner has left the network. To start again with all three: make down joint"
+  else
+    members+=("$owner")
+  fi
+done
+viewer=${members[${#members[@]} - 1]}
 
-step '3/6 One proposes an agreement, and each signs it'
-# An owner signs only one first agreement, so a second run needs the same one.
-[[ -f post.json ]] || as north network propose north.json south.json west.json --model "$manifests/digits.yaml" --out post.json
-each sign
+if ((${#members[@]} == ${#owners[@]})); then
+  step '2/6 Each writes a card with its public keys and its address'
+  each init
 
-step '4/6 Each joins, with all signatures'
-each join
+  step '3/6 One proposes an agreement, and each signs it'
+  # An owner signs only one first agreement, so a second run needs the same one.
+  [[ -f post.json ]] || as north network propose north.json south.json west.json --model "$manifests/digits.yaml" --out post.json
+  each sign
+
+  step '4/6 Each joins, with all signatures'
+  each join
+fi
 
 step '5/6 Each also trains on its own rows alone, to compare'
-each measure
+each measure "${members[@]}"
 
-step '6/6 Waiting for the results, as west sees them'
-say '  west$ murmur network status'
+step "6/6 Waiting for the results, as $viewer sees them"
+say "  $viewer\$ murmur network status"
 deadline=$(($(date +%s) + patience))
 while :; do
-  status=$(in_cluster west network status)
+  status=$(in_cluster "$viewer" network status)
   # The table has a line for each owner.
   owned=$(grep -cE '^(north|south|west)( \(you\))? +[0-9]' <<< "$status" || true)
   measured=$(grep -c '(alone' <<< "$status" || true)

@@ -54,7 +54,14 @@ create() {
     *) as "$1" network init bazaar --owner "$1" ;;
   esac
 }
-approve() { as "$1" network approve --yes --wait; }
+approve() {
+  # The proposal travels over the network.
+  for _ in {1..60}; do
+    if [[ $(in_cluster "$1" network status) == *'Pending: '* ]]; then break; fi
+    sleep 1
+  done
+  as "$1" network approve --yes
+}
 connect() {
   local slashing=Submit
   if [[ $1 == west ]]; then slashing=Report; fi

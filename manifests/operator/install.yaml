@@ -4983,6 +4983,12 @@ spec:
       ports:
         - port: 4001
         - port: 4002
+    - to:
+        - podSelector:
+            matchLabels:
+              murmuration.dev/trial-chain: "true"
+      ports:
+        - port: 8545
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

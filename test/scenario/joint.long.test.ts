@@ -147,6 +147,7 @@ test('three owners learn more together than alone, and change their agreement wi
   expect((await modelOf('south')).spec).toMatchObject({ versions: { everyAge: 130 }, learning: { baseline: true } });
 
   if (FULL) {
+    expect((await make('joint')).stderr, 'a run without west').toContain('west has left the network');
     await agree('Adding an owner');
     await certifying(OWNERS);
   }

@@ -25,7 +25,8 @@ const deployment = deploymentFileSchema.parse(json('market.json'));
 const chain = await connectChain({ rpc: process.env.MURMURATION_RPC ?? '', deployment });
 
 const sum = (amounts: readonly bigint[]): bigint => amounts.reduce((all, one) => all + one, 0n);
-const tokens = (amount: bigint, { token }: ChainView): string => Number(formatAmount(amount, token.decimals)).toFixed(2);
+const tokens = (amount: bigint, { token }: ChainView): string =>
+  Number(formatAmount(amount, token.decimals)).toFixed(2);
 
 async function stateOf(view: ChainView): Promise<{ readonly text: string; readonly reached: readonly string[] }> {
   const job = await chain.job(1);
@@ -64,7 +65,13 @@ async function accountOf(name: string, view: ChainView) {
   const owed = view.owed.filter(({ account }) => accounts.includes(account)).map(({ amount }) => amount);
   const later = deposit?.laterPenalty ?? 0n;
   const owns = sum([...balances, ...owed, (deposit?.amount ?? 0n) - later]);
-  return { name, key, deposit, later, result: owns - parseAmount(funds, view.token.decimals) * BigInt(accounts.length) };
+  return {
+    name,
+    key,
+    deposit,
+    later,
+    result: owns - parseAmount(funds, view.token.decimals) * BigInt(accounts.length),
+  };
 }
 
 async function printTable(): Promise<void> {
@@ -82,7 +89,10 @@ async function printTable(): Promise<void> {
     column('PAY', ({ key }) => job?.pays.find((pay) => pay.key === key)?.amount),
     column('PENALTY', ({ deposit }) => deposit && deposit.principal - deposit.amount),
     column('AT WITHDRAWAL', ({ later }) => later),
-    { head: `RESULT (${view.token.symbol})`, cell: ({ result }: Row) => (result > 0n ? '+' : '') + tokens(result, view) },
+    {
+      head: `RESULT (${view.token.symbol})`,
+      cell: ({ result }: Row) => (result > 0n ? '+' : '') + tokens(result, view),
+    },
   ];
   process.stdout.write(`${table(columns, rows).join('\n')}\n`);
 }

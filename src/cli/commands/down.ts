@@ -1,5 +1,4 @@
 import { existsSync } from 'node:fs';
-import { chainFolder, removeChain } from '../trial-chain/chain-process.ts';
 import { type Connection, connect, toCommandError } from '../cluster/connection.ts';
 import { clusterExists, clusterPaths } from '../cluster/embedded-paths.ts';
 import { removeFiles, stopProcess } from '../cluster/embedded-process.ts';
@@ -7,6 +6,7 @@ import { loadKubeConfig, namespaceOf } from '../cluster/find-kubeconfig.ts';
 import type { Io } from '../io.ts';
 import { isCheckout } from '../project.ts';
 import { plural } from '../render/numbers.ts';
+import { chainFolder, removeChain } from '../trial-chain/chain-process.ts';
 import { hasTracesOfKind } from '../up/choose-cluster.ts';
 import { removeRelease, systemNamespace } from '../up/helm-release.ts';
 import { deleteManifest, readManifest } from '../up/manifest.ts';

@@ -36,7 +36,11 @@ const pod = {
       ports: [{ name: 'rpc', containerPort: PORT }],
       readinessProbe: { tcpSocket: { port: 'rpc' }, periodSeconds: 2 },
       resources: { requests: { cpu: '20m', memory: '128Mi' }, limits: { memory: '1Gi' } },
-      securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: ['ALL'] } },
+      securityContext: {
+        allowPrivilegeEscalation: false,
+        readOnlyRootFilesystem: true,
+        capabilities: { drop: ['ALL'] },
+      },
       volumeMounts: [{ name: 'data', mountPath: '/data' }],
     },
   ],
@@ -54,7 +58,11 @@ const objects = [
     apiVersion: 'apps/v1',
     kind: 'Deployment',
     metadata,
-    spec: { strategy: { type: 'Recreate' }, selector: { matchLabels: labels }, template: { metadata: { labels }, spec: pod } },
+    spec: {
+      strategy: { type: 'Recreate' },
+      selector: { matchLabels: labels },
+      template: { metadata: { labels }, spec: pod },
+    },
   },
   { apiVersion: 'v1', kind: 'Service', metadata, spec: { selector: labels, ports: [{ name: 'rpc', port: PORT }] } },
   // Whoever reaches Anvil can change any balance.
@@ -95,7 +103,15 @@ export async function startPod(cluster: string, options: ToolOptions): Promise<v
 /** The command that forwards a port of 127.0.0.1 to the pod. */
 export const forwardCommand = async (cluster: string, folder: string, port: number, options: ToolOptions) => [
   ...(await kubectlOf(cluster, options)),
-  ...['--cache-dir', `${folder}/kubectl`, 'port-forward', '--address', '127.0.0.1', `service/${NAME}`, `${port}:${PORT}`],
+  ...[
+    '--cache-dir',
+    `${folder}/kubectl`,
+    'port-forward',
+    '--address',
+    '127.0.0.1',
+    `service/${NAME}`,
+    `${port}:${PORT}`,
+  ],
 ];
 
 /** Deletes the pod and its volume. */
