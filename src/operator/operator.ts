@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import type { Logger } from 'pino';
 import { FIELD_MANAGER } from '../api/index.ts';
 import { type Clock, errorMessage, sleep, systemClock } from '../base/index.ts';
+import { connectChain } from '../chain/index.ts';
 import {
   type Caches,
   Client,
@@ -149,7 +150,7 @@ export async function startOperator(options: OperatorOptions): Promise<RunningOp
         events: manager.events,
         clock,
         log,
-        connect: async (how) => (await import('../chain/index.ts')).connectChain(how),
+        connect: connectChain,
       },
       onChange: (key, isNews) => wakeForChain(manager.caches, reports, key, isNews),
     }),
