@@ -24,10 +24,10 @@ interface Solc {
 
 const read = (path: string): string => readFileSync(new URL(`../${path}`, import.meta.url), 'utf8');
 
-function compile(): Output {
-  const files = readdirSync(new URL('../src', import.meta.url)).map((name) => `src/${name}`);
-  const outputsOf = (name: string) =>
-    DEPLOYED.includes(name) ? ['abi', 'evm.bytecode.object', 'evm.deployedBytecode.object'] : ['abi'];
+const outputsOf = (name: string) =>
+  DEPLOYED.includes(name) ? ['abi', 'evm.bytecode.object', 'evm.deployedBytecode.object'] : ['abi'];
+
+function compile(files: readonly string[], outputSelection: object): Output {
   const input = {
     language: 'Solidity',
     sources: Object.fromEntries(files.map((file) => [file, { content: read(file) }])),
@@ -36,7 +36,7 @@ function compile(): Output {
       optimizer: { enabled: true, runs: 200 },
       // Without metadata, the bytecode does not depend on comments.
       metadata: { appendCBOR: false },
-      outputSelection: Object.fromEntries(NAMES.map((name) => [`src/${name}.sol`, { [name]: outputsOf(name) }])),
+      outputSelection,
     },
   };
   const solc: Solc = createRequire(import.meta.url)('solc');
@@ -61,7 +61,10 @@ function moduleOf(name: string, { abi, evm }: Compiled): string {
   return `${lines.join('\n')}\n`;
 }
 
-const { errors = [], contracts } = compile();
+const { errors = [], contracts } = compile(
+  readdirSync(new URL('../src', import.meta.url)).map((name) => `src/${name}`),
+  Object.fromEntries(NAMES.map((name) => [`src/${name}.sol`, { [name]: outputsOf(name) }])),
+);
 // Warnings about our own files count as errors.
 const problems = errors.filter((it) => it.severity === 'error' || it.sourceLocation?.file.startsWith('src/'));
 if (problems.length > 0) throw new Error(problems.map((it) => it.formattedMessage).join('\n'));
@@ -70,3 +73,9 @@ for (const name of NAMES) {
   if (compiled === undefined) throw new Error(`contracts/src/${name}.sol has no contract ${name}`);
   writeOrCheck(`src/chain/compiled/${name.toLowerCase()}.ts`, moduleOf(name, compiled));
 }
+
+// The tests of the client also use the token that misbehaves.
+const ODD = 'test/support/Token.sol';
+const odd = compile([ODD], { [ODD]: { Token: ['evm.deployedBytecode.object'] } }).contracts?.[ODD]?.Token?.evm;
+if (odd === undefined) throw new Error(`contracts/${ODD} does not compile`);
+writeOrCheck('test/unit/chain/odd-token.hex', `0x${odd.deployedBytecode.object}\n`);

@@ -1,3 +1,4 @@
+import { ChainError } from '../errors.ts';
 import { range } from '../rpc/batches.ts';
 import type { Address, ChainJob } from '../types.ts';
 import { isOver, type JobContext, type JobHead, readHead, readJob } from './job.ts';
@@ -13,6 +14,7 @@ const LIMITS = { proven: 1024, open: 128, closed: 16 } as const;
 /** So many jobs are looked at in each view, in turns, to find those that were left out and matter now. */
 const SWEEP = 100;
 const PAGE = 500;
+const MAX_NEW_JOBS = 100_000;
 /** A result is shown for so many periods after its job was closed, so that the buyer can fetch it. */
 const RESULT_PERIODS = 7;
 
@@ -71,8 +73,10 @@ export class JobList {
     const swept = range(1, Math.min(SWEEP, this.#seen)).map((step) => ((this.#swept + step - 1) % this.#seen) + 1);
     let ids = [...this.#chosen, ...asked, ...this.#touched, ...swept];
     let heads: readonly JobHead[] = [];
+    const stopAt = this.#seen + MAX_NEW_JOBS;
     // Progress is kept after each page, so that a long list is read even if each view fails on the way.
     do {
+      if (this.#seen >= stopAt) throw new ChainError('Behind', `${this.#seen} of ${jobCount} jobs are read; try again`);
       const last = Math.min(jobCount, this.#seen + PAGE);
       const have = new Set(heads.map(({ id }) => id));
       const page = [...new Set([...ids, ...range(this.#seen + 1, last)])].filter(

@@ -38,6 +38,8 @@ export class Views {
   readonly #setup: Setup;
   readonly #inTurn = oneAtATime();
   #memory = new Memory();
+  /** The block of the newest finalized view. */
+  #final = 0;
 
   constructor(endpoint: Endpoint, setup: Setup) {
     this.#endpoint = endpoint;
@@ -48,7 +50,7 @@ export class Views {
   async reader({ at = 'finalized', signal }: ReadOptions): Promise<Reader> {
     const rpc = this.#endpoint.open(signal);
     const { deployment, deployedIn, addresses } = this.#setup;
-    const final = this.#memory.last?.view.block.number ?? 0;
+    const final = this.#final;
     const [, block] = await Promise.all([checkChainId(rpc, deployment.chainId), blockAt(rpc, at)]);
     if (block.number < final)
       throw this.#endpoint.behind(`its ${at} block is ${block.number}, but block ${final} was final before`);
@@ -67,6 +69,7 @@ export class Views {
       try {
         await this.#advance(reader, memory);
         memory.last = { options: text, view: await this.#read(reader, memory, options) };
+        this.#final = reader.block.number;
         return memory.last.view;
       } catch (error) {
         // Earlier answers of such an endpoint may have been wrong too.

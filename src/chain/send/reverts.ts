@@ -2,6 +2,7 @@ import type { Abi } from 'viem';
 import { decodeErrorResult } from 'viem/utils';
 import { z } from 'zod';
 import { ABIS } from '../abi.ts';
+import { timelockAbi } from '../compiled/timelock.ts';
 import { ChainError } from '../errors.ts';
 import { bytes } from '../rpc/blocks.ts';
 import type { Refusal } from '../rpc/endpoint.ts';
@@ -54,7 +55,9 @@ const WORDS: Readonly<Record<string, string>> = {
   WeightOutOfLimits: 'the deposit would have a weight of $0, but must have 1 to $1',
 };
 
-const errors: Abi = Object.values(ABIS).flatMap((abi) => abi.filter(({ type }) => type === 'error'));
+const errors: Abi = [...Object.values(ABIS), timelockAbi as Abi].flatMap((abi) =>
+  abi.filter(({ type }) => type === 'error'),
+);
 const dataSchema = z.union([bytes, z.object({ data: bytes }).transform(({ data }) => data)]);
 
 /** The error for what a contract refuses, or would refuse. */
@@ -72,7 +75,7 @@ export function revertOf(what: string, refusal: Refusal): ChainError {
   } catch {
     // an error of the token
   }
-  return new ChainError('Reverted', `${what} is refused, perhaps by the token: ${refusal.text}`);
+  return new ChainError('Reverted', `${what} is refused by a contract or the token: ${refusal.text}`);
 }
 
 /** Whether a missing approval can be the cause. The contracts have names for their own errors. */

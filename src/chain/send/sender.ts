@@ -17,6 +17,16 @@ import { type Draft, type Result, Step } from './step.ts';
 import { broadcast, DEFAULT_CEILING, findReceipt, type Mined } from './transactions.ts';
 import { waitFor } from './wait-for.ts';
 
+/** A transaction counts as stuck after a quarter of a period, within these bounds. */
+const MIN_STUCK_MS = 5000;
+const MAX_STUCK_MS = 180_000;
+
+const occupied = (account: Address, nonce: number): ChainError =>
+  new ChainError(
+    'Behind',
+    `the account ${account} has a pending transaction with the nonce ${nonce}; wait for it, or replace it with your wallet`,
+  );
+
 /**
  * Sends the calls of one account.
  *
@@ -25,7 +35,7 @@ import { waitFor } from './wait-for.ts';
  *   second nonce during that time.
  * - A call is sent only if it would succeed and change something at the latest block. That also covers a journal that was lost.
  *
- * Caveat: transactions of others from the same account delay calls, and are replaced if they are stuck.
+ * Caveat: transactions of others from the same account delay calls. `send` replaces them if they are stuck, and `sendAndWait` never.
  */
 export class JournalSender implements Sender {
   readonly address: Address;
@@ -110,7 +120,7 @@ export class JournalSender implements Sender {
     for (const nonce of this.#receipts.keys()) if (nonce >= account.minedNonce) this.#receipts.delete(nonce);
 
     const now = this.#clock.now();
-    const stuckMs = Math.min(Math.max(this.#setup.periodSeconds * 250, 5000), 180_000);
+    const stuckMs = Math.min(Math.max(this.#setup.periodSeconds * 250, MIN_STUCK_MS), MAX_STUCK_MS);
     const known = { entries, drafts: this.#drafts, rejected: this.#rejected };
     const own = { from: this.address, secret: this.#secret, ceiling: this.#ceiling };
     const step = new Step({ reader, setup: this.#setup, account, now, stuckMs, ...own, ...known });
@@ -122,8 +132,11 @@ export class JournalSender implements Sender {
       );
     await step.follow(asked);
     const fresh = [...asked].filter(([id]) => entryOf(id) === undefined).map(([, call]) => call);
-    if (this.#isFree(step.nextNonce, account.poolNonce, now - stuckMs, now))
-      await step.start(fresh, command !== undefined);
+    // Transactions in the pool that the journal lacks may be the same calls, from before it was restored. They get time to be mined.
+    const strangerMs = this.#ageOfStranger(step.nextNonce, account.poolNonce, now);
+    const mayStart = strangerMs === undefined || (command === undefined && strangerMs >= stuckMs);
+    if (mayStart) await step.start(fresh, command !== undefined);
+    else if (fresh.length > 0 && strangerMs >= MAX_STUCK_MS) throw occupied(this.address, step.nextNonce);
 
     const after = [...step.entries.values()].sort((a, b) => a.nonce - b.nonce);
     const text = writeJournal(name, after);
@@ -150,11 +163,10 @@ export class JournalSender implements Sender {
     return { results: step.results, receipts };
   }
 
-  /** Transactions in the pool that the journal lacks may be the same calls, from before it was restored. So they get time to be mined. */
-  #isFree(nonce: number, poolNonce: number, longAgo: number, now: number): boolean {
-    if (poolNonce <= nonce) return true;
+  #ageOfStranger(nonce: number, poolNonce: number, now: number): number | undefined {
+    if (poolNonce <= nonce) return undefined;
     if (this.#stranger?.nonce !== nonce) this.#stranger = { nonce, since: now };
-    return this.#stranger.since <= longAgo;
+    return now - this.#stranger.since;
   }
 
   async #broadcast({ rpc }: Reader, step: Step): Promise<void> {
@@ -170,7 +182,8 @@ export class JournalSender implements Sender {
       const isFinal = error.reason !== 'NoGas' && !/underpriced|fee|nonce|pool|price/i.test(error.text);
       if (isFinal && call !== undefined) this.#rejected.add(nonce);
       const state = isFinal || error.reason === 'NoGas' ? 'Failed' : 'Pending';
-      step.results.set(step.entries.get(nonce)?.id ?? '', { state, error });
+      const id = step.entries.get(nonce)?.id ?? '';
+      step.results.set(id, { state, error: step.results.get(id)?.error ?? error });
     }
   }
 

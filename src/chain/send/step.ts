@@ -101,7 +101,8 @@ export class Step {
     const isLost = entry.nonce >= account.poolNonce;
     const higher = isStuck ? raised(entry, account.fees, ceiling) : undefined;
     if (higher === undefined && !isRejected) {
-      if (isStuck) this.results.set(entry.id, { state: 'Pending', error: tooDear(reader.block.baseFee, ceiling) });
+      if (isStuck && reader.block.baseFee > entry.maxFee)
+        this.results.set(entry.id, { state: 'Pending', error: tooDear(reader.block.baseFee, ceiling) });
       if (!isLost) return;
       if (draft !== undefined) return void this.outbox.set(entry.nonce, draft);
       if (asked === undefined && !isStuck) return;

@@ -40,10 +40,13 @@ export async function readFees({ ask }: Rpc, { baseFee }: Block, ceiling: bigint
   return { maxFee: min(2n * baseFee + tip, ceiling), tip };
 }
 
-/** The fees of a replacement, or undefined if the ceiling allows none. Nodes want a tenth more of both. */
+/**
+ * The fees of a replacement, or undefined if the limits allow none. Nodes want a tenth more of both. A transaction that offers eight
+ * times the usual fee is not stuck for its fee, and an endpoint that holds it back must not drive it to the ceiling.
+ */
 export function raised(old: Fees, now: Fees, ceiling: bigint): Fees | undefined {
   const up = (fee: bigint): bigint => fee + fee / 4n + 1n;
-  const maxFee = min(max(up(old.maxFee), now.maxFee), ceiling);
+  const maxFee = min(max(up(old.maxFee), now.maxFee), min(8n * now.maxFee, ceiling));
   if (maxFee <= old.maxFee + old.maxFee / 10n) return undefined;
   return { maxFee, tip: min(max(up(old.tip), now.tip), maxFee) };
 }

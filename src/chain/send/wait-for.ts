@@ -31,7 +31,7 @@ export async function waitFor<T>(endpoint: Endpoint, signal: AbortSignal | undef
       failures += 1;
       if (sent() === undefined || failures >= MAX_FAILURES) throw unsure(error);
     }
-    if (result instanceof ChainError) throw result;
+    if (result instanceof ChainError) throw ['Reverted', 'NoGas'].includes(result.reason) ? result : unsure(result);
     if (result !== undefined) return result;
     if (endpoint.clock.monotonic() - begun > MAX_WAIT_MS)
       throw unsure(new ChainError('Behind', `${what} was not mined within 15 minutes`));

@@ -1,5 +1,6 @@
 // Calls for tests on Anvil.
 import { randomBytes } from 'node:crypto';
+import { encodeCall } from '../../../src/chain/abi.ts';
 import { type Call, toHex } from '../../../src/chain/index.ts';
 import {
   type Evidence,
@@ -9,7 +10,7 @@ import {
   type Vote,
   voteDigest,
 } from '../../../src/trust/index.ts';
-import { TOKEN, versionOf } from './anvil.ts';
+import { type TestMarket, TOKEN, versionOf } from './anvil.ts';
 
 export const newKey = (): StakeKey => new StakeKey(generateStakeKey());
 export const aHash = () => toHex(randomBytes(32));
@@ -33,4 +34,22 @@ export function doubleVote(key: StakeKey, network: string, formats: readonly [1 
     return { vote, signature: key.sign(voteDigest(vote)) };
   });
   return evidenceOf(a!, b!)!;
+}
+
+/** Submits jobs in one transaction, which is quicker than a sender. */
+export async function submitMany(market: TestMarket, count: number, funds: bigint): Promise<void> {
+  const { anvil, owner, deployment } = market;
+  await owner.sender.sendAndWait({ do: 'approve', contract: 'jobs', amount: BigInt(count) * funds });
+  await anvil.request('anvil_impersonateAccount', owner.address);
+  const terms = { pay: 0, work: 1000, periods: 100, maxFee: 1000, firstPrice: TOKEN, maxPrice: TOKEN };
+  for (let left = count; left > 0; left -= 50) {
+    const submit = () => encodeCall('jobs', 'submit', [aHash(), terms, funds, 'buyer', '0x00']);
+    const data = encodeCall('jobs', 'multicall', [Array.from({ length: Math.min(left, 50) }, submit)]);
+    await anvil.request('eth_sendTransactionSync', {
+      from: owner.address,
+      to: deployment.contracts.jobs,
+      data,
+      gas: '0x1000000',
+    });
+  }
 }
