@@ -9,6 +9,7 @@ import type {
   ChainJob,
   ChainView,
   Deployment,
+  DeploymentFile,
   Hex,
   Holder,
   Member,
@@ -38,6 +39,12 @@ export interface Chain {
   view(options?: ViewOptions): Promise<ChainView>;
   /** Also finds jobs that a view leaves out. */
   job(id: number, options?: ReadOptions): Promise<ChainJob | undefined>;
+  /** The id of the job that a buyer has submitted with a salt, at the latest block. */
+  jobWithSalt(buyer: Address, salt: Hex): Promise<number | undefined>;
+  /** Checks that the transactions of a file created these contracts from our bytecode. @returns the founders */
+  verify(file: DeploymentFile): Promise<readonly Member[]>;
+  /** What governance can spend, at the latest block. */
+  fees(): Promise<bigint>;
   /** The first attestation of a version, with the period of its statement and its block. */
   attestation(
     version: Hex,
@@ -132,7 +139,17 @@ export interface AccountOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
+/** How far a deployment is. */
+export interface DeployProgress {
+  /** That of the first contract. */
+  readonly nonce: number;
+  /** For each contract, all transactions that were signed to create it. */
+  readonly hashes: readonly (readonly Hex[])[];
+}
+
 export interface DeployOptions extends AccountOptions {
+  /** `save` is called before each transaction is sent. With its last `progress` and the same options, a deployment goes on. */
+  readonly record?: { readonly progress: DeployProgress | undefined; save(progress: DeployProgress): Promise<void> };
   readonly token: Address;
   /** The name in votes: 32 to 128 bytes that no other deployment has. */
   readonly network: string;

@@ -6,12 +6,14 @@ import { readDepositors } from './read/keys.ts';
 import { readProposals } from './read/proposals.ts';
 import * as record from './read/records.ts';
 import { readSetup } from './read/setup.ts';
+import { readUnspent } from './read/spending.ts';
 import { Views } from './read/views.ts';
 import { hexNumber, quantity } from './rpc/blocks.ts';
 import { Endpoint } from './rpc/endpoint.ts';
 import { JournalSender } from './send/sender.ts';
 import { DEFAULT_CEILING, readFees } from './send/transactions.ts';
 import { readAllowance, tryCall } from './send/trial.ts';
+import { verifyDeployment } from './verify.ts';
 
 /** An upper estimate for an approval and the call that needs it, and for each byte of that call. */
 const UNAPPROVED_GAS = 600_000n;
@@ -36,6 +38,11 @@ export async function connectChain(options: ConnectOptions): Promise<Chain> {
       ]);
       return head.job.end === 0 ? undefined : readJob({ reader, setup, depositors, nextPeriod }, head, new JobMemory());
     },
+
+    jobWithSalt: async (buyer, salt) =>
+      (await (await latest()).read('jobs', 'idOf', [buyer, salt], record.number)) || undefined,
+    verify: (file) => verifyDeployment(endpoint.open(), setup, file),
+    fees: async () => readUnspent(await latest()),
 
     async attestation(version, how = {}) {
       const reader = await views.reader(how);

@@ -19,6 +19,7 @@ import {
   DEFAULT_CEILING,
   estimate,
   findReceipt,
+  type Mined,
   noGas,
   readFees,
   sign,
@@ -43,16 +44,16 @@ const createdBy = (from: Address, nonce: number): Address =>
   addressSchema.parse(getContractAddress({ from, nonce: BigInt(nonce) }));
 
 /** Creates contracts with consecutive nonces, so that their addresses are known before. */
-async function creator(options: AccountOptions) {
+async function creator(options: AccountOptions & Pick<DeployOptions, 'record'>) {
   const rpc = new Endpoint(options).open();
   const from = addressOfAccount(options.account);
   const [chainId, first] = await Promise.all([
     rpc.ask('eth_chainId', [], count),
-    rpc.ask('eth_getTransactionCount', [from, 'pending'], count),
+    options.record?.progress?.nonce ?? rpc.ask('eth_getTransactionCount', [from, 'pending'], count),
   ]);
   const transactions: Hex[] = [];
-  const create = async (contract: keyof typeof BYTECODES, ...args: readonly unknown[]): Promise<Address> => {
-    const what = `the creation of ${contract}`;
+  const hashes = [...(options.record?.progress?.hashes ?? [])];
+  const send = async (what: string, contract: keyof typeof BYTECODES, args: readonly unknown[]): Promise<Mined> => {
     const inputs = ABIS[contract].find((it) => it.type === 'constructor')?.inputs ?? [];
     const data: Hex = `${BYTECODES[contract]}${encodeValues(inputs, args).slice(2)}`;
     const [gas, fees, balance] = await Promise.all([
@@ -63,12 +64,28 @@ async function creator(options: AccountOptions) {
     if (balance < gas * fees.maxFee) throw noGas(from, balance, gas * fees.maxFee);
     const nonce = first + transactions.length;
     const signed = sign(options.account, { chainId, nonce, gas, data, ...fees });
+    const earlier = hashes[transactions.length] ?? [];
+    const all = [...new Set([...earlier, signed.hash])];
+    hashes[transactions.length] = all;
+    await options.record?.save({ nonce: first, hashes });
     const refusal = await broadcast(rpc, signed);
-    if (refusal !== undefined) throw refusal;
-    const poll = () => findReceipt(rpc, [signed.hash]);
-    const { status } = await waitFor(rpc.endpoint, options.signal, { what, sent: () => signed.hash, poll });
-    if (status !== 1) throw new ChainError('Reverted', `${what} failed in the transaction ${signed.hash}`);
-    transactions.push(signed.hash);
+    // An earlier transaction may still be in the pool, with a fee that this one does not beat.
+    if (refusal !== undefined && !(earlier.length > 0 && /underpriced/i.test(refusal.text))) throw refusal;
+    return waitFor(rpc.endpoint, options.signal, { what, sent: () => signed.hash, poll: () => findReceipt(rpc, all) });
+  };
+  /** The receipt of an earlier run, if its transaction was mined. */
+  const findEarlier = async (what: string, nonce: number): Promise<Mined | undefined> => {
+    if (options.record?.progress === undefined) return undefined;
+    if ((await rpc.ask('eth_getTransactionCount', [from, 'latest'], count)) <= nonce) return undefined;
+    const mined = await findReceipt(rpc, hashes[transactions.length] ?? []);
+    if (mined !== undefined) return mined;
+    throw new ChainError('Reverted', `another transaction took the nonce of ${what}; start again`, 'NonceTaken');
+  };
+  const create = async (contract: keyof typeof BYTECODES, ...args: readonly unknown[]): Promise<Address> => {
+    const [what, nonce] = [`the creation of ${contract}`, first + transactions.length];
+    const { status, hash } = (await findEarlier(what, nonce)) ?? (await send(what, contract, args));
+    if (status !== 1) throw new ChainError('Reverted', `${what} failed in the transaction ${hash}`);
+    transactions.push(hash);
     return createdBy(from, nonce);
   };
   return { rpc, from, chainId, first, transactions, create };
@@ -120,7 +137,7 @@ export async function deployContracts(options: DeployOptions): Promise<Deploymen
     throw new ChainError('Reverted', `the contracts cannot be deployed: ${problem}`, 'BadSetup');
   const { rpc, from, chainId, first, transactions, create } = await creator(options);
   const { balance, deploymentFee } = await factsOf(rpc, from, token, founders.length);
-  if (balance < deploymentFee) throw noGas(from, balance, deploymentFee);
+  if (options.record?.progress === undefined && balance < deploymentFee) throw noGas(from, balance, deploymentFee);
   const governance = await create('governance', createdBy(from, first + 1), periodSeconds, fee, bonds);
   const rules = await (await readerOf(rpc, governance)).read('governance', 'rules', [], addressSchema);
   const stakes = await create('stakes', token, rules, network, unit, founders);

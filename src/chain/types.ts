@@ -254,7 +254,9 @@ export type RuleChange =
   | { readonly rule: 'order'; readonly order: JobOrder }
   | { readonly rule: 'penalties'; readonly penalties: Penalties }
   | { readonly rule: 'bonds'; readonly bonds: Bonds }
-  | { readonly rule: 'release'; readonly release: Release };
+  | { readonly rule: 'release'; readonly release: Release }
+  /** Sends fees of the timelock to an account. */
+  | { readonly rule: 'spend'; readonly to: Address; readonly amount: bigint };
 
 export type ProposalState =
   | 'Pending'
@@ -272,7 +274,7 @@ export interface Proposal {
   /** Untrusted. */
   readonly description: string;
   readonly changes: readonly RuleChange[];
-  /** Calls that are no change of a rule, such as spending the fees. Voters must be shown them. */
+  /** Calls that are none of those changes. Voters must be shown them. */
   readonly otherCalls: readonly { readonly target: Address; readonly value: bigint; readonly data: Hex }[];
   readonly state: ProposalState;
   readonly voteStart: number;

@@ -7,6 +7,7 @@ import type { Hex, Proposal, RuleChange } from '../types.ts';
 import type { Reader } from './reader.ts';
 import * as record from './records.ts';
 import type { Setup } from './setup.ts';
+import { decodeSpending, isSameCall, type ProposedCall, payOutFees, type Spending } from './spending.ts';
 
 /** The newest are shown. */
 const MAX_PROPOSALS = 500;
@@ -25,7 +26,9 @@ const createdSchema = z.object({
 });
 type Created = z.infer<typeof createdSchema>;
 
-const SETTERS: Readonly<Record<RuleChange['rule'], readonly [string, z.ZodType<RuleChange>]>> = {
+type Setting = Exclude<RuleChange, Spending>;
+
+const SETTERS: Readonly<Record<Setting['rule'], readonly [string, z.ZodType<Setting>]>> = {
   fee: ['setFee', record.number.transform((fee) => ({ rule: 'fee', fee }))],
   order: ['setOrder', record.order.transform((order) => ({ rule: 'order', order }))],
   penalties: ['setPenalties', record.penalties.transform((penalties) => ({ rule: 'penalties', penalties }))],
@@ -33,7 +36,7 @@ const SETTERS: Readonly<Record<RuleChange['rule'], readonly [string, z.ZodType<R
   release: ['recommend', record.release.transform((release) => ({ rule: 'release', release }))],
 };
 
-function argumentOf(change: RuleChange): unknown {
+function argumentOf(change: Setting): unknown {
   switch (change.rule) {
     case 'fee':
       return change.fee;
@@ -48,7 +51,7 @@ function argumentOf(change: RuleChange): unknown {
   }
 }
 
-export const encodeChange = (change: RuleChange): Hex =>
+export const encodeChange = (change: Setting): Hex =>
   encodeCall('rules', SETTERS[change.rule][0], [argumentOf(change)]);
 
 function decodeChange(data: Hex): RuleChange | undefined {
@@ -85,7 +88,7 @@ export async function findProposals(reader: Reader, setup: Setup, id?: bigint): 
   return found.slice(-MAX_PROPOSALS);
 }
 
-async function readProposal(reader: Reader, created: Created): Promise<Proposal> {
+async function readProposal(reader: Reader, created: Created, payOut: ProposedCall): Promise<Proposal> {
   const { proposalId: id, proposer, description, voteStart, voteEnd } = created;
   const [state, eta, [against, inFavour, abstain], quorum] = await Promise.all([
     reader.read('governance', 'state', [id], record.oneOf(STATES)),
@@ -97,7 +100,8 @@ async function readProposal(reader: Reader, created: Created): Promise<Proposal>
     const call = { target, value: created.values[at] ?? 0n, data: created.calldatas[at] ?? '0x' };
     return {
       call,
-      change: target === reader.addresses.rules && call.value === 0n ? decodeChange(call.data) : undefined,
+      change:
+        target === reader.addresses.rules && call.value === 0n ? decodeChange(call.data) : decodeSpending(reader, call),
     };
   });
   return {
@@ -105,7 +109,7 @@ async function readProposal(reader: Reader, created: Created): Promise<Proposal>
     proposer,
     description,
     changes: calls.flatMap(({ change }) => change ?? []),
-    otherCalls: calls.flatMap(({ call, change }) => (change === undefined ? [call] : [])),
+    otherCalls: calls.flatMap(({ call, change }) => (change === undefined && !isSameCall(call, payOut) ? [call] : [])),
     state,
     voteStart,
     voteEnd,
@@ -115,5 +119,7 @@ async function readProposal(reader: Reader, created: Created): Promise<Proposal>
   };
 }
 
-export const readProposals = async (reader: Reader, setup: Setup): Promise<readonly Proposal[]> =>
-  Promise.all((await findProposals(reader, setup)).map((created) => readProposal(reader, created)));
+export async function readProposals(reader: Reader, setup: Setup): Promise<readonly Proposal[]> {
+  const [all, payOut] = await Promise.all([findProposals(reader, setup), payOutFees(reader)]);
+  return Promise.all(all.map((created) => readProposal(reader, created, payOut)));
+}

@@ -8,6 +8,7 @@ import { argumentsOf, encodeChange, findProposals } from '../read/proposals.ts';
 import type { Reader } from '../read/reader.ts';
 import * as record from '../read/records.ts';
 import type { Setup } from '../read/setup.ts';
+import { payOutFees, transferCall } from '../read/spending.ts';
 import { bytes, hexNumber } from '../rpc/blocks.ts';
 import { Refusal } from '../rpc/endpoint.ts';
 import { addressSchema } from '../schemas.ts';
@@ -97,10 +98,21 @@ export async function requestOf(reader: Reader, setup: Setup, from: Address, cal
     case 'finish':
       return to('storage', call.job, call.key);
     case 'propose': {
-      const calls = call.changes.map(encodeChange);
-      await checkChanges(reader, calls);
-      const [targets, values] = [calls.map(() => addresses.rules), calls.map(() => 0n)];
-      return to('governance', targets, values, calls, call.description);
+      const settings = call.changes.filter((it) => it.rule !== 'spend').map(encodeChange);
+      await checkChanges(reader, settings);
+      const transfers = call.changes.filter((it) => it.rule === 'spend').map((it) => transferCall(reader, it));
+      const calls = [
+        ...settings.map((data) => ({ target: addresses.rules, data })),
+        ...(transfers.length === 0 ? [] : [await payOutFees(reader), ...transfers]),
+      ];
+      const [targets, values] = [calls.map(({ target }) => target), calls.map(() => 0n)];
+      return to(
+        'governance',
+        targets,
+        values,
+        calls.map(({ data }) => data),
+        call.description,
+      );
     }
     case 'vote':
       return to('governance', call.proposal, ['against', 'for', 'abstain'].indexOf(call.support));

@@ -1,0 +1,49 @@
+import { z } from 'zod';
+import { ABIS, decodeValues } from './abi.ts';
+import { BYTECODES } from './deploy.ts';
+import { ChainError } from './errors.ts';
+import * as record from './read/records.ts';
+import type { Setup } from './read/setup.ts';
+import { bytes } from './rpc/blocks.ts';
+import type { Rpc } from './rpc/endpoint.ts';
+import { addressSchema } from './schemas.ts';
+import { findReceipt } from './send/transactions.ts';
+import type { DeploymentFile, Hex, Member } from './types.ts';
+
+const ORDER = ['governance', 'stakes', 'jobs', 'storage'] as const;
+const foundersSchema = z.array(z.object({ key: addressSchema, limit: record.number }));
+
+/**
+ * Compares the transactions that created the contracts with our bytecode. The code on the chain would not do: another constructor could
+ * leave the same code with other state.
+ * @returns the founders
+ */
+export async function verifyDeployment(
+  rpc: Rpc,
+  { addresses, network }: Setup,
+  file: DeploymentFile,
+): Promise<Member[]> {
+  const wrong = (why: string) => new ChainError('WrongContracts', `the deployment cannot be trusted: ${why}`);
+  if (file.network !== network) throw wrong('its contracts have another name than its file');
+  const argumentsOf = async (contract: (typeof ORDER)[number], hash: Hex | undefined): Promise<Hex> => {
+    if (hash === undefined) throw wrong(`its file lacks the transaction that created ${contract}`);
+    const [sent, receipt] = await Promise.all([
+      rpc.ask('eth_getTransactionByHash', [hash], z.object({ input: bytes }).nullable()),
+      findReceipt(rpc, [hash]),
+    ]);
+    if (sent === null || receipt === undefined)
+      throw wrong(`the endpoint does not know its transaction ${hash}; some endpoints forget old ones`);
+    if (receipt.status !== 1 || receipt.contractAddress !== addresses[contract])
+      throw wrong(`the transaction ${hash} did not create ${contract}`);
+    if (!sent.input.toLowerCase().startsWith(BYTECODES[contract]))
+      throw wrong(`${contract} has other code than this release of murmur`);
+    return `0x${sent.input.slice(BYTECODES[contract].length)}`;
+  };
+  const [, stakes = '0x'] = await Promise.all(ORDER.map((name, at) => argumentsOf(name, file.transactions[at])));
+  const inputs = ABIS.stakes.find((it) => it.type === 'constructor')?.inputs ?? [];
+  try {
+    return foundersSchema.parse(decodeValues(inputs, stakes).at(-1));
+  } catch {
+    throw wrong('its founders cannot be read');
+  }
+}
