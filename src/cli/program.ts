@@ -6,6 +6,7 @@ import { addChain } from './program/chain-commands.ts';
 import { addDown, addStatus, addTop, addUp } from './program/cluster-commands.ts';
 import { clusterFlagsAnywhere } from './program/cluster-flags.ts';
 import { addEvidence } from './program/evidence-commands.ts';
+import { addGovern } from './program/govern-commands.ts';
 import { addHelp, debugAnywhere, pointToHelp } from './program/help.ts';
 import { addJob } from './program/job-commands.ts';
 import { addKey } from './program/key-commands.ts';
@@ -16,6 +17,7 @@ import { addCluster, addOperator, addSigner, addValidator } from './program/pod-
 import { addChat, addEmbed } from './program/pretrained-commands.ts';
 import { addProvenance } from './program/result-commands.ts';
 import { addCompletion } from './program/shell-commands.ts';
+import { addStake } from './program/stake-commands.ts';
 import { addUi } from './program/ui-command.ts';
 import { addUpgrade } from './program/upgrade-commands.ts';
 import { addUser } from './program/user-commands.ts';
@@ -61,7 +63,9 @@ export function createProgram(io: Io): Command {
   addUser(program, io);
   addNetwork(program, io);
   addChain(program, io);
+  addStake(program, io);
   addJob(program, io);
+  addGovern(program, io);
   addProvenance(program, io);
   addKey(program, io);
   addEvidence(program, io);

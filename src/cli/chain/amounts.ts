@@ -55,3 +55,6 @@ export function readTokens(flag: string, text: string, { symbol, decimals }: Tok
   if (amount !== undefined && amount <= MAX_AMOUNT) return amount;
   throw usageError(`${said} is more than the contracts can hold.`, 'Write whole tokens, not their smallest unit.');
 }
+
+/** The token in `-o json`. */
+export const tokenSummary = (token: Token): Token => ({ ...token, symbol: shown(token.symbol, 16) || 'tokens' });

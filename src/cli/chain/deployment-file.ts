@@ -1,7 +1,10 @@
-/** Reads the file of a deployment, which may come from anybody. */
+/** Reads and writes the file of a deployment. One that is read may come from anybody. */
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { type DeploymentFile, deploymentFileSchema } from '../../chain/index.ts';
+import { realDisk, replaceFile } from '../../disk/index.ts';
 import { printable } from '../../joint/index.ts';
-import { usageError } from '../errors.ts';
+import { failed, fileReason, usageError } from '../errors.ts';
 import type { Io } from '../io.ts';
 import { readText } from '../network/files.ts';
 
@@ -19,4 +22,19 @@ export async function readDeployment(file: string, io: Io): Promise<DeploymentFi
   if (data !== undefined) return data;
   const field = printable(error.issues[0]?.path.join('.') ?? '').slice(0, 100);
   throw usageError(`${file} is not a deployment${field === '' ? '' : `: ${field} is missing or not valid`}.`, fix);
+}
+
+/** A file of a deployment is never replaced by that of another, since it is needed to withdraw. @throws CommandError */
+export function checkIsFree(file: string, { folder }: Io): void {
+  if (!existsSync(resolve(folder, file))) return;
+  throw failed(`${file} exists, so nothing is deployed.`, 'For another deployment, choose another file with --out.');
+}
+
+/** Replaces a file at once. @throws CommandError */
+export async function writeJson(file: string, content: object, { folder }: Io): Promise<void> {
+  try {
+    await replaceFile(realDisk, resolve(folder, file), Buffer.from(`${JSON.stringify(content, null, 2)}\n`));
+  } catch (error) {
+    throw failed(`${file} cannot be written: ${fileReason(error)}.`, 'Check its folder, and run the command again.');
+  }
 }

@@ -3,8 +3,10 @@ import { CHAIN_SECRET_KEYS, type ChainSpec, type Network } from '../../api/index
 import type { Address, Deployment } from '../../chain/index.ts';
 import { type Existing, Secret } from '../../kube/index.ts';
 import type { Connection } from '../cluster/connection.ts';
-import { failed, usageError } from '../errors.ts';
-import { listNetworks } from '../network/joint-network.ts';
+import { failed, timedOut, usageError } from '../errors.ts';
+import type { Io } from '../io.ts';
+import { listNetworks, NetworkKind, problemsOf } from '../network/joint-network.ts';
+import { duration } from '../render/duration.ts';
 
 export interface NetworkChain {
   readonly network: Existing<Network>;
@@ -55,4 +57,34 @@ async function rpcOf({ client, namespace }: Connection, { rpc, rpcSecretRef }: C
   const stored = (await client.find(Secret, { namespace, name }))?.data?.[CHAIN_SECRET_KEYS.rpc];
   if (stored !== undefined) return Buffer.from(stored, 'base64').toString().trim();
   throw failed(`Secret ${name} does not exist, or has no ${CHAIN_SECRET_KEYS.rpc}.`, 'Add --rpc URL.');
+}
+
+export interface NetworkWait<T> {
+  /** Completes "The operator has not ...". */
+  readonly what: string;
+  /** Milliseconds. */
+  readonly timeout: number;
+  readonly result: (network: Network) => T | undefined | Promise<T | undefined>;
+}
+
+/** Waits for the operator, in a network of one owner or of several. @throws CommandError */
+export async function waitForNetwork<T>(
+  { client, namespace, where }: Connection,
+  name: string,
+  { what, timeout, result }: NetworkWait<T>,
+  io: Io,
+): Promise<T> {
+  const end = io.now() + timeout;
+  for (;;) {
+    const network = await client.get(NetworkKind, { namespace, name });
+    const found = await result(network);
+    if (found !== undefined) return found;
+    if (io.now() >= end) {
+      throw timedOut(
+        [`The operator has not ${what} after ${duration(timeout)}.`, ...problemsOf(network)].join('\n'),
+        `See \`murmur status ${where}\`, and run the command again.`,
+      );
+    }
+    await io.wait(500, io.signal);
+  }
 }

@@ -4,7 +4,7 @@ import { printable } from '../../joint/index.ts';
 import { failed, timedOut, usageError } from '../errors.ts';
 import type { Io } from '../io.ts';
 import { duration } from '../render/duration.ts';
-import { ether } from './amounts.ts';
+import { ether, type Token, tokens } from './amounts.ts';
 import type { ConnectedChain } from './connect.ts';
 import type { Wallet, WalletFlags } from './wallet.ts';
 
@@ -54,7 +54,10 @@ export async function agree({ title, rows, warnings = [] }: Review, yes: boolean
 
 /** Shows a plan with chain, contract, account and gas, asks, and sends it. @throws CommandError, ChainError */
 export async function transact({ connected, wallet, flags }: Sending, plan: Plan, io: Io): Promise<Receipt[]> {
-  const { chain, deployment, host } = connected;
+  const { chain, deployment, file, host } = connected;
+  // Only these calls give tokens to a contract.
+  const paysIn = plan.calls.some((call) => ['deposit', 'submit', 'offer', 'challenge'].includes(call.do));
+  if (paysIn && file !== undefined) await chain.verify(file);
   const estimates = await Promise.all(plan.calls.map((call) => chain.simulate(call, wallet.address)));
   const fee = estimates.reduce((sum, one) => sum + one.fee, 0n);
   const { gas: balance } = await chain.balances(wallet.address);
@@ -83,6 +86,20 @@ export function checkGas({ address }: Wallet, balance: bigint, fee: bigint): voi
   throw failed(
     `The account ${address} has ${ether(balance)} for gas, and needs about ${ether(fee)}.`,
     "Send it some of the chain's own currency.",
+  );
+}
+
+/** @throws CommandError if the account has fewer tokens */
+export async function checkTokens(
+  { connected, wallet }: Pick<Sending, 'connected' | 'wallet'>,
+  needed: bigint,
+  token: Token,
+): Promise<void> {
+  const { token: balance } = await connected.chain.balances(wallet.address);
+  if (balance >= needed) return;
+  throw failed(
+    `The account ${wallet.address} has ${tokens(balance, token)}, and needs ${tokens(needed, token)}.`,
+    `Send it more of the token ${token.address}, or choose a lower amount.`,
   );
 }
 

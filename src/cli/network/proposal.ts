@@ -3,6 +3,7 @@ import { ModelSpec } from '../../api/index.ts';
 import { FULL_FACTOR, isRecord } from '../../base/index.ts';
 import { MalformedError } from '../../codec/index.ts';
 import {
+  type AgreedChain,
   type AgreedModel,
   type Agreement,
   agreedSpecOf,
@@ -28,6 +29,8 @@ export interface Wishes {
   readonly weights?: ReadonlyMap<string, number>;
   /** In percent. */
   readonly factors?: ReadonlyMap<string, number>;
+  /** Replaces the deployment and the policy. */
+  readonly chain?: AgreedChain | undefined;
 }
 
 export interface Proposal {
@@ -58,12 +61,12 @@ export function successorOf(current: Agreement, number: number, wishes: Wishes, 
   if (changesOf(current, proposal.agreement).length > 0) return proposal;
   throw usageError(
     `This changes nothing in agreement ${current.number}.`,
-    'Pass cards, --model, --weight, --factor, --remove-owner or --remove-model.',
+    'Pass cards, --model, --weight, --factor, --chain, --remove-owner or --remove-model.',
   );
 }
 
 function changed(draft: Agreement, wishes: Wishes, newUid: () => string): Proposal {
-  const { models: manifests = [], removeModels = [] } = wishes;
+  const { models: manifests = [], removeModels = [], chain } = wishes;
   checkKnown(
     'model',
     removeModels,
@@ -74,7 +77,7 @@ function changed(draft: Agreement, wishes: Wishes, newUid: () => string): Propos
     removeModels.includes(name) || given.some(({ model }) => model.name === name);
   const models = [...draft.models.filter((one) => !isReplaced(one)), ...given.map(({ model }) => model)];
   try {
-    const agreement = checkAgreement({ ...draft, owners: ownersOf(draft, wishes), models });
+    const agreement = checkAgreement({ ...draft, owners: ownersOf(draft, wishes), models, ...(chain && { chain }) });
     return { agreement, notes: given.flatMap(({ notes }) => notes) };
   } catch (error) {
     if (!(error instanceof MalformedError)) throw error;

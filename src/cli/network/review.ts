@@ -2,6 +2,7 @@
 import { ModelSpec } from '../../api/index.ts';
 import { deepEqual, FULL_FACTOR, isRecord } from '../../base/index.ts';
 import {
+  type AgreedChain,
   type AgreedModel,
   type Agreement,
   agreementDigest,
@@ -10,6 +11,8 @@ import {
   quorumOf,
 } from '../../joint/index.ts';
 import { isMajority, quorumWeight } from '../../trust/index.ts';
+import { policyRows } from '../chain/policy.ts';
+import { rowLines } from '../chain/transact.ts';
 import { bytes, count, plural } from '../render/numbers.ts';
 import { cut, table } from '../render/table.ts';
 import type { ModelCost } from './model-cost.ts';
@@ -49,6 +52,7 @@ export function reviewLines({ agreement, predecessor, authority, costs }: Review
     '',
     ...quorumLines(agreement),
     ...models.flatMap((model) => ['', ...modelLines(model, costs.get(model.uid))]),
+    ...(agreement.chain === undefined ? [] : ['', ...chainLines(agreement.chain)]),
     ...(changes === undefined ? [] : ['', `Changes since agreement ${predecessor?.number}:`, ...changes]),
   ].map(printable);
 }
@@ -79,6 +83,12 @@ function quorumLines(agreement: Agreement): string[] {
       : `Each of these can stop both, and cannot be removed against its will: ${vetoes.join(', ')}.`,
   ];
 }
+
+const chainLines = ({ chainId, contracts, accepts }: AgreedChain): string[] => [
+  `Deposits and jobs on chain ${chainId}`,
+  ...rowLines([...Object.entries(contracts), ...policyRows(accepts, 'tokens')]),
+  'Signing moves no money. `murmur chain connect` checks the code and the founders of these contracts.',
+];
 
 function modelLines({ name, spec: given }: AgreedModel, cost: ModelCost | undefined): string[] {
   const spec = ModelSpec.safeParse(given).data;
@@ -123,12 +133,14 @@ export function changesOf(before: Agreement, after: Agreement): string[] {
   const owners = ({ owners }: Agreement) =>
     new Map(owners.map((one) => [one.owner, { ...one, factor: factorOf(one) }]));
   const specs = ({ models }: Agreement) => new Map(models.map(({ name, spec }) => [name, spec]));
+  const chains = ({ chain }: Agreement) => new Map(chain === undefined ? [] : [[String(chain.chainId), chain]]);
   const restarted = after.models.filter(({ name, uid }) =>
     before.models.some((one) => one.name === name && one.uid !== uid),
   );
   return [
     ...compare('owner', owners(before), owners(after)),
     ...compare('model', specs(before), specs(after)),
+    ...compare('chain', chains(before), chains(after)),
     ...restarted.map(({ name }) => `model ${name} starts again, once you have deleted its present Model`),
   ];
 }

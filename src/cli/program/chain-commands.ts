@@ -1,8 +1,12 @@
 /** `murmur chain`: deploys the contracts, and connects a network to them. */
-import type { Command } from 'commander';
-import { withExamples, withOutput } from '../flags.ts';
+import { type Command, Option } from 'commander';
+import { readDuration, withCluster, withExamples, withOutput } from '../flags.ts';
 import type { Io } from '../io.ts';
+import { RPC_HELP, readAddress, readPercent, withBondFlags, withPolicyFlags, withWalletFlags } from './chain-flags.ts';
+import { withSeatFlags, withTimeout } from './network-commands.ts';
 import { addTrialChain } from './trial-chain-commands.ts';
+
+const NETWORK_HELP = 'network of your validators, as in their spec.network (default: the only one)';
 
 export function addChain(program: Command, io: Io): void {
   const chain = program
@@ -15,6 +19,52 @@ export function addChain(program: Command, io: Io): void {
   ]);
   addWallet(chain, io);
   addTrialChain(chain, io);
+  addDeploy(chain, io);
+  addConnect(chain, io);
+}
+
+function addDeploy(chain: Command, io: Io): void {
+  const deploy = chain
+    .command('deploy')
+    .description('Deploy the contracts for a network, with its validators or seats as founders.')
+    .requiredOption('--token <address>', 'the ERC-20 token of all deposits and pay', readAddress)
+    .requiredOption('--out <file>', 'file to create, for `connect`, other owners and buyers')
+    .option('--rpc <url>', `${RPC_HELP})`)
+    .option('--network <name>', NETWORK_HELP)
+    .addOption(
+      new Option('--period <duration>', 'time between statements').argParser(readDuration).default(86_400_000, '24h'),
+    )
+    .option('--unit <tokens>', 'deposit that has a weight of 1', '1')
+    .option('--fee <percent>', 'fee on the pay of jobs, which governance can spend; up to 10', readPercent(0, 10), 0);
+  withBondFlags(deploy, ['one unit', 'a tenth of a unit']);
+  withExamples(withOutput(withCluster(withWalletFlags(deploy))), [
+    ['murmur chain deploy --token 0x… --wallet owner.json --out market.json', 'with periods of a day'],
+    ['murmur chain deploy --token 0x… --wallet owner.json --out market.json --fee 1', 'with a fee of 1 %'],
+  ]).action(async (flags) => (await import('../commands/chain/deploy.ts')).chainDeploy(flags, io));
+}
+
+function addConnect(chain: Command, io: Io): void {
+  const connect = chain
+    .command('connect')
+    .description('Check a deployment, and write it into the Network. What the flags do not name stays as it is.')
+    .argument('<file>', 'file of `murmur chain deploy`')
+    .option('--rpc <url>', `${RPC_HELP})`)
+    .option('--operator-rpc <url>', 'the endpoint as the operator reaches it (default: the same)')
+    .option('--network <name>', NETWORK_HELP)
+    .option('--withdrawal-address <address>', 'the wallet that makes the deposits, and gets the pay', readAddress)
+    .addOption(
+      new Option('--slashing <mode>', 'what the operator does with a double vote (default: Report)').choices([
+        'Report',
+        'Submit',
+      ]),
+    )
+    .option('--gas-secret <name>', 'Secret with the gas account, created if missing (default: <network>-gas)')
+    .option('-y, --yes', 'connect without asking');
+  withSeatFlags(withPolicyFlags(connect), 'buyers fetch results from');
+  withExamples(withOutput(withCluster(withTimeout(connect))), [
+    ['murmur chain connect market.json --withdrawal-address 0x…', 'deposits, and no jobs'],
+    ['murmur chain connect market.json --min-price 5 --expose LoadBalancer', 'with one owner: also accept jobs'],
+  ]).action(async (file, flags) => (await import('../commands/chain/connect.ts')).chainConnect(file, flags, io));
 }
 
 function addWallet(chain: Command, io: Io): void {

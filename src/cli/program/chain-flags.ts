@@ -37,9 +37,25 @@ export const withWalletFlags = (command: Command): Command =>
 /** Adds the policy that says which jobs are accepted. */
 export const withPolicyFlags = (command: Command): Command =>
   command
-    .option('--min-price <tokens>', 'accept jobs that pay at least this for a million steps (default: accept none)')
+    .option('--min-price <tokens>', 'accept jobs that pay at least this for a million steps; `none` accepts no jobs')
     .option('--min-gain-price <tokens>', 'also accept jobs with `pay: gain`, from this price')
     .option('--max-weights <count>', 'the largest model of a job (default: 1000000)', readCount)
     .option('--max-jobs <count>', 'jobs at the same time (default: 2)', readCount)
     .option('--hosts <names>', 'hosts that data and base models of jobs may come from (default: none)', readNames)
     .option('--min-storage-pay <tokens>', 'also keep results, for at least this pay in each period');
+
+/** Adds the amounts that the rules name. @param otherwise what applies without the flag */
+export const withBondFlags = (command: Command, otherwise: readonly [bonds: string, fee: string]): Command =>
+  command
+    .option('--job-bond <tokens>', `what a validator posts to take a job (default: ${otherwise[0]})`)
+    .option('--holding-bond <tokens>', `what it posts to keep a result (default: ${otherwise[0]})`)
+    .option('--challenge-fee <tokens>', `what a challenge of a holder costs (default: ${otherwise[1]})`);
+
+/** A parser of percent, such as `2.5` or `2.5%`, to basis points. The limits are in percent. */
+export const readPercent =
+  (min: number, max: number) =>
+  (text: string): number => {
+    const value = Number(/^(\d{1,3}(?:\.\d{1,2})?) ?%?$/.exec(text)?.[1]);
+    if (value >= min && value <= max) return Math.round(100 * value);
+    throw new InvalidArgumentError(`Write percent from ${min} to ${max}, with at most two decimal places.`);
+  };

@@ -2,12 +2,13 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { readDuration, readNames, withCluster, withExamples, withOutput } from '../flags.ts';
 import type { Io } from '../io.ts';
+import { RPC_HELP, withPolicyFlags } from './chain-flags.ts';
 
 const TIMEOUT_MS = 120_000;
 
 const withNetwork = (command: Command): Command =>
   command.option('--network <name>', 'name of the Network (default: the only one in the namespace)');
-const withTimeout = (command: Command): Command =>
+export const withTimeout = (command: Command): Command =>
   command.addOption(
     new Option('--timeout <duration>', 'how long to wait for the operator')
       .argParser(readDuration)
@@ -24,6 +25,22 @@ const readPair =
     if (name === undefined || value === undefined) throw new InvalidArgumentError(`Write it like ${example}.`);
     return new Map([...(earlier ?? []), [name, value]]);
   };
+
+/** @param purpose completes "validators that ..." */
+export const withSeatFlags = (command: Command, purpose: string): Command =>
+  command
+    .option('--seats <names>', `up to three validators that ${purpose} (default: the first three)`, readNames)
+    .option(
+      '--address <seat=host:port>',
+      'where others reach a seat; can be repeated',
+      readPair(/^([^=]+)=(.+)$/, 'flock-0=seat.example.org:4003'),
+    )
+    .addOption(
+      new Option(
+        '--expose <type>',
+        'create Services: NodePort for seats with an address, LoadBalancer for all',
+      ).choices(['NodePort', 'LoadBalancer']),
+    );
 
 export function addNetwork(program: Command, io: Io): void {
   const network = program
@@ -45,24 +62,8 @@ function addFounding(network: Command, io: Io): void {
     .description('Create the Network or change its seats, and write your card for the other owners.')
     .argument('<network>', 'network of your validators, as in their spec.network')
     .requiredOption('--owner <name>', 'your name among the owners')
-    .option(
-      '--seats <names>',
-      'up to three validators that vote and connect to others (default: the first three)',
-      readNames,
-    )
-    .option(
-      '--address <seat=host:port>',
-      'where others reach a seat; can be repeated',
-      readPair(/^([^=]+)=(.+)$/, 'flock-0=seat.example.org:4003'),
-    )
-    .addOption(
-      new Option(
-        '--expose <type>',
-        'create Services: NodePort for seats with an address, LoadBalancer for all',
-      ).choices(['NodePort', 'LoadBalancer']),
-    )
     .option('--out <file>', 'file for the card (default: <owner>.json)');
-  withExamples(inCluster(withTimeout(init)), [
+  withExamples(inCluster(withTimeout(withSeatFlags(init, 'vote and connect to others'))), [
     ['murmur network init ward --owner clinic-a --expose LoadBalancer', 'others can reach your seats'],
     ['murmur network init ward --owner clinic-b', 'your seats only dial out'],
   ]).action(async (name, flags) => (await import('../commands/network/init.ts')).networkInit(name, flags, io));
@@ -88,14 +89,17 @@ function addFounding(network: Command, io: Io): void {
     )
     .option('--remove-owner <name>', 'owner to remove; can be repeated', collect)
     .option('--remove-model <name>', 'model to remove; can be repeated', collect)
+    .option('--chain <file>', 'deployment for deposits and jobs, from `murmur chain deploy`')
+    .option('--rpc <url>', `${RPC_HELP})`)
     .option(
       '--out <file>',
       'write it to a file, unsigned (default for a successor: sign it, and send it over the network)',
     );
-  withExamples(inCluster(withSigning(propose)), [
+  withExamples(inCluster(withSigning(withPolicyFlags(propose))), [
     ['murmur network propose a.json b.json --model sepsis.yaml --out ward.json', 'a first agreement; needs no cluster'],
     ['murmur network propose --model sepsis.yaml', 'change a model'],
     ['murmur network propose d.json --network ward --out ward.json', 'add an owner'],
+    ['murmur network propose --chain market.json --min-price 5', 'use deposits, and accept jobs'],
   ]).action(async (cards, flags) => (await import('../commands/network/propose.ts')).networkPropose(cards, flags, io));
 
   const sign = network

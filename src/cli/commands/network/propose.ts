@@ -11,6 +11,9 @@ import {
   resolveAgreements,
   type SignedAgreement,
 } from '../../../joint/index.ts';
+import { wishedChain } from '../../chain/agreed-chain.ts';
+import type { ChainFlags } from '../../chain/connect.ts';
+import { hasPolicy, type PolicyFlags } from '../../chain/policy.ts';
 import { type Connection, withConnection } from '../../cluster/connection.ts';
 import { failed, usageError } from '../../errors.ts';
 import type { Io } from '../../io.ts';
@@ -21,7 +24,7 @@ import { firstAgreement, type Proposal, successorOf, type Wishes } from '../../n
 import { printJson } from '../../render/json.ts';
 import { type ManifestObject, parseManifest } from '../../up/manifest.ts';
 
-export interface ProposeFlags extends ApprovalFlags {
+export interface ProposeFlags extends ApprovalFlags, ChainFlags, PolicyFlags {
   readonly model?: readonly string[];
   readonly removeOwner?: readonly string[];
   readonly removeModel?: readonly string[];
@@ -50,7 +53,8 @@ export async function networkPropose(cardFiles: readonly string[], flags: Propos
     // Our own seats and addresses may have changed.
     const { card } = network.object.status ?? {};
     const own = card === undefined || wishes.removeOwners.includes(card.owner) ? [] : [card];
-    const proposal = nextAgreement(network, { ...wishes, cards: [...own, ...wishes.cards] });
+    const agreed = await wishedChain({ connection, network, present: current.chain, flags }, io);
+    const proposal = nextAgreement(network, { ...wishes, chain: agreed, cards: [...own, ...wishes.cards] });
     if (flags.out !== undefined) return writeProposal(proposal, chain, flags.out, flags, io);
     const added = proposal.agreement.owners.find(
       (one) => !current.owners.some(({ authority }) => authority === one.authority),
@@ -116,6 +120,12 @@ async function submit(connection: Connection, network: JointNetwork, proposal: P
 
 function proposeFirst(name: string | undefined, wishes: Wishes, flags: ProposeFlags, io: Io): Promise<void> {
   const { out } = flags;
+  if (flags.chain !== undefined || hasPolicy(flags)) {
+    throw usageError(
+      'A first agreement cannot name a chain, since its digest becomes the name of the deployment.',
+      'Put it in force without these flags. Then run `murmur chain deploy`, and propose again with --chain.',
+    );
+  }
   if (out === undefined) {
     throw usageError(
       'A first agreement travels as a file.',

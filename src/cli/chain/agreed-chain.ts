@@ -1,0 +1,40 @@
+/** The deployment and the policy that a successor agreement is to name. */
+import { deepEqual } from '../../base/index.ts';
+import type { AgreedChain } from '../../joint/index.ts';
+import type { Connection } from '../cluster/connection.ts';
+import { usageError } from '../errors.ts';
+import type { Io } from '../io.ts';
+import type { JointNetwork } from '../network/joint-network.ts';
+import { type ChainFlags, withChain } from './connect.ts';
+import { deploymentOf } from './network-chain.ts';
+import { hasPolicy, type PolicyFlags, policyOf } from './policy.ts';
+import { checkFounders } from './verify.ts';
+
+export interface AgreedChainOptions {
+  readonly connection: Connection;
+  readonly network: JointNetwork;
+  /** That of the agreement in force. */
+  readonly present: AgreedChain | undefined;
+  readonly flags: ChainFlags & PolicyFlags;
+}
+
+/** @returns undefined if the flags change neither. @throws CommandError */
+export async function wishedChain(options: AgreedChainOptions, io: Io): Promise<AgreedChain | undefined> {
+  const { connection, network, present, flags } = options;
+  if (flags.chain === undefined && !hasPolicy(flags)) return undefined;
+  if (flags.chain === undefined && present === undefined) {
+    throw usageError('A policy is about the jobs of a chain, and the agreement names none.', 'Add --chain FILE.');
+  }
+  return withChain({ ...flags, network: network.name }, io, async ({ chain, deployment, file }) => {
+    if (file !== undefined) {
+      const warnings = await checkFounders(connection, network, file, await chain.verify(file));
+      for (const warning of warnings) io.err.write(`! ${warning}\n`);
+    }
+    const isSame = present !== undefined && deepEqual(deploymentOf(present), deployment);
+    if (file === undefined && !isSame) {
+      throw usageError('spec.chain names another deployment than the agreement.', 'Add --chain FILE.');
+    }
+    const accepts = policyOf(flags, isSame ? present.accepts : undefined, (await chain.view({ at: 'latest' })).token);
+    return { ...deployment, ...(accepts && { accepts }) };
+  });
+}

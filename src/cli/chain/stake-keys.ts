@@ -1,0 +1,66 @@
+/** The validators in the cluster that can have deposits, and what a double vote costs. */
+import { isJointNetwork, type Network, type ValidatorNode } from '../../api/index.ts';
+import { type Address, addressOfKey, type Penalties } from '../../chain/index.ts';
+import { type Connection, withConnection } from '../cluster/connection.ts';
+import { usageError } from '../errors.ts';
+import { listedKinds } from '../fleet/read.ts';
+import type { Io } from '../io.ts';
+import { compareNames } from '../text.ts';
+import { shown, WHOLE } from './amounts.ts';
+import type { ChainFlags } from './connect.ts';
+import { chainOfNetwork } from './network-chain.ts';
+
+/** Notice takes so many periods. */
+export const NOTICE_PERIODS = 14;
+
+export interface StakeKey {
+  readonly name: string;
+  readonly node: ValidatorNode;
+  /** Missing until the validator has its key. */
+  readonly key: Address | undefined;
+}
+
+/** All validators of a network, by name. */
+export async function validatorsOf({ client, namespace }: Connection, network: string): Promise<ValidatorNode[]> {
+  const { items } = await client.list(listedKinds.nodes, { namespace });
+  return items
+    .filter(({ metadata, spec }) => spec.network === network && metadata.deletionTimestamp === undefined)
+    .sort((a, b) => compareNames(a.metadata.name, b.metadata.name));
+}
+
+/** In a joint network, only seats can have deposits. */
+export async function stakeKeysOf(connection: Connection, network: Network): Promise<StakeKey[]> {
+  const seats = isJointNetwork(network) ? network.spec.seats.map(({ node }) => node) : undefined;
+  return (await validatorsOf(connection, network.metadata.name))
+    .filter(({ metadata }) => seats?.includes(metadata.name) ?? true)
+    .map((node) => {
+      const publicKey = node.status?.stake?.publicKey;
+      return { name: node.metadata.name, node, key: publicKey === undefined ? undefined : addressOfKey(publicKey) };
+    });
+}
+
+/** Our keys; none with --chain, which needs no cluster. */
+export async function ownKeys(flags: ChainFlags, io: Io): Promise<readonly StakeKey[]> {
+  if (flags.chain !== undefined) return [];
+  return withConnection(flags, io, async (connection) =>
+    stakeKeysOf(connection, (await chainOfNetwork(connection, flags.network)).network),
+  );
+}
+
+/** @throws CommandError */
+export function keyNamed(keys: readonly StakeKey[], name: string): StakeKey {
+  const found = keys.find((one) => one.name === name);
+  if (found !== undefined) return found;
+  throw usageError(
+    `${shown(name, 70)} is not a validator that can have a deposit.`,
+    keys.length === 0
+      ? 'Without a cluster, give the address of its key, as `murmur stake status` shows it.'
+      : `These can: ${keys.map((one) => one.name).join(', ')}.`,
+  );
+}
+
+/** What a deposit loses if its key alone votes twice. @param all the sum of all deposits, with this one. Pure. */
+export function doubleVoteCost(amount: bigint, all: bigint, { first, multiplier }: Penalties): bigint {
+  const cost = (amount * BigInt(first)) / BigInt(WHOLE) + (amount * BigInt(multiplier) * amount) / all;
+  return cost < amount ? cost : amount;
+}

@@ -1,0 +1,168 @@
+import { type ChainSpec, KINDS, Network, type SeatSpec } from '../../../api/index.ts';
+import { deepEqual, isRecord } from '../../../base/index.ts';
+import type { Address, ChainView, DeploymentFile } from '../../../chain/index.ts';
+import { tokenSummary, tokens } from '../../chain/amounts.ts';
+import { ensureGasAccount, mayHaveKey, storeRpc } from '../../chain/chain-secrets.ts';
+import { type ChainFlags, hostOf, withChain } from '../../chain/connect.ts';
+import { readDeployment, writeJson } from '../../chain/deployment-file.ts';
+import { type ChosenNetwork, chooseNetwork, modelsWithVersions } from '../../chain/founders.ts';
+import { deploymentOf, waitForNetwork } from '../../chain/network-chain.ts';
+import { hasPolicy, type PolicyFlags, policyOf, policyRows } from '../../chain/policy.ts';
+import { validatorsOf } from '../../chain/stake-keys.ts';
+import { agree, type Rows } from '../../chain/transact.ts';
+import { checkFounders } from '../../chain/verify.ts';
+import { type Connection, withConnection } from '../../cluster/connection.ts';
+import { failed, usageError } from '../../errors.ts';
+import type { Io } from '../../io.ts';
+import { changeSpec, isObserved, NetworkKind } from '../../network/joint-network.ts';
+import { type SeatFlags, seatSpecs } from '../../network/seat-specs.ts';
+import { duration } from '../../render/duration.ts';
+import { printJson } from '../../render/json.ts';
+
+export interface ConnectFlags extends ChainFlags, PolicyFlags, SeatFlags {
+  readonly withdrawalAddress?: Address;
+  readonly slashing?: ChainSpec['slashing'];
+  readonly gasSecret?: string;
+  readonly operatorRpc?: string;
+  readonly yes?: boolean;
+  /** Milliseconds. */
+  readonly timeout: number;
+}
+
+/** Writes `spec.chain` of a Network. What the flags do not name stays as it is. */
+export async function chainConnect(fileName: string, flags: ConnectFlags, io: Io): Promise<void> {
+  const file = await readDeployment(fileName, io);
+  await withChain({ ...flags, chain: fileName }, io, (connected) =>
+    withConnection(flags, io, async (connection) => {
+      const network = await chooseNetwork(connection, flags.network);
+      const { name, object } = network;
+      const founders = await connected.chain.verify(file);
+      const view = await connected.chain.view({ at: 'latest' });
+      const rpc = flags.operatorRpc ?? connected.rpc;
+      const host = hostOf(rpc);
+      const seats = await seatsOf(connection, network, flags);
+      const chain = chainSpecOf(network, file, view, rpc, flags);
+      const spec = { ...object?.spec, chain, ...(seats && { seats }) };
+      const wanted = validNetwork(name, connection.namespace, spec);
+      const warnings = [
+        ...(await checkFounders(connection, network, file, founders)),
+        ...(await checkChange(connection, network, file)),
+        "Stake keys consent to deposits of the withdrawal address. Its owner gets all of the validators' pay.",
+      ];
+      const rows = reviewRows(chain, view, host, object?.spec.owner !== undefined);
+      await agree({ title: `Connect network ${name} to a deployment`, rows, warnings }, flags.yes, io);
+      const gasAccount = await ensureGasAccount(connection, chain.gasAccount.secretRef.name);
+      if (chain.rpcSecretRef !== undefined) await storeRpc(connection, chain.rpcSecretRef.name, rpc);
+      if (object === undefined) await connection.client.create(NetworkKind, wanted, { fieldManager: 'murmur' });
+      else await changeSpec(connection, name, (now) => ({ chain: patchOf(now.chain, chain), ...(seats && { seats }) }));
+      if (object?.spec.owner === undefined && spec.seats?.some(({ address, service }) => address ?? service)) {
+        const result = (one: Network) => (isObserved(one) ? one.status?.endpoints : undefined);
+        const what = 'found the addresses of the seats';
+        const endpoints = await waitForNetwork(connection, name, { what, timeout: flags.timeout, result }, io);
+        if (!deepEqual(endpoints, file.endpoints)) await writeJson(fileName, { ...file, endpoints }, io);
+      }
+      if (flags.output === 'json') {
+        return printJson(io.out, 'ChainConnected', { namespace: connection.namespace, network: name, gasAccount });
+      }
+      io.out.write(
+        `Network ${name} names the deployment. Its gas account is ${gasAccount}.\n` +
+          `Send it the chain's own currency for gas, and ${tokens(view.rules.bonds.job, view.token)} for each validator and job, for bonds.\n` +
+          `Then make the deposits: murmur stake deposit --amount N --wallet FILE ${connection.where}\n`,
+      );
+    }),
+  );
+}
+
+function chainSpecOf(
+  { name, object }: ChosenNetwork,
+  file: DeploymentFile,
+  view: ChainView,
+  rpc: string,
+  flags: ConnectFlags,
+): ChainSpec {
+  const present = object?.spec.chain;
+  if (object?.spec.owner !== undefined && hasPolicy(flags)) {
+    throw usageError(
+      'In a joint network, the policy is part of the agreement.',
+      'Use these flags with `murmur network propose --chain`.',
+    );
+  }
+  const withdrawalAddress = flags.withdrawalAddress ?? present?.withdrawalAddress;
+  if (withdrawalAddress === undefined || /^0x0{40}$/.test(withdrawalAddress)) {
+    throw usageError('The deposits need an owner.', 'Add --withdrawal-address with the address of your wallet.');
+  }
+  const accepts = policyOf(flags, present?.accepts, view.token);
+  return {
+    ...(mayHaveKey(rpc) ? { rpcSecretRef: present?.rpcSecretRef ?? { name: `${name}-rpc` } } : { rpc }),
+    ...deploymentOf(file),
+    gasAccount: { secretRef: { name: flags.gasSecret ?? present?.gasAccount.secretRef.name ?? `${name}-gas` } },
+    withdrawalAddress,
+    slashing: flags.slashing ?? present?.slashing ?? 'Report',
+    ...(accepts && { accepts }),
+  };
+}
+
+/** A merge patch that also removes what is no longer there. */
+function patchOf(before: unknown, after: unknown): unknown {
+  if (!isRecord(before) || !isRecord(after)) return after ?? null;
+  return Object.fromEntries(Object.keys({ ...before, ...after }).map((key) => [key, patchOf(before[key], after[key])]));
+}
+
+async function seatsOf(
+  connection: Connection,
+  { name, object }: ChosenNetwork,
+  flags: SeatFlags,
+): Promise<SeatSpec[] | undefined> {
+  if ((flags.seats ?? flags.address ?? flags.expose) === undefined) return undefined;
+  if (object?.spec.owner === undefined)
+    return seatSpecs(name, await validatorsOf(connection, name), object?.spec.seats, flags);
+  throw usageError(
+    'In a joint network, the seats are part of the agreement.',
+    'Change them with `murmur network init`.',
+  );
+}
+
+function validNetwork(name: string, namespace: string, spec: object): Network {
+  const { apiVersion, kind } = KINDS.Network;
+  const { data, error } = Network.safeParse({ apiVersion, kind, metadata: { name, namespace }, spec });
+  if (data !== undefined) return data;
+  const problems = error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`);
+  throw usageError(`The Network is not valid:\n  ${problems.join('\n  ')}`, 'Correct the flags.');
+}
+
+/** @returns warnings. @throws CommandError if the operator would refuse the change */
+async function checkChange(
+  connection: Connection,
+  { name, object }: ChosenNetwork,
+  file: DeploymentFile,
+): Promise<string[]> {
+  const present = object?.spec.chain;
+  if (present !== undefined && deepEqual(deploymentOf(present), deploymentOf(file))) return [];
+  const isRenamed = object?.spec.owner === undefined && object?.status?.chain?.network !== file.network;
+  const models = isRenamed ? await modelsWithVersions(connection, name) : [];
+  if (models.length > 0) {
+    throw failed(
+      `Votes carry the name of the deployment, so the versions of these Models would be lost: ${models.join(', ')}.`,
+      `Save them with \`murmur pull\`, and delete them: kubectl delete model ${models.join(' ')} ${connection.where}`,
+    );
+  }
+  return present === undefined
+    ? []
+    : [`This replaces the deployment ${present.contracts.stakes}. Keep its file, to withdraw your deposits there.`];
+}
+
+function reviewRows(chain: ChainSpec, view: ChainView, host: string, isJoint: boolean): Rows {
+  const { symbol, address } = tokenSummary(view.token);
+  return [
+    ['chain', `${chain.chainId}, through ${host}`],
+    ['contract', `${chain.contracts.stakes} (stakes)`],
+    ['token', `${symbol}, ${address}`],
+    ['period', duration(1000 * view.periodSeconds)],
+    ['withdrawal', chain.withdrawalAddress ?? ''],
+    [
+      'double votes',
+      chain.slashing === 'Submit' ? 'are submitted, also those of your own validators' : 'are only reported',
+    ],
+    ...(isJoint ? [] : policyRows(chain.accepts, symbol)),
+  ];
+}

@@ -1,0 +1,122 @@
+import { randomBytes } from 'node:crypto';
+import {
+  type Address,
+  type ChainFacts,
+  type DeployOptions,
+  deployContracts,
+  inspectChain,
+} from '../../../chain/index.ts';
+import { ether, percent, readTokens, tokenSummary, tokens } from '../../chain/amounts.ts';
+import { type ChainFlags, explained, hostOf, neededRpc } from '../../chain/connect.ts';
+import { checkIsFree, writeJson } from '../../chain/deployment-file.ts';
+import { chooseNetwork, type Founding, foundingOf } from '../../chain/founders.ts';
+import { pendingDeployment } from '../../chain/pending-deployment.ts';
+import { type BondFlags, bondsOf, changeValue } from '../../chain/rule-changes.ts';
+import { agree, checkGas, inTime, type Rows } from '../../chain/transact.ts';
+import { openWallet, type WalletFlags } from '../../chain/wallet.ts';
+import { withConnection } from '../../cluster/connection.ts';
+import { usageError } from '../../errors.ts';
+import type { Io } from '../../io.ts';
+import { duration } from '../../render/duration.ts';
+import { printJson } from '../../render/json.ts';
+
+const MAX_PERIOD_MS = 30 * 86_400_000;
+const MAX_UNIT = 2n ** 80n - 1n;
+const MAX_SHOWN_FOUNDERS = 48;
+
+export interface DeployFlags extends ChainFlags, WalletFlags, BondFlags {
+  readonly token: Address;
+  readonly out: string;
+  /** Milliseconds. */
+  readonly period: number;
+  readonly unit: string;
+  /** Basis points. */
+  readonly fee: number;
+}
+
+type Settings = Omit<DeployOptions, 'rpc' | 'account' | 'network'>;
+
+/** Deploys the contracts for a network in the cluster. An interrupted deployment is continued. */
+export async function chainDeploy(flags: DeployFlags, io: Io): Promise<void> {
+  const { out, period } = flags;
+  const rpc = neededRpc(flags, io);
+  const host = hostOf(rpc);
+  if (period % 1000 !== 0 || period > MAX_PERIOD_MS) {
+    throw usageError('A period is whole seconds, and at most 30 days.', 'Correct --period.');
+  }
+  checkIsFree(out, io);
+  const { name, ...founding } = await withConnection(flags, io, async (connection) => {
+    const network = await chooseNetwork(connection, flags.network);
+    return { name: network.name, ...(await foundingOf(connection, network)) };
+  });
+  const wallet = await openWallet(flags, io);
+  const { account, address } = wallet;
+  const file = await explained(host, async () => {
+    const facts = await inspectChain({ rpc, account, token: flags.token, signal: io.signal });
+    const settings = settingsOf(flags, facts, founding);
+    const pending = await pendingDeployment(out, [facts.chainId, address, founding.id, settings], io);
+    const network = pending.network ?? founding.id ?? randomBytes(32).toString('hex');
+    if (pending.progress === undefined) checkGas(wallet, facts.balance, facts.deploymentFee);
+    const title = `${pending.progress === undefined ? 'Deploy' : 'Go on deploying'} the contracts for network ${name}`;
+    const rows: Rows = [
+      ['chain', `${facts.chainId}, through ${host}`],
+      ['account', address],
+      ...rowsOf(settings, facts, founding),
+    ];
+    const warnings = ['The contracts cannot be changed or removed. No independent party has audited them.'];
+    await agree({ title, rows, warnings }, flags.yes, io);
+    const record = { progress: pending.progress, save: pending.saver(network) };
+    const made = await inTime(4 * flags.timeout, io, (signal) =>
+      deployContracts({ rpc, account, network, signal, record, ...settings }),
+    );
+    const whole = { ...made, endpoints: founding.endpoints };
+    await writeJson(out, whole, io);
+    await pending.remove();
+    return whole;
+  });
+  if (flags.output === 'json') return printJson(io.out, 'Deployed', { file: out, ...file });
+  const next =
+    founding.id === undefined
+      ? `murmur chain connect ${out} --withdrawal-address ${address}`
+      : `murmur network propose --chain ${out}`;
+  io.out.write(
+    `Wrote the deployment to ${out}. It has no secrets, and is needed to withdraw: keep it.\nNext: ${next}\n`,
+  );
+}
+
+function settingsOf(flags: DeployFlags, { token }: ChainFacts, { founders }: Founding): Settings {
+  const unit = readTokens('--unit', flags.unit, token);
+  if (unit === 0n || unit > MAX_UNIT) {
+    throw usageError(`The unit must be above 0, and at most ${tokens(MAX_UNIT, token)}.`, 'Correct --unit.');
+  }
+  return {
+    token: token.address,
+    unit,
+    periodSeconds: flags.period / 1000,
+    fee: flags.fee,
+    bonds: bondsOf(flags, { job: unit, holding: unit, challenge: unit / 10n }, token),
+    founders: founders.map(({ key, limit }) => ({ key, limit })),
+  };
+}
+
+function rowsOf(
+  { unit, periodSeconds, fee, bonds }: Settings,
+  { token, deploymentFee }: ChainFacts,
+  { founders }: Founding,
+): Rows {
+  const more = founders.length - MAX_SHOWN_FOUNDERS;
+  return [
+    ['token', `${tokenSummary(token).symbol}, ${token.address}`],
+    ['period', duration(1000 * periodSeconds)],
+    ['unit', `${tokens(unit, token)} has a weight of 1`],
+    ['fee', percent(fee)],
+    ['bonds', changeValue({ rule: 'bonds', bonds }, token)],
+    ...founders
+      .slice(0, MAX_SHOWN_FOUNDERS)
+      .map(
+        ({ name, key, limit }) => ['founder', `${name}, ${key}, up to ${tokens(unit * BigInt(limit), token)}`] as const,
+      ),
+    ...(more > 0 ? [['founder', `and ${more} more`] as const] : []),
+    ['gas', `at most about ${ether(deploymentFee)}`],
+  ];
+}

@@ -1,0 +1,90 @@
+import { ModelSpec } from '../../../api/index.ts';
+import { isRecord } from '../../../base/index.ts';
+import type { Call, ChainView, JobTerms } from '../../../chain/index.ts';
+import { agreedSpecOf, encodeJobSpec, modelProblems, vetJobSpec, withoutLocalFields } from '../../../joint/index.ts';
+import { percent, shown, startOfPeriod, timeText, tokens } from '../../chain/amounts.ts';
+import { type ChainFlags, withChain } from '../../chain/connect.ts';
+import { type Order, orderOf, quorumWarnings, type TermsFlags } from '../../chain/job-terms.ts';
+import { checkTokens, type Rows, transact } from '../../chain/transact.ts';
+import { openWallet, type WalletFlags } from '../../chain/wallet.ts';
+import { usageError } from '../../errors.ts';
+import type { Io } from '../../io.ts';
+import { readText } from '../../network/files.ts';
+import { duration } from '../../render/duration.ts';
+import { printJson } from '../../render/json.ts';
+import { count, plural } from '../../render/numbers.ts';
+import { parseManifest } from '../../up/manifest.ts';
+import { identityFile, userIdentity } from '../../user/identity.ts';
+
+export interface SubmitFlags extends ChainFlags, WalletFlags, TermsFlags {
+  readonly identity?: string;
+}
+
+/** Publishes a job with its budget. The same command never submits twice. */
+export async function jobSubmit(file: string, flags: SubmitFlags, io: Io): Promise<void> {
+  const { name, spec, bytes } = await readJobSpec(file, flags.pay, io);
+  await withChain(flags, io, async (connected) => {
+    const { chain, where } = connected;
+    const view = await chain.view({ at: 'latest' });
+    const order = orderOf(flags, spec, bytes, view);
+    const wallet = await openWallet(flags, io);
+    const report = (job: number | undefined, isNew: boolean): void => {
+      const again = `You have submitted this before, as job ${job}. To submit it once more, add --run ${flags.run + 1}.`;
+      if (flags.output === 'json') printJson(io.out, 'JobSubmitted', { job, isNew });
+      else
+        io.out.write(`${isNew ? `Submitted job ${job}.` : again}\nTo follow it: murmur job status ${job} ${where}\n`);
+    };
+    const earlier = await chain.jobWithSalt(wallet.address, order.salt);
+    if (earlier !== undefined) return report(earlier, false);
+    const { salt, terms, funds } = order;
+    await checkTokens({ connected, wallet }, funds, view.token);
+    const { peerId, file: keyFile } = await userIdentity(identityFile(flags.identity, io));
+    const call: Call = { do: 'submit', salt, terms, maxFee: view.rules.fee, funds, peerId, spec: bytes };
+    const rows: Rows = [...termsRows(order, view), ['result for', `${peerId}, the key in ${keyFile}`]];
+    const warnings = [
+      `Up to ${tokens(funds, view.token)} is spent, even if the model learns nothing. The rest returns after the end.`,
+      'The spec is public, and stays on the chain.',
+      ...(terms.pay === 'gain' ? ['Gain is measured by the validators, and proves less than audits.'] : []),
+      ...quorumWarnings(view),
+    ];
+    const plan = { title: `Submit Model ${name} as a job`, contract: 'jobs', rows, warnings, calls: [call] } as const;
+    const [receipt] = await transact({ connected, wallet, flags }, plan, io);
+    report(receipt?.job, true);
+  });
+}
+
+function termsRows({ terms, budget, funds }: Order, view: ChainView): Rows {
+  const { token, period, periodSeconds, rules } = view;
+  const end = timeText(startOfPeriod(view, period + terms.periods));
+  const unit = terms.pay === 'audits' ? 'audited steps' : 'millionths of validation loss';
+  return [
+    ['token', token.address],
+    ['budget', tokens(budget, token)],
+    ['fee', `${percent(rules.fee)} of the pay, at most ${tokens(funds - budget, token)}`],
+    ['work', `${count(terms.work)} ${unit} in each period`],
+    ['price', `${tokens(terms.firstPrice, token)} for a million, and at most ${tokens(terms.maxPrice, token)}`],
+    ['ends', `${end}, after ${plural(terms.periods, 'period')} of ${duration(1000 * periodSeconds)}`],
+  ];
+}
+
+async function readJobSpec(file: string, pay: JobTerms['pay'], io: Io) {
+  const [model, ...others] = parseManifest(await readText(file, io), file).filter(({ kind }) => kind === 'Model');
+  if (model === undefined || others.length > 0) {
+    throw usageError(`${file} has ${model === undefined ? 'no Model' : 'several Models'}.`, 'A job trains one Model.');
+  }
+  const { name } = model.metadata;
+  const refuse = (problems: readonly string[]) =>
+    usageError(`Model ${shown(name)} cannot be a job:\n  ${problems.join('\n  ')}`, `Correct ${file}.`);
+  // The name is only a label, and the network gives the Model another.
+  const label = /^[a-z0-9][-a-z0-9]{0,39}$/.test(name) ? name : undefined;
+  const isValid = ModelSpec.safeParse(model.spec).success;
+  // Encoding drops unknown fields, which are mostly typing errors.
+  const problems = modelProblems(isValid && isRecord(model.spec) ? withoutLocalFields(model.spec) : model.spec, 'job');
+  if (problems.length > 0) throw refuse(problems);
+  const bytes = encodeJobSpec(model.spec, label);
+  const vetted = vetJobSpec(bytes, undefined, pay);
+  if ('problems' in vetted) throw refuse(vetted.problems);
+  const left = agreedSpecOf(model.spec).removed.filter((field) => field !== 'network');
+  if (left.length > 0) io.err.write(`These fields are left out, since the network sets them: ${left.join(', ')}.\n`);
+  return { name, spec: vetted.spec, bytes };
+}

@@ -1,0 +1,85 @@
+import { type Address, type ChainView, formatAmount } from '../../../chain/index.ts';
+import { timeText, tokens } from '../../chain/amounts.ts';
+import { type ChainFlags, withChain } from '../../chain/connect.ts';
+import { lowerCase } from '../../chain/network-chain.ts';
+import { keyNamed, NOTICE_PERIODS, ownKeys } from '../../chain/stake-keys.ts';
+import { type Review, transact } from '../../chain/transact.ts';
+import { openWallet, type WalletFlags } from '../../chain/wallet.ts';
+import { type Withdrawal, withdrawalOf } from '../../chain/withdrawal.ts';
+import { failed, usageError } from '../../errors.ts';
+import type { Io } from '../../io.ts';
+import { duration } from '../../render/duration.ts';
+import { printJson } from '../../render/json.ts';
+
+export interface WithdrawFlags extends ChainFlags, WalletFlags {
+  readonly all?: boolean;
+}
+
+/** Gives notice for the named validators or keys, and pays out all deposits that are free and all pay. */
+export async function stakeWithdraw(names: readonly string[], flags: WithdrawFlags, io: Io): Promise<void> {
+  if (flags.all === true && names.length > 0) throw usageError('--all takes no names.', 'Leave out one or the other.');
+  const own = await ownKeys(flags, io);
+  const named = names.map((name) => ({
+    name,
+    key: /^0x[0-9a-f]{40}$/i.test(name) ? lowerCase(name) : keyNamed(own, name).key,
+  }));
+  const nameOf = (key: Address): string => own.find((one) => one.key === key)?.name ?? key;
+  await withChain(flags, io, async (connected) => {
+    const wallet = await openWallet(flags, io);
+    const read = () => connected.chain.view({ at: 'latest', accounts: [wallet.address] });
+    const view = await read();
+    for (const { name, key } of named) {
+      const owner = view.keys.find((one) => one.key === key)?.deposit?.owner;
+      if (owner === undefined) throw failed(`${name} has no deposit.`, 'See `murmur stake status`.');
+      if (owner !== wallet.address) throw failed(`The deposit of ${name} belongs to ${owner}.`, 'Use that wallet.');
+    }
+    const leaving = (flags.all === true ? view.keys : named).flatMap(({ key }) => key ?? []);
+    const withdrawal = withdrawalOf(view, wallet.address, leaving);
+    const { calls, total } = withdrawal;
+    const isDeposits = withdrawal.noticed.length + withdrawal.withdrawn.length > 0;
+    const plan = { ...reviewOf(withdrawal, view, nameOf), contract: isDeposits ? 'stakes' : 'jobs', calls } as const;
+    if (calls.length > 0) await transact({ connected, wallet, flags }, plan, io);
+    const after = withdrawalOf(withdrawal.noticed.length > 0 ? await read() : view, wallet.address, []);
+    const waiting = after.waiting.map(({ key, freeAt }) => ({ key, freeAt: timeText(freeAt) }));
+    if (flags.output === 'json') {
+      const withdrawn = withdrawal.withdrawn.map(({ key }) => key);
+      return printJson(io.out, 'Withdrawn', { paid: formatAmount(total, view.token.decimals), withdrawn, waiting });
+    }
+    const lines = [
+      total > 0n
+        ? `Paid ${tokens(total, view.token)} to ${wallet.address}.`
+        : `Nothing is due to ${wallet.address} now.`,
+      ...waiting.map(
+        ({ key, freeAt }) => `The deposit of ${nameOf(key)} is free at ${freeAt}. Run this command again then.`,
+      ),
+    ];
+    io.out.write(`${lines.join('\n')}\n`);
+  });
+}
+
+function reviewOf(withdrawal: Withdrawal, view: ChainView, nameOf: (key: Address) => string): Review {
+  const { noticed, withdrawn, pay } = withdrawal;
+  const { token, keys, periodSeconds } = view;
+  const stays = keys.some(({ key, deposit }) => deposit?.state === 'Active' && !noticed.some((one) => one.key === key));
+  return {
+    title: noticed.length > 0 ? 'Give notice' : 'Withdraw',
+    rows: [
+      ...noticed.map(({ key, amount }) => ['notice', `${nameOf(key)}, with ${tokens(amount, token)}`] as const),
+      ...withdrawn.map(({ key, amount, laterPenalty }) => {
+        const burned = laterPenalty > 0n ? `, after a penalty of ${tokens(laterPenalty, token)}` : '';
+        return ['deposit', `${tokens(amount - laterPenalty, token)} of ${nameOf(key)}${burned}`] as const;
+      }),
+      ...(pay > 0n ? [['owed', tokens(pay, token)] as const] : []),
+    ],
+    warnings:
+      noticed.length === 0
+        ? []
+        : [
+            'Notice cannot be taken back. The key loses its weight at once, and can never have another deposit.',
+            `The deposit can still be slashed for ${duration(1000 * NOTICE_PERIODS * periodSeconds)}.`,
+            ...(stays
+              ? []
+              : ['No deposit is left. The network then certifies no version until it has a new deployment, or none.']),
+          ],
+  };
+}
