@@ -80,7 +80,7 @@ it('they rest after their share of a job, and certify the last weights when it i
   });
 });
 
-it('one owner finds the forged answer of another, and the third convicts it too', async () => {
+it.runIf(FULL)('one owner finds the forged answer of another, and the third convicts it too', async () => {
   checks.resolve();
   await Promise.all([convicts(a, b, 'ForgedAnswer'), convicts(c, b, 'ForgedAnswer')]);
   expect(reportOf(a)?.convictions).toHaveLength(1);
