@@ -1,4 +1,5 @@
 import { ChainError } from '../errors.ts';
+import { keptSeconds } from '../limits.ts';
 import { range } from '../rpc/batches.ts';
 import type { Address, ChainJob } from '../types.ts';
 import { isOver, type JobContext, type JobHead, readHead, readJob } from './job.ts';
@@ -15,11 +16,9 @@ const LIMITS = { proven: 1024, open: 128, closed: 16 } as const;
 const SWEEP = 100;
 const PAGE = 500;
 const MAX_NEW_JOBS = 100_000;
-/** A result is shown for so many periods after its job was closed, so that the buyer can fetch it. */
-const RESULT_PERIODS = 7;
 
 const isRecent = ({ reader, setup }: JobContext, closedAt: number): boolean =>
-  reader.block.time < closedAt + RESULT_PERIODS * setup.periodSeconds;
+  reader.block.time < closedAt + keptSeconds(setup);
 
 const isBonded = ({ bonds, storage }: ChainJob): boolean =>
   bonds.some(({ state }) => state === 'Held') ||

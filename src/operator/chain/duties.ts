@@ -75,6 +75,7 @@ export function dutiesOf(stores: Stores, deps: Dependencies, key: ObjectKey): Du
       const recorded = use?.recorded?.keys.map((one) => one.key) ?? [];
       return [...new Set([...admittedKeys(nodes(), terms).keys(), ...recorded])].sort();
     },
+    jobs: async () => (await read())?.use?.recorded?.work.flatMap(({ id, isClosed }) => (isClosed ? [] : [id])) ?? [],
     ours: (view) => {
       const spec = specOf();
       return spec === undefined ? new Set() : ourKeys(view, spec, nodes());

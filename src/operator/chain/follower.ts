@@ -57,6 +57,8 @@ export interface Round {
 export interface Duties {
   /** The keys whose limits are needed, also without a deposit. */
   keys(): Promise<readonly Address[]>;
+  /** The accepted jobs, which spam must not push out of a view. */
+  jobs(): Promise<readonly number[]>;
   /** The keys whose pay is ours. */
   ours(view: ChainView): ReadonlySet<Address>;
   calls(round: Round): Promise<readonly Call[]>;
@@ -142,7 +144,7 @@ export class ChainFollower {
       this.#connection = { rpc, chain: await connect({ rpc, deployment: this.#state.deployment, clock, signal }) };
     const { chain } = this.#connection;
     const accounts = this.#sending === undefined ? [] : [this.#sending.sender.address];
-    const view = await chain.view({ keys: await duties.keys(), accounts, signal });
+    const view = await chain.view({ keys: await duties.keys(), jobs: await duties.jobs(), accounts, signal });
     const last = this.#state.view?.block.number ?? 0;
     if (view.block.number < last)
       throw new ChainError('Behind', `the endpoint has finalized block ${view.block.number}, but ${last} was final`);

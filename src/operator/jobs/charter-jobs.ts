@@ -1,7 +1,7 @@
 import type { Accepts } from '../../api/index.ts';
-import type { ChainJob, ChainView } from '../../chain/index.ts';
+import { type ChainJob, type ChainView, keptSeconds } from '../../chain/index.ts';
 import { type CharterJob, MAX_CHARTER_JOBS } from '../../membership/index.ts';
-import { keptSeconds, type Match } from './match.ts';
+import type { Match } from './match.ts';
 import { priceOf } from './policy.ts';
 
 export interface CharterJobsOptions {

@@ -1,14 +1,10 @@
 import { createHash } from 'node:crypto';
 import type { Accepts, JobStatus, ModelSpec } from '../../api/index.ts';
-import { type Address, type ChainJob, type ChainView, formatAmount } from '../../chain/index.ts';
+import { type Address, type ChainJob, type ChainView, formatAmount, keptSeconds } from '../../chain/index.ts';
 import { minPriceOf, refusalOf, specOfJob } from './policy.ts';
 
 /** Models of jobs that have earned nothing and have no place. With more, cheap jobs could fill the volumes. */
 const MAX_SPARE_MODELS = 8;
-/** A result is kept for as long as holders can register, */
-const KEPT_PERIODS = 7;
-/** and long enough for its buyer to fetch it. */
-const MIN_KEPT_SECONDS = 3600;
 
 export interface JobModel {
   readonly name: string;
@@ -40,10 +36,6 @@ export interface MatchOptions {
 export const jobModelName = (id: number): string => `job-${id}`;
 export const jobUid = (id: number, network: string): string =>
   `job-${id}-${createHash('sha256').update(network).digest('hex').slice(0, 16)}`;
-
-/** How long the result of a closed job is kept. */
-export const keptSeconds = ({ periodSeconds }: Pick<ChainView, 'periodSeconds'>): number =>
-  Math.max(KEPT_PERIODS * periodSeconds, MIN_KEPT_SECONDS);
 
 /**
  * Decides what to do with each job of a view. Which jobs are trained depends on the view and the policy, and not on what was decided

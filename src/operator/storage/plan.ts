@@ -1,5 +1,12 @@
-import type { Address, Call, ChainJob, ChainView, JobResult, JobStorage } from '../../chain/index.ts';
-import { keptSeconds } from '../jobs/match.ts';
+import {
+  type Address,
+  type Call,
+  type ChainJob,
+  type ChainView,
+  type JobResult,
+  type JobStorage,
+  keptSeconds,
+} from '../../chain/index.ts';
 import { priceOf } from '../jobs/policy.ts';
 
 /** A holding must show in a finalized block before the job would leave the charter, and its result the validators. */

@@ -2,9 +2,15 @@ import { randomBytes } from 'node:crypto';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { pino } from 'pino';
 import { describe, expect, it } from 'vitest';
-import { type ChainJob, callId, type Holding, type JobStorage, ZERO_HASH } from '../../../../src/chain/index.ts';
+import {
+  type ChainJob,
+  callId,
+  type Holding,
+  type JobStorage,
+  keptSeconds,
+  ZERO_HASH,
+} from '../../../../src/chain/index.ts';
 import { decodePieceRequest, encodePieceReply, pieceProof, pieceRootOf } from '../../../../src/chunks/index.ts';
-import { keptSeconds } from '../../../../src/operator/jobs/match.ts';
 import { StorageCalls, type StorageRound } from '../../../../src/operator/storage/calls.ts';
 import { aJob, aKey, anAddress, aView, TOKEN } from '../../chain/views.ts';
 
