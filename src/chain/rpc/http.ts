@@ -51,7 +51,9 @@ export class Http {
     const { signal, done } = deadline(this.#clock, signals, this.#timeoutMs, late);
     try {
       const init = { method: 'POST', headers: this.#headers, body: JSON.stringify(body), signal };
-      const response = await fetch(this.#url, { ...init, redirect: 'manual' });
+      const send = () => fetch(this.#url, { ...init, redirect: 'manual' });
+      // The endpoint may have closed an idle connection just now. Every request can be repeated.
+      const response = await send().catch(send);
       const text = await textOf(response);
       const retryAfterMs = 1000 * Number(response.headers.get('retry-after')) || 0;
       return { status: response.status, json: parse(text), isTooLarge: text === undefined, retryAfterMs };

@@ -1,7 +1,9 @@
 // Calls for tests on Anvil.
 import { randomBytes } from 'node:crypto';
 import { encodeCall } from '../../../src/chain/abi.ts';
-import { type Call, toHex } from '../../../src/chain/index.ts';
+import { compactSignature } from '../../../src/chain/encodings.ts';
+import { addressOfKey, type Call, depositDigest, type Hex, type Holder, toHex } from '../../../src/chain/index.ts';
+import { chunksOf } from '../../../src/chain/rpc/batches.ts';
 import {
   type Evidence,
   evidenceOf,
@@ -36,20 +38,29 @@ export function doubleVote(key: StakeKey, network: string, formats: readonly [1 
   return evidenceOf(a!, b!)!;
 }
 
-/** Submits jobs in one transaction, which is quicker than a sender. */
-export async function submitMany(market: TestMarket, count: number, funds: bigint): Promise<void> {
+/** Makes calls of the owner with few transactions, which is quicker than a sender. */
+async function inBulk(market: TestMarket, contract: Holder, amount: bigint, calls: readonly Hex[]): Promise<void> {
   const { anvil, owner, deployment } = market;
-  await owner.sender.sendAndWait({ do: 'approve', contract: 'jobs', amount: BigInt(count) * funds });
+  await owner.sender.sendAndWait({ do: 'approve', contract, amount });
   await anvil.request('anvil_impersonateAccount', owner.address);
+  const transaction = { from: owner.address, to: deployment.contracts[contract], gas: '0x1000000' };
+  for (const some of chunksOf(calls, 50))
+    await anvil.request('eth_sendTransactionSync', { ...transaction, data: encodeCall(contract, 'multicall', [some]) });
+}
+
+export function submitMany(market: TestMarket, count: number, funds: bigint): Promise<void> {
   const terms = { pay: 0, work: 1000, periods: 100, maxFee: 1000, firstPrice: TOKEN, maxPrice: TOKEN };
-  for (let left = count; left > 0; left -= 50) {
-    const submit = () => encodeCall('jobs', 'submit', [aHash(), terms, funds, 'buyer', '0x00']);
-    const data = encodeCall('jobs', 'multicall', [Array.from({ length: Math.min(left, 50) }, submit)]);
-    await anvil.request('eth_sendTransactionSync', {
-      from: owner.address,
-      to: deployment.contracts.jobs,
-      data,
-      gas: '0x1000000',
-    });
-  }
+  const submit = () => encodeCall('jobs', 'submit', [aHash(), terms, funds, 'buyer', '0x00']);
+  return inBulk(market, 'jobs', BigInt(count) * funds, Array.from({ length: count }, submit));
+}
+
+export function depositMany(market: TestMarket, keys: readonly StakeKey[]): Promise<void> {
+  const { chainId, contracts } = market.deployment;
+  const [identity, owner] = [aHash(), market.owner.address];
+  const digest = depositDigest({ chainId, stakes: contracts.stakes, identity, owner });
+  const calls = keys.map((key) => {
+    const signature = compactSignature(key.sign(digest), digest, key.publicKey);
+    return encodeCall('stakes', 'deposit', [addressOfKey(key.publicKey), identity, owner, TOKEN, signature]);
+  });
+  return inBulk(market, 'stakes', BigInt(keys.length) * TOKEN, calls);
 }

@@ -3,7 +3,7 @@ import { addressOfKey, connectChain } from '../../../src/chain/index.ts';
 import { chunksOf, range } from '../../../src/chain/rpc/batches.ts';
 import { FULL } from '../../full-form.ts';
 import { deployForTest, TOKEN } from './anvil.ts';
-import { newKey, submitMany } from './calls.ts';
+import { depositMany, newKey, submitMany } from './calls.ts';
 import { startProxy } from './proxy.ts';
 
 const [KEYS, JOBS] = FULL ? [100, 50] : [4, 50];
@@ -17,8 +17,7 @@ it(`follows ${KEYS} keys with pay in ${JOBS} jobs with at most 25 requests for a
     return market.stop();
   });
   const { sender } = market.owner;
-  await sender.sendAndWait({ do: 'approve', contract: 'stakes', amount: BigInt(KEYS) * 100n * TOKEN });
-  for (const key of keys) await market.deposit(key);
+  await depositMany(market, keys);
   await submitMany(market, JOBS, TOKEN);
   const addresses = keys.map((key) => addressOfKey(key.publicKey)).sort();
   const pays = addresses.map((key) => ({ key, amount: 1n }));
