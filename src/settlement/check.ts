@@ -1,7 +1,7 @@
 import type { Attestation, JobReport } from '../chain/index.ts';
 import type { CharterJob } from '../membership/index.ts';
 import { Credits } from './credits.ts';
-import { isNeeded, membersOf, offenceOf, reportableJobs, verdictDigest, verdictsOf } from './draft.ts';
+import { isNeeded, membersOf, offenceOf, reportableJobs, verdictDigest, verdictsOf, versionsOf } from './draft.ts';
 import type { Draft, Facts } from './facts.ts';
 import { accountOf, type JobAccount, quoteOf, totalOf, workIn } from './job-account.ts';
 import { periodsFrom } from './periods.ts';
@@ -55,7 +55,7 @@ function* omissions(draft: Draft, facts: Facts): Iterable<string> {
     if (!draft.members.some((one) => one.key === key)) yield `it leaves out the limit of ${key}`;
   for (const { key } of verdictsOf(facts))
     if (!draft.verdicts.some((one) => one.key === key)) yield `it leaves out the verdict on ${key}`;
-  for (const { job } of facts.versions)
+  for (const { job } of versionsOf(facts))
     if (job !== 0 && !draft.versions.some((one) => one.job === job)) yield `it leaves out the result of job ${job}`;
   if (!isNeeded(facts, draft)) yield 'it changes nothing';
 }

@@ -26,9 +26,15 @@ export function draftOf(facts: Facts): Draft {
     verdicts: verdictsOf(facts),
     // A job that is left out had no work.
     reports: reports.filter(({ work, abandoned, isDone }) => work.some(Boolean) || abandoned.length > 0 || isDone),
-    versions: facts.versions.filter((version) => version.job !== 0 || isNew(facts, version)),
+    versions: versionsOf(facts),
   };
 }
+
+/** Results are repeated, since an earlier statement may not have arrived for all voters. */
+export const versionsOf = (facts: Facts): readonly Attestation[] =>
+  facts.versions.filter((version) =>
+    version.job === 0 ? isNew(facts, version) : reportableJobs(facts).some(({ id }) => id === version.job),
+  );
 
 /** The changes that a quorum wants too, so that one on which owners do not agree yet delays nothing else. */
 export function membersOf(facts: Facts): Draft['members'] {

@@ -10,6 +10,8 @@ import type { StoredVersions } from '../versions/stored-versions.ts';
 /** What has arrived stays for the next attempt. */
 const FETCH_TIMEOUT_MS = 120_000;
 const RETRY_MS = 5000;
+/** A version is offered for so long after it was replaced, and remembered for twice as long after its last use. */
+const OFFER_MS = 300_000;
 /** So many versions of a model are checked at the same time. */
 const MAX_CHECKS = 2;
 
@@ -32,7 +34,7 @@ interface Known {
   readonly height: number;
   /** When it was last seen as the best version of its model, or as the newest where versions are not compared, */
   bestAt: number;
-  /** and when it was last seen at all. */
+  /** and when it was last seen or used at all. */
   seenAt: number;
   check:
     | { readonly is: 'due'; readonly at: number }
@@ -48,7 +50,7 @@ export class Attestations {
   readonly #known = new Map<Hex, Known>();
   readonly #running = new Set<Promise<void>>();
   readonly #stop = new AbortController();
-  #since = 0;
+  #ended = { at: 0, skewMs: 0 };
 
   constructor(options: AttestationsOptions) {
     this.#options = options;
@@ -56,38 +58,38 @@ export class Attestations {
 
   /**
    * Notes the certified versions. Call it every second.
-   * @param since versions that were replaced before this time are not attested
+   * @param ended when the last period ended, and how far clocks may differ. Versions that were replaced before are not attested
    * @param promised the results in statements that have not arrived; they stay
    */
-  look(since: number, promised: readonly Hex[]): void {
+  look(ended: { readonly at: number; readonly skewMs: number }, promised: readonly Hex[]): void {
     const { stored, now } = this.#options;
-    this.#since = since;
+    this.#ended = ended;
     for (const { uid } of this.#models()) {
       for (const { cid, age } of stored.certified(uid)) this.#note(uid, cid, age);
       const [best, newest] = [stored.best(uid), stored.newest(uid)];
       if (best !== undefined && !stored.isLost(best.cid)) this.#note(uid, best.cid, best.age).bestAt = now();
       else if (newest !== undefined) this.#note(uid, newest.cid, newest.manifest.age).bestAt = now();
     }
+    const limit = Math.max(ended.at - ended.skewMs, now() - 2 * OFFER_MS);
     for (const [digest, known] of this.#known) {
       const isInUse = known.check.is === 'running' || promised.includes(digest);
-      // Checked versions stay for the period, since the voters may be about to agree on one.
-      const limit = known.check.is === 'done' ? since : Math.max(since, now() - FETCH_TIMEOUT_MS);
       if (known.seenAt < limit && !isInUse) this.#known.delete(digest);
     }
   }
 
   /** What this validator would attest now. `isComplete` is false while the first check of a job's result runs. */
   offer(): { readonly versions: readonly Attestation[]; readonly isComplete: boolean } {
+    const since = Math.max(this.#ended.at, this.#options.now() - OFFER_MS);
     let isComplete = true;
     const versions = this.#models().flatMap(({ uid }) => {
       const candidates = [...this.#known.values()]
-        .filter(({ model, bestAt }) => model === uid && bestAt >= this.#since)
+        .filter(({ model, bestAt }) => model === uid && bestAt >= since)
         .sort((a, b) => b.bestAt - a.bestAt);
       const [done] = candidates.flatMap(({ check }) => (check.is === 'done' ? [check.attestation] : []));
       // A model in training gets new versions all the time. One of them is enough for a period.
       const [best] = candidates;
       const isRunning = (): boolean => candidates.some(({ check }) => check.is === 'running');
-      if (best !== undefined && !isRunning() && (done === undefined || this.#jobOf(uid) !== 0)) this.#start(best);
+      if (best !== undefined && done === undefined && !isRunning()) this.#start(best);
       if (done === undefined && isRunning() && this.#jobOf(uid) !== 0) isComplete = false;
       return done === undefined ? [] : [{ ...done, job: this.#jobOf(uid) }];
     });
@@ -100,8 +102,10 @@ export class Attestations {
     const model = this.#models().find(({ uid }) => uid === known?.model);
     if (known === undefined || model === undefined) return false;
     const job = this.#jobOf(model.uid);
+    const isReplaced = known.bestAt < this.#ended.at - this.#ended.skewMs;
     // With their own validation rows, owners can differ about the best version.
-    if (job !== 0 && known.bestAt < this.#since && !hasOwnProbe(model.spec.data)) return false;
+    if (job !== 0 && isReplaced && !hasOwnProbe(model.spec.data)) return false;
+    known.seenAt = this.#options.now();
     this.#start(known);
     return known.check.is === 'done' && deepEqual({ ...known.check.attestation, job }, attestation);
   }

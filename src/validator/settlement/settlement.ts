@@ -140,8 +140,7 @@ export class Settlement implements Settling {
     const promised = statements
       .filter(({ statement }) => statement.period >= chain.nextPeriod)
       .flatMap(({ accounts }) => accounts.versions.map(({ version }) => version));
-    // The clocks of validators differ a little.
-    this.#attestations.look(endOf(chain, current - 1) - turnMs(chain), promised);
+    this.#attestations.look({ at: endOf(chain, current - 1), skewMs: turnMs(chain) }, promised);
   }
 
   #votesOf(chain: ChainCharter, period: number): StatementVotes | undefined {
