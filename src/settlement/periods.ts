@@ -8,6 +8,10 @@ type Calendar = Pick<ChainCharter, 'genesis' | 'periodSeconds'>;
 export const KEPT_PERIODS = 64;
 /** No restart takes this long. */
 const ABANDON_SECONDS = 600;
+/** The time that a vote may need on a busy machine, */
+const VOTE_SECONDS = 100;
+/** but its statement must not expire. */
+const MAX_VOTE_PERIODS = 5;
 /** Each turn is longer than the one before, so that slow validators agree too. */
 const TURN_GROWTH = 1.25;
 
@@ -32,6 +36,15 @@ export function turnAt(calendar: Calendar, period: number, now: number): number 
   let turn = -1;
   for (let end = endOf(calendar, period) + turnMs(calendar); end <= now; end += turnMs(calendar, turn)) turn += 1;
   return turn;
+}
+
+/**
+ * Whether the vote on a period may go on after a later one has ended. Slow validators need more time than a short period has. They all give
+ * up at the same periods, so they meet again.
+ */
+export function mayGoOn({ periodSeconds }: Calendar, period: number, ended: number): boolean {
+  const span = Math.min(MAX_VOTE_PERIODS, Math.ceil(VOTE_SECONDS / periodSeconds));
+  return Math.floor(period / span) === Math.floor(ended / span);
 }
 
 /** The periods from `first` to `last`. */

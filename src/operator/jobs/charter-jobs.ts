@@ -2,7 +2,7 @@ import type { Accepts } from '../../api/index.ts';
 import { type ChainJob, type ChainView, keptSeconds } from '../../chain/index.ts';
 import { type CharterJob, MAX_CHARTER_JOBS } from '../../membership/index.ts';
 import type { Match } from './match.ts';
-import { priceOf } from './policy.ts';
+import { minPriceOf, priceOf } from './policy.ts';
 
 export interface CharterJobsOptions {
   readonly view: ChainView;
@@ -13,10 +13,16 @@ export interface CharterJobsOptions {
   readonly recorded?: readonly CharterJob[];
 }
 
-/** The jobs that have a model or a bond, in the order of their ids. */
+/** The jobs that have a model or a bond, or wait for a higher price, in the order of their ids. */
 export function charterJobs(matches: readonly Match[], options: CharterJobsOptions): CharterJob[] {
+  // Prices rise only when statements arrive, and an idle network makes none. One such job is enough to get them made.
+  const cheap = matches.find(
+    ({ job, phase }) => phase === 'Waiting' && job.price < (minPriceOf(job, options.accepts, options.view.token) ?? 0n),
+  );
   const listed = matches
-    .filter(({ job, model }) => model !== undefined || job.bonds.some(({ state }) => state === 'Held'))
+    .filter(
+      ({ job, model }) => model !== undefined || job === cheap?.job || job.bonds.some(({ state }) => state === 'Held'),
+    )
     .map((match) => charterJob(match, options));
   // If there are too many, jobs that can still be paid matter most, and then the newest.
   return [...listed, ...vanished(options)]

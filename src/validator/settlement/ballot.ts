@@ -53,10 +53,14 @@ export class Ballot {
     return this.board.votes.electorate.period;
   }
 
+  /** Whether enough voters take part. */
+  get hasQuorum(): boolean {
+    return this.board.votes.electorate.isQuorum(this.board.sheets().keys());
+  }
+
   /** Why no statement was certified, as far as this validator knows. */
   get obstacle(): string {
-    const { electorate } = this.board.votes;
-    if (!electorate.isQuorum(this.board.sheets().keys()))
+    if (!this.hasQuorum)
       return 'validators with a third of the deposits have not taken part; see whether they run and are connected';
     const objection = [...this.#objections.values()].at(-1);
     return objection === undefined
@@ -76,7 +80,7 @@ export class Ballot {
     const { versions, isComplete } = attestations.offer();
     const facts = this.#facts(chain, versions);
     const hasAll = electorate.keys.every((key) => board.hasSheetOf(key));
-    if ((turn < 0 && !hasAll) || !electorate.isQuorum(facts.sheets.keys())) return;
+    if ((turn < 0 && !hasAll) || !this.hasQuorum) return;
     const draft = draftOf(facts);
     this.isIdle = isComplete && !isNeeded(facts, draft);
     const accepts = (proposed: Proposed, isApproved: boolean) => this.#accepts(proposed, facts, isApproved);

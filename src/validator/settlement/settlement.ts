@@ -7,6 +7,7 @@ import {
   Electorate,
   type Entry,
   endOf,
+  mayGoOn,
   periodAt,
   periodsFrom,
   STATEMENT_PERIODS,
@@ -97,11 +98,12 @@ export class Settlement implements Settling {
     const { overlay, roster, world } = this.#options.context;
     if (overlay.charter?.joint !== undefined && !roster.isSeat()) return false;
     const now = world.now();
-    const period = periodAt(chain, now) - 1;
-    this.#observe(chain, period + 1);
+    const current = periodAt(chain, now);
+    const ballot = this.#ballotOf(chain, current - 1);
+    const period = ballot?.period ?? current - 1;
+    this.#observe(chain, current, period);
     const turn = turnAt(chain, period, now);
-    const ballot = this.#ballotOf(chain, period);
-    const isOpen = ballot !== undefined && chain.nextPeriod <= period && !this.books.has(period);
+    const isOpen = ballot !== undefined && this.#isOpen(chain, period);
     if (isOpen && (this.#hasHeard || turn >= 0 || this.#options.voters.all().length === 1)) {
       await ballot.act(chain, turn);
       const certified = ballot.board.certified();
@@ -131,7 +133,12 @@ export class Settlement implements Settling {
     return { job: job.id, period: periodAt(charter.chain, world.now()), key: voter.key };
   }
 
-  #observe(chain: ChainCharter, current: number): void {
+  /** Whether no statement covers a period yet. */
+  #isOpen({ nextPeriod }: ChainCharter, period: number): boolean {
+    return nextPeriod <= period && (this.reported().statement?.period ?? -1) < period;
+  }
+
+  #observe(chain: ChainCharter, current: number, votedOn: number): void {
     const { ledger, statements } = this.books;
     const running = chain.work.filter(({ isClosed }) => !isClosed);
     for (const { id, isPaused, end, bonded } of running)
@@ -140,7 +147,7 @@ export class Settlement implements Settling {
     const promised = statements
       .filter(({ statement }) => statement.period >= chain.nextPeriod)
       .flatMap(({ accounts }) => accounts.versions.map(({ version }) => version));
-    this.#attestations.look({ at: endOf(chain, current - 1), skewMs: turnMs(chain) }, promised);
+    this.#attestations.look({ at: endOf(chain, votedOn), skewMs: turnMs(chain) }, promised);
   }
 
   #votesOf(chain: ChainCharter, period: number): StatementVotes | undefined {
@@ -155,11 +162,10 @@ export class Settlement implements Settling {
     const { state, log } = context;
     const last = this.#ballot;
     if (last?.period === period) return last;
-    if (last !== undefined && !last.isIdle && !books.has(last.period) && chain.nextPeriod <= last.period)
-      log.warn(
-        { period: last.period, why: last.obstacle },
-        'no statement was certified; the next one covers the period',
-      );
+    if (last !== undefined && !last.isIdle && this.#isOpen(chain, last.period)) {
+      if (last.hasQuorum && mayGoOn(chain, last.period, period)) return last;
+      log.warn({ period: last.period, why: last.obstacle }, 'no statement was certified; the next covers the period');
+    }
     const votes = this.#votesOf(chain, period);
     this.#askedAt = Number.NEGATIVE_INFINITY;
     this.#ballot =
@@ -196,7 +202,8 @@ export class Settlement implements Settling {
       .filter((peer) => voters.of(peer) !== undefined && !this.#asking.has(peer))
       .map((peer) => ({ peer, rank: world.random() }))
       .sort((a, b) => a.rank - b.rank);
-    const pending = periodsFrom(Math.max(chain.nextPeriod, period - STATEMENT_PERIODS + 1), period);
+    const ended = periodAt(chain, world.now()) - 1;
+    const pending = periodsFrom(Math.max(chain.nextPeriod, ended - STATEMENT_PERIODS + 1), ended);
     const statements = pending.filter((one) => !this.books.has(one));
     for (const { peer } of peers.slice(0, FANOUT)) {
       const asked = { network: chain.network, period, have: board.messages.keys(), statements };

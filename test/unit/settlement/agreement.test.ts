@@ -11,6 +11,7 @@ import {
   Electorate,
   encodeCertified,
   endOf,
+  mayGoOn,
   nextStep,
   StatementVotes,
   signMessage,
@@ -174,3 +175,13 @@ it.each([
     expect(at(periodSeconds * 1000) + 1).toBeGreaterThan(turns);
   },
 );
+
+it('a vote goes on into later periods only if they are short, and never until its statement expires', () => {
+  const lasts = (periodSeconds: number) =>
+    [11, 14, 15].map((ended) => mayGoOn({ genesis: 0, periodSeconds }, 10, ended));
+  expect([lasts(1), lasts(20), lasts(3600)]).toEqual([
+    [true, true, false],
+    [true, true, false],
+    [false, false, false],
+  ]);
+});

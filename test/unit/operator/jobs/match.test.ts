@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { ChainJob, JobStorage } from '../../../../src/chain/index.ts';
 import { jobCalls, planBonds } from '../../../../src/operator/jobs/calls.ts';
+import { charterJobs } from '../../../../src/operator/jobs/charter-jobs.ts';
 import { type MatchOptions, matchJobs } from '../../../../src/operator/jobs/match.ts';
 import { priceOf } from '../../../../src/operator/jobs/policy.ts';
 import { anAddress, TOKEN } from '../../chain/views.ts';
@@ -36,6 +37,16 @@ describe('matching', () => {
   it('waits for the price and for the deposits of the founders', () => {
     expect(phases([job(1, 499), job(2, 500)])).toBe('Waiting Training*');
     expect(phases([], { view: viewOf([job(1, 600)], { openedAt: 0 }) })).toBe('Waiting');
+  });
+
+  it('tells validators of one job that waits for its price, so that they make the statements that raise it', () => {
+    const view = viewOf([job(1, 498), job(2, 499)]);
+    const listed = charterJobs(matchJobs({ view, accepts: ACCEPTS }), {
+      view,
+      accepts: ACCEPTS,
+      uidOf: () => undefined,
+    });
+    expect(listed).toMatchObject([{ id: 1, isPaused: true }]);
   });
 
   it('lets a job with a bond or with pay keep its place, also while its price is too low', () => {
