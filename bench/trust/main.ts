@@ -25,12 +25,13 @@ type Name = keyof typeof SCENARIOS;
 const HELP = `Checks on a kind cluster that no failure makes a validator sign two versions of one height, or loses a chunk.
 
     npm run test:trust -- [--only NAME[,NAME]] [--before COMMIT]
-    npm run test:trust -- --deposits [--rounds N]
+    npm run test:trust -- --deposits [--rounds N | --embedded]
 
   --only NAMES     run only these comma-separated scenarios
   --before COMMIT  the earlier release for the scenario "releases" (default 0c13d63, release 0.1.0)
   --deposits       instead, run validators with deposits in this process, and the contracts on Anvil
   --rounds N       how often --deposits causes each fault (default 1)
+  --embedded       with --deposits: check the operator's part on the embedded cluster, with fewer faults
   --help           show this help
 
 It creates the kind cluster "murmuration-trust" and deletes it at the end; KEEP=1 keeps it for the next run. It takes about half
@@ -52,6 +53,7 @@ const { values } = parseArgs({
     only: { type: 'string' },
     before: { type: 'string', default: '0c13d63' },
     deposits: { type: 'boolean', default: false },
+    embedded: { type: 'boolean', default: false },
     rounds: { type: 'string', default: '1' },
     help: { type: 'boolean', default: false },
   },
@@ -69,9 +71,15 @@ if (values.deposits) {
   if (values.only !== undefined)
     refuse('--only chooses scenarios on the cluster, so it does not work with --deposits.');
   if (!/^[1-9]\d{0,3}$/.test(values.rounds)) refuse('--rounds must be a number from 1 to 9999.');
+  if (values.embedded) {
+    await (await import('./deposits/embedded.ts')).runOnEmbedded(progress);
+    console.log('The signers consented, voted, stopped only after the gap, and were not slashed.');
+    process.exit(0);
+  }
   const { runWithDeposits } = await import('./deposits/main.ts');
   process.exit((await runWithDeposits(Number(values.rounds), progress)) ? 0 : 1);
 }
+if (values.embedded) refuse('--embedded needs --deposits.');
 const stage = await Stage.make(progress);
 const records = new Records(stage);
 const rows: string[][] = [];

@@ -27,8 +27,8 @@ export const holderText = z.string().regex(/^[0-9a-f]{32}$/, 'is not 32 hex digi
 /** A SHA-256 digest in hex. */
 export const digestText = z.string().regex(/^[0-9a-f]{64}$/, 'is not a digest of 64 hex digits');
 
-/** The name of a network in votes and manifests: `namespace/network`, the 64 hex digits of a joint network, or the name of a deployment. */
-export const wireNameText = z.union([networkText, z.string().regex(/^[ -~]{32,128}$/, 'is not the name of a network')]);
+/** The name of a network in votes and manifests: `namespace/network`, or the 64 hex digits of a joint network or a deployment. */
+export const wireNameText = z.union([networkText, digestText]);
 
 /** A compressed secp256k1 public key in hex. */
 export const stakeKeyText = z.string().regex(/^0[23][0-9a-f]{64}$/, 'is not a compressed secp256k1 public key in hex');
