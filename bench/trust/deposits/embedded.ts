@@ -16,15 +16,17 @@ apiVersion: murmuration.dev/v1alpha1
 kind: ValidatorFleet
 metadata: {name: flock}
 spec: {replicas: ${NODES.length}}
----
+`;
+
+const MODEL = `
 apiVersion: murmuration.dev/v1alpha1
 kind: Model
 metadata: {name: digits}
 spec:
   data: {source: {builtin: digits}, classes: 10, scale: "16"}
   architecture: {preset: logistic}
-  learning: {waitMilliseconds: 100}
-  versions: {everyAge: 50, minimumVoters: 2}
+  learning: {waitMilliseconds: 300}
+  versions: {everyAge: 150, minimumVoters: 2}
   shards: {replicas: 2}
 `;
 
@@ -52,6 +54,7 @@ export async function runOnEmbedded(progress: (line: string) => void): Promise<v
   await using opened = new AsyncDisposableStack();
   const anvil = opened.adopt(await startAnvil({ blockSeconds: 1 }), (one) => one.stop());
   const home = opened.adopt(await Home.make(), (one) => one.remove());
+  process.once('SIGINT', () => void opened.disposeAsync().finally(() => process.exit(130)));
   await writeFile(join(home.folder, 'fleet.yaml'), FLEET);
   await home.done('up', '--cluster', 'embedded', '--manifest', join(home.folder, 'fleet.yaml'));
   const stakeOf = async (name: string) => (await home.find(ValidatorNode, name))?.status?.stake;
@@ -72,6 +75,8 @@ export async function runOnEmbedded(progress: (line: string) => void): Promise<v
   const areActive = async () =>
     (await Promise.all(NODES.map(stakeOf))).every((one) => one?.deposit?.state === 'Active');
   await eventually('the deposits', 120, areActive);
+  progress('certifying versions under the name of the deployment');
+  await home.apply(MODEL);
   await certifies(home);
   await home.done('pull', 'digits', '--out', join(home.folder, 'model'));
   const note = JSON.parse(await readFile(join(home.folder, 'model', 'murmuration.json'), 'utf8'));

@@ -29,8 +29,8 @@ export class StakedFlock implements AsyncDisposable {
   readonly stakers: Staker[] = [];
   model: TrainingModel = digits({
     architecture: { preset: 'logistic' },
-    learning: { waitMilliseconds: 20 },
-    versions: { everyAge: 25, minimumVoters: 2, keep: 100 },
+    learning: { waitMilliseconds: 200 },
+    versions: { everyAge: 100, minimumVoters: 2, keep: 100 },
   });
   readonly #opened: AsyncDisposableStack;
 
