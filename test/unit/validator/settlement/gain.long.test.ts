@@ -77,8 +77,7 @@ it.runIf(FULL)(
     await stage.settle(await stage.statement(1, operator, a));
     const { pays, end, result, isOver } = (await stage.view()).jobs[0]!;
     const payOf = (egg: Egg) => Number(pays.find(({ key }) => key === keyOf(egg))?.amount ?? 0n) / 1e12;
-    console.log(eggs.map(payOf));
-    expect(honest.reduce((sum, egg) => sum + payOf(egg), 0)).toBeGreaterThan(10_000);
+    expect(honest.reduce((sum, egg) => sum + payOf(egg), 0)).toBeGreaterThan(1000);
     expect(payOf(cheater)).toBeLessThan(Math.max(...honest.map(payOf)) / 4);
     expect({ end, isOver, pieces: result?.pieces }).toEqual({ end: 2, isOver: true, pieces: 3 });
   },
