@@ -85,7 +85,7 @@ export async function checkFiles(
     if (!isSame.has(FORMATS[format].file)) isSame.set(FORMATS[format].file, false);
   }
   const those = (same: boolean) => [...isSame].flatMap(([name, is]) => (is === same ? name : [])).sort();
-  const unchecked = names.filter((name) => !isSame.has(name) && name !== METADATA_FILE).sort();
+  const unchecked = names.filter((name) => !isSame.has(name)).sort();
   return { matching: those(true), changed: those(false), unchecked: unchecked.slice(0, MAX_LISTED_FILES) };
 }
 

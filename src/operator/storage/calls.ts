@@ -1,5 +1,4 @@
 import { randomInt } from 'node:crypto';
-import type { Logger } from 'pino';
 import { errorMessage } from '../../base/index.ts';
 import type { Address, Call, Chain, JobResult } from '../../chain/index.ts';
 import {
@@ -10,6 +9,7 @@ import {
   type PieceProof,
   provesPiece,
 } from '../../chunks/index.ts';
+import type { Log } from '../../kube/index.ts';
 import type { RequestOptions } from '../../overlay/index.ts';
 import { holdCalls, planStorage, type StorageWorld } from './plan.ts';
 
@@ -31,7 +31,7 @@ export interface StorageRound extends StorageWorld {
   /** Unix ms. */
   readonly now: number;
   readonly signal: AbortSignal;
-  readonly log: Pick<Logger, 'warn' | 'debug'>;
+  readonly log: Log;
 }
 
 export type AskKeeper = (

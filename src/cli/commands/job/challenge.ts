@@ -48,7 +48,11 @@ export async function jobChallenge(id: number, flags: ChallengeFlags, io: Io): P
       const holders = now.storage.holdings
         .filter((one) => isChosen(one) && one.state === 'Open' && one.until > now.view.block.time)
         .map(({ key }) => key);
-      if (holders.length + own.length === 0) throw nobodyHolds(id, now, flags.holder);
+      if (holders.length + own.length === 0) {
+        // Somebody else may have enforced the account's challenge.
+        await collect(sending, io);
+        throw nobodyHolds(id, now, flags.holder);
+      }
       const keys = holders.filter((key) => !own.some((one) => one.key === key));
       const made = keys.length === 0 ? [] : await challenge(id, keys, now, sending, io);
       now = await standingOf(connected, id);
@@ -60,7 +64,7 @@ export async function jobChallenge(id: number, flags: ChallengeFlags, io: Io): P
       now = await standingOf(connected, id);
     }
     const missed = missedIn(now).filter(isChosen);
-    if (missed.length > 0) await enforce(id, missed, now, sending, io);
+    if (missed.length > 0) await enforce(id, missed, sending, io);
     const outcomes = asked.map(({ key, index, deadline }) => ({
       key,
       index,
@@ -141,16 +145,20 @@ async function newChallenge(job: number, key: Address, pieces: number, { connect
   );
 }
 
-async function enforce(id: number, missed: readonly OpenChallenge[], now: Standing, sending: Sending, io: Io) {
-  const { connected, wallet } = sending;
+async function enforce(id: number, missed: readonly OpenChallenge[], sending: Sending, io: Io) {
   const rows = missed.map(({ key, index }) => ['holder', `${key} has not sent piece ${index}`] as const);
   const calls = missed.map(({ key, index }): Call => ({ do: 'forfeit', job: id, key, index }));
   await transact(sending, { title: `Enforce missed challenges of job ${id}`, contract: 'storage', rows, calls }, io);
-  const { owed } = await connected.chain.view({ at: 'latest', accounts: [wallet.address] });
+  await collect(sending, io);
+}
+
+async function collect(sending: Sending, io: Io): Promise<void> {
+  const { connected, wallet } = sending;
+  const { owed, token } = await connected.chain.view({ at: 'latest', accounts: [wallet.address] });
   const due = owed.find(({ contract, account }) => contract === 'storage' && account === wallet.address);
   if (due === undefined) return;
   const payOut = { do: 'payOut', contract: 'storage', account: wallet.address } as const;
-  const gets = [['you get', tokens(due.amount, now.view.token)]] as const;
+  const gets = [['you get', tokens(due.amount, token)]] as const;
   await transact(sending, { title: 'Collect what you are owed', contract: 'storage', rows: gets, calls: [payOut] }, io);
 }
 

@@ -164,12 +164,16 @@ export async function startMarket(opened: AsyncDisposableStack) {
       return calls.map((call) => call.do);
     },
 
-    /** Runs a command as the buyer, who has no terminal. */
-    async murmur(line: string) {
+    /** Runs a command as the buyer, who has no terminal. @param wait what happens when it waits */
+    async murmur(line: string, wait: () => Promise<unknown> = async () => undefined) {
       const words = line.replace(/^murmur /, '').split(' ');
       if (words.includes('--wallet')) words.push('--password-file', 'password', '--yes');
       if (words[1] === 'pull' && !words.includes('--identity')) words.push('--identity', 'buyer.key');
-      const io = fakeIo({ folder, env: { HOME: folder, MURMURATION_RPC: chain.rpc } });
+      const io = fakeIo({
+        folder,
+        wait: async () => void (await wait()),
+        env: { HOME: folder, MURMURATION_RPC: chain.rpc },
+      });
       return { code: await run(words, io), out: io.written.out(), err: io.written.err() };
     },
   };

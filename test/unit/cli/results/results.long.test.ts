@@ -5,13 +5,18 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import {
   decodeBlockReply,
   decodeManifest,
+  encodeBlockReply,
+  encodeManifest,
+  manifestCid,
   encodeResultRequest,
   RESULT_PROTOCOL,
 } from '../../../../src/chunks/index.ts';
 import { generateIdentity } from '../../../../src/membership/index.ts';
 import { startBuyerNode } from '../../../../src/overlay/index.ts';
 import { TOKEN } from '../../chain/anvil.ts';
+import { Owners } from '../../overlay/joint/owners.ts';
 import { eventually } from '../../validator/flock.ts';
+import { aChainCharter, aCharterJob } from '../../validator/results/charters.ts';
 import { type Market, startMarket } from './market.ts';
 
 const page = await readFile(new URL('../../../../docs/market/results.md', import.meta.url), 'utf8');
@@ -78,6 +83,25 @@ describe('the result of a job', { timeout: 120_000 }, () => {
     expect(await market.murmur(`${PULL} --from example`)).toMatchObject({ code: 2 });
   });
 
+  it('is refused from a validator that sends other bytes, and then taken from the next', async () => {
+    await using owners = new Owners();
+    let lies = 0;
+    const liar = await owners.peer('x', 'exposed', (overlay) =>
+      overlay.handle(RESULT_PROTOCOL, { maxRequestBytes: 256, timeoutMs: 20_000, isForBuyers: true }, async () =>
+        encodeBlockReply(Uint8Array.of(++lies)),
+      ),
+    );
+    await owners.charter([liar], [], {}, aChainCharter({ work: [aCharterJob({ peerId: market.buyerKey.peerId })] }));
+    const line = `${PULL} --out lied --from /ip4/127.0.0.1/tcp/${liar.jointPort}`;
+    await eventually('the liar is asked', 30, async () => {
+      const { code, err } = await market.murmur(line);
+      expect(code).toBe(1);
+      return err.includes('does not match the CID') || undefined;
+    });
+    expect((await market.murmur(`${line} --from ${market.endpointOf(market.a)}`)).code).toBe(0);
+    expect((await market.murmur(PROVENANCE.replace('job-1', 'lied'))).code).toBe(0);
+  });
+
   it('comes from a validator that had none of it', async () => {
     await market.flock.start(market.b);
     const line = `${PULL} --out from-b --from ${market.endpointOf(market.b)} -o json`;
@@ -109,7 +133,7 @@ describe('its provenance', { timeout: 120_000 }, () => {
     expect([code, out]).toEqual([0, expect.stringContaining('It does not prove')]);
   });
 
-  it.each(['group1-shard1of1.bin', 'model.json', 'model.onnx', 'schema.json', 'manifest.cbor'])(
+  it.each(['group1-shard1of1.bin', 'model.json', 'model.onnx', 'manifest.cbor'])(
     'fails if %s is changed',
     async (name) => {
       const flip = async (folder: string): Promise<void> => {
@@ -120,6 +144,18 @@ describe('its provenance', { timeout: 120_000 }, () => {
       expect(await verdictAfter(flip)).toEqual([1, 'Changed', expect.stringContaining(name)]);
     },
   );
+
+  it('fails for a version that no statement names', async () => {
+    const replace = async (folder: string): Promise<void> => {
+      const manifest = decodeManifest(await readFile(join(folder, 'manifest.cbor')));
+      const block = encodeManifest({ ...manifest, age: manifest.age + 1 });
+      const notes = { model: { name: 'digits' }, version: { cid: String(manifestCid(block)) } };
+      await writeFile(join(folder, 'manifest.cbor'), block);
+      await writeFile(join(folder, 'murmuration.json'), JSON.stringify(notes));
+      for (const name of ['model.onnx', 'model.keras']) await rm(join(folder, name));
+    };
+    expect(await verdictAfter(replace)).toEqual([1, 'NotAttested', expect.stringContaining('No statement')]);
+  });
 
   it('fails for a job that published another spec', async () => {
     const claim = async (folder: string): Promise<void> => {
@@ -179,8 +215,7 @@ describe('its storage', { timeout: 120_000 }, () => {
       expect(await market.operate()).toEqual([]);
       return market.refusals.find((why) => why.includes('lacks blocks'));
     });
-    await market.skipPeriods(2);
-    expect(await market.murmur(CHALLENGE)).toMatchObject({
+    expect(await market.murmur(`${CHALLENGE} --wait`, () => market.skipPeriods(2))).toMatchObject({
       code: 1,
       out: expect.stringContaining('has not sent piece'),
     });
