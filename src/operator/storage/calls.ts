@@ -9,8 +9,8 @@ import {
   type PieceProof,
   provesPiece,
 } from '../../chunks/index.ts';
-import type { Log } from '../../kube/index.ts';
 import type { RequestOptions } from '../../overlay/index.ts';
+import type { Round } from '../chain/follower.ts';
 import { holdCalls, planStorage, type StorageWorld } from './plan.ts';
 
 /** A proof reads the whole version, so few are asked for at the same time. */
@@ -31,7 +31,7 @@ export interface StorageRound extends StorageWorld {
   /** Unix ms. */
   readonly now: number;
   readonly signal: AbortSignal;
-  readonly log: Log;
+  readonly log: Round['log'];
 }
 
 export type AskKeeper = (

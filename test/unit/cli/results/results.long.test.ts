@@ -7,8 +7,8 @@ import {
   decodeManifest,
   encodeBlockReply,
   encodeManifest,
-  manifestCid,
   encodeResultRequest,
+  manifestCid,
   RESULT_PROTOCOL,
 } from '../../../../src/chunks/index.ts';
 import { generateIdentity } from '../../../../src/membership/index.ts';
