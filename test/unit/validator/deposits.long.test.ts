@@ -9,7 +9,7 @@ import { NETWORK } from './flock.ts';
 test('a network names a chain and certifies under its name, and only a key that runs twice on purpose is slashed', async () => {
   await using staked = await StakedFlock.start(FULL ? 3 : 2);
   const { flock, market, model, stakers } = staked;
-  const before = await staked.certified(NETWORK);
+  const before = FULL ? [await staked.certified(NETWORK)] : [];
   await staked.followChain();
   await staked.deposit();
   const after = await staked.certified(market.network);
@@ -20,7 +20,7 @@ test('a network names a chain and certifies under its name, and only a key that 
     charter: flock.charterFile,
     authority: flock.authority,
   });
-  for (const version of [before, after]) {
+  for (const version of [...before, after]) {
     const { code, err } = await cluster.murmur('pull', 'digits', '--version', version, '--out', version);
     expect(code, err).toBe(0);
   }
