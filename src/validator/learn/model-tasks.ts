@@ -6,6 +6,12 @@ import type { ModelTask } from './model-task.ts';
 /** The part of a task that is used here. */
 type Task = Pick<ModelTask, 'model' | 'start' | 'stop' | 'repartition'>;
 
+interface Wanted {
+  readonly models: readonly TrainingModel[];
+  readonly slot: PartitionSlot;
+  readonly isOver: (uid: string) => boolean;
+}
+
 /**
  * Runs a task for each model of the charter. Changes are carried out one after another; where charters arrive faster than
  * tasks stop, only the newest is followed.
@@ -14,7 +20,9 @@ export class ModelTasks<T extends Task = ModelTask> {
   readonly #make: (model: TrainingModel, slot: PartitionSlot) => T;
   readonly #log: Logger;
   readonly #tasks = new Map<string, T>();
-  #wanted: { readonly models: readonly TrainingModel[]; readonly slot: PartitionSlot } | undefined;
+  /** Tasks that only stand for their model in reports. */
+  readonly #retired = new WeakSet<T>();
+  #wanted: Wanted | undefined;
   #queue: Promise<void> = Promise.resolve();
   #stopped = false;
 
@@ -31,9 +39,12 @@ export class ModelTasks<T extends Task = ModelTask> {
     return [...this.#tasks.values()];
   }
 
-  /** Starts, restarts (if the spec changed) and stops tasks until they are those of the charter. */
-  follow(models: readonly TrainingModel[], slot: PartitionSlot): Promise<void> {
-    this.#wanted = { models, slot };
+  /**
+   * Starts, restarts (if the spec changed) and stops tasks until they are those of the charter.
+   * @param isOver whether a model will never be trained again. Its task is listed, but has no learner, which would take memory
+   */
+  follow(models: readonly TrainingModel[], slot: PartitionSlot, isOver: Wanted['isOver'] = () => false): Promise<void> {
+    this.#wanted = { models, slot, isOver };
     this.#queue = this.#queue
       .then(() => this.#follow())
       .catch((error: unknown) => this.#log.error({ err: error }, 'could not start or stop all models of the charter'));
@@ -49,13 +60,14 @@ export class ModelTasks<T extends Task = ModelTask> {
 
   async #follow(): Promise<void> {
     if (this.#wanted === undefined || this.#stopped) return;
-    const { models, slot } = this.#wanted;
+    const { models, slot, isOver } = this.#wanted;
     this.#wanted = undefined;
     const wanted = new Map(models.map((model) => [model.uid, model]));
     for (const [uid, task] of this.#tasks) {
       const model = wanted.get(uid);
-      if (model?.generation === task.model.generation) {
-        await task.repartition(slot);
+      if (model?.generation === task.model.generation && (isOver(uid) || !this.#retired.has(task))) {
+        if (isOver(uid)) this.#retired.add(task);
+        await (isOver(uid) ? task.stop() : task.repartition(slot));
         continue;
       }
       await task.stop();
@@ -69,7 +81,8 @@ export class ModelTasks<T extends Task = ModelTask> {
       if (this.#stopped || this.#tasks.has(uid)) continue;
       const task = this.#make(model, slot);
       this.#tasks.set(uid, task);
-      task.start();
+      if (isOver(uid)) this.#retired.add(task);
+      else task.start();
     }
   }
 }

@@ -215,7 +215,7 @@ function auditReport(
   { audits, isJobPaused }: ReportOptions,
 ): Pick<ModelReport, 'commitment' | 'unaudited' | 'isPaused'> {
   const [commitment, unaudited] = [audits?.commitment(task.model.uid), audits?.unaudited(task)];
-  const isPaused = task.learner !== undefined && isJobPaused?.(task.model.uid) === true;
+  const isPaused = isJobPaused?.(task.model.uid) === true;
   return { ...(commitment && { commitment }), ...(unaudited && { unaudited }), ...(isPaused && { isPaused }) };
 }
 

@@ -1,6 +1,6 @@
 import { type ListenAddress, parseListenAddress } from '../../api/index.ts';
 import { ChallengeResponder } from '../../chunks/index.ts';
-import { hasData } from '../../membership/index.ts';
+import { hasData, jobOf } from '../../membership/index.ts';
 import { openAuditStore } from '../audit/audit-store.ts';
 import { buildAudits } from '../audit/build-audits.ts';
 import { buildEvidence } from '../evidence/build-evidence.ts';
@@ -165,7 +165,8 @@ function follow(
     otherOwners.follow();
     metrics.charterSeq.set(charter.seq);
     const self = all.find(({ peerId }) => peerId === overlay.peerId);
-    void tasks.follow(self !== undefined ? charter.models.filter(hasData) : [], slotOf(all, overlay.peerId));
+    const models = self !== undefined ? charter.models.filter(hasData) : [];
+    void tasks.follow(models, slotOf(all, overlay.peerId), (uid) => jobOf(charter, uid)?.isClosed === true);
   });
   overlay.subscribe('reports', (report, from) => {
     (roster.isOutsider(from) ? otherOwners : neighbours).onReport(from, report);

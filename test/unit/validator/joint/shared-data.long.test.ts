@@ -28,14 +28,18 @@ const convicts = (owner: Owner, guilty: Owner, reason: string) =>
   );
 
 /** Makes the model that of a job, in a period that has just begun. */
-async function asJob(job: { readonly work: number; readonly isPaused: boolean }): Promise<void> {
+async function asJob(job: {
+  readonly work: number;
+  readonly isPaused: boolean;
+  readonly isClosed?: boolean;
+}): Promise<void> {
   const terms = { id: 1, model: model.uid, peerId: 'buyer', specDigest: `0x${JOINT_ID}`, pay: 'audits' } as const;
   const money = { budget: '1000000', price: '8', maxPrice: '8', earned: '0', pays: [], bonded: [] };
   for (const owner of [a, b, c]) {
     owner.flock.chain = {
       ...{ chainId: 1, stakes: anAddress(1), jobs: anAddress(2), network: JOINT_ID, isOpen: false },
       ...{ genesis, periodSeconds: 86_400, nextPeriod: 0, keys: [], snapshots: [], hosts: [], maxWeights: 650 },
-      work: [{ ...terms, ...money, ...job, start: 0, end: 9, isClosed: false }],
+      work: [{ ...terms, ...money, start: 0, end: 9, isClosed: false, ...job }],
     };
     await consortium.charter(owner);
   }
@@ -84,6 +88,18 @@ it.runIf(FULL)('one owner finds the forged answer of another, and the third conv
   checks.resolve();
   await Promise.all([convicts(a, b, 'ForgedAnswer'), convicts(c, b, 'ForgedAnswer')]);
   expect(reportOf(a)?.convictions).toHaveLength(1);
+});
+
+it.runIf(FULL)('a closed job is still served after a restart, without a learner', async () => {
+  await asJob({ work: WORK, isPaused: true, isClosed: true });
+  const { name } = c.birds[0];
+  await c.flock.stop(name);
+  await consortium.start(c);
+  const status = await eventually('the best version to be served', 90, async () => {
+    const { url } = c.flock.birds.get(name)!.running;
+    return (await fetch(`${url}/v1/models/digits/metadata`)).ok ? (await c.flock.status(name)).models[0] : undefined;
+  });
+  expect(status).toMatchObject({ age: 0, certified: { age: expect.any(Number) } });
 });
 
 it.runIf(FULL)('an owner that claims steps without training is convicted', async () => {

@@ -37,6 +37,14 @@ it('starts what the charter has, and stops what it no longer has', async () => {
   expect(all.list().map(({ model }) => model.name)).toEqual(['b']);
 });
 
+it('lists a model that is over without running it', async () => {
+  const { tasks: all, done } = tasks();
+  await all.follow([named('a')], slot);
+  await all.follow([named('a'), named('b')], slot, () => true);
+  expect(done).toEqual(['start a#1 0/4', 'stop a#1']);
+  expect(all.list().map(({ model }) => model.name)).toEqual(['a', 'b']);
+});
+
 it('starts a model anew when its spec has changed', async () => {
   const { tasks: all, done } = tasks();
   await all.follow([named('a')], slot);
