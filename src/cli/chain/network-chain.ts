@@ -61,7 +61,7 @@ async function rpcOf({ client, namespace }: Connection, { rpc, rpcSecretRef }: C
 
 export interface NetworkWait<T> {
   /** Completes "The operator has not ...". */
-  readonly what: string;
+  readonly what: () => string;
   /** Milliseconds. */
   readonly timeout: number;
   readonly result: (network: Network) => T | undefined | Promise<T | undefined>;
@@ -81,7 +81,7 @@ export async function waitForNetwork<T>(
     if (found !== undefined) return found;
     if (io.now() >= end) {
       throw timedOut(
-        [`The operator has not ${what} after ${duration(timeout)}.`, ...problemsOf(network)].join('\n'),
+        [`The operator has not ${what()} after ${duration(timeout)}.`, ...problemsOf(network)].join('\n'),
         `See \`murmur status ${where}\`, and run the command again.`,
       );
     }

@@ -49,7 +49,7 @@ function addConnect(chain: Command, io: Io): void {
     .description('Check a deployment, and write it into the Network. What the flags do not name stays as it is.')
     .argument('<file>', 'file of `murmur chain deploy`')
     .option('--rpc <url>', `${RPC_HELP})`)
-    .option('--operator-rpc <url>', 'the endpoint as the operator reaches it (default: the same)')
+    .option('--operator-rpc <url>', 'the endpoint as the operator reaches it (default: --rpc, else as it is)')
     .option('--network <name>', NETWORK_HELP)
     .option('--withdrawal-address <address>', 'the wallet that makes the deposits, and gets the pay', readAddress)
     .addOption(

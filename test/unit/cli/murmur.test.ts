@@ -20,6 +20,9 @@ const commands = [
   ...['init', 'propose', 'sign', 'join', 'approve', 'status', 'block', 'leave', 'verify'].map(
     (one) => `network ${one}`,
   ),
+  ...['chain wallet', 'chain deploy', 'chain connect', 'stake deposit', 'stake status', 'stake withdraw'],
+  ...['job submit', 'job list', 'job status', 'job cancel'],
+  ...['govern propose', 'govern list', 'govern vote', 'govern execute'],
   ...['doctor', 'logs', 'peers', 'drain', 'support-bundle', 'completion'],
 ];
 

@@ -38,8 +38,10 @@ export async function chainConnect(fileName: string, flags: ConnectFlags, io: Io
       const { name, object } = network;
       const founders = await connected.chain.verify(file);
       const view = await connected.chain.view({ at: 'latest' });
-      const rpc = flags.operatorRpc ?? connected.rpc;
-      const host = hostOf(rpc);
+      // The operator may reach the chain under another address than MURMURATION_RPC.
+      const keepsRpc = object?.spec.chain?.chainId === file.chainId && flags.rpc === undefined;
+      const rpc = flags.operatorRpc ?? (keepsRpc ? undefined : connected.rpc);
+      const host = rpc === undefined ? 'the same endpoint as before' : hostOf(rpc);
       const seats = await seatsOf(connection, network, flags);
       const chain = chainSpecOf(network, file, view, rpc, flags);
       const spec = { ...object?.spec, chain, ...(seats && { seats }) };
@@ -52,12 +54,12 @@ export async function chainConnect(fileName: string, flags: ConnectFlags, io: Io
       const rows = reviewRows(chain, view, host, object?.spec.owner !== undefined);
       await agree({ title: `Connect network ${name} to a deployment`, rows, warnings }, flags.yes, io);
       const gasAccount = await ensureGasAccount(connection, chain.gasAccount.secretRef.name);
-      if (chain.rpcSecretRef !== undefined) await storeRpc(connection, chain.rpcSecretRef.name, rpc);
+      if (rpc !== undefined && chain.rpcSecretRef) await storeRpc(connection, chain.rpcSecretRef.name, rpc);
       if (object === undefined) await connection.client.create(NetworkKind, wanted, { fieldManager: 'murmur' });
       else await changeSpec(connection, name, (now) => ({ chain: patchOf(now.chain, chain), ...(seats && { seats }) }));
       if (object?.spec.owner === undefined && spec.seats?.some(({ address, service }) => address ?? service)) {
         const result = (one: Network) => (isObserved(one) ? one.status?.endpoints : undefined);
-        const what = 'found the addresses of the seats';
+        const what = () => 'found the addresses of the seats';
         const endpoints = await waitForNetwork(connection, name, { what, timeout: flags.timeout, result }, io);
         if (!deepEqual(endpoints, file.endpoints)) await writeJson(fileName, { ...file, endpoints }, io);
       }
@@ -77,7 +79,7 @@ function chainSpecOf(
   { name, object }: ChosenNetwork,
   file: DeploymentFile,
   view: ChainView,
-  rpc: string,
+  rpc: string | undefined,
   flags: ConnectFlags,
 ): ChainSpec {
   const present = object?.spec.chain;
@@ -92,8 +94,10 @@ function chainSpecOf(
     throw usageError('The deposits need an owner.', 'Add --withdrawal-address with the address of your wallet.');
   }
   const accepts = policyOf(flags, present?.accepts, view.token);
+  const isInSecret = rpc === undefined ? present?.rpc === undefined : mayHaveKey(rpc);
+  const rpcSecretRef = present?.rpcSecretRef ?? { name: `${name}-rpc` };
   return {
-    ...(mayHaveKey(rpc) ? { rpcSecretRef: present?.rpcSecretRef ?? { name: `${name}-rpc` } } : { rpc }),
+    ...(isInSecret ? { rpcSecretRef } : { rpc: rpc ?? present?.rpc }),
     ...deploymentOf(file),
     gasAccount: { secretRef: { name: flags.gasSecret ?? present?.gasAccount.secretRef.name ?? `${name}-gas` } },
     withdrawalAddress,

@@ -9,7 +9,7 @@ import {
 import { ether, percent, readTokens, tokenSummary, tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, explained, hostOf, neededRpc } from '../../chain/connect.ts';
 import { checkIsFree, writeJson } from '../../chain/deployment-file.ts';
-import { chooseNetwork, type Founding, foundingOf } from '../../chain/founders.ts';
+import { chooseNetwork, type Founding, foundingOf, modelsWithVersions } from '../../chain/founders.ts';
 import { pendingDeployment } from '../../chain/pending-deployment.ts';
 import { type BondFlags, bondsOf, changeValue } from '../../chain/rule-changes.ts';
 import { agree, checkGas, inTime, type Rows } from '../../chain/transact.ts';
@@ -45,9 +45,10 @@ export async function chainDeploy(flags: DeployFlags, io: Io): Promise<void> {
     throw usageError('A period is whole seconds, and at most 30 days.', 'Correct --period.');
   }
   checkIsFree(out, io);
-  const { name, ...founding } = await withConnection(flags, io, async (connection) => {
+  const { name, models, ...founding } = await withConnection(flags, io, async (connection) => {
     const network = await chooseNetwork(connection, flags.network);
-    return { name: network.name, ...(await foundingOf(connection, network)) };
+    const models = network.object?.spec.owner === undefined ? await modelsWithVersions(connection, network.name) : [];
+    return { name: network.name, models, ...(await foundingOf(connection, network)) };
   });
   const wallet = await openWallet(flags, io);
   const { account, address } = wallet;
@@ -63,7 +64,12 @@ export async function chainDeploy(flags: DeployFlags, io: Io): Promise<void> {
       ['account', address],
       ...rowsOf(settings, facts, founding),
     ];
-    const warnings = ['The contracts cannot be changed or removed. No independent party has audited them.'];
+    const warnings = [
+      'The contracts cannot be changed or removed. No independent party has audited them.',
+      ...(models.length === 0
+        ? []
+        : [`These Models have versions, and must be deleted before you connect: ${models.join(', ')}.`]),
+    ];
     await agree({ title, rows, warnings }, flags.yes, io);
     const record = { progress: pending.progress, save: pending.saver(network) };
     const made = await inTime(4 * flags.timeout, io, (signal) =>

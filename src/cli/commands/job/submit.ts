@@ -1,11 +1,11 @@
 import { ModelSpec } from '../../../api/index.ts';
 import { isRecord } from '../../../base/index.ts';
-import type { Call, ChainView, JobTerms } from '../../../chain/index.ts';
+import { type Call, ChainError, type ChainView, type JobTerms } from '../../../chain/index.ts';
 import { agreedSpecOf, encodeJobSpec, modelProblems, vetJobSpec, withoutLocalFields } from '../../../joint/index.ts';
 import { percent, shown, startOfPeriod, timeText, tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';
 import { type Order, orderOf, quorumWarnings, type TermsFlags } from '../../chain/job-terms.ts';
-import { checkTokens, type Rows, transact } from '../../chain/transact.ts';
+import { checkTokens, inTime, type Rows, transact } from '../../chain/transact.ts';
 import { openWallet, type WalletFlags } from '../../chain/wallet.ts';
 import { usageError } from '../../errors.ts';
 import type { Io } from '../../io.ts';
@@ -48,8 +48,20 @@ export async function jobSubmit(file: string, flags: SubmitFlags, io: Io): Promi
       ...quorumWarnings(view),
     ];
     const plan = { title: `Submit Model ${name} as a job`, contract: 'jobs', rows, warnings, calls: [call] } as const;
-    const [receipt] = await transact({ connected, wallet, flags }, plan, io);
-    report(receipt?.job, true);
+    try {
+      report((await transact({ connected, wallet, flags }, plan, io))[0]?.job, true);
+    } catch (error) {
+      if (!(error instanceof ChainError && error.contractError === 'AlreadySubmitted')) throw error;
+      // The transaction of an interrupted run was still under way.
+      const job = await inTime(flags.timeout, io, async (signal) => {
+        for (;;) {
+          const found = await chain.jobWithSalt(wallet.address, salt);
+          if (found !== undefined) return found;
+          await io.wait(1000, signal);
+        }
+      });
+      report(job, false);
+    }
   });
 }
 

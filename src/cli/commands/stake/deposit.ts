@@ -52,6 +52,10 @@ export async function stakeDeposit(names: readonly string[], flags: DepositFlags
     const [deposited, calls] = [namesOf('deposit'), steps.flatMap(({ call }) => call ?? [])];
     const total = amount * BigInt(deposited.length);
     await checkTokens({ connected, wallet }, total, view.token);
+    // Otherwise, each deposit would get an approval of its own.
+    if (deposited.length > 1 && (await connected.chain.allowance(wallet.address, 'stakes')) === 0n) {
+      calls.unshift({ do: 'approve', contract: 'stakes', amount: total });
+    }
     const rows: Rows = [['operator', `${operator}, the gas account. It cannot move deposits or pay`]];
     const review =
       total === 0n
@@ -81,14 +85,17 @@ function readCluster(names: readonly string[], flags: DepositFlags, io: Io) {
       throw failed('The Network names no owner of deposits.', 'Run `murmur chain connect` with --withdrawal-address.');
     }
     const withdrawal = lowerCase(spec.withdrawalAddress);
+    let silent: readonly string[] = [];
     const result = async (now: Network) => {
       const all = await stakeKeysOf(connection, now);
       const keys = names.length === 0 ? all : [...new Set(names)].map((name) => keyNamed(all, name));
       const operator = isObserved(now) ? now.status?.chain?.gasAccount?.address : undefined;
-      const isReady = keys.every(({ node }) => node.status?.stake?.deposit ?? consentOf(node, withdrawal));
-      return isReady && operator !== undefined ? { keys, operator: lowerCase(operator) } : undefined;
+      silent = keys
+        .filter(({ node }) => !node.status?.stake?.deposit && !consentOf(node, withdrawal))
+        .map(({ name }) => name);
+      return silent.length === 0 && operator !== undefined ? { keys, operator: lowerCase(operator) } : undefined;
     };
-    const what = "reported the gas account, and the validators' consent to their deposits";
+    const what = () => `reported ${silent.length === 0 ? 'the gas account' : `the consent of ${silent.join(', ')}`}`;
     const timeout = Math.min(flags.timeout, CONSENT_MS);
     const found = await waitForNetwork(connection, network.metadata.name, { what, timeout, result }, io);
     return { ...found, withdrawal, deployment, where: connection.where };

@@ -80,9 +80,28 @@ describe('a buyer', () => {
     expect(await market.chain.job(1, { at: 'latest' })).toMatchObject({ budget: 100n * TOKEN, terms: { periods: 7 } });
   });
 
-  it('submits it again on purpose', async () => {
+  it('submits another on purpose, and pays once although it is interrupted', async () => {
     const line = `${SUBMIT} --run 2 --periods 1 --work 1000 --price 50000 -o json`;
-    expect((await succeeds(line)).json).toMatchObject({ job: 2, isNew: true });
+    const { anvil } = market;
+    const sent = async () => Number(await anvil.request('eth_getTransactionCount', buyer, 'pending'));
+    const before = await sent();
+    await anvil.request('evm_setAutomine', false);
+    const stop = new AbortController();
+    const interrupted = murmur(line, { signal: stop.signal });
+    // The first transaction is the approval.
+    await expect.poll(sent).toBe(before + 1);
+    await anvil.request('evm_mine');
+    await expect.poll(sent).toBe(before + 2);
+    stop.abort();
+    expect((await interrupted).err).toContain('It may still arrive');
+    // Anvil tries calls on top of its pool, so the command learns of the first transaction and waits for it.
+    const wait = async () => {
+      await anvil.request('evm_mine');
+      await anvil.request('evm_setAutomine', true);
+    };
+    const { json, err } = await murmur(line, { wait });
+    expect(json, err).toMatchObject({ job: 2, isNew: false });
+    expect([await balance(buyer), await sent()]).toEqual([798n * TOKEN, before + 2]);
     expect((await succeeds('job list --chain market.json')).out).toMatch(
       /^2 +digits +Waiting +audits +50000 +100 +0 /m,
     );

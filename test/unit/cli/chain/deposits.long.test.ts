@@ -131,6 +131,8 @@ describe('a network of one owner', () => {
     expect([cluster.gasAccount, cluster.secretText('default-rpc', 'url')]).toEqual([gasAccount, rpc]);
     expect(cluster.network?.spec.chain?.accepts).toMatchObject({ minPrice: '5', maxJobs: 3 });
     expect((await read('market.json')).endpoints).toEqual(['/dns/a.example/tcp/30403/p2p/peer']);
+    await succeeds('chain connect market.json --slashing Submit');
+    expect(cluster.network?.spec.chain).toMatchObject({ slashing: 'Submit', rpcSecretRef: { name: 'default-rpc' } });
     delete env.MURMURATION_RPC;
   });
 
@@ -140,7 +142,7 @@ describe('a network of one owner', () => {
     await fails('stake deposit --amount 1001 --wallet owner.json', 'from 1 TEST to 1000 TEST');
     await fails('stake deposit --amount 300 --wallet owner.json', 'has 1000 TEST, and needs 1200 TEST');
     cluster.isOperatorDown = true;
-    await fails('stake deposit --amount 100 --wallet owner.json --timeout 1s', "validators' consent");
+    await fails('stake deposit --amount 100 --wallet owner.json --timeout 1s', 'consent of flock-0, flock-1');
     cluster.isOperatorDown = false;
   });
 
@@ -189,14 +191,16 @@ describe('a joint network', () => {
     expect(network).toBe(agreementDigest(first(a, b)));
     expect(endpoints).toContain(`/dns/b.example/tcp/4003/p2p/${b.card.seats[0]!.peerId}`);
 
-    // This operator never signs, so the command gives up after it has asked.
-    const { err, code } = await murmur('network propose --chain market.json --min-price 5');
-    expect(code, err).toBe(3);
+    const proposed = () => decodeAgreements(joint.network!.spec.agreements!).at(-1)!.agreement;
+    const wait = async () => {
+      joint.record = [...joint.record, await signed(proposed(), a)];
+    };
+    const { err, code } = await murmur('network propose --chain market.json --min-price 5', { wait });
+    expect(code, err).toBe(0);
     for (const words of [contracts.stakes, 'at least 5 tokens', `chain ${chainId} is added`])
       expect(err).toContain(words);
     expect(err).not.toMatch(/^!/m);
-    const proposed = decodeAgreements(joint.network!.spec.agreements!).at(-1)?.agreement;
-    expect(proposed?.chain).toMatchObject({ chainId, contracts, accepts: { minPrice: '5' } });
+    expect(proposed().chain).toMatchObject({ chainId, contracts, accepts: { minPrice: '5' } });
 
     await fails('chain connect market.json --withdrawal-address $OWNER --min-price 5', 'part of the agreement');
     await succeeds('chain connect market.json --withdrawal-address $OWNER');
