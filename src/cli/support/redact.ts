@@ -73,6 +73,8 @@ export function redactObject(value: unknown): unknown {
   return Object.fromEntries(
     fields.map(([name, field]) => {
       if (isVariable && name === 'value') return [name, isPlain ? field : removed];
+      // Providers of RPC endpoints put their API keys into the path.
+      if (name === 'rpc' && typeof field === 'string') return [name, URL.parse(field)?.origin ?? removed];
       return [name, typeof field === 'string' && secretField.test(name) ? removed : redactObject(field)];
     }),
   );

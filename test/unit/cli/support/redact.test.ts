@@ -76,3 +76,8 @@ it.each([
   const harmless = start + piece.repeat(1_000_000 / piece.length);
   expect(redactText(`${harmless} db_password=${secret}`) === `${harmless} db_password=(removed)`).toBe(true);
 });
+
+it('leaves only the host of an RPC endpoint', () => {
+  const chain = { rpc: 'https://me:pw@rpc.example:8545/v2/abc' };
+  expect(redactObject({ chain })).toEqual({ chain: { rpc: 'https://rpc.example:8545' } });
+});

@@ -1,4 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { agreementSchema } from '../../../../src/joint/index.ts';
+import { modelsSchema } from '../../../../src/membership/charter-schemas.ts';
 import {
   type ChainCharter,
   generateIdentity,
@@ -10,6 +12,7 @@ import {
 import { withDeposits } from '../../../../src/operator/chain/charter.ts';
 import { isFollowed } from '../../../../src/operator/chain/use.ts';
 import { aDeployment, aKey, anAddress, aView } from '../../chain/views.ts';
+import { agreementOf, DIGITS, testOwner } from '../joint/other-owners.ts';
 import { a, aNode, aSpec, b, c, charterOf, jointSpec, someTerms, useOf } from './worlds.ts';
 
 const keys = [aKey(a.key, { weight: 700 }, 2000), aKey(b.key, { weight: 300 }, 1000), { key: c.key, limit: 0 }];
@@ -71,6 +74,16 @@ describe('the deployment in use', () => {
       expect(use.refusal?.message).toContain(says);
     }
   });
+});
+
+it('reserves the uid of statements, and a chain for successors of the first agreement', async () => {
+  const first = agreementOf([(await testOwner('a')).card]);
+  const problem = (change: object) => agreementSchema.safeParse({ ...first, ...change }).error?.message;
+  expect(problem({ models: [{ ...DIGITS, uid: 'settlement' }] })).toContain('is reserved for statements');
+  expect(problem({ chain: aDeployment })).toContain('cannot name a chain');
+  expect(problem({ chain: aDeployment, number: 2, predecessor: view.network })).toBeUndefined();
+  const model = { uid: 'settlement', name: 'digits', generation: 1, spec: {}, probeSeed: 1 };
+  expect(modelsSchema.safeParse([model]).error?.message).toContain('is reserved for statements');
 });
 
 describe('the facts in a charter', () => {

@@ -4,18 +4,23 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect, it, onTestFinished } from 'vitest';
-import { findCondition, KEY_FILE } from '../../../../src/api/index.ts';
+import { API_VERSION, findCondition, KEY_FILE } from '../../../../src/api/index.ts';
+import { systemClock } from '../../../../src/base/index.ts';
 import { addressOfKey, toHex, wantedLimits } from '../../../../src/chain/index.ts';
+import { type Agreement, agreementDigest, encodeAgreements, seatsOf } from '../../../../src/joint/index.ts';
 import { ConfigMap, Secret } from '../../../../src/kube/index.ts';
 import { Network, ValidatorNode } from '../../../../src/operator/kinds.ts';
+import { LISTEN_MS } from '../../../../src/operator/network/validator-reports.ts';
 import { encodeStatements } from '../../../../src/settlement/fetch-statements.ts';
 import { encodeEvidence, evidenceOf, parseStakeKey, StakeKey } from '../../../../src/trust/index.ts';
 import { startEmbeddedPlane } from '../../../apiserver/embedded-plane.ts';
 import { connect, installKinds } from '../../../apiserver/harness.ts';
 import type { Said } from '../../../apiserver/operator/overlay.ts';
 import { fleet, model, setStage } from '../../../apiserver/operator/stage.ts';
-import { deployForTest, TOKEN } from '../../chain/anvil.ts';
+import { FULL } from '../../../full-form.ts';
+import { deployForTest, type TestMarket, TOKEN } from '../../chain/anvil.ts';
 import { versionCid, vote } from '../../trust/fixtures.ts';
+import { signedBy, testOwner } from '../joint/other-owners.ts';
 
 const NODES = ['flock-0', 'flock-1', 'flock-2'];
 const API_KEY = 'key-of-the-endpoint';
@@ -40,11 +45,11 @@ async function endpointFor(rpc: string, onSend: () => Promise<void>) {
   return endpoint;
 }
 
-it('turns deposits into weights, sends each transaction once, and changes nothing while the chain is away', async () => {
+async function start(clock = systemClock) {
   const plane = await startEmbeddedPlane();
   onTestFinished(plane.stop);
   await installKinds(plane);
-  const stage = await setStage({}, connect(plane));
+  const stage = await setStage({ clock }, connect(plane));
   onTestFinished(stage.end);
   const overlay = () => stage.overlays.of(`${stage.namespace}/default`);
   const charter = () => overlay()?.charter;
@@ -62,6 +67,11 @@ it('turns deposits into weights, sends each transaction once, and changes nothin
     );
   const secret = (name: string, key: string, value: string) =>
     stage.apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name }, data: { [key]: btoa(value) } });
+  return { stage, overlay, charter, weights, stake, network, untilCondition, secret };
+}
+
+it('turns deposits into weights, sends each transaction once, and changes nothing while the chain is away', async () => {
+  const { stage, overlay, charter, weights, stake, network, untilCondition, secret } = await start();
   let said: Said = {};
   const reported = new Set<string>();
   stage.kubelet.onRunning = ({ metadata }) => {
@@ -94,7 +104,7 @@ it('turns deposits into weights, sends each transaction once, and changes nothin
   await secret('gas', 'account.key', toHex(gas.secret));
   const secrets = { rpcSecretRef: { name: 'rpc' }, gasAccount: { secretRef: { name: 'gas' } } };
   await stage.apply({
-    ...{ apiVersion: 'murmuration.dev/v1alpha1', kind: 'Network', metadata: { name: 'default' } },
+    ...{ apiVersion: API_VERSION, kind: 'Network', metadata: { name: 'default' } },
     spec: { chain: { chainId, contracts, ...secrets, slashing: 'Submit' } },
   });
   await untilCondition('StatementsSettled', 'WaitingForDeposits');
@@ -129,19 +139,73 @@ it('turns deposits into weights, sends each transaction once, and changes nothin
   });
   expect(await sent()).toBe(3);
   await stage.until('the key is out', async () => (await stake('flock-2'))?.deposit?.state === 'Slashed');
+  await stage.until('the charter has the statement', async () => charter()?.chain?.nextPeriod === period + 1);
 
   endpoint.isDown = true;
   await untilCondition('ChainConnected', 'ChainUnreachable');
-  const before = { chain: charter()!.chain, stake: await stake('flock-0') };
   await stage.restart();
   await stage.apply(model('other'));
   await stage.until('the new operator has written a charter', async () => charter()?.models.length === 2);
   expect(weights()).toBe('500,400,0');
-  expect({ chain: charter()!.chain, stake: await stake('flock-0') }).toEqual(before);
+  expect(charter()?.chain).toMatchObject({ network: market.network, nextPeriod: period + 1 });
+  expect(await stake('flock-0')).toMatchObject({ deposit: { amount: '500' } });
   const { status } = await network();
   expect(status?.chain).toMatchObject({ settledPeriod: period });
   expect(JSON.stringify(status)).not.toContain(API_KEY);
   endpoint.isDown = false;
   await untilCondition('ChainConnected', 'Reconciled');
   expect(await sent()).toBe(3);
+});
+
+it.runIf(FULL)('uses the deployment of an agreement that has no model, and no other', async () => {
+  let aheadMs = 0;
+  const clock = { ...systemClock, monotonic: () => performance.now() + aheadMs };
+  const { stage, charter, weights, network, untilCondition, secret } = await start(clock);
+  const other = await testOwner('b');
+  const list: Agreement[] = [];
+  const apply = async (more: object = {}) => {
+    const agreements = encodeAgreements(await Promise.all(list.map((one) => signedBy(one, other))));
+    const seats = [{ node: 'flock-0' }];
+    const spec = { owner: 'a', seats, agreements, approved: list.map(agreementDigest), ...more };
+    return stage.apply({ apiVersion: API_VERSION, kind: 'Network', metadata: { name: 'default' }, spec });
+  };
+  await stage.apply(fleet('flock', 2));
+  await apply();
+  const card = await stage.until('there is a card', async () => (await network()).status?.card);
+  const owners = [
+    { ...card, weight: 2 },
+    { ...other.card, weight: 1 },
+  ];
+  const first: Agreement = { v: 1, name: 'ward', number: 1, owners, models: [] };
+  const id = agreementDigest(first);
+  list.push(first);
+  const founders = wantedLimits(seatsOf(first));
+  const misnamed = await deployForTest({ founders, periodSeconds: 10 });
+  onTestFinished(misnamed.stop);
+  const market = await deployForTest({ founders, periodSeconds: 10, network: id, anvil: misnamed.anvil });
+  await secret('gas', 'account.key', toHex((await market.account(0n)).secret));
+  const named = ({ deployment: { chainId, contracts } }: TestMarket) => ({ chainId, contracts });
+  const connectTo = (to: TestMarket) =>
+    apply({ chain: { ...named(to), rpc: to.rpc, gasAccount: { secretRef: { name: 'gas' } } } });
+  const agree = (on: TestMarket) =>
+    list.push({ ...first, number: list.length + 1, predecessor: agreementDigest(list.at(-1)!), chain: named(on) });
+  const untilSaid = (words: string) =>
+    stage.until(words, async () => findCondition(await network(), 'ChainConnected')?.message.includes(words));
+
+  await connectTo(misnamed);
+  await untilSaid('Agreement 1 names no chain');
+  // The operator signs a successor only after it has listened for the other owners.
+  aheadMs = LISTEN_MS;
+  agree(misnamed);
+  await connectTo(misnamed);
+  await untilSaid('whose name is not the id');
+  agree(market);
+  await connectTo(misnamed);
+  await untilSaid('spec.chain has another deployment');
+  expect(charter()?.chain).toBeUndefined();
+  await connectTo(market);
+  await untilCondition('StatementsSettled', 'WaitingForDeposits');
+  const chain = await stage.until('the charter names the chain', async () => charter()?.chain);
+  expect(chain).toMatchObject({ network: id, keys: founders.map((one) => ({ ...one, wanted: one.limit })) });
+  expect(weights()).toBe('12,0,6');
 });

@@ -270,6 +270,14 @@ describe('the terms of a charter', () => {
     expect(terms).toMatchObject({ joint: { blocked: ['b', 'c'] }, models: [{ uid: DIGITS.uid }], hasLeft: true });
   });
 
+  it('stay without any model while the network has a chain and a Network', () => {
+    const { set } = termsOf(termsWorld(world()))!.voting;
+    const charter = { ...charterOf(world()), models: [], chain: { work: [] } as never };
+    const lost = { ...termsWorld(world({ list: [] }), charter), sets: new Map([[set!.digest, set!]]) };
+    expect(termsOf(lost)).toMatchObject({ models: [], voting: { set }, chain: 'unknown', hasLeft: false });
+    expect(termsOf({ ...lost, spec: undefined })).toBeUndefined();
+  });
+
   it('keep a model whose Model was deleted, and leave an agreed Model out of an ordinary network', () => {
     const { models } = contentOf(world());
     expect(contentOf(world(), [], models).models).toEqual(models);
