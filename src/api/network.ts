@@ -203,5 +203,5 @@ export type SeatSpec = z.output<typeof seat>;
 export type JointSpec = NetworkSpec & { owner: string; seats: SeatSpec[] };
 export type JointNetwork = Network & { spec: JointSpec };
 export const isJointNetwork = <T extends Network>(network: T): network is T & JointNetwork =>
-  network.spec.owner !== undefined && network.spec.seats !== undefined;
+  network.spec.owner !== undefined;
 export type NetworkStatus = z.output<typeof networkStatus>;
