@@ -1,31 +1,19 @@
 import type { ChainSpec } from '../../api/index.ts';
 import type { Address, Call } from '../../chain/index.ts';
-import { keyText, type ObjectKey, Pod, type Stores } from '../../kube/index.ts';
+import { keyText, type ObjectKey, type Stores } from '../../kube/index.ts';
 import { fetchStatements } from '../../settlement/index.ts';
 import type { Dependencies } from '../dependencies.ts';
 import { jobCalls, reportedWork } from '../jobs/calls.ts';
 import { readJobs, type UsedChain } from '../jobs/read-jobs.ts';
 import type { Terms } from '../joint/terms.ts';
-import { dialable } from '../network/plan.ts';
-import { isFresh, type ReceivedReport } from '../network/received-report.ts';
 import { StorageCalls } from '../storage/calls.ts';
 import { lookup } from '../watch/watched.ts';
 import { planCalls } from './calls.ts';
 import type { Duties, Round } from './follower.ts';
-import { admittedKeys, keyAddress, ourKeys } from './keys.ts';
+import { admittedKeys, ourKeys } from './keys.ts';
 import { readChainUse } from './read-use.ts';
+import { type Reporting, reporting } from './reporting.ts';
 import { Statements } from './statements.ts';
-
-/** One of our validators that reports. */
-export interface Reporting {
-  readonly name: string;
-  readonly peerId: string;
-  /** The address of its stake key. */
-  readonly key: Address;
-  /** The multiaddr of its pod. */
-  readonly address: string | undefined;
-  readonly report: ReceivedReport['report'];
-}
 
 /** A round of sending, for a deployment that the network uses. */
 export interface CallContext extends Round, UsedChain {
@@ -89,18 +77,6 @@ export function dutiesOf(stores: Stores, deps: Dependencies, key: ObjectKey): Du
       return callsOf({ ...round, network, spec: spec.chain, use, terms, last, ours, validators, now: deps.now() });
     },
   };
-}
-
-function reporting(stores: Stores, { reports, now }: Dependencies, key: ObjectKey): readonly Reporting[] {
-  return lookup.nodesOf(stores, key.namespace, key.name).flatMap((node) => {
-    const { name } = node.metadata;
-    const { peerId, stake } = node.status ?? {};
-    const received = reports.received(keyText(key), name);
-    if (peerId === undefined || stake?.publicKey === undefined || !isFresh(received, now())) return [];
-    const pod = stores.of(Pod).get({ namespace: key.namespace, name });
-    const address = dialable({ nodes: [{ node, pod }] }).get(peerId);
-    return [{ name, peerId, key: keyAddress(stake.publicKey), address, report: received.report }];
-  });
 }
 
 function placeOf(terms: Terms | undefined): { readonly place: number; readonly count: number } {

@@ -2,12 +2,13 @@ import { type Existing, keyText, type ReconcileContext } from '../../kube/index.
 import type { Dependencies } from '../dependencies.ts';
 import { readJobs } from '../jobs/read-jobs.ts';
 import { jobStatuses } from '../jobs/status.ts';
-import type { Network } from '../kinds.ts';
+import { Model, type Network } from '../kinds.ts';
 import type { Authority } from '../network/authority-keeper.ts';
 import { lookup } from '../watch/watched.ts';
 import { dutiesOf } from './duties.ts';
 import { ourKeys } from './keys.ts';
 import { readChainUse } from './read-use.ts';
+import { reporting } from './reporting.ts';
 import type { ChainWorld } from './status.ts';
 import { isFollowed } from './use.ts';
 
@@ -27,5 +28,12 @@ export async function observeChain(
   const followed = deps.chains.stateOf(keyText(key));
   const { matches = [] } = readJobs(stores, key, used, deps.now()) ?? {};
   const jobs = use.live ? jobStatuses(matches, use.live.view, [...(ours ?? [])], followed?.gas) : [];
-  return { network, use, followed, ours: ours ?? new Set(), jobs, now: deps.now() };
+  const training = jobs.flatMap(({ phase, model = '' }) =>
+    phase === 'Training' ? (stores.of(Model).get({ namespace, name: model })?.metadata.creationTimestamp ?? []) : [],
+  );
+  const certified = use.live
+    ? reporting(stores, deps, key).flatMap(({ report }) => report.statement?.period ?? [])
+    : [];
+  const awaited = { trainingSince: training.map((time) => Date.parse(time)), certified };
+  return { network, use, followed, ours: ours ?? new Set(), jobs, awaited, now: deps.now() };
 }

@@ -1,8 +1,8 @@
 import { errorMessage } from '../../base/index.ts';
 import type { CertifiedStatement } from '../../chain/index.ts';
 import { type HeldStatement, isAcceptable } from './calls.ts';
-import type { CallContext, Reporting } from './duties.ts';
-import { pollMs } from './follower.ts';
+import { pollMs, type Round } from './follower.ts';
+import type { Reporting } from './reporting.ts';
 
 /** A validator is asked again after so many rounds at the earliest. */
 const ROUNDS_BETWEEN = 4;
@@ -26,7 +26,7 @@ export class Statements {
 
   /** Asks at most one validator, if one reports a statement that is missing. */
   async refresh(
-    context: Pick<CallContext, 'view' | 'now' | 'validators' | 'outcomes' | 'signal' | 'log'>,
+    context: Round & { readonly now: number; readonly validators: readonly Reporting[] },
   ): Promise<readonly HeldStatement[]> {
     const { view, now, validators, outcomes, signal, log } = context;
     for (const period of this.#held.keys()) if (!isAcceptable(period, view, now)) this.#held.delete(period);

@@ -1,6 +1,7 @@
 import { type ChainStatus, type JobStatus, NETWORK_CONDITIONS, REASONS } from '../../api/index.ts';
 import { type Address, type ChainView, formatAmount } from '../../chain/index.ts';
 import { printable } from '../../joint/index.ts';
+import { STATEMENT_PERIODS } from '../../settlement/index.ts';
 import type { Network } from '../kinds.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
@@ -29,6 +30,13 @@ export interface ChainWorld {
   /** Our keys that have a deposit. */
   readonly ours: ReadonlySet<Address>;
   readonly jobs: readonly JobStatus[];
+  /** Why a statement is expected. An idle network makes none. */
+  readonly awaited: {
+    /** For each job in training, since when. Unix ms. */
+    readonly trainingSince: readonly number[];
+    /** The periods of the statements that our validators have. */
+    readonly certified: readonly number[];
+  };
   /** Unix ms. */
   readonly now: number;
 }
@@ -120,14 +128,19 @@ function gasCondition({ network, followed }: ChainWorld): DesiredCondition {
   );
 }
 
-function settledCondition({ network, use }: ChainWorld): DesiredCondition {
+function settledCondition({ network, use, awaited }: ChainWorld): DesiredCondition {
   if (use.live === undefined) return unchangedCondition(network, StatementsSettled, NOT_READ);
   const { openedAt, genesis, periodSeconds, period, nextPeriod } = use.live.view;
   if (openedAt === 0) {
     const message = 'Founders with more than two thirds of the limits must deposit first: murmur stake deposit.';
     return falseCondition(StatementsSettled, REASONS.WaitingForDeposits, message);
   }
-  const due = Math.max(nextPeriod, Math.floor((openedAt - genesis) / periodSeconds) + 1);
+  const periodAt = (seconds: number): number => Math.floor((seconds - genesis) / periodSeconds);
+  const first = Math.max(nextPeriod, periodAt(openedAt) + 1);
+  const due = Math.min(
+    ...awaited.trainingSince.map((since) => Math.max(first, periodAt(since / 1000) + 1)),
+    ...awaited.certified.filter((one) => one >= first && period <= one + STATEMENT_PERIODS),
+  );
   if (period <= due + OVERDUE_PERIODS)
     return trueCondition(StatementsSettled, REASONS.Reconciled, 'No statement is overdue.');
   return falseCondition(

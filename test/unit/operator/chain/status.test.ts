@@ -17,10 +17,19 @@ const view = aView({ keys: [aKey(a.key)] });
 const known: Followed = { deployment: aDeployment, view, pending: 0, earnings: NO_EARNINGS };
 const network = { metadata: { name: 'flock' }, spec: aSpec() } as never;
 
-function findings(seen: ChainView, change: Partial<Followed> = {}, lateSeconds = 0) {
+function findings(seen: ChainView, change: Partial<Followed> = {}, lateSeconds = 0, more = {}) {
   const followed = { ...known, gas: { address: anAddress(7), balance: TOKEN }, ...change };
   const now = (seen.block.time + lateSeconds) * 1000;
-  return chainFindings({ network, use: useOf(seen), followed, ours: new Set([a.key]), jobs: [], now } as never);
+  const awaited = { trainingSince: [0], certified: [], ...more };
+  return chainFindings({
+    network,
+    awaited,
+    use: useOf(seen),
+    followed,
+    ours: new Set([a.key]),
+    jobs: [],
+    now,
+  } as never);
 }
 const unmet = (...given: Parameters<typeof findings>) =>
   findings(...given).conditions.flatMap(({ status, reason }) => (status === 'True' ? [] : [reason]));
@@ -39,6 +48,14 @@ describe('the status of a Network', () => {
     expect(unmet(aView({ openedAt: 0 }))).toEqual(['WaitingForDeposits']);
     expect(unmet(aView({ period: 7, nextPeriod: 5 }))).toEqual([]);
     expect(unmet(aView({ period: 8, nextPeriod: 5 }))).toEqual(['StatementsOverdue']);
+  });
+
+  it('misses no statement while the network is idle', () => {
+    const idle = aView({ period: 50, nextPeriod: 5 });
+    const withAwaited = (more: object) => unmet(idle, {}, 0, { trainingSince: [], ...more });
+    expect(withAwaited({ certified: [4, 48] })).toEqual([]);
+    expect(withAwaited({ trainingSince: [(idle.block.time - 40) * 1000] })).toEqual([]);
+    expect(withAwaited({ certified: [47] })).toEqual(['StatementsOverdue']);
   });
 
   it('is what the doctor reports', () => {
