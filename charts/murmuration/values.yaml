@@ -155,8 +155,8 @@ networkPolicy:
     metricsFrom: []
     # Ports on which pods reach the API server.
     apiServerPorts: [443, 6443]
-    # Ports of the RPC endpoints that Networks name in spec.chain, such as 8545.
-    rpcPorts: [443]
+    # Ports of the RPC endpoints that Networks name in spec.chain, such as 8545. Those of apiServerPorts are open already.
+    rpcPorts: []
     # Additional rules of the policy, as lists of NetworkPolicyIngressRule and NetworkPolicyEgressRule.
     extraIngress: []
     extraEgress: []

@@ -4972,8 +4972,6 @@ spec:
     - ports:
         - port: 443
         - port: 6443
-    - ports:
-        - port: 443
     - to:
         - namespaceSelector: {}
           podSelector:
