@@ -26,7 +26,7 @@ spec:
   data: {source: {builtin: digits}, classes: 10, scale: "16"}
   architecture: {preset: logistic}
   learning: {waitMilliseconds: 300}
-  versions: {everyAge: 150, minimumVoters: 2}
+  versions: {everyAge: 150, minimumVoters: 2, keep: 100}
   shards: {replicas: 2}
 `;
 
@@ -78,10 +78,6 @@ export async function runOnEmbedded(progress: (line: string) => void): Promise<v
   progress('certifying versions under the name of the deployment');
   await home.apply(MODEL);
   await certifies(home);
-  await home.done('pull', 'digits', '--out', join(home.folder, 'model'));
-  const note = JSON.parse(await readFile(join(home.folder, 'model', 'murmuration.json'), 'utf8'));
-  assert.equal(note.certificate.network, market.network);
-  await home.done('predict', 'digits', '--file', 'samples/seven.json', '--verify');
   assert.equal(await podUid(), firstPod, 'the pod was replaced');
 
   progress('replacing a pod');
@@ -105,6 +101,12 @@ export async function runOnEmbedded(progress: (line: string) => void): Promise<v
   await eventually('the validator to be ready', 120, async () => (await ready()).status === 'True');
   await certifies(home);
   assert.ok(await areActive(), 'an honest key was slashed');
+
+  progress('pulling a version, and verifying an answer');
+  await home.done('pull', 'digits', '--out', join(home.folder, 'model'));
+  const { certificate } = JSON.parse(await readFile(join(home.folder, 'model', 'murmuration.json'), 'utf8'));
+  assert.equal(certificate.network, market.network);
+  await home.done('predict', 'digits', '--file', 'samples/seven.json', '--verify', '--version', certificate.version);
 }
 
 /** Waits for two more certified versions, of which each needs the votes of all. */
