@@ -1,11 +1,14 @@
 import { expect, it } from 'vitest';
-import { verifyCertificate } from '../../../../src/trust/index.ts';
+import { verifyCertificate, votingSetOf } from '../../../../src/trust/index.ts';
+import { key } from '../fixtures.ts';
 import { Fleet, MODEL, RULES } from './fleet.ts';
 
 it('a certificate never mixes votes from before and after the network got another name', async () => {
+  const set = votingSetOf([0, 1, 2, 3].map((index) => ({ stakeKey: key(index).publicKey, weight: 1 })))!;
   // Two vote under the first name. The others have accepted the proposal, but their signers answer only later.
   const fleet: Fleet = new Fleet({
     change: (index, { sign }) => ({
+      votingSet: () => ({ kind: 'set', digest: set.digest, set }),
       sign: (vote) => (index >= 2 && vote.network === 'testnet' ? Promise.reject(new Error('not yet')) : sign(vote)),
     }),
   });
@@ -16,7 +19,7 @@ it('a certificate never mixes votes from before and after the network got anothe
   fleet.advance(200);
   await fleet.seconds(60);
   const certificates = fleet.validators.flatMap(({ certified }) => certified);
-  expect(certificates.filter((one) => !verifyCertificate(one, fleet.members, RULES).ok)).toEqual([]);
+  expect(certificates.filter((one) => !verifyCertificate(one, fleet.members, RULES, { set }).ok)).toEqual([]);
   expect(fleet.validators[0]!.certifier.latest(MODEL)).toMatchObject({ network: 'renamed', age: 200 });
 });
 
