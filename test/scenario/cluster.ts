@@ -1,6 +1,7 @@
 /** Creates and removes embedded clusters with `murmur`, and reads their state through the API. */
 import { spawn } from 'node:child_process';
 import { mkdir, mkdtemp, readFile, rm, symlink } from 'node:fs/promises';
+import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -159,5 +160,16 @@ export async function eventually<T>(
       throw new Error(`waited ${seconds} s for ${what}, in vain${why}`, { cause: last });
     }
     await sleep(200);
+  }
+}
+
+/** A free node port. They are below the ports that the system hands out. */
+export async function freePort(from: number): Promise<number> {
+  for (;;) {
+    const [port, server] = [from + Math.floor(Math.random() * 1000), createServer()];
+    const isFree = await new Promise((done) =>
+      server.on('error', () => done(false)).listen(port, '127.0.0.1', () => server.close(() => done(true))),
+    );
+    if (isFree) return port;
   }
 }

@@ -2,7 +2,6 @@
 import { execFile } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
-import { createServer } from 'node:net';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -10,7 +9,7 @@ import { loadKubeConfig } from '../../src/cli/cluster/find-kubeconfig.ts';
 import { Client, Pod } from '../../src/kube/index.ts';
 import { Model, Network } from '../../src/operator/kinds.ts';
 import { FULL } from '../full-form.ts';
-import { eventually, Home } from './cluster.ts';
+import { eventually, freePort, Home } from './cluster.ts';
 
 const run = promisify(execFile);
 const OWNERS = ['north', 'south', 'west'] as const;
@@ -24,17 +23,6 @@ const clients = new Map<Owner, Client>();
 const inCache = (name: string): string => join(home.folder, 'cache', name);
 const make = (target: string) =>
   run('make', [target, `JOINT_PORTS=${Object.values(ports).join(' ')}`], { env: home.env });
-
-/** A free node port. They are below the ports that the system hands out. */
-async function freePort(from: number): Promise<number> {
-  for (;;) {
-    const [port, server] = [from + Math.floor(Math.random() * 1000), createServer()];
-    const isFree = await new Promise((done) =>
-      server.on('error', () => done(false)).listen(port, '127.0.0.1', () => server.close(() => done(true))),
-    );
-    if (isFree) return port;
-  }
-}
 
 /** The commands below a heading of the guide, such as `west$ murmur network status`. */
 function commandsOf(heading: string): readonly string[] {

@@ -28,29 +28,34 @@ const sum = (amounts: readonly bigint[]): bigint => amounts.reduce((all, one) =>
 const tokens = (amount: bigint, { token }: ChainView): string =>
   Number(formatAmount(amount, token.decimals)).toFixed(2);
 
-async function stateOf(view: ChainView): Promise<{ readonly text: string; readonly reached: readonly string[] }> {
+async function stateOf(view: ChainView): Promise<{ readonly text: string; readonly isReached: boolean }> {
   const job = await chain.job(1);
-  const isSlashed = view.keys.some(({ deposit }) => deposit?.state === 'Slashed');
-  const isPaidOut = job?.collected === job?.assigned && !view.owed.some(({ contract }) => contract === 'jobs');
-  const isClosed = job !== undefined && job.closedAt > 0 && job.bonds.every(({ state }) => state !== 'Held');
-  const reached = { taken: (job?.bonds.length ?? 0) > 0, paid: (job?.collected ?? 0n) > 0n, slashed: isSlashed };
+  const slashed = view.keys.find(({ deposit }) => deposit?.state === 'Slashed')?.key;
+  const voters = view.snapshots.find(({ period }) => period === view.period)?.weights ?? [];
+  const isPaidOut = job?.collected === job?.assigned && !view.owed.some(({ account }) => isOwner(account, view));
+  const reached: Readonly<Record<string, boolean>> = {
+    paid: job?.result !== undefined && job.collected > 0n,
+    // A key keeps its weight for the statement of the period in which it is slashed.
+    slashed: slashed !== undefined && voters.every(({ key }) => key !== slashed),
+    closed: job !== undefined && job.closedAt > 0 && job.bonds.every(({ state }) => state !== 'Held') && isPaidOut,
+  };
   const parts = [
-    view.nextPeriod > 0 ? `statement ${view.nextPeriod - 1} is on the chain` : 'no statement yet',
-    `${job?.bonds.length ?? 0} validators took the job`,
+    `${voters.length} keys vote`,
+    ...(slashed === undefined ? [] : ['1 is slashed']),
+    view.nextPeriod > 0 ? `last statement for period ${view.nextPeriod - 1}` : 'no statement yet',
     `${tokens(job?.collected ?? 0n, view)} ${view.token.symbol} paid`,
   ];
-  return {
-    text: `period ${view.period}: ${parts.join(', ')}`,
-    reached: Object.entries({ ...reached, closed: isClosed && isPaidOut }).flatMap(([name, is]) => (is ? [name] : [])),
-  };
+  return { text: `period ${view.period}: ${parts.join(', ')}`, isReached: reached[goal] === true };
 }
+
+const isOwner = (account: Address, { keys }: ChainView): boolean => keys.some(({ deposit }) => deposit?.owner === account);
 
 async function follow(): Promise<void> {
   const first = await chain.view();
   for (let [view, shown] = [first, '']; view.period <= first.period + PATIENCE_PERIODS; view = await chain.view()) {
-    const { text, reached } = await stateOf(view);
+    const { text, isReached } = await stateOf(view);
     if (text !== shown) process.stderr.write(`  ${text}\n`);
-    if (reached.includes(goal)) return;
+    if (isReached) return;
     shown = text;
     await sleep(1000);
   }
