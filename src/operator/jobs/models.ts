@@ -12,6 +12,8 @@ export interface JobNetwork {
   readonly name: string;
   /** Present in a joint network: the quorum of its seats. */
   readonly quorum?: string | undefined;
+  /** The number of our validators. */
+  readonly validators?: number | undefined;
 }
 
 /** The job that the operator has created a Model for; undefined for all other Models, also for a copy under another name. */
@@ -46,6 +48,9 @@ export function jobSpecOf({ spec }: JobModel, { name, quorum }: JobNetwork, loca
 /** It has no owner, so that the result outlasts the Network. */
 function buildJobModel(wanted: JobModel, network: JobNetwork): Model {
   const { name, uid } = wanted;
+  const spec = jobSpecOf(wanted, network, undefined);
+  // Nobody applies this Model, so its defaults have to fit a small fleet.
+  const replicas = Math.min(spec.shards.replicas, network.validators || spec.shards.replicas);
   return {
     apiVersion: API_VERSION,
     kind: 'Model',
@@ -54,7 +59,7 @@ function buildJobModel(wanted: JobModel, network: JobNetwork): Model {
       namespace: network.namespace,
       annotations: { [ANNOTATIONS.job]: uid, ...(network.quorum !== undefined && { [ANNOTATIONS.agreedUid]: uid }) },
     },
-    spec: jobSpecOf(wanted, network, undefined),
+    spec: { ...spec, shards: { ...spec.shards, replicas } },
   };
 }
 

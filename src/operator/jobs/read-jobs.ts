@@ -28,9 +28,10 @@ export function readJobs(
 ): JobsPlan | undefined {
   if (live === undefined && recorded === undefined) return undefined;
   const spec = lookup.network(stores, namespace, name)?.spec;
-  const ours = live && spec && ourKeys(live.view, spec, lookup.nodesOf(stores, namespace, name));
+  const nodes = lookup.nodesOf(stores, namespace, name);
+  const ours = live && spec && ourKeys(live.view, spec, nodes);
   return planJobs({
-    network: { namespace, name, quorum: terms && quorumOfSeats(terms) },
+    network: { namespace, name, quorum: terms && quorumOfSeats(terms), validators: nodes.length },
     view: live?.view,
     accepts: policy?.accepts,
     ourKeys: [...(ours ?? [])],

@@ -50,6 +50,12 @@ describe('the plan for jobs', () => {
     expect(plan({ ...a, models: [] })).toMatchObject({ awaited: a!.recorded.models, actions: [{ do: 'create' }] });
   });
 
+  it('asks for no more replicas than there are validators', () => {
+    const replicasWith = (validators: number) =>
+      running({ network: { namespace: 'a', name: 'a', validators } }).model.spec.shards.replicas;
+    expect([0, 1, 4].map(replicasWith)).toEqual([3, 1, 3]);
+  });
+
   it('undoes a change of the spec, except in local fields', () => {
     const { model, recorded } = running();
     const { learning, shards } = model.spec;
