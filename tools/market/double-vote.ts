@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { deploymentFileSchema } from '../../src/chain/index.ts';
-import { cidOf } from '../../src/chunks/index.ts';
+import { cidOf, DAG_CBOR } from '../../src/chunks/index.ts';
 import { checkedEvidence, parseStakeKey, StakeKey, showEvidence, voteDigest } from '../../src/trust/index.ts';
 
 const [keyFile = '', deploymentFile = ''] = process.argv.slice(2);
@@ -14,7 +14,7 @@ const { network } = deploymentFileSchema.parse(JSON.parse(readFileSync(deploymen
 const set = randomBytes(32).toString('hex');
 
 function voteFor(content: string) {
-  const version = String(cidOf(Buffer.from(content)));
+  const version = String(cidOf(Buffer.from(content), DAG_CBOR));
   const vote = { v: 2, network, model: 'digits', age: 500, version, set, voter: key.publicKey } as const;
   return { vote, signature: key.sign(voteDigest(vote)) };
 }

@@ -48,7 +48,8 @@ async function stateOf(view: ChainView): Promise<{ readonly text: string; readon
   return { text: `period ${view.period}: ${parts.join(', ')}`, isReached: reached[goal] === true };
 }
 
-const isOwner = (account: Address, { keys }: ChainView): boolean => keys.some(({ deposit }) => deposit?.owner === account);
+const isOwner = (account: Address, { keys }: ChainView): boolean =>
+  keys.some(({ deposit }) => deposit?.owner === account);
 
 async function follow(): Promise<void> {
   const first = await chain.view();

@@ -6,7 +6,7 @@ import { type AnyEvidence, evidenceIn, shownFile } from '../evidence/read-eviden
 import { submitTo } from '../evidence/transfer.ts';
 import type { ClusterFlags, OutputFlags } from '../flags.ts';
 import type { Listed } from '../fleet/listed.ts';
-import { listFleets } from '../fleet/read.ts';
+import { listFleets, listNetworks } from '../fleet/read.ts';
 import type { Io } from '../io.ts';
 import { runningIn } from '../predict/choose.ts';
 import { printJson } from '../render/json.ts';
@@ -29,7 +29,8 @@ export async function evidenceSubmit({ file, yes, output, ...flags }: EvidenceSu
     io.err.write(`${REVEALS}\n`);
   }
   const answers = await withConnection(flags, io, async ({ client, transport, namespace, where }) => {
-    const pods = podsFor(evidence, await listFleets(client, namespace, io.signal));
+    const networks = await listNetworks(client, namespace, io.signal);
+    const pods = podsFor(evidence, { ...(await listFleets(client, namespace, io.signal)), networks });
     if (pods.length > 0) return submitTo({ transport, namespace }, pods, evidence, io);
     throw usageError(
       `No running validator in namespace ${namespace} can check ${shownFile(file)}.`,
@@ -49,7 +50,13 @@ function podsFor(evidence: AnyEvidence, listed: Listed): readonly string[] {
       ? accusedBy(evidence.accusation)
       : { stakeKey: evidence.doubleVote.a.vote.voter, model: evidence.doubleVote.a.vote.model };
   const accused = listed.nodes.find(({ status }) => status?.stake?.publicKey === stakeKey);
-  const network = (listed.models.find((one) => modelUid(one) === model) ?? accused)?.spec.network;
+  // Another owner's key can also vote twice for a statement, or for a model that we do not have.
+  const name = 'doubleVote' in evidence ? evidence.doubleVote.a.vote.network : undefined;
+  const named = listed.networks?.find(
+    ({ status }) => name !== undefined && name === (status?.agreement?.id ?? status?.chain?.network),
+  );
+  const network =
+    (listed.models.find((one) => modelUid(one) === model) ?? accused)?.spec.network ?? named?.metadata.name;
   return (network === undefined ? [] : runningIn(network, listed))
     .filter(({ node }) => node !== accused?.metadata.name)
     .slice(0, MAX_ASKED)

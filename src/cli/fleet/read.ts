@@ -38,7 +38,11 @@ export async function listFleets(client: Client, namespace: string, signal: Abor
 }
 
 /** None if an older operator lacks the kind, or an older role the permission. */
-async function listNetworks(client: Client, namespace: string, signal: AbortSignal): Promise<readonly Network[]> {
+export async function listNetworks(
+  client: Client,
+  namespace: string,
+  signal: AbortSignal,
+): Promise<readonly Network[]> {
   try {
     return (await client.list(clientKind<Network>(KINDS.Network), { namespace, signal })).items;
   } catch (error) {
