@@ -30,6 +30,8 @@ const FANOUT = 4;
 /** Neighbours are asked so often in a turn, or once while no statement is needed. */
 const ASKS_PER_TURN = 12;
 const MAX_ASK_PAUSE_MS = 60_000;
+/** With longer pauses, the vote has been stuck for a while. */
+const QUICK_PAUSE_MS = 5000;
 const SAVE_MS = 10_000;
 
 export interface SettlementOptions {
@@ -116,7 +118,7 @@ export class Settlement implements Settling {
       this.#savedAt = now;
       await this.books.save();
     }
-    return isBusy && pause < 1000;
+    return isBusy && pause < QUICK_PAUSE_MS;
   }
 
   async stop(): Promise<void> {

@@ -1,11 +1,12 @@
 import { expect, it } from 'vitest';
+import { encodeAccusation, RECEIPT_HEADER, receiptInHeader } from '../../../../src/audit/index.ts';
 import { versionOfDigest } from '../../../../src/chunks/index.ts';
 import { fetchStatements } from '../../../../src/settlement/index.ts';
 import { patient } from '../../../time-limits.ts';
 import { TOKEN } from '../../chain/anvil.ts';
 import { noTraining } from '../audit/cheats.ts';
-import { digits, eventually } from '../flock.ts';
-import { eagerCheckerWorld, forgerWorld } from '../forger.ts';
+import { type Bird, digits, eventually } from '../flock.ts';
+import { forgerWorld } from '../forger.ts';
 import { Consortium, JOINT_ID, type Owner } from '../joint/consortium.ts';
 import { type Egg, keyOf, Stage, untilAudited } from './stage.ts';
 
@@ -15,6 +16,20 @@ const model = digits({
   versions: { everyAge: 200 },
   serving: { version: 'best' },
 });
+
+/** Asks a validator for a signed answer, as a client does, and shows it to another one. Validators' own checks are too rare for a test. */
+async function isCaughtForging(forger: Bird, judge: Bird): Promise<boolean> {
+  const post = { method: 'POST', headers: { 'content-type': 'application/json', [RECEIPT_HEADER]: 'required' } };
+  const body = JSON.stringify({ instances: [Array.from({ length: 64 }, (_, i) => i % 17)] });
+  const answer = await fetch(`${forger.running.url}/v1/models/digits:predict`, { ...post, body });
+  await answer.text();
+  const receipt = answer.ok ? receiptInHeader(answer.headers.get(RECEIPT_HEADER) ?? '') : undefined;
+  if (receipt === undefined) return false;
+  const bytes = encodeAccusation({ v: 1, reason: 'ForgedAnswer', receipt, input: new TextEncoder().encode(body) });
+  const accusation = JSON.stringify({ accusation: Buffer.from(bytes).toString('base64') });
+  const judged = await fetch(`${judge.running.url}/v1/evidence`, { ...post, body: accusation });
+  return ((await judged.json()) as { finding?: string }).finding === 'proven';
+}
 
 it('three owners are paid, and the fourth, which signs nothing, pays for false training, a forged answer and an abandoned job', {
   timeout: patient(180_000),
@@ -52,7 +67,7 @@ it('three owners are paid, and the fourth, which signs nothing, pays for false t
   await follow(honest);
   const { now } = stage;
   await Promise.all([
-    consortium.start(a, { now, ...eagerCheckerWorld(200) }),
+    consortium.start(a, { now }),
     consortium.start(b, { now }),
     consortium.start(c, { now }),
     d.flock.start(lazy, { now, createLearner: noTraining }),
@@ -67,6 +82,9 @@ it('three owners are paid, and the fourth, which signs nothing, pays for false t
   await stage.nextPeriod();
   await follow(honest);
   await untilAllWork();
+  await eventually('a forged answer', 120, async () => {
+    return (await isCaughtForging(d.flock.birds.get(forger.name)!, a.flock.birds.get('flock-a0')!)) || undefined;
+  });
   for (const owner of honest)
     await eventually(`${owner.name} to convict both cheaters and know a best version`, 120, async () => {
       return (reportOf(owner)?.convictions?.length === 2 && reportOf(owner)?.models[0]?.best) || undefined;
