@@ -31,11 +31,12 @@ field() { sed -n "s/^  \"$1\": \"\([^\"]*\)\".*/\1/p" "$2"; }
 # pays WHO WORDS...: for commands that send from a wallet
 pays() { as "$@" --wallet "$1-wallet.json" --password-file password.txt --yes; }
 
-ledger() { node --disable-warning=ExperimentalWarning "$TOOLS/market/ledger.ts" "$@"; }
+# script NAME ARGUMENTS...: runs a script of tools/market, with what murmur has compiled
+script() { NODE_COMPILE_CACHE=${NODE_COMPILE_CACHE:-$CACHE/compiled} node --disable-warning=ExperimentalWarning "$TOOLS/market/$1.ts" "${@:2}"; }
 
 # until_chain GOAL WHAT-IS-MISSING
 until_chain() {
-  ledger "$1" || die "$(in_cluster north status)" "$2" \
+  script ledger "$1" || die "$(in_cluster north status)" "$2" \
     "To see why: KUBECONFIG=$CACHE/kubeconfig-market-north ./murmur doctor. A slow machine needs longer periods: make market PERIOD=$((2 * period))"
 }
 
@@ -55,10 +56,11 @@ create() {
   esac
 }
 approve() {
-  # The proposal travels over the network.
-  for _ in {1..60}; do
-    if [[ $(in_cluster "$1" network status) == *'Pending: '* ]]; then break; fi
-    sleep 1
+  say "  $1\$ murmur network approve --yes"
+  # The proposal travels over the network, and may not have arrived.
+  for _ in {1..30}; do
+    if in_cluster "$1" network approve --yes > "$1.log" 2>&1; then return; fi
+    sleep 2
   done
   as "$1" network approve --yes
 }
@@ -66,7 +68,6 @@ connect() {
   local slashing=Submit
   if [[ $1 == west ]]; then slashing=Report; fi
   as "$1" chain connect market.json --withdrawal-address "0x$(field address "$1-wallet.json")" --slashing "$slashing" --yes -o json
-  as "$1" chain fund "$(field gasAccount "$1.log")" --name market --amount "$funds"
 }
 deposit() { pays "$1" stake deposit --amount 100; }
 
@@ -87,6 +88,9 @@ pays north chain deploy --token "$(field token chain.json)" --period "${period}s
 as north network propose --chain market.json --min-price 100 --yes
 each approve south east west
 each connect
+gas_accounts=()
+for owner in "${owners[@]}"; do gas_accounts+=("$(field gasAccount "$owner.log")"); done
+as north chain fund "${gas_accounts[@]}" --name market --amount "$funds"
 
 step '4/8 Each deposits 100 tokens'
 each deposit
@@ -98,7 +102,7 @@ until_chain paid 'No pay has arrived.'
 step '6/8 West signs two versions for one height. North learns of it, and an operator has west slashed'
 as west key export flock-0 --format hex --out west-stake.key
 say "  west\$ node tools/market/double-vote.ts west-stake.key market.json > double-vote.json"
-node --disable-warning=ExperimentalWarning "$TOOLS/market/double-vote.ts" west-stake.key market.json > double-vote.json
+script double-vote west-stake.key market.json > double-vote.json
 rm west-stake.key
 as north evidence submit double-vote.json
 until_chain slashed 'West was not slashed.'
@@ -112,7 +116,7 @@ step '8/8 The buyer pulls the model, and checks it against the chain'
 as buyer job pull 1 --chain market.json --identity buyer.key --out digits
 as buyer provenance digits --chain market.json
 
-printf '\n%s\n\n%s\n\n' "$(cat buyer.log)" "$(ledger table "$funds" "${owners[@]}" buyer)"
+printf '\n%s\n\n%s\n\n' "$(cat buyer.log)" "$(script ledger table "$funds" "${owners[@]}" buyer)"
 say "Ready after $(since "$start"). West loses the larger penalty when it withdraws.
 Next:
   export KUBECONFIG=${CACHE/#$HOME/\~}/kubeconfig-market-north   # be north; there are also south, east and west

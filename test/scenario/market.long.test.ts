@@ -139,7 +139,7 @@ test.runIf(FULL)(
     const [challenge, down] = lines.slice(-2);
     for (const line of lines.slice(0, -2)) await follow(line);
     const nodes = await Promise.all([0, 1, 2].map((index) => home.find(ValidatorNode, `flock-${index}`)));
-    expect(nodes.map((node) => node?.status?.stake?.votingWeight)).toEqual([150, 100, 100]);
+    expect(nodes.map((node) => node?.status?.stake?.votingWeight)).toEqual(['150', '100', '100']);
     expect(await accuracyOf(join(home.folder, 'job-1'))).toBeGreaterThan(0.9);
 
     const chain = await connect();
