@@ -46,7 +46,7 @@ afterEach(async () => {
 async function accuracyOf(folder: string): Promise<number> {
   const lines = gunzipSync(readFileSync('data/digits.csv.gz')).toString().trim().split('\n');
   const rows = lines.map((line) => line.split(',').map(Number));
-  const scores = (await tensorFlow(folder)).predict(rows.map((row) => row.slice(0, 64).map((pixel) => pixel / 16)));
+  const scores = (await tensorFlow(folder)).predict(rows.map((row) => row.slice(0, 64)));
   return scores.filter((one, index) => one.indexOf(Math.max(...one)) === rows[index]![64]).length / rows.length;
 }
 
