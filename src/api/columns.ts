@@ -82,6 +82,7 @@ export const COLUMNS: Readonly<Record<KindName, readonly Column[]>> = {
     text('Copied', '.status.copied', 'chunks copied / chunks in all copies'),
     number('Bytes', '.status.bytes', 'size of one copy'),
     AGE,
+    text('Stage', '.status.stage.summary', 'with a pipeline: layers, the holders that run them, and their time'),
     wide(number('Chunks', '.status.chunks', 'chunks in one copy')),
     wide(text('Version', '.status.versionCid')),
   ],

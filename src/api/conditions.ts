@@ -235,6 +235,8 @@ export const REASONS = {
   PretrainedDigestMismatch: 'PretrainedDigestMismatch',
   /** The pretrained model does not fit into the validator's memory. The message has the limit that it needs. */
   InsufficientMemory: 'InsufficientMemory',
+  /** No running validator has loaded a stage of the pipeline, so the model cannot answer or train. The message names the stage. */
+  StageUnavailable: 'StageUnavailable',
 
   /** The Secret that serving.apiKeySecretRef names, or the key in it, is missing. Validators refuse all requests for predictions. */
   ApiKeyMissing: 'ApiKeyMissing',
@@ -344,6 +346,7 @@ export const PRETRAINED_REASONS = [
   REASONS.PretrainedMalformed,
   REASONS.PretrainedDigestMismatch,
   REASONS.InsufficientMemory,
+  REASONS.StageUnavailable,
 ] as const;
 export type PretrainedReason = (typeof PRETRAINED_REASONS)[number];
 

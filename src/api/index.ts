@@ -23,9 +23,11 @@ export { everyAgeOf, type LoraSettings, loraSettingsOf } from './model/lora-defa
 export * from './model/metrics.ts';
 export * from './model/model.ts';
 export { DEFAULT_OPTIMIZER, stepSizeOf } from './model/optimizer.ts';
+export { LayerRange, MAX_STAGES } from './model/pipeline.ts';
 export {
   BaseVersion,
   DEFAULT_HUB,
+  LayerSizes,
   type Lora,
   MAX_PRETRAINED_FILES,
   type PinnedFile,

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { ready, statusBase } from './conditions.ts';
 import { localRef, object, plainName, selector } from './metadata.ts';
+import { LayerRange } from './model/pipeline.ts';
 import { immutable, integer, type Transition, text, withRules } from './rules.ts';
 
 /**
@@ -18,6 +19,7 @@ export const shardTransitions: readonly Transition[] = [
   immutable('modelRef', 'Create a ModelShard for the other model.'),
   immutable('index', 'Create a ModelShard for the other range.'),
   immutable('of', 'Create ModelShards for the other division.'),
+  immutable('layers', 'Create a Model with another pipeline.'),
 ];
 
 /** Spec of a shard: a contiguous range of a version's chunks. */
@@ -40,6 +42,9 @@ export const ModelShardSpec = withRules(
       })
       .prefault({})
       .describe('Which validators may hold a copy.'),
+    layers: LayerRange.optional().describe(
+      'For a Model with a pipeline: the stage that the holders run. The operator sets it.',
+    ),
     versionCid: cid.optional().describe('CID of the version to keep. Default: always the newest certified version.'),
   }),
   [
@@ -84,6 +89,17 @@ const shardStatus = z.object({
     })
     .optional()
     .describe('The part of the shard that belongs to a pretrained model. It is included in chunks and bytes.'),
+  stage: z
+    .object({
+      loadedBy: z
+        .array(z.string().max(253))
+        .max(128)
+        .describe('Holders that have loaded the stage, and are reporting.'),
+      millisecondsPerToken: z.string().max(32).optional().describe('Time in which they compute a token, on average.'),
+      summary: z.string().max(1200).describe('Layers, holders and time, for the column STAGE.'),
+    })
+    .optional()
+    .describe('The stage of a pipeline. A copy is complete only when its holder has loaded it.'),
   retainedChunks: count
     .optional()
     .describe(

@@ -159,15 +159,22 @@ export function chunkLength(manifest: Manifest, index: number): number {
  * The chunks `[from, to)` of shard `index` of `of`. Shards are contiguous and in order, cover all chunks, and differ by one chunk at most.
  * @param layerStarts the first chunk of each layer, ascending. Shards are then cut at those nearest to equal parts, and each has at least one
  * layer. They are ignored if there are fewer layers than shards.
+ * @param layers of a stage, whose shard has exactly these. The first shard also has all before them, and the last one all after them
  */
 export function shardRange(
   chunks: number,
   index: number,
   of: number,
   layerStarts: readonly number[] = [],
+  layers?: { readonly from: number; readonly to: number },
 ): readonly [from: number, to: number] {
   if (!Number.isInteger(of) || of < 1 || !Number.isInteger(index) || index < 0 || index >= of)
     throw new RangeError(`shard ${index} of ${of} does not exist: indexes go from 0 to ${of - 1}`);
+  if (layers !== undefined && layers.to <= layerStarts.length)
+    return [
+      index === 0 ? 0 : (layerStarts[layers.from] ?? 0),
+      index === of - 1 ? chunks : (layerStarts[layers.to] ?? chunks),
+    ];
   const equalCut = (part: number): number => Math.floor((chunks * part) / of);
   const starts = [...new Set(layerStarts)].filter((start) => start > 0 && start < chunks).sort((a, b) => a - b);
   if (starts.length < of - 1) return [equalCut(index), equalCut(index + 1)];

@@ -21,6 +21,12 @@ export interface GemmOptions {
 
 type Operand = Value | number;
 
+const inputOf = ({ name, rank }: Value): OnnxValue => ({
+  name,
+  type: 'float32',
+  shape: Array.from({ length: rank }, (_, axis) => `${name}/${axis}`),
+});
+
 /** Builds a graph. Methods are named after their ONNX operators. Those without an axis work on the last one. */
 export class GraphBuilder {
   readonly #steps: Step[] = [];
@@ -153,18 +159,22 @@ export class GraphBuilder {
     return this.#op('OneHot', [wide, classes, offAndOn], labels.rank + 1);
   }
 
-  /** The part of the graph that these outputs need. It can be called several times. */
-  build(outputs: Readonly<Record<string, Value>>): Graph {
+  /**
+   * The part of the graph that these outputs need. It can be called several times.
+   * @param given results of operators that are not computed: they become float32 inputs, under their names
+   */
+  build(outputs: Readonly<Record<string, Value>>, given: readonly Value[] = []): Graph {
+    const fed = new Set(given.map(({ name }) => name));
     const needed = new Set(Object.values(outputs).map(({ name }) => name));
     const nodes: OnnxNode[] = [];
     for (const { op, inputs, outputs: results, attributes } of this.#steps.toReversed()) {
-      if (!results.some(({ name }) => needed.has(name))) continue;
+      if (!results.some(({ name }) => needed.has(name) && !fed.has(name))) continue;
       for (const { name } of inputs) needed.add(name);
       nodes.push({ op, inputs: inputs.map(({ name }) => name), outputs: results.map(({ name }) => name), attributes });
     }
     return {
       nodes: nodes.reverse(),
-      inputs: this.#inputs.filter(({ name }) => needed.has(name)),
+      inputs: [...this.#inputs, ...given.map(inputOf)].filter(({ name }) => needed.has(name)),
       constants: [...this.#constants.values()].filter(({ name }) => needed.has(name)),
       weights: new Map([...this.#weights].filter(([name]) => needed.has(name))),
       outputs: new Map(Object.entries(outputs).map(([output, { name }]) => [output, name])),

@@ -1,6 +1,7 @@
 // Computation graphs of standard ONNX operators, their gradients, and two executors: onnxruntime and TensorFlow.js. It knows no model.
 // It imports base, codec, disk and simd. Other modules import only this file. onnxruntime is loaded only when it is asked for.
 
+export { cutBeforeBackward } from './backward-pass.ts';
 export { type Dim, GraphBuilder } from './builder.ts';
 export { gradientsOf } from './gradients.ts';
 export {

@@ -23,6 +23,7 @@ const FORBIDDEN_FIELDS = {
   'data.source.configMap': 'use data.source.url, or remove data.source and set data.schema',
   'data.source.claim': 'use data.source.url, or remove data.source and set data.schema',
   'data.users': 'remove it',
+  pipeline: 'remove it, since other owners would see the activations of your rows',
   'architecture.from.claim': 'use architecture.from.url',
   'architecture.pretrained.claim': 'use architecture.pretrained.hub',
   'architecture.pretrained.tokenSecretRef': 'use a repository that needs no token',

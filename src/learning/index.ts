@@ -39,6 +39,8 @@ export { type LayersModelParts, layersModelOf } from './model/layers-model.ts';
 export { sha256OfJson, specSha256Of } from './model/spec-digest.ts';
 export { loadStart, type StartContext } from './model/start-files.ts';
 export { type LearnableModelSpec, maxLossOf } from './spec.ts';
+export type { StageAnswer, StageUse } from './stages/protocol.ts';
+export { StageThread, type StageThreadOptions } from './stages/stage-thread.ts';
 export type {
   BackendName,
   BaseModel,

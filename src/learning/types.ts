@@ -11,6 +11,7 @@ import type {
   PartitionSlot,
   TableSchema,
 } from '../data/index.ts';
+import type { Pipeline } from '../pipeline/index.ts';
 import type { Auditability, Claimant, ClaimedUpdate, Committed, Repeated } from './audit/types.ts';
 import type { Relation, Way } from './exchange/strategy.ts';
 import type { EmbeddingKeeper } from './head/embedding-keeper.ts';
@@ -177,6 +178,8 @@ export interface LearnerInit {
   readonly base?: BaseModel | undefined;
   /** For a pretrained model without adapter: keeps and exchanges its embeddings. Absent: they are computed at each start. */
   readonly embeddings?: EmbeddingKeeper | undefined;
+  /** With `spec.pipeline`: what runs the layers. */
+  readonly pipeline?: Pick<Pipeline, 'train'> | undefined;
   /** How features are scaled, if not computed from `data`: for a model that others train on other rows. */
   readonly scaling?: ModelInput['scaling'] | undefined;
   /** The same for the labels of a regression. */

@@ -1,6 +1,6 @@
 import { CID } from 'multiformats/cid';
 import { z } from 'zod';
-import { BaseVersion, ModelSpec, PretrainedPin } from '../api/index.ts';
+import { BaseVersion, LayerRange, ModelSpec, PretrainedPin } from '../api/index.ts';
 import { SETTLEMENT_MODEL } from './chain-charter.ts';
 import { type CharterModel, MAX_LEASES, MAX_MODEL_LABELS, type UnreadableModel } from './charter.ts';
 import {
@@ -124,6 +124,7 @@ export const placementsSchema = z
         of: z.int().min(1).max(4096),
         holders: z.array(peerIdText).max(256),
         versionCid: cidText.exactOptional(),
+        layers: LayerRange.exactOptional(),
       })
       .refine((p) => p.index < p.of, 'index is not below of')
       .refine((p) => isDistinct(p.holders), 'contains a holder twice'),

@@ -1,4 +1,11 @@
-import { type BaseVersion, isTraining, type ModelSpec, type PretrainedPin, type TrainingSpec } from '../api/index.ts';
+import {
+  type BaseVersion,
+  isTraining,
+  type LayerRange,
+  type ModelSpec,
+  type PretrainedPin,
+  type TrainingSpec,
+} from '../api/index.ts';
 import type { ChainCharter } from './chain-charter.ts';
 import type { VotingEntry } from './voting.ts';
 
@@ -115,6 +122,8 @@ export interface Placement {
   readonly holders: readonly string[];
   /** CID of the manifest that the shard is pinned to; absent: the latest certified version. */
   readonly versionCid?: string;
+  /** With `spec.pipeline`: the stage that the holders run. */
+  readonly layers?: LayerRange;
 }
 
 /** A model whose spec this version cannot read, because a newer operator wrote it. */

@@ -1,5 +1,5 @@
-// Pretrained transformers in the format of Hugging Face: the hub, checkpoints, model families, embedding, generation and LoRA.
-// Files are fetched by a function that is passed in. It imports base, api, codec, disk, data and graph. Other modules import only this file.
+// Pretrained transformers in the format of Hugging Face: the hub, checkpoints, model families, embedding, generation, LoRA and stages.
+// Files are fetched by a function that is passed in. It imports base, api, codec, disk, data, graph and pipeline. Other modules import only this file.
 
 export * from './checkpoint/index.ts';
 export * from './decoder/index.ts';
@@ -8,3 +8,4 @@ export { PretrainedError } from './errors.ts';
 export * from './hub/index.ts';
 export { type CheckpointInfo, inspectCheckpoint } from './inspect.ts';
 export * from './lora/index.ts';
+export * from './stages/index.ts';

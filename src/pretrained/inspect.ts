@@ -1,9 +1,10 @@
-import type { ModelSpec } from '../api/index.ts';
-import { elementsOf, GraphBuilder } from '../graph/index.ts';
+import type { LayerSizes, ModelSpec } from '../api/index.ts';
+import { elementsOf, FLOAT_BYTES, type Graph, GraphBuilder } from '../graph/index.ts';
 import { type Checkpoint, openCheckpoint } from './checkpoint/index.ts';
 import { chatTemplateOf, DECODER_FAMILIES, openDecoder } from './decoder/index.ts';
 import { ENCODER_FAMILIES, type EncoderModel, openEncoder } from './encoder/index.ts';
 import { PretrainedError } from './errors.ts';
+import { costsOf } from './lora/index.ts';
 
 /** What a checkpoint is. */
 export interface CheckpointInfo {
@@ -16,10 +17,14 @@ export interface CheckpointInfo {
   readonly parameters: number;
   /** Present for a decoder with a chat template. */
   readonly chat?: true;
+  readonly sizes: LayerSizes;
 }
 
 type Spec = Pick<ModelSpec, 'task' | 'architecture' | 'data'>;
-type Kind = Pick<CheckpointInfo, 'modality' | 'dimensions' | 'chat'>;
+type Kind = Pick<CheckpointInfo, 'modality' | 'dimensions' | 'chat' | 'sizes'>;
+
+/** The matrices of a graph, in float32. */
+const matrixBytes = (graph: Graph): number => costsOf(graph).work * FLOAT_BYTES.float32;
 
 const refusal = (message: string): PretrainedError => new PretrainedError('PretrainedUnsupported', message);
 
@@ -49,10 +54,17 @@ async function inspectDecoder(checkpoint: Checkpoint, { task = 'classification',
     );
   }
   const model = await openDecoder(checkpoint);
-  const { hidden, logits } = model.forward(new GraphBuilder(), architecture.pretrained?.lora);
-  logits(hidden);
+  const g = new GraphBuilder();
+  const { hidden, logits } = model.forward(g, architecture.pretrained?.lora);
+  const blocks = matrixBytes(g.build({ hidden }));
+  const { layers } = model;
+  const sizes = {
+    layers,
+    layerBytes: blocks / layers,
+    headBytes: matrixBytes(g.build({ all: logits(hidden) })) - blocks,
+  };
   const hasTemplate = (await chatTemplateOf(checkpoint)) !== undefined;
-  return { modality: 'text', dimensions: model.hiddenSize, ...(hasTemplate && { chat: true }) };
+  return { modality: 'text', dimensions: model.hiddenSize, sizes, ...(hasTemplate && { chat: true }) };
 }
 
 async function inspectEncoder(checkpoint: Checkpoint, spec: Spec): Promise<Kind> {
@@ -63,10 +75,13 @@ async function inspectEncoder(checkpoint: Checkpoint, spec: Spec): Promise<Kind>
     );
   }
   const model = await openEncoder(checkpoint);
-  model.forward(new GraphBuilder(), spec.architecture.pretrained?.lora);
+  const g = new GraphBuilder();
+  const { embeddings, blockInputs } = model.forward(g, spec.architecture.pretrained?.lora);
+  const layers = blockInputs.length;
+  const sizes = { layers, layerBytes: Math.ceil(matrixBytes(g.build({ embeddings })) / layers), headBytes: 0 };
   const problem = misfitOf(model, spec);
   if (problem !== undefined) throw refusal(problem);
-  return { modality: model.modality, dimensions: model.dimensions };
+  return { modality: model.modality, dimensions: model.dimensions, sizes };
 }
 
 function misfitOf({ modality, classifier }: EncoderModel, { task = 'classification', data }: Spec): string | undefined {

@@ -5,6 +5,7 @@ export { Drain } from './drain.ts';
 export { answerChecks, answerForwarded, Forwarder, PRETRAINED_ATTEMPT_MS } from './forwarding.ts';
 export { ModelServer } from './model-server.ts';
 export { type OpenAiRoutesOptions, serveOpenAi } from './openai/routes.ts';
+export { useOf } from './pretrained/pretrained-weights.ts';
 export type { Sign } from './receipts/answer-twice.ts';
 export { type RepeatedVersion, Repeater } from './receipts/repeat-answer.ts';
 export { signsAlways } from './receipts/signable.ts';

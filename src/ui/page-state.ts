@@ -59,6 +59,8 @@ export interface ShownShard {
   /** Size of one copy. */
   readonly bytes: number;
   readonly isRepairing: boolean;
+  /** With a pipeline, such as `layers 0-12, 9 ms per token`. */
+  readonly stage?: string;
   readonly copies: readonly ShownCopy[];
 }
 

@@ -15,6 +15,7 @@ import {
   whyUnaudited,
 } from '../api/index.ts';
 import type { KubeObject } from '../kube/index.ts';
+import { layersText } from '../pipeline/index.ts';
 import { marketOf } from './market-view.ts';
 import { jointOf } from './owners-view.ts';
 import type {
@@ -206,7 +207,9 @@ const loadingOf = ({ metadata }: Model, nodes: readonly ValidatorNode[]): string
     .find(({ name, loading }) => name === metadata.name && loading !== undefined)?.loading;
 
 function shardOf({ spec, status }: ModelShard): ShownShard {
+  const time = status?.stage?.millisecondsPerToken;
   return {
+    ...(spec.layers && { stage: `${layersText(spec.layers)}${time === undefined ? '' : `, ${time} ms per token`}` }),
     index: spec.index,
     wanted: spec.replicas,
     complete: status?.availableReplicas ?? 0,

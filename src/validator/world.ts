@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { totalmem } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Random } from '../base/index.ts';
 import { type Disk, realDisk } from '../disk/index.ts';
@@ -8,6 +9,8 @@ import {
   type LearnerInit,
   ModelCache,
   type ModelCacheOptions,
+  StageThread,
+  type StageThreadOptions,
 } from '../learning/index.ts';
 
 /** Time, randomness, disk and threads of a validator; tests pass in their own. */
@@ -27,6 +30,10 @@ export interface World {
   readonly createLearner: (init: LearnerInit) => Learner;
   /** Makes the cache whose thread predicts with models that are not pretrained. */
   readonly createModelCache: (options: ModelCacheOptions) => Pick<ModelCache, 'load' | 'stopIfIdle' | 'close'>;
+  /** Starts the thread that computes the stages of pipelines. */
+  readonly startStageThread: (options: StageThreadOptions) => Pick<StageThread, 'run' | 'close' | 'isStopped'>;
+  /** Bytes: the limit of the container, or else the size of the machine's memory. */
+  readonly memoryLimit: number;
 }
 
 export const realWorld: World = {
@@ -38,4 +45,6 @@ export const realWorld: World = {
   disk: realDisk,
   createLearner,
   createModelCache: (options) => new ModelCache(options),
+  startStageThread: (options) => new StageThread(options),
+  memoryLimit: Math.min(process.constrainedMemory() || totalmem(), totalmem()),
 };

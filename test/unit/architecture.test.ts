@@ -9,7 +9,7 @@ import { describe, expect, it } from 'vitest';
 const layers = [
   ['base'],
   ['api', 'codec', 'disk', 'metrics', 'simd'],
-  ['chunks', 'data', 'graph', 'kube', 'membership', 'trust'],
+  ['chunks', 'data', 'graph', 'kube', 'membership', 'pipeline', 'trust'],
   ['audit', 'chain', 'joint', 'pretrained'],
   ['learning', 'overlay', 'settlement'],
   ['serving', 'user'],
@@ -19,8 +19,20 @@ const layers = [
 /** Folders of modules that have some: each may import those before it, and files beside them. */
 const folders: Readonly<Record<string, readonly string[]>> = {
   kube: ['objects', 'client', 'cache', 'manager'],
-  pretrained: ['checkpoint', 'hub', 'encoder', 'decoder', 'lora'],
-  learning: ['task', 'model', 'export', 'runtime', 'privacy', 'head', 'exchange', 'audit', 'worker', 'inference'],
+  pretrained: ['checkpoint', 'hub', 'encoder', 'decoder', 'lora', 'stages'],
+  learning: [
+    'task',
+    'model',
+    'export',
+    'runtime',
+    'privacy',
+    'head',
+    'exchange',
+    'audit',
+    'worker',
+    'inference',
+    'stages',
+  ],
 };
 /** Modules that may import fewer modules than their layer allows, besides `base`. */
 const allowedImports: Readonly<Record<string, readonly string[]>> = {

@@ -8,6 +8,7 @@ import { auditRules } from './audit.ts';
 import { data, type ModelData } from './data.ts';
 import { learning } from './learning.ts';
 import { METRIC_NAMES, type MetricName, TASK_NAMES } from './metrics.ts';
+import { pipeline, pipelineRules } from './pipeline.ts';
 import { pretrainedStatus } from './pretrained.ts';
 import { architectureTransitions, pretrainedRules } from './pretrained-rules.ts';
 import { privacyRules, privacyStatus, privacyTransition } from './privacy.ts';
@@ -52,6 +53,7 @@ export const modelTransitions: readonly Transition[] = [
   immutable('network', 'Create a new Model in the other network.'),
   ...architectureTransitions,
   privacyTransition,
+  immutable('pipeline', 'Create a new Model: it shares the stored files of the pretrained model.'),
 ];
 
 /** Spec of a learning task. */
@@ -74,6 +76,9 @@ export const ModelSpec = withRules(
     learning: learning.prefault({}).describe('How validators train the model together.'),
     versions: versions.prefault({}).describe('When versions are proposed and certified.'),
     shards: shards.prefault({}).describe('How versions are stored on validators.'),
+    pipeline: pipeline
+      .optional()
+      .describe('Divides a pretrained model into stages, which the holders of its shards run.'),
     serving: serving.optional().describe('Which version answers requests for predictions, and who may ask.'),
   }),
   [
@@ -95,6 +100,7 @@ export const ModelSpec = withRules(
     ...privacyRules,
     ...auditRules,
     ...receiptRules,
+    ...pipelineRules,
   ],
   modelTransitions,
 );

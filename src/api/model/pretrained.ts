@@ -107,6 +107,14 @@ export const PretrainedPin = z.object({
 });
 export type PretrainedPin = z.output<typeof PretrainedPin>;
 
+/** What the stages of a pipeline are made of. */
+export const LayerSizes = z.object({
+  layers: z.int().min(1).max(4096).describe('Number of layers.'),
+  layerBytes: z.int().min(1).describe('Size of the matrices of one layer, in float32.'),
+  headBytes: z.int().min(0).describe('The same for the head, which belongs to the last stage.'),
+});
+export type LayerSizes = z.output<typeof LayerSizes>;
+
 /** The version that holds the files of a pretrained model. Trained versions name it as their base. */
 export const BaseVersion = z.object({
   cid: z.string().max(128).describe('CID of the version.'),
@@ -116,6 +124,7 @@ export const BaseVersion = z.object({
     .array(z.int().min(0))
     .max(256)
     .describe('Index of the first chunk of each layer, in ascending order. Shards are cut there.'),
+  sizes: LayerSizes.exactOptional().describe('Only for a Model with a pipeline.'),
 });
 export type BaseVersion = z.output<typeof BaseVersion>;
 

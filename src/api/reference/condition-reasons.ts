@@ -202,6 +202,7 @@ const shard: Readonly<Record<ShardConditionType, ConditionReasons>> = {
       REASONS.ScaledToZero,
       REASONS.UnderReplicated,
       REASONS.CapacityExceeded,
+      REASONS.InsufficientMemory,
     ],
   },
   ...kstatus,
@@ -223,6 +224,7 @@ const shard: Readonly<Record<ShardConditionType, ConditionReasons>> = {
       REASONS.UnderReplicated,
       REASONS.Repairing,
       REASONS.CapacityExceeded,
+      REASONS.InsufficientMemory,
     ],
   },
 };

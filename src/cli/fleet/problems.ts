@@ -56,6 +56,7 @@ const transientReasons: ReadonlySet<string> = new Set<string>([
   REASONS.TooFewValidators,
   REASONS.QuorumLost,
   REASONS.UnderReplicated,
+  REASONS.StageUnavailable,
   REASONS.OwnerUnreachable,
 ]);
 

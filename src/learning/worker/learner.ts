@@ -7,6 +7,7 @@ import { startComputeThread } from '../../graph/index.ts';
 import { LearnerStoppedError } from '../errors.ts';
 import type { EmbeddingKeeper } from '../head/embedding-keeper.ts';
 import type { Learner, LearnerInit, LearnerLog, ModelInput, TrainingBackend } from '../types.ts';
+import { servePipeline } from './lora/remote-pipeline.ts';
 import {
   type Arguments,
   fromWire,
@@ -62,6 +63,7 @@ function startWorker(name: string, workerData: WorkerOptions): TrainingThread {
         transferList: [
           ...memoryOf(workerData.resume),
           ...(workerData.keeperPort === undefined ? [] : [workerData.keeperPort]),
+          ...(workerData.pipelinePort === undefined ? [] : [workerData.pipelinePort.port]),
         ],
         resourceLimits: WORKER_LIMITS,
         // Flags of the process (a test runner's loaders) are not for the worker.
@@ -98,7 +100,8 @@ class WorkerClient implements Omit<Learner, Operation> {
   #stopped: Error | undefined;
 
   constructor(init: LearnerInit, startThread: typeof startWorker) {
-    const { log, spent, onProgress, deadlineMilliseconds, startStallMilliseconds, embeddings, ...rest } = init;
+    const { log, spent, onProgress, deadlineMilliseconds, startStallMilliseconds, embeddings, pipeline, ...rest } =
+      init;
     this.#name = init.model.name;
     this.#log = log;
     this.#spent = spent;
@@ -111,6 +114,7 @@ class WorkerClient implements Omit<Learner, Operation> {
     this.#worker = startThread(init.model.name, {
       ...rest,
       ...(embeddings && { keeperPort: this.#portTo(embeddings) }),
+      ...(pipeline && { pipelinePort: servePipeline(pipeline) }),
       ...(this.#budget && { sharers: this.#budget.sharers }),
     });
     this.#worker.on('message', (reports: readonly Report[]) => {

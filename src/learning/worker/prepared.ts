@@ -2,6 +2,7 @@ import { type Dataset, fileNameOf, type ReadContext, type splitRows, type Tables
 import type { LoadModelOptions } from '../../pretrained/index.ts';
 import type { Compiled } from '../runtime/compiled-model.ts';
 import type { BackendName, BaseModel, LearnerInit, LearnerLog, ModelInput, TrainingBackend } from '../types.ts';
+import type { PipelinePort } from './lora/remote-pipeline.ts';
 import type { Oversight } from './oversight.ts';
 
 /** See LearnerInit. */
@@ -26,6 +27,8 @@ export interface EngineOptions
     | 'audit'
     | 'onProgress'
   > {
+  /** Leads to `LearnerInit.pipeline`. */
+  readonly pipelinePort?: PipelinePort | undefined;
   /** LearnerInit.backend. It chooses the executor of a pretrained model. */
   readonly wantedBackend?: BackendName | undefined;
   readonly log?: LearnerLog | undefined;

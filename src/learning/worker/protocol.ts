@@ -5,6 +5,7 @@ import { BadInputError, DataError, type DataReason, ModelError } from '../../dat
 import { PretrainedError } from '../../pretrained/index.ts';
 import { BackendUnavailableError, LearnerStoppedError, TrainingDivergedError } from '../errors.ts';
 import type { Evaluation, Learner, LearnerInit, LearnerLog, ModelInput, Snapshot, TrainingBackend } from '../types.ts';
+import type { PipelinePort } from './lora/remote-pipeline.ts';
 
 /** The methods of Learner that the worker runs. Each calls the method of Engine with the same name. */
 export const OPERATIONS = [
@@ -41,8 +42,10 @@ export type Operations = {
 /** `workerData`: a LearnerInit without what stays on the main thread. */
 export type WorkerOptions = Omit<
   LearnerInit,
-  'log' | 'spent' | 'onProgress' | 'deadlineMilliseconds' | 'startStallMilliseconds' | 'embeddings'
+  'log' | 'spent' | 'onProgress' | 'deadlineMilliseconds' | 'startStallMilliseconds' | 'embeddings' | 'pipeline'
 > & {
+  /** Leads to `LearnerInit.pipeline`. */
+  readonly pipelinePort?: PipelinePort;
   /** Leads to `LearnerInit.embeddings`. */
   readonly keeperPort?: MessagePort;
   /** See joinStateBudget. */

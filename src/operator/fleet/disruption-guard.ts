@@ -39,7 +39,8 @@ function isLastCopy(
   spares: FleetWorld['spares'],
 ): boolean {
   if (spec.replicas < 2) return false;
-  const { holders = [], chunks = 0 } = status ?? {};
+  const { chunks = 0, stage } = status ?? {};
+  const holders = (status?.holders ?? []).filter(({ node }) => stage?.loadedBy.includes(node) !== false);
   // While a new version is copied, few copies are complete, but FullyReplicated stays True.
   const isFull = isTrue({ status }, SHARD_CONDITIONS.FullyReplicated);
   const complete = holders.filter((holder) =>

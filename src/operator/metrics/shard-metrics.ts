@@ -24,6 +24,14 @@ export function shardMetrics(gauges: Gauges, registry: Registry) {
     help: 'Chunks in all replicas of a shard by state: wanted or missing.',
     labels: ['namespace', 'shard', 'state'],
   });
+  const stages = gauges.facts(
+    {
+      name: 'murmuration_stage_holder_info',
+      help: 'Always 1: a validator has loaded the stage of this shard, which has these layers.',
+    },
+    ['namespace', 'shard'],
+    ['layers', 'validator'],
+  );
   const repairs = new Counter({
     name: 'murmuration_shard_repairs_total',
     help: 'Repairs of shards that have lost copies, by phase: begun or done.',
@@ -43,6 +51,11 @@ export function shardMetrics(gauges: Gauges, registry: Registry) {
       const labels = { namespace: metadata.namespace ?? '', shard: metadata.name };
       replicas.set({ ...labels, state: 'wanted' }, spec.replicas);
       set(replicas, { ...labels, state: 'available' }, status.availableReplicas);
+      const layers = spec.layers === undefined ? '' : `${spec.layers.from}-${spec.layers.to - 1}`;
+      stages.set(
+        labels,
+        (status.stage?.loadedBy ?? []).map((validator) => ({ layers, validator })),
+      );
       const { held, wanted } = progressOf(status.holders ?? [], { replicas: spec.replicas, chunks: status.chunks });
       shardChunks.set({ ...labels, state: 'wanted' }, wanted);
       shardChunks.set({ ...labels, state: 'missing' }, wanted - held);
@@ -62,6 +75,7 @@ export function shardMetrics(gauges: Gauges, registry: Registry) {
     /** Removes the series of a deleted shard. */
     forgetShard({ metadata }: ModelShard): void {
       const labels = { namespace: metadata.namespace ?? '', shard: metadata.name };
+      stages.set(labels, []);
       for (const state of REPLICAS) replicas.remove({ ...labels, state });
       for (const state of CHUNKS) shardChunks.remove({ ...labels, state });
     },

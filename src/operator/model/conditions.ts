@@ -13,6 +13,7 @@ import type { Refusal } from '../reconcile/refusal.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
 import { auditedCondition } from './audited-condition.ts';
 import { differingData } from './data-status.ts';
+import { shardCountOf } from './division.ts';
 import type { Findings } from './findings.ts';
 import { EARLY_STOPPED, isEarlyStopped, JOB_PAUSED } from './improving.ts';
 import { notStored, reportedProblem } from './pretrained-condition.ts';
@@ -65,7 +66,11 @@ function failureOf(
   const isUnreadable =
     serving.reason === REASONS.ValidatorsOutdated && model.spec.architecture.pretrained !== undefined;
   if (WRONG_SERVING.has(serving.reason) || isUnreadable) return { ...serving, type: 'Ready' };
-  return isScaledToZero(found) ? stopped('Ready', found) : reportedProblem(found);
+  if (isScaledToZero(found)) return stopped('Ready', found);
+  const lacksStage =
+    model.spec.pipeline !== undefined &&
+    [REASONS.StageUnavailable, REASONS.InsufficientMemory].some((one) => one === serving.reason);
+  return reportedProblem(found) ?? (lacksStage ? { ...serving, type: 'Ready' } : undefined);
 }
 
 /** A Model without a Service is ready all the same: it trains, and its validators answer. */
@@ -211,8 +216,13 @@ export function isReplicated({ model }: Pick<ModelWorld, 'model'>, shard: ModelS
   return isUpToDate(model, shard) && findCondition(shard, 'FullyReplicated')?.status === 'True';
 }
 
-const isUpToDate = ({ spec: { shards } }: ModelWorld['model'], { metadata, spec, status }: ModelShard): boolean =>
-  spec.of === shards.count && spec.replicas === shards.replicas && status?.observedGeneration === metadata.generation;
+const isUpToDate = (
+  { spec: { shards, pipeline } }: ModelWorld['model'],
+  { metadata, spec, status }: ModelShard,
+): boolean =>
+  (pipeline !== undefined || spec.of === shards.count) &&
+  spec.replicas === shards.replicas &&
+  status?.observedGeneration === metadata.generation;
 
 function replicatedCondition(found: Findings): DesiredCondition {
   const { model, shards, versions } = found;
@@ -231,7 +241,7 @@ function replicatedCondition(found: Findings): DesiredCondition {
     );
   }
   if (isScaledToZero(found)) return stopped('Replicated', found);
-  const { count } = model.spec.shards;
+  const count = shardCountOf(model, shards);
   const short = shards.filter((shard) => !isReplicated(found, shard));
   const ready = shards.length - short.length;
   if (short.length === 0 && ready >= count)

@@ -23,6 +23,7 @@ import { requeueAfter } from '../reconcile/requeue.ts';
 import { StatusWriter } from '../reconcile/status-writer.ts';
 import { throttled } from '../reconcile/throttle.ts';
 import { keysOf, lookup, watched } from '../watch/watched.ts';
+import { stagesOf, tooFewLayers } from './division.ts';
 import { modelEvents } from './events.ts';
 import { Curves } from './learning-curve.ts';
 import { planModel, takenNames, tooLarge } from './plan.ts';
@@ -71,29 +72,36 @@ export function modelController(deps: Dependencies): Controller<Model> {
     (_, before, next) => modelEvents(before, next),
   );
   const curves = new Curves();
-  return new Controller(Model, watched.models)
-    .watches(
-      ModelShard,
-      ({ metadata, spec }) => [{ namespace: metadata.namespace ?? '', name: spec.modelRef.name }],
-      watched.shards,
-    )
-    .watches(
-      ValidatorNode,
-      ({ metadata, spec }, stores) => keysOf(lookup.modelsOf(stores, metadata.namespace ?? '', spec.network)),
-      { ...watched.nodes, on: (node) => [node.metadata.deletionTimestamp, node.spec, isStopped(node)] },
-    )
-    .watches(
-      ConfigMap,
-      ({ metadata }, stores) =>
-        keysOf(lookup.modelsOf(stores, metadata.namespace ?? '', metadata.labels?.[LABELS.network] ?? '')),
-      watched.agreements,
-    )
-    .reads(Network, watched.networks)
-    .reads(ConfigMap, watched.charters)
-    .owns(Service, watched.services)
-    .reads(Namespace)
-    .on(deps.reports.models)
-    .run(throttled(THROTTLE_MS, deps.now, (context) => reconcileModel(context, deps, writer, curves)));
+  return (
+    new Controller(Model, watched.models)
+      // Stages are planned from the sizes in the status.
+      .watches(Model, (model) => keysOf([model]), {
+        ...watched.models,
+        on: ({ status }) => status?.pretrained?.base?.sizes,
+      })
+      .watches(
+        ModelShard,
+        ({ metadata, spec }) => [{ namespace: metadata.namespace ?? '', name: spec.modelRef.name }],
+        watched.shards,
+      )
+      .watches(
+        ValidatorNode,
+        ({ metadata, spec }, stores) => keysOf(lookup.modelsOf(stores, metadata.namespace ?? '', spec.network)),
+        { ...watched.nodes, on: (node) => [node.metadata.deletionTimestamp, node.spec, isStopped(node)] },
+      )
+      .watches(
+        ConfigMap,
+        ({ metadata }, stores) =>
+          keysOf(lookup.modelsOf(stores, metadata.namespace ?? '', metadata.labels?.[LABELS.network] ?? '')),
+        watched.agreements,
+      )
+      .reads(Network, watched.networks)
+      .reads(ConfigMap, watched.charters)
+      .owns(Service, watched.services)
+      .reads(Namespace)
+      .on(deps.reports.models)
+      .run(throttled(THROTTLE_MS, deps.now, (context) => reconcileModel(context, deps, writer, curves)))
+  );
 }
 
 async function reconcileModel(
@@ -108,7 +116,10 @@ async function reconcileModel(
   const { namespace } = key;
   const namespaceTerminating = lookup.isTerminating(stores, namespace);
   const shards = (): ReturnType<typeof lookup.shardsOf> => lookup.shardsOf(stores, namespace, key.name);
-  const seen = { model, shards: shards(), namespaceTerminating };
+  const nodes = lookup.nodesOf(stores, namespace, model.spec.network);
+  const models = lookup.modelsOf(stores, namespace, model.spec.network);
+  const stages = stagesOf({ model, shards: shards(), nodes, models });
+  const seen = { model, shards: shards(), namespaceTerminating, stages };
   const actions = planModel(seen);
   if (actions.length > 0) await checkUnchanged(context, Model, model);
   const authority = deps.authority.current;
@@ -118,7 +129,8 @@ async function reconcileModel(
     ...withoutChain(model, deps.chartered.chainOf(`${namespace}/${model.spec.network}`)),
     ...(await perform(context, actions)),
     ...takenNames(seen),
-    ...tooLarge(model, lookup.modelsOf(stores, namespace, model.spec.network)),
+    ...tooLarge(model, models),
+    ...tooFewLayers(model),
   ];
   const serving = await reconcileService(context, model, namespaceTerminating);
   const apiKey = await deps.apiKeys.refresh(context.client, model);

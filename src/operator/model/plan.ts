@@ -1,4 +1,4 @@
-import { API_VERSION, LABELS, ordinalOf, shardName } from '../../api/index.ts';
+import { API_VERSION, LABELS, type LayerRange, ordinalOf, shardName } from '../../api/index.ts';
 import { deepEqual } from '../../base/index.ts';
 import { controllerOf, type Existing, type KubeObject, ownerReference } from '../../kube/index.ts';
 import { type Model, ModelShard } from '../kinds.ts';
@@ -14,24 +14,29 @@ export interface ModelShards {
   /** Every ModelShard of the namespace that names the model. */
   readonly shards: readonly Existing<ModelShard>[];
   readonly namespaceTerminating: boolean;
+  /** With a pipeline: the layers of each shard. */
+  readonly stages?: readonly LayerRange[] | undefined;
 }
 
 /**
  * Creates a ModelShard for each part that versions are divided into. If the number of parts changes, shards are deleted and
  * created again, since each now stands for other chunks. Shards that a user created are not changed.
  */
-export function planModel({ model, shards, namespaceTerminating }: ModelShards): readonly Action[] {
+export function planModel({ model, shards, namespaceTerminating, stages }: ModelShards): readonly Action[] {
   if (model.metadata.deletionTimestamp !== undefined || namespaceTerminating) return [];
-  const { count } = model.spec.shards;
+  // A status that was lost must not take the stages with it.
+  if (stages?.length === 0) return [];
+  const count = stages?.length ?? model.spec.shards.count;
   const mine = shards.filter((shard) => controllerOf(shard)?.uid === model.metadata.uid);
   const actions: Action[] = [];
   for (let index = 0; index < count; index++) {
-    const wanted = buildShard(model, index);
+    const wanted = buildShard(model, index, count, stages?.[index]);
     const there = shards.find(({ metadata }) => metadata.name === wanted.metadata.name);
     if (there === undefined) actions.push({ do: 'apply', kind: ModelShard, object: wanted });
     else if (isRestored(there, model)) actions.push(adoption(ModelShard, there, model));
     else if (!mine.includes(there) || there.metadata.deletionTimestamp !== undefined) continue;
-    else if (there.spec.of !== count) actions.push(deletion(ModelShard, there));
+    else if (there.spec.of !== count || !deepEqual(there.spec.layers, wanted.spec.layers))
+      actions.push(deletion(ModelShard, there));
     else if (!deepEqual(pick(there), pick(wanted))) actions.push({ do: 'apply', kind: ModelShard, object: wanted });
   }
   for (const shard of mine) {
@@ -56,12 +61,12 @@ export function isRestored(child: KubeObject, model: Existing<Model>): boolean {
 }
 
 /** Shards that cannot be created because a user has created others with the same names. */
-export function takenNames({ model, shards }: ModelShards): readonly Refusal[] {
+export function takenNames({ model, shards, stages }: ModelShards): readonly Refusal[] {
   return shards
     .filter((shard) => controllerOf(shard)?.uid !== model.metadata.uid && !isRestored(shard, model))
     .filter(({ metadata }) => {
       const index = ordinalOf(model.metadata.name, metadata.name);
-      return index !== undefined && index < model.spec.shards.count;
+      return index !== undefined && index < (stages?.length ?? model.spec.shards.count);
     })
     .map(({ metadata }) => ({
       reason: 'NameTaken',
@@ -93,9 +98,9 @@ const pick = ({ spec, metadata }: ModelShard): unknown => [
 ];
 
 /** The ModelShard for one part of a model's versions. */
-function buildShard(model: Model, index: number): ModelShard {
+function buildShard(model: Model, index: number, of: number, layers: LayerRange | undefined): ModelShard {
   const { name, namespace } = model.metadata;
-  const { count, replicas } = model.spec.shards;
+  const { replicas } = model.spec.shards;
   return {
     apiVersion: API_VERSION,
     kind: 'ModelShard',
@@ -111,6 +116,6 @@ function buildShard(model: Model, index: number): ModelShard {
       ownerReferences: [ownerReference(model)],
     },
     // The API server fills in the default placement.
-    spec: { modelRef: { name }, index, of: count, replicas } as ModelShard['spec'],
+    spec: { modelRef: { name }, index, of, replicas, ...(layers && { layers }) } as ModelShard['spec'],
   };
 }

@@ -3,6 +3,7 @@ import { type DesiredCondition, falseCondition, trueCondition, unknownCondition 
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
 import type { Findings } from './findings.ts';
 import { reportedProblem } from './pretrained-condition.ts';
+import { missingStage } from './stages-condition.ts';
 import { isScaledToZero, outdatedLearners } from './world.ts';
 
 /** Time that validators get to find a pinned version among their own and those of their neighbours. */
@@ -40,13 +41,17 @@ export function servingCondition(found: Findings): DesiredCondition {
   }
   if (pin !== undefined) return pin;
   if (apiKey?.is === 'unknown') return unknownCondition('Serving', REASONS.ApiKeyUnreadable, apiKey.message);
+  // Shortly after the operator has started, the holders of a stage may not have reported yet.
+  const missing = missingStage(found);
+  if (missing !== undefined && !found.listening && findCondition(model, 'Serving')?.status === 'True')
+    return unchangedCondition(model, 'Serving');
   // Validators up to release 0.2.0 do not say what they serve. They answer once they have measured their weights.
-  if (reports.some(({ report }) => report.serves !== undefined || report.loss !== null))
+  if (missing === undefined && reports.some(({ report }) => report.serves !== undefined || report.loss !== null))
     return trueCondition('Serving', REASONS.Reconciled, 'Validators answer requests for predictions.');
   const problem = reportedProblem(found);
   return problem !== undefined && isAboutPretrained(found, problem)
     ? { ...problem, type: 'Serving' }
-    : falseCondition('Serving', REASONS.Pending, 'No validator has loaded the model yet.');
+    : (missing ?? falseCondition('Serving', REASONS.Pending, 'No validator has loaded the model yet.'));
 }
 
 const isAboutPretrained = ({ model }: Findings, { reason }: DesiredCondition): boolean =>

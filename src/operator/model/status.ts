@@ -17,6 +17,7 @@ import type { Refusal } from '../reconcile/refusal.ts';
 import { isReplicated, modelConditions } from './conditions.ts';
 import { dataStatus } from './data-status.ts';
 import { defaultVersionOf, effectiveSpec } from './default-version.ts';
+import { shardCountOf } from './division.ts';
 import { improvingCondition } from './improving.ts';
 import type { Point } from './learning-curve.ts';
 import { majorityAmong } from './majority.ts';
@@ -69,7 +70,7 @@ export function modelStatus(world: ModelWorld, refused: readonly Refusal[] = [])
       : {};
   const agreedUid = agreedUidOf(model);
   const warnings = [...(world.warning === undefined ? [] : [world.warning]), ...specWarnings(model.spec)].slice(0, 8);
-  const total = model.spec.shards.count;
+  const total = shardCountOf(model, shards);
   const ready = versions.version === undefined ? 0 : shards.filter((shard) => isReplicated(world, shard)).length;
   return {
     ...(generation === undefined ? {} : { observedGeneration: generation }),

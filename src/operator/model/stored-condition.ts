@@ -6,7 +6,7 @@ import { notStored } from './pretrained-condition.ts';
 import { counts } from './world.ts';
 
 /** Reasons of a ModelShard that do not go away by copying. */
-const SHORTAGES = [REASONS.CapacityExceeded, REASONS.UnderReplicated] as const;
+const SHORTAGES = [REASONS.CapacityExceeded, REASONS.InsufficientMemory, REASONS.UnderReplicated] as const;
 
 /** Condition Ready of a Model without data and without errors: it is stored, replicated and served. It needs no quorum. */
 export function storedCondition(

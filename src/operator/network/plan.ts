@@ -16,6 +16,7 @@ import { jobIdOf } from '../jobs/models.ts';
 import type { JobsPlan } from '../jobs/plan.ts';
 import type { Terms } from '../joint/terms.ts';
 import type { Model, ModelShard } from '../kinds.ts';
+import { isManaged } from '../labels.ts';
 import { effectiveSpec } from '../model/default-version.ts';
 import { isPodReady } from '../node/pod-state.ts';
 import { withdrawn } from '../node/stopped.ts';
@@ -247,12 +248,21 @@ function placementsOf({ models, shards }: NetworkWorld, peers: ReadonlyMap<strin
   return [...shards].sort(byName).flatMap((shard) => {
     const model = uids.get(shard.spec.modelRef.name);
     if (model === undefined || shard.metadata.deletionTimestamp !== undefined) return [];
-    const { index, of, versionCid } = shard.spec;
+    const { index, of, versionCid, layers } = shard.spec;
     const holders = (shard.status?.holders ?? [])
       .map(({ node }) => peers.get(node))
       .filter((peer) => peer !== undefined)
       .sort();
-    return [{ model, index, of, holders, ...(versionCid === undefined ? {} : { versionCid }) }];
+    return [
+      {
+        model,
+        index,
+        of,
+        holders,
+        ...(versionCid === undefined ? {} : { versionCid }),
+        ...(layers && isManaged(shard.metadata.labels) && { layers }),
+      },
+    ];
   });
 }
 

@@ -36,7 +36,8 @@ const MAX_CONCURRENT_WRITES = 16;
 export function shardController(deps: Dependencies): Controller<ConfigMap> {
   const writer = new StatusWriter<ModelShard, ModelShardStatus>(
     // The charter names the holders, so they are written at once. Numbers of chunks change with every version.
-    ({ versionCid, base, holders, repair, retainedChunks }) => [
+    ({ versionCid, base, holders, repair, retainedChunks, stage }) => [
+      stage?.loadedBy,
       versionCid,
       base,
       retainedChunks,

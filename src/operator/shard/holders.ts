@@ -13,6 +13,9 @@ export interface Copy {
   readonly live: boolean;
   /** It does not fail storage challenges, so its reports about chunks are trusted. */
   readonly trusted: boolean;
+  /** Only for the stage of a pipeline: whether it has loaded it, and its time for a token. */
+  readonly isLoaded?: boolean;
+  readonly milliseconds?: number | undefined;
 }
 
 /** The node that a validator's pod runs on, and its zone. */
@@ -95,7 +98,13 @@ export const isWanted = ({ state }: Pick<Holder, 'state'>): boolean => !WAITING.
 
 function isWhole({ node, chunks }: Holder, input: HoldersInput): boolean {
   const copy = input.copies.get(node);
-  return input.chunks !== undefined && chunks >= input.chunks && copy?.live === true && copy.trusted;
+  return (
+    input.chunks !== undefined &&
+    chunks >= input.chunks &&
+    copy?.live === true &&
+    copy.trusted &&
+    copy.isLoaded !== false
+  );
 }
 
 const hasRetained = (node: string, { copies }: HoldersInput): boolean => (copies.get(node)?.lacking ?? 0) === 0;
@@ -115,7 +124,7 @@ function stateOf(node: string, before: Holder | undefined, chunks: number, input
   if (copy === undefined && before?.state === 'Stale') return 'Stale';
   // Drains wait for Verified, so what is not known yet must not turn Fetching into that.
   const isUnsure = input.isRetainedUnknown === true && before?.state !== 'Verified';
-  const isLacking = isUnsure || !hasRetained(node, input);
+  const isLacking = isUnsure || !hasRetained(node, input) || copy?.isLoaded === false;
   if (chunks >= input.chunks) return isLacking ? 'Fetching' : 'Verified';
   return chunks > 0 ? 'Fetching' : 'Assigned';
 }

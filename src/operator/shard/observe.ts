@@ -12,6 +12,8 @@ import { reportedChunks, type ShardVersion, sizeOf } from './parts.ts';
 import type { Demand, Place, planShards, ShardAssignment } from './plan.ts';
 import { type Retained, retainedOf } from './retained.ts';
 import { baseOf, type Room, replicaBytes, roomOf } from './sizes.ts';
+import { driverMemoryOf, memoryLimitOf, stageMemoryOf } from './stage-memory.ts';
+import { reportedStage } from './stage-status.ts';
 import { placementKey, type ShardWorld, shardStatus } from './status.ts';
 
 const GIB = 2 ** 30;
@@ -85,7 +87,13 @@ export function shardStatuses<S extends ModelShard>(network: NetworkShards<S>, p
     .map((shard) => contextOf(network, shard, ofModel.get(shard.spec.modelRef.name), eligibilities, sources))
     .sort(byAge);
   const room = roomOf(models);
-  const places = nodes.flatMap((node) => placeOf(network, node, eligibilities, locations, room));
+  const reserved = driverMemoryOf(models);
+  const places = nodes.flatMap((node) =>
+    placeOf(network, node, eligibilities, locations, room).map((one) => ({
+      ...one,
+      memory: memoryLimitOf(node) - reserved,
+    })),
+  );
   const assignments = plan(
     contexts.flatMap(({ demand }) => demand ?? []),
     places,
@@ -103,8 +111,10 @@ export function shardStatuses<S extends ModelShard>(network: NetworkShards<S>, p
     for (const node of new Set([...assignment.wanted, ...(shard.status?.holders ?? []).map((holder) => holder.node)])) {
       const copy = copyOf(network, node, shard, version, eligibilities);
       const report = network.received(node)?.report;
-      if (copy !== undefined && report !== undefined)
-        copies.set(node, { ...copy, lacking: retained?.lackedBy(report) ?? 0 });
+      if (copy === undefined || report === undefined) continue;
+      const stage = model && reportedStage(report, shard, model);
+      const loaded = shard.spec.layers && { isLoaded: stage !== undefined, milliseconds: stage?.milliseconds };
+      copies.set(node, { ...copy, lacking: retained?.lackedBy(report) ?? 0, ...loaded });
     }
     const listening = reception.since !== undefined;
     const world: ShardWorld = {
@@ -165,6 +175,7 @@ function contextOf<S extends ModelShard>(
     group: shard.spec.versionCid === undefined ? `model ${model.metadata.name}` : `shard ${shard.metadata.name}`,
     replicas,
     bytes: replicaBytes(shard, model, version, retained),
+    memory: stageMemoryOf(shard, model),
     spread: placement.spread,
     nodeSelector: placement.nodeSelector,
     live: Math.min(live, replicas),

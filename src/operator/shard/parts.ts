@@ -27,7 +27,7 @@ export interface Part {
 }
 
 export function partOf({ spec }: ModelShard, version: ShardVersion): Part {
-  const [from, to] = shardRange(version.chunks, spec.index, spec.of, version.layerStarts);
+  const [from, to] = shardRange(version.chunks, spec.index, spec.of, version.layerStarts, spec.layers);
   const bytes = version.chunks === 0 ? 0 : Math.round((version.bytes * (to - from)) / version.chunks);
   return { version, firstChunk: from, chunks: to - from, bytes };
 }

@@ -1,4 +1,5 @@
 import { type Candidate, place } from './placement.ts';
+import { StageMemory } from './stage-memory.ts';
 
 /** A validator that can hold shards. */
 export interface Place extends Omit<Candidate, 'domain' | 'holds'> {
@@ -8,6 +9,8 @@ export interface Place extends Omit<Candidate, 'domain' | 'holds'> {
   readonly capacity: number;
   /** Bytes of these that new shards must leave free. */
   readonly reserve: number;
+  /** Bytes of memory that it has for the stages of pipelines. Default: enough. */
+  readonly memory?: number | undefined;
   /** It can be given new shards. */
   readonly isOpen: boolean;
 }
@@ -30,6 +33,8 @@ export interface Demand {
   readonly replicas: number;
   /** Size of one replica for all versions that are kept; 0 while there is no version. */
   readonly bytes: number;
+  /** Only for the stage of a pipeline: the memory that it needs. */
+  readonly memory?: number | undefined;
   /** Topology label over which the copies are spread. */
   readonly spread: string;
   readonly nodeSelector: Readonly<Record<string, string>> | undefined;
@@ -46,6 +51,8 @@ export interface Demand {
 export type Shortage =
   /** There are too few validators. */
   | { readonly of: 'validators'; readonly candidates: number }
+  /** Too few validators have memory for its stage. */
+  | { readonly of: 'memory'; readonly candidates: number; readonly bytes: number }
   /** There are enough validators, but their volumes are too small. */
   | {
       readonly of: 'room';
@@ -61,6 +68,8 @@ export interface ShardAssignment {
   /** Validators that should hold it, best first. */
   readonly wanted: readonly string[];
   readonly shortage: Shortage | undefined;
+  /** Present if it must do with fewer replicas, so that another stage gets their memory. */
+  readonly replicas?: number;
   /** False if its whole group has no places for lack of space. */
   readonly isPlaced: boolean;
 }
@@ -72,7 +81,8 @@ export interface ShardAssignment {
  * - No validator is given a shard that it has no space for. The space of existing copies is reserved first.
  * - Shards with the fewest live replicas get space first.
  * - Shards that were never placed get places as a whole group or not at all.
- * - After a plan was carried out, the next plan is the same.
+ * - No validator is given a stage that it has no memory for, and stages are spread over validators.
+ * - After a plan was carried out, the next plan is the same. Stages may need a few plans to get there.
  * @param demands in the order in which groups get places, the oldest first
  */
 export function planShards(demands: readonly Demand[], places: readonly Place[]): ReadonlyMap<string, ShardAssignment> {
@@ -108,6 +118,8 @@ const urgency = ({ live, replicas }: Demand): number => (live >= replicas ? Numb
 /** Grades below and above those of {@link Place}. */
 const FIRST = -1;
 const LAST = 10;
+/** What each other stage on a validator adds to its grade. Half of it keeps a stage where it is, among validators with equally many. */
+const BUSY = 0.001;
 
 /** Reserved bytes on the volume of each validator. */
 interface Reserved {
@@ -120,10 +132,12 @@ interface Reserved {
 /** Keeps account of the space on all volumes while places are chosen. */
 class Ledger {
   readonly #places: readonly Place[];
+  readonly #memory: StageMemory;
   #reserved: Reserved = { staying: new Map(), leaving: new Map() };
 
   constructor(demands: readonly Demand[], places: readonly Place[]) {
     this.#places = places;
+    this.#memory = new StageMemory(demands, places);
     for (const { holders, bytes } of demands) {
       for (const { node, stays } of holders) addBytes(this.#reserved[stays ? 'staying' : 'leaving'], node, bytes);
     }
@@ -144,14 +158,16 @@ class Ledger {
 
   /** Chooses the validators for one shard, and reserves their space. @param isThere its holders have copies already */
   settle(demand: Demand, isThere: boolean): ShardAssignment {
-    const { key, replicas, bytes, spread, nodeSelector, isSteady, holders } = demand;
+    const replicas = this.#memory.replicasOf(demand);
+    const { key, bytes, spread, nodeSelector, isSteady, holders } = demand;
     const { staying, leaving } = this.#reserved;
     const held = new Set(holders.filter(({ stays }) => stays).map(({ node }) => node));
     const waiting = new Set(holders.filter(({ stays }) => !stays).map(({ node }) => node));
     for (const node of held) addBytes(staying, node, -bytes);
-    const allowed = this.#places.filter(
+    const selected = this.#places.filter(
       ({ node, labels, isOpen }) => (isOpen || held.has(node)) && isSelected(labels, nodeSelector),
     );
+    const allowed = selected.filter((one) => this.#memory.fits(demand, one));
     const fits = ({ node, capacity, reserve }: Place): boolean => {
       if (bytes === 0) return true;
       const free = capacity - (staying.get(node) ?? 0);
@@ -166,7 +182,8 @@ class Ledger {
       .map(({ node, weight, machine, zone, labels, grade }): Candidate => {
         const holds = held.has(node);
         // A validator whose volume is too small keeps its copy only if nobody else can take it.
-        const asItIs = grade + (withSpace.has(node) ? 0 : LAST);
+        const load = demand.memory === undefined ? 0 : BUSY * (this.#memory.othersOn(demand, node) + (holds ? 0 : 0.5));
+        const asItIs = grade + load + (withSpace.has(node) ? 0 : LAST);
         return {
           ...{ node, weight, machine, zone, holds },
           domain: labels?.[spread],
@@ -178,7 +195,14 @@ class Ledger {
     for (const node of chosen) addBytes(staying, node, bytes);
     for (const node of chosen) if (waiting.has(node)) addBytes(leaving, node, -bytes);
     for (const node of held) if (!chosen.has(node)) addBytes(leaving, node, bytes);
-    return { wanted, shortage: this.#shortage(demand, allowed.length, withSpace, wanted), isPlaced: true };
+    this.#memory.add(demand, wanted);
+    const lacksMemory =
+      wanted.length < Math.min(demand.replicas, selected.length) &&
+      wanted.length === Math.min(replicas, allowed.length);
+    const shortage: Shortage | undefined = lacksMemory
+      ? { of: 'memory', candidates: selected.length, bytes: demand.memory ?? 0 }
+      : this.#shortage(demand, allowed.length, withSpace, wanted);
+    return { wanted, shortage, isPlaced: true, ...(replicas < demand.replicas && { replicas }) };
   }
 
   #shortage(

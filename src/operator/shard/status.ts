@@ -1,4 +1,5 @@
 import { findCondition, type ModelShardStatus, REASONS, readyText } from '../../api/index.ts';
+import { memoryText } from '../../pipeline/index.ts';
 import type { Model, ModelShard } from '../kinds.ts';
 import {
   type DesiredCondition,
@@ -12,6 +13,7 @@ import { availableReplicas, type Copy, type HoldersInput, type Location, nextHol
 import { partsOf, type ShardVersion, sizeOf } from './parts.ts';
 import type { ShardAssignment, Shortage } from './plan.ts';
 import { nextRepair, type Repair } from './repair.ts';
+import { stageStatus } from './stage-status.ts';
 
 /** FullyReplicated stays True for this long after a new version was certified, so that it does not flap. */
 const FETCH_GRACE_MS = 30_000;
@@ -98,6 +100,10 @@ export function shardStatus(world: ShardWorld): ModelShardStatus {
     conditions,
     ...(version === undefined ? {} : { ...contentOf(shard, version), copied: `${held}/${wanted}` }),
     ...(retainedChunks === 0 ? {} : { retainedChunks }),
+    // Until the operator has listened for long enough, it does not know who has loaded the stage.
+    ...(world.listening || before?.stage === undefined
+      ? stageStatus(shard, holders, world.copies)
+      : { stage: before.stage }),
     holders: [...holders],
     availableReplicas: available,
     ...(replicatedCid === undefined ? {} : { replicatedCid }),
@@ -125,7 +131,7 @@ function holdersInput(world: ShardWorld): HoldersInput {
       !listening && retainedChunks > 0 && holders.some(({ node }) => existing.has(node) && !copies.has(node)),
     wanted: assignment.wanted,
     isPlaced: assignment.isPlaced,
-    replicas: shard.spec.replicas,
+    replicas: assignment.replicas ?? shard.spec.replicas,
     chunks: version === undefined ? undefined : sizeOf(shard, version).chunks,
     ...{ copies, existing, failed, listening, locations },
   };
@@ -199,7 +205,7 @@ function unavailable(reason: DesiredCondition['reason'], message: string): reado
 function describeShortage(
   { shard, model, assignment }: ShardProgress,
   shortage: Shortage,
-): { readonly reason: 'CapacityExceeded' | 'UnderReplicated'; readonly message: string } {
+): { readonly reason: 'CapacityExceeded' | 'UnderReplicated' | 'InsufficientMemory'; readonly message: string } {
   const { replicas } = shard.spec;
   if (shortage.of === 'validators') {
     return {
@@ -207,6 +213,14 @@ function describeShortage(
       message:
         `This shard needs ${replicas} validators to hold it, but only ${shortage.candidates} can. ` +
         `Add validators, or lower shards.replicas of the Model.`,
+    };
+  }
+  if (shortage.of === 'memory') {
+    return {
+      reason: REASONS.InsufficientMemory,
+      message:
+        `Its stage adds ${memoryText(shortage.bytes)} to a validator. Only ${assignment.wanted.length} of ${shortage.candidates} have that to spare, but ${replicas} are needed. ` +
+        'Add validators, raise their resources.limits.memory, or lower shards.replicas of the Model.',
     };
   }
   const { bytes, candidates, fitting } = shortage;

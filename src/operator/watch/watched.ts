@@ -138,6 +138,7 @@ export const relevant = {
     spec.replicas,
     status?.versionCid === undefined,
     status?.availableReplicas,
+    status?.stage?.loadedBy,
     status?.holders?.map((holder) => [holder.node, isWanted(holder)]),
     findCondition({ status }, 'FullyReplicated')?.status,
   ],

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { BaseVersion, METRIC_NAMES, PretrainedPin, Unaudited } from '../../api/index.ts';
+import { BaseVersion, LayerRange, MAX_STAGES, METRIC_NAMES, PretrainedPin, Unaudited } from '../../api/index.ts';
 import { MAX_COMMITMENT_BYTES } from '../../audit/index.ts';
 import { bytesUpTo, decodeChecked, encodeChecked } from '../../codec/index.ts';
 import { cidText, count, holderText, MAX_OWNERS, nameText, peerIdText, uidText } from '../../membership/index.ts';
@@ -97,6 +97,10 @@ const report = z.object({
         pinned: version.exactOptional(),
         serves: z.union([cidText, z.literal('training')]).exactOptional(),
         pretrained: pretrained.exactOptional(),
+        stages: z
+          .array(LayerRange.extend({ sessions: count, milliseconds: z.number().min(0).exactOptional() }))
+          .max(MAX_STAGES + 2)
+          .exactOptional(),
         privacy: z.object({ holder: holderText, left: count, seen: count }).exactOptional(),
         commitment: bytesUpTo(MAX_COMMITMENT_BYTES).exactOptional(),
         credit: z.object({ claimed: count, audited: count, failed: count, credited: count }).exactOptional(),

@@ -1,4 +1,4 @@
-import type { BaseVersion, Metrics, PretrainedPin, Unaudited } from '../../api/index.ts';
+import type { BaseVersion, LayerRange, Metrics, PretrainedPin, Unaudited } from '../../api/index.ts';
 import type { Credit } from '../../audit/index.ts';
 import type { AuditReport } from './audit-reports.ts';
 import type { ConvictionReport } from './convictions.ts';
@@ -43,6 +43,13 @@ export interface PretrainedReport {
   readonly chat?: true;
 }
 
+/** A stage of a pipeline that the sender has loaded. */
+export interface StageReport extends LayerRange {
+  readonly sessions: number;
+  /** The time that it computes for one token, as a moving average. Absent before the first request. */
+  readonly milliseconds?: number;
+}
+
 /** The steps of `learning.privacy` that a validator has. */
 export interface LeaseReport {
   /** Random, and new after each start. */
@@ -84,6 +91,8 @@ export interface ModelReport {
   /** CID of the version that answers requests here, or `training` for the weights in training. Absent if none can. */
   readonly serves?: string;
   readonly pretrained?: PretrainedReport;
+  /** Present for a model with a pipeline. */
+  readonly stages?: readonly StageReport[];
   /** Present while it can train a model with `learning.privacy`. */
   readonly privacy?: LeaseReport;
   /** With `learning.audit`: the sender's newest signed commitment, encoded. */

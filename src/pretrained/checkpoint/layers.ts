@@ -35,6 +35,8 @@ export interface LinearOptions {
 /** Adds the modules of a checkpoint to a graph. Modules are named as in transformers. Methods throw PretrainedError. */
 export class Layers {
   readonly g: GraphBuilder;
+  /** The hidden state before each block of an encoder. */
+  readonly blockInputs: Value[] = [];
   readonly #checkpoint: Checkpoint;
   readonly #options: LayersOptions;
   readonly #adapter: AdapterInput[] = [];

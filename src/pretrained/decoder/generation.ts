@@ -22,20 +22,31 @@ export function startGeneration(
   sampling: Sampling,
   read: (tokens: readonly number[]) => Float32Array,
 ): Generation {
+  const tokens: number[] = [];
+  const steps = generationSteps(model, prompt, sampling, tokens);
+  return { tokens, next: () => steps.finished() ?? steps.accept(read(steps.unread())) };
+}
+
+/**
+ * A generation for a caller that gets the logits itself: until it is `finished`, the model reads the `unread` tokens, and `accept` takes the
+ * logits of the token after them.
+ * @param tokens receives the generated tokens
+ * @throws BadInputError as Decoder.generate
+ */
+export function generationSteps(model: Model, prompt: readonly number[], sampling: Sampling, tokens: number[]) {
   const maxTokens = checkedMaxTokens(model, prompt, sampling.maxTokens);
   const sampler = new Sampler(sampling, seeded(sampling.seed), mathOf(model.isExact === true).exp);
   const stream = new TextStream(model.tokenizer, prompt);
   const stops = new StopTexts(sampling.stop ?? []);
-  const tokens: number[] = [];
   let position = 0;
   let finishReason: GenerationStep['finishReason'] = maxTokens === 0 ? 'length' : undefined;
+  const unread = (): readonly number[] =>
+    position < prompt.length ? prompt.slice(position, position + PROMPT_PIECE) : tokens.slice(-1);
   return {
-    tokens,
-    next() {
-      if (finishReason !== undefined) return { text: '', finishReason };
-      const piece = position < prompt.length ? prompt.slice(position, position + PROMPT_PIECE) : tokens.slice(-1);
-      const logits = read(piece);
-      position += piece.length;
+    finished: (): GenerationStep | undefined => finishReason && { text: '', finishReason },
+    unread,
+    accept(logits: Float32Array): GenerationStep {
+      position += unread().length;
       if (position < prompt.length) return { text: '' };
       const token = sampler.choose(logits);
       tokens.push(token);

@@ -1,4 +1,4 @@
-import type { Lora } from '../../api/index.ts';
+import type { LayerRange, Lora } from '../../api/index.ts';
 import type { Elementary } from '../../base/index.ts';
 import { type Graph, GraphBuilder, type Value } from '../../graph/index.ts';
 import type { Checkpoint } from '../checkpoint/index.ts';
@@ -26,13 +26,15 @@ export class Network {
       throw malformed(`The model has more layers than the ${layers} in config.json`);
   }
 
-  /** See DecoderModel.forward. */
-  forward(g: GraphBuilder, lora?: Lora) {
+  /** See DecoderModel.forward. Layers that do not start the model read the input `hidden`, and only the last are normalized. */
+  forward(g: GraphBuilder, lora?: Lora, range = this.#allLayers) {
     const { architecture } = this;
     const pass = this.#pass(g, lora, false);
     const { layers } = pass;
-    const hidden = architecture.normalize(layers, this.#blocks(pass, this.#embed(pass), 0, architecture.layers));
-    return { hidden, logits: (rows: Value) => architecture.head(layers, rows), adapter: layers.adapter() };
+    const input = this.#input(pass, range);
+    const output = this.#blocks(pass, input, range);
+    const hidden = range.to === architecture.layers ? architecture.normalize(layers, output) : output;
+    return { input, hidden, logits: (rows: Value) => architecture.head(layers, rows), adapter: layers.adapter() };
   }
 
   /** See DecoderModel.feeds. Padding needs no mask, because no token sees a later one. */
@@ -44,24 +46,31 @@ export class Network {
     return { ...this.#feeds(tokens, batch.length), lengths: { shape: [batch.length], data: lengths } };
   }
 
-  /** Continues one sequence. Its outputs are the `logits` after the last token, and what the cache takes. */
-  cachedGraph(lora?: Lora): Graph {
+  /** Continues one sequence. Its outputs are what the cache takes, and the `logits` after the last token, or else `hidden`. */
+  cachedGraph(lora?: Lora, range = this.#allLayers): Graph {
     const { architecture } = this;
     const g = new GraphBuilder();
     const pass = this.#pass(g, lora, true);
     const { layers, attention } = pass;
-    const last = g.slice(this.#blocks(pass, this.#embed(pass), 0, architecture.layers), 0, -1);
+    const hidden = this.#blocks(pass, this.#input(pass, range), range);
     // This refuses a target of LoRA that matches no module.
     layers.adapter();
-    return g.build({ ...attention.outputs, logits: architecture.head(layers, architecture.normalize(layers, last)) });
+    if (range.to < architecture.layers) return g.build({ ...attention.outputs, hidden });
+    const last = architecture.normalize(layers, g.slice(hidden, 0, -1));
+    return g.build({ ...attention.outputs, logits: architecture.head(layers, last) });
   }
 
   cachedFeeds(tokens: readonly number[], cache: KeyValueCache): Feeds {
     return { ...this.#feeds(Int32Array.from(tokens), 1, cache), ...cache.feeds() };
   }
 
-  emptyCache(maxTokens: number): KeyValueCache {
-    return new KeyValueCache(this.architecture.heads, [...Array(this.architecture.layers).keys()], maxTokens);
+  emptyCache(maxTokens: number, { from, to } = this.#allLayers): KeyValueCache {
+    const layers = Array.from({ length: to - from }, (_, at) => from + at);
+    return new KeyValueCache(this.architecture.heads, layers, maxTokens);
+  }
+
+  get #allLayers(): LayerRange {
+    return { from: 0, to: this.architecture.layers };
   }
 
   #pass(g: GraphBuilder, lora: Lora | undefined, isCached: boolean): Pass {
@@ -72,13 +81,13 @@ export class Network {
     };
   }
 
-  #embed({ layers }: Pass): Value {
+  #input({ layers }: Pass, { from }: LayerRange): Value {
+    if (from > 0) return layers.g.input('hidden', 'float32', ['rows', this.architecture.hiddenSize]);
     const input = (name: string): Value => layers.g.input(name, 'int32', ['rows']);
     return this.architecture.embed(layers, input('tokens'), input('positions'));
   }
 
-  /** The blocks `[from, to)`. */
-  #blocks(pass: Pass, hidden: Value, from: number, to: number): Value {
+  #blocks(pass: Pass, hidden: Value, { from, to }: LayerRange): Value {
     let x = hidden;
     for (let index = from; index < to; index++) x = this.architecture.block(pass, index, x);
     return x;

@@ -54,14 +54,22 @@ export interface BlockLayout {
 /**
  * Adds all blocks of a transformer encoder.
  * @param embedded [batch, tokens, size]
- * @param mask is added to the attention scores
+ * @param tokens the mask that is added to the attention scores, or the number of tokens if there is no padding
  * @returns [batch * tokens, size]
  */
-export function blocks(layers: Layers, sizes: Sizes, layout: BlockLayout, embedded: Value, mask?: Value): Value {
+export function blocks(
+  layers: Layers,
+  sizes: Sizes,
+  layout: BlockLayout,
+  embedded: Value,
+  tokens: Value | number,
+): Value {
   const { g } = layers;
   const { size, heads, inner, epsilon, activation } = sizes;
   if (size % heads !== 0) throw malformed(`config.json has ${heads} attention heads, which do not divide ${size}`);
-  const headShape = [g.dim(embedded, 0), g.dim(embedded, 1), heads, size / heads];
+  const mask = typeof tokens === 'number' ? undefined : tokens;
+  // It must not depend on `embedded`, which the later stages of a pipeline do not have.
+  const headShape = [...(mask === undefined ? [-1, tokens] : [g.dim(mask, 0), -1]), heads, size / heads];
 
   const attention = (block: string, x: Value): Value => {
     const [query, key, value, output] = layout.attention;
@@ -83,6 +91,7 @@ export function blocks(layers: Layers, sizes: Sizes, layout: BlockLayout, embedd
   let x = g.reshape(embedded, [-1, size]);
   for (let index = 0; index < sizes.layers; index++) {
     const block = `${layout.list}.${index}`;
+    layers.blockInputs.push(x);
     for (const [at, branch] of [attention, feedForward].entries()) {
       const norm = (y: Value): Value => layers.layerNorm(`${block}.${layout.norms[at]}`, y, size, epsilon);
       const result = branch(block, layout.isPreNorm ? norm(x) : x);

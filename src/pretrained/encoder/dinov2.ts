@@ -46,7 +46,13 @@ export function dinov2(checkpoint: Checkpoint): ImageNetwork {
       const stored = layers.stored('embeddings.position_embeddings', [1, 1 + side ** 2, size]);
       const positions = g.constant(interpolated(stored, side, size, grid));
       const embedded = g.add(embedPatches(layers, patches, size, patchSize), positions);
-      const hidden = blocks(layers, sizes, { ...LAYOUT, hasQkvBias: config.qkv_bias }, embedded);
+      const hidden = blocks(
+        layers,
+        sizes,
+        { ...LAYOUT, hasQkvBias: config.qkv_bias },
+        embedded,
+        1 + grid.rows * grid.columns,
+      );
       return layers.layerNorm('layernorm', hidden, size, sizes.epsilon);
     },
     classify: (layers, pool, labels) =>

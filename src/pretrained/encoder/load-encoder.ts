@@ -42,7 +42,7 @@ export async function loadEncoder(model: EncoderModel, options: LoadEncoderOptio
         index,
         tokens: model.modality === 'text' ? input.length : model.maxTokens,
       }));
-      const batches = [...batchesOf(items, model.activationBytes, maxPadding)];
+      const batches = [...batchesOf(items, (tokens) => model.activationBytes(tokens) / BATCH_BYTES, maxPadding)];
       for (const batch of batches) {
         const feeds = { ...model.feeds(batch.map(({ input }) => input)), ...adapterFeeds(adapter) };
         const rows = session.run(feeds).result?.data ?? new Float32Array();
@@ -60,7 +60,7 @@ export async function loadEncoder(model: EncoderModel, options: LoadEncoderOptio
 /** Groups sequences of similar length, the longest first. One that exceeds the budget of a batch runs alone. */
 export function batchesOf<T extends { readonly tokens: number }>(
   items: readonly T[],
-  activationBytes: (tokens: number) => number,
+  shareOfBudget: (tokens: number) => number,
   maxPadding = MAX_PADDING,
 ): readonly (readonly T[])[] {
   const batches: T[][] = [];
@@ -70,7 +70,7 @@ export function batchesOf<T extends { readonly tokens: number }>(
     const longest = batch[0]?.tokens ?? 0;
     const size = batch.length + 1;
     used += item.tokens;
-    const fits = size <= MAX_BATCH_SIZE && size * activationBytes(longest) <= BATCH_BYTES;
+    const fits = size <= MAX_BATCH_SIZE && size * shareOfBudget(longest) <= 1;
     if (batch.length > 0 && fits && used >= (1 - maxPadding) * size * longest) {
       batch.push(item);
     } else {

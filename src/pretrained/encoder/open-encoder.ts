@@ -41,6 +41,7 @@ export async function openEncoder(checkpoint: Checkpoint): Promise<EncoderModel>
   return {
     modality: network.modality,
     dimensions: sizes.size,
+    ...(network.modality === 'text' && { vocabulary: network.vocabulary }),
     maxTokens: input.maxTokens,
     ...(classifier === undefined ? {} : { classifier }),
     // Scores before and after the mask and softmax, and the widest layers.
@@ -63,6 +64,7 @@ export async function openEncoder(checkpoint: Checkpoint): Promise<EncoderModel>
         embeddings: input.isNormalized ? g.normalize(pooled) : pooled,
         logits: classifier && network.classify(frozen, pool, classifier.labels.length),
         adapter: layers.adapter(),
+        blockInputs: layers.blockInputs,
       };
     },
   };

@@ -17,12 +17,16 @@ export interface EncoderValues {
   readonly logits?: Value | undefined;
   /** Modules are named as in transformers' AutoModel, without the prefix of the family. */
   readonly adapter: readonly AdapterInput[];
+  /** The hidden state before each layer, [batch * tokens, dimensions]. */
+  readonly blockInputs: readonly Value[];
 }
 
 /** A model that maps texts or images to vectors, without its weights in memory. */
 export interface EncoderModel {
   readonly modality: 'text' | 'image';
   readonly dimensions: number;
+  /** Only for texts. */
+  readonly vocabulary?: number;
   /** The longest sequence. For images, the number of patches and the class token. */
   readonly maxTokens: number;
   /** Present if the checkpoint has a classifier. `activation` turns its logits into predictions. */

@@ -82,7 +82,13 @@ export function vit(checkpoint: Checkpoint): ImageNetwork {
         );
       const positions = layers.weight('embeddings.position_embeddings', [1, 1 + side ** 2, size]);
       const embedded = layers.g.add(embedPatches(layers, patches, size, patchSize), positions);
-      const hidden = blocks(layers, sizes, { ...VIT_LAYOUT, hasQkvBias: config.qkv_bias }, embedded);
+      const hidden = blocks(
+        layers,
+        sizes,
+        { ...VIT_LAYOUT, hasQkvBias: config.qkv_bias },
+        embedded,
+        1 + rows * columns,
+      );
       return layers.layerNorm('layernorm', hidden, size, sizes.epsilon);
     },
     classify: (layers, pool, labels) => layers.linear('classifier', pool('cls'), size, labels),

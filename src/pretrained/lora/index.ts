@@ -6,4 +6,5 @@ export {
   type LabelledInput,
   type TokenSequence,
 } from './networks.ts';
+export { pipelineSession } from './pipeline-session.ts';
 export { type AdapterSession, loadAdapterSession } from './session.ts';

@@ -1,6 +1,6 @@
 import type { Lora } from '../../api/index.ts';
 import { type Graph, GraphBuilder, gradientsOf, type Tensor, type Value } from '../../graph/index.ts';
-import type { DecoderModel } from '../decoder/types.ts';
+import type { DecoderModel, DecoderValues } from '../decoder/types.ts';
 import type { EncoderModel, PreparedInput } from '../encoder/types.ts';
 
 /** A tensor that is trained. It is an input of the graphs. */
@@ -86,13 +86,9 @@ export interface TokenSequence {
  */
 export function decoderNetwork(model: DecoderModel, lora: Lora): AdapterNetwork<TokenSequence> {
   const g = new GraphBuilder();
-  const { hidden, logits, adapter } = model.forward(g, lora);
-  const picked = g.gather(hidden, g.input('picked', 'int32', ['predicted']));
-  const losses = g.crossEntropy(logits(picked), g.input('targets', 'int32', ['predicted']));
-  // No row is picked twice, so the gradient of Gather is another Gather, with a row of zeros for the others.
-  const byPicked = gradientsOf(g, losses, g.input('weights', 'float32', ['predicted']), [picked]);
-  const zeros = g.constant({ shape: [1, model.hiddenSize], data: new Float32Array(model.hiddenSize) });
-  const byHidden = g.gather(g.concat([zeros, ...byPicked], 0), g.input('places', 'int32', ['padded']));
+  const values = model.forward(g, lora);
+  const { hidden, adapter } = values;
+  const { losses, byHidden } = tokenLosses(g, values, model.hiddenSize);
   return {
     parameters: adapter,
     training: g.build({ losses, ...gradientsByName(g, hidden, byHidden, adapter) }),
@@ -104,15 +100,8 @@ export function decoderNetwork(model: DecoderModel, lora: Lora): AdapterNetwork<
       const longest = Math.max(...inputs.map(({ length }) => length));
       const rows = batch.flatMap(({ predicted }, row) => Array.from(predicted, (at) => row * longest + at - 1));
       const targets = batch.flatMap(({ tokens, predicted }) => Array.from(predicted, (at) => tokens[at] ?? 0));
-      const places = new Int32Array(batch.length * longest);
-      for (const [place, row] of rows.entries()) places[row] = place + 1;
-      return {
-        ...model.feeds(inputs),
-        picked: vector(Int32Array.from(rows)),
-        places: vector(places),
-        targets: vector(Int32Array.from(targets)),
-        weights: vector(new Float32Array(rows.length).fill(1)),
-      };
+      const labels = { picked: Int32Array.from(rows), targets: Int32Array.from(targets) };
+      return { ...model.feeds(inputs), ...labelFeeds(labels, batch.length * longest) };
     },
     outputsOf(batch, all) {
       let end = 0;
@@ -122,6 +111,24 @@ export function decoderNetwork(model: DecoderModel, lora: Lora): AdapterNetwork<
       });
     },
   };
+}
+
+/** Adds the loss of each predicted token to a graph, and the gradient of their weighted sum by the last hidden state. */
+export function tokenLosses(g: GraphBuilder, { hidden, logits }: DecoderValues, hiddenSize: number) {
+  const picked = g.gather(hidden, g.input('picked', 'int32', ['predicted']));
+  const losses = g.crossEntropy(logits(picked), g.input('targets', 'int32', ['predicted']));
+  // No row is picked twice, so the gradient of Gather is another Gather, with a row of zeros for the others.
+  const byPicked = gradientsOf(g, losses, g.input('weights', 'float32', ['predicted']), [picked]);
+  const zeros = g.constant({ shape: [1, hiddenSize], data: new Float32Array(hiddenSize) });
+  return { losses, byHidden: g.gather(g.concat([zeros, ...byPicked], 0), g.input('places', 'int32', ['padded'])) };
+}
+
+/** The inputs of {@link tokenLosses}. @param rows of the hidden state, of which `picked` names those that predict `targets` */
+export function labelFeeds({ picked, targets }: Record<'picked' | 'targets', Int32Array>, rows: number) {
+  const places = new Int32Array(rows);
+  for (const [place, row] of picked.entries()) places[row] = place + 1;
+  const weights = vector(new Float32Array(picked.length).fill(1));
+  return { picked: vector(picked), places: vector(places), targets: vector(targets), weights };
 }
 
 const vector = <Data extends Float32Array | Int32Array>(data: Data): Tensor<Data> => ({ shape: [data.length], data });

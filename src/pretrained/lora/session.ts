@@ -1,7 +1,7 @@
 import type { NamedTensor } from '../../codec/index.ts';
 import { elementsOf, type Tensor } from '../../graph/index.ts';
 import { adapterFeeds, type LoadModelOptions, loadSession } from '../checkpoint/index.ts';
-import { type Costs, costsOf } from './costs.ts';
+import { costsOf } from './costs.ts';
 import type { AdapterNetwork } from './networks.ts';
 
 /** A micro-batch has more than one sequence only while its activations fit into this. */
@@ -53,7 +53,12 @@ export async function loadAdapterSession<Example>(
     training.dispose();
     throw error;
   });
-  const batchesOf = (examples: readonly Example[]) => microBatches(examples, network.tokensOf, costs);
+  const batchesOf = (examples: readonly Example[]) =>
+    microBatches(
+      examples,
+      network.tokensOf,
+      (count, tokens) => costs.activationBytes(count, tokens) <= MICRO_BATCH_BYTES,
+    );
   return {
     gradients(examples, parameters) {
       const flat = new Float32Array(size);
@@ -96,7 +101,7 @@ export async function loadAdapterSession<Example>(
 export function microBatches<Example>(
   examples: readonly Example[],
   tokensOf: (example: Example) => number,
-  { activationBytes }: Pick<Costs, 'activationBytes'>,
+  fits: (sequences: number, tokens: number) => boolean,
 ): readonly (readonly Example[])[] {
   const batches: { readonly longest: number; readonly examples: Example[]; padding: number }[] = [];
   for (const example of examples.toSorted((a, b) => tokensOf(b) - tokensOf(a))) {
@@ -105,7 +110,7 @@ export function microBatches<Example>(
     if (
       last === undefined ||
       last.padding + last.longest - tokens > RUN_TOKENS ||
-      activationBytes(last.examples.length + 1, last.longest) > MICRO_BATCH_BYTES
+      !fits(last.examples.length + 1, last.longest)
     ) {
       batches.push({ longest: tokens, examples: [example], padding: 0 });
     } else {

@@ -13,10 +13,10 @@ import type { PretrainedOptions } from './types.ts';
 type Learner = NonNullable<Training['learner']>;
 
 /** How the spec of a model uses its base. */
-function useOf({ spec: { task, data, architecture } }: CharterModel, base: BaseModel): BaseUse {
+export function useOf({ uid, spec: { task, data, architecture, pipeline } }: CharterModel, base: BaseModel): BaseUse {
   const { quantize, lora } = architecture.pretrained ?? {};
   const output = task === 'generation' ? 'text' : task === 'embedding' || data !== undefined ? 'embeddings' : 'logits';
-  return { base, output, quantize, lora };
+  return { base, output, quantize, lora, ...(pipeline && { pipeline: uid }) };
 }
 
 /** A classifier that is trained means nothing without its head. */

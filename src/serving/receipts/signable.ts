@@ -23,6 +23,10 @@ export const inTrainingMessage = (name: string): string =>
 /** Refuses a call for a receipt that the spec rules out. @throws BadInputError */
 export function checkSignable(model: CharterModel, call: Call): void {
   const { name, spec } = model;
+  if (spec.pipeline !== undefined)
+    throw new BadInputError(
+      `Model "${name}" has a pipeline, in which no validator computes a whole answer. It gives no receipts.`,
+    );
   if (servesTraining(model) && (call.version ?? call.cid) === undefined)
     throw new BadInputError(inTrainingMessage(name));
   if (spec.architecture.pretrained?.quantize !== undefined) {

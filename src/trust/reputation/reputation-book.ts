@@ -18,8 +18,8 @@ const INTERACTIONS: Readonly<Record<Interaction, { readonly value: number; reado
 };
 const CHALLENGE_PASSED = { value: 1, step: 0.1 };
 const CHALLENGE_FAILED = { value: 0, step: 0.4 };
-/** How far a missing receipt moves the factor of `interactions` towards 0, and a right one towards 1. */
-const RECEIPT_STEP = 0.3;
+/** How far a failed spot check moves the factor of `interactions` towards 0, and a passed one towards 1. */
+const SPOT_CHECK_STEP = 0.3;
 const MERGE_STEP = 0.05;
 /** A merged model that raises our loss by this share counts as 0, one that does not raise it as 1. */
 const MERGE_SCALE = 0.5;
@@ -59,7 +59,7 @@ export class ReputationBook {
   readonly #peers = new Map<string, PeerRecord>();
   #convicted: ReadonlySet<string> = new Set();
   #standings: ReadonlyMap<string, number> = new Map();
-  /** The share of `interactions` that peers have lost by missing receipts, and when that was. */
+  /** The share of `interactions` that peers have lost by spot checks, and when that was. */
   readonly #withheld = new Map<string, { readonly share: number; readonly at: number }>();
 
   /** @param clock monotonic milliseconds */
@@ -96,9 +96,9 @@ export class ReputationBook {
     this.#standings = standings;
   }
 
-  /** Notes whether a peer gave a receipt that it owed. Such checks are rare, so they set a factor, which other answers do not undo. */
-  receipt(peer: string, isGiven: boolean): void {
-    const share = this.#withheldBy(peer) * (1 - RECEIPT_STEP) + (isGiven ? 0 : RECEIPT_STEP);
+  /** Notes whether a peer gave a receipt that it owed, or the right result of a stage. Such checks are rare, so they set a factor, which other answers do not undo. */
+  spotCheck(peer: string, isPassed: boolean): void {
+    const share = this.#withheldBy(peer) * (1 - SPOT_CHECK_STEP) + (isPassed ? 0 : SPOT_CHECK_STEP);
     if (share > 0) this.#withheld.set(peer, { share, at: this.#clock.now() });
     dropOldest(this.#withheld, MAX_PEERS);
   }

@@ -46,12 +46,12 @@ function textOf(shards: readonly ShownShard[], short: number): string {
   return `${short} of ${plural(shards.length, 'shard')} ${short === 1 ? 'has' : 'have'} fewer copies than wanted.`;
 }
 
-function rowOf({ index, wanted, complete, isRepairing, copies, chunks, bytes: size }: ShownShard): HTMLElement {
-  const of = `${complete} of ${wanted} copies${isRepairing ? ', repairing' : ''}`;
+function rowOf({ index, wanted, complete, isRepairing, stage, copies, chunks, bytes: size }: ShownShard): HTMLElement {
+  const of = `${stage === undefined ? '' : `${stage}; `}${complete} of ${wanted} copies${isRepairing ? ', repairing' : ''}`;
   return el(
     'li',
     { class: complete < wanted ? 'short' : undefined },
-    el('span', { class: 'part' }, `Shard ${index}`),
+    el('span', { class: 'part' }, `${stage === undefined ? 'Shard' : 'Stage'} ${index}`),
     el('span', { class: 'of', title: `${plural(chunks, 'chunk')}, ${bytes(size)} each copy` }, of),
     el(
       'span',

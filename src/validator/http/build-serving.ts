@@ -14,6 +14,7 @@ import {
 } from '../../serving/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import type { ModelTasks } from '../learn/model-tasks.ts';
+import type { Pipelines } from '../pipeline/build-pipelines.ts';
 import type { BaseSource, BaseState } from '../pretrained/types.ts';
 import { buildReceipts } from '../receipts/build-receipts.ts';
 import { signerIn, signingAs } from '../receipts/signing.ts';
@@ -29,6 +30,7 @@ export interface Serving {
   readonly serves: (uid: string) => string | undefined;
   /** Why the base of a pretrained model cannot be loaded. */
   readonly servingProblem: (uid: string) => ProblemReport | undefined;
+  readonly stages: Pipelines['report'];
   /** Follows new versions, and frees what is not used. */
   readonly refresh: () => Promise<void>;
   /** Checks the signed answers of other validators now and then, until aborted. */
@@ -42,6 +44,7 @@ export function buildServing(
   versions: Pick<StoredVersions, 'list' | 'served' | 'read'>,
   tasks: Pick<ModelTasks, 'get'>,
   bases: BaseSource,
+  pipelines: Pick<Pipelines, 'of' | 'report'>,
 ): Serving {
   const { backend, overlay, roster, neighbours, state, metrics, world, log } = context;
   const models = () => overlay.charter?.models ?? [];
@@ -51,6 +54,7 @@ export function buildServing(
     backend,
     clock,
     log,
+    pipelineOf: pipelines.of,
     onBatch: (inputs) => metrics.batchInputs.observe(inputs),
   });
   const drain = new Drain(clock);
@@ -105,6 +109,7 @@ export function buildServing(
     drain,
     serves: (uid) => server.serves(uid),
     servingProblem: (uid) => server.problem(uid),
+    stages: pipelines.report,
     refresh: async () => {
       server.refresh();
       await Promise.all([server.isIdle && cache.stopIfIdle(), pretrained.stopIfIdle()]);

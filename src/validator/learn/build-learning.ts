@@ -6,6 +6,7 @@ import type { AuditStore } from '../audit/audit-store.ts';
 import { jobLimitsOf } from '../jobs/job-limits.ts';
 import { JobTraining } from '../jobs/job-training.ts';
 import { encodeLearn, LEARN_PROTOCOL } from '../member-protocols.ts';
+import type { Pipelines } from '../pipeline/build-pipelines.ts';
 import type { BaseSource } from '../pretrained/types.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
 import type { ValidatorContext } from '../start/context.ts';
@@ -37,6 +38,7 @@ export interface LearningLinks {
   readonly versions: () => Pick<Versions, 'catchUp' | 'advance' | 'latest' | 'stored' | 'reports'>;
   readonly userRows: Pick<UserRows, 'of' | 'dropInvalid'>;
   readonly bases: BaseSource;
+  readonly pipelines: Pick<Pipelines, 'of'>;
   readonly chunks: Chunks;
   readonly startRun: AuditStore['startRun'];
 }
@@ -110,7 +112,7 @@ export function buildLearning(context: ValidatorContext, links: LearningLinks): 
 /** Real data, real training workers, and neighbours over the overlay. */
 function modelTaskOptions(
   context: ValidatorContext,
-  { versions, userRows, bases, startRun }: LearningLinks,
+  { versions, userRows, bases, pipelines, startRun }: LearningLinks,
   keepers: EmbeddingKeepers,
   isPaused: (uid: string) => boolean,
   onSpent: (uid: string) => void,
@@ -131,6 +133,7 @@ function modelTaskOptions(
         )),
         base,
         embeddings: keepers(model, signal),
+        pipeline: model.spec.pipeline && pipelines.of(model.uid),
       };
     },
     watchData: (model) => watchFiles(model, options, world.monotonic),

@@ -23,6 +23,7 @@ export interface LoadedData {
   readonly start?: StartModel | undefined;
   readonly base?: BaseModel | undefined;
   readonly embeddings?: EmbeddingKeeper | undefined;
+  readonly pipeline?: LearnerInit['pipeline'];
   /** Closes the files, once the learner has read them. */
   release?(): Promise<void>;
 }
@@ -69,6 +70,7 @@ export async function startLearner(
     start: loaded.start,
     base: loaded.base,
     embeddings: loaded.embeddings,
+    pipeline: loaded.pipeline,
     scratch: options.scratch,
     onProgress: options.onProgress,
     backend,

@@ -110,12 +110,14 @@ export class Bases implements BaseSource {
       this.models().find(({ uid, generation }) => uid === given.uid && generation === given.generation) ?? given;
     const { entry, running } = this.#find(model);
     const { verified, download } = running?.stored ?? {};
+    // The stages of a pipeline are planned from the base, so it is reported only with the sizes of its layers.
+    const sizes = model.spec.pipeline === undefined ? {} : entry?.sizes && { sizes: entry.sizes };
     const pretrained: PretrainedReport =
       model.pin === undefined
         ? { ...(entry?.found && { pin: entry.found }) }
         : {
             ...(download && { download }),
-            ...(verified && { base: versionOf(verified) }),
+            ...(verified && sizes && { base: { ...versionOf(verified), ...sizes } }),
             ...(entry?.canChat && { chat: true }),
           };
     return { pretrained, ...(state.kind === 'failed' && { problem: state.problem }) };

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { Logger } from 'pino';
-import type { Pretrained, PretrainedPin } from '../../api/index.ts';
+import type { LayerSizes, Pretrained, PretrainedPin } from '../../api/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import type { ProblemReport } from '../../overlay/index.ts';
 import {
@@ -51,6 +51,8 @@ export class PretrainedModel {
   agreed: PretrainedPin | undefined;
   /** Whether its files have a chat template. Known once they are inspected. */
   canChat = false;
+  /** Known then too. */
+  sizes: LayerSizes | undefined;
   readonly #options: PretrainedModelOptions;
   readonly #search: Retry;
   readonly #inspection: Retry;
@@ -106,7 +108,9 @@ export class PretrainedModel {
   inspect(folder: string): void {
     if (this.isInspected(folder) || !this.#inspection.isDue) return;
     this.#inspecting ??= this.#attempt(this.#inspection, async () => {
-      this.canChat = (await inspectCheckpoint(folder, this.model.spec)).chat === true;
+      const { chat, sizes } = await inspectCheckpoint(folder, this.model.spec);
+      this.canChat = chat === true;
+      this.sizes = sizes;
       this.#inspected = folder;
       this.#inspection.reset();
     }).finally(() => {

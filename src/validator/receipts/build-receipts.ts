@@ -38,7 +38,7 @@ export function buildReceipts(context: ValidatorContext, { tasks, ...parts }: Re
     onOutcome: (peer, { name: model }, outcome) => {
       metrics.answerChecks.inc({ model, outcome });
       if (outcome === 'missing') log.warn({ peer, model }, 'a validator gave no receipt for an answer');
-      if (outcome === 'missing' || outcome === 'right') state.reputation.receipt(peer, outcome === 'right');
+      if (outcome === 'missing' || outcome === 'right') state.reputation.spotCheck(peer, outcome === 'right');
     },
     sleep: world.sleep,
     monotonic: world.monotonic,

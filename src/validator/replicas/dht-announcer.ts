@@ -53,13 +53,13 @@ export function keysOf(offer: Offer): readonly string[] {
 }
 
 /** A shard is about the base only while the model has no trained version. */
-function isComplete({ model, index, of, versionCid }: Placement, offer: Offer): boolean {
+function isComplete({ model, index, of, versionCid, layers }: Placement, offer: Offer): boolean {
   const base = offer.base?.(model);
   const version = versionCid ?? offer.newest(model) ?? base?.cid;
   const isBase = version === base?.cid;
   const holding = offer.holdings.find(({ cid }) => cid.toString() === version);
   if (holding === undefined || (!isBase && holding.manifest.model !== model)) return false;
-  const [from, to] = shardRange(holding.map.length, index, of, isBase ? base?.layerStarts : undefined);
+  const [from, to] = shardRange(holding.map.length, index, of, isBase ? base?.layerStarts : undefined, layers);
   for (let chunk = from; chunk < to; chunk++) if (!holding.map.has(chunk)) return false;
   return to > from;
 }

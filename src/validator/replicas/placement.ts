@@ -66,7 +66,7 @@ function placementsOf(charter: Charter | undefined, { model, cid, isCertified }:
   );
 }
 
-function* chunksOf({ index, of }: Placement, { chunks, layerStarts }: PlacedVersion): Iterable<number> {
-  const [from, to] = shardRange(chunks, index, of, layerStarts);
+function* chunksOf({ index, of, layers }: Placement, { chunks, layerStarts }: PlacedVersion): Iterable<number> {
+  const [from, to] = shardRange(chunks, index, of, layerStarts, layers);
   for (let chunk = from; chunk < to; chunk++) yield chunk;
 }

@@ -41,7 +41,7 @@ export function buildReporting(
   versions: Versions,
   { tasks, jobs, isDone }: Pick<Learning, 'tasks' | 'jobs' | 'isDone'>,
   bases: Bases,
-  serving: Required<Pick<ReportOptions, 'serves' | 'servingProblem'>>,
+  serving: Required<Pick<ReportOptions, 'serves' | 'servingProblem' | 'stages'>>,
   evidence: Pick<Evidence, 'reported'>,
   audits: Audits,
 ): Reporting {
@@ -62,6 +62,7 @@ export function buildReporting(
     certifiedAt: (version) => versions.certifiedAt(version),
     serves: serving.serves,
     servingProblem: serving.servingProblem,
+    stages: serving.stages,
     holdings,
     usedBytes: () => state.chunks.usedBytes,
     reputation: state.reputation,

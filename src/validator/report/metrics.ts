@@ -1,6 +1,7 @@
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import { gauge, processMetrics } from '../../metrics/index.ts';
 import { auditMetrics } from '../audit/audit-metrics.ts';
+import { pipelineMetrics } from '../pipeline/pipeline-metrics.ts';
 import { CertificationTime } from './certification-time.ts';
 
 /**
@@ -60,6 +61,7 @@ export function createValidatorMetrics(release?: string) {
       buckets: [0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 120, 300],
       registers,
     }),
+    ...pipelineMetrics(registers),
     firstTokenSeconds: new Histogram({
       name: 'murmuration_first_token_seconds',
       help: 'Time until the first token of a completion is computed, including the wait for its turn and for loading the model.',

@@ -38,6 +38,7 @@ export interface ReportOptions {
   readonly serves?: (uid: string) => string | undefined;
   /** Why the base of a pretrained model cannot be loaded for requests. */
   readonly servingProblem?: (uid: string) => ModelReport['problem'];
+  readonly stages?: (model: CharterModel) => Pick<ModelReport, 'stages' | 'problem'>;
   readonly holdings: Holdings;
   readonly usedBytes: () => number;
   readonly reputation: ReputationBook;
@@ -112,6 +113,7 @@ function modelReports(options: ReportOptions): readonly ModelReport[] {
     return {
       ...servingProblemOf(model, options),
       ...report,
+      ...options.stages?.(model),
       ...options.bases?.report(model),
       ...(serves === undefined ? {} : { serves }),
     };

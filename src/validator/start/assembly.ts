@@ -7,6 +7,7 @@ import { buildEvidence } from '../evidence/build-evidence.ts';
 import { buildServers } from '../http/build-servers.ts';
 import { buildServing } from '../http/build-serving.ts';
 import { buildLearning, type Learning } from '../learn/build-learning.ts';
+import { buildPipelines } from '../pipeline/build-pipelines.ts';
 import type { Bases } from '../pretrained/bases.ts';
 import { buildBases } from '../pretrained/build-bases.ts';
 import { buildChunks } from '../replicas/build-chunks.ts';
@@ -59,16 +60,18 @@ export async function assemble(
   const onNews = (): void => reporting.reporter.reportNow();
   const chunks = buildChunks(context, { versions: () => versions, bases: () => bases, onHeld: onNews }, opened);
   const bases: Bases = buildBases(context, chunks, onNews, opened);
+  const pipelines = buildPipelines(context, bases, onNews);
   const learning = buildLearning(context, {
     versions: () => versions,
     userRows: users.rows,
     bases,
+    pipelines,
     chunks,
     startRun: auditStore.startRun,
   });
   const { tasks, curves } = learning;
   const versions: Versions = buildVersions(context, chunks, { task: (uid) => tasks.get(uid), onCertified: onNews });
-  const serving = buildServing(context, versions.stored, tasks, bases);
+  const serving = buildServing(context, versions.stored, tasks, bases, pipelines);
   const evidence = buildEvidence(context, tasks, onNews);
   const audits = buildAudits(context, auditStore, tasks, versions.stored);
   const reporting: Reporting = buildReporting(context, chunks, versions, learning, bases, serving, evidence, audits);
@@ -115,6 +118,7 @@ export async function assemble(
 
   // Start the components. What is deferred last is stopped first.
   opened.defer(() => overlay.stop());
+  opened.defer(() => pipelines.close());
   opened.defer(() => serving.close());
   opened.defer(() => http.close());
   opened.defer(() => gateway.close());
@@ -141,7 +145,21 @@ export async function assemble(
   const { reporter, mailbox, deposit } = reporting;
   const loops = runLoops(
     context,
-    { chunks, bases, learning, versions, reporter, mailbox, deposit, announcer, userRequests, serving, evidence, save },
+    {
+      chunks,
+      bases,
+      pipelines,
+      learning,
+      versions,
+      reporter,
+      mailbox,
+      deposit,
+      announcer,
+      userRequests,
+      serving,
+      evidence,
+      save,
+    },
     running.signal,
   );
   const statements = followChain(context, { learning, versions, chunks, onCertified: onNews }, running.signal);

@@ -3,6 +3,7 @@ import type { Evidence } from '../evidence/build-evidence.ts';
 import type { Serving } from '../http/build-serving.ts';
 import type { SeatMailbox } from '../joint/seat-mailbox.ts';
 import type { Learning } from '../learn/build-learning.ts';
+import type { Pipelines } from '../pipeline/build-pipelines.ts';
 import type { Bases } from '../pretrained/bases.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
 import type { DhtAnnouncer } from '../replicas/dht-announcer.ts';
@@ -35,6 +36,7 @@ const SAVE_CURVES_MS = 30 * second;
 export interface LoopsOptions {
   readonly chunks: Chunks;
   readonly bases: Pick<Bases, 'sync'>;
+  readonly pipelines: Pick<Pipelines, 'sync'>;
   readonly learning: Learning;
   readonly versions: Versions;
   readonly reporter: Reporter;
@@ -79,6 +81,7 @@ export async function runLoops(context: ValidatorContext, parts: LoopsOptions, u
     again(REPLICAS_MS, 'keep the results of jobs', () =>
       context.problems.writing('results', () => chunks.results.sync(until)),
     ),
+    again(BASES_MS, 'load the stages that the charter places here', () => parts.pipelines.sync()),
     again(SERVING_MS, 'load the served versions', () => serving.refresh()),
     again(ANNOUNCE_MS, 'announce in the DHT what is here', () => announcer.sync()),
     again(MAIL_MS, 'send agreements to other owners', () => mailbox.deliver(until)),

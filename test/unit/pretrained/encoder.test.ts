@@ -170,7 +170,7 @@ it('puts each input into one batch of bounded memory and little padding', () => 
   const bytes = (tokens: number): number => tokens * 2 ** 17;
   fc.assert(
     fc.property(fc.array(fc.record({ tokens: fc.integer({ min: 1, max: 300 }) }), { size: 'medium' }), (items) => {
-      const batches = batchesOf(items, bytes);
+      const batches = batchesOf(items, (tokens) => bytes(tokens) / (32 * 2 ** 20));
       expect(batches.flat()).toHaveLength(items.length);
       expect(new Set(batches.flat()).size).toBe(items.length);
       for (const batch of batches.filter(({ length }) => length > 1)) {

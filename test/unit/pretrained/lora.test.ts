@@ -105,7 +105,11 @@ describe.each(EXECUTORS)('LoRA on %s', (_name, load) => {
 
 describe('microBatches', () => {
   const split = (lengths: number[], tokenBytes: number) =>
-    microBatches(lengths, (length) => length, { activationBytes: (rows, tokens) => rows * tokens * tokenBytes });
+    microBatches(
+      lengths,
+      (length) => length,
+      (rows, tokens) => rows * tokens * tokenBytes <= 192 * 2 ** 20,
+    );
 
   it('groups rows of similar length', () => {
     expect(split([5, 100, 7, 98], 1)).toEqual([

@@ -1,7 +1,9 @@
+import type { Pipeline } from '../../../pipeline/index.ts';
 import { InferenceUnavailableError } from '../../errors.ts';
 import { headOf } from '../../head/predict-with-head.ts';
 import type { InferenceWorker } from '../inference-thread.ts';
 import { OverloadedError } from './errors.ts';
+import { PipelinePasses } from './pipeline-passes.ts';
 import type {
   BaseInfo,
   BaseUse,
@@ -11,7 +13,9 @@ import type {
   Exactness,
   PretrainedWorkerOptions,
   RawInput,
+  Result,
   TrainedWeights,
+  Work,
 } from './protocol.ts';
 import { PretrainedThread, type PretrainedThreadOptions, startPretrainedWorker } from './thread.ts';
 
@@ -39,6 +43,8 @@ export interface PretrainedPredictor {
 }
 
 export interface PretrainedCacheOptions extends PretrainedWorkerOptions, PretrainedThreadOptions {
+  /** The pipeline of a Model, by its uid. */
+  readonly pipelineOf?: (uid: string) => Pipeline;
   readonly startWorker?: (options: PretrainedWorkerOptions) => InferenceWorker;
 }
 
@@ -73,12 +79,12 @@ export class PretrainedCache {
       isUnloaded = true;
       if (this.#thread?.held.delete(weights) === true) this.#thread.send({ kind: 'drop', weights });
     };
-    const run = async <T>(
-      ...call: Parameters<PretrainedThread['run']> extends [number, ...infer Rest] ? Rest : never
-    ): Promise<T> => {
+    const run = async <T>(work: Work, signal?: AbortSignal, onPiece?: (piece: Result) => void): Promise<T> => {
       const thread = this.#running();
       hold(thread);
-      const result = thread.run(weights, ...call);
+      const pipeline = use.pipeline === undefined ? undefined : this.#options.pipelineOf?.(use.pipeline);
+      const passes = pipeline && new PipelinePasses(pipeline, trained?.tensors);
+      const result = thread.run(weights, work, signal, onPiece, passes?.run).finally(() => passes?.end());
       // A request may have chosen these weights just before they were replaced.
       if (isUnloaded) unload();
       return (await result) as T;

@@ -4,9 +4,11 @@ import { isAdapterTensor } from '../../../pretrained/index.ts';
 import { headOf } from '../../head/predict-with-head.ts';
 import type { NamedTensor } from '../../types.ts';
 import { toWire } from '../../worker/protocol.ts';
+import { DrivenModels } from './driven-models.ts';
 import { EncoderQueue } from './encoder-queue.ts';
 import { GenerationQueue } from './generation-queue.ts';
 import { infoOf, type Loaded, LoadedBases, type LoadedBasesOptions, type LoadedEncoder } from './loaded-bases.ts';
+import { encodeThrough, generateThrough } from './pipeline-jobs.ts';
 import { type BaseUse, type Command, type Encoded, keyOf, type Notice, type Result, type Work } from './protocol.ts';
 
 /** What a Model adds to a base. */
@@ -26,6 +28,7 @@ export interface PretrainedEngineOptions extends LoadedBasesOptions {
 export class PretrainedEngine {
   readonly #options: PretrainedEngineOptions;
   readonly #bases: LoadedBases;
+  readonly #driven: DrivenModels;
   readonly #encoders: EncoderQueue;
   readonly #generations: GenerationQueue;
   readonly #held = new Map<number, Held>();
@@ -35,6 +38,7 @@ export class PretrainedEngine {
   constructor(options: PretrainedEngineOptions) {
     this.#options = options;
     this.#bases = new LoadedBases(options);
+    this.#driven = new DrivenModels(options.send);
     this.#encoders = new EncoderQueue((inputs) => options.send({ kind: 'batch', inputs }));
     this.#generations = new GenerationQueue(() => this.#bases.cacheBytes);
   }
@@ -48,6 +52,8 @@ export class PretrainedEngine {
     } else if (command.kind === 'drop') {
       this.#held.delete(command.weights);
       this.#unloadUnused();
+    } else if (command.kind === 'passed') {
+      this.#driven.onPassed(command);
     } else if (command.kind === 'cancel') {
       this.#jobs.get(command.job)?.cancelled.abort();
     } else {
@@ -74,9 +80,11 @@ export class PretrainedEngine {
     try {
       const held = this.#held.get(weights);
       if (held === undefined) throw new Error(`No weights with the id ${weights} are held.`);
-      const result = await this.#bases.using(held.use, work.isExact === true, (loaded) =>
-        this.#work(work, held, loaded, signal, onPiece),
-      );
+      const result = await (held.use.pipeline === undefined
+        ? this.#bases.using(held.use, work.isExact === true, (loaded) =>
+            this.#work(work, held, loaded, signal, onPiece),
+          )
+        : this.#drive(job, work, held, signal, onPiece));
       send({ kind: 'result', job, result, isLast: true });
     } catch (error) {
       send({ kind: 'failed', job, error: toWire(error) });
@@ -107,6 +115,20 @@ export class PretrainedEngine {
     return { values, width: values.length / work.inputs.length, tokens: encoded.tokens };
   }
 
+  async #drive(job: number, work: Work, { use }: Held, signal: AbortSignal, onPiece: (piece: Result) => void) {
+    const driven = await this.#driven.open(use);
+    const through = this.#driven.through(job, signal);
+    if (work.kind === 'load') return infoOf(driven);
+    if (work.kind === 'generate' && driven.kind === 'decoder')
+      return generateThrough(driven.model, work.request, through, onPiece);
+    if (work.kind !== 'encode' || driven.kind !== 'encoder')
+      throw new TypeError(`The ${driven.kind} cannot ${work.kind}.`);
+    const classifier = use.output === 'logits' ? driven.model.classifier : undefined;
+    const width = classifier?.labels.length ?? driven.model.dimensions;
+    const encoded = await encodeThrough(driven.model, work.inputs, width, through);
+    return classifier === undefined ? encoded : activated(encoded, classifier, mathOf(false));
+  }
+
   async #run(): Promise<void> {
     if (this.#isRunning) return;
     this.#isRunning = true;
@@ -127,7 +149,9 @@ export class PretrainedEngine {
   }
 
   #unloadUnused(): void {
-    this.#bases.keepOnly(new Set([...this.#held.values()].map(({ use }) => keyOf(use))));
+    const uses = [...this.#held.values()].map(({ use }) => use);
+    this.#bases.keepOnly(new Set(uses.filter(({ pipeline }) => pipeline === undefined).map(keyOf)));
+    this.#driven.keepOnly(uses);
   }
 }
 

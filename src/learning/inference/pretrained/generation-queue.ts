@@ -7,7 +7,7 @@ import type { CompletionPiece, CompletionRequest } from './protocol.ts';
 /** More generations at once would only make each slower. */
 const MAX_RUNNING = 8;
 /** For requests without a limit. Reserving the cache for a whole context would let few of them run at once. */
-const DEFAULT_MAX_TOKENS = 1024;
+export const DEFAULT_MAX_TOKENS = 1024;
 /** A prompt with more characters for each token of the context is refused without tokenizing it, which would block the thread. */
 const MAX_CHARACTERS_PER_TOKEN = 16;
 
@@ -110,7 +110,8 @@ export class GenerationQueue {
   }
 }
 
-function tokensOf({ prompt }: CompletionRequest, model: DecoderModel): readonly number[] {
+/** @throws BadInputError */
+export function tokensOf({ prompt }: CompletionRequest, model: DecoderModel): readonly number[] {
   if ('tokens' in prompt) return prompt.tokens;
   const characters =
     'text' in prompt ? prompt.text.length : prompt.messages.reduce((sum, { content }) => sum + content.length, 0);

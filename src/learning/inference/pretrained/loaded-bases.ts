@@ -15,6 +15,7 @@ import {
 } from '../../../pretrained/index.ts';
 import { loadOptionsOf } from '../../runtime/executor.ts';
 import { OverloadedError } from './errors.ts';
+import type { Driven } from './pipeline-jobs.ts';
 import { type BaseInfo, type BaseUse, keyOf } from './protocol.ts';
 
 const MIB = 2 ** 20;
@@ -198,7 +199,7 @@ async function load({ base, output, lora }: BaseUse, options: LoadModelOptions):
   return { kind: 'encoder', model, session: await loadEncoder(model, { ...adapted, output }) };
 }
 
-export function infoOf({ kind, model }: Loaded): BaseInfo {
+export function infoOf({ kind, model }: Driven): BaseInfo {
   if (kind === 'decoder')
     return { modality: 'text', contextLength: model.contextLength, ...(model.isChatDated && { isChatDated: true }) };
   const { modality, dimensions, maxTokens, classifier } = model;

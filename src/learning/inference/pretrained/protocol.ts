@@ -1,4 +1,5 @@
 import type { Lora } from '../../../api/index.ts';
+import type { EncoderBatch, Widths } from '../../../pipeline/index.ts';
 import type { ModelDescription } from '../../model/description.ts';
 import type { BackendName, BaseModel, LearnerLog, NamedTensor } from '../../types.ts';
 import type { WireError } from '../../worker/protocol.ts';
@@ -21,6 +22,8 @@ export interface BaseUse {
   readonly lora?: Lora | undefined;
   /** Uses with different numbers share no memory, so that a flipped bit changes only one of them. Default: 0. */
   readonly copy?: number | undefined;
+  /** The uid of a Model whose layers are in a pipeline. No weights are loaded for it. */
+  readonly pipeline?: string | undefined;
 }
 
 export const keyOf = ({ base, output, quantize, lora, copy = 0 }: BaseUse): string =>
@@ -97,12 +100,18 @@ export type Work = Exactness &
     | { readonly kind: 'generate'; readonly request: CompletionRequest }
   );
 
+/** What a job asks of the stages of a pipeline. */
+export type Pass =
+  | { readonly kind: 'read'; readonly tokens: Int32Array; readonly maxTokens: number; readonly widths: Widths }
+  | ({ readonly kind: 'encode' } & EncoderBatch);
+
 /** Messages to the worker. `weights` names what `hold` has sent, and `job` one piece of work. */
 export type Command =
   | { readonly kind: 'hold'; readonly weights: number; readonly use: BaseUse; readonly trained?: TrainedWeights }
   | { readonly kind: 'drop'; readonly weights: number }
   | { readonly kind: 'start'; readonly job: number; readonly weights: number; readonly work: Work }
   | { readonly kind: 'cancel'; readonly job: number }
+  | { readonly kind: 'passed'; readonly pass: number; readonly output: Float32Array }
   | { readonly kind: 'close' };
 
 export type Result = BaseInfo | Encoded | CompletionPiece;
@@ -111,6 +120,8 @@ export type Result = BaseInfo | Encoded | CompletionPiece;
 export type Notice =
   | { readonly kind: 'result'; readonly job: number; readonly result: Result; readonly isLast: boolean }
   | { readonly kind: 'failed'; readonly job: number; readonly error: WireError }
+  /** It is answered with `passed`, or the job is cancelled. */
+  | { readonly kind: 'pass'; readonly job: number; readonly pass: number; readonly request: Pass }
   /** An encoder has computed this many inputs together. */
   | { readonly kind: 'batch'; readonly inputs: number }
   | { readonly kind: 'log'; readonly entry: Parameters<LearnerLog> };

@@ -6,7 +6,7 @@ import { InferenceUnavailableError } from '../../errors.ts';
 import type { WireError } from '../../worker/protocol.ts';
 import type { InferenceWorker } from '../inference-thread.ts';
 import { BaseUnusableError, OverloadedError } from './errors.ts';
-import type { Command, Notice, PretrainedWorkerOptions, Result, Work } from './protocol.ts';
+import type { Command, Notice, Pass, PretrainedWorkerOptions, Result, Work } from './protocol.ts';
 
 /** A worker that has jobs and sends nothing for this time is stopped as hung. Converting the weights of a large model takes minutes. */
 const SILENCE_MS = 600_000;
@@ -31,6 +31,7 @@ export interface PretrainedThreadOptions {
 
 interface Job extends PromiseWithResolvers<Result> {
   readonly onPiece: ((piece: Result) => void) | undefined;
+  readonly onPass: ((pass: Pass) => Promise<Float32Array>) | undefined;
 }
 
 /** Sends jobs to one worker for pretrained models, and watches it. */
@@ -72,9 +73,15 @@ export class PretrainedThread {
    * Resolves with the last result of a job.
    * @throws BadInputError, OverloadedError, BaseUnusableError; InferenceUnavailableError if it is cancelled or the worker stops
    */
-  async run(weights: number, work: Work, signal?: AbortSignal, onPiece?: Job['onPiece']): Promise<Result> {
+  async run(
+    weights: number,
+    work: Work,
+    signal?: AbortSignal,
+    onPiece?: Job['onPiece'],
+    onPass?: Job['onPass'],
+  ): Promise<Result> {
     const id = this.#nextJob++;
-    const job = { ...Promise.withResolvers<Result>(), onPiece };
+    const job = { ...Promise.withResolvers<Result>(), onPiece, onPass };
     const cancel = (): void => {
       this.send({ kind: 'cancel', job: id });
       job.reject(new InferenceUnavailableError('The request was cancelled.'));
@@ -96,6 +103,7 @@ export class PretrainedThread {
   #onNotice(notice: Notice): void {
     const { log, onBatch } = this.#options;
     if (notice.kind === 'batch') onBatch?.(notice.inputs);
+    else if (notice.kind === 'pass') void this.#pass(notice);
     else if (notice.kind === 'log') log[notice.entry[0]](notice.entry[2] ?? {}, notice.entry[1]);
     else {
       const job = this.#jobs.get(notice.job);
@@ -105,6 +113,17 @@ export class PretrainedThread {
       else job?.onPiece?.(notice.result);
     }
     this.#watch();
+  }
+
+  async #pass({ job: id, pass, request }: Extract<Notice, { kind: 'pass' }>): Promise<void> {
+    const job = this.#jobs.get(id);
+    try {
+      if (job?.onPass === undefined) throw new TypeError('the job has no pipeline');
+      this.send({ kind: 'passed', pass, output: await job.onPass(request) });
+    } catch (error) {
+      job?.reject(error);
+      this.send({ kind: 'cancel', job: id });
+    }
   }
 
   #watch(): void {

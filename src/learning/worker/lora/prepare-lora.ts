@@ -9,6 +9,7 @@ import { seeded, seedOf } from '../../../base/index.ts';
 import { splitRows } from '../../../data/index.ts';
 import {
   type AdapterNetwork,
+  type AdapterSession,
   type Checkpoint,
   costsOf,
   decoderNetwork,
@@ -17,6 +18,8 @@ import {
   openCheckpoint,
   openDecoder,
   openEncoder,
+  pipelineSession,
+  type TokenSequence,
 } from '../../../pretrained/index.ts';
 import { generation } from '../../task/generation.ts';
 import type { Task } from '../../task/task.ts';
@@ -27,6 +30,7 @@ import { type EvaluationPlan, evaluationPlanOf } from './evaluation-plan.ts';
 import { LoraModel } from './lora-model.ts';
 import { loraOversight } from './lora-oversight.ts';
 import { decoderTables, encoderTables, type LoraTables } from './lora-tables.ts';
+import { trainThrough } from './remote-pipeline.ts';
 import { readTokens } from './token-rows.ts';
 
 type PreparedLora = Omit<Prepared, 'backend'>;
@@ -36,6 +40,8 @@ interface Kind<Example> {
   readonly tables: LoraTables;
   readonly dimensions: number;
   network(): AdapterNetwork<Example>;
+  /** Absent: the whole base is loaded here. */
+  session?(network: AdapterNetwork<Example>): AdapterSession<Example>;
   task(trainingRows: Int32Array): Task;
   exampleOf(row: Float32Array, label: number, task: Task): Example;
 }
@@ -49,7 +55,11 @@ export async function prepareLora(
   const checkpoint = await openCheckpoint(context.base.folder);
   if (options.model.spec.task !== 'generation') return prepareEncoder(checkpoint, options, lora, context);
   const model = await openDecoder(checkpoint, { isExact: context.load.executor.isExact });
-  return assemble(options, context, {
+  const { pipelinePort: port } = options;
+  return assemble<TokenSequence>(options, context, {
+    ...(port && {
+      session: (network) => pipelineSession(network, model.hiddenSize, (pass) => trainThrough(port, pass)),
+    }),
     tables: await decoderTables(model, options, context),
     dimensions: model.hiddenSize,
     network: () => decoderNetwork(model, lora),
@@ -104,7 +114,7 @@ async function assemble<Example>(
     const task = kind.task(split.train);
     const compiled = new LoraModel({
       network,
-      session: await loadAdapterSession(network, tables.longest, load),
+      session: kind.session?.(network) ?? (await loadAdapterSession(network, tables.longest, load)),
       runtime: load.executor.name,
       isExact: load.executor.isExact === true,
       task,

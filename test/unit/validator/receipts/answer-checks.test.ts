@@ -84,10 +84,10 @@ describe('a check of a neighbour', () => {
 
 it('a missing receipt costs reputation that other answers do not give back, but receipts do', () => {
   const book = new ReputationBook({ now: () => 0 });
-  book.receipt('silent', false);
+  book.spotCheck('silent', false);
   for (let answers = 0; answers < 500; answers++) book.interaction('silent', 'ok');
   expect(book.of('silent').interactions).toBeCloseTo(0.7);
-  book.receipt('silent', true);
+  book.spotCheck('silent', true);
   expect(book.of('silent').interactions).toBeCloseTo(0.79);
 });
 

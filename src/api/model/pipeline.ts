@@ -1,0 +1,72 @@
+import { z } from 'zod';
+import { type Rule, withRules } from '../rules.ts';
+import { type Circumstance, has, IS_PRETRAINED, isTask, type PretrainedFields, refuse } from './pretrained-rules.ts';
+
+export const MAX_STAGES = 64;
+
+const stages = withRules(z.union([z.int(), z.string().max(4)]).meta({ 'x-kubernetes-int-or-string': true }), [
+  {
+    cel: `type(self) == string ? self == 'auto' : int(self) >= 1 && int(self) <= ${MAX_STAGES}`,
+    says: `pipeline.stages must be a number from 1 to ${MAX_STAGES}, or auto.`,
+    holds: (self) => (typeof self === 'string' ? self === 'auto' : self >= 1 && self <= MAX_STAGES),
+  },
+]);
+
+export const pipeline = z.object({
+  stages: stages
+    .default('auto')
+    .describe('Number of stages, each a ModelShard. It replaces shards.count. auto: as few as fit the memory limits.'),
+  split: z
+    .boolean()
+    .optional()
+    .describe(
+      'Split learning: every validator runs the first and the last layer itself, and sends no tokens or labels.',
+    ),
+});
+
+interface PipelineFields extends PretrainedFields {
+  readonly pipeline?: z.output<typeof pipeline> | undefined;
+  readonly serving?: { readonly receipts?: string | undefined; readonly version?: string | undefined } | undefined;
+}
+
+const WITH_PIPELINE: Circumstance = {
+  cel: 'has(self.pipeline)',
+  applies: (spec: PipelineFields) => spec.pipeline !== undefined,
+  words: 'with pipeline',
+};
+
+export const pipelineRules: readonly Rule<PipelineFields>[] = [
+  {
+    cel: `!has(self.pipeline) || ${IS_PRETRAINED}`,
+    says: 'pipeline needs a transformer: set architecture.pretrained, or remove pipeline.',
+    at: '.pipeline',
+    holds: (spec) => spec.pipeline === undefined || spec.architecture.pretrained !== undefined,
+  },
+  {
+    cel: `!has(self.pipeline) || !has(self.data) || ${isTask('generation')}`,
+    says: 'pipeline trains only task: generation. Remove data to serve an encoder as it is, or remove pipeline.',
+    at: '.pipeline',
+    holds: (spec) => spec.pipeline === undefined || spec.data === undefined || spec.task === 'generation',
+  },
+  ...refuse(
+    ['learning.privacy'],
+    WITH_PIPELINE,
+    ', whose stages see the activations of single rows: remove one of them.',
+  ),
+  ...refuse(['learning.audit'], WITH_PIPELINE, ', since no validator can repeat a step alone: remove one of them.'),
+  {
+    cel: `!has(self.pipeline) || !${has('serving.receipts')} || self.serving.receipts != 'always'`,
+    says: 'serving.receipts cannot be always with pipeline, since no validator computes a whole answer: remove one of them.',
+    at: '.serving.receipts',
+    holds: (spec) => spec.pipeline === undefined || spec.serving?.receipts !== 'always',
+  },
+];
+
+const count = z.int().min(0).max(4096);
+
+/** The layers of a stage. The first stage also has the embeddings, and the last one the head. */
+export const LayerRange = z.object({
+  from: count.describe('Index of the first layer.'),
+  to: count.describe('Index after the last layer.'),
+});
+export type LayerRange = Readonly<z.output<typeof LayerRange>>;

@@ -1,0 +1,107 @@
+import type { LayerRange } from '../../api/index.ts';
+import { systemClock as clock } from '../../base/index.ts';
+import type { CharterModel } from '../../membership/index.ts';
+import type { ModelReport } from '../../overlay/index.ts';
+import { Driver, type Holder, Holders, layersText, type Pipeline, sameLayers } from '../../pipeline/index.ts';
+import type { BaseSource } from '../pretrained/types.ts';
+import type { ValidatorContext } from '../start/context.ts';
+import { StageHost } from './stage-host.ts';
+import { planStages, stagesOf } from './stage-plan.ts';
+import { answerStageCalls, callStage } from './stage-protocol.ts';
+
+/** Executors and processors differ by about a thousandth of this. With 8-bit weights, results also depend on the size of a batch. */
+const TOLERANCE = { float32: 0.005, int8: 0.1 } as const;
+
+/** The stages that a validator runs, and its drivers. */
+export interface Pipelines {
+  /** The driver of a Model with `spec.pipeline`, by its uid. */
+  readonly of: (uid: string) => Pipeline;
+  readonly report: (model: CharterModel) => Pick<ModelReport, 'stages' | 'problem'>;
+  /** Follows the charter. Call it regularly, one call at a time. */
+  readonly sync: () => Promise<void>;
+  readonly close: () => Promise<void>;
+}
+
+/** Call it before the overlay starts. */
+export function buildPipelines(context: ValidatorContext, bases: BaseSource, onChange: () => void): Pipelines {
+  const { backend, overlay, roster, neighbours, state, metrics, world, log } = context;
+  const { reputation } = state;
+  const self = overlay.peerId;
+  const closed = new AbortController();
+  const modelOf = (uid: string) => overlay.charter?.models.find((one) => one.uid === uid);
+  const labelsOf = (uid: string, { from, to }: LayerRange) => ({
+    model: modelOf(uid)?.name ?? uid,
+    layers: `${from}-${to - 1}`,
+  });
+  const host = new StageHost({
+    startThread: () => world.startStageThread({ backend, clock, log }),
+    clock,
+    log,
+    onChange,
+    onComputed: (uid, layers, call, ms) =>
+      metrics.stageComputeSeconds.observe({ ...labelsOf(uid, layers), call }, ms / 1000),
+  });
+  answerStageCalls(overlay, host, roster.isValidator);
+
+  /** Only a validator that the charter names gets activations. The stages of split learning have no placement, and so stay here. */
+  const holdersOf = (uid: string, layers: LayerRange): readonly Holder[] => {
+    const placed = overlay.charter?.placements.find(
+      (one) => one.model === uid && one.layers && sameLayers(one.layers, layers),
+    );
+    return (placed?.holders ?? [self]).flatMap((peer) => {
+      const stages =
+        peer === self ? host.ready(uid) : neighbours.report(peer)?.models.find((one) => one.uid === uid)?.stages;
+      const stage = stages?.find((one) => sameLayers(one, layers));
+      if (stage === undefined || reputation.isConvicted(peer)) return [];
+      return [{ peer, sessions: stage.sessions, reputation: peer === self ? 1 : reputation.of(peer).score }];
+    });
+  };
+
+  const drivers = new Map<string, Driver>();
+  const driverOf = (uid: string): Driver =>
+    new Driver({
+      model: uid,
+      self,
+      clock,
+      random: world.random,
+      until: closed.signal,
+      tolerance: TOLERANCE[modelOf(uid)?.spec.architecture.pretrained?.quantize ?? 'float32'],
+      stages: () => stagesOf(overlay.charter, uid),
+      holders: new Holders({ list: (layers) => holdersOf(uid, layers), clock, random: world.random }),
+      send: (peer, request, signal) =>
+        peer === self ? host.call(self, request) : callStage(overlay, peer, request, signal),
+      onAnswer: (layers, call, ms) => metrics.stageCallSeconds.observe({ ...labelsOf(uid, layers), call }, ms / 1000),
+      onFailover: (layers) => metrics.stageFailovers.inc(labelsOf(uid, layers)),
+      onVerdict: (layers, { outcome, right, wrong }) => {
+        const labels = labelsOf(uid, layers);
+        metrics.stageChecks.inc({ ...labels, outcome });
+        for (const peer of [...right, ...wrong]) if (peer !== self) reputation.spotCheck(peer, right.includes(peer));
+        if (outcome !== 'equal')
+          log.warn({ ...labels, wrong }, `two holders of ${layersText(layers)} gave different results`);
+      },
+    });
+
+  return {
+    of(uid) {
+      const driver = drivers.get(uid) ?? driverOf(uid);
+      drivers.set(uid, driver);
+      return driver;
+    },
+    report({ uid, spec }) {
+      const problem = host.problem(uid);
+      return spec.pipeline === undefined ? {} : { stages: host.ready(uid), ...(problem && { problem }) };
+    },
+    sync() {
+      for (const uid of drivers.keys()) if (modelOf(uid) === undefined) drivers.delete(uid);
+      const baseOf = (model: CharterModel) => {
+        const found = bases.state(model);
+        return found?.kind === 'ready' ? found.base : undefined;
+      };
+      return host.sync(planStages({ charter: overlay.charter, self, baseOf, memoryLimit: world.memoryLimit }));
+    },
+    close() {
+      closed.abort();
+      return host.close();
+    },
+  };
+}

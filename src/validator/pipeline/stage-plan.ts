@@ -1,0 +1,89 @@
+/** Which stages a validator loads, and which ones a model has. Pure. */
+import { type LayerRange, type LayerSizes, REASONS } from '../../api/index.ts';
+import type { BaseModel, StageUse } from '../../learning/index.ts';
+import type { Charter, CharterModel } from '../../membership/index.ts';
+import type { ProblemReport } from '../../overlay/index.ts';
+import {
+  type DriverOptions,
+  driverBytes,
+  layersText,
+  memoryText,
+  minSessionBytes,
+  ownStagesOf,
+  stageBytes,
+} from '../../pipeline/index.ts';
+import { useOf } from '../../serving/index.ts';
+
+/** Sessions get half of the memory that is left, up to this. */
+const MAX_SESSION_BYTES = 4 * 2 ** 30;
+
+export interface StagePlan {
+  /** One with a problem is not loaded. */
+  readonly stages: readonly { readonly model: string; readonly use: StageUse; readonly problem?: ProblemReport }[];
+  readonly sessionBytes: number;
+}
+
+export interface StageWorld {
+  readonly charter: Pick<Charter, 'models' | 'placements'> | undefined;
+  readonly self: string;
+  /** Undefined until the files of a model are here. */
+  readonly baseOf: (model: CharterModel) => BaseModel | undefined;
+  readonly memoryLimit: number;
+}
+
+const sizesOf = ({ spec, base }: CharterModel): LayerSizes | undefined => spec.pipeline && base?.sizes;
+
+export function planStages({ charter, self, baseOf, memoryLimit }: StageWorld): StagePlan {
+  const models = (charter?.models ?? []).flatMap((model) => {
+    const sizes = sizesOf(model);
+    return sizes === undefined ? [] : [{ ...model, sizes }];
+  });
+  const fixed = driverBytes(models);
+  let needed = fixed;
+  const placed = models.flatMap((model) => {
+    const { uid, spec, sizes } = model;
+    const base = baseOf(model);
+    if (base === undefined) return [];
+    const ofShards = (charter?.placements ?? []).flatMap(({ model: of, holders, layers }) =>
+      of === uid && layers !== undefined && holders.includes(self) ? [layers] : [],
+    );
+    const stageOf = (layers: LayerRange, isCounted: boolean) => {
+      const bytes = stageBytes(spec, sizes, layers);
+      const total = needed + (isCounted ? 0 : bytes);
+      if (total <= memoryLimit) needed = total;
+      const problem = total <= memoryLimit ? undefined : noRoom(layers, total, memoryLimit);
+      return { model: uid, bytes, use: { ...useOf(model, base), layers }, ...(problem && { problem }) };
+    };
+    return [
+      ...ownStagesOf(spec, sizes).map((one) => stageOf(one, true)),
+      ...ofShards.map((one) => stageOf(one, false)),
+    ];
+  });
+  const weights = placed.reduce((sum, { bytes }) => sum + bytes, 0);
+  const isPacked = needed + 2 * weights <= memoryLimit;
+  const left = Math.max(0, memoryLimit - needed - (isPacked ? weights : 0));
+  const isTrained = models.some(({ spec }) => spec.data !== undefined);
+  return {
+    stages: placed.map(({ bytes: _, ...stage }) => ({ ...stage, use: { ...stage.use, isPacked } })),
+    sessionBytes: Math.min(MAX_SESSION_BYTES, minSessionBytes(isTrained) + left / 2),
+  };
+}
+
+const noRoom = (layers: LayerRange, needed: number, limit: number): ProblemReport => ({
+  reason: REASONS.InsufficientMemory,
+  message: `The stage with ${layersText(layers)} does not fit into the memory limit of ${Math.floor(limit / 2 ** 20)}Mi. Set resources.limits.memory of the validators to at least ${memoryText(needed)}.`,
+});
+
+/** The stages of a model in their order; none unless they cover all layers. */
+export function stagesOf(charter: StageWorld['charter'], uid: string): ReturnType<DriverOptions['stages']> {
+  const model = charter?.models.find((one) => one.uid === uid);
+  const sizes = model && sizesOf(model);
+  if (charter === undefined || model === undefined || sizes === undefined) return [];
+  const ofShards = charter.placements.flatMap(({ model: of, index, layers }) =>
+    of === uid && layers !== undefined ? [{ layers, shard: index }] : [],
+  );
+  const all = [...ownStagesOf(model.spec, sizes).map((layers) => ({ layers })), ...ofShards];
+  all.sort((a, b) => a.layers.from - b.layers.from);
+  const isWhole = all.every(({ layers }, at) => layers.from === (all[at - 1]?.layers.to ?? 0));
+  return isWhole && all.at(-1)?.layers.to === sizes.layers ? all : [];
+}
