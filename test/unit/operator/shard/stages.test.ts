@@ -1,6 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ModelSpec } from '../../../../src/api/index.ts';
+import { parseQuantity } from '../../../../src/base/index.ts';
+import { driverBytes, fewestStages } from '../../../../src/pipeline/index.ts';
 import { shardRange } from '../../../../src/chunks/index.ts';
 import { modelProblems } from '../../../../src/joint/index.ts';
 import type { Model, ModelShard, ValidatorNode } from '../../../../src/operator/kinds.ts';
@@ -99,4 +101,13 @@ describe('stages', () => {
     expect(holdersOf(demands).map(({ length }) => length).toSorted()).toEqual([1, 1, 2]);
     expect([...plan.values()].flatMap(({ shortage }) => shortage?.of ?? [])).toEqual(['memory', 'memory']);
   });
+});
+
+it.each([
+  { hidden: 4096, inner: 11_008, keys: 4096, layers: 32, memory: '8Gi', stages: 4 },
+  { hidden: 8192, inner: 28_672, keys: 1024, layers: 80, memory: '64Gi', stages: 5 },
+])('divides a Llama of $layers layers as the documentation calculates', ({ hidden, inner, keys, layers, memory, stages }) => {
+  const layerBytes = 4 * hidden * (2 * hidden + 2 * keys + 3 * inner);
+  const room = parseQuantity(memory) - driverBytes([]);
+  expect(fewestStages(modelOf({}).spec, { layers, layerBytes, headBytes: 4 * 32_000 * hidden }, room)).toBe(stages);
 });
