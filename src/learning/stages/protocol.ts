@@ -1,5 +1,5 @@
 import type { LayerRange } from '../../api/index.ts';
-import type { StageCall, StageResult } from '../../pipeline/index.ts';
+import type { StageCall, StageError, StageResult } from '../../pipeline/index.ts';
 import type { BaseUse } from '../inference/pretrained/protocol.ts';
 import type { BackendName, LearnerLog } from '../types.ts';
 import type { WireError } from '../worker/protocol.ts';
@@ -40,5 +40,5 @@ export interface StageAnswer {
 /** Messages of the worker. Commands are answered in their order. */
 export type StageNotice =
   | { readonly kind: 'done'; readonly answer: StageAnswer }
-  | { readonly kind: 'failed'; readonly error: WireError }
+  | { readonly kind: 'failed'; readonly error: WireError; readonly code: StageError['code'] }
   | { readonly kind: 'log'; readonly entry: Parameters<LearnerLog> };

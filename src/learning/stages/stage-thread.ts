@@ -1,7 +1,7 @@
 import { Worker } from 'node:worker_threads';
 import { type Clock, errorMessage, type Log } from '../../base/index.ts';
 import { startComputeThread } from '../../graph/index.ts';
-import { STAGE_ERRORS, StageError } from '../../pipeline/index.ts';
+import { StageError } from '../../pipeline/index.ts';
 import type { InferenceWorker } from '../inference/inference-thread.ts';
 import { BaseUnusableError } from '../inference/pretrained/errors.ts';
 import type { StageAnswer, StageCommand, StageNotice, StageWorkerOptions } from './protocol.ts';
@@ -70,9 +70,8 @@ export class StageThread {
       first?.resolve(notice.answer);
       return;
     }
-    const { reason, message, code } = notice.error;
-    const known = STAGE_ERRORS.find((one) => one === code) ?? 'failed';
-    first?.reject(reason === '' ? new StageError(known, message) : new BaseUnusableError(reason, message));
+    const { reason, message } = notice.error;
+    first?.reject(reason === '' ? new StageError(notice.code, message) : new BaseUnusableError(reason, message));
   }
 
   #watch(): void {

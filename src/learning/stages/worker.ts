@@ -24,6 +24,6 @@ port.on('message', (command: StageCommand) => {
     .then(
       (answer) => send({ kind: 'done', answer }),
       (error: unknown) =>
-        send({ kind: 'failed', error: { ...toWire(error), ...(error instanceof StageError && { code: error.code }) } }),
+        send({ kind: 'failed', error: toWire(error), code: error instanceof StageError ? error.code : 'failed' }),
     );
 });

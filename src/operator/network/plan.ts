@@ -260,7 +260,7 @@ function placementsOf({ models, shards }: NetworkWorld, peers: ReadonlyMap<strin
         of,
         holders,
         ...(versionCid === undefined ? {} : { versionCid }),
-        ...(layers && isManaged(shard.metadata.labels) && { layers }),
+        ...(layers && isManaged(shard.metadata.labels ?? {}) && { layers }),
       },
     ];
   });

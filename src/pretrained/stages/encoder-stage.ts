@@ -19,7 +19,7 @@ export async function encoderStage(
   if (result === undefined) throw new PretrainedError('PretrainedUnsupported', 'The model has no classifier.');
   const graph = g.build({ result }, given && [given]);
   const session = await load(graph);
-  const patches = graph.inputs.find(({ name }) => name === 'patches')?.shape.slice(1) ?? [];
+  const patches = graph.inputs.find(({ name }) => name === 'patches')?.shape?.slice(1) ?? [];
   const imageLength = patches.reduce<number>((product, size) => product * Number(size), 1);
   const isText = model.modality === 'text';
 

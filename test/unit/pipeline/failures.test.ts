@@ -189,7 +189,7 @@ describe('a holder', () => {
     const sessions = new Sessions(() => now);
     sessions.maxBytes = 100;
     const key = (session: number, driver = 'one') => ({ stage: 'stage', driver, session });
-    const codeOf = (act: () => unknown) => Promise.try(act).then(() => 'taken', (error: StageError) => error.code);
+    const codeOf = (act: () => unknown) => new Promise((resolve) => resolve(act())).then(() => 'taken', (error: StageError) => error.code);
     const outcomes = [101, 60, 41].map((bytes, at) => codeOf(() => sessions.add(key(at), { bytes })));
     outcomes.push(codeOf(() => sessions.use(key(1, 'other'))));
     now = 61_000;
