@@ -1275,6 +1275,23 @@ spec:
                       minimum: 1024
                       maximum: 1048576
                       format: int32
+                pipeline:
+                  description: Divides a pretrained model into stages, which the holders of its shards run.
+                  type: object
+                  properties:
+                    stages:
+                      default: auto
+                      description: "Number of stages, each a ModelShard. It replaces shards.count. auto: as few as fit the memory limits."
+                      anyOf:
+                        - type: integer
+                        - type: string
+                      x-kubernetes-int-or-string: true
+                      x-kubernetes-validations:
+                        - rule: "type(self) == string ? self == 'auto' : int(self) >= 1 && int(self) <= 64"
+                          message: pipeline.stages must be a number from 1 to 64, or auto.
+                    split:
+                      description: "Split learning: every validator runs the first and the last layer itself, and sends no tokens or labels."
+                      type: boolean
                 serving:
                   description: Which version answers requests for predictions, and who may ask.
                   type: object
@@ -1482,6 +1499,21 @@ spec:
                 - rule: "!(has(self.serving) && has(self.serving.receipts) && self.serving.receipts == 'always') || !(has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.quantize))"
                   message: "serving.receipts always cannot be used with architecture.pretrained.quantize, which has no exact arithmetic: remove one of them."
                   fieldPath: .serving.receipts
+                - rule: "!has(self.pipeline) || (has(self.architecture) && has(self.architecture.pretrained))"
+                  message: "pipeline needs a transformer: set architecture.pretrained, or remove pipeline."
+                  fieldPath: .pipeline
+                - rule: "!has(self.pipeline) || !has(self.data) || (has(self.task) && self.task == 'generation')"
+                  message: "pipeline trains only task: generation. Remove data to serve an encoder as it is, or remove pipeline."
+                  fieldPath: .pipeline
+                - rule: "!has(self.pipeline) || !(has(self.learning) && has(self.learning.privacy))"
+                  message: "learning.privacy cannot be used with pipeline, whose stages see the activations of single rows: remove one of them."
+                  fieldPath: .learning.privacy
+                - rule: "!has(self.pipeline) || !(has(self.learning) && has(self.learning.audit))"
+                  message: "learning.audit cannot be used with pipeline, since no validator can repeat a step alone: remove one of them."
+                  fieldPath: .learning.audit
+                - rule: "!has(self.pipeline) || !(has(self.serving) && has(self.serving.receipts)) || self.serving.receipts != 'always'"
+                  message: "serving.receipts cannot be always with pipeline, since no validator computes a whole answer: remove one of them."
+                  fieldPath: .serving.receipts
                 - rule: has(self.network) == has(oldSelf.network) && (!has(self.network) || self.network == oldSelf.network)
                   message: network cannot be changed once set. Create a new Model in the other network.
                   fieldPath: .network
@@ -1494,6 +1526,9 @@ spec:
                 - rule: (has(self.learning) && has(self.learning.privacy)) == (has(oldSelf.learning) && has(oldSelf.learning.privacy)) && (!(has(self.learning) && has(self.learning.privacy)) || (self.learning.privacy.epsilon == oldSelf.learning.privacy.epsilon && self.learning.privacy.delta == oldSelf.learning.privacy.delta && self.learning.privacy.steps == oldSelf.learning.privacy.steps && self.learning.privacy.samplingRate == oldSelf.learning.privacy.samplingRate))
                   message: "learning.privacy cannot be added, removed or changed later, except for its clip. Create a new Model: its epsilon adds to what this one has spent on the same rows."
                   fieldPath: .learning.privacy
+                - rule: has(self.pipeline) == has(oldSelf.pipeline) && (!has(self.pipeline) || self.pipeline == oldSelf.pipeline)
+                  message: "pipeline cannot be changed once set. Create a new Model: it shares the stored files of the pretrained model."
+                  fieldPath: .pipeline
             status:
               type: object
               properties:
@@ -1663,6 +1698,30 @@ spec:
                             minimum: 0
                             format: int64
                           description: Index of the first chunk of each layer, in ascending order. Shards are cut there.
+                        sizes:
+                          description: Only for a Model with a pipeline.
+                          type: object
+                          properties:
+                            layers:
+                              type: integer
+                              minimum: 1
+                              maximum: 4096
+                              description: Number of layers.
+                              format: int32
+                            layerBytes:
+                              type: integer
+                              minimum: 1
+                              description: Size of the matrices of one layer, in float32.
+                              format: int64
+                            headBytes:
+                              type: integer
+                              minimum: 0
+                              description: The same for the head, which belongs to the last stage.
+                              format: int64
+                          required:
+                            - layers
+                            - layerBytes
+                            - headBytes
                       required:
                         - cid
                         - bytes

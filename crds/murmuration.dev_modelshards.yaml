@@ -50,6 +50,10 @@ spec:
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
+        - name: Stage
+          type: string
+          jsonPath: .status.stage.summary
+          description: "with a pipeline: layers, the holders that run them, and their time"
         - name: Chunks
           type: integer
           jsonPath: .status.chunks
@@ -129,6 +133,25 @@ spec:
                           - rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
                             message: a label must be at most 63 letters, digits, "-", "_" and ".", beginning and ending with a letter or digit.
                       maxProperties: 64
+                layers:
+                  description: "For a Model with a pipeline: the stage that the holders run. The operator sets it."
+                  type: object
+                  properties:
+                    from:
+                      type: integer
+                      minimum: 0
+                      maximum: 4096
+                      description: Index of the first layer.
+                      format: int32
+                    to:
+                      type: integer
+                      minimum: 0
+                      maximum: 4096
+                      description: Index after the last layer.
+                      format: int32
+                  required:
+                    - from
+                    - to
                 versionCid:
                   description: "CID of the version to keep. Default: always the newest certified version."
                   type: string
@@ -153,6 +176,9 @@ spec:
                 - rule: has(self.of) == has(oldSelf.of) && (!has(self.of) || self.of == oldSelf.of)
                   message: of cannot be changed once set. Create ModelShards for the other division.
                   fieldPath: .of
+                - rule: has(self.layers) == has(oldSelf.layers) && (!has(self.layers) || self.layers == oldSelf.layers)
+                  message: layers cannot be changed once set. Create a Model with another pipeline.
+                  fieldPath: .layers
             status:
               type: object
               properties:
@@ -248,6 +274,28 @@ spec:
                     - firstChunk
                     - chunks
                     - bytes
+                stage:
+                  description: The stage of a pipeline. A copy is complete only when its holder has loaded it.
+                  type: object
+                  properties:
+                    loadedBy:
+                      maxItems: 128
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 253
+                      description: Holders that have loaded the stage, and are reporting.
+                    millisecondsPerToken:
+                      description: Time in which they compute a token, on average.
+                      type: string
+                      maxLength: 32
+                    summary:
+                      type: string
+                      maxLength: 1200
+                      description: Layers, holders and time, for the column STAGE.
+                  required:
+                    - loadedBy
+                    - summary
                 retainedChunks:
                   description: Number of chunks of the best and the pinned version that holders keep in addition. Absent if there are none.
                   type: integer

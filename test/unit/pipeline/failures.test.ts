@@ -166,12 +166,21 @@ describe('a holder', () => {
     const given = fc.constantFrom(size, size, size, 1).map((length) => new Float32Array(length));
     const kind = fc.constantFrom('start', 'continue', 'encode', 'forward', 'loss', 'backward', 'end');
     const fields = { kind, input, maxTokens: small, position: small, sequences: small, adapter: given };
-    const call = fc.record({ ...fields, isTraining: fc.boolean(), lengths: integers, picked: integers, targets: integers });
+    const call = fc.record({
+      ...fields,
+      isTraining: fc.boolean(),
+      lengths: integers,
+      picked: integers,
+      targets: integers,
+    });
     const outcomes = new Set<string>();
     await fc.assert(
       fc.asyncProperty(fc.constantFrom(...staged.stages), call, async ({ layers }, one) => {
         const answer = staged.answer('stranger', { model: 'model', layers, session: 1, call: one as StageCall });
-        const outcome = await answer.then(() => 'answered', (error: unknown) => (error instanceof StageError ? error.code : error));
+        const outcome = await answer.then(
+          () => 'answered',
+          (error: unknown) => (error instanceof StageError ? error.code : error),
+        );
         expect(['answered', 'malformed', 'no-session']).toContain(outcome);
         outcomes.add(String(outcome));
       }),
@@ -181,7 +190,9 @@ describe('a holder', () => {
   });
 
   it('refuses bytes that are no call', () => {
-    fc.assert(fc.property(fc.uint8Array(), (bytes) => void expect(() => decodeStageRequest(bytes)).toThrow(MalformedError)));
+    fc.assert(
+      fc.property(fc.uint8Array(), (bytes) => void expect(() => decodeStageRequest(bytes)).toThrow(MalformedError)),
+    );
   });
 
   it('limits the memory, the number and the idle time of sessions', () => {
@@ -189,12 +200,23 @@ describe('a holder', () => {
     const sessions = new Sessions(() => now);
     sessions.maxBytes = 100;
     const key = (session: number, driver = 'one') => ({ stage: 'stage', driver, session });
-    const codeOf = (act: () => unknown) => new Promise((resolve) => resolve(act())).then(() => 'taken', (error: StageError) => error.code);
+    const codeOf = (act: () => unknown) =>
+      new Promise((resolve) => resolve(act())).then(
+        () => 'taken',
+        (error: StageError) => error.code,
+      );
     const outcomes = [101, 60, 41].map((bytes, at) => codeOf(() => sessions.add(key(at), { bytes })));
     outcomes.push(codeOf(() => sessions.use(key(1, 'other'))));
     now = 61_000;
     for (let at = 10; at < 74; at++) sessions.add(key(at), { bytes: 1 });
     outcomes.push(...['one', 'other'].map((driver) => codeOf(() => sessions.add(key(99, driver), { bytes: 1 }))));
-    return expect(Promise.all(outcomes)).resolves.toEqual(['too-large', 'taken', 'busy', 'no-session', 'busy', 'taken']);
+    return expect(Promise.all(outcomes)).resolves.toEqual([
+      'too-large',
+      'taken',
+      'busy',
+      'no-session',
+      'busy',
+      'taken',
+    ]);
   });
 });

@@ -44,7 +44,11 @@ export class Staged {
     const staged = new Staged(options);
     await staged.engine.handle({ kind: 'limit', sessionBytes: 2 ** 30 });
     for (const { layers } of staged.stages)
-      await staged.engine.handle({ kind: 'load', stage: String(layers.from), use: { ...options.use, layers, isPacked: false } });
+      await staged.engine.handle({
+        kind: 'load',
+        stage: String(layers.from),
+        use: { ...options.use, layers, isPacked: false },
+      });
     return staged;
   }
 
@@ -77,7 +81,13 @@ export class Staged {
   }
 
   async answer(peer: string, { layers, session, call }: StageRequest): Promise<StageResult> {
-    const { result } = await this.engine.handle({ kind: 'call', stage: String(layers.from), driver: peer, session, call });
+    const { result } = await this.engine.handle({
+      kind: 'call',
+      stage: String(layers.from),
+      driver: peer,
+      session,
+      call,
+    });
     return decodeStageResult(encodeStageResult(result));
   }
 }

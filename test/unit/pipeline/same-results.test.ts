@@ -21,7 +21,10 @@ const { signal } = new AbortController();
 const lora = { rank: 2, alpha: 6 };
 const tokensOf = (length: number) => Int32Array.from({ length }, (_, at) => 5 + ((7 * at + length) % 90));
 /** A PNG file with one grey pixel. */
-const PIXEL = Buffer.from('iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAAAAAA6fptVAAAACklEQVR4nGNoAAAAggCBd81ytgAAAABJRU5ErkJggg==', 'base64');
+const PIXEL = Buffer.from(
+  'iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAAAAAA6fptVAAAACklEQVR4nGNoAAAAggCBd81ytgAAAABJRU5ErkJggg==',
+  'base64',
+);
 
 /** The largest difference, relative to the largest value. */
 function distance(found: ArrayLike<number>, expected: Float32Array): number {
@@ -43,10 +46,15 @@ describe.each(EXECUTORS)('a pipeline on %s', (_name, executor) => {
     const model = await openDecoder(await openCheckpoint(folder));
     const network = decoderNetwork(model, lora);
     const adapter = network.parameters.map(({ name, shape }) => {
-      const data = Float32Array.from({ length: elementsOf(shape) }, (_, at) => 0.2 * Math.sin(at * at * 0.37 + name.length));
+      const data = Float32Array.from(
+        { length: elementsOf(shape) },
+        (_, at) => 0.2 * Math.sin(at * at * 0.37 + name.length),
+      );
       return { name, shape, data };
     });
-    const driver = (await Staged.load({ use: { base: baseOf(folder), output: 'text', lora }, cuts, executor })).driver();
+    const driver = (
+      await Staged.load({ use: { base: baseOf(folder), output: 'text', lora }, cuts, executor })
+    ).driver();
 
     const cached = await (await executor()).load(model.network.cachedGraph(lora), { cache: scratch });
     const read = sequenceReader(model.network, cached, Object.fromEntries(adapter.map((one) => [one.name, one])));
@@ -63,15 +71,19 @@ describe.each(EXECUTORS)('a pipeline on %s', (_name, executor) => {
     /** A session is synchronous, so the pass is recorded first, and then answered. */
     const through = async <T>(use: (session: typeof one) => T): Promise<T> => {
       const passes: TrainingPass[] = [];
-      const answered = (result: TrainingResult) => pipelineSession(network, model.hiddenSize, (pass) => {
-passes.push(pass);
-return result;
-});
+      const answered = (result: TrainingResult) =>
+        pipelineSession(network, model.hiddenSize, (pass) => {
+          passes.push(pass);
+          return result;
+        });
       use(answered({ losses: [], gradient: new Float32Array() }));
       expect(passes[0]!.batches.length).toBeGreaterThan(1);
       return use(answered(await driver.train(passes[0]!, signal)));
     };
-    const [found, expected] = [await through((session) => session.gradients(examples, adapter)), one.gradients(examples, adapter)];
+    const [found, expected] = [
+      await through((session) => session.gradients(examples, adapter)),
+      one.gradients(examples, adapter),
+    ];
     expect(distance(found.flat, expected.flat)).toBeLessThan(1e-5);
     expect([found.loss / expected.loss, found.weight]).toEqual([expect.closeTo(1, 5), expected.weight]);
     const lossesOf = (session: typeof one) => Float32Array.from(session.outputs(examples, adapter), ([loss]) => loss!);
@@ -81,10 +93,17 @@ return result;
   it.each(['bert', 'distilbert', 'roberta', 'vit', 'dinov2'])('has the embeddings of the whole %s', async (name) => {
     const folder = tinyFolder(name);
     const model = await openEncoder(await openCheckpoint(folder));
-    const inputs = model.modality === 'text' ? ['a bird', 'the crow and the owl', 'the owl and the crow a'] : [PIXEL, PIXEL];
-    const staged = await Staged.load({ use: { base: baseOf(folder), output: 'embeddings' }, cuts: [0, 1, 2], executor });
+    const inputs =
+      model.modality === 'text' ? ['a bird', 'the crow and the owl', 'the owl and the crow a'] : [PIXEL, PIXEL];
+    const staged = await Staged.load({
+      use: { base: baseOf(folder), output: 'embeddings' },
+      cuts: [0, 1, 2],
+      executor,
+    });
     const driver = staged.driver();
-    const { values } = await encodeThrough(model, inputs, model.dimensions, (pass) => driver.encode(pass as EncoderBatch, signal));
+    const { values } = await encodeThrough(model, inputs, model.dimensions, (pass) =>
+      driver.encode(pass as EncoderBatch, signal),
+    );
     const expected = (await loadEncoder(model, await whole())).run(await Promise.all(inputs.map(model.prepare)));
     expect(distance(values, expected)).toBeLessThan(1e-5);
   });

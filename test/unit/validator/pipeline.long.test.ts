@@ -14,7 +14,12 @@ import { digits, eventually, Flock } from './flock.ts';
 const scratch = scratchFolder();
 
 /** Three validators with the files of a model of six layers. The test places the stages, as the operator does. */
-async function start(flock: Flock, models: readonly CharterModel[], stages: readonly (readonly [number, number, ...number[]])[], world: Partial<World> = {}) {
+async function start(
+  flock: Flock,
+  models: readonly CharterModel[],
+  stages: readonly (readonly [number, number, ...number[]])[],
+  world: Partial<World> = {},
+) {
   const deep = await deepLlama(scratch);
   const birds = await Promise.all(['flock-0', 'flock-1', 'flock-2'].map((name) => flock.hatch(name)));
   for (const { folder } of birds) {
@@ -26,15 +31,25 @@ async function start(flock: Flock, models: readonly CharterModel[], stages: read
   await flock.charter(members, models);
   await Promise.all(birds.map((bird) => flock.start(bird, world)));
   const [{ uid, name }] = models as [CharterModel];
-  const statusOf = async (bird = 'flock-0') => (await flock.status(bird)).models.find((one: { name: string }) => one.name === name);
+  const statusOf = async (bird = 'flock-0') =>
+    (await flock.status(bird)).models.find((one: { name: string }) => one.name === name);
   const pin = await eventually('the files', 60, async () => (await statusOf())?.pretrained?.pin);
-  await flock.charter(members, models.map((model) => ({ ...model, pin })));
+  await flock.charter(
+    members,
+    models.map((model) => ({ ...model, pin })),
+  );
   const base = await eventually('the base', 60, async () => (await statusOf())?.pretrained?.base);
-  const placements = stages.map(([from, to, ...holders], index): Placement => ({
-    ...{ model: uid, index, of: stages.length, layers: { from, to } },
-    holders: holders.map((at) => members[at]!.peerId),
-  }));
-  await flock.charter(members, models.map((model) => ({ ...model, pin, base })), placements);
+  const placements = stages.map(
+    ([from, to, ...holders], index): Placement => ({
+      ...{ model: uid, index, of: stages.length, layers: { from, to } },
+      holders: holders.map((at) => members[at]!.peerId),
+    }),
+  );
+  await flock.charter(
+    members,
+    models.map((model) => ({ ...model, pin, base })),
+    placements,
+  );
   return statusOf;
 }
 
@@ -51,18 +66,29 @@ test('validators answer through stages as one does alone, also when a holder sto
   await using flock = await Flock.make();
   const served = (name: string, more: object): CharterModel => ({
     ...{ uid: name, name, generation: 1, probeSeed: 1 },
-    spec: ModelSpec.parse({ task: 'generation', architecture: { pretrained: { claim: { claimName: 'models' } } }, ...more }),
+    spec: ModelSpec.parse({
+      task: 'generation',
+      architecture: { pretrained: { claim: { claimName: 'models' } } },
+      ...more,
+    }),
   });
-  const stages = [[0, 2, 0], [2, 4, 1, 2], [4, 6, 1, 2]] as const;
+  const stages = [
+    [0, 2, 0],
+    [2, 4, 1, 2],
+    [4, 6, 1, 2],
+  ] as const;
   const statusOf = await start(flock, [served('staged', { pipeline: { stages: 3 } }), served('whole', {})], stages);
   const expected = await eventually('the whole model', 60, async () => textOf(await complete(flock, 'whole')));
   expect(await eventually('the stages', 60, async () => textOf(await complete(flock, 'staged')))).toBe(expected);
   expect((await statusOf()).stages).toEqual([{ from: 0, to: 2, sessions: 0, milliseconds: expect.any(Number) }]);
   const loaded = async (bird: string) => (await statusOf(bird)).stages as { sessions: number }[];
-  for (const bird of ['flock-1', 'flock-2']) await eventually('all holders', 60, async () => (await loaded(bird)).length === 2 || undefined);
+  for (const bird of ['flock-1', 'flock-2'])
+    await eventually('all holders', 60, async () => (await loaded(bird)).length === 2 || undefined);
 
   const stream = await complete(flock, 'staged', { stream: true });
-  const [busy, other] = (await loaded('flock-1')).some(({ sessions }) => sessions > 0) ? ['flock-1', 'flock-2'] : ['flock-2', 'flock-1'];
+  const [busy, other] = (await loaded('flock-1')).some(({ sessions }) => sessions > 0)
+    ? ['flock-1', 'flock-2']
+    : ['flock-2', 'flock-1'];
   await flock.stop(busy!);
   const events = [...(await stream.text()).matchAll(/^data: (\{.*)$/gm)].map(([, json]) => JSON.parse(json!));
   expect(events.map(({ choices }) => choices[0].text).join('')).toBe(expected);
@@ -70,7 +96,10 @@ test('validators answer through stages as one does alone, also when a holder sto
 
   await flock.stop(other!);
   const refused = await complete(flock, 'staged');
-  expect([refused.status, await refused.text()]).toEqual([503, expect.stringContaining('Stage 1 (layers 2-3) has no holder')]);
+  expect([refused.status, await refused.text()]).toEqual([
+    503,
+    expect.stringContaining('Stage 1 (layers 2-3) has no holder'),
+  ]);
 });
 
 test('with split learning, validators train and certify an adapter, and no stage of a shard gets a token', async () => {
@@ -87,7 +116,15 @@ test('with split learning, validators train and certify an adapter, and no stage
   };
   const changes = { learning: { waitMilliseconds: 50, batchSize: 2 }, versions: { minimumVoters: 3, everyAge: 20 } };
   const spec = ModelSpec.parse({ ...loraSpec(changes), pipeline: { stages: 2, split: true } });
-  const statusOf = await start(flock, [{ ...digits(), spec }], [[1, 3, 1], [3, 5, 2]], { startStageThread });
+  const statusOf = await start(
+    flock,
+    [{ ...digits(), spec }],
+    [
+      [1, 3, 1],
+      [3, 5, 2],
+    ],
+    { startStageThread },
+  );
   const first = await eventually('a measurement', 120, async () => (await statusOf()).metrics?.loss);
   await eventually('a better version', 120, async () => (await statusOf()).best?.metrics?.loss < first || undefined);
   expect(await textOf(await complete(flock, 'digits', { max_tokens: 3 }))).toEqual(expect.any(String));
