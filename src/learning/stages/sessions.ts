@@ -6,28 +6,29 @@ const MAX_SESSIONS = 256;
 const MAX_SESSIONS_OF_DRIVER = 64;
 
 export interface SessionKey {
-  readonly stage: string;
   readonly driver: string;
   readonly session: number;
 }
 
-const textOf = ({ stage, driver, session }: SessionKey): string => `${stage} ${driver} ${session}`;
+const textOf = ({ driver, session }: SessionKey): string => `${driver} ${session}`;
 const mebibytes = (bytes: number): string => `${Math.ceil(bytes / 2 ** 20)}Mi`;
 
-/** The sessions of all stages of a validator, within limits of memory, number and time. */
+/**
+ * The sessions of one stage, within limits of memory, number and time. Stages share no limit: sequences that had filled it in an early
+ * stage would wait for each other in a later one.
+ */
 export class Sessions<Session extends { readonly bytes: number }> {
-  /** For all sessions together. */
   maxBytes = 0;
   readonly #now: () => number;
-  readonly #open = new Map<string, SessionKey & { readonly state: Session; usedAt: number }>();
+  readonly #open = new Map<string, { readonly driver: string; readonly state: Session; usedAt: number }>();
 
   /** @param now monotonic milliseconds */
   constructor(now: () => number) {
     this.#now = now;
   }
 
-  countOf(stage: string): number {
-    return [...this.#open.values()].filter((one) => one.stage === stage).length;
+  get size(): number {
+    return this.#open.size;
   }
 
   /** @throws StageError */
@@ -45,8 +46,7 @@ export class Sessions<Session extends { readonly bytes: number }> {
     const ofDriver = all.filter(({ driver }) => driver === key.driver).length;
     if (bytes > this.maxBytes || all.length >= MAX_SESSIONS || ofDriver >= MAX_SESSIONS_OF_DRIVER)
       throw new StageError('busy', 'The holder has no room for another session.');
-    const { stage, driver, session } = key;
-    this.#open.set(textOf(key), { stage, driver, session, state, usedAt: this.#now() });
+    this.#open.set(textOf(key), { driver: key.driver, state, usedAt: this.#now() });
   }
 
   /** @throws StageError */
@@ -61,11 +61,7 @@ export class Sessions<Session extends { readonly bytes: number }> {
     this.#open.delete(textOf(key));
   }
 
-  deleteAll(stage: string): void {
-    for (const one of this.#open.values()) if (one.stage === stage) this.delete(one);
-  }
-
   expire(): void {
-    for (const one of this.#open.values()) if (this.#now() - one.usedAt > IDLE_MS) this.delete(one);
+    for (const [key, { usedAt }] of this.#open) if (this.#now() - usedAt > IDLE_MS) this.#open.delete(key);
   }
 }

@@ -5,47 +5,60 @@ import { loadOptionsOf } from '../runtime/executor.ts';
 import type { StageAnswer, StageCommand } from './protocol.ts';
 import { Sessions } from './sessions.ts';
 
+interface Loaded {
+  readonly stage: Stage;
+  readonly layers: number;
+  readonly sessions: Sessions<StageSession>;
+}
+
 /** Runs the commands of the worker for stages, one at a time. */
 export class StageEngine {
   readonly #executor: () => Promise<Executor>;
   readonly #now: () => number;
-  readonly #stages = new Map<string, Stage>();
-  readonly #sessions: Sessions<StageSession>;
+  readonly #stages = new Map<string, Loaded>();
+  #sessionBytes = 0;
 
   /** @param now monotonic milliseconds */
   constructor(executor: () => Promise<Executor>, now: () => number) {
     this.#executor = executor;
     this.#now = now;
-    this.#sessions = new Sessions(now);
   }
 
   /** @throws StageError, PretrainedError, VolumeFullError */
   async handle(command: StageCommand): Promise<StageAnswer> {
     const start = this.#now();
-    let result: StageResult = [];
-    if (command.kind === 'call') result = this.#call(command);
-    else if (command.kind === 'limit') {
-      this.#sessions.maxBytes = command.sessionBytes;
-      this.#sessions.expire();
-    } else {
-      this.#sessions.deleteAll(command.stage);
-      this.#stages.get(command.stage)?.dispose();
-      this.#stages.delete(command.stage);
-      if (command.kind === 'load') {
-        const { base, quantize, ...use } = command.use;
-        const options = { ...use, ...loadOptionsOf(await this.#executor(), base, quantize) };
-        this.#stages.set(command.stage, await loadStage(await openCheckpoint(base.folder), options));
-      }
-    }
-    const sessions = 'stage' in command ? this.#sessions.countOf(command.stage) : 0;
+    const result = command.kind === 'call' ? this.#call(command) : await this.#change(command);
+    const sessions = ('stage' in command && this.#stages.get(command.stage)?.sessions.size) || 0;
     return { result, milliseconds: this.#now() - start, sessions };
+  }
+
+  async #change(command: Exclude<StageCommand, { kind: 'call' }>): Promise<StageResult> {
+    if (command.kind === 'limit') {
+      this.#sessionBytes = command.sessionBytes;
+    } else {
+      this.#stages.get(command.stage)?.stage.dispose();
+      this.#stages.delete(command.stage);
+    }
+    if (command.kind === 'load') {
+      const { base, quantize, ...use } = command.use;
+      const options = { ...use, ...loadOptionsOf(await this.#executor(), base, quantize) };
+      const stage = await loadStage(await openCheckpoint(base.folder), options);
+      const layers = use.layers.to - use.layers.from;
+      this.#stages.set(command.stage, { stage, layers, sessions: new Sessions(this.#now) });
+    }
+    const all = [...this.#stages.values()].reduce((sum, { layers }) => sum + layers, 0);
+    for (const { layers, sessions } of this.#stages.values()) {
+      sessions.maxBytes = (this.#sessionBytes * layers) / all;
+      sessions.expire();
+    }
+    return [];
   }
 
   #call(command: Extract<StageCommand, { kind: 'call' }>): StageResult {
     const { call } = command;
-    const sessions = this.#sessions;
-    const stage = this.#stages.get(command.stage);
-    if (stage === undefined) throw new StageError('not-here', 'The stage is not loaded.');
+    const loaded = this.#stages.get(command.stage);
+    if (loaded === undefined) throw new StageError('not-here', 'The stage is not loaded.');
+    const { stage, sessions } = loaded;
     if (call.kind === 'end') {
       sessions.delete(command);
       return [];

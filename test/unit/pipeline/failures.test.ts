@@ -199,7 +199,7 @@ describe('a holder', () => {
     let now = 0;
     const sessions = new Sessions(() => now);
     sessions.maxBytes = 100;
-    const key = (session: number, driver = 'one') => ({ stage: 'stage', driver, session });
+    const key = (session: number, driver = 'one') => ({ driver, session });
     const codeOf = (act: () => unknown) =>
       new Promise((resolve) => resolve(act())).then(
         () => 'taken',

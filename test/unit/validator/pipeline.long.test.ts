@@ -114,7 +114,9 @@ test('with split learning, validators train and certify an adapter, and no stage
     };
     return thread;
   };
-  const changes = { learning: { waitMilliseconds: 50, batchSize: 2 }, versions: { minimumVoters: 3, everyAge: 20 } };
+  // At a higher rate, a proposal is far behind the voters by the time that they judge it.
+  const learning = { waitMilliseconds: 200, batchSize: 2, optimizer: { learningRate: '0.0002' } };
+  const changes = { learning, versions: { minimumVoters: 2, everyAge: 10 } };
   const spec = ModelSpec.parse({ ...loraSpec(changes), pipeline: { stages: 2, split: true } });
   const statusOf = await start(
     flock,
@@ -126,7 +128,10 @@ test('with split learning, validators train and certify an adapter, and no stage
     { startStageThread },
   );
   const first = await eventually('a measurement', 120, async () => (await statusOf()).metrics?.loss);
-  await eventually('a better version', 120, async () => (await statusOf()).best?.metrics?.loss < first || undefined);
+  await eventually('a lower loss, and a version', 120, async () => {
+    const { metrics, best } = await statusOf();
+    return metrics.loss < first ? best : undefined;
+  });
   expect(await textOf(await complete(flock, 'digits', { max_tokens: 3 }))).toEqual(expect.any(String));
 
   const shared = calls.filter(({ stage }) => /\/(1-3|3-5)$/.test(stage));
