@@ -61,7 +61,14 @@ function* omissions(draft: Draft, facts: Facts): Iterable<string> {
 }
 
 function* wrongJobs({ reports }: Draft, facts: Facts, isApproved: boolean): Iterable<string> {
-  for (const { job } of reports) if (!facts.chain.work.some(({ id }) => id === job)) yield `job ${job} is not known`;
+  for (const { job, pays } of reports) {
+    const known = facts.chain.work.find(({ id }) => id === job);
+    if (known === undefined) yield `job ${job} is not known`;
+    // The contract would ignore this report, but the next statement would repeat its pay, its end and its lost bonds.
+    else if (known.start > facts.electorate.period) yield `job ${job} has not begun`;
+    // Such entries would fill the charters of all owners.
+    if (pays.some(({ amount }) => amount === 0n)) yield `job ${job}: it lists a key without pay`;
+  }
   const credits = new Credits(facts);
   for (const job of reportableJobs(facts)) {
     const own = accountOf(facts, credits, job);

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { JobReport } from '../../../src/chain/index.ts';
 import { type Draft, draftOf } from '../../../src/settlement/index.ts';
-import { chainOf, factsOf, KEYS, objection, rowOf, sheetOf, versionOf, word } from './fixtures.ts';
+import { chainOf, factsOf, jobOf, KEYS, objection, rowOf, sheetOf, versionOf, word } from './fixtures.ts';
 
 const [A, B, C, D] = KEYS;
 const rows = [0, 1].map((period) => rowOf(period, [1000, 1000, 1000, 0]));
@@ -18,7 +18,7 @@ const paying = (changes: Record<string, bigint>) =>
     pays: KEYS.map((key) => ({
       key,
       amount: (report.pays.find((pay) => pay.key === key)?.amount ?? 0n) + (changes[key] ?? 0n),
-    })),
+    })).filter(({ amount }) => amount !== 0n),
   });
 
 it('a voter accepts an honest draft, and one whose amounts are close to its own', () => {
@@ -34,6 +34,7 @@ const ALWAYS: readonly [string, Partial<Draft>, RegExp][] = [
   ['would have its pay refused', reporting({ pays: report.pays.toReversed() }), /not sorted/],
   ['reports a job twice', { reports: [report, report] }, /not sorted/],
   ['reports an unknown job', { reports: [report, { ...report, job: 2 }] }, /job 2 is not known/],
+  ['lists a key without pay', reporting({ pays: [...report.pays, { key: D, amount: 0n }] }), /without pay/],
   ['removes a key', { members: [{ key: B, limit: 0 }] }, /does not give/],
   ['convicts an honest key', { verdicts: [{ ...honest.verdicts[0]!, key: B }] }, /no quorum has convicted/],
   ['punishes a key again', { verdicts: [{ ...honest.verdicts[0]!, evidence: word(1) }] }, /no quorum has convicted/],
@@ -58,4 +59,11 @@ it.each<(typeof ALWAYS)[number]>([
   ['has no result', { versions: [] }, /leaves out the result/],
 ])('a voter refuses a draft that %s', (_, changes, why) => {
   expect(objection({ ...honest, ...changes }, facts)).toMatch(why);
+});
+
+it('a voter refuses a report about a job that began after the period', () => {
+  const later = { ...facts, chain: { ...chain, work: [jobOf(), jobOf({ id: 2, start: 2 })] } };
+  const reports = [report, { job: 2, work: [], pays: [], abandoned: [A], isDone: true }];
+  expect(objection(honest, later)).toBeUndefined();
+  expect(objection({ ...honest, reports }, later, true)).toMatch(/job 2 has not begun/);
 });
