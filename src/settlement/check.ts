@@ -5,6 +5,7 @@ import { isNeeded, membersOf, offenceOf, reportableJobs, verdictDigest, verdicts
 import type { Draft, Facts } from './facts.ts';
 import { accountOf, type JobAccount, quoteOf, totalOf, workIn } from './job-account.ts';
 import { periodsFrom } from './periods.ts';
+import { callBytes, MAX_CALL_BYTES } from './size.ts';
 
 /** Work and new pay may differ from a voter's own by one part in so many. */
 const TOLERANCE_PARTS = 50n;
@@ -24,6 +25,8 @@ export function objectionTo(draft: Draft, facts: Facts, options: CheckOptions): 
   const { isChecked, isApproved } = options;
   const lists = [draft.members.map(({ key }) => key), draft.verdicts.map(({ key }) => key)];
   if (!lists.every(isAscending) || !isAscending(draft.reports.map(({ job }) => job))) return 'its lists are not sorted';
+  const bytes = callBytes(draft, facts.electorate.keys.length);
+  if (bytes > MAX_CALL_BYTES) return `its ${bytes} bytes do not fit into a transaction; lower maxJobs`;
   const [first] = [
     ...wrongKeys(draft, facts),
     ...wrongVersions(draft, isChecked),

@@ -5,6 +5,7 @@ import { Credits } from './credits.ts';
 import { byKey, type Draft, type Facts, whoSays } from './facts.ts';
 import { accountOf, workIn } from './job-account.ts';
 import { periodsFrom } from './periods.ts';
+import { callBytes, MAX_CALL_BYTES } from './size.ts';
 
 /**
  * The `evidence` of a verdict. Validators may have different accusations against one key. With one digest for all of them, the contract
@@ -21,13 +22,16 @@ export const reportableJobs = ({ chain, electorate }: Facts): readonly CharterJo
 export function draftOf(facts: Facts): Draft {
   const credits = new Credits(facts);
   const reports = reportableJobs(facts).map((job) => accountOf(facts, credits, job).report);
-  return {
+  const draft = {
     members: membersOf(facts),
     verdicts: verdictsOf(facts),
     // A job that is left out had no work.
     reports: reports.filter(({ work, abandoned, isDone }) => work.some(Boolean) || abandoned.length > 0 || isDone),
     versions: versionsOf(facts),
   };
+  if (callBytes(draft, facts.electorate.keys.length) <= MAX_CALL_BYTES) return draft;
+  // The versions of other models can wait for a later statement.
+  return { ...draft, versions: draft.versions.filter(({ job }) => job !== 0) };
 }
 
 /** Results are repeated, since an earlier statement may not have arrived for all voters. */

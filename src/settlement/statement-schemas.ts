@@ -4,7 +4,7 @@ import type { Accounts, CertifiedStatement, Hex, Statement } from '../chain/inde
 import { decodeChecked, encode } from '../codec/index.ts';
 import { chainAddressText, count, MAX_CHARTER_JOBS, MAX_CHARTER_KEYS, stakeKeyText } from '../membership/index.ts';
 
-/** More would not fit into a transaction. */
+/** In CBOR. What fits into a transaction is smaller. */
 export const MAX_STATEMENT_BYTES = 512 * 1024;
 /** The most periods that a job can have. */
 export const MAX_PERIODS = 1000;

@@ -5,6 +5,8 @@ import { minPriceOf, refusalOf, specOfJob } from './policy.ts';
 
 /** Models of jobs that have earned nothing and have no place. With more, cheap jobs could fill the volumes. */
 const MAX_SPARE_MODELS = 8;
+/** A statement lists each key's pay for each job. About 2,000 entries fit into a transaction, and jobs that have just ended need room too. */
+const MAX_PAY_ENTRIES = 800;
 
 export interface JobModel {
   readonly name: string;
@@ -72,7 +74,13 @@ const ORDERS: Readonly<Record<ChainView['rules']['order'], (job: ChainJob) => bi
   Oldest: () => 0n,
 };
 
-/** The jobs that have one of the `maxJobs` places. */
+/** `maxJobs`, or fewer in a large network. */
+function placeCount({ keys }: ChainView, accepts: Accepts | undefined): number {
+  const paid = keys.filter(({ deposit }) => deposit?.state === 'Active' || deposit?.state === 'Leaving').length;
+  return Math.min(accepts?.maxJobs ?? 0, Math.max(1, Math.floor(MAX_PAY_ENTRIES / Math.max(1, paid))));
+}
+
+/** The jobs that have one of the places. */
 function placesOf({ view, accepts, stuck }: MatchOptions): ReadonlySet<number> {
   if (accepts === undefined || view.openedAt === 0) return new Set();
   const rank = ORDERS[view.rules.order];
@@ -82,7 +90,7 @@ function placesOf({ view, accepts, stuck }: MatchOptions): ReadonlySet<number> {
     .filter(({ job, commitment }) => commitment > 0 || job.price >= (minPriceOf(job, accepts, view.token) ?? 0n))
     .sort((a, b) => b.commitment - a.commitment || Number(rank(b.job) - rank(a.job)) || a.job.id - b.job.id);
   const placed = new Set<number>();
-  let [free, spare] = [accepts.maxJobs, MAX_SPARE_MODELS];
+  let [free, spare] = [placeCount(view, accepts), MAX_SPARE_MODELS];
   for (const { job, commitment } of candidates) {
     // One owner must not be able to add places by posting bonds.
     if (free <= 0 && commitment < 2) break;
@@ -115,7 +123,8 @@ function phaseOf(
     const least = formatAmount(minPrice, view.token.decimals);
     return { phase, message: `Its price is below ${least}. It rises in each period without work.` };
   }
-  return hasPlace ? { phase: 'Training' } : { phase, message: `All ${accepts?.maxJobs} places (maxJobs) are taken.` };
+  if (hasPlace) return { phase: 'Training' };
+  return { phase, message: `All ${placeCount(view, accepts)} places (maxJobs) are taken.` };
 }
 
 function whyEnded({ earned, budget, start, end, terms }: ChainJob): string {

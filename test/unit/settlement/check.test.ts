@@ -35,6 +35,7 @@ const ALWAYS: readonly [string, Partial<Draft>, RegExp][] = [
   ['reports a job twice', { reports: [report, report] }, /not sorted/],
   ['reports an unknown job', { reports: [report, { ...report, job: 2 }] }, /job 2 is not known/],
   ['lists a key without pay', reporting({ pays: [...report.pays, { key: D, amount: 0n }] }), /without pay/],
+  ['is too large', reporting({ work: [...new Array(4100).fill(0), ...report.work] }), /not fit into a transaction/],
   ['removes a key', { members: [{ key: B, limit: 0 }] }, /does not give/],
   ['convicts an honest key', { verdicts: [{ ...honest.verdicts[0]!, key: B }] }, /no quorum has convicted/],
   ['punishes a key again', { verdicts: [{ ...honest.verdicts[0]!, evidence: word(1) }] }, /no quorum has convicted/],
@@ -66,4 +67,9 @@ it('a voter refuses a report about a job that began after the period', () => {
   const reports = [report, { job: 2, work: [], pays: [], abandoned: [A], isDone: true }];
   expect(objection(honest, later)).toBeUndefined();
   expect(objection({ ...honest, reports }, later, true)).toMatch(/job 2 has not begun/);
+});
+
+it('a draft that would be too large attests only the results of jobs', () => {
+  const others = Array.from({ length: 460 }, (_, at) => ({ ...versionOf(at + 8, 0), model: word(at + 8) }));
+  expect(draftOf({ ...facts, versions: [...facts.versions, ...others] })).toEqual(honest);
 });

@@ -59,6 +59,13 @@ describe('matching', () => {
     expect(phases([job(1, 600, bonded(1)), job(2, 600, bonded(1))])).toBe('Training* Waiting');
   });
 
+  it('has fewer places if the pay of all keys would not fit into a transaction', () => {
+    const view = viewOf([job(1, 600), job(2, 600), job(3, 600)]);
+    const keys = Array.from({ length: 400 }, (_, at) => ({ ...view.keys[0]!, key: anAddress(at + 1) }));
+    const accepts = { ...ACCEPTS, maxJobs: 3 };
+    expect(phases([], { view: { ...view, keys }, accepts })).toBe('Training* Training* Waiting');
+  });
+
   it('keeps the result of a job that has lost its place, or that the policy no longer accepts', () => {
     expect(phases([job(1, 600), job(2, 900)], { present: new Set([1]) })).toBe('Paused* Training*');
     expect(phases([job(1, 600, { earned: 1n })], { accepts: undefined })).toBe('Paused*');
