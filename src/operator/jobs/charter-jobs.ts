@@ -24,9 +24,11 @@ export function charterJobs(matches: readonly Match[], options: CharterJobsOptio
       ({ job, model }) => model !== undefined || job === cheap?.job || job.bonds.some(({ state }) => state === 'Held'),
     )
     .map((match) => charterJob(match, options));
-  // If there are too many, jobs that can still be paid matter most, and then the newest.
+  // If there are too many, those with a model matter most, since one owner can post any number of bonds. Then come those that can still be
+  // paid, and then the newest.
+  const rank = ({ model, isClosed }: CharterJob): number => (model === undefined ? 2 : 0) + Number(isClosed);
   return [...listed, ...vanished(options)]
-    .sort((a, b) => Number(a.isClosed) - Number(b.isClosed) || b.id - a.id)
+    .sort((a, b) => rank(a) - rank(b) || b.id - a.id)
     .slice(0, MAX_CHARTER_JOBS)
     .sort((a, b) => a.id - b.id);
 }

@@ -92,10 +92,10 @@ function placesOf({ view, accepts, stuck }: MatchOptions): ReadonlySet<number> {
   const placed = new Set<number>();
   let [free, spare] = [placeCount(view, accepts), MAX_SPARE_MODELS];
   for (const { job, commitment } of candidates) {
-    // One owner must not be able to add places by posting bonds.
+    // One owner must not be able to add places by posting bonds, or to block them with jobs that cannot be trained.
     if (free <= 0 && commitment < 2) break;
     placed.add(job.id);
-    if (commitment > 0 || stuck?.has(job.id) !== true || spare-- <= 0) free--;
+    if (commitment === 2 || stuck?.has(job.id) !== true || spare-- <= 0) free--;
   }
   return placed;
 }
