@@ -66,7 +66,7 @@ export class Credits {
       idle = idle.filter((key) => electorate.isMajority(watching(key, period)));
       if (idle.length === 0) return [];
       const working = this.#working(job, period);
-      idle = working.length === 0 ? [] : idle.filter((key) => !working.includes(key));
+      idle = working.length === 0 ? [] : idle.filter((key) => !working.includes(key) && !this.#wasMerged(key, job, period));
     }
     return idle.sort();
   }
@@ -75,6 +75,12 @@ export class Credits {
   #working(job: CharterJob, period: number): readonly Address[] {
     if (job.pay === 'audits') return [...this.of(job, period).keys()];
     return this.#payable().filter((key) => medianOf(this.#tallies(key, job, period), 'audited') > 0);
+  }
+
+  /** A buyer can pay for so few steps that the models of an honest key reach only some of the others. */
+  #wasMerged(key: Address, job: CharterJob, period: number): boolean {
+    if (job.pay !== 'gain' || this.#barred.has(key)) return false;
+    return this.#tallies(key, job, period).some(({ audited }) => audited > 0);
   }
 
   #payable(): readonly Address[] {

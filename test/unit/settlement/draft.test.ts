@@ -139,6 +139,12 @@ describe('a bond', () => {
     const tallies = [A, B, C].map((key) => ({ key, claimed: 0, audited: 5, failed: 0, doubted: 0, stride: 0 }));
     expect(abandoned([rowOf(0, [], { tallies }), rowOf(1, [], { tallies })], withJob({ pay: 'gain' }))).toEqual([D]);
   });
+
+  it('stays with pay: gain if only one other key has merged its models', () => {
+    const seeing = (steps: number[]) => sheetOf({ rows: [rowOf(0, steps), rowOf(1, steps)] });
+    const sheets = [seeing([100, 100, 100, 1]), seeing(idle), seeing(idle), seeing(idle)];
+    expect(draftOf(factsOf(1, sheets, withJob({ pay: 'gain' }))).reports[0]?.abandoned).toEqual([]);
+  });
 });
 
 describe('a statement', () => {
