@@ -196,7 +196,7 @@ export interface Member {
 export interface Verdict {
   readonly key: Address;
   readonly offence: 'FalseClaim' | 'ForgedAnswer';
-  /** The digest of the accusation. */
+  /** Validators use one fixed digest for each key, whatever the accusation. The contract punishes a digest once, so a key is judged once. */
   readonly evidence: Hex;
 }
 
