@@ -66,7 +66,8 @@ export class Credits {
       idle = idle.filter((key) => electorate.isMajority(watching(key, period)));
       if (idle.length === 0) return [];
       const working = this.#working(job, period);
-      idle = working.length === 0 ? [] : idle.filter((key) => !working.includes(key) && !this.#wasMerged(key, job, period));
+      idle =
+        working.length === 0 ? [] : idle.filter((key) => !working.includes(key) && !this.#wasMerged(key, job, period));
     }
     return idle.sort();
   }

@@ -30,7 +30,7 @@ describe('the spec of a job', () => {
     ['data.source.configMap', { data: { source: { configMap: { name: 'ours' } } } }],
     ['data.source.claim', { data: { source: { claim: { claimName: 'ours', path: 'a.csv' } } } }],
     ['data.users', { data: { ...DIGITS.data, users: {} } }],
-    ['pipeline is not', { ...onBase({ lora: {} }), pipeline: {} }],
+    ['pipeline cannot be used in a job', { ...onBase({ lora: { rank: 4 } }), task: 'generation', pipeline: {} }],
     ['data.partition: own', { data: { ...DIGITS.data, partition: 'own' } }],
     ['serving is not part of a job', { serving: { apiKeySecretRef: { name: 'ours' } } }],
     ['is on other.test', at('https://other.test/a.csv')],
