@@ -45,7 +45,7 @@ create() {
   wallet "$1"
   if [[ $1 == buyer ]]; then
     as buyer chain start --name market -o json
-    mv buyer.log chain.json
+    sed -n '/^{/,$p' buyer.log > chain.json
     return
   fi
   as "$1" up --cluster embedded --name "market-$1" --manifest "$manifests/validators.yaml"
