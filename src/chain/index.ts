@@ -5,6 +5,7 @@
 export * from './amounts.ts';
 export * from './calls.ts';
 export type * from './chain.ts';
+export * from './deployment.ts';
 export * from './errors.ts';
 export * from './keys.ts';
 export * from './keystore.ts';

@@ -1,12 +1,13 @@
 /** The deployment and the policy that a successor agreement is to name. */
+
 import { deepEqual } from '../../base/index.ts';
+import { deploymentOf } from '../../chain/index.ts';
 import type { AgreedChain } from '../../joint/index.ts';
 import type { Connection } from '../cluster/connection.ts';
 import { usageError } from '../errors.ts';
 import type { Io } from '../io.ts';
 import type { JointNetwork } from '../network/joint-network.ts';
 import { type ChainFlags, withChain } from './connect.ts';
-import { deploymentOf } from './network-chain.ts';
 import { hasPolicy, type PolicyFlags, policyOf } from './policy.ts';
 import { checkFounders } from './verify.ts';
 

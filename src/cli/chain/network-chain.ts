@@ -1,6 +1,6 @@
 /** The chain of a Network in the cluster. */
 import { CHAIN_SECRET_KEYS, type ChainSpec, type Network } from '../../api/index.ts';
-import type { Address, Deployment } from '../../chain/index.ts';
+import { type Deployment, deploymentOf } from '../../chain/index.ts';
 import { type Existing, Secret } from '../../kube/index.ts';
 import type { Connection } from '../cluster/connection.ts';
 import { failed, timedOut, usageError } from '../errors.ts';
@@ -15,19 +15,6 @@ export interface NetworkChain {
   /** It may need the permission to read a Secret. */
   readonly readRpc: () => Promise<string>;
 }
-
-/** An address of a spec or a status, as it is compared. */
-export const lowerCase = (address: string): Address => `0x${address.slice(2).toLowerCase()}`;
-
-export const deploymentOf = ({ chainId, contracts }: Pick<ChainSpec, 'chainId' | 'contracts'>): Deployment => ({
-  chainId,
-  contracts: {
-    stakes: lowerCase(contracts.stakes),
-    jobs: lowerCase(contracts.jobs),
-    storage: lowerCase(contracts.storage),
-    governance: lowerCase(contracts.governance),
-  },
-});
 
 /** The Network with a name, or the only one that has a chain. @throws CommandError */
 export async function chainOfNetwork(connection: Connection, name: string | undefined): Promise<NetworkChain> {

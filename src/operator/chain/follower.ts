@@ -9,12 +9,12 @@ import {
   type ChainView,
   type ConnectOptions,
   type Deployment,
+  deploymentOf,
   type Outcome,
   type Sender,
 } from '../../chain/index.ts';
 import type { Client, EventRecorder, Existing } from '../../kube/index.ts';
 import type { Network } from '../kinds.ts';
-import { deploymentOf } from './deployment.ts';
 import { type Earnings, NO_EARNINGS, readEarnings, withPay } from './earnings.ts';
 import { outcomeEvent } from './events.ts';
 import { type Problem, problemOf } from './problem.ts';

@@ -1,9 +1,8 @@
 import { once } from 'node:events';
 import { deepEqual } from '../../base/index.ts';
-import type { ChainView } from '../../chain/index.ts';
+import { type ChainView, deploymentOf } from '../../chain/index.ts';
 import { type Existing, keyOf, keyText, type ObjectKey } from '../../kube/index.ts';
 import type { Network } from '../kinds.ts';
-import { deploymentOf } from './deployment.ts';
 import { ChainFollower, type Duties, type Followed, type FollowerTools } from './follower.ts';
 
 export interface FollowersOptions extends FollowerTools {

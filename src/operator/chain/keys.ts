@@ -1,9 +1,8 @@
 import type { NetworkSpec } from '../../api/index.ts';
 import { dropOldest } from '../../base/index.ts';
-import { type Address, addressOfKey, type ChainView, wantedLimits } from '../../chain/index.ts';
+import { type Address, addressOfKey, type ChainView, lowerCase, wantedLimits } from '../../chain/index.ts';
 import type { Terms } from '../joint/terms.ts';
 import type { ValidatorNode } from '../kinds.ts';
-import { lowerCase } from './deployment.ts';
 
 /** An address takes a square root on the curve, and each reconcile needs those of all validators. */
 const addresses = new Map<string, Address>();

@@ -1,9 +1,9 @@
 import { type Accepts, type NetworkSpec, REASONS } from '../../api/index.ts';
 import { deepEqual } from '../../base/index.ts';
-import type { Address, ChainView, Deployment } from '../../chain/index.ts';
+import { type Address, type ChainView, type Deployment, deploymentOf, lowerCase } from '../../chain/index.ts';
 import { type ChainCharter, type Charter, digestText } from '../../membership/index.ts';
 import type { Terms } from '../joint/terms.ts';
-import { deploymentOf, isAbout, lowerCase } from './deployment.ts';
+import { isAbout } from './deployment.ts';
 import type { Followed } from './follower.ts';
 import type { Problem } from './problem.ts';
 

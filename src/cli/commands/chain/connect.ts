@@ -1,12 +1,12 @@
 import { type ChainSpec, KINDS, Network, type SeatSpec } from '../../../api/index.ts';
 import { deepEqual, isRecord } from '../../../base/index.ts';
-import type { Address, ChainView, DeploymentFile } from '../../../chain/index.ts';
+import { type Address, type ChainView, type DeploymentFile, deploymentOf } from '../../../chain/index.ts';
 import { tokenSummary, tokens } from '../../chain/amounts.ts';
 import { ensureGasAccount, mayHaveKey, storeRpc } from '../../chain/chain-secrets.ts';
 import { type ChainFlags, hostOf, withChain } from '../../chain/connect.ts';
 import { readDeployment, writeJson } from '../../chain/deployment-file.ts';
 import { type ChosenNetwork, chooseNetwork, modelsWithVersions } from '../../chain/founders.ts';
-import { deploymentOf, waitForNetwork } from '../../chain/network-chain.ts';
+import { waitForNetwork } from '../../chain/network-chain.ts';
 import { hasPolicy, type PolicyFlags, policyOf, policyRows } from '../../chain/policy.ts';
 import { validatorsOf } from '../../chain/stake-keys.ts';
 import { agree, type Rows } from '../../chain/transact.ts';

@@ -1,9 +1,9 @@
 import type { Network, ValidatorNode } from '../../../api/index.ts';
 import { deepEqual } from '../../../base/index.ts';
-import { type Address, type Call, type ChainView, formatAmount } from '../../../chain/index.ts';
+import { type Address, type Call, type ChainView, formatAmount, lowerCase } from '../../../chain/index.ts';
 import { percent, readTokens, tokens, WHOLE } from '../../chain/amounts.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';
-import { chainOfNetwork, lowerCase, waitForNetwork } from '../../chain/network-chain.ts';
+import { chainOfNetwork, waitForNetwork } from '../../chain/network-chain.ts';
 import { doubleVoteCost, keyNamed, NOTICE_PERIODS, type StakeKey, stakeKeysOf } from '../../chain/stake-keys.ts';
 import { checkTokens, type Rows, transact } from '../../chain/transact.ts';
 import { openWallet, type WalletFlags } from '../../chain/wallet.ts';

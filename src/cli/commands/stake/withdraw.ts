@@ -1,7 +1,6 @@
-import { type Address, type ChainView, formatAmount } from '../../../chain/index.ts';
+import { type Address, type ChainView, formatAmount, lowerCase } from '../../../chain/index.ts';
 import { timeText, tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';
-import { lowerCase } from '../../chain/network-chain.ts';
 import { keyNamed, NOTICE_PERIODS, ownKeys } from '../../chain/stake-keys.ts';
 import { type Review, transact } from '../../chain/transact.ts';
 import { openWallet, type WalletFlags } from '../../chain/wallet.ts';
