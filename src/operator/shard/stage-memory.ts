@@ -2,10 +2,22 @@
 import { parseQuantity } from '../../base/index.ts';
 import { driverBytes, stageBytes } from '../../pipeline/index.ts';
 import type { Model, ModelShard, ValidatorNode } from '../kinds.ts';
-import type { Demand, Place } from './plan.ts';
 
 /** Stands for a validator without a memory limit. */
 const UNLIMITED = 2 ** 50;
+
+/** The parts of a Demand and of a Place that memory depends on. */
+interface Demand {
+  readonly name: string;
+  readonly group: string;
+  readonly replicas: number;
+  readonly memory?: number | undefined;
+  readonly holders: readonly { readonly node: string; readonly stays: boolean }[];
+}
+interface Place {
+  readonly node: string;
+  readonly memory?: number | undefined;
+}
 
 /** The memory that the stage of a shard needs; undefined if it is no stage. */
 export function stageMemoryOf({ spec: { layers } }: ModelShard, { spec, status }: Model): number | undefined {

@@ -1,5 +1,5 @@
-import { AUTHORITY_RECORD, CHARTER_FILE, RECORD_FIELDS } from '../../../src/api/index.ts';
-import { type Client, ConfigMap, type Existing, type KubeObject, Secret } from '../../../src/kube/index.ts';
+import { AUTHORITY_RECORD, CHARTER_FILE, RECORD_FIELDS, SIGNER_VARIABLES } from '../../../src/api/index.ts';
+import { type Client, ConfigMap, type Existing, type KubeObject, type Pod, Secret } from '../../../src/kube/index.ts';
 import { type Charter, decodeSignedCharter, openCharter } from '../../../src/membership/index.ts';
 import { StakeKeyReservation } from '../../../src/operator/kinds.ts';
 import { canonical } from '../../../src/operator/reconcile/digest.ts';
@@ -74,9 +74,19 @@ const CHOSEN_BY_CLUSTER = {
   storageClassName: undefined,
 };
 
+/** A pod that is created together with its claim does not name that claim's uid. */
+function withoutVolumeUid(spec: Pod['spec']): Pod['spec'] {
+  if (spec?.initContainers === undefined) return spec;
+  const initContainers = spec.initContainers.map(({ env = [], ...container }) => ({
+    ...container,
+    env: env.filter(({ name }) => name !== SIGNER_VARIABLES.volume),
+  }));
+  return { ...spec, initContainers };
+}
+
 function normalised({ kind, metadata, ...rest }: Existing<KubeObject>): unknown {
   const { labels, annotations = {}, finalizers, ownerReferences = [], deletionTimestamp } = metadata;
-  const { spec, status, data } = rest as { spec?: object; status?: object; data?: object };
+  const { spec, status, data } = rest as { spec?: NonNullable<Pod['spec']>; status?: object; data?: object };
   return {
     labels,
     annotations: Object.keys(annotations).sort(),
@@ -84,7 +94,7 @@ function normalised({ kind, metadata, ...rest }: Existing<KubeObject>): unknown 
     owners: ownerReferences.map((owner) => `${owner.kind} ${owner.name}`),
     deleting: deletionTimestamp !== undefined,
     // uids and nodes differ between runs.
-    spec: kind === 'StakeKeyReservation' ? undefined : { ...spec, ...CHOSEN_BY_CLUSTER },
+    spec: kind === 'StakeKeyReservation' ? undefined : { ...withoutVolumeUid(spec), ...CHOSEN_BY_CLUSTER },
     data: data === undefined ? undefined : Object.keys(data),
     // Statuses of built-in kinds are not written by the operator.
     status: (rest as { apiVersion: string }).apiVersion.startsWith('murmuration.dev/')

@@ -18,6 +18,7 @@ describe('the manifests', () => {
       'embeddings.yaml',
       'lora.yaml',
       'own-data.yaml',
+      'pipeline.yaml',
       'privacy.yaml',
       'text-classifier.yaml',
       'validator-by-label.yaml',

@@ -168,7 +168,13 @@ describe('an authority', () => {
     ['OtherNetwork', [], first(a, b)],
     ['NotListed', [], first(d, e)],
     ['Unknown', [], next(second)],
-    ['ModelRefused', [], next(three, { models: [{ ...MODEL, spec: { data: { source: { builtin: 'digits' } } } }] })],
+    [
+      'ModelRefused',
+      [],
+      next(three, {
+        models: [{ ...MODEL, spec: { data: { source: { configMap: { name: 'rows', key: 'rows.csv' } } } } }],
+      }),
+    ],
     ['ModelRefused', [], next(three, { models: [changed] })],
   ])('refuses with %s', (reason, earlier, agreement) => {
     const list = [founded, ...earlier, unsigned(agreement)];

@@ -24,6 +24,7 @@ describe('a model and a spec', () => {
       dimensions: 8,
       // Embeddings, attention, feed-forward network, normalizations, pooler and classifier.
       parameters: (104 + 64 + 2) * 8 + 4 * 72 + (108 + 104) + 3 * 16 + 72 + 9,
+      sizes: { layers: 1, layerBytes: 4 * (4 * 64 + 2 * 96), headBytes: 0 },
     });
   });
 

@@ -1,4 +1,5 @@
-import { type Driven, openDriven, type Through } from './pipeline-jobs.ts';
+import type { Driven } from './loaded-bases.ts';
+import { openDriven, type Through } from './pipeline-jobs.ts';
 import type { BaseUse, Command, Notice } from './protocol.ts';
 
 /** The models of the worker whose layers are in pipelines, and the passes that the main thread sends through them. */

@@ -15,7 +15,6 @@ import {
 } from '../../../pretrained/index.ts';
 import { loadOptionsOf } from '../../runtime/executor.ts';
 import { OverloadedError } from './errors.ts';
-import type { Driven } from './pipeline-jobs.ts';
 import { type BaseInfo, type BaseUse, keyOf } from './protocol.ts';
 
 const MIB = 2 ** 20;
@@ -38,6 +37,9 @@ export interface LoadedDecoder {
 }
 
 export type Loaded = LoadedEncoder | LoadedDecoder;
+
+/** A model without its weights, which are in the stages of a pipeline. */
+export type Driven = Omit<LoadedEncoder, 'session'> | Omit<LoadedDecoder, 'session'>;
 
 /** Exact arithmetic has an executor of its own, and so its own copies of a base. */
 type Arithmetic = 'ordinary' | 'exact';

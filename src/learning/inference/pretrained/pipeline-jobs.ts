@@ -11,6 +11,7 @@ import {
   type PreparedInput,
 } from '../../../pretrained/index.ts';
 import { DEFAULT_MAX_TOKENS, tokensOf } from './generation-queue.ts';
+import type { Driven } from './loaded-bases.ts';
 import type { BaseUse, CompletionPiece, CompletionRequest, Encoded, Pass, RawInput } from './protocol.ts';
 
 /** Inputs that are prepared at once, and batches of them that are in the pipeline at once. */
@@ -18,11 +19,6 @@ const WINDOW_INPUTS = 128;
 const OPEN_BATCHES = 4;
 /** Small batches keep all stages busy. */
 const BATCH_TOKENS = MAX_BATCH_TOKENS / 2;
-
-/** A model without its weights, which are in the stages. */
-export type Driven =
-  | { readonly kind: 'decoder'; readonly model: DecoderModel }
-  | { readonly kind: 'encoder'; readonly model: EncoderModel };
 
 /** Sends a pass through the stages. */
 export type Through = (pass: Pass) => Promise<Float32Array>;
