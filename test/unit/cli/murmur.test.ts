@@ -20,6 +20,7 @@ const commands = [
   ...['init', 'propose', 'sign', 'join', 'approve', 'status', 'block', 'leave', 'verify'].map(
     (one) => `network ${one}`,
   ),
+  ...['chain start', 'chain fund', 'chain stop'],
   ...['chain wallet', 'chain deploy', 'chain connect', 'stake deposit', 'stake status', 'stake withdraw'],
   ...['job submit', 'job list', 'job status', 'job cancel'],
   ...['govern propose', 'govern list', 'govern vote', 'govern execute'],
