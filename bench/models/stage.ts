@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type BaseVersion, ModelSpec, type PretrainedPin } from '../../src/api/index.ts';
-import type { CharterModel } from '../../src/membership/index.ts';
+import type { CharterModel, Placement } from '../../src/membership/index.ts';
 import { Fleet, type FleetOptions, type RunningValidator } from '../learning/processes/fleet.ts';
 import { uidOf } from '../learning/processes/runs.ts';
 import type { Context } from './context.ts';
@@ -22,6 +22,7 @@ export interface ModelStatus {
   };
   readonly problem?: { readonly reason: string; readonly message: string };
   readonly serves?: string;
+  readonly stages?: readonly { readonly sessions: number }[];
   readonly certified?: { readonly age: number };
 }
 
@@ -36,21 +37,23 @@ export const modelOf = (spec: object): CharterModel => ({
 export interface StageOptions extends Omit<FleetOptions, 'folder' | 'mounts'> {
   /** Folders by the name of their claim. */
   readonly claims: Readonly<Record<string, string>>;
+  /** The holders of its shards. Default: none. */
+  readonly place?: (fleet: Fleet, base: BaseVersion) => readonly Placement[];
 }
 
 /** Starts validators, and does what the operator does. Resolves when they have the base and, if there are data, are ready to train. */
-export function startFleet(context: Context, options: StageOptions): Promise<Fleet> {
+export function startFleet(context: Pick<Context, 'folder'>, options: StageOptions): Promise<Fleet> {
   const { model, signal } = options;
   return Fleet.start(fleetOptions(context, options), async (fleet) => {
     const pin = await reportedByAll(fleet, signal, ({ pretrained }) => pretrained?.pin);
     await fleet.amend({ ...model, pin });
     const base = await reportedByAll(fleet, signal, ({ pretrained }) => pretrained?.base);
-    await fleet.amend({ ...model, pin, base });
+    await fleet.amend({ ...model, pin, base }, options.place?.(fleet, base));
     if (model.spec.data !== undefined) await fleet.finished();
   });
 }
 
-export function fleetOptions(context: Context, { claims, ...options }: StageOptions): FleetOptions {
+export function fleetOptions(context: Pick<Context, 'folder'>, { claims, ...options }: StageOptions): FleetOptions {
   const folder = context.folder();
   const mounts = join(folder, 'mounts');
   mkdirSync(join(mounts, 'claim'), { recursive: true });

@@ -1,4 +1,5 @@
 import { describe } from 'vitest';
+import { FULL } from '../full-form.ts';
 import { badInput } from './bad-input.ts';
 import { byHand } from './by-hand.ts';
 import { byLabel } from './by-label.ts';
@@ -6,6 +7,7 @@ import { byzantine } from './byzantine.ts';
 import { docs } from './docs.ts';
 import { flock } from './flock.ts';
 import { operatorAway } from './operator-away.ts';
+import { pipeline } from './pipeline.ts';
 import { removal } from './removal.ts';
 import { rollout } from './rollout.ts';
 import { strangers } from './strangers.ts';
@@ -36,4 +38,5 @@ sideBySide(function theFleet() {
 sideBySide(operatorAway, tensorflow);
 removal();
 byzantine();
+if (FULL) pipeline();
 byHand();

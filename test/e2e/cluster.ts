@@ -105,20 +105,15 @@ export class Cluster {
   }
 
   async #predict(target: string, model: string, instances: readonly (readonly number[])[]): Promise<number[][]> {
-    const text = await command(
-      this.#kubectl,
-      [
-        '--kubeconfig',
-        this.kubeconfig,
-        'create',
-        '--raw',
-        `/api/v1/namespaces/${this.namespace}/${target}/proxy/v1/models/${model}:predict`,
-        '-f',
-        '-',
-      ],
-      JSON.stringify({ instances }),
-    );
+    const text = await this.post(target, `/v1/models/${model}:predict`, { instances });
     return (JSON.parse(text) as { predictions: number[][] }).predictions;
+  }
+
+  /** Posts JSON through the API server. @param target such as `pods/flock-0:8080` */
+  post(target: string, path: string, body: object): Promise<string> {
+    const url = `/api/v1/namespaces/${this.namespace}/${target}/proxy${path}`;
+    const args = ['--kubeconfig', this.kubeconfig, 'create', '--raw', url, '-f', '-'];
+    return command(this.#kubectl, args, JSON.stringify(body));
   }
 }
 

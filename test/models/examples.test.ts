@@ -3,10 +3,12 @@ import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import OpenAI from 'openai';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { Pod } from '../../src/kube/index.ts';
 import { Model, ValidatorFleet } from '../../src/operator/kinds.ts';
 import { FULL } from '../full-form.ts';
-import { type End, eventually, Home } from '../scenario/cluster.ts';
+import { condition, type End, eventually, Home } from '../scenario/cluster.ts';
 import { patient } from '../time-limits.ts';
+import { deepLlama } from '../unit/pipeline/deep-model.ts';
 import { MockHub } from '../unit/pretrained/mock-hub.ts';
 import { largestDifference, readEncoderRecord, tinyFolder } from '../unit/pretrained/recorded-encoders.ts';
 import { hubIsReachable } from './hub.ts';
@@ -45,12 +47,14 @@ describe.runIf(await hubIsReachable(TITLE))(TITLE, () => {
   /** Stops a fleet, which leaves the processors to the next one. */
   const stop = (name: string) => home.client.scale(ValidatorFleet, { namespace: 'default', name }, 0);
 
+  const kubectl = () => execFileSync('tools/get.sh', ['kubectl'], { encoding: 'utf8' }).trim();
+  const kubectlEnv = () => ({ ...home.env, KUBECONFIG: join(home.folder, 'cache', 'kubeconfig-murmuration') });
+
   /** OpenAI's client for the Service of a Model, on a free port. */
   async function openAi(model: string): Promise<OpenAI> {
     run.add(`kubectl port-forward service/${model}-serving 8080:8080`);
-    const kubectl = execFileSync('tools/get.sh', ['kubectl'], { encoding: 'utf8' }).trim();
-    const child = spawn(kubectl, ['port-forward', `service/${model}-serving`, ':8080'], {
-      env: { ...home.env, KUBECONFIG: join(home.folder, 'cache', 'kubeconfig-murmuration') },
+    const child = spawn(kubectl(), ['port-forward', `service/${model}-serving`, ':8080'], {
+      env: kubectlEnv(),
       stdio: ['ignore', 'pipe', 'inherit'],
     });
     forwards.push(child);
@@ -97,6 +101,48 @@ describe.runIf(await hubIsReachable(TITLE))(TITLE, () => {
 
     test('is found by its task', async () => {
       expect((await shown('./murmur search classification')).out).toContain('tickets');
+    });
+  });
+
+  describe('pipeline.yaml', () => {
+    let tinyHub: MockHub | undefined;
+    afterAll(async () => {
+      await stop('runners');
+      await tinyHub?.[Symbol.asyncDispose]();
+    });
+
+    /** The example with a tiny model of six layers, which would fit into one stage. */
+    async function withTinyModel(): Promise<string> {
+      tinyHub = await MockHub.start({ 'test/deep': await deepLlama(home.folder) });
+      const manifest = (await readFile('manifests/pipeline.yaml', 'utf8'))
+        .replace(/^( +)hub: .*$/m, `$1hub: test/deep\n$1endpoint: "${tinyHub.url}"`)
+        .replace('stages: auto', 'stages: 3');
+      const file = join(home.folder, 'pipeline.yaml');
+      await writeFile(file, manifest);
+      return file;
+    }
+
+    test('answers through three stages, which `kubectl get ms` shows', async () => {
+      await up('pipeline', ...(FULL ? [] : ['--manifest', await withTinyModel()]));
+      const line = './murmur chat relay "What is the capital of Germany?" --temperature 0';
+      expect((await shown(line, '--max-tokens', '16')).out).toMatch(FULL ? /Berlin/ : /\S/);
+      run.add('kubectl get ms');
+      const shards = () => execFileSync(kubectl(), ['get', 'ms'], { env: kubectlEnv(), encoding: 'utf8' });
+      const holders = () =>
+        shards()
+          .match(/(?<=^relay-\d .* layers? [-\d]+ on )runners-\d\b/gm)
+          ?.toSorted();
+      await expect.poll(holders, { interval: 500 }).toEqual(['runners-0', 'runners-1', 'runners-2']);
+      expect(shards()).toMatch(/^NAME .* STAGE$/m);
+    });
+
+    // With the tiny model, other validators have room for the stage.
+    test.runIf(FULL)('names a stage while it has no holder', async () => {
+      await home.client.delete(Pod, { namespace: 'default', name: 'runners-1' });
+      const serving = async () => condition(await home.find(Model, 'relay'), 'Serving');
+      const message = expect.stringMatching(/^Stage \d \(layers \d+-\d+\) has no running holder/);
+      await expect.poll(serving).toMatchObject({ reason: 'StageUnavailable', message });
+      await expect.poll(serving, { timeout: patient(120_000) }).toMatchObject({ status: 'True' });
     });
   });
 

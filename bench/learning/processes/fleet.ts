@@ -7,6 +7,7 @@ import {
   encodeSignedCharter,
   generateIdentity,
   type Member,
+  type Placement,
   signCharter,
 } from '../../../src/membership/index.ts';
 import { generateStakeKey, publicKeyOf } from '../../../src/trust/index.ts';
@@ -87,11 +88,11 @@ export class Fleet implements AsyncDisposable {
     return this.#validators;
   }
 
-  /** Signs the next charter, with this model. */
-  async amend(model: CharterModel): Promise<void> {
+  /** Signs the next charter, with this model and these holders of its shards. */
+  async amend(model: CharterModel, placements: readonly Placement[] = []): Promise<void> {
     this.#model = model;
     const all = this.#validators;
-    const common = { seq: ++this.#seq, issuedAt: Math.floor(Date.now() / 1000), models: [model], placements: [] };
+    const common = { seq: ++this.#seq, issuedAt: Math.floor(Date.now() / 1000), models: [model], placements };
     for (const [charter, group] of Map.groupBy(all, ({ config }) => config.charter)) {
       const [network, members] = [group[0]?.config.network ?? '', group.map(({ member }) => member)];
       const signed = await signCharter({ ...common, network, members }, this.#authorityKey);

@@ -4,6 +4,7 @@ import { API_VERSION, KINDS, type Kind } from '../../../src/api/index.ts';
 import { apiServer } from '../harness.ts';
 import { CASES, type Case } from './verdict.table.ts';
 import { AUDIT_CASES } from './verdict-audit.table.ts';
+import { PIPELINE_CASES } from './verdict-pipeline.table.ts';
 import { PRETRAINED_CASES } from './verdict-pretrained.table.ts';
 import { PRIVACY_CASES } from './verdict-privacy.table.ts';
 import { SCHEMA_CASES } from './verdict-schema.table.ts';
@@ -60,7 +61,7 @@ async function byApiServer(of: Case, index: number): Promise<Verdict> {
 
 describe('zod and the API server agree on', () => {
   test.each(
-    [...CASES, ...PRETRAINED_CASES, ...SCHEMA_CASES, ...PRIVACY_CASES, ...AUDIT_CASES].map(
+    [...CASES, ...PRETRAINED_CASES, ...SCHEMA_CASES, ...PRIVACY_CASES, ...AUDIT_CASES, ...PIPELINE_CASES].map(
       (of, index) => [`a ${of.kind} ${of.title}`, of, index] as const,
     ),
   )('%s', async (_, of, index) => {

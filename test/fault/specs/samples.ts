@@ -1,4 +1,5 @@
 import { CHAIN_SAMPLES } from './chain-samples.ts';
+import { PIPELINE_SAMPLES } from './pipeline-samples.ts';
 
 /** Test values for fields whose type does not determine them: texts, maps and lists. */
 export interface Sample {
@@ -448,6 +449,7 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
     alongside: { addresses: [{ owner: 'clinic-b' }] },
   },
   ...CHAIN_SAMPLES,
+  ...PIPELINE_SAMPLES,
   'StakeKeyReservation.publicKey': { valid: [KEY], nonsense: ['abc', 'A'.repeat(64)] },
   'StakeKeyReservation.nodeRef.namespace': objectName,
   'StakeKeyReservation.nodeRef.name': objectName,

@@ -1,0 +1,34 @@
+/**
+ * A validator whose messages to peers are delayed once it has got SIGUSR2:
+ *
+ *     node bench/pipeline/delayed-validator.ts CONFIG MILLISECONDS
+ *
+ * Direct channels choose their ports themselves, so a relay would need a network namespace for each validator.
+ */
+import { Socket } from 'node:net';
+import type { ValidatorConfig } from '../learning/processes/messages.ts';
+import { serve } from '../learning/processes/validator.ts';
+
+const delayMs = Number(process.argv[3]);
+const { _write: write, _final: final } = Socket.prototype;
+
+/** The signer's socket has no port, and those of HTTP have a parser. */
+const leadsToPeer = (socket: Socket): boolean => socket.remotePort !== undefined && !('parser' in socket);
+
+process.once('SIGUSR2', () => {
+  Socket.prototype._write = function (this: Socket, chunk: Buffer, encoding, done) {
+    if (!leadsToPeer(this)) return write.call(this, chunk, encoding, done);
+    const copy = Buffer.from(chunk);
+    setTimeout(
+      () => this.destroyed || write.call(this, copy, encoding, (error) => error && this.destroy(error)),
+      delayMs,
+    );
+    done();
+  };
+  Socket.prototype._final = function (this: Socket, done) {
+    setTimeout(() => final.call(this, done), delayMs);
+  };
+  // Streams then write one chunk at a time.
+  Object.assign(Socket.prototype, { _writev: null });
+});
+serve(JSON.parse(process.argv[2] ?? '') as ValidatorConfig);
