@@ -103,7 +103,7 @@ export async function training(setting: Setting): Promise<readonly Result[]> {
     optimizer: { name: 'adam', learningRate: '0.002' },
   });
   const spec = { ...shared, data: { ...shared.data, partition: 'own', split: { testRows: 2, validationRows: 2 } } };
-  const options = { claims: { base, data }, ownData: () => join(data, 'own.jsonl'), recorded: () => [1] };
+  const options = { claims: { base, data }, ownData: () => join(data, 'own.jsonl'), recorded: () => [2] };
   const alone = await train(await startWhole(setting, spec, options), setting);
   const staged = await train(await startStaged(setting, spec, ONE_EACH, options), setting);
 
@@ -119,6 +119,7 @@ export async function training(setting: Setting): Promise<readonly Result[]> {
     perplexityOf(staged.adapter),
     perplexityOf(alone.adapter),
   ];
+  if (expected === before) throw new Error('The recorded adapter is untrained.');
   const used = `used ${staged.share.toFixed(2)} and ${alone.share.toFixed(2)} of a core each`;
   const perplexities = `from ${before.toFixed(2)} to ${found.toFixed(2)} and ${expected.toFixed(2)} in ${steps} steps`;
   return [
@@ -127,7 +128,7 @@ export async function training(setting: Setting): Promise<readonly Result[]> {
   ];
 }
 
-/** The first validator makes one update. The others only run their stages. Stops the fleet. */
+/** Measures the first update of the first validator. The others only run their stages. Stops the fleet. */
 async function train(started: Fleet, { share, steps, signal }: Setting) {
   await using fleet = started;
   if (fleet.validators.length > 1) await reportedByAll(fleet, signal, ({ stages }) => stages?.[0]);
@@ -137,6 +138,9 @@ async function train(started: Fleet, { share, steps, signal }: Setting) {
   validatorOf(fleet).process.tell({ do: 'go', updates: 1 });
   await fleet.finished(1);
   quota[Symbol.dispose]();
+  // A validator shows its running average, which takes in the weights of an update when the next one begins.
+  validatorOf(fleet).process.tell({ do: 'go', updates: 2 });
+  await fleet.finished(1);
   await fleet.stop();
   const { times: [end = Number.NaN] = [], snapshots: [snapshot] = [] } = fleet.recordings()[0] ?? {};
   if (snapshot === undefined) throw new Error('The validator has recorded no adapter.');
