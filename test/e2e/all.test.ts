@@ -12,6 +12,7 @@ import { removal } from './removal.ts';
 import { rollout } from './rollout.ts';
 import { strangers } from './strangers.ts';
 import { tensorflow } from './tensorflow.ts';
+import { trialChain } from './trial-chain.ts';
 import { users } from './users.ts';
 
 /** Runs several parts in parallel. The tests within a part run in order. */
@@ -38,5 +39,5 @@ sideBySide(function theFleet() {
 sideBySide(operatorAway, tensorflow);
 removal();
 byzantine();
-if (FULL) pipeline();
+if (FULL) sideBySide(pipeline, trialChain);
 byHand();
