@@ -19,6 +19,9 @@ class SkippingClock implements Clock {
   }
 }
 
+/** It also limits the opening of a stream, which must not run out on a busy machine. */
+const SILENCE_MS = 1500;
+
 const added = (name: string, version: number, more: Parameters<typeof widget>[2] = {}) => ({
   type: 'ADDED',
   object: widget(name, version, more),
@@ -205,7 +208,7 @@ describe('the reflector', () => {
     ['an ERROR 500', stream([end(9), added('a', 11), failure(500, 'InternalError')])],
     ['an event without a version', stream([end(9), added('a', 11), { type: 'ADDED', object: {} }])],
   ])('resumes from the last version after %s', async (what, broken) => {
-    if (what === 'silence') watch(200);
+    if (what === 'silence') watch(SILENCE_MS);
     const refused = status(429, 'TooManyRequests', {}, { 'retry-after': '1' });
     server.play(broken, list(11, ['a']), reset, list(12, ['a']), refused, list(15, ['a']), stream([added('b', 16)]));
     await follow(['a', 'b'], 7);
@@ -269,7 +272,7 @@ describe('the reflector', () => {
   });
 
   it('does not count a second watch without events as progress', async () => {
-    watch(200);
+    watch(SILENCE_MS);
     server.play(stream([end(9)]), list(9, []), stream([]), list(9, []), stream([]), list(9, []), stream([]));
     server.play(list(9, []), stream([added('a', 11)]));
     running = watcher.run(stop.signal);
@@ -277,7 +280,7 @@ describe('the reflector', () => {
     const { lastProgressAt: heard } = watcher;
     await server.whenAsked(7);
     expect(watcher.lastProgressAt).toBe(heard);
-    expect(watcher.problem).toMatch(/nothing was received for 200 ms/);
+    expect(watcher.problem).toContain(`nothing was received for ${SILENCE_MS} ms`);
     await server.whenAsked(9);
     await expect.poll(() => watcher.problem).toBeUndefined();
     expect(watcher.lastProgressAt).toBeGreaterThan(heard);
