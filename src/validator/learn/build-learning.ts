@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { CheckpointStore } from '../../learning/index.ts';
 import { jobOf } from '../../membership/index.ts';
+import type { Pipeline } from '../../pipeline/index.ts';
 import { trustInModels } from '../../trust/index.ts';
 import type { AuditStore } from '../audit/audit-store.ts';
 import { jobLimitsOf } from '../jobs/job-limits.ts';
@@ -109,6 +110,11 @@ export function buildLearning(context: ValidatorContext, links: LearningLinks): 
   return { tasks, pause, jobs, curves, isDone };
 }
 
+/** A step waits as long as a stage has no holder, and so would a task that stops. */
+const untilAborted = (pipeline: Pipeline, stopped: AbortSignal): Pick<Pipeline, 'train'> => ({
+  train: (pass, signal) => pipeline.train(pass, AbortSignal.any([signal, stopped])),
+});
+
 /** Real data, real training workers, and neighbours over the overlay. */
 function modelTaskOptions(
   context: ValidatorContext,
@@ -133,7 +139,7 @@ function modelTaskOptions(
         )),
         base,
         embeddings: keepers(model, signal),
-        pipeline: model.spec.pipeline && pipelines.of(model.uid),
+        pipeline: model.spec.pipeline && untilAborted(pipelines.of(model.uid), signal),
       };
     },
     watchData: (model) => watchFiles(model, options, world.monotonic),

@@ -165,6 +165,10 @@ export async function assemble(
   const statements = followChain(context, { learning, versions, chunks, onCertified: onNews }, running.signal);
   opened.defer(() => statements);
   opened.defer(() => loops);
+  // Loops wait for learners, and these for stages, whose holders may have stopped already.
+  opened.defer(async () => {
+    await Promise.all(tasks.list().map((task) => task.model.spec.pipeline && task.stop()));
+  });
   opened.defer(() => running.abort());
   opened.defer(() => http.close());
   opened.defer(() => serving.drain.run(() => http.server.close()));

@@ -138,4 +138,14 @@ test('with split learning, validators train and certify an adapter, and no stage
   expect(new Set(shared.map(({ driver }) => driver)).size).toBe(3);
   expect(shared.map(({ call }) => call.kind)).toEqual(expect.arrayContaining(['forward', 'backward', 'start']));
   expect(shared.filter(({ call }) => Object.values(call).some((value) => value instanceof Int32Array))).toEqual([]);
+
+  // A validator stops, and saves its adapter, while a step waits for a stage without a holder.
+  await flock.stop('flock-1');
+  await eventually('a refusal', 60, async () => (await complete(flock, 'digits')).status === 503 || undefined);
+  const [{ age }, bird] = [await statusOf(), flock.birds.get('flock-0')!];
+  await flock.stop('flock-0');
+  await flock.stop('flock-2');
+  await flock.start(bird);
+  expect(await eventually('the next start', 60, async () => (await statusOf())?.startedFrom)).toBe('checkpoint');
+  expect((await statusOf()).startedAtAge).toBeGreaterThanOrEqual(age);
 });
