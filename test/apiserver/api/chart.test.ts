@@ -205,8 +205,9 @@ describe.runIf(helm.found)('the chart', () => {
       };
       const read = ['get', 'list', 'watch'];
       const write = ['create', 'patch', 'delete'];
-      for (const plural of ['validatornodes', 'modelshards']) await must(watched, GROUP, plural, [...read, ...write]);
-      for (const plural of ['validatorfleets', 'models']) await must(watched, GROUP, plural, read);
+      for (const plural of ['validatornodes', 'modelshards', 'models'])
+        await must(watched, GROUP, plural, [...read, ...write]);
+      for (const plural of ['validatorfleets', 'networks']) await must(watched, GROUP, plural, read);
       for (const plural of ['validatornodes', 'validatorfleets', 'models', 'modelshards']) {
         await must(watched, GROUP, `${plural}/status`, ['patch']);
       }
@@ -244,7 +245,7 @@ describe.runIf(helm.found)('the chart', () => {
       await mustNot(watched, '', 'secrets', ['update', 'patch']);
       await mustNot(watched, '', 'pods/exec', ['create', 'get']);
       await mustNot(watched, 'apps', 'deployments', ['create', 'get']);
-      await mustNot(watched, GROUP, 'models', ['delete']);
+      await mustNot(watched, GROUP, 'validatorfleets', ['delete', 'create', 'patch']);
       await mustNot(watched, GROUP, 'networks', ['delete', 'create', 'patch']);
       await mustNot(undefined, '', 'nodes', ['patch', 'delete']);
       await mustNot(undefined, 'rbac.authorization.k8s.io', 'clusterroles', ['create', 'bind', 'escalate']);
