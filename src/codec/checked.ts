@@ -2,6 +2,9 @@ import * as dagCbor from '@ipld/dag-cbor';
 import { z } from 'zod';
 import { errorMessage } from '../base/index.ts';
 import { MalformedError } from './malformed.ts';
+import { hasMisplacedBytes } from './misplaced-bytes.ts';
+
+const MISPLACED_BYTES = 'it has bytes where another type is expected';
 
 /** Multicodec of DAG-CBOR. */
 export const DAG_CBOR = dagCbor.code;
@@ -26,6 +29,7 @@ export function decodeChecked<S extends z.ZodType>(bytes: Uint8Array, schema: S,
     const why = errorMessage(cause);
     throw new MalformedError(limit.what, `not DAG-CBOR (${why.slice(0, 200)})`, { cause });
   }
+  if (hasMisplacedBytes(value, schema)) throw new MalformedError(limit.what, MISPLACED_BYTES);
   return checked(value, schema, limit.what);
 }
 
@@ -74,6 +78,6 @@ function parsed<S extends z.ZodType>(value: unknown, schema: S, what: string): z
     return schema.safeParse(value);
   } catch (cause) {
     if (!(cause instanceof TypeError)) throw cause;
-    throw new MalformedError(what, 'it has bytes where another type is expected', { cause });
+    throw new MalformedError(what, MISPLACED_BYTES, { cause });
   }
 }

@@ -16,8 +16,8 @@ const words = bytesUpTo(MAX_STAGE_MESSAGE_BYTES).refine(
 );
 const floatsOf = (bytes: Uint8Array): Float32Array => fromLittleEndian(new Uint8Array(bytes).buffer);
 const floats = words.transform(floatsOf).refine(areFinite, 'has a number that is not finite');
-const integers = z.strictObject({ int32: words }).transform(({ int32 }) => new Int32Array(floatsOf(int32).buffer));
-const input = z.union([integers, floats]);
+const integers = z.object({ int32: words }).transform(({ int32 }) => new Int32Array(floatsOf(int32).buffer));
+const input = z.union([floats, integers]);
 const count = z.int().min(0);
 const sequences = { isTraining: z.boolean(), sequences: z.int().min(1).max(MAX_BATCH_TOKENS), input, adapter: floats };
 

@@ -45,7 +45,7 @@ const messageV2Schema = z.discriminatedUnion('kind', [
     .readonly(),
 ]);
 
-const messageSchema = z.union([messageV1Schema, messageV2Schema]);
+const messageSchema = z.discriminatedUnion('v', [messageV1Schema, messageV2Schema]);
 
 /** A message of the topic `votes`. */
 export type VotesMessage = z.infer<typeof messageSchema>;

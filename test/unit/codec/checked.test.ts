@@ -33,6 +33,27 @@ describe('checked DAG-CBOR', () => {
     expect(() => decodeChecked(bytes, shape, limit)).toThrow(why);
   });
 
+  const strict = z.strictObject({ v: z.int() });
+  const either = z.discriminatedUnion('k', [
+    z.strictObject({ k: z.literal('object'), x: strict }),
+    z.strictObject({ k: z.literal('bytes'), x: bytesUpTo(8) }),
+  ]);
+  it.each([
+    ['a strict object', strict.readonly(), note.data],
+    ['a loose object', z.looseObject({}), note.data],
+    ['an optional field', z.object({ x: strict.transform(String).optional() }), { x: note.data }],
+    ['an item', z.array(z.union([z.int(), strict])), [1, note.data]],
+    ['an entry', z.record(z.string(), z.tuple([strict])), { x: [note.data] }],
+    ['a field of one kind', either, { k: 'object', x: note.data }],
+  ])('does not take each byte for a key of %s', (_what, schema, value) => {
+    expect(() => decodeChecked(encode(value), schema, limit)).toThrow('it has bytes where another type is expected');
+  });
+
+  it('takes bytes where only another kind has an object', () => {
+    const value = { k: 'bytes', x: note.data };
+    expect(decodeChecked(encode(value), either, limit)).toEqual(value);
+  });
+
   it('returns a valid value or throws a MalformedError for any bytes, even with deep nesting', () => {
     const deep = fc.integer({ min: 1, max: 50_000 }).map((depth) => new Uint8Array(depth).fill(0x81));
     fc.assert(
