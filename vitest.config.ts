@@ -28,7 +28,7 @@ const embedded = {
 };
 
 const LONG =
-  /\/test\/(scenario\/|models\/|package\/|apiserver\/operator\/|fault\/\w+-faults\.test\.ts$|unit\/data\/costly-files\.long)/;
+  /\/test\/(scenario\/|models\/|package\/|apiserver\/operator\/|fault\/(\w+-faults|stale)\.test\.ts$|unit\/data\/costly-files\.long)/;
 
 /** Starts the files that take minutes first, so that no worker runs one of them alone at the end. */
 class LongFilesFirst extends BaseSequencer {

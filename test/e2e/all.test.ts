@@ -28,7 +28,7 @@ const sideBySide = (...parts: readonly (() => void)[]): void => {
 
 // All parts are in one file, so that their order is defined. A fleet is deleted as soon as its tests have ended, since
 // the others need the processor time.
-byLabel();
+if (FULL) byLabel();
 sideBySide(function theFleet() {
   flock();
   docs();
