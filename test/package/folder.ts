@@ -30,7 +30,8 @@ export class Folder implements AsyncDisposable {
     const { KUBECONFIG: _, CLUSTER: __, IMAGE: ___, ...env } = process.env;
     const options = {
       cwd: this.path,
-      timeout: patient(240_000),
+      // Installing from git fetches all packages twice and compiles, beside the builds of images.
+      timeout: patient(program === 'npm' ? 900_000 : 240_000),
       maxBuffer: 64 * 1024 * 1024,
       env: {
         ...env,

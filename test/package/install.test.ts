@@ -30,7 +30,7 @@ beforeAll(async () => {
   await folder.printed('npm', 'pack', root, '--ignore-scripts', '--pack-destination', folder.path);
   const [packed = ''] = (await readdir(folder.path)).filter((name) => name.endsWith('.tgz'));
   await folder.printed('npm', 'install', `./${packed}`, ...quietly);
-}, patient(600_000));
+}, patient(1_200_000));
 afterAll(async () => {
   await folder.run('npx', 'murmur', 'down');
   await folder[Symbol.asyncDispose]();
