@@ -13,7 +13,8 @@ const WORK = 1_000_000;
 const model = digits({
   architecture: { preset: 'logistic' },
   learning: { waitMilliseconds: 200, localSteps: 20, audit: {} },
-  versions: { everyAge: 210 },
+  // A forged answer can be checked only while its version is kept.
+  versions: { everyAge: 210, keep: 100 },
   serving: { version: 'best' },
 });
 const consortium = new Consortium(model);

@@ -13,7 +13,8 @@ import { type Egg, keyOf, Stage, untilAudited } from './stage.ts';
 const model = digits({
   architecture: { preset: 'logistic' },
   learning: { waitMilliseconds: 300, localSteps: 20, audit: {} },
-  versions: { everyAge: 200 },
+  // A forged answer can be checked only while its version is kept, and these come every few seconds.
+  versions: { everyAge: 200, keep: 100 },
   serving: { version: 'best' },
 });
 
