@@ -38,7 +38,7 @@ export type ReflectorState<T extends KubeObject> =
 
 /** A watch that ends sooner than this without any event has failed. ms */
 const VERY_SHORT_WATCH_MS = 2_000;
-/** After a watch that was open for this long, the backoff is reset. ms */
+/** After watching for this long without a failure, the backoff is reset. ms */
 const BACKOFF_RESET_MS = 5_000;
 
 type Events = AsyncIterator<readonly RawWatchEvent[]>;
@@ -101,6 +101,8 @@ export class Reflector<T extends KubeObject> {
   /** Whether the open watch has received nothing so far. */
   #silent = false;
   #openedAt = 0;
+  /** Since when watches have followed each other without a failure. */
+  #watchingSince: number | undefined;
   #lastProgressAt: number;
   /** The newest version that any server has shown. */
   #newest = '';
@@ -143,8 +145,12 @@ export class Reflector<T extends KubeObject> {
     while (!signal.aborted) {
       try {
         this.#state = await this.#step(this.#state, signal);
+        if (this.#state.state === 'watching') this.#watchingSince ??= clock.monotonic();
       } catch (error) {
         if (signal.aborted) break;
+        const now = clock.monotonic();
+        if (now - (this.#watchingSince ?? now) > BACKOFF_RESET_MS) this.#backoff.forget();
+        this.#watchingSince = undefined;
         if (
           this.#options.isOptional &&
           (error instanceof NotFound || (error instanceof Forbidden && this.#newest === ''))
@@ -154,7 +160,6 @@ export class Reflector<T extends KubeObject> {
         }
         this.#mustCheckVersion = true;
         const from = this.#state.state;
-        if (from === 'watching' && clock.monotonic() - this.#openedAt > BACKOFF_RESET_MS) this.#backoff.forget();
         this.#state = await this.#stateAfterFailure(this.#state, error);
         const { retryAfterMs } = error as Partial<KubeError>;
         if (from !== 'listing' && this.state === 'listing' && retryAfterMs === undefined) {

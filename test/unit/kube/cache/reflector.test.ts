@@ -313,6 +313,20 @@ describe('the reflector', () => {
     expect(clock.delays).toEqual([800, 800, 800]);
   });
 
+  it('does not increase the delay when a watch breaks soon after one that the server ended in time', async () => {
+    const timesOut: Act = (request, response) => {
+      stream([bookmark(12)])(request, response, '');
+      setTimeout(() => {
+        clock.skipped += 6_000;
+        response.end();
+      }, 20);
+    };
+    const again = [timesOut, stream([bookmark(12)], 'reset'), list(12, [])];
+    server.play(stream([end(9)], 'end'), ...again, ...again, timesOut, reset, list(12, []), stream([added('a', 13)]));
+    await follow(['a'], 11);
+    expect(clock.delays).toEqual([800, 800, 800]);
+  });
+
   it('notices a restored server by versions in other responses', async () => {
     server.play(stream([end(9), added('a', 11)], 'reset'), list(900, ['a']), stream([], 'end'), list(500, []));
     server.play(stream([end(501)]));
