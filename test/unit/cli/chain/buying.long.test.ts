@@ -1,7 +1,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { type Address, addressOfKey, ZERO_HASH } from '../../../../src/chain/index.ts';
 import type { Io } from '../../../../src/cli/io.ts';
 import { generateStakeKey, StakeKey } from '../../../../src/trust/index.ts';
@@ -86,15 +86,14 @@ describe('a buyer', () => {
     const sent = async () => Number(await anvil.request('eth_getTransactionCount', buyer, 'pending'));
     const before = await sent();
     await anvil.request('evm_setAutomine', false);
+    onTestFinished(() => anvil.request<void>('evm_setAutomine', true));
     const stop = new AbortController();
     const interrupted = murmur(line, { signal: stop.signal });
-    // The first transaction is the approval.
-    await expect.poll(sent).toBe(before + 1);
-    await anvil.request('evm_mine');
+    // Anvil tries calls on top of its pool, so the job follows its approval without a block between them.
     await expect.poll(sent).toBe(before + 2);
     stop.abort();
     expect((await interrupted).err).toContain('It may still arrive');
-    // Anvil tries calls on top of its pool, so the command learns of the first transaction and waits for it.
+    // For the same reason, the command learns of the pending job and waits for it.
     const wait = async () => {
       await anvil.request('evm_mine');
       await anvil.request('evm_setAutomine', true);

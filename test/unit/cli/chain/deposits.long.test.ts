@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import {
   type Address,
   addressOfAccount,
@@ -79,6 +79,7 @@ describe('a network of one owner', () => {
   it('goes on with a deployment that was interrupted, and creates each contract once', async () => {
     const before = await sent();
     await anvil.request('evm_setAutomine', false);
+    onTestFinished(() => anvil.request<void>('evm_setAutomine', true));
     const stop = new AbortController();
     const interrupted = murmur(DEPLOY, { signal: stop.signal });
     await expect.poll(sent).toBe(before + 1);
