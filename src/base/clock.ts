@@ -39,6 +39,17 @@ export function sleep(clock: Clock, ms: number, signal: AbortSignal): Promise<vo
   });
 }
 
+/** Settles like `work`, or rejects with the signal's reason when it is aborted, even if `work` ignores the signal. */
+export function untilAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  if (signal === undefined) return work;
+  return new Promise((resolve, reject) => {
+    const onAbort = (): void => reject(signal.reason);
+    signal.addEventListener('abort', onAbort, { once: true });
+    if (signal.aborted) onAbort();
+    work.then(resolve, reject).finally(() => signal.removeEventListener('abort', onAbort));
+  });
+}
+
 /** A signal that aborts when a parent does, or at a deadline. `done` removes its timer and listeners. */
 export interface Deadline {
   readonly signal: AbortSignal;

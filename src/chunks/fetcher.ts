@@ -1,5 +1,5 @@
 import type { CID } from 'multiformats/cid';
-import { type Clock, errorMessage, sleep, systemClock } from '../base/index.ts';
+import { type Clock, errorMessage, sleep, systemClock, untilAborted } from '../base/index.ts';
 import { MalformedError } from '../codec/index.ts';
 import { BLOCK_PROTOCOL, decodeBlockReply, encodeBlockRequest, MAX_BLOCK_REPLY_BYTES } from './block-protocol.ts';
 import { DAG_CBOR } from './cid.ts';
@@ -206,18 +206,5 @@ export class ChunkFetcher {
       else if (error instanceof WrongBytesError) report('wrong-bytes', error.message);
       else throw error;
     }
-  }
-}
-
-async function untilAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
-  if (signal === undefined) return work;
-  signal.throwIfAborted();
-  const { promise, reject } = Promise.withResolvers<never>();
-  const onAbort = (): void => reject(signal.reason);
-  signal.addEventListener('abort', onAbort, { once: true });
-  try {
-    return await Promise.race([work, promise]);
-  } finally {
-    signal.removeEventListener('abort', onAbort);
   }
 }

@@ -1,6 +1,6 @@
 import type { Connection, StreamHandler } from '@libp2p/interface';
 import type { Logger } from 'pino';
-import { shortErrorMessage, toError } from '../../base/index.ts';
+import { shortErrorMessage, toError, untilAborted } from '../../base/index.ts';
 import type { HandleOptions, Interaction } from '../types.ts';
 import { requestDeadline } from './deadline.ts';
 import { readFrame, writeFrame } from './frame.ts';
@@ -117,16 +117,6 @@ export function answerStreams(
       stream.removeEventListener('close', onClose);
     }
   };
-}
-
-/** Rejects at the deadline, even if the handler ignores its signal. */
-function untilAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const onAbort = () => reject(signal.reason);
-    signal.addEventListener('abort', onAbort, { once: true });
-    if (signal.aborted) onAbort();
-    work.then(resolve, reject).finally(() => signal.removeEventListener('abort', onAbort));
-  });
 }
 
 function refused(code: string, message: string): Reply {
