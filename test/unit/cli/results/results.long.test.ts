@@ -34,10 +34,10 @@ beforeAll(async () => {
   parent = await market.certified();
   result = await market.certified(parent);
   newer = await market.certified(result);
-}, 120_000);
+});
 afterAll(() => opened.disposeAsync());
 
-describe('the result of a job', { timeout: 120_000 }, () => {
+describe('the result of a job', () => {
   it('cannot be pulled before it is attested', async () => {
     expect(others).toEqual([]);
     expect(await market.murmur(PULL)).toMatchObject({ code: 1, err: expect.stringMatching(/no result yet|no job 1/) });
@@ -115,7 +115,7 @@ describe('the result of a job', { timeout: 120_000 }, () => {
   });
 });
 
-describe('its provenance', { timeout: 120_000 }, () => {
+describe('its provenance', () => {
   const verdictAfter = async (change: (folder: string) => Promise<void>) => {
     await rm(file('copy'), { recursive: true, force: true });
     await cp(file('job-1'), file('copy'), { recursive: true });
@@ -170,7 +170,7 @@ describe('its provenance', { timeout: 120_000 }, () => {
   });
 });
 
-describe('its storage', { timeout: 120_000 }, () => {
+describe('its storage', () => {
   const owed = async (account: `0x${string}`) =>
     (await market.chain.view({ accounts: [account] })).owed.find(
       (one) => one.contract === 'storage' && one.account === account,

@@ -122,7 +122,7 @@ describe('murmur user', () => {
     const left = await cluster.murmur(...words);
     expect(left, left.err).toMatchObject({ code: 0 });
     expect(left.out).toContain('flock-0 deleted 60 rows of yours.\n');
-  }, 120_000);
+  });
 
   it('leaves neither key nor membership behind where it is refused', async () => {
     await writeFile(join(cluster.folder, 'narrow.csv'), '1,2,3\n4,5,6\n');
@@ -138,7 +138,7 @@ describe('murmur user', () => {
       await expect(stat(join(cluster.folder, 'refused.key'))).rejects.toThrow('ENOENT');
     }
     expect(people.filter(({ peerId }) => !before.some((one) => one.peerId === peerId))).toEqual([]);
-  }, 120_000);
+  });
 
   it('invites a user who needs no access to the cluster', async () => {
     const [member] = flock.birds.get('flock-0')!.member.addresses;
@@ -166,7 +166,7 @@ describe('murmur user', () => {
     const before = people;
     expect(await cluster.murmur(...words)).toMatchObject({ code: 1, out: '' });
     expect(people.filter(({ peerId }) => peerId !== before[0]!.peerId)).toEqual([]);
-  }, 120_000);
+  });
 
   it('is a library for programs that have a kubeconfig', async () => {
     const [kubeconfig, identity] = ['kubeconfig', 'program.key'].map((name) => join(cluster.folder, name));
@@ -175,7 +175,7 @@ describe('murmur user', () => {
     const refused = connect({ model: 'letters', kubeconfig: kubeconfig! });
     await expect(refused).rejects.toThrow('There is no model "letters" in namespace test. Choose one of: digits.');
     await expect(refused).rejects.toMatchObject({ name: 'UserError', reason: 'cluster' });
-  }, 120_000);
+  });
 
   it('does what docs/users.md says', async () => {
     expect(lines.length).toBeGreaterThan(2);

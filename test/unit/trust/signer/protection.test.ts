@@ -176,7 +176,7 @@ describe('slashing protection', () => {
     await expect(vote('one more')).rejects.toThrow(/try again later/);
     now += 3_600_000;
     await expect(vote('one more')).resolves.toBe('yes');
-  }, 60_000);
+  });
 
   it('reads what release 0.1.0 has written, and writes what it can read', async () => {
     const dir = await folder();
