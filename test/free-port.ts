@@ -1,13 +1,28 @@
 import { createServer } from 'node:net';
 
-/** A port of 127.0.0.1 that nothing listens on. */
-export const freePort = (): Promise<number> =>
-  new Promise((resolve, reject) => {
-    const server = createServer();
-    server.once('error', reject);
-    server.listen(0, '127.0.0.1', () => {
-      const address = server.address();
-      const port = typeof address === 'object' && address !== null ? address.port : 0;
-      server.close(() => resolve(port));
-    });
+/** Below the ports that the system gives to clients, which could take one before its server listens. */
+const [FIRST, COUNT] = [20_000, 12_000];
+/** A peer listens on three ports in a row: its internal node, direct channels, and its joint node. */
+const IN_A_ROW = 3;
+
+/** Test processes begin far apart. */
+let next = ((process.pid * 97) % (COUNT / IN_A_ROW)) * IN_A_ROW;
+
+/** A port of 127.0.0.1 that nothing listens on, like the two after it. This process does not get them again. */
+export async function freePort(): Promise<number> {
+  for (let tries = 0; tries < COUNT / IN_A_ROW; tries += 1) {
+    const port = FIRST + next;
+    next = (next + IN_A_ROW) % COUNT;
+    if ((await isFree(port)) && (await isFree(port + 1)) && (await isFree(port + 2))) return port;
+  }
+  throw new Error(`no ports from ${FIRST} on are free`);
+}
+
+async function isFree(port: number): Promise<boolean> {
+  const server = createServer();
+  const listens = await new Promise<boolean>((resolve) => {
+    server.once('error', () => resolve(false)).listen(port, '127.0.0.1', () => resolve(true));
   });
+  if (listens) await new Promise((resolve) => server.close(resolve));
+  return listens;
+}

@@ -24,8 +24,8 @@ import {
 } from '../../../src/trust/index.ts';
 import { type RunningValidator, startValidator } from '../../../src/validator/index.ts';
 import type { World } from '../../../src/validator/world.ts';
+import { freePort } from '../../free-port.ts';
 import { limit } from '../../time-limits.ts';
-import { freePorts } from '../overlay/ports.ts';
 
 export const NETWORK = 'test/default';
 
@@ -75,7 +75,7 @@ export class Flock implements AsyncDisposable {
     await mkdir(folder, { recursive: true });
     await writeFile(path.join(folder, 'identity.key'), key);
     await writeFile(path.join(folder, 'stake.key'), stake);
-    const port = await freePorts();
+    const port = await freePort();
     const member: Member = {
       peerId,
       name,

@@ -1,7 +1,7 @@
 import type { ChainCharter, JointCharter, Member } from '../../../../src/membership/index.ts';
 import { type ForeignSeat, jointAddress, type Overlay } from '../../../../src/overlay/index.ts';
+import { freePort } from '../../../free-port.ts';
 import { eventually, Fleet, type TestPeer } from '../fleet.ts';
-import { freePorts } from '../ports.ts';
 
 /** Real peers of several owners on loopback, each owner with its own authority and charter. */
 
@@ -28,7 +28,7 @@ export class Owners implements AsyncDisposable {
   ): Promise<OwnedPeer> {
     const fleet = this.#fleets.get(owner) ?? (await Fleet.create());
     this.#fleets.set(owner, fleet);
-    const port = await freePorts();
+    const port = await freePort();
     const listen = `/ip4/127.0.0.1/tcp/${port}`;
     const jointListen = jointAddress(listen);
     const index = fleet.peers.length;
