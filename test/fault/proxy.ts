@@ -1,10 +1,11 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
-import type { AddressInfo, Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { setTimeout } from 'node:timers/promises';
 import { KubeConfig } from '@kubernetes/client-node';
 import { Agent, type Dispatcher } from 'undici';
 import type { Access } from '../apiserver/control-plane.ts';
+import { freePort } from '../free-port.ts';
 import { type Fault, ofEvents, type Rule, statusOf } from './fault.ts';
 import { type Asked, askedBy } from './parse-request.ts';
 
@@ -46,15 +47,17 @@ export class FaultProxy {
   readonly #sockets = new Set<Socket>();
   readonly #exchanges = new Set<Exchange>();
   readonly #rules = new Set<{ readonly rule: Rule; left: number }>();
-  #port = 0;
+  readonly #port: number;
   #silent = false;
   #past:
     | { readonly revision: bigint; readonly only: string | undefined; readonly over: PromiseWithResolvers<void> }
     | undefined;
 
-  private constructor(access: Access) {
+  private constructor(access: Access, port: number) {
+    this.#port = port;
     this.#target = access.url;
-    this.#upstream = new Agent({ connect: { ca: access.ca }, headersTimeout: 0, bodyTimeout: 0 });
+    // Node's HTTP/2 can allocate memory without end when it resets a stream (nodejs/node#52952).
+    this.#upstream = new Agent({ allowH2: false, connect: { ca: access.ca }, headersTimeout: 0, bodyTimeout: 0 });
     this.#server = createServer((request, response) => void this.#take(request, response));
     this.#server.on('connection', (socket) => {
       this.#sockets.add(socket);
@@ -64,7 +67,7 @@ export class FaultProxy {
   }
 
   static async start(access: Access): Promise<FaultProxy> {
-    const proxy = new FaultProxy(access);
+    const proxy = new FaultProxy(access, await freePort());
     await proxy.#listen();
     return proxy;
   }
@@ -145,7 +148,6 @@ export class FaultProxy {
   async #listen(): Promise<void> {
     this.#server.listen(this.#port, '127.0.0.1');
     await once(this.#server, 'listening');
-    this.#port = (this.#server.address() as AddressInfo).port;
   }
 
   async #take(request: IncomingMessage, response: ServerResponse): Promise<void> {

@@ -21,7 +21,7 @@ export function web3Signer(description: Web3SignerDescription, timeoutMs = 4_000
   const { web3signer, publicKey, ca, cert, key } = description;
   const { origin, hostname, pathname } = new URL(web3signer);
   const tls = Object.fromEntries(Object.entries({ ca, cert, key }).filter(([, value]) => value !== undefined));
-  const client = new Client(origin, { connect: { timeout: timeoutMs, ...tls } });
+  const client = new Client(origin, { allowH2: false, connect: { timeout: timeoutMs, ...tls } });
   const path = `${pathname.replace(/\/$/, '')}/api/v1/eth1/sign/0x${uncompressedKey(publicKey)}`;
 
   const ask = async (data: Uint8Array): Promise<{ readonly status: number; readonly text: string }> => {

@@ -84,6 +84,8 @@ export function agentFor(env: Environment): EnvHttpProxyAgent {
     address === '' || address.includes('://') ? address : `http://${address}`;
   try {
     return new EnvHttpProxyAgent({
+      // Node's HTTP/2 can allocate memory without end when it resets a stream (nodejs/node#52952).
+      allowH2: false,
       httpProxy: urlOf(of('HTTP_PROXY')),
       httpsProxy: urlOf(of('HTTPS_PROXY')),
       noProxy: of('NO_PROXY'),

@@ -33,7 +33,7 @@ export class WriteProxy {
   private constructor(access: Access, options: WriteProxyOptions) {
     this.#access = access;
     this.#options = options;
-    this.#dispatcher = new Agent({ connect: { ca: access.ca }, bodyTimeout: 0, headersTimeout: 0 });
+    this.#dispatcher = new Agent({ allowH2: false, connect: { ca: access.ca }, bodyTimeout: 0, headersTimeout: 0 });
     this.#server = createServer((from, to) => {
       this.#pass(from, to).catch(() => to.destroy());
     });
