@@ -35,7 +35,7 @@ spec:
   template:
     spec:
       network: gpu
-      image: murmuration-gpu:0.3.0
+      image: murmuration-gpu:0.4.0
       resources:
         requests:
           cpu: "1"

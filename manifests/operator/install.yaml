@@ -5055,7 +5055,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
 spec:
   podSelector:
     matchLabels:
@@ -5105,7 +5105,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
 spec:
   podSelector:
     matchExpressions:
@@ -5144,7 +5144,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
 spec:
   podSelector:
     matchLabels:
@@ -5165,7 +5165,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
 spec:
   podSelector:
     matchExpressions:
@@ -5204,7 +5204,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
 spec:
   podSelector:
     matchLabels:
@@ -5225,7 +5225,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
 spec:
   minAvailable: 1
   selector:
@@ -5244,7 +5244,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -5256,7 +5256,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
 rules:
   - apiGroups:
       - murmuration.dev
@@ -5365,7 +5365,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
 rules:
   - apiGroups:
       - murmuration.dev
@@ -5406,7 +5406,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
     rbac.authorization.k8s.io/aggregate-to-view: "true"
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
@@ -5434,7 +5434,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
@@ -5482,7 +5482,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
 rules:
   - apiGroups:
       - murmuration.dev
@@ -5535,7 +5535,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -5554,7 +5554,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -5574,7 +5574,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
 rules:
   - apiGroups:
       - coordination.k8s.io
@@ -5636,7 +5636,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -5656,7 +5656,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
 spec:
   selector:
     app.kubernetes.io/name: murmuration
@@ -5678,7 +5678,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
 spec:
   replicas: 2
   selector:
@@ -5697,7 +5697,7 @@ spec:
         app.kubernetes.io/instance: murmuration
         app.kubernetes.io/name: murmuration
         app.kubernetes.io/part-of: murmuration
-        app.kubernetes.io/version: 0.3.0
+        app.kubernetes.io/version: 0.4.0
     spec:
       serviceAccountName: murmuration
       automountServiceAccountToken: true
@@ -5711,7 +5711,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: murmuration:0.3.0
+          image: murmuration:0.4.0
           imagePullPolicy: IfNotPresent
           args:
             - operator
