@@ -1,0 +1,57 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import {
+  type Charter,
+  decodeSignedCharter,
+  generateIdentity,
+  openCharter,
+  signCharter,
+} from '../../../src/membership/index.ts';
+import type { SpecChanges } from '../../fault/audits/machine.ts';
+import { digestsOf, firstUpdate, storedSpec, type Written } from './observe.ts';
+
+const RECORDED = join(import.meta.dirname, 'recorded');
+
+describe.each(readdirSync(RECORDED))('as in release %s', (release) => {
+  const read = <T>(name: string): readonly (T & { readonly title: string })[] =>
+    readFileSync(join(RECORDED, release, `${name}.jsonl`), 'utf8')
+      .trimEnd()
+      .split('\n')
+      .map((line) => JSON.parse(line));
+  const specs = read<Written & { readonly stored?: unknown; readonly digests?: object }>('specs');
+  const accepted = specs.filter(({ stored }) => stored !== undefined);
+
+  test('the same specs are accepted and refused', () => {
+    expect(specs.filter((one) => (storedSpec(one) === undefined) !== (one.stored === undefined))).toEqual([]);
+  });
+
+  test('manifests get the same defaults', () => {
+    for (const one of accepted) expect(storedSpec(one), one.title).toEqual(one.stored);
+  });
+
+  test('stored objects keep their settings and digests', () => {
+    for (const { title, kind, stored, digests } of accepted) {
+      expect(storedSpec({ title, kind, spec: stored }), title).toEqual(stored);
+      expect(digestsOf(stored), title).toEqual(digests);
+    }
+  });
+
+  test.each(read<{ readonly changes: SpecChanges; readonly update: object }>('updates'))(
+    'an audited update has the same terms and result: $title',
+    async ({ changes, update }) => {
+      expect(await firstUpdate(changes)).toEqual(update);
+    },
+  );
+
+  test.each(read<{ readonly authority: string; readonly file: string; readonly charter: Charter }>('charters'))(
+    'the charter of $title is read and written in the same way',
+    async ({ authority, file, charter }) => {
+      const signed = decodeSignedCharter(Uint8Array.from(Buffer.from(file, 'base64')));
+      expect(await openCharter(signed, { authority, network: charter.network })).toEqual(charter);
+      // The root has the CIDs of all blocks.
+      const { root } = await signCharter(charter, (await generateIdentity()).key);
+      expect([...root]).toEqual([...signed.root]);
+    },
+  );
+});

@@ -1,0 +1,47 @@
+/** What must not change between releases. record.ts runs these functions in a release, and the tests run them in this checkout. */
+import { API_VERSION, KINDS, type Kind, type KindName, TrainingSpec } from '../../../src/api/index.ts';
+import { agreedSpecOf, modelProblems } from '../../../src/joint/index.ts';
+import { sha256OfJson } from '../../../src/learning/index.ts';
+import { trainingRunOf } from '../../../src/validator/learn/training-run.ts';
+import { auditedSpec, machine, type SpecChanges } from '../../fault/audits/machine.ts';
+
+/** A new object, or an update of one. */
+export interface Written {
+  readonly title: string;
+  readonly kind: KindName;
+  readonly name?: string;
+  readonly spec: unknown;
+  readonly before?: unknown;
+}
+
+/** The spec with its defaults, as the API server stores it. Undefined if it is refused. */
+export function storedSpec({ kind, name, spec, before }: Written): unknown {
+  const { schema, transitions }: Kind = KINDS[kind];
+  const metadata = { name: name ?? (kind === 'StakeKeyReservation' ? 'a'.repeat(64) : 'one') };
+  const parsed = (spec: unknown): unknown =>
+    (schema.safeParse({ apiVersion: API_VERSION, kind, metadata, spec }).data as { spec: unknown } | undefined)?.spec;
+  const stored = parsed(spec);
+  if (stored === undefined || before === undefined) return stored;
+  return transitions.every(({ holds }) => holds(stored, parsed(before), undefined)) ? stored : undefined;
+}
+
+/** The digests by which validators and owners recognise a Model. Undefined if it is not trained. */
+export function digestsOf(stored: unknown): object | undefined {
+  const spec = TrainingSpec.safeParse(stored).data;
+  if (spec === undefined) return undefined;
+  const { sha256 } = trainingRunOf(spec, { columns: 6, classes: 3, scaling: { factor: 1 } }, '');
+  const agreed = agreedSpecOf(stored).spec;
+  return {
+    spec: sha256.spec,
+    validation: sha256.validation,
+    ...(modelProblems(agreed).length === 0 && { agreed: sha256OfJson(agreed) }),
+  };
+}
+
+/** The terms of an audited update, and the digest of the weights after it. They cover split, scaling, batches and arithmetic. */
+export async function firstUpdate(changes: SpecChanges): Promise<object> {
+  const { engine, work } = await machine({ spec: auditedSpec(changes) });
+  const { terms, claim } = work();
+  engine.dispose();
+  return { terms, end: claim.end };
+}
