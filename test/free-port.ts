@@ -1,7 +1,7 @@
 import { createServer } from 'node:net';
 
-/** Below the ports that the system gives to clients, which could take one before its server listens. */
-const [FIRST, COUNT] = [20_000, 12_000];
+/** Below the node ports, and below the ports that the system gives to clients, which could take one before its server listens. */
+const [FIRST, COUNT] = [20_000, 9_999];
 /** A peer listens on three ports in a row: its internal node, direct channels, and its joint node. */
 const IN_A_ROW = 3;
 
@@ -18,7 +18,7 @@ export async function freePort(): Promise<number> {
   throw new Error(`no ports from ${FIRST} on are free`);
 }
 
-async function isFree(port: number): Promise<boolean> {
+export async function isFree(port: number): Promise<boolean> {
   const server = createServer();
   const listens = await new Promise<boolean>((resolve) => {
     server.once('error', () => resolve(false)).listen(port, '127.0.0.1', () => resolve(true));

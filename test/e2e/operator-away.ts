@@ -43,7 +43,7 @@ export const operatorAway = (): void => {
           }
         });
         await untilNewVersion(ageWithoutOperator);
-        expect((await cluster.status('flock-0')).peers).toHaveLength(3);
+        await expect.poll(async () => (await cluster.status('flock-0')).peers).toHaveLength(3);
       } finally {
         await scale(2);
       }

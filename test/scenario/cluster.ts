@@ -1,7 +1,6 @@
 /** Creates and removes embedded clusters with `murmur`, and reads their state through the API. */
 import { spawn } from 'node:child_process';
 import { mkdir, mkdtemp, readFile, rm, symlink } from 'node:fs/promises';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -9,6 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { loadKubeConfig } from '../../src/cli/cluster/find-kubeconfig.ts';
 import { applyManifest, parseManifest } from '../../src/cli/up/manifest.ts';
 import { Client, type Existing, type Kind, type KubeObject, Pod } from '../../src/kube/index.ts';
+import { isFree } from '../free-port.ts';
 import { limit } from '../time-limits.ts';
 import { family, type Running } from './processes.ts';
 
@@ -166,10 +166,7 @@ export async function eventually<T>(
 /** A free node port. They are below the ports that the system hands out. */
 export async function freePort(from: number): Promise<number> {
   for (;;) {
-    const [port, server] = [from + Math.floor(Math.random() * 1000), createServer()];
-    const isFree = await new Promise((done) =>
-      server.on('error', () => done(false)).listen(port, '127.0.0.1', () => server.close(() => done(true))),
-    );
-    if (isFree) return port;
+    const port = from + Math.floor(Math.random() * 1000);
+    if (await isFree(port)) return port;
   }
 }

@@ -80,10 +80,17 @@ test('validators answer through stages as one does alone, also when a holder sto
   const statusOf = await start(flock, [served('staged', { pipeline: { stages: 3 } }), served('whole', {})], stages);
   const expected = await eventually('the whole model', 60, async () => textOf(await complete(flock, 'whole')));
   expect(await eventually('the stages', 60, async () => textOf(await complete(flock, 'staged')))).toBe(expected);
-  expect((await statusOf()).stages).toEqual([{ from: 0, to: 2, sessions: 0, milliseconds: expect.any(Number) }]);
+  // The driver ends its sessions after it has answered.
+  await expect
+    .poll(async () => (await statusOf()).stages)
+    .toEqual([{ from: 0, to: 2, sessions: 0, milliseconds: expect.any(Number) }]);
   const loaded = async (bird: string) => (await statusOf(bird)).stages as { sessions: number }[];
   for (const bird of ['flock-1', 'flock-2'])
-    await eventually('all holders', 60, async () => (await loaded(bird)).length === 2 || undefined);
+    await eventually(
+      'all holders to be idle',
+      60,
+      async () => (await loaded(bird)).filter(({ sessions }) => sessions === 0).length === 2 || undefined,
+    );
 
   const stream = await complete(flock, 'staged', { stream: true });
   const [busy, other] = (await loaded('flock-1')).some(({ sessions }) => sessions > 0)

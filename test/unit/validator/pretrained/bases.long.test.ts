@@ -117,8 +117,10 @@ test('a validator says what it lacks, goes on when it is there, and shares and d
   await flock.charter([member], models);
   expect(await baseOf(flock, name, 1)).toEqual(await baseOf(flock, name));
   expect(hub.weightBytes).toBe(weights.length);
-  expect(await readdir(path.join(folder, 'state/bases'))).toEqual([keyOf(pin)]);
-  expect(await get(flock, name, '/metrics')).toMatch(/murmuration_pretrained_bytes{model="embedder-2"} [1-9]/);
+  await expect.poll(() => readdir(path.join(folder, 'state/bases'))).toEqual([keyOf(pin)]);
+  await expect
+    .poll(() => get(flock, name, '/metrics'))
+    .toMatch(/murmuration_pretrained_bytes{model="embedder-2"} [1-9]/);
 
   await flock.charter([member], []);
   await holds(flock, name, 0);
@@ -146,10 +148,10 @@ test('a validator whose claim is empty gets the pinned files from its peers', { 
   const shard = { model: model.uid, index: 1, of: 2, holders: [members[1]!.peerId] };
   await flock.charter(small, [{ ...model, pin, base }], [shard]);
   await holds(flock, 'flock-1', base.chunks - shardRange(base.chunks, 1, 2, base.layerStarts)[0]);
-  expect((await flock.status('flock-1')).models[0].problem.reason).toBe('VolumeFull');
+  await expect.poll(async () => (await flock.status('flock-1')).models[0].problem?.reason).toBe('VolumeFull');
   await flock.charter(members, [{ ...model, pin, base }], [shard]);
   expect(await baseOf(flock, 'flock-1')).toEqual(base);
-  expect((await flock.status('flock-1')).models[0].problem).toBeUndefined();
+  await expect.poll(async () => (await flock.status('flock-1')).models[0].problem).toBeUndefined();
 });
 
 test('a claim is hashed again when its pin is withdrawn, and files that cannot be used are reported', {

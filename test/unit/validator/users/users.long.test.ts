@@ -242,7 +242,7 @@ describe('a user with rows of a class that no validator has', () => {
     await eventually('the rows to expire', 20, async () =>
       (await stage.status(chosen)).userRows === 0 ? true : undefined,
     );
-    expect(await readdir(folder)).toEqual([]);
+    await expect.poll(() => readdir(folder)).toEqual([]);
   });
 });
 

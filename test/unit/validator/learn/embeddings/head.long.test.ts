@@ -77,7 +77,7 @@ test('validators share the embeddings of shared texts only, and certify a head',
   isFull = false;
   await reported(flock, 'flock-0', ({ problem }) => problem === undefined);
   expect([first.seen.shared.length, first.seen.own.length]).toEqual([2, 1]);
-  expect((await flock.status('flock-0')).problems).toEqual([]);
+  await expect.poll(async () => (await flock.status('flock-0')).problems).toEqual([]);
 
   const holders = members.map(({ peerId }) => peerId);
   await flock.charter(members, [{ ...model, pin, base }], [{ model: model.uid, index: 0, of: 1, holders }]);
