@@ -42,7 +42,7 @@ class LongFilesFirst extends BaseSequencer {
 /**
  * The projects are ordered by cost. `make test` runs the quick ones that need only Node: `unit`, and `scenario` on the embedded cluster.
  * `make test-cluster` runs the others. `contract` runs the tests of `apiserver` on the embedded API server. `*-long` and `package` take
- * minutes, and `browser` needs Chromium. `models` runs real pretrained models from huggingface.co, and is skipped if that is not reachable.
+ * minutes, `browser` needs Chromium, and `image` Docker. `models` runs real models from huggingface.co, and is skipped if that is not reachable.
  * `apiserver` and `fault` (the short form of the fault bench) need a real kube-apiserver and etcd (KUBEBUILDER_ASSETS). `e2e` needs a real
  * cluster (KUBECONFIG) with the operator's image. `operator` is run only by hand: it runs the operator's tests of `apiserver` on the
  * embedded API server.
@@ -81,6 +81,7 @@ export default defineConfig({
           testTimeout: patient(900_000),
         },
       },
+      { test: { ...limits, name: 'image', include: ['test/image/**/*.test.ts'] } },
       { test: { ...limits, name: 'package', include: ['test/package/**/*.test.ts'] } },
       {
         test: {

@@ -44,7 +44,7 @@ suite() {
   begun=$(date +%s)
   printf '\n-- %s tests\n' "$*"
   # Tests start many threads and processes, each of which would compile the same sources.
-  if NODE_COMPILE_CACHE=$reports/compiled npx vitest run "${@/#/--project=}" --reporter=default --reporter=json --outputFile.json="$report"; then
+  if NODE_COMPILE_CACHE=$REPO/node_modules/.cache/compiled npx vitest run "${@/#/--project=}" --reporter=default --reporter=json --outputFile.json="$report"; then
     printf -- '-- %s tests passed (%s)\n' "$*" "$(since "$begun")"
   else
     node "$TOOLS/test-report.cjs" has-failures "$report" || ended "$* tests" broken
@@ -55,6 +55,7 @@ suite() {
 # end_run FOLDER...: prints the failures of these runs, and exits with 1 if there are any
 end_run() {
   rm "$reports/unfinished"
+  node "$TOOLS/test-report.cjs" slowest "$@"
   printf '\nTook %s.\n' "$(since "$begun_run")"
   node "$TOOLS/test-report.cjs" failures "$@"
 }

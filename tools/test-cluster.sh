@@ -4,7 +4,8 @@
 #   test-cluster.sh       all of these tests
 #   test-cluster.sh all   also those of test.sh
 #   test-cluster.sh e2e   only the end-to-end tests
-# The images are built in the background with low priority. The cluster exists only for the
+# The images are built beside the quick tests and the contracts only, since the long tests
+# have deadlines in real time. The cluster exists only for the
 # end-to-end tests, and no other tests run beside them: on a busy machine its pods get so
 # little processor time that their probes fail.
 # KEEP=1 keeps the cluster for the next run with KEEP=1.
@@ -76,7 +77,7 @@ build_images() {
   "$TOOLS/node-image.sh"
   wait "$image_pid"
   printf '%s\n' "$tag" > "$reports/image"
-  # now, and not beside the cluster; if it fails, test/e2e/tensorflow.ts tries again and reports why
+  # if it fails, test/image/tensorflow.test.ts tries again and reports why
   "$TOOLS/image.sh" build murmuration-tensorflow "${tag/:/-tensorflow:}" || true
 }
 
@@ -96,7 +97,7 @@ shown() {
   wait "$1"
 }
 
-end_to_end_tests() {
+wait_for_images() {
   local last='' line
   while kill -0 "$setup_pid" 2> /dev/null; do
     line=$(tail -n 1 "$setup_log")
@@ -104,6 +105,10 @@ end_to_end_tests() {
     last=$line
     sleep 1
   done
+}
+
+end_to_end_tests() {
+  wait_for_images
   if [[ ! -s $reports/image ]]; then
     tail -n 60 "$setup_log"
     ended "images for the end-to-end tests" failed
@@ -135,10 +140,11 @@ export PATH=$bin:$PATH
 if [[ $what != e2e ]]; then
   # its result is in its reports too
   "$TOOLS/contracts.sh" | sed -u 's/^[0-9]* passed, .* skipped$/-- make contracts: &/' || true
+  wait_for_images
   # these mostly wait, so they run beside the long ones
   apart "$reports/apiserver.log" with_api_server apiserver
   api_pid=$!
-  suite unit-long scenario-long contract package browser models
+  suite unit-long scenario-long contract package browser models image
   shown "$api_pid" "$reports/apiserver.log" || ended "apiserver tests" broken
 fi
 end_to_end_tests
@@ -146,5 +152,6 @@ end_to_end_tests
 if [[ $what != e2e ]]; then
   remove_cluster
   with_api_server fault
+  if [[ ${MURMURATION_FULL:-} == 1 ]]; then with_api_server fault-long; fi
 fi
 end_run "${runs[@]}"

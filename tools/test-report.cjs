@@ -2,9 +2,10 @@
 // `checks` with one line per check, and the file `unfinished`, which exists during a run.
 //   sum FOLDER...         prints `N passed, N failed, N skipped`
 //   failures FOLDER...    prints the failures, with exit code 1 if there are any
+//   slowest FOLDER...     prints the test files that took longest
 //   has-failures REPORT   exit code 0 if this vitest report has a failure
 const { existsSync, readdirSync, readFileSync } = require('node:fs');
-const { basename, join } = require('node:path');
+const { basename, join, relative } = require('node:path');
 
 const [verb, ...paths] = process.argv.slice(2);
 
@@ -60,6 +61,17 @@ const failures = ({ checks, reports }) => [
     .map(({ fullName, failureMessages: [why] }) => `${fullName}: ${firstLine(why)}`),
 ];
 
+const SLOWEST_FILES = 10;
+
+const slowest = (runs) =>
+  runs
+    .flatMap(({ reports }) => reports)
+    .flatMap(({ testResults }) => testResults)
+    .map(({ name, startTime, endTime }) => ({ name, seconds: Math.round((endTime - startTime) / 1000) }))
+    .sort((a, b) => b.seconds - a.seconds)
+    .slice(0, SLOWEST_FILES)
+    .map(({ name, seconds }) => `${String(seconds).padStart(5)} s  ${relative('.', name)}`);
+
 if (verb === 'sum') {
   console.log(sum(paths.map(read)));
 } else if (verb === 'failures') {
@@ -68,9 +80,12 @@ if (verb === 'sum') {
     console.log(['Failed:', ...failed.map((line) => `  ${line}`), `Reports: ${paths.join(' ')}`].join('\n'));
     process.exitCode = 1;
   }
+} else if (verb === 'slowest') {
+  const lines = slowest(paths.map(read));
+  if (lines.length > 0) console.log(['', 'Slowest files:', ...lines].join('\n'));
 } else if (verb === 'has-failures') {
   const report = reportOf(paths[0]);
   process.exitCode = report !== undefined && (report.numFailedTests > 0 || unread(report).length > 0) ? 0 : 1;
 } else {
-  throw new Error(`test-report.cjs takes sum, failures or has-failures, not ${verb}`);
+  throw new Error(`test-report.cjs takes sum, failures, slowest or has-failures, not ${verb}`);
 }

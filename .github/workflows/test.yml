@@ -40,4 +40,6 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
+          # The upgrade tests run earlier releases.
+          fetch-depth: 0
       - run: make test-cluster

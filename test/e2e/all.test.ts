@@ -11,7 +11,6 @@ import { pipeline } from './pipeline.ts';
 import { removal } from './removal.ts';
 import { rollout } from './rollout.ts';
 import { strangers } from './strangers.ts';
-import { tensorflow } from './tensorflow.ts';
 import { trialChain } from './trial-chain.ts';
 import { users } from './users.ts';
 
@@ -36,7 +35,7 @@ sideBySide(function theFleet() {
   rollout();
   strangers();
 }, badInput);
-sideBySide(operatorAway, tensorflow);
+operatorAway();
 removal();
 byzantine();
 if (FULL) sideBySide(pipeline, trialChain);

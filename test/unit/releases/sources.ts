@@ -1,0 +1,24 @@
+/** The sources of earlier releases, from the history of the repository. */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { mkdir, symlink } from 'node:fs/promises';
+import { join } from 'node:path';
+
+const COMMITS = { '0.2.0': '81f9569', '0.3.0': '8a40d344' } as const;
+export type Release = keyof typeof COMMITS;
+export const PREVIOUS: Release = '0.3.0';
+
+const ROOT = join(import.meta.dirname, '../../..');
+
+/** False in a shallow clone, which `git fetch --unshallow` completes. */
+export const hasHistory = (): boolean =>
+  Object.values(COMMITS).every((commit) => spawnSync('git', ['cat-file', '-e', commit], { cwd: ROOT }).status === 0);
+
+/** Unpacks a release, which then runs with the packages of this checkout. Returns its folder `src`. */
+export async function unpack(release: Release, into: string): Promise<string> {
+  const parts = ['src', 'data', 'crds', 'charts', 'manifests', 'package.json'];
+  const archive = execFileSync('git', ['archive', COMMITS[release], ...parts], { cwd: ROOT, maxBuffer: 2 ** 28 });
+  await mkdir(into, { recursive: true });
+  execFileSync('tar', ['-x', '-C', into], { input: archive });
+  await symlink(join(ROOT, 'node_modules'), join(into, 'node_modules'));
+  return join(into, 'src');
+}
