@@ -3,6 +3,7 @@ import { RECEIPT_HEADER, receiptHeaderOf } from '../audit/index.ts';
 import type { CharterModel } from '../membership/index.ts';
 import { errorAnswer } from './answers.ts';
 import { checkApiKey } from './api-key.ts';
+import { bodyText } from './body-text.ts';
 import type { Drain } from './drain.ts';
 import type { Answer, Call } from './types.ts';
 import { openAiModelOf } from './verbs.ts';
@@ -24,6 +25,13 @@ type Request = FastifyRequest<{ Params: { name?: string; version?: string; call?
 
 export const noSuchModel = (name: string): string =>
   `This validator has no model "${name}". GET /status lists its models.`;
+
+/** The methods besides GET, HEAD and POST. */
+export const UNUSED_METHODS = ['PUT', 'PATCH', 'DELETE', 'OPTIONS'];
+
+/** The answer to another method at a path that takes only POST. */
+export const onlyPost = ({ method }: FastifyRequest): Answer =>
+  errorAnswer(405, `This address does not take ${method}. Send a POST request with a JSON body.`);
 
 /**
  * `GET /v1/models/<name>`, `GET /v1/models/<name>/metadata` and `POST /v1/models/<name>:predict`, all also with `/versions/<number>`
@@ -69,6 +77,7 @@ export function servePredictions(server: FastifyInstance, options: RoutesOptions
 
   const get = (verb: Call['verb']) => async (request: Request, reply: FastifyReply) => {
     const { name = '', version } = request.params;
+    if ((version ?? name).endsWith(':predict')) return send(reply, onlyPost(request));
     const model = find(name);
     if (model === undefined) return send(reply, errorAnswer(404, noSuchModel(name)));
     const given = await answer(model, { verb, version, body: '', signal: signalFor(model, reply) });
@@ -83,8 +92,15 @@ export function servePredictions(server: FastifyInstance, options: RoutesOptions
       http.get(path, get('status'));
       http.get(`${path}/metadata`, get('metadata'));
     }
-    http.post('/v1/models/:call', post);
-    http.post('/v1/models/:name/versions/:call', post);
+    for (const url of ['/v1/models/:call', '/v1/models/:name/versions/:call']) {
+      http.post(url, post);
+      http.route({
+        method: UNUSED_METHODS,
+        url,
+        handler: (request: Request, reply) =>
+          targetOf(request).verb === 'predict' ? send(reply, onlyPost(request)) : reply.callNotFound(),
+      });
+    }
   });
 }
 
@@ -92,7 +108,11 @@ export function servePredictions(server: FastifyInstance, options: RoutesOptions
 export function prepareScope(http: FastifyInstance, drain: RoutesOptions['drain']): void {
   // Every body is JSON, as for TensorFlow Serving: `curl -d` declares it as a form. It stays text, so that it can be forwarded.
   http.removeAllContentTypeParsers();
-  http.addContentTypeParser('*', { parseAs: 'string' }, (_request, body, done) => done(null, body));
+  http.addContentTypeParser(
+    '*',
+    { parseAs: 'buffer' },
+    async ({ headers, routeOptions }: FastifyRequest, body: Buffer) => bodyText(body, headers, routeOptions.bodyLimit),
+  );
   http.addHook('onRequest', (_request, reply, done) => {
     reply.raw.once('close', drain.begin());
     done();
@@ -110,6 +130,7 @@ export function setHeaders(
   if (served !== undefined) reply.header(VERSION_HEADER, served);
   if (receipt !== undefined) reply.header(RECEIPT_HEADER, receiptHeaderOf(receipt));
   if (status === 401) reply.header('www-authenticate', 'Bearer');
+  if (status === 405) reply.header('allow', 'POST');
   if (status === 429) reply.header('retry-after', RETRY_AFTER_SECONDS);
   if (drain.isDraining) reply.header('connection', 'close');
 }

@@ -9,10 +9,12 @@ import {
   asksForReceipt,
   closeSignalOf,
   noSuchModel,
+  onlyPost,
   prepareScope,
   type RoutesOptions,
   sendAnswer,
   setHeaders,
+  UNUSED_METHODS,
 } from '../routes.ts';
 import type { Answer } from '../types.ts';
 import { OPENAI_PATHS, type OpenAiVerb } from '../verbs.ts';
@@ -70,7 +72,14 @@ export function serveOpenAi(server: FastifyInstance, options: OpenAiRoutesOption
         error instanceof BadInputError ? refusalOf(error) : errorAnswer(error.statusCode ?? 500, error.message),
       ),
     );
-    for (const [verb, path] of OPENAI_PATHS) http.post(path, post(verb));
+    for (const [verb, url] of OPENAI_PATHS) {
+      http.post(url, post(verb));
+      http.route({
+        method: ['GET', ...UNUSED_METHODS],
+        url,
+        handler: (request, reply) => send(reply, onlyPost(request)),
+      });
+    }
   });
 }
 
