@@ -1,0 +1,58 @@
+/** Compares the status of a Model with what a client sees. */
+import { ok } from 'node:assert/strict';
+import { eventually } from '../cluster.ts';
+import { type Answer, type Life, TEST_ROWS } from './life.ts';
+import { BEST_ACCURACY, type Row } from './table.ts';
+
+/** About four standard errors of the difference between two honest accuracies. Trained rows add twice as much. */
+const TOLERANCE = 2.4 / Math.sqrt(TEST_ROWS);
+
+const accuracyOf = ({ predictions, classes }: Answer, rows: readonly Row[]): number =>
+  predictions.filter((row, at) => classes[row.indexOf(Math.max(...row))] === rows[at]!.label).length / rows.length;
+
+/** The served version, and its answer for the unseen rows. A version can be replaced and deleted before it is asked. */
+export const servedAnswer = (life: Life) =>
+  eventually('an answer of the served version', 120, async () => {
+    const version = await life.until(
+      'a served version',
+      ({ servedVersion }) => servedVersion?.metrics && servedVersion,
+    );
+    return { version, answer: (await life.ask(life.unseen, version.age))[0]! };
+  });
+
+/** Ready means an answer at the first try, new versions are certified, and their metrics hold on unseen rows. Returns the figures. */
+export async function checkStatus(life: Life): Promise<string> {
+  await life.ready();
+  await life.ask(life.unseen.slice(0, 1));
+
+  const before = (await life.model()).status?.updates ?? 0;
+  let highest = 0;
+  await life.until('a new version', ({ accuracy, version }) => {
+    highest = Math.max(highest, Number(accuracy ?? 0));
+    return highest > 0 && (version?.age ?? 0) > before;
+  });
+  ok(highest < BEST_ACCURACY + TOLERANCE, `the status has the accuracy ${highest}, but ${BEST_ACCURACY} is possible`);
+
+  const { version, answer } = await servedAnswer(life);
+  const [reported, seen] = [Number(version.metrics?.accuracy), accuracyOf(answer, life.unseen)];
+  const figures = `accuracy ${reported} in the status and ${seen} on unseen rows`;
+  ok(Math.abs(reported - seen) < TOLERANCE, `version ${version.age} has the ${figures}`);
+  return figures;
+}
+
+/** Fails if a request fails during the change. */
+export async function withoutFailedRequests(life: Life, change: () => Promise<void>): Promise<void> {
+  let isOver = false;
+  const failures: unknown[] = [];
+  const asking = eventually('the change to end', 600, async () => {
+    await life.ask(life.unseen.slice(0, 1)).catch((error) => failures.push(error));
+    return isOver;
+  });
+  try {
+    await change();
+  } finally {
+    isOver = true;
+    await asking;
+  }
+  ok(failures.length === 0, `${failures.length} requests failed: ${failures[0]}`);
+}

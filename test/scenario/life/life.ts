@@ -1,0 +1,115 @@
+/** A Model and its fleet in an embedded cluster, as their user and a client see them. */
+import { serviceName } from '../../../src/api/index.ts';
+import { type Random, seeded } from '../../../src/base/index.ts';
+import { type Existing, Pod, Service } from '../../../src/kube/index.ts';
+import { Model } from '../../../src/operator/kinds.ts';
+import { patient } from '../../time-limits.ts';
+import { condition, eventually, type Home } from '../cluster.ts';
+import { csvOf, freshRows, type Row } from './table.ts';
+
+export const TEST_ROWS = 300;
+export const VOLUME_BYTES = 64 * 2 ** 20;
+const apiVersion = 'murmuration.dev/v1alpha1';
+
+export interface Answer {
+  readonly predictions: readonly (readonly number[])[];
+  readonly classes: readonly string[];
+}
+
+export class Life {
+  readonly home: Home;
+  readonly random: Random;
+  /** Rows that no export has. */
+  readonly unseen: readonly Row[];
+  /** What the user has written last. */
+  written: {
+    readonly name: string;
+    readonly rows: readonly Row[];
+    readonly replicas: number;
+    readonly learningRate: string;
+    readonly batchSize?: number;
+    readonly from?: object;
+  };
+
+  constructor(home: Home, seed: number) {
+    this.home = home;
+    this.random = seeded(seed);
+    this.unseen = freshRows(1000, this.random);
+    this.written = { name: 'coins', rows: freshRows(900, this.random), replicas: 2, learningRate: '0.05' };
+  }
+
+  get manifest(): string {
+    const { name, rows, replicas, learningRate, batchSize, from } = this.written;
+    const model = {
+      architecture: { from },
+      data: { source: { configMap: { name: 'rows' } }, label: 'label', split: { testRows: TEST_ROWS } },
+      learning: { localSteps: 40, batchSize, optimizer: { learningRate } },
+      versions: { everyAge: 400, minimumVoters: 1 },
+      shards: { replicas: 1 },
+    };
+    const fleet = { replicas, template: { spec: { storage: { size: String(VOLUME_BYTES) } } } };
+    return [
+      { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'rows' }, data: { 'data.csv': csvOf(rows) } },
+      { apiVersion, kind: 'Model', metadata: { name }, spec: model },
+      { apiVersion, kind: 'ValidatorFleet', metadata: { name: 'flock' }, spec: fleet },
+    ]
+      .map((object) => JSON.stringify(object))
+      .join('\n---\n');
+  }
+
+  async apply(change: Partial<Life['written']>): Promise<void> {
+    this.written = { ...this.written, ...change };
+    await this.home.apply(this.manifest);
+  }
+
+  model(): Promise<Existing<Model>> {
+    return this.home.client.get(Model, { namespace: 'default', name: this.written.name });
+  }
+
+  /** Waits until `look` finds something in the status of the present spec. */
+  until<T>(what: string, look: (status: NonNullable<Model['status']>) => T | undefined | false): Promise<T> {
+    return eventually(what, 120, async () => {
+      const { metadata, status } = await this.model();
+      const seen = status !== undefined && status.observedGeneration === metadata.generation && look(status);
+      if (seen === undefined || seen === false) throw new Error(JSON.stringify(status?.conditions));
+      return seen;
+    });
+  }
+
+  /** Like `kubectl wait --for=condition=Ready`. */
+  async ready(): Promise<void> {
+    await this.until('the Model to be Ready', (status) => condition({ status }, 'Ready').status === 'True');
+  }
+
+  /** The pods to which the Model's Service sends requests. */
+  async endpoints(): Promise<readonly Existing<Pod>[]> {
+    const service = await this.home.find(Service, serviceName(this.written.name));
+    const { items } = await this.home.client.list(Pod, { namespace: 'default' });
+    return items.filter(
+      (pod) =>
+        Object.entries(service!.spec!.selector!).every(([key, value]) => pod.metadata.labels?.[key] === value) &&
+        pod.metadata.deletionTimestamp === undefined &&
+        condition(pod, 'Ready').status === 'True',
+    );
+  }
+
+  /** Sends one request to each endpoint, and never repeats it. Pods of the embedded cluster have addresses of loopback. */
+  async ask(rows: readonly Row[], version?: number): Promise<readonly Answer[]> {
+    const route = `${this.written.name}${version === undefined ? '' : `/versions/${version}`}:predict`;
+    const body = JSON.stringify({ instances: rows.map(({ features }) => features) });
+    const pods = await this.endpoints();
+    if (pods.length === 0) throw new Error('the Service has no endpoint');
+    return Promise.all(
+      pods.map(async ({ metadata, status }) => {
+        const signal = AbortSignal.timeout(patient(60_000));
+        const response = await fetch(`http://${status!.podIP}:8080/v1/models/${route}`, {
+          method: 'POST',
+          body,
+          signal,
+        });
+        if (!response.ok) throw new Error(`${metadata.name} answered ${response.status}: ${await response.text()}`);
+        return (await response.json()) as Answer;
+      }),
+    );
+  }
+}
