@@ -38,18 +38,28 @@ step '1/6 Each owner starts a cluster with its own rows'
 for index in 0 1 2; do with_rows "$index" > "${owners[index]}.yaml"; done
 each create
 
-# After an earlier run, an owner may have left.
-members=()
-for owner in "${owners[@]}"; do
-  if [[ -f $agreement && $(in_cluster "$owner" network status) == *'does not list us'* ]]; then
-    say "  $owner has left the network. To start again with all three: make down joint"
-  else
-    members+=("$owner")
-  fi
-done
-viewer=${members[${#members[@]} - 1]}
+# has_left OWNER: sets $status to what it sees. An owner that has left may also have deleted its Network.
+has_left() {
+  status=$(in_cluster "$1" network status 2>&1) || true
+  [[ $status == *'does not list us'* || (-f joined && $status != *"$1 (you)"*) ]]
+}
 
-if ((${#members[@]} == ${#owners[@]})); then
+# Sets $members, and $viewer to the last of them.
+find_members() {
+  members=()
+  for owner in "${owners[@]}"; do
+    if [[ -f $agreement ]] && has_left "$owner"; then
+      say "  $owner has left the network. To start again with all three: make down joint"
+    else
+      members+=("$owner")
+    fi
+  done
+  ((${#members[@]} > 0)) || die 'No owner is left in the network.' 'To start again: make down joint'
+  viewer=${members[${#members[@]} - 1]}
+}
+
+find_members
+if [[ ! -f joined ]] && ((${#members[@]} == ${#owners[@]})); then
   step '2/6 Each writes a card with its public keys and its address'
   each init
 
@@ -69,7 +79,11 @@ step "6/6 Waiting for the results, as $viewer sees them"
 say "  $viewer\$ murmur network status"
 deadline=$(($(date +%s) + patience))
 while :; do
-  status=$(in_cluster "$viewer" network status)
+  # A removal takes effect 30 s after its last signature.
+  if has_left "$viewer"; then
+    find_members
+    continue
+  fi
   # The table has a line for each owner.
   owned=$(grep -cE '^(north|south|west)( \(you\))? +[0-9]' <<< "$status" || true)
   measured=$(grep -c '(alone' <<< "$status" || true)
@@ -79,10 +93,11 @@ while :; do
   sleep 3
 done
 
+touch joined
 printf '\n%s\n\n' "$status"
 say "Ready after $(since "$start"). Each accuracy is measured on 400 rows that only this owner has.
 Next:
-  export KUBECONFIG=${CACHE/#$HOME/\~}/kubeconfig-joint-west   # be west; there are also north and south
+  export KUBECONFIG=${CACHE/#$HOME/\~}/kubeconfig-joint-$viewer   # be $viewer; each owner has such a file
   ./murmur network status                             # owners and their results
   ./murmur ui                                         # the same in a web page
   ./murmur predict digits --file samples/seven.json   # use the model

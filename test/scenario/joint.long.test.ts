@@ -9,7 +9,7 @@ import { loadKubeConfig } from '../../src/cli/cluster/find-kubeconfig.ts';
 import { Client, Pod } from '../../src/kube/index.ts';
 import { Model, Network } from '../../src/operator/kinds.ts';
 import { FULL } from '../full-form.ts';
-import { eventually, freePort, Home } from './cluster.ts';
+import { condition, eventually, freePort, Home } from './cluster.ts';
 
 const run = promisify(execFile);
 const OWNERS = ['north', 'south', 'west'] as const;
@@ -134,8 +134,14 @@ test('three owners learn more together than alone, and change their agreement wi
   await certifying(['north', 'south']);
   expect((await modelOf('south')).spec).toMatchObject({ versions: { everyAge: 130 }, learning: { baseline: true } });
 
+  await eventually(
+    'west to have left',
+    90,
+    async () => condition({ status: await statusOf('west') }, 'Agreed').reason === 'NotInAgreement',
+  );
+  expect((await make('joint')).stderr, 'a run without west').toContain('west has left the network');
+
   if (FULL) {
-    expect((await make('joint')).stderr, 'a run without west').toContain('west has left the network');
     await agree('Adding an owner');
     await certifying(OWNERS);
   }
