@@ -16,7 +16,7 @@ const FIXES: Readonly<Record<(typeof PRETRAINED_REASONS)[number], string>> = {
     'Create the Model again with a model of a supported family, in safetensors, that fits its task.',
   PretrainedMalformed: 'Save the model again with save_pretrained, or use another revision.',
   PretrainedDigestMismatch: 'Restore the pinned files, and check mirrors and proxies.',
-  InsufficientMemory: 'Raise the memory limit of the validators, or use a smaller model.',
+  InsufficientMemory: 'Raise the memory request and limit of the validators, or use a smaller model.',
 };
 
 export const checkModels = ({ listed }: Pick<Facts, 'listed'>): readonly Finding[] =>

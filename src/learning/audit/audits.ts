@@ -172,7 +172,7 @@ export class Audits {
     this.#hasWarned = true;
     this.#options.log(
       'warn',
-      'some updates are not claimed, because their start states do not fit into memory; raise the memory limit, or raise ' +
+      'some updates are not claimed, because their start states do not fit into memory; raise the memory request and limit, or raise ' +
         'learning.localSteps and learning.waitMilliseconds',
       { model: this.#options.name, stateBytes: this.stateBytes, budgetBytes: Math.floor(this.#options.budget()) },
     );

@@ -161,7 +161,7 @@ export class ModelCache {
     const needed = BUILD_FACTOR * bytes + (this.#thread === undefined ? THREAD_BYTES : 0);
     if (needed <= free) return;
     throw new InferenceUnavailableError(
-      `Loading the weights needs ${Math.ceil(needed / mib)} MiB of memory, more than is free. Raise resources.limits.memory of the fleet.`,
+      `Loading the weights needs ${Math.ceil(needed / mib)} MiB of memory, more than is free. Raise resources.requests.memory and resources.limits.memory of the fleet.`,
     );
   }
 

@@ -38,7 +38,7 @@ export class Sessions<Session extends { readonly bytes: number }> {
     if (state.bytes > this.maxBytes) {
       throw new StageError(
         'too-large',
-        `It needs ${mebibytes(state.bytes)}, and the holder has ${mebibytes(this.maxBytes)} for sessions. Use fewer tokens, or raise resources.limits.memory of the validators.`,
+        `It needs ${mebibytes(state.bytes)}, and the holder has ${mebibytes(this.maxBytes)} for sessions. Use fewer tokens, or raise resources.requests.memory and resources.limits.memory of the validators.`,
       );
     }
     const all = [...this.#open.values()];

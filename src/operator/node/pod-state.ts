@@ -111,7 +111,7 @@ function crashed(status: ContainerStatus, pod: string): DesiredCondition {
     return falseCondition(
       'PodReady',
       REASONS.OutOfMemory,
-      `Container ${status.name} used more memory than its limit. Raise resources.limits.memory.`,
+      `Container ${status.name} used more memory than its limit. Raise resources.requests.memory and resources.limits.memory.`,
     );
   }
   const times = status.restartCount === 1 ? 'once' : `${status.restartCount} times`;

@@ -220,7 +220,7 @@ function describeShortage(
       reason: REASONS.InsufficientMemory,
       message:
         `Its stage adds ${memoryText(shortage.bytes)} to a validator. Only ${assignment.wanted.length} of ${shortage.candidates} have that to spare, but ${replicas} are needed. ` +
-        'Add validators, raise their resources.limits.memory, or lower shards.replicas of the Model.',
+        'Add validators, raise their resources.requests.memory and resources.limits.memory, or lower shards.replicas of the Model.',
     };
   }
   const { bytes, candidates, fitting } = shortage;

@@ -29,7 +29,7 @@ export async function loadSession(graph: Graph, options: LoadModelOptions, moreB
     throw new PretrainedError(
       'InsufficientMemory',
       `The model does not fit into the memory limit of ${Math.floor(memoryLimit / MIB)}Mi. ` +
-        `Set resources.limits.memory of the validators to at least ${Math.ceil(needed / MIB / 64) * 64}Mi.`,
+        `Set resources.requests.memory and resources.limits.memory of the validators to at least ${Math.ceil(needed / MIB / 64) * 64}Mi.`,
     );
   }
   // Another thread may load the same weights, and cannot share them if they are packed.

@@ -71,7 +71,7 @@ export function planStages({ charter, self, baseOf, memoryLimit }: StageWorld): 
 
 const noRoom = (layers: LayerRange, needed: number, limit: number): ProblemReport => ({
   reason: REASONS.InsufficientMemory,
-  message: `The stage with ${layersText(layers)} does not fit into the memory limit of ${Math.floor(limit / 2 ** 20)}Mi. Set resources.limits.memory of the validators to at least ${memoryText(needed)}.`,
+  message: `The stage with ${layersText(layers)} does not fit into the memory limit of ${Math.floor(limit / 2 ** 20)}Mi. Set resources.requests.memory and resources.limits.memory of the validators to at least ${memoryText(needed)}.`,
 });
 
 /** The stages of a model in their order; none unless they cover all layers. */

@@ -60,7 +60,7 @@ export class GenerationQueue {
       throw new BadInputError(
         prompt.length + maxTokens > model.contextLength
           ? `${size}, but the context of the model has ${model.contextLength}. Shorten the prompt, or lower max_tokens.`
-          : `${size}, but this validator has memory for ${fitting}. Shorten the prompt, lower max_tokens, or raise resources.limits.memory of the validators.`,
+          : `${size}, but this validator has memory for ${fitting}. Shorten the prompt, lower max_tokens, or raise resources.requests.memory and resources.limits.memory of the validators.`,
         { code: 'context_length_exceeded' },
       );
     }

@@ -153,14 +153,14 @@ export class LoadedBases {
     }
     if ([...this.#entries.values()].some(({ loaded }) => loaded !== undefined)) {
       throw new OverloadedError(
-        'Another model is using the memory that this one needs. Try again later, or raise resources.limits.memory of the validators.',
+        'Another model is using the memory that this one needs. Try again later, or raise resources.requests.memory and resources.limits.memory of the validators.',
       );
     }
     const needed = Math.ceil((used + memoryFor(bytes) - memoryFor(0)) / MIB / 64) * 64;
     throw new PretrainedError(
       'InsufficientMemory',
       `The model cannot be served, since the validator already uses ${Math.ceil(used / MIB)}Mi of ${Math.floor(memoryLimit / MIB)}Mi. ` +
-        `Set resources.limits.memory of the validators to at least ${needed}Mi.`,
+        `Set resources.requests.memory and resources.limits.memory of the validators to at least ${needed}Mi.`,
     );
   }
 
@@ -187,7 +187,7 @@ const noRoomForExact = (needed: number, limit: number): PretrainedError =>
   new PretrainedError(
     'InsufficientMemory',
     `Receipts need ${SIGNING_COPIES} copies of the model of their own, which do not fit into the memory limit of ${Math.floor(limit / MIB)}Mi. ` +
-      `Set resources.limits.memory of the validators to at least ${Math.ceil(needed / MIB / 64) * 64}Mi.`,
+      `Set resources.requests.memory and resources.limits.memory of the validators to at least ${Math.ceil(needed / MIB / 64) * 64}Mi.`,
   );
 
 async function load({ base, output, lora }: BaseUse, options: LoadModelOptions): Promise<Loaded> {
