@@ -37,14 +37,25 @@ export interface SafetensorsEntry {
  * @throws PretrainedError
  */
 export async function readSafetensorsHeader(file: string): Promise<readonly SafetensorsEntry[]> {
-  const fail = (problem: string): Error => malformed(`${basename(file)} is not a valid safetensors file: ${problem}`);
   await using handle = await open(file);
   const { size } = await handle.stat();
-  const { buffer: prefix } = await handle.read(Buffer.alloc(LENGTH_BYTES), 0, LENGTH_BYTES, 0);
+  const read = async (from: number, length: number): Promise<Buffer> =>
+    (await handle.read(Buffer.alloc(length), 0, length, from)).buffer;
+  return await parseSafetensorsHeader(basename(file), size, read);
+}
+
+/** As {@link readSafetensorsHeader}, for a file that is elsewhere. @param read gives zeros beyond the end of the file */
+export async function parseSafetensorsHeader(
+  file: string,
+  size: number,
+  read: (from: number, length: number) => Promise<Buffer>,
+): Promise<readonly SafetensorsEntry[]> {
+  const fail = (problem: string): Error => malformed(`${file} is not a valid safetensors file: ${problem}`);
+  const prefix = await read(0, LENGTH_BYTES);
   const length = Number(prefix.readBigUInt64LE());
   if (length > Math.min(MAX_HEADER_BYTES, size - LENGTH_BYTES))
     throw fail(`it has ${size} bytes, and claims a header of ${length}`);
-  const { buffer } = await handle.read(Buffer.alloc(length), 0, length, LENGTH_BYTES);
+  const buffer = await read(LENGTH_BYTES, length);
   const header = parseObject(buffer.toString());
   if (header === undefined) throw fail('its header is not a JSON object');
   const start = LENGTH_BYTES + length;

@@ -48,8 +48,14 @@ export interface PretrainedSource {
   readonly name: string;
   /** Finds the files that are used, and their hashes. Downloads no weights. */
   pin(options: PinOptions): Promise<PretrainedPin>;
-  /** The unchecked content of a file from a position on. */
-  read(pin: Pick<PretrainedPin, 'commit'>, path: string, from: number, signal: AbortSignal): AsyncIterable<Uint8Array>;
+  /** The unchecked content of a file from a position on. @param to what follows this position may be left out */
+  read(
+    pin: Pick<PretrainedPin, 'commit'>,
+    path: string,
+    from: number,
+    signal: AbortSignal,
+    to?: number,
+  ): AsyncIterable<Uint8Array>;
 }
 
 export interface Listing {

@@ -33,7 +33,7 @@ export async function downloadFiles(
     const [target, unfinished] = [join(folder, file.path), join(partial, file.path)];
     if (!(await matchesPin(target, file, signal))) {
       for (const path of [target, unfinished]) await mkdir(dirname(path), { recursive: true });
-      const read = (from: number) => source.read(pin, file.path, from, signal);
+      const read = (from: number) => replacing(target, source.read(pin, file.path, from, signal));
       const attempt = () => append(unfinished, file, read, signal, (at, received) => onProgress(done + at, received));
       let outcome = await attempt();
       // After a power cut, the part from before may be the wrong one.
@@ -44,6 +44,16 @@ export async function downloadFiles(
     done += file.bytes;
   }
   onProgress(done, 0);
+}
+
+/** Deletes a damaged file once its replacement arrives, so that the volume needs no room for both. */
+async function* replacing(damaged: string, parts: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+  let removed: Promise<void> | undefined;
+  for await (const part of parts) {
+    removed ??= rm(damaged, { force: true });
+    await removed;
+    yield part;
+  }
 }
 
 /** Completes a file. A wrong one is deleted. */

@@ -36,6 +36,8 @@ export interface HubRequest {
   readonly what: string;
   /** Position of the first byte that is wanted. */
   readonly from?: number;
+  /** Position after the last byte that is wanted. A proxy may send more. */
+  readonly to?: number | undefined;
   readonly signal: AbortSignal;
   readonly onHeaders?: (headers: HubResponse['headers']) => void;
 }
@@ -74,10 +76,11 @@ export class HubClient {
     return Buffer.concat(parts);
   }
 
-  async *stream(url: URL, { what, from = 0, signal, onHeaders }: HubRequest): AsyncIterable<Uint8Array> {
+  async *stream(url: URL, { what, from = 0, to, signal, onHeaders }: HubRequest): AsyncIterable<Uint8Array> {
     const { fetch, clock, stallMs = STALL_MS } = this.#options;
     const authorization = url.origin === this.#endpoint.origin ? await this.#authorization() : undefined;
-    const headers = { ...(authorization && { authorization }), ...(from > 0 && { range: `bytes=${from}-` }) };
+    const range = `bytes=${from}-${to === undefined ? '' : to - 1}`;
+    const headers = { ...(authorization && { authorization }), ...((from > 0 || to !== undefined) && { range }) };
     const request = deadline(clock, [signal]);
     const watch = () =>
       clock.after(stallMs, () => request.abort(this.unreachable(what, `nothing came for ${stallMs / 1000} s`)));

@@ -33,7 +33,7 @@ export function hubSource(options: HubOptions): PretrainedSource {
     hub.url(`${repository}/resolve/${encodeURIComponent(commit ?? revision)}/${path}`);
   return {
     name: hub.name,
-    read: ({ commit }, path, from, signal) => hub.stream(fileUrl(commit, path), { what: path, from, signal }),
+    read: ({ commit }, path, from, signal, to) => hub.stream(fileUrl(commit, path), { what: path, from, to, signal }),
     async pin({ checkFamily, signal }) {
       const what = `revision ${revision}`;
       const url = hub.url(`api/models/${repository}/revision/${encodeURIComponent(revision)}`);

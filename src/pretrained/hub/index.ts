@@ -5,3 +5,4 @@ export { type DownloadOptions, downloadFiles } from './download.ts';
 export { filesInFolder } from './folder-files.ts';
 export type { HubFetch, HubOptions, HubResponse } from './hub-client.ts';
 export { hubSource } from './hub-source.ts';
+export { readSourceHeader } from './source-header.ts';

@@ -37,7 +37,7 @@ export interface HubFaults {
  */
 export class MockHub implements AsyncDisposable {
   faults: HubFaults = {};
-  /** Bytes of safetensors files that were sent. */
+  /** Bytes of safetensors files that were sent, without the requests for only their headers. */
   weightBytes = 0;
   readonly requests: { url: string; origin: 'hub' | 'cdn'; authorization?: string | undefined }[] = [];
   readonly #repositories: Readonly<Record<string, MockRepository>>;
@@ -118,6 +118,12 @@ export class MockHub implements AsyncDisposable {
 
   #sendWeights(content: Buffer, request: IncomingMessage, response: ServerResponse): void {
     const { ignoresRange, corrupts, appends, cutsAfter, stallsAfter } = this.faults;
+    const [, first, last] = /^bytes=(\d+)-(\d+)$/.exec(request.headers.range ?? '') ?? [];
+    if (last !== undefined && !ignoresRange) {
+      response.writeHead(206, { 'content-range': `bytes ${first}-${last}/${content.length}` });
+      response.end(content.subarray(Number(first), Number(last) + 1));
+      return;
+    }
     if (corrupts) content[content.length - 1]! ^= 1;
     const from = ignoresRange ? 0 : Number(/^bytes=(\d+)-$/.exec(request.headers.range ?? '')?.[1] ?? 0);
     const body = appends ? Buffer.concat([content.subarray(from), Buffer.alloc(100)]) : content.subarray(from);
