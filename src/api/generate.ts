@@ -43,7 +43,8 @@ export function generatedFiles(): ReadonlyMap<string, string> {
   return files;
 }
 
-const yaml = (value: unknown): string => stringify(value, { lineWidth: 0, aliasDuplicateObjects: false });
+const yaml = (value: unknown): string =>
+  stringify(value, { compat: 'yaml-1.1', lineWidth: 0, aliasDuplicateObjects: false });
 
 /** Writes the generated files below `root`. @returns paths of those that changed */
 export async function generate(root: string): Promise<readonly string[]> {

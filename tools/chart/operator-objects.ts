@@ -22,7 +22,9 @@ export function operatorObjects(rendered: string): string {
   const objects = parseAllDocuments(rendered)
     .map((document) => document.toJS() as unknown)
     .filter((object) => object !== null);
-  return [namespace, ...objects.map(plain)].map((object) => stringify(object, { lineWidth: 0 })).join('---\n');
+  return [namespace, ...objects.map(plain)]
+    .map((object) => stringify(object, { compat: 'yaml-1.1', lineWidth: 0 }))
+    .join('---\n');
 }
 
 /**

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { stringify } from 'yaml';
+import { yamlText } from '../render/yaml.ts';
 import { type ClusterPaths, contextOf } from './embedded-paths.ts';
 
 /** Address and credentials of its API server. */
@@ -18,7 +18,7 @@ export interface Access {
 export async function writeKubeconfig({ name, kubeconfig }: ClusterPaths, access: Access): Promise<void> {
   const temporary = `${kubeconfig}.${randomUUID()}`;
   await mkdir(dirname(kubeconfig), { recursive: true });
-  await writeFile(temporary, stringify(kubeconfigOf(contextOf(name), access)), { mode: 0o600 });
+  await writeFile(temporary, yamlText(kubeconfigOf(contextOf(name), access)), { mode: 0o600 });
   await rename(temporary, kubeconfig);
 }
 

@@ -1,7 +1,6 @@
 import { type FileHandle, open, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, resolve } from 'node:path';
-import { Document, stringify, visit } from 'yaml';
 import { TrainingSpec } from '../../api/index.ts';
 import {
   DataError,
@@ -23,6 +22,7 @@ import type { Io } from '../io.ts';
 import { printable } from '../pod/exchange.ts';
 import { printJson } from '../render/json.ts';
 import { readingText } from '../render/reading.ts';
+import { yamlText } from '../render/yaml.ts';
 
 /** Flags of `murmur data`. */
 export interface DataFlags extends OutputFlags {
@@ -75,7 +75,7 @@ export async function data(flags: DataFlags, io: Io): Promise<void> {
       ...(own === undefined ? [] : ['', ...readingText(flags.own ?? '', own)]),
       '',
       'For the Model:',
-      stringify(model).trimEnd().replaceAll(/^/gm, '  '),
+      yamlText(model).trimEnd().replaceAll(/^/gm, '  '),
     ];
     io.out.write(`${lines.join('\n')}\n`);
   } finally {
@@ -85,8 +85,9 @@ export async function data(flags: DataFlags, io: Io): Promise<void> {
 
 /** Prints the fields of a Model without shared data. Warnings can quote rows, so they stay out of the YAML. */
 function printSchema(table: Table, spec: TableSpec, { output }: DataFlags, io: Io): void {
-  const { warnings, ...declared } =
+  const { warnings: ofSchema, ...declared } =
     'digests' in table ? suggestSchema(table.digests, true) : suggestSchema(table, false);
+  const warnings = [...(table.notes ?? []), ...ofSchema];
   const { task, text, labels, missing, missingValues } = spec;
   const label = table.schema?.label ?? spec.label;
   const model = {
@@ -105,14 +106,7 @@ function printSchema(table: Table, spec: TableSpec, { output }: DataFlags, io: I
     printJson(io.out, 'DataSchema', { ...model, warnings });
     return;
   }
-  const document = new Document(model);
-  // One line for each column.
-  visit(document, {
-    Map(key, node) {
-      node.flow = typeof key === 'number';
-    },
-  });
-  io.out.write(document.toString({ lineWidth: 0 }));
+  io.out.write(yamlText(model, { isCompact: true }));
   for (const warning of warnings) io.err.write(`! ${printable(warning)}\n`);
 }
 

@@ -1,4 +1,3 @@
-import { stringify } from 'yaml';
 import { Secret } from '../../../kube/index.ts';
 import { withConnection } from '../../cluster/connection.ts';
 import { failed, usageError } from '../../errors.ts';
@@ -8,6 +7,7 @@ import { type KeyFormat, type KeyKind, writeKey } from '../../keys/formats.ts';
 import { writeKeyFile } from '../../keys/key-file.ts';
 import { newPassword, type PasswordFlags } from '../../keys/password.ts';
 import { findValidator, readValidatorKey } from '../../keys/validator-keys.ts';
+import { yamlText } from '../../render/yaml.ts';
 import { systemNamespace } from '../../up/helm-release.ts';
 
 const authoritySecret = 'murmuration-authority';
@@ -64,7 +64,7 @@ async function exportAuthority(flags: KeyExportFlags, io: Io): Promise<void> {
       );
     }
     const { labels, annotations } = secret.metadata;
-    return stringify({
+    return yamlText({
       apiVersion: 'v1',
       kind: 'Secret',
       metadata: { name: authoritySecret, namespace, ...(labels && { labels }), ...(annotations && { annotations }) },
