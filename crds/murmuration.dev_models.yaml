@@ -449,7 +449,7 @@ spec:
                               x-kubernetes-validations:
                                 - rule: self.matches(r'^[A-Za-z0-9_-][A-Za-z0-9._-]*(\/[A-Za-z0-9_-][A-Za-z0-9._-]*)*$')
                                   message: data.source.claim.path must be the path of a file within the volume, such as "train.csv".
-                              description: Path of the file in the volume, or of a folder with PNG or JPEG images.
+                              description: Path of the file in the volume, or of a folder with PNG or JPEG images or with the parts of a table.
                           required:
                             - claimName
                             - path
@@ -621,12 +621,19 @@ spec:
                           maximum: 2147483647
                           format: int32
                         testRows:
-                          default: 360
-                          description: Number of rows to measure the accuracy with. No validator trains on them.
+                          description: "Number of rows to measure the accuracy with. No validator trains on them. Default: 360, or fewer with architecture.pretrained or without data.source."
                           type: integer
                           minimum: 1
                           maximum: 1000000
                           format: int32
+                        explicit:
+                          description: Fields whose value is a choice, although it equals a default. Only needed for those in status.defaulted.
+                          maxItems: 1
+                          type: array
+                          items:
+                            type: string
+                            enum:
+                              - testRows
                         validationRows:
                           description: "Number of rows by which the best version is chosen. They are not test rows, and no validator trains on them. Default: a tenth of the other rows, at most 2000; none with serving.version latest."
                           type: integer
@@ -818,28 +825,34 @@ spec:
                       maximum: 3600000
                       format: int32
                     localSteps:
-                      default: 10
-                      description: Training steps between two exchanges.
+                      description: "Training steps between two exchanges. Default: 10; 2 with LoRA."
                       type: integer
                       minimum: 1
                       maximum: 10000
                       format: int32
                     batchSize:
-                      default: 32
-                      description: Number of rows in a training step.
+                      description: "Number of rows in a training step. Default: 32; with LoRA 1 for generation, else 16."
                       type: integer
                       minimum: 1
                       maximum: 65536
                       format: int32
+                    explicit:
+                      description: Fields whose value is a choice, although it equals a default. Only needed for those in status.defaulted.
+                      maxItems: 2
+                      type: array
+                      items:
+                        type: string
+                        enum:
+                          - batchSize
+                          - localSteps
                     checkpointSeconds:
-                      default: 10
-                      description: "Seconds between two checkpoints: a crash of a validator loses at most this much of its training."
+                      description: "Seconds between two checkpoints: a crash of a validator loses at most this much of its training. Default: 10."
                       type: integer
                       minimum: 1
                       maximum: 3600
                       format: int32
                     optimizer:
-                      description: 'Optimizer of the training steps. Default: learningRate "0.05" and momentum "0.9". If any field of optimizer is set, the others have defaults of their own.'
+                      description: 'Optimizer of the training steps. Default: learningRate "0.05" and momentum "0.9". If any field of optimizer is set, the others have defaults of their own, and status.warnings names them.'
                       default:
                         name: sgd
                         learningRate: "0.05"
@@ -847,15 +860,13 @@ spec:
                       type: object
                       properties:
                         name:
-                          default: sgd
-                          description: Optimizer of the training steps.
+                          description: "Optimizer of the training steps. Default: sgd. LoRA always uses AdamW."
                           type: string
                           enum:
                             - sgd
                             - adam
                         learningRate:
-                          default: "0.3"
-                          description: Learning rate, as decimal text.
+                          description: 'Learning rate, as decimal text. Default: "0.3" if other fields of optimizer are set. Pretrained models have lower ones.'
                           type: string
                           maxLength: 25
                           x-kubernetes-validations:
@@ -863,6 +874,14 @@ spec:
                               message: learning.optimizer.learningRate must be a decimal number in quotes such as "0.3".
                             - rule: "!self.matches(r'^0([.]0*)?$')"
                               message: learning.optimizer.learningRate must be more than zero such as "0.3".
+                        explicit:
+                          description: Fields whose value is a choice, although it equals a default. Only needed for those in status.defaulted.
+                          maxItems: 1
+                          type: array
+                          items:
+                            type: string
+                            enum:
+                              - learningRate
                         momentum:
                           description: 'Share of the last step that is added to the next one, as decimal text. Ignored with name: adam and preset: pegasos. Default: "0".'
                           type: string
@@ -895,7 +914,7 @@ spec:
                           maximum: 1000000000
                           format: int32
                       x-kubernetes-validations:
-                        - rule: "!has(self.weightDecay) || !self.weightDecay.matches(r'^[0-9]+([.][0-9]+)?$') || !self.learningRate.matches(r'^[0-9]+([.][0-9]+)?$') || double(self.learningRate) * double(self.weightDecay) < 1.0"
+                        - rule: "!has(self.weightDecay) || !self.weightDecay.matches(r'^[0-9]+([.][0-9]+)?$') || (has(self.learningRate) && !self.learningRate.matches(r'^[0-9]+([.][0-9]+)?$')) || (has(self.learningRate) ? double(self.learningRate) : 0.3) * double(self.weightDecay) < 1.0"
                           message: "learning.optimizer.weightDecay times learningRate must be below 1, or each step would erase the weights: lower it."
                           fieldPath: .weightDecay
                     classWeights:
@@ -923,8 +942,7 @@ spec:
                         - rule: "(has(self.balanced) ? 1 : 0) + (has(self.byClass) ? 1 : 0) == 1"
                           message: 'learning.classWeights must have either balanced: true or byClass, such as byClass: {fraud: "3"}.'
                     merge:
-                      default: ageWeighted
-                      description: "For strategy: gossip. How a received model is merged with the local model. ageWeighted: weighted by the number of updates in each. mean: unweighted. limited: as ageWeighted, but if the numbers differ by more than mergeLimit, the model with more updates is used as it is."
+                      description: "For strategy: gossip. How a received model is merged with the local model. ageWeighted: weighted by the number of updates in each. mean: unweighted. limited: as ageWeighted, but if the numbers differ by more than mergeLimit, the model with more updates is used as it is. Default: ageWeighted."
                       type: string
                       enum:
                         - ageWeighted
@@ -937,8 +955,7 @@ spec:
                       maximum: 1000000000
                       format: int32
                     peers:
-                      default: random
-                      description: "For strategy: gossip or outer. Which validator to send to. random: any. exponential: those 1, 2, 4, 8 ... places further in the list of members, in turn. permutation: chosen so that each validator receives one model per wait."
+                      description: "For strategy: gossip or outer. Which validator to send to. random: any. exponential: those 1, 2, 4, 8 ... places further in the list of members, in turn. permutation: chosen so that each validator receives one model per wait. Default: random."
                       type: string
                       enum:
                         - random
@@ -1219,12 +1236,19 @@ spec:
                   type: object
                   properties:
                     everyAge:
-                      default: 500
-                      description: A new version is proposed after this many training updates.
+                      description: "A new version is proposed after this many training updates. Default: 500; 100 with LoRA."
                       type: integer
                       minimum: 1
                       maximum: 1000000000
                       format: int32
+                    explicit:
+                      description: Fields whose value is a choice, although it equals a default. Only needed for those in status.defaulted.
+                      maxItems: 1
+                      type: array
+                      items:
+                        type: string
+                        enum:
+                          - everyAge
                     keep:
                       default: 3
                       description: Number of certified versions to keep.
@@ -2073,6 +2097,12 @@ spec:
                       description: What validators assumed where the data left it open, such as which column has the labels.
                   required:
                     - notes
+                defaulted:
+                  description: Values in the spec that were filled in, by field. In their place, the defaults for this kind of model apply.
+                  type: object
+                  additionalProperties:
+                    type: string
+                    maxLength: 32
                 warnings:
                   description: Settings of the spec that are valid, but probably not intended.
                   maxItems: 8

@@ -10,19 +10,22 @@ export { FILE_PATH, ObjectMeta, OwnerReference } from './metadata.ts';
 export { type Architecture, type ArchitectureSource, LAYERS, Layers, PRESETS } from './model/architecture.ts';
 export { UNAUDITED_REASONS, Unaudited, unauditedBySpec, WorkStatus, whyUnaudited } from './model/audit.ts';
 export type { ClassWeights } from './model/class-weights.ts';
+export * from './model/complete-spec.ts';
 export {
   BUILTIN_DATA,
+  chosenTestRows,
   type DataSource,
   DEFAULT_TEST_ROWS,
   hasOwnProbe,
   type ModelData,
   probeOf,
 } from './model/data.ts';
+export { chosen } from './model/explicit.ts';
 export { DEFAULT_PATIENCE, type Learning, type Target } from './model/learning.ts';
 export { everyAgeOf, type LoraSettings, loraSettingsOf } from './model/lora-defaults.ts';
 export * from './model/metrics.ts';
 export * from './model/model.ts';
-export { DEFAULT_OPTIMIZER, stepSizeOf } from './model/optimizer.ts';
+export { DEFAULT_OPTIMIZER, HEAD_OPTIMIZER, stepSizeOf } from './model/optimizer.ts';
 export { LayerRange, MAX_STAGES } from './model/pipeline.ts';
 export {
   BaseVersion,
@@ -43,6 +46,7 @@ export { mainMetricOf, parseMetrics, trainingMetricsOf } from './model/status-me
 export { isClearlyShort, judgeTarget, meets, SHORT_FOR_MS, type TargetState } from './model/target.ts';
 export type { ModelUsers } from './model/users.ts';
 export { hasValidationRows, isPlateau, patienceOf } from './model/validation.ts';
+export { specWarnings } from './model/warnings.ts';
 export * from './model-shard.ts';
 export * from './names.ts';
 export * from './network.ts';

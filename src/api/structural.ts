@@ -8,6 +8,9 @@ export interface JsonSchema {
   items?: JsonSchema;
 }
 
+/** Metadata for a field whose default the API server must not fill in, so that an object shows whether the field was written. */
+export const UNSTORED_DEFAULT = { hasUnstoredDefault: true } as const;
+
 const INT32_MAX = 2_147_483_647;
 
 /**
@@ -22,7 +25,8 @@ export function structuralSchema(schema: z.ZodType): JsonSchema {
 
 function structural(source: unknown, path: string): JsonSchema {
   if (typeof source !== 'object' || source === null) throw new Error(`${path} has no schema but ${String(source)}`);
-  const schema: JsonSchema = { ...source };
+  const { hasUnstoredDefault, ...schema }: JsonSchema = { ...source };
+  if (hasUnstoredDefault === true) delete schema.default;
   if (schema['x-kubernetes-int-or-string'] === true) {
     delete schema.type;
     schema.anyOf = [{ type: 'integer' }, { type: 'string' }];

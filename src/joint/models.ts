@@ -1,4 +1,4 @@
-import { hasValidationRows, ModelSpec, modelTransitions, servingPolicyOf } from '../api/index.ts';
+import { completeSpec, hasValidationRows, ModelSpec, modelTransitions, servingPolicyOf } from '../api/index.ts';
 import { isRecord } from '../base/index.ts';
 import type { AgreedModel, Agreement } from './agreement.ts';
 import { printable } from './file.ts';
@@ -103,7 +103,7 @@ export function changeProblems({ uid, name, spec }: AgreedModel, predecessor: Ag
  * @throws ZodError if the spec is not valid
  */
 export function agreedSpecOf(given: unknown): { readonly spec: AgreedModel['spec']; readonly removed: string[] } {
-  const full: Json = JSON.parse(JSON.stringify(ModelSpec.parse(given)));
+  const full: Json = JSON.parse(JSON.stringify(completeSpec(ModelSpec.parse(given), { written: given })));
   return {
     spec: UNAGREED_FIELDS.reduce((spec, path) => withValue(spec, path, undefined), full),
     removed: UNAGREED_FIELDS.filter((path) => valueAt(given, path) !== undefined),

@@ -1,6 +1,6 @@
 import { CID } from 'multiformats/cid';
 import { z } from 'zod';
-import { BaseVersion, LayerRange, ModelSpec, PretrainedPin } from '../api/index.ts';
+import { BaseVersion, hasExplicitFields, LayerRange, ModelSpec, PretrainedPin } from '../api/index.ts';
 import { SETTLEMENT_MODEL } from './chain-charter.ts';
 import { type CharterModel, MAX_LEASES, MAX_MODEL_LABELS, type UnreadableModel } from './charter.ts';
 import {
@@ -136,10 +136,12 @@ export const placementsSchema = z
  * `architecture.pretrained`, `data.schema`, `learning.privacy`, `learning.audit` and `serving.receipts`, and would train another model
  * or not sign. So such a spec is put into the field `v2`, where they cannot read it.
  * So are all specs of a network with several owners or a chain, whose votes they would sign under another name.
+ * Release 0.3.0 would drop `explicit`, and use other settings and test rows than the rest. Such a spec is put into `v3`.
  */
 export function encodedModels(models: readonly CharterModel[], isRenamed = false): z.input<typeof modelsSchema> {
   return models.map((m) => {
     const spec = JSON.parse(JSON.stringify(m.spec)) as Record<string, unknown>;
+    if (hasExplicitFields(m.spec)) return { ...m, spec: { v3: spec } };
     return { ...m, spec: isRenamed || hasNewFields(m.spec) ? { v2: spec } : spec };
   });
 }
@@ -159,7 +161,7 @@ export function readableModels(entries: z.output<typeof modelsSchema>): {
   const models: CharterModel[] = [];
   const unreadable: UnreadableModel[] = [];
   for (const { spec, ...entry } of entries) {
-    const parsed = ModelSpec.safeParse(spec.v2 ?? spec);
+    const parsed = ModelSpec.safeParse(spec.v3 ?? spec.v2 ?? spec);
     if (parsed.success) models.push({ ...entry, spec: parsed.data });
     else unreadable.push({ uid: entry.uid, name: entry.name, message: z.prettifyError(parsed.error).slice(0, 300) });
   }

@@ -2,6 +2,8 @@ import { z } from 'zod';
 import { fileDigest, filePath, fileUrl, objectName } from '../metadata.ts';
 import { decimal } from '../quantity.ts';
 import { atMostOne, integer, setCount, text, withRules } from '../rules.ts';
+import { UNSTORED_DEFAULT } from '../structural.ts';
+import { chosen, explicit, GENERAL_DEFAULTS } from './explicit.ts';
 import { dataSchema } from './schema.ts';
 import { users } from './users.ts';
 
@@ -37,7 +39,7 @@ const source = withRules(
       .object({
         claimName: objectName('data.source.claim.claimName').describe('The PersistentVolumeClaim.'),
         path: filePath('data.source.claim.path', 'train.csv').describe(
-          'Path of the file in the volume, or of a folder with PNG or JPEG images.',
+          'Path of the file in the volume, or of a folder with PNG or JPEG images or with the parts of a table.',
         ),
       })
       .optional()
@@ -47,7 +49,11 @@ const source = withRules(
 );
 
 /** Number of test rows if the spec does not set it. */
-export const DEFAULT_TEST_ROWS = 360;
+export const DEFAULT_TEST_ROWS = GENERAL_DEFAULTS.testRows;
+
+/** The number of test rows that the user has asked for; undefined if the default applies, which may be cut to a share of the rows. */
+export const chosenTestRows = (split: Pick<ModelData['split'], 'testRows' | 'explicit'>): number | undefined =>
+  chosen(split, 'testRows');
 
 /** Formats of data files. */
 export const DATA_FORMATS = ['auto', 'csv', 'npz', 'idx', 'images', 'parquet', 'jsonl', 'xlsx'] as const;
@@ -58,7 +64,7 @@ export const MISSING_CELLS = ['refuse', 'drop', 'fill'] as const;
 const columnNames = z.array(z.string().min(1).max(253)).min(1).max(1000);
 
 /** The format of a table. Fields that are not set are detected from the first lines. */
-const dialect = z.object({
+export const dialect = z.object({
   separator: z
     .enum(['comma', 'semicolon', 'tab', 'pipe', 'blanks'])
     .optional()
@@ -178,7 +184,12 @@ export const data = withRules(
         seed: integer(0, 2_147_483_647).default(42).describe('Seed for choosing the held-out rows at random.'),
         testRows: integer(1, 1_000_000)
           .default(DEFAULT_TEST_ROWS)
-          .describe('Number of rows to measure the accuracy with. No validator trains on them.'),
+          .meta(UNSTORED_DEFAULT)
+          .describe(
+            'Number of rows to measure the accuracy with. No validator trains on them. Default: 360, or fewer with ' +
+              'architecture.pretrained or without data.source.',
+          ),
+        explicit: explicit('testRows'),
         validationRows: integer(1, 1_000_000)
           .optional()
           .describe(

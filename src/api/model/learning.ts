@@ -1,8 +1,10 @@
 import { z } from 'zod';
 import { decimal } from '../quantity.ts';
 import { atMostOne, integer, type Rule, withRules } from '../rules.ts';
+import { UNSTORED_DEFAULT } from '../structural.ts';
 import { audit } from './audit.ts';
 import { classWeights } from './class-weights.ts';
+import { explicit, GENERAL_DEFAULTS } from './explicit.ts';
 import { isHigherBetter, METRIC_NAMES } from './metrics.ts';
 import { DEFAULT_OPTIMIZER, optimizer } from './optimizer.ts';
 import { privacy } from './privacy.ts';
@@ -40,6 +42,9 @@ export type Target = z.output<typeof target>;
 
 /** After this many updates without a better version, training has stopped helping. */
 export const DEFAULT_PATIENCE = 5000;
+
+/** Defaults that only a complete spec has all of, since the API server does not fill them in and people rarely write them. */
+export const WITNESS_DEFAULTS = { checkpointSeconds: 10, merge: 'ageWeighted', peers: 'random' } as const;
 
 /** Ways to learn together. */
 export const STRATEGY_NAMES = ['gossip', 'outer', 'federated', 'grouped'] as const;
@@ -155,16 +160,26 @@ export const learning = withRules(
     waitMilliseconds: integer(10, 3_600_000)
       .default(200)
       .describe('Mean milliseconds from one exchange to the next, training included.'),
-    localSteps: integer(1, 10_000).default(10).describe('Training steps between two exchanges.'),
-    batchSize: integer(1, 65_536).default(32).describe('Number of rows in a training step.'),
+    localSteps: integer(1, 10_000)
+      .default(GENERAL_DEFAULTS.localSteps)
+      .meta(UNSTORED_DEFAULT)
+      .describe('Training steps between two exchanges. Default: 10; 2 with LoRA.'),
+    batchSize: integer(1, 65_536)
+      .default(GENERAL_DEFAULTS.batchSize)
+      .meta(UNSTORED_DEFAULT)
+      .describe('Number of rows in a training step. Default: 32; with LoRA 1 for generation, else 16.'),
+    explicit: explicit('batchSize', 'localSteps'),
     checkpointSeconds: integer(1, 3600)
-      .default(10)
-      .describe('Seconds between two checkpoints: a crash of a validator loses at most this much of its training.'),
+      .default(WITNESS_DEFAULTS.checkpointSeconds)
+      .meta(UNSTORED_DEFAULT)
+      .describe(
+        'Seconds between two checkpoints: a crash of a validator loses at most this much of its training. Default: 10.',
+      ),
     optimizer: optimizer
       .prefault(DEFAULT_OPTIMIZER)
       .describe(
         `Optimizer of the training steps. Default: learningRate "${DEFAULT_OPTIMIZER.learningRate}" and momentum ` +
-          `"${DEFAULT_OPTIMIZER.momentum}". If any field of optimizer is set, the others have defaults of their own.`,
+          `"${DEFAULT_OPTIMIZER.momentum}". If any field of optimizer is set, the others have defaults of their own, and status.warnings names them.`,
       ),
     classWeights: classWeights
       .optional()
@@ -173,19 +188,21 @@ export const learning = withRules(
       ),
     merge: z
       .enum(['ageWeighted', 'mean', 'limited'])
-      .default('ageWeighted')
+      .default(WITNESS_DEFAULTS.merge)
+      .meta(UNSTORED_DEFAULT)
       .describe(
         'For strategy: gossip. How a received model is merged with the local model. ageWeighted: weighted by the number of ' +
           'updates in each. mean: unweighted. limited: as ageWeighted, but if the numbers differ by more than mergeLimit, ' +
-          'the model with more updates is used as it is.',
+          'the model with more updates is used as it is. Default: ageWeighted.',
       ),
     mergeLimit: integer(1, 1_000_000_000).optional().describe('For merge: limited. Maximum difference, in updates.'),
     peers: z
       .enum(['random', 'exponential', 'permutation'])
-      .default('random')
+      .default(WITNESS_DEFAULTS.peers)
+      .meta(UNSTORED_DEFAULT)
       .describe(
         'For strategy: gossip or outer. Which validator to send to. random: any. exponential: those 1, 2, 4, 8 ... places ' +
-          'further in the list of members, in turn. permutation: chosen so that each validator receives one model per wait.',
+          'further in the list of members, in turn. permutation: chosen so that each validator receives one model per wait. Default: random.',
       ),
     fanout: integer(1, 16)
       .default(1)

@@ -1,17 +1,9 @@
 import type { Architecture } from './architecture.ts';
-import { DEFAULT_TEST_ROWS } from './data.ts';
+import { chosenTestRows, type ModelData } from './data.ts';
+import { chosen } from './explicit.ts';
 import type { Learning } from './learning.ts';
 import type { TaskName } from './metrics.ts';
 import { DEFAULT_OPTIMIZER } from './optimizer.ts';
-
-/** What the API server fills in. It suits small classifiers, and cannot change. With LoRA, these values count as unset. */
-const STORED = {
-  learningRate: '0.3',
-  batchSize: 32,
-  localSteps: 10,
-  everyAge: 500,
-  testRows: DEFAULT_TEST_ROWS,
-} as const;
 
 /**
  * A row of a language model has up to hundreds of tokens that count, and that of an encoder has one label.
@@ -31,8 +23,8 @@ interface LoraSpec {
   readonly task?: TaskName | undefined;
   readonly architecture: Architecture;
   readonly learning: Learning;
-  readonly data?: { readonly split: { readonly testRows: number } } | undefined;
-  readonly versions?: { readonly everyAge: number } | undefined;
+  readonly data?: { readonly split: Pick<ModelData['split'], 'testRows' | 'explicit'> } | undefined;
+  readonly versions?: { readonly everyAge: number; readonly explicit?: readonly string[] | undefined } | undefined;
 }
 
 /** How an adapter is trained. The optimizer is always AdamW. */
@@ -54,25 +46,27 @@ export interface LoraSettings {
 /** The settings in effect for a Model with `architecture.pretrained.lora`. */
 export function loraSettingsOf({ task, learning, data, versions }: LoraSpec): LoraSettings {
   const defaults = task === 'generation' ? DECODER : ENCODER;
-  const { name, learningRate, momentum = '0.9', maxVelocity = '1', weightDecay = '0' } = learning.optimizer;
-  const isDefaultRate =
-    learningRate === STORED.learningRate ||
-    (name === DEFAULT_OPTIMIZER.name && learningRate === DEFAULT_OPTIMIZER.learningRate);
+  const { momentum = '0.9', maxVelocity = '1', weightDecay = '0' } = learning.optimizer;
+  const rate = chosenLoraRate(learning.optimizer);
   return {
-    learningRate: isDefaultRate ? defaults.learningRate : () => Number(learningRate),
+    learningRate: rate === undefined ? defaults.learningRate : () => Number(rate),
     momentum: Number(momentum),
     maxNorm: Number(maxVelocity),
     weightDecay: Number(weightDecay),
-    batchSize: unlessStored(learning.batchSize, 'batchSize') ?? defaults.batchSize,
-    localSteps: unlessStored(learning.localSteps, 'localSteps') ?? defaults.localSteps,
-    everyAge: unlessStored(versions?.everyAge, 'everyAge') ?? EVERY_AGE,
-    testRows: unlessStored(data?.split.testRows, 'testRows'),
+    batchSize: chosen(learning, 'batchSize') ?? defaults.batchSize,
+    localSteps: chosen(learning, 'localSteps') ?? defaults.localSteps,
+    everyAge: (versions && chosen(versions, 'everyAge')) ?? EVERY_AGE,
+    testRows: data && chosenTestRows(data.split),
   };
 }
 
-const unlessStored = (value: number | undefined, field: keyof typeof STORED): number | undefined =>
-  value === STORED[field] ? undefined : value;
+/** The learning rate that the user has asked for. That of the default optimizer is as little a choice as the general default. */
+export function chosenLoraRate(optimizer: Learning['optimizer']): string | undefined {
+  const { name, learningRate, explicit } = optimizer;
+  const isDefault = name === DEFAULT_OPTIMIZER.name && learningRate === DEFAULT_OPTIMIZER.learningRate;
+  return isDefault && !explicit?.includes('learningRate') ? undefined : chosen(optimizer, 'learningRate');
+}
 
-/** The number of updates from one version to the next, for any Model. */
+/** The number of updates from one version to the next, for any complete spec. */
 export const everyAgeOf = (spec: LoraSpec & { readonly versions: { readonly everyAge: number } }): number =>
   spec.architecture.pretrained?.lora === undefined ? spec.versions.everyAge : loraSettingsOf(spec).everyAge;

@@ -3,9 +3,11 @@ import { ready, statusBase } from '../conditions.ts';
 import { label, object, plainName } from '../metadata.ts';
 import { ANNOTATIONS, DEFAULT_NETWORK, NAME_MAX } from '../names.ts';
 import { immutable, integer, type Transition, text, withRules } from '../rules.ts';
+import { UNSTORED_DEFAULT } from '../structural.ts';
 import { architecture } from './architecture.ts';
 import { auditRules } from './audit.ts';
 import { data, type ModelData } from './data.ts';
+import { explicit, GENERAL_DEFAULTS } from './explicit.ts';
 import { learning } from './learning.ts';
 import { METRIC_NAMES, type MetricName, TASK_NAMES } from './metrics.ts';
 import { pipeline, pipelineRules } from './pipeline.ts';
@@ -35,8 +37,10 @@ const quorum = withRules(text(QUORUM, 7, 'versions.quorum must be a fraction in 
 
 const versions = z.object({
   everyAge: integer(1, 1_000_000_000)
-    .default(500)
-    .describe('A new version is proposed after this many training updates.'),
+    .default(GENERAL_DEFAULTS.everyAge)
+    .meta(UNSTORED_DEFAULT)
+    .describe('A new version is proposed after this many training updates. Default: 500; 100 with LoRA.'),
+  explicit: explicit('everyAge'),
   keep: integer(1, 100).default(3).describe('Number of certified versions to keep.'),
   quorum: quorum.default('2/3').describe('Share of the stake that must vote for a version to certify it.'),
   minimumVoters: integer(1, 1000).default(1).describe('Minimum number of validators needed to certify a version.'),
@@ -240,6 +244,12 @@ const modelStatus = z.object({
     })
     .optional()
     .describe('How the data were read. Absent if nothing had to be assumed.'),
+  defaulted: z
+    .record(z.string(), z.string().max(32))
+    .optional()
+    .describe(
+      'Values in the spec that were filled in, by field. In their place, the defaults for this kind of model apply.',
+    ),
   warnings: z
     .array(z.string().max(512))
     .max(8)

@@ -1,14 +1,24 @@
 import { z } from 'zod';
 import { decimal, positiveDecimal } from '../quantity.ts';
 import { integer, withRules } from '../rules.ts';
+import { UNSTORED_DEFAULT } from '../structural.ts';
+import { explicit, GENERAL_DEFAULTS } from './explicit.ts';
 
 const DEFAULT_MAX_VELOCITY = '5';
 
 const fields = z.object({
-  name: z.enum(['sgd', 'adam']).default('sgd').describe('Optimizer of the training steps.'),
+  name: z
+    .enum(['sgd', 'adam'])
+    .default('sgd')
+    .meta(UNSTORED_DEFAULT)
+    .describe('Optimizer of the training steps. Default: sgd. LoRA always uses AdamW.'),
   learningRate: positiveDecimal('learning.optimizer.learningRate', '0.3')
-    .default('0.3')
-    .describe('Learning rate, as decimal text.'),
+    .default(GENERAL_DEFAULTS.learningRate)
+    .meta(UNSTORED_DEFAULT)
+    .describe(
+      'Learning rate, as decimal text. Default: "0.3" if other fields of optimizer are set. Pretrained models have lower ones.',
+    ),
+  explicit: explicit('learningRate'),
   momentum: withRules(decimal('learning.optimizer.momentum', '0.9'), [
     {
       cel: `self.matches(r'^0([.][0-9]*)?$') || !self.matches(r'^[0-9.]+$')`,
@@ -45,7 +55,7 @@ const isNumber = (field: string): string => `self.${field}.matches(r'^[0-9]+([.]
 
 export const optimizer = withRules(fields, [
   {
-    cel: `!has(self.weightDecay) || !${isNumber('weightDecay')} || !${isNumber('learningRate')} || double(self.learningRate) * double(self.weightDecay) < 1.0`,
+    cel: `!has(self.weightDecay) || !${isNumber('weightDecay')} || (has(self.learningRate) && !${isNumber('learningRate')}) || (has(self.learningRate) ? double(self.learningRate) : ${GENERAL_DEFAULTS.learningRate}) * double(self.weightDecay) < 1.0`,
     says: 'learning.optimizer.weightDecay times learningRate must be below 1, or each step would erase the weights: lower it.',
     at: '.weightDecay',
     holds: ({ learningRate, weightDecay = '0' }) => !(Number(learningRate) * Number(weightDecay) >= 1),
@@ -57,6 +67,15 @@ export const optimizer = withRules(fields, [
  * some fields relies on them.
  */
 export const DEFAULT_OPTIMIZER = { name: 'sgd', learningRate: '0.05', momentum: '0.9' } as const;
+
+/**
+ * Defaults for a head on a pretrained model. Without weight decay, the weights for classes that can be separated grow for ever, and the
+ * head becomes overconfident.
+ */
+export const HEAD_OPTIMIZER = {
+  learningRate: { sgd: DEFAULT_OPTIMIZER.learningRate, adam: '0.001' },
+  weightDecay: '0.005',
+} as const;
 
 /** How a training step moves the weights. */
 export interface StepSize {

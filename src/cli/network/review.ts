@@ -1,5 +1,5 @@
 /** Describes an agreement to the administrator who is to sign it. Pure. */
-import { ModelSpec } from '../../api/index.ts';
+import { loraSettingsOf, ModelSpec } from '../../api/index.ts';
 import { deepEqual, FULL_FACTOR, isRecord } from '../../base/index.ts';
 import {
   type AgreedChain,
@@ -100,6 +100,7 @@ function modelLines({ name, spec: given }: AgreedModel, cost: ModelCost | undefi
   const stored = pretrained === undefined ? 'for each stored version' : 'for the base, and more while it trains';
   const columns = data?.schema?.columns?.map((column) => column.name) ?? data?.text;
   const { privacy } = learning;
+  const { localSteps, batchSize } = pretrained?.lora === undefined ? learning : loraSettingsOf(spec);
   const rows = {
     size:
       typeof size === 'string'
@@ -109,7 +110,7 @@ function modelLines({ name, spec: given }: AgreedModel, cost: ModelCost | undefi
       typeof size === 'string'
         ? 'unknown'
         : `about ${bytes(size.memory)} of memory in each validator; ${bytes(size.bytes)} of disk ${stored}`,
-    training: `${plural(learning.localSteps, 'step')} of ${plural(learning.batchSize, 'row')} every ${count(learning.waitMilliseconds)} ms`,
+    training: `${plural(localSteps, 'step')} of ${plural(batchSize, 'row')} every ${count(learning.waitMilliseconds)} ms`,
     reads: `your own rows${columns === undefined ? '' : `: ${columns.join(', ')}`}${data?.label === undefined ? '' : `; label ${data.label}`}`,
     privacy:
       privacy === undefined

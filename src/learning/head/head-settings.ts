@@ -1,6 +1,9 @@
 import {
+  chosen,
+  chosenTestRows,
   DEFAULT_OPTIMIZER,
   DEFAULT_TEST_ROWS,
+  HEAD_OPTIMIZER,
   hasOwnProbe,
   hasValidationRows,
   servingPolicyOf,
@@ -14,11 +17,6 @@ import type { LearnableModelSpec } from '../spec.ts';
  * in nearly the same direction, as those of RoBERTa do. It is not fitted to the data, since embeddings differ between processors.
  */
 const INPUT_FACTOR = { classification: 12, regression: 3 } as const;
-/** Without it, the weights for classes that can be separated grow for ever, and the head becomes overconfident. */
-const WEIGHT_DECAY = '0.005';
-/** The API server fills in this rate if `optimizer` has other fields. It is too high for a head, which gets one of RATES instead. */
-const FILLED_IN_RATE = '0.3';
-const RATES = { sgd: DEFAULT_OPTIMIZER.learningRate, adam: '0.001' } as const;
 /** The default number of test rows is cut to this share of small data. With partition `own`, no shared row is needed for training. */
 const MAX_TEST_SHARE = { shared: 1 / 5, own: 1 / 2 } as const;
 /** With partition `own`, this many shared rows at most are validation rows. */
@@ -56,15 +54,17 @@ export function headSettings(given: LearnableModelSpec, rows: number): HeadSetti
 }
 
 function optimizerOf(given: Optimizer): Optimizer {
-  if (deepEqual(given, DEFAULT_OPTIMIZER)) return { ...given, weightDecay: WEIGHT_DECAY };
-  return given.learningRate === FILLED_IN_RATE ? { ...given, learningRate: RATES[given.name] } : given;
+  if (deepEqual(given, DEFAULT_OPTIMIZER)) return { ...given, weightDecay: HEAD_OPTIMIZER.weightDecay };
+  return chosen(given, 'learningRate') === undefined
+    ? { ...given, learningRate: HEAD_OPTIMIZER.learningRate[given.name] }
+    : given;
 }
 
 function splitOf(spec: LearnableModelSpec, rows: number): LearnableModelSpec['data']['split'] {
   const { split, partition } = spec.data;
   if (hasOwnProbe(spec.data)) return split;
   const most = Math.ceil(rows * MAX_TEST_SHARE[partition === 'own' ? 'own' : 'shared']);
-  const testRows = split.testRows === DEFAULT_TEST_ROWS ? Math.min(DEFAULT_TEST_ROWS, most) : split.testRows;
+  const testRows = chosenTestRows(split) ?? Math.min(DEFAULT_TEST_ROWS, most);
   const left = rows - testRows;
   const isChosen = partition === 'own' && split.validationRows === undefined && left > 1;
   if (!isChosen || !hasValidationRows(spec, servingPolicyOf(spec))) return { ...split, testRows };

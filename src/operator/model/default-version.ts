@@ -1,5 +1,6 @@
-import type { ModelSpec } from '../../api/index.ts';
+import { completeSpec, type ModelSpec } from '../../api/index.ts';
 import type { Model } from '../kinds.ts';
+import { originOf } from './written-spec.ts';
 
 /** What `serving.version` can mean if it is not set. */
 export type DefaultVersion = 'best' | 'latest';
@@ -17,9 +18,9 @@ export function defaultVersionOf({ status }: Model, remembered?: string): Defaul
   return parse(status.serving?.defaultVersion) ?? parse(remembered) ?? 'latest';
 }
 
-/** The spec that validators get. There, no `serving.version` means latest, so an upgrade does not change the specs of older Models. */
+/** The complete spec that validators get. There, no `serving.version` means latest, so an upgrade does not change the specs of older Models. */
 export function effectiveSpec(model: Model, defaultVersion: DefaultVersion = defaultVersionOf(model)): ModelSpec {
-  const { spec } = model;
+  const spec = completeSpec(model.spec, originOf(model));
   if (spec.serving?.version !== undefined || defaultVersion === 'latest') return spec;
   return { ...spec, serving: { ...spec.serving, version: 'best' } };
 }

@@ -1,5 +1,6 @@
 import type { ModelStatus } from '../../api/index.ts';
 import { digestOf } from '../reconcile/digest.ts';
+import { effectiveSpec } from './default-version.ts';
 import { counts, currentReports, type RecentReport, type Reported } from './world.ts';
 
 type ObservedData = NonNullable<ModelStatus['observedData']>;
@@ -15,7 +16,8 @@ export interface DataInUse {
 
 /** Data change with `spec.data`, and with the content of a file once validators with more than half of the stake have read it. */
 export function dataInUse(world: Reported): DataInUse {
-  const { metadata, spec, status } = world.model;
+  const { metadata, status } = world.model;
+  const spec = effectiveSpec(world.model);
   // Who may send rows does not change what is measured. Regression reads the same labels as quantities.
   const task = spec.task === 'regression' ? spec.task : undefined;
   const specDigest = digestOf({ ...spec.data, users: undefined, probe: undefined, task });

@@ -29,8 +29,8 @@ import { servedBase, servedStatus } from './served-version.ts';
 import { predictUrl } from './service.ts';
 import { startedAt, type TargetProgress, targetProgress } from './target-progress.ts';
 import { baseVersionStatus, versionStatus } from './version-status.ts';
-import { specWarnings } from './warnings.ts';
 import { counts, isScaledToZero, type ModelWorld, type RecentReport, type Reported } from './world.ts';
+import { defaultedStatus, modelWarnings } from './written-spec.ts';
 
 export type { Learner, ModelWorld } from './world.ts';
 
@@ -69,7 +69,7 @@ export function modelStatus(world: ModelWorld, refused: readonly Refusal[] = [])
       ? { service: serviceName(model.metadata.name), url: predictUrl(model, pretrained) }
       : {};
   const agreedUid = agreedUidOf(model);
-  const warnings = [...(world.warning === undefined ? [] : [world.warning]), ...specWarnings(model.spec)].slice(0, 8);
+  const warnings = [...(world.warning === undefined ? [] : [world.warning]), ...modelWarnings(model)].slice(0, 8);
   const total = shardCountOf(model, shards);
   const ready = versions.version === undefined ? 0 : shards.filter((shard) => isReplicated(world, shard)).length;
   return {
@@ -81,6 +81,7 @@ export function modelStatus(world: ModelWorld, refused: readonly Refusal[] = [])
     ...served,
     ...privacyStatus(world),
     serving: { policy: policy.kind, defaultVersion, ...address },
+    ...defaultedStatus(model),
     ...(warnings.length === 0 ? {} : { warnings: warnings }),
     ...(pretrained === undefined ? {} : { pretrained }),
     ...(isTrained

@@ -9,6 +9,7 @@ import {
   type ValidatorFleetStatus,
 } from '../../../api/index.ts';
 import type { Model } from '../../kinds.ts';
+import { effectiveSpec } from '../../model/default-version.ts';
 import { isFresh, modelReport } from '../../network/received-report.ts';
 import { formatMeasurement, mean } from '../../reconcile/numbers.ts';
 import type { FleetMember, FleetWorld } from '../world.ts';
@@ -196,7 +197,7 @@ function lateVersion(model: Model, { uncertified }: Earlier): Finding | undefine
   // Any other owner could otherwise roll our update back, by not voting.
   const now = agreedUidOf(model) === undefined ? uncertifiedOf(model) : undefined;
   if (uncertified === undefined || now === undefined) return undefined;
-  if (now <= LATE_FACTOR * Math.max(everyAgeOf(model.spec), uncertified)) return undefined;
+  if (now <= LATE_FACTOR * Math.max(everyAgeOf(effectiveSpec(model)), uncertified)) return undefined;
   return {
     reason: 'NotCertified',
     message: `No version of model ${model.metadata.name} has been certified for ${now} training updates. Before the update, the newest was ${uncertified} updates old.`,

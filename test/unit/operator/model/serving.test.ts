@@ -1,11 +1,17 @@
 import { Registry } from 'prom-client';
 import { describe, expect, it } from 'vitest';
-import { DEFAULT_PATIENCE, findCondition, Model, ModelSpec, type ModelStatus } from '../../../../src/api/index.ts';
+import {
+  DEFAULT_PATIENCE,
+  findCondition,
+  Model,
+  ModelSpec,
+  type ModelStatus,
+  specWarnings,
+} from '../../../../src/api/index.ts';
 import { operatorMetrics } from '../../../../src/operator/metrics.ts';
 import { modelEvents } from '../../../../src/operator/model/events.ts';
 import { whyPaused } from '../../../../src/operator/model/improving.ts';
 import { type Learner, type ModelWorld, modelStatus } from '../../../../src/operator/model/status.ts';
-import { specWarnings } from '../../../../src/operator/model/warnings.ts';
 import { nodeStatus } from '../../../../src/operator/node/status.ts';
 import type { ModelReport } from '../../../../src/overlay/index.ts';
 import { Cluster, NOW, nodeOf, receivedReport } from '../cluster.ts';
@@ -219,13 +225,14 @@ describe('the warning about the learning rate', () => {
       data: { source: { builtin: 'digits' } },
       learning: { optimizer: { weightDecay: '0.01' } },
     };
-    expect(specWarnings(ModelSpec.parse(spec))).toEqual([expect.stringContaining('high for regression')]);
+    expect(specWarnings(ModelSpec.parse(spec))).toContainEqual(expect.stringContaining('high for regression'));
   });
 
-  it.each([[undefined], [{ decaySteps: 10 }], [{ momentum: '0.9', learningRate: '0.30' }]])(
-    'is not given for %j',
-    (optimizer) => {
-      expect(warnings(optimizer)).toBeUndefined();
-    },
-  );
+  it.each([
+    [undefined],
+    [{ decaySteps: 10, learningRate: '0.1', momentum: '0' }],
+    [{ momentum: '0.9', learningRate: '0.30' }],
+  ])('is not given for %j', (optimizer) => {
+    expect(warnings(optimizer)).toBeUndefined();
+  });
 });

@@ -1,0 +1,101 @@
+/** Settings that are valid, but do not do what they seem to. Earlier releases accept them, so they cannot be refused. Pure. */
+import { deepEqual } from '../../base/index.ts';
+import { completeSpec, fieldAt, isComplete, type SpecOrigin } from './complete-spec.ts';
+import { chosen, GENERAL_DEFAULTS } from './explicit.ts';
+import { WITNESS_DEFAULTS } from './learning.ts';
+import { isTraining, ModelSpec } from './model.ts';
+import { DEFAULT_OPTIMIZER, HEAD_OPTIMIZER } from './optimizer.ts';
+
+const OPTIMIZER = 'learning.optimizer';
+
+/** Sentences that name the fields without effect, and the defaults that other fields have changed. */
+export function specWarnings(given: ModelSpec, origin: SpecOrigin = {}): readonly string[] {
+  const { written = given } = origin;
+  const spec = completeSpec(given, origin);
+  if (!isTraining(spec)) return untrainedWarnings(spec);
+  return [...changedDefaults(spec, written), ...unusedOptimizerFields(spec, written), ...unusedFields(spec, written)];
+}
+
+function untrainedWarnings({ learning, versions, shards }: ModelSpec): readonly string[] {
+  const { shape } = ModelSpec;
+  const isDefault = {
+    learning: deepEqual(learning, shape.learning.parse(undefined)),
+    versions: deepEqual(versions, shape.versions.parse(undefined)),
+    'shards.chunkBytes': shards.chunkBytes === shape.shards.parse(undefined).chunkBytes,
+  };
+  return Object.entries(isDefault).flatMap(([field, is]) =>
+    is ? [] : `${field} has no effect, since a Model without data is not trained: remove it.`,
+  );
+}
+
+/** An optimizer with any field loses the values of the default optimizer. */
+function changedDefaults(spec: ModelSpec, written: unknown): readonly string[] {
+  const { pretrained, preset } = spec.architecture;
+  const { optimizer } = spec.learning;
+  if (preset === 'pegasos' || deepEqual(optimizer, DEFAULT_OPTIMIZER)) return [];
+  const isHead = pretrained !== undefined && pretrained.lora === undefined;
+  const lost = (field: string, usual: string): string =>
+    `${OPTIMIZER}.${field} is "0" instead of "${usual}", since other fields of optimizer are set: set it to the one that you want.`;
+  return [
+    ...rateWarning(spec, written),
+    ...(pretrained?.lora === undefined && optimizer.name === 'sgd' && optimizer.momentum === undefined
+      ? [lost('momentum', DEFAULT_OPTIMIZER.momentum)]
+      : []),
+    ...(isHead && optimizer.weightDecay === undefined ? [lost('weightDecay', HEAD_OPTIMIZER.weightDecay)] : []),
+  ];
+}
+
+function rateWarning({ task, architecture, learning: { optimizer } }: ModelSpec, written: unknown): readonly string[] {
+  const { name, learningRate, momentum = '0' } = optimizer;
+  const rate = `${OPTIMIZER}.learningRate`;
+  const usual = HEAD_OPTIMIZER.learningRate[name];
+  // kubectl merges `name: adam` into the stored default optimizer.
+  if (name === 'adam' && learningRate === DEFAULT_OPTIMIZER.learningRate && momentum === DEFAULT_OPTIMIZER.momentum)
+    return [`${rate} is "${learningRate}", as in the default optimizer. That is high for Adam: set it to "${usual}".`];
+  const isStored = fieldAt(written, rate) !== undefined;
+  const isChosen = chosen(optimizer, 'learningRate') !== undefined || (isStored && !isComplete(written));
+  // Pretrained models have default rates that suit them.
+  if (isChosen || architecture.pretrained !== undefined) return [];
+  const method = name === 'adam' ? 'Adam' : Number(momentum) > 0 ? 'momentum' : task === 'regression' && task;
+  const keep = isStored ? `set ${OPTIMIZER}.explicit to [learningRate]` : `to "${learningRate}"`;
+  return [
+    `${rate} is "${learningRate}", its default if other fields of optimizer are set. ` +
+      `${method === false ? '' : `That is high for ${method}. `}Set it to "${usual}", or ${keep} to keep it.`,
+  ];
+}
+
+const noEffect = (field: string, when: string): string => `${field} has no effect ${when}: remove it.`;
+
+function unusedOptimizerFields(
+  { architecture, learning: { optimizer } }: ModelSpec,
+  written: unknown,
+): readonly string[] {
+  if (deepEqual(optimizer, DEFAULT_OPTIMIZER)) return [];
+  if (architecture.preset === 'pegasos')
+    return [noEffect(OPTIMIZER, 'with preset: pegasos, whose steps follow from architecture.lambda')];
+  const unused = (names: readonly string[], when: string): readonly string[] =>
+    names
+      .map((name) => `${OPTIMIZER}.${name}`)
+      .flatMap((path) => (fieldAt(written, path) === undefined ? [] : noEffect(path, when)));
+  if (architecture.pretrained?.lora !== undefined)
+    return optimizer.name === 'sgd' && !isComplete(written) ? unused(['name'], 'with LoRA, which uses AdamW') : [];
+  if (optimizer.name === 'adam') return unused(['momentum', 'maxVelocity'], 'with name: adam');
+  return Number(optimizer.momentum ?? 0) === 0 ? unused(['maxVelocity'], 'without momentum') : [];
+}
+
+function unusedFields({ learning }: ModelSpec, written: unknown): readonly string[] {
+  const { strategy, fanout, privacy } = learning;
+  const defaults = { ...GENERAL_DEFAULTS, ...WITNESS_DEFAULTS };
+  const isWritten = (name: 'merge' | 'peers' | 'batchSize'): boolean =>
+    isComplete(written) ? learning[name] !== defaults[name] : fieldAt(written, `learning.${name}`) !== undefined;
+  const hasAggregator = strategy === 'federated' || strategy === 'grouped';
+  const withStrategy = `with strategy: ${strategy}`;
+  return [
+    strategy !== 'gossip' && isWritten('merge') && noEffect('learning.merge', withStrategy),
+    hasAggregator && isWritten('peers') && noEffect('learning.peers', withStrategy),
+    hasAggregator && fanout > 1 && noEffect('learning.fanout', withStrategy),
+    privacy !== undefined &&
+      isWritten('batchSize') &&
+      noEffect('learning.batchSize', 'with learning.privacy, whose samplingRate replaces it'),
+  ].filter((warning) => warning !== false);
+}
