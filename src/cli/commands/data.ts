@@ -87,7 +87,7 @@ export async function data(flags: DataFlags, io: Io): Promise<void> {
 function printSchema(table: Table, spec: TableSpec, { output }: DataFlags, io: Io): void {
   const { warnings: ofSchema, ...declared } =
     'digests' in table ? suggestSchema(table.digests, true) : suggestSchema(table, false);
-  const warnings = [...(table.notes ?? []), ...ofSchema];
+  const warnings = [...ofSchema, ...(table.notes ?? [])];
   const { task, text, labels, missing, missingValues } = spec;
   const label = table.schema?.label ?? spec.label;
   const model = {
