@@ -21,6 +21,7 @@ export {
   probeOf,
 } from './model/data.ts';
 export { chosen } from './model/explicit.ts';
+export * from './model/held-out.ts';
 export { DEFAULT_PATIENCE, type Learning, type Target } from './model/learning.ts';
 export { everyAgeOf, type LoraSettings, loraSettingsOf } from './model/lora-defaults.ts';
 export * from './model/metrics.ts';

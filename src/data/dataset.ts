@@ -26,6 +26,8 @@ export interface Dataset {
   readonly notes?: readonly string[] | undefined;
   /** A hash of what each row was made of, if its features can differ between machines. Validation rows are chosen by it. */
   readonly identities?: Int32Array | undefined;
+  /** The key of each row, if it cannot be computed from the features. See row-keys.ts. */
+  readonly keys?: Float64Array | undefined;
   /** Copies the features of these rows, unscaled, one row after another. */
   read(rows: Int32Array): Float32Array;
   /** Deletes the scratch file. */

@@ -23,6 +23,7 @@ export { type Cell, featuresOf, type Instance, isToken, overflowMessage } from '
 export { concatTables, memoryTable } from './joined-tables.ts';
 export { concatLabels, labelsAt } from './label-arrays.ts';
 export { Refusal } from './problems.ts';
+export { allRows, keyOfText, keysOf } from './row-keys.ts';
 export { Batches, type Examples, Sample } from './sample.ts';
 export type { SourceColumn, TableSchema } from './schema.ts';
 export { tableSchema } from './schema-shape.ts';
@@ -40,6 +41,7 @@ export {
   scalingOf,
   splitRows,
 } from './split.ts';
+export { isInheritedSplit, type SplitBasis, type SplitSummary, stableSplit } from './stable-split.ts';
 export {
   type DataSpec,
   fileNameOf,
@@ -64,3 +66,4 @@ export {
 } from './unlabelled/unlabelled-examples.ts';
 export { unlabelledRecords } from './unlabelled/unlabelled-records.ts';
 export { defaultValidationRows, holdOut, identitiesOf } from './validation-rows.ts';
+export { withoutRepeats } from './without-repeats.ts';

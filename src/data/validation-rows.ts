@@ -15,9 +15,8 @@ export const defaultValidationRows = (rows: number): number =>
   Math.min(MAX_DEFAULT_ROWS, Math.max(1, Math.round(rows * DEFAULT_SHARE)), rows - 1);
 
 /**
- * Holds out `count` of the training rows for validation: those with the lowest hash of their features. The choice depends on the
- * content and not on the position, so when rows are added or reordered, rows that were trained on do not become validation rows.
- * Otherwise weights that have memorized them would look best for ever. Equal rows get different hashes.
+ * Holds out `count` of the training rows for validation: those with the lowest hash of their features. It belongs to the split
+ * by position, and must stay that of release 0.3.0. Equal rows get different hashes.
  * @returns both parts, in the order of `train`
  */
 export function holdOut(
@@ -64,7 +63,7 @@ function contentHashes(table: Dataset, seed: number): Int32Array {
 }
 
 /** Adds 32 bits to a hash. The constants are those of MurmurHash3's finalizer. */
-function mix(hash: number, bits: number): number {
+export function mix(hash: number, bits: number): number {
   let mixed = (hash + 0x9e3779b9) ^ bits;
   mixed = Math.imul(mixed ^ (mixed >>> 16), 0x85ebca6b);
   mixed = Math.imul(mixed ^ (mixed >>> 13), 0xc2b2ae35);

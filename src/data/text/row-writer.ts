@@ -4,6 +4,7 @@ import { DataError } from '../errors.ts';
 import { cellValue, expectedValue, widthOf, writeCell, writeFill } from '../features.ts';
 import { type LabelReader, labelSchema } from '../label-reader.ts';
 import type { Problem, Problems } from '../problems.ts';
+import { RowKeys } from '../row-keys.ts';
 import type { SourceColumn, TableSchema } from '../schema.ts';
 import type { TableRecord } from './cells.ts';
 import type { Layout } from './layout.ts';
@@ -43,6 +44,7 @@ export class RowWriter {
   readonly #isPlain: readonly boolean[];
   readonly #ranges: ColumnRanges;
   readonly #missing: MissingCells;
+  readonly #keys: RowKeys;
   #dropped = 0;
   /** Number of records so far, including those that were left out. */
   #records = 0;
@@ -66,6 +68,7 @@ export class RowWriter {
       ({ kind, origin, unit }) => isUsual && kind === 'number' && origin === undefined && unit === undefined,
     );
     this.#ranges = new ColumnRanges(columns);
+    this.#keys = new RowKeys(columns);
     this.#missing = new MissingCells(options.layout.names);
   }
 
@@ -89,6 +92,7 @@ export class RowWriter {
     }
     const { features } = layout;
     const into = builder.next;
+    this.#keys.begin();
     const text = this.#checkText(record);
     if (text === 'header') return;
     let isKept = text !== 'dropped';
@@ -97,6 +101,7 @@ export class RowWriter {
       const value = this.#isPlain[i] === true ? plainNumber(cell) : Number.NaN;
       if (!Number.isNaN(value)) {
         into[this.#starts[i] as number] = value;
+        this.#keys.addNumber(i, value);
         if (isKept) this.#ranges.add(value, i);
         continue;
       }
@@ -132,7 +137,7 @@ export class RowWriter {
       }
       const read = labels.finish();
       problems.check();
-      return builder.finish({
+      const table = builder.finish({
         classes: read.classes,
         relabelled: read.relabelled,
         schema: { ...schema, ...labelSchema(read) },
@@ -143,6 +148,7 @@ export class RowWriter {
           ...this.#missing.notes(builder.rows, this.#dropped),
         ],
       });
+      return this.#options.columns.length === 0 ? table : { ...table, keys: this.#keys.finish() };
     } catch (error) {
       this.discard();
       throw problems.endedBy(error);
@@ -171,7 +177,11 @@ export class RowWriter {
     const isStated = isListed(cell, missingValues);
     const problem = isStated ? 'missing' : writeCell(cell, column, decimal, into, start);
     if (problem === undefined) {
-      if (isKept && column.kind === 'number') this.#ranges.add(cellValue(cell, column, decimal), i);
+      if (column.categories === undefined) {
+        const value = cellValue(cell, column, decimal);
+        this.#keys.addNumber(i, value);
+        if (isKept && column.kind === 'number') this.#ranges.add(value, i);
+      } else this.#keys.addCategory(i, into.indexOf(1, start) - start);
       return undefined;
     }
     const isText = column.kind === 'category';
@@ -236,7 +246,9 @@ export class RowWriter {
     }
     this.#labelled++;
     this.#last = record;
-    if (problems.isEmpty) builder.add(value);
+    if (!problems.isEmpty) return;
+    builder.add(value);
+    this.#keys.end();
   }
 
   #unlabelled(record: TableRecord, number: number, label: string): void {

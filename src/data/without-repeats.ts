@@ -1,0 +1,22 @@
+import type { Dataset } from './dataset.ts';
+import { allRows, featureKeys } from './row-keys.ts';
+import type { Rows } from './split.ts';
+
+/** A view of `table` without the rows that repeat one of these rows of `shared`. Both tables must have the same encoding. */
+export function withoutRepeats(table: Dataset, shared: Dataset, heldOut: Rows): Dataset {
+  const all = allRows(table);
+  const [keys, banned] =
+    table.keys !== undefined && shared.keys !== undefined
+      ? [table.keys, new Set(Array.from(heldOut, (row) => shared.keys?.[row]))]
+      : [featureKeys(table, all), new Set<number | undefined>(featureKeys(shared, heldOut))];
+  const kept = all.filter((row) => !banned.has(keys[row]));
+  if (kept.length === table.rows) return table;
+  return {
+    ...table,
+    rows: kept.length,
+    labels: table.labels.slice(0, kept.length).map((_, at) => table.labels[kept[at] as number] as number),
+    keys: undefined,
+    identities: undefined,
+    read: (rows) => table.read(rows.map((row) => kept[row] as number)),
+  };
+}
