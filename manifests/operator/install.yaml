@@ -3505,6 +3505,23 @@ spec:
                       maxLength: 64
                   required:
                     - specDigest
+                heldOut:
+                  description: "How many rows are held out: the fewest of all validators. See condition HeldOut."
+                  type: object
+                  properties:
+                    testRows:
+                      type: integer
+                      minimum: 0
+                      description: Number of test rows.
+                      format: int64
+                    validationRows:
+                      type: integer
+                      minimum: 0
+                      description: Number of validation rows.
+                      format: int64
+                  required:
+                    - testRows
+                    - validationRows
                 privacy:
                   description: How much of the budget of learning.privacy is spent.
                   type: object

@@ -83,6 +83,8 @@ export const MODEL_CONDITIONS = {
   Improving: 'Improving',
   /** The work of every validator is audited. Only models with learning.audit have this condition. */
   Audited: 'Audited',
+  /** No test row or validation row was ever trained on. Models have this condition once their data are read. */
+  HeldOut: 'HeldOut',
 } as const;
 export type ModelConditionType = (typeof MODEL_CONDITIONS)[keyof typeof MODEL_CONDITIONS];
 
@@ -263,6 +265,24 @@ export const REASONS = {
   TargetReached: 'TargetReached',
   /** The loss on the validation rows has not fallen for as many updates as the patience of learning.earlyStopping, or its default. */
   Plateau: 'Plateau',
+  /** The rows are held out as data.split says, and were never trained on. */
+  NeverTrainedOn: 'NeverTrainedOn',
+  /** Fewer rows are held out than data.split says, or the earlier seed is used, since other rows were trained on. */
+  SplitKept: 'SplitKept',
+  /** The rows had to be split anew, so held-out rows may have been trained on. */
+  SplitChanged: 'SplitChanged',
+  /** Training rows repeat held-out rows, or are pieces of the same text. */
+  RepeatedRows: 'RepeatedRows',
+  /** The columns have changed, so rows that were trained on cannot be recognized. */
+  ColumnsChanged: 'ColumnsChanged',
+  /** It is not known which rows the model of architecture.from was trained on. */
+  StartModel: 'StartModel',
+  /** New held-out rows may have been trained on as own rows of validators, or as rows of users. */
+  OtherRows: 'OtherRows',
+  /** A validator has no record of the rows that the weights were trained on. */
+  NoRecord: 'NoRecord',
+  /** Release 0.3.0 or earlier has trained the model, and kept no record of the rows. */
+  EarlierRelease: 'EarlierRelease',
   /** Training has stopped at a plateau, since learning.earlyStopping is set. */
   EarlyStopped: 'EarlyStopped',
   /** Training has stopped for good, since all steps of learning.privacy are spent. */

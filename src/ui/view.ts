@@ -1,6 +1,7 @@
 /** Turns the listed objects into what the page shows. Pure. */
 import {
   findCondition,
+  heldOutWarnings,
   isJointNetwork,
   MODEL_CONDITIONS,
   type Model,
@@ -173,7 +174,11 @@ function modelOf(
       metrics: parseMetrics(served.metrics),
     },
     url: status?.serving?.url,
-    warnings: [...(status?.warnings ?? []), ...(unaudited ? [`Audits: ${unaudited.message}`] : [])],
+    warnings: [
+      ...(status?.warnings ?? []),
+      ...heldOutWarnings(model),
+      ...(unaudited ? [`Audits: ${unaudited.message}`] : []),
+    ],
     updates: status?.updates ?? 0,
     target: target && { metric: target.metric, value: Number(target.value) },
     taken: standing?.secondsTaken === undefined ? undefined : standing.secondsTaken * 1000,

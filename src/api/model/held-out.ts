@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { type Conditioned, findCondition, MODEL_CONDITIONS, REASONS } from '../conditions.ts';
 
 const count = z.int().min(0);
 const digest = z.string().regex(/^[0-9a-f]{16}$/);
@@ -69,3 +70,9 @@ export const HeldOutReport = z.object({
   keptSeed: count.exactOptional(),
 });
 export type HeldOutReport = Readonly<z.infer<typeof HeldOutReport>>;
+
+/** What people should know before they trust the metrics of a Model. */
+export function heldOutWarnings(model: Conditioned): readonly string[] {
+  const condition = findCondition(model, MODEL_CONDITIONS.HeldOut);
+  return condition === undefined || condition.reason === REASONS.NeverTrainedOn ? [] : [condition.message];
+}

@@ -220,6 +220,13 @@ const modelStatus = z.object({
     })
     .optional()
     .describe('The data that accuracy, loss and target were measured on. These start again when the data change.'),
+  heldOut: z
+    .object({
+      testRows: count.describe('Number of test rows.'),
+      validationRows: count.describe('Number of validation rows.'),
+    })
+    .optional()
+    .describe('How many rows are held out: the fewest of all validators. See condition HeldOut.'),
   privacy: privacyStatus.optional().describe('How much of the budget of learning.privacy is spent.'),
   updates: count.optional().describe('Largest number of training updates on any validator.'),
   accuracy: measured.optional().describe('Accuracy on the held-out rows, from 0 to 1: the lowest of all validators.'),

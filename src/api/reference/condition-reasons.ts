@@ -11,6 +11,7 @@ import {
 } from '../conditions.ts';
 import type { KindName } from '../kinds.ts';
 import { UNAUDITED_REASONS } from '../model/audit.ts';
+import { LEAKS } from '../model/held-out.ts';
 
 /** The reasons that a condition has while it is not True. */
 export interface ConditionReasons {
@@ -180,6 +181,7 @@ const model: Readonly<Record<ModelConditionType, ConditionReasons>> = {
     ],
   },
   Improving: { reasons: [REASONS.NoVersion, REASONS.Plateau] },
+  HeldOut: { reasons: [REASONS.NeverTrainedOn, REASONS.SplitKept, ...LEAKS] },
   Audited: {
     reasons: [
       REASONS.Pending,

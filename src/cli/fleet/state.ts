@@ -6,6 +6,7 @@ import {
   type Condition,
   type Conditioned,
   findCondition,
+  heldOutWarnings,
   isJointNetwork,
   type MetricName,
   type Metrics,
@@ -215,6 +216,7 @@ function modelLine(model: Model, shards: readonly ModelShard[]): ModelLine {
   const target = model.spec.learning.target;
   const converged = isCurrent ? findCondition(model, MODEL_CONDITIONS.Converged) : undefined;
   const improving = findCondition(model, MODEL_CONDITIONS.Improving)?.status ?? 'Unknown';
+  const warnings = [...(model.status?.warnings ?? []), ...heldOutWarnings(model)];
   const isStopped = isCurrent && improving === 'False' && model.spec.learning.earlyStopping !== undefined;
   const { servedVersion: served, serving } = status ?? {};
   return {
@@ -247,7 +249,7 @@ function modelLine(model: Model, shards: readonly ModelShard[]): ModelLine {
     ),
     ...optionalField('serving', serving && { policy: serving.policy, ...optionalField('url', serving.url) }),
     ...optionalField('unaudited', whyUnaudited(model)),
-    ...optionalField('warnings', status?.warnings),
+    ...optionalField('warnings', warnings.length === 0 ? undefined : warnings),
     ...optionalField(
       'scaledToZero',
       findCondition(model, MODEL_CONDITIONS.Ready)?.reason === REASONS.ScaledToZero || undefined,

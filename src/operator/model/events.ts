@@ -3,7 +3,7 @@ import type { EventNote } from '../../kube/index.ts';
 import { conditionEvents } from '../reconcile/condition-events.ts';
 import { decimalSize } from './pretrained-status.ts';
 
-const CONDITIONS = ['Ready', 'Learning', 'Converged', 'Replicated', 'Serving', 'Improving', 'Audited'];
+const CONDITIONS = ['Ready', 'Learning', 'Converged', 'Replicated', 'Serving', 'Improving', 'Audited', 'HeldOut'];
 
 /** The events of a change of a Model's status. */
 export function modelEvents(before: ModelStatus | undefined, next: ModelStatus): readonly EventNote[] {

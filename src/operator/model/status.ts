@@ -18,6 +18,7 @@ import { isReplicated, modelConditions } from './conditions.ts';
 import { dataStatus } from './data-status.ts';
 import { defaultVersionOf, effectiveSpec } from './default-version.ts';
 import { shardCountOf } from './division.ts';
+import { heldOutCondition, heldOutStatus } from './held-out-status.ts';
 import { improvingCondition } from './improving.ts';
 import type { Point } from './learning-curve.ts';
 import { majorityAmong } from './majority.ts';
@@ -60,10 +61,12 @@ export function modelStatus(world: ModelWorld, refused: readonly Refusal[] = [])
     : servedBase(versions.version);
   const improving = improvingCondition(model, policy, majority, isOutdated);
   const found = { ...world, reports, goal, pretrained, versions, isWaiting, policy, served, improving };
+  const heldOut = heldOutCondition(world, reports);
   const recorded = model.status?.conditions
     ?.filter(({ type }) => type !== 'Improving' || improving !== undefined)
+    .filter(({ type }) => type !== 'HeldOut' || heldOut !== undefined || !isOutdated)
     .filter(({ type }) => type !== 'Audited' || model.spec.learning.audit !== undefined);
-  const conditions = updateConditions(recorded, modelConditions(found, refused), generation, now);
+  const conditions = updateConditions(recorded, modelConditions(found, refused).concat(heldOut ?? []), generation, now);
   const address =
     serviceRefusal === undefined
       ? { service: serviceName(model.metadata.name), url: predictUrl(model, pretrained) }
@@ -90,6 +93,7 @@ export function modelStatus(world: ModelWorld, refused: readonly Refusal[] = [])
           observedData,
           ...numbers(model.spec, reports, before),
           ...dataStatus(reports, before),
+          ...heldOutStatus(reports, before),
           ...goal,
         }
       : {}),
