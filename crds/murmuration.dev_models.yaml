@@ -214,18 +214,18 @@ spec:
                       minLength: 1
                       maxLength: 262144
                     from:
-                      description: A TensorFlow.js layers model to start from, with its weights.
+                      description: "A model to start from, with its weights: a version that murmur pull has saved, or a TensorFlow.js layers model."
                       type: object
                       properties:
                         url:
-                          description: URL of the model.json. The files with the weights must be in the same folder.
+                          description: URL of the manifest.cbor or model.json. The files with the weights must be in the same folder.
                           type: string
                           maxLength: 2048
                           x-kubernetes-validations:
                             - rule: self.matches(r'^https?:\/\/[^\s]+$')
                               message: architecture.from.url must begin with http:// or https:// and hold no spaces.
                         claim:
-                          description: A model.json in a PersistentVolumeClaim that all validators can mount.
+                          description: A model in a PersistentVolumeClaim that all validators can mount.
                           type: object
                           properties:
                             claimName:
@@ -241,7 +241,7 @@ spec:
                               x-kubernetes-validations:
                                 - rule: self.matches(r'^[A-Za-z0-9_-][A-Za-z0-9._-]*(\/[A-Za-z0-9_-][A-Za-z0-9._-]*)*$')
                                   message: architecture.from.claim.path must be the path of a file within the volume, such as "model/model.json".
-                              description: Path of the model.json in the volume. The files with the weights must be in the same folder.
+                              description: Path of the manifest.cbor or model.json in the volume. The files with the weights must be in the same folder.
                           required:
                             - claimName
                             - path
@@ -251,7 +251,7 @@ spec:
                           x-kubernetes-validations:
                             - rule: self.matches(r'^[0-9a-f]{64}$')
                               message: architecture.from.sha256 must be 64 lower-case hex digits, as sha256sum prints them.
-                          description: "SHA-256 of model.json followed by the files with the weights, in the order of its weightsManifest: cat model.json *.bin | sha256sum."
+                          description: "SHA-256 of manifest.cbor. Or that of model.json followed by the files with the weights, in the order of its weightsManifest: cat model.json *.bin | sha256sum."
                       required:
                         - sha256
                       x-kubernetes-validations:
@@ -381,9 +381,12 @@ spec:
                     - rule: "!has(self.keras) || !(has(self.preset) || has(self.layers) || has(self.from))"
                       message: "architecture.keras cannot be used with preset, layers or from: remove one of them."
                       fieldPath: .keras
-                    - rule: "!has(self.pretrained) || !(has(self.preset) || has(self.layers) || has(self.keras) || has(self.from))"
-                      message: "architecture.pretrained cannot be used with preset, layers, keras or from: remove one of them."
+                    - rule: "!has(self.pretrained) || !(has(self.preset) || has(self.layers) || has(self.keras))"
+                      message: "architecture.pretrained cannot be used with preset, layers or keras: remove one of them."
                       fieldPath: .pretrained
+                    - rule: "!has(self.from) || !has(self.pretrained) || !has(self.pretrained.lora)"
+                      message: "architecture.from cannot be used with architecture.pretrained.lora, since adapters cannot be restored: remove one of them."
+                      fieldPath: .from
                     - rule: has(self.vocabulary) == (has(self.preset) && self.preset == 'text')
                       message: "architecture.vocabulary is required with preset: text and must not be set otherwise: set it to the number of tokens."
                       fieldPath: .vocabulary
@@ -1451,6 +1454,9 @@ spec:
                 - rule: "!((has(self.architecture) && has(self.architecture.pretrained)) && !has(self.data)) || !(has(self.learning) && has(self.learning.classWeights))"
                   message: "learning.classWeights cannot be used without data, since nothing is trained: remove it."
                   fieldPath: .learning.classWeights
+                - rule: "!((has(self.architecture) && has(self.architecture.pretrained)) && !has(self.data)) || !(has(self.architecture) && has(self.architecture.from))"
+                  message: "architecture.from cannot be used without data, since nothing is trained: remove it."
+                  fieldPath: .architecture.from
                 - rule: "!((has(self.architecture) && has(self.architecture.pretrained)) && !has(self.data)) || !(has(self.serving) && has(self.serving.version)) || self.serving.version == 'best' || self.serving.version == 'latest'"
                   message: "serving.version cannot name a version without data, since there is only the pretrained model: remove it."
                   fieldPath: .serving.version
@@ -1541,7 +1547,7 @@ spec:
                 - rule: has(self.network) == has(oldSelf.network) && (!has(self.network) || self.network == oldSelf.network)
                   message: network cannot be changed once set. Create a new Model in the other network.
                   fieldPath: .network
-                - rule: "(has(self.architecture) && has(self.architecture.pretrained)) && (has(oldSelf.architecture) && has(oldSelf.architecture.pretrained)) ? (has(self.architecture.pretrained.hub) == has(oldSelf.architecture.pretrained.hub) && (!has(self.architecture.pretrained.hub) || self.architecture.pretrained.hub == oldSelf.architecture.pretrained.hub) && has(self.architecture.pretrained.claim) == has(oldSelf.architecture.pretrained.claim) && (!has(self.architecture.pretrained.claim) || self.architecture.pretrained.claim == oldSelf.architecture.pretrained.claim) && has(self.architecture.pretrained.revision) == has(oldSelf.architecture.pretrained.revision) && (!has(self.architecture.pretrained.revision) || self.architecture.pretrained.revision == oldSelf.architecture.pretrained.revision) && has(self.architecture.pretrained.quantize) == has(oldSelf.architecture.pretrained.quantize) && (!has(self.architecture.pretrained.quantize) || self.architecture.pretrained.quantize == oldSelf.architecture.pretrained.quantize) && has(self.architecture.pretrained.lora) == has(oldSelf.architecture.pretrained.lora) && (!has(self.architecture.pretrained.lora) || self.architecture.pretrained.lora == oldSelf.architecture.pretrained.lora)) : (has(self.architecture) == has(oldSelf.architecture) && (!has(self.architecture) || self.architecture == oldSelf.architecture))"
+                - rule: "(has(self.architecture) && has(self.architecture.pretrained)) && (has(oldSelf.architecture) && has(oldSelf.architecture.pretrained)) ? (has(self.architecture.pretrained.hub) == has(oldSelf.architecture.pretrained.hub) && (!has(self.architecture.pretrained.hub) || self.architecture.pretrained.hub == oldSelf.architecture.pretrained.hub) && has(self.architecture.pretrained.claim) == has(oldSelf.architecture.pretrained.claim) && (!has(self.architecture.pretrained.claim) || self.architecture.pretrained.claim == oldSelf.architecture.pretrained.claim) && has(self.architecture.pretrained.revision) == has(oldSelf.architecture.pretrained.revision) && (!has(self.architecture.pretrained.revision) || self.architecture.pretrained.revision == oldSelf.architecture.pretrained.revision) && has(self.architecture.pretrained.quantize) == has(oldSelf.architecture.pretrained.quantize) && (!has(self.architecture.pretrained.quantize) || self.architecture.pretrained.quantize == oldSelf.architecture.pretrained.quantize) && has(self.architecture.pretrained.lora) == has(oldSelf.architecture.pretrained.lora) && (!has(self.architecture.pretrained.lora) || self.architecture.pretrained.lora == oldSelf.architecture.pretrained.lora) && has(self.architecture.from) == has(oldSelf.architecture.from) && (!has(self.architecture.from) || self.architecture.from == oldSelf.architecture.from)) : (has(self.architecture) == has(oldSelf.architecture) && (!has(self.architecture) || self.architecture == oldSelf.architecture))"
                   message: "architecture cannot be changed once set. Weights fit one architecture only: create a new Model for another one."
                   fieldPath: .architecture
                 - rule: "!(has(self.architecture) && has(self.architecture.pretrained)) || !(has(oldSelf.architecture) && has(oldSelf.architecture.pretrained)) || has(self.data) == has(oldSelf.data)"

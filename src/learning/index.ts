@@ -36,6 +36,7 @@ export type {
 export { describeModel, descriptionOf, type ModelDescription, withoutAccess } from './model/description.ts';
 export { GRAPH_INPUT, type Graph, type GraphLayer, graphOf } from './model/graph.ts';
 export { type LayersModelParts, layersModelOf } from './model/layers-model.ts';
+export { MANIFEST_FILE, pulledField, weightFilesOf } from './model/pulled-files.ts';
 export { sha256OfJson, specSha256Of } from './model/spec-digest.ts';
 export { loadStart, type StartContext } from './model/start-files.ts';
 export { type LearnableModelSpec, maxLossOf } from './spec.ts';

@@ -17,8 +17,9 @@ import type { Relation, Way } from './exchange/strategy.ts';
 import type { EmbeddingKeeper } from './head/embedding-keeper.ts';
 import type { LearnableModelSpec } from './spec.ts';
 import type { TargetScaling } from './task/task-options.ts';
+import type { PulledModel } from './version-types.ts';
 
-export type { NamedTensor, TargetScaling };
+export type { NamedTensor, PulledModel, TargetScaling };
 
 /** A model's weights and their age. All learners of one model have tensors of the same names, shapes and order. */
 export interface Snapshot {
@@ -104,6 +105,8 @@ export interface ModelInput {
   readonly shape?: readonly number[] | undefined;
   /** The layers, if the spec's architecture is `from`. */
   readonly layers?: Architecture['layers'];
+  /** Instead of `layers`, if that is a pulled version of a preset or a Keras model. */
+  readonly architecture?: Architecture | undefined;
   readonly scaling: InputScaling;
   /** Number of classes; 0 for regression. Releases up to 0.2.0 leave it out, since their specs state it. */
   readonly classes?: number | undefined;
@@ -173,7 +176,9 @@ export interface LearnerInit {
   /** For partition `own`: the validator's own data file to train on; `data` is then for testing only. */
   readonly ownData?: DataFile | undefined;
   /** If the architecture is `from`: the files of that model, as `loadStart` returns them. */
-  readonly start?: StartModel | undefined;
+  readonly start?: StartModel | PulledModel | undefined;
+  /** Whether the Model has neither a checkpoint nor a certified version, so that refusing its `start` loses nothing. */
+  readonly isUntrained?: boolean | undefined;
   /** If the architecture is `pretrained`. */
   readonly base?: BaseModel | undefined;
   /** For a pretrained model without adapter: keeps and exchanges its embeddings. Absent: they are computed at each start. */

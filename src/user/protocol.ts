@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { Layers } from '../api/index.ts';
+import { Layers, ModelSpec } from '../api/index.ts';
 import { bytesUpTo, decodeChecked, encodeChecked } from '../codec/index.ts';
 import { tableSchema } from '../data/index.ts';
 import { count, uidText } from '../membership/index.ts';
@@ -62,6 +62,8 @@ const offer = z.strictObject({
   shape: z.array(columns).max(4).optional(),
   /** The layers, if the Model's architecture is `from`. */
   layers: Layers.optional(),
+  /** Instead of `layers`, if that is a pulled version of a preset or a Keras model. */
+  architecture: ModelSpec.shape.architecture.unwrap().optional(),
   /** 0 for regression. */
   classes: z.union([z.literal(0), z.int().min(2).max(65_536)]),
   /** For regression: the model learns `(label - offset) * factor`. */

@@ -101,7 +101,8 @@ export class OwnModel {
           ...model.spec,
           // A user takes no part in the fleet's strategy.
           learning: { ...model.spec.learning, strategy: 'gossip' },
-          architecture: offer.layers === undefined ? model.spec.architecture : { layers: offer.layers },
+          architecture:
+            offer.layers === undefined ? (offer.architecture ?? model.spec.architecture) : { layers: offer.layers },
           data: {
             ...spec,
             ...(offer.shape === undefined ? {} : { shape: offer.shape }),

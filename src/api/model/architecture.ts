@@ -70,18 +70,18 @@ const from = withRules(
   z.object({
     url: fileUrl('architecture.from.url')
       .optional()
-      .describe('URL of the model.json. The files with the weights must be in the same folder.'),
+      .describe('URL of the manifest.cbor or model.json. The files with the weights must be in the same folder.'),
     claim: z
       .object({
         claimName: objectName('architecture.from.claim.claimName').describe('The PersistentVolumeClaim.'),
         path: filePath('architecture.from.claim.path', 'model/model.json').describe(
-          'Path of the model.json in the volume. The files with the weights must be in the same folder.',
+          'Path of the manifest.cbor or model.json in the volume. The files with the weights must be in the same folder.',
         ),
       })
       .optional()
-      .describe('A model.json in a PersistentVolumeClaim that all validators can mount.'),
+      .describe('A model in a PersistentVolumeClaim that all validators can mount.'),
     sha256: fileDigest('architecture.from.sha256').describe(
-      'SHA-256 of model.json followed by the files with the weights, in the order of its weightsManifest: ' +
+      'SHA-256 of manifest.cbor. Or that of model.json followed by the files with the weights, in the order of its weightsManifest: ' +
         'cat model.json *.bin | sha256sum.',
     ),
   }),
@@ -109,7 +109,11 @@ export const architecture = withRules(
       .max(MAX_KERAS_LENGTH)
       .optional()
       .describe('A sequential or functional model of Keras: the text that model.to_json() returns.'),
-    from: from.optional().describe('A TensorFlow.js layers model to start from, with its weights.'),
+    from: from
+      .optional()
+      .describe(
+        'A model to start from, with its weights: a version that murmur pull has saved, or a TensorFlow.js layers model.',
+      ),
     pretrained: pretrained.optional().describe('A pretrained transformer from a hub or a volume.'),
     vocabulary: integer(2, 10_000_000)
       .optional()
@@ -130,11 +134,16 @@ export const architecture = withRules(
       holds: (self) => self.keras === undefined || (self.preset ?? self.layers ?? self.from) === undefined,
     },
     {
-      cel: '!has(self.pretrained) || !(has(self.preset) || has(self.layers) || has(self.keras) || has(self.from))',
-      says: 'architecture.pretrained cannot be used with preset, layers, keras or from: remove one of them.',
+      cel: '!has(self.pretrained) || !(has(self.preset) || has(self.layers) || has(self.keras))',
+      says: 'architecture.pretrained cannot be used with preset, layers or keras: remove one of them.',
       at: '.pretrained',
-      holds: (self) =>
-        self.pretrained === undefined || (self.preset ?? self.layers ?? self.keras ?? self.from) === undefined,
+      holds: (self) => self.pretrained === undefined || (self.preset ?? self.layers ?? self.keras) === undefined,
+    },
+    {
+      cel: '!has(self.from) || !has(self.pretrained) || !has(self.pretrained.lora)',
+      says: 'architecture.from cannot be used with architecture.pretrained.lora, since adapters cannot be restored: remove one of them.',
+      at: '.from',
+      holds: (self) => self.from === undefined || self.pretrained?.lora === undefined,
     },
     {
       cel: `has(self.vocabulary) == (has(self.preset) && self.preset == 'text')`,

@@ -129,7 +129,7 @@ export const pretrainedRules: readonly Rule<PretrainedFields>[] = [
     holds: ({ task, data }) => task !== 'generation' || data?.partition !== 'byLabel',
   },
   ...refuse(
-    ['learning.target', 'learning.earlyStopping', 'learning.classWeights'],
+    ['learning.target', 'learning.earlyStopping', 'learning.classWeights', 'architecture.from'],
     WITHOUT_DATA,
     ', since nothing is trained: remove it.',
   ),
@@ -150,9 +150,9 @@ const wholeArchitecture = immutable(
   'architecture',
   'Weights fit one architecture only: create a new Model for another one.',
 );
-/** All fields of `pretrained` but `endpoint` and `tokenSecretRef`, which only say how to get the files. */
-const FIXED = ['hub', 'claim', 'revision', 'quantize', 'lora'].map((field) =>
-  immutable(`architecture.pretrained.${field}`, ''),
+/** `from`, and all fields of `pretrained` but `endpoint` and `tokenSecretRef`, which only say how to get the files. */
+const FIXED = [...['hub', 'claim', 'revision', 'quantize', 'lora'].map((field) => `pretrained.${field}`), 'from'].map(
+  (field) => immutable(`architecture.${field}`, ''),
 );
 
 /** Rules about changes of the architecture, and of whether a pretrained model is trained. */

@@ -5,7 +5,7 @@
 import { basename, dirname, join, resolve } from 'node:path';
 import type { TrainingSpec } from '../../api/index.ts';
 import { type DataFile, loadData, loadLocalData, redactedUrl, type SourceContext } from '../../data/index.ts';
-import { loadStart, type StartModel } from '../../learning/index.ts';
+import { type LearnerInit, loadStart } from '../../learning/index.ts';
 import { usageError } from '../errors.ts';
 import { printable } from '../pod/exchange.ts';
 import { projectFolder } from '../project.ts';
@@ -63,7 +63,7 @@ export async function dataOf(
 export async function startOf(
   { architecture: { from } }: TrainingSpec,
   { flags, folder, ...context }: FileOptions,
-): Promise<StartModel | undefined> {
+): Promise<LearnerInit['start']> {
   if (from === undefined) return undefined;
   const { sha256, url } = from;
   if (flags.from !== undefined) {

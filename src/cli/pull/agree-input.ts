@@ -1,6 +1,6 @@
 /** Determines a model's input by a majority of validators, for versions whose manifest does not describe it. Pure. */
 import { z } from 'zod';
-import { Layers } from '../../api/index.ts';
+import { Layers, ModelSpec } from '../../api/index.ts';
 import { type TableSchema, tableSchema } from '../../data/index.ts';
 import type { ModelInput } from '../../learning/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
@@ -14,6 +14,7 @@ export const inputSchema = z.object({
   columns,
   shape: z.array(columns).max(4).optional(),
   layers: Layers.optional(),
+  architecture: ModelSpec.shape.architecture.unwrap().optional(),
   scaling: z.union([
     z.object({ factor: finite, offset: z.undefined().optional() }),
     z.object({ factor: z.array(finite), offset: z.array(finite) }),

@@ -6,8 +6,7 @@ import { type FileHandle, mkdir, open, readFile, rename, stat, writeFile } from 
 import { dirname, join } from 'node:path';
 import { chunkLength, type Manifest, matches } from '../../chunks/index.ts';
 import { errorCode, realDisk, syncFolder } from '../../disk/index.ts';
-
-const mib = 1024 * 1024;
+import { weightFilesOf } from '../../learning/index.ts';
 
 /** A file that is added when all chunks are there. */
 export interface PulledFile {
@@ -24,9 +23,9 @@ export class Shards {
 
   constructor(manifest: Manifest) {
     this.#manifest = manifest;
-    this.#bytes = Math.floor((4 * mib) / manifest.chunkBytes) * manifest.chunkBytes;
-    const count = Math.max(1, Math.ceil(manifest.bytes / this.#bytes));
-    this.names = Array.from({ length: count }, (_, i) => `group1-shard${i + 1}of${count}.bin`);
+    const { names, bytes } = weightFilesOf(manifest);
+    this.names = names;
+    this.#bytes = bytes;
   }
 
   /** File and offset of a chunk. */

@@ -12,6 +12,7 @@ import {
   type ModelDescription,
   onnxFile,
   peftFiles,
+  pulledField,
 } from '../../learning/index.ts';
 import { failed, usageError } from '../errors.ts';
 import { type PulledFile, readChunk, Shards } from './folder.ts';
@@ -111,7 +112,7 @@ export async function formatFiles(format: Format, pulled: Exported, folder: stri
 }
 
 /** TensorFlow.js reads the weights from the files that the chunks were written to. */
-function tfjsFiles({ manifest, description, release }: Exported): readonly PulledFile[] {
+function tfjsFiles({ manifest, description, version, release }: Exported): readonly PulledFile[] {
   const { topology, scaling } = layersModelOf(description);
   const weights = (tensors: readonly { readonly name: string; readonly shape: readonly number[] }[]) =>
     tensors.map(({ name, shape }) => ({ name, shape, dtype: 'float32' }));
@@ -124,6 +125,7 @@ function tfjsFiles({ manifest, description, release }: Exported): readonly Pulle
       { paths: new Shards(manifest).names, weights: weights(manifest.tensors) },
       ...(scaling.length === 0 ? [] : [{ paths: [scalingName], weights: weights(scaling) }]),
     ],
+    ...pulledField(version, description, topology),
   };
   const scalingFile = { name: scalingName, content: Buffer.concat(scaling.map(({ data }) => littleEndian(data))) };
   return [...(scaling.length === 0 ? [] : [scalingFile]), { name: FORMATS.tfjs.file, content: json(modelJson) }];

@@ -1,6 +1,6 @@
 /** The files that every pulled folder has beside the weights: their meaning, and a record of what was verified. Pure. */
 import { type Manifest, manifestCid, updatesOf } from '../../chunks/index.ts';
-import type { ModelDescription } from '../../learning/index.ts';
+import { MANIFEST_FILE, type ModelDescription } from '../../learning/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import { showCertificate } from '../../trust/index.ts';
 import type { VerifiedVersion } from './choose-version.ts';
@@ -10,8 +10,8 @@ import type { Authority } from './read-charter.ts';
 
 /** File that describes a pulled folder: version, certificate and what they were checked against. */
 export const METADATA_FILE = 'murmuration.json';
-/** The manifest, which lists the chunks. The version's CID has its sha2-256. */
-export const MANIFEST_FILE = 'manifest.cbor';
+export { MANIFEST_FILE };
+
 /** The manifest of the certified version that names the pulled one as the best. */
 const linkName = 'certified-manifest.cbor';
 /** Describes rows and classes. */

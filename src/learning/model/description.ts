@@ -1,33 +1,11 @@
 import { z } from 'zod';
-import {
-  type Architecture,
-  type ModelData,
-  type ModelSpec,
-  ModelSpec as Spec,
-  TASK_NAMES,
-  type TaskName,
-} from '../../api/index.ts';
+import { type Architecture, type ModelData, type ModelSpec, ModelSpec as Spec, TASK_NAMES } from '../../api/index.ts';
 import { MalformedError } from '../../codec/index.ts';
-import { type InputScaling, type TableSchema, tableSchema } from '../../data/index.ts';
-import type { ModelInput, TargetScaling } from '../types.ts';
+import { tableSchema } from '../../data/index.ts';
+import type { ModelInput } from '../types.ts';
+import type { ModelDescription } from '../version-types.ts';
 
-/** What the weights of a version mean. With them, it is all that is needed to predict. It is part of the version's manifest. */
-export interface ModelDescription {
-  readonly task: TaskName;
-  /** As in the spec. An existing model is replaced by its layers. */
-  readonly architecture: Architecture;
-  /** Number of classes; 0 for regression. */
-  readonly classes: number;
-  /** Number of features in a record. */
-  readonly columns: number;
-  /** Shape of a record, if it is not a flat row. */
-  readonly shape?: readonly number[];
-  readonly scaling: InputScaling;
-  readonly schema?: TableSchema;
-  readonly targetScaling?: TargetScaling;
-  /** The columns of `data.text`. Their cells are joined with line breaks. */
-  readonly text?: readonly string[];
-}
+export type { ModelDescription };
 
 const MAX_COLUMNS = 1024 * 1024;
 const perColumn = z.array(z.number()).max(MAX_COLUMNS);
@@ -54,11 +32,14 @@ export function withoutAccess(architecture: Architecture): Architecture {
 /** Describes the model that a learner trains. The result is plain JSON, and equal on all validators with the same spec and data. */
 export function describeModel(
   spec: Pick<ModelSpec, 'task' | 'architecture'> & { readonly data?: Pick<ModelData, 'classes' | 'text'> | undefined },
-  { layers, classes, columns, shape, scaling, schema, targetScaling }: ModelInput,
+  { architecture, layers, classes, columns, shape, scaling, schema, targetScaling }: ModelInput,
 ): ModelDescription {
+  // A restored head is described like any other.
+  const { from, ...head } = withoutAccess(spec.architecture);
+  const stated = head.pretrained === undefined ? spec.architecture : head;
   const description = {
     task: spec.task ?? 'classification',
-    architecture: layers === undefined ? withoutAccess(spec.architecture) : { layers },
+    architecture: architecture ?? (layers === undefined ? stated : { layers }),
     classes: classes ?? spec.data?.classes ?? 0,
     columns,
     shape,

@@ -8,7 +8,7 @@ import { GRAPH_INPUT, type GraphLayer, isChain } from './graph-layer.ts';
 import type { LayerJson, Topology } from './layer-json.ts';
 import { tfjsLayerOf, unsupportedByTfjs } from './tfjs-layer.ts';
 
-const SCALING = 'input_scaling';
+export const SCALING_LAYER = 'input_scaling';
 
 /** The parts of a model in the layers format of TensorFlow.js, which together give the same results as `predict`. */
 export interface LayersModelParts {
@@ -35,11 +35,11 @@ export function layersModelOf(description: ModelDescription): LayersModelParts {
   // Token ids are not scaled, and an Embedding must read them directly if the training is continued.
   const isScaled = layers[0]?.className !== 'Embedding' || description.scaling.factor !== 1;
   const nodes: Node[] = [
-    ...(isScaled ? [{ ...front.layer, name: SCALING, inputs: [GRAPH_INPUT] }] : []),
+    ...(isScaled ? [{ ...front.layer, name: SCALING_LAYER, inputs: [GRAPH_INPUT] }] : []),
     ...layers.map((layer) => ({
       ...tfjsLayerOf(layer),
       name: layer.name,
-      inputs: layer.inputs.map((input) => (isScaled && input === GRAPH_INPUT ? SCALING : input)),
+      inputs: layer.inputs.map((input) => (isScaled && input === GRAPH_INPUT ? SCALING_LAYER : input)),
     })),
     { ...lastLayerOf(taskOf(description).output), inputs: layers.slice(-1).map(({ name }) => name) },
   ];
@@ -86,7 +86,7 @@ function scalingOf({ columns, scaling }: ModelInput): {
   }
   // (x - offset) / sqrt(1 + 0) * factor
   const weight = (name: string, data: Float32Array): NamedTensor => ({
-    name: `${SCALING}/${name}`,
+    name: `${SCALING_LAYER}/${name}`,
     shape: [columns],
     data,
   });

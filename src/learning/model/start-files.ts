@@ -2,7 +2,6 @@ import { createHash } from 'node:crypto';
 import path from 'node:path';
 import { z } from 'zod';
 import { type ArchitectureSource, FILE_PATH } from '../../api/index.ts';
-import { errorMessage } from '../../base/index.ts';
 import {
   DataError,
   inside,
@@ -12,8 +11,10 @@ import {
   redactedUrl,
   type SourceContext,
 } from '../../data/index.ts';
-import type { StartModel } from '../types.ts';
+import type { PulledModel, StartModel } from '../types.ts';
 import { MAX_WEIGHTS } from './layer-sizes.ts';
+import { ADAPTER_REFUSED, MANIFEST_FILE, pulledByJson, pulledByManifest } from './pulled-files.ts';
+import { jsonOf } from './start-json.ts';
 
 const MAX_JSON_BYTES = 4 * 1024 * 1024;
 const MAX_FILES = 1024;
@@ -29,39 +30,42 @@ export type StartContext = Pick<SourceContext, 'fetch' | 'signal' | 'deadlineMil
 };
 
 /**
- * Loads a layers model of TensorFlow.js: model.json, and the files with weights that it names, from the same folder. Their digest is
- * checked; the content is still untrusted.
- * @throws DataError: DataUnreachable, DataTooLarge or DataDigestMismatch; ModelError if model.json is invalid
+ * Loads the manifest of a pulled version or a model.json of TensorFlow.js, and the files with weights from the same folder. Their digest
+ * is checked; the content is still untrusted.
+ * @throws DataError: DataUnreachable, DataTooLarge or DataDigestMismatch; ModelError if the named file is invalid
  */
-export async function loadStart(from: ArchitectureSource, context: StartContext): Promise<StartModel> {
-  const digest = createHash('sha256');
-  const json = await loadWhole(placeOf(from, undefined, context), MAX_JSON_BYTES, context);
-  digest.update(json);
-  const weights: Uint8Array[] = [];
+export async function loadStart(from: ArchitectureSource, context: StartContext): Promise<StartModel | PulledModel> {
+  const read = (file: string | undefined, maxBytes: number): Promise<Uint8Array> =>
+    loadWhole(placeOf(from, file, context), maxBytes, context);
+  const name = path.posix.basename(from.claim?.path ?? URL.parse(from.url ?? '')?.pathname ?? '');
+  checkFormat(name);
+  const named = await read(undefined, MAX_JSON_BYTES);
+  const digest = createHash('sha256').update(named);
+  if (name.endsWith('.cbor')) {
+    checkDigest(from, digest.digest('hex'), `${name} has`, `sha256sum ${name}`);
+    return pulledByManifest(named, read);
+  }
+  const json = jsonOf(named);
+  const parts: Uint8Array[] = [];
   let remaining = MAX_WEIGHTS * Float32Array.BYTES_PER_ELEMENT;
   for (const file of filesOf(json)) {
-    const bytes = await loadWhole(placeOf(from, file, context), remaining, context);
+    const bytes = await read(file, remaining);
     digest.update(bytes);
-    weights.push(bytes);
+    parts.push(bytes);
     remaining -= bytes.length;
   }
-  const found = digest.digest('hex');
-  if (found !== from.sha256) {
-    throw new DataError(
-      'DataDigestMismatch',
-      `model.json and its weights have sha256 ${found}, but architecture.from.sha256 is ${from.sha256}. Restore the files, or create a ` +
-        'new Model with the digest that "cat model.json WEIGHTS | sha256sum" prints.',
-    );
-  }
-  return { json, weights: Buffer.concat(weights) };
+  checkDigest(from, digest.digest('hex'), 'model.json and its weights have', 'cat model.json WEIGHTS | sha256sum');
+  const weights = Buffer.concat(parts);
+  return pulledByJson(json, weights) ?? { json: named, weights };
 }
 
-function filesOf(json: Uint8Array): readonly string[] {
-  const parsed = manifest.safeParse(jsonOf(json));
+function filesOf(json: unknown): readonly string[] {
+  const parsed = manifest.safeParse(json);
   const files = parsed.data?.weightsManifest.flatMap(({ paths }) => paths) ?? [];
   if (!parsed.success || files.length > MAX_FILES) {
     throw new ModelError(
-      'architecture.from is not a layers model of TensorFlow.js: its model.json has no weightsManifest.',
+      'architecture.from is not a layers model of TensorFlow.js: its model.json has no weightsManifest. ' +
+        `Name a model.json, or the ${MANIFEST_FILE} of a pulled folder.`,
     );
   }
   const outside = files.find((file) => !FILE_PATH.test(file));
@@ -71,16 +75,23 @@ function filesOf(json: Uint8Array): readonly string[] {
   );
 }
 
-/** @throws ModelError if the bytes are not JSON */
-export function jsonOf(bytes: Uint8Array): unknown {
-  try {
-    return JSON.parse(Buffer.from(bytes).toString('utf8'));
-  } catch (error) {
-    const why = errorMessage(error).slice(0, 120);
-    throw new ModelError(`The model.json of architecture.from is not valid JSON (${why}). Save the model again.`, {
-      cause: error,
-    });
-  }
+/** @throws ModelError if this is the name of a file of another format */
+function checkFormat(file: string): void {
+  if (/^adapter_(config\.json|model\.safetensors)$/.test(file)) throw new ModelError(ADAPTER_REFUSED);
+  if (!/\.(keras|h5|onnx|safetensors)$|^head_config\.json$/.test(file)) return;
+  throw new ModelError(
+    `architecture.from cannot read ${file}. Create a new Model with the ${MANIFEST_FILE} that murmur pull writes beside it, or with ` +
+      'a model.json of TensorFlow.js.',
+  );
+}
+
+function checkDigest({ sha256 }: ArchitectureSource, found: string, subject: string, command: string): void {
+  if (found === sha256) return;
+  throw new DataError(
+    'DataDigestMismatch',
+    `${subject} sha256 ${found}, but architecture.from.sha256 is ${sha256}. Restore the files, or create a new Model with the ` +
+      `digest that "${command}" prints.`,
+  );
 }
 
 /** @param file a file in the folder of model.json; undefined: model.json itself */

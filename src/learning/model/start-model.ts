@@ -4,7 +4,7 @@ import { ModelError } from '../../data/index.ts';
 import type { NamedTensor, StartModel, TargetScaling } from '../types.ts';
 import { product } from './graph-layer.ts';
 import { inSnakeCase, type JsonObject } from './layer-json.ts';
-import { jsonOf } from './start-files.ts';
+import { jsonOf } from './start-json.ts';
 import { callOf, type GivenLayer, kerasModel, layersOfModel } from './topology.ts';
 import { fromTensors, type Layout } from './weight-layout.ts';
 

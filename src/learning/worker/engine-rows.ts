@@ -5,6 +5,7 @@ import type { ModelInput } from '../types.ts';
 import { heldOutRows } from './held-out-rows.ts';
 import { modelInputOf } from './model-input.ts';
 import { type Prepared, withProgress } from './prepared.ts';
+import { pulledOf } from './restore.ts';
 import { TrainingRows } from './training-rows.ts';
 
 /** The rows of the shared table by their use, and how their features are scaled. */
@@ -47,7 +48,13 @@ export function engineRowsOf({ options, tables, split, compiled, input }: Prepar
   };
   const described = (): ModelInput => {
     const { task, notes } = compiled;
-    const ofTables = modelInputOf(tables, spec.architecture, scaling, task.output.scaling);
+    const ofTables = modelInputOf(
+      tables,
+      spec.architecture,
+      scaling,
+      task.output.scaling,
+      pulledOf(options) !== undefined,
+    );
     return notes.length === 0 ? ofTables : { ...ofTables, notes: [...notes, ...(ofTables.notes ?? [])] };
   };
   return {

@@ -2,12 +2,13 @@ import type { Architecture } from '../../api/index.ts';
 import { originsOf, type Scaling, type TableSchema, type Tables } from '../../data/index.ts';
 import type { ModelInput, TargetScaling } from '../types.ts';
 
-/** Describes the records and labels that a learner takes. */
+/** Describes the records and labels that a learner takes. @param isRestored whether `from` is a pulled version */
 export function modelInputOf(
   { shared, own }: Tables,
-  { from, layers }: Architecture,
+  { from, ...architecture }: Architecture,
   scaling: Scaling,
   targetScaling: TargetScaling | undefined,
+  isRestored: boolean,
 ): ModelInput {
   const { shape, schema, classes, notes = [] } = shared;
   const { factor } = scaling;
@@ -15,7 +16,12 @@ export function modelInputOf(
   const [one = 1] = factor;
   const isUniform = offset.every((value) => value === 0) && factor.every((value) => value === one);
   const ownNotes = own?.notes ?? [];
-  const arranged = from === undefined ? (shape.length > 1 ? { shape } : {}) : { layers };
+  const { layers } = architecture;
+  const arranged = {
+    // The layers of a model.json reshape flat rows themselves.
+    ...(shape.length > 1 && (from === undefined || isRestored) && { shape }),
+    ...(from !== undefined && (layers === undefined ? { architecture } : { layers })),
+  };
   return {
     columns: offset.length,
     classes,

@@ -42,7 +42,7 @@ export async function prepareHead(
     embedder.dispose();
     const prepared = await prepareLayers(backend, { ...given, model: { ...given.model, spec } }, { ...tables, scale });
     // One layer needs no random start, which would remain as noise in the directions that few rows have.
-    prepared.compiled.write(new Float32Array(prepared.compiled.layout.size));
+    if (given.start === undefined) prepared.compiled.write(new Float32Array(prepared.compiled.layout.size));
     return prepared;
   } finally {
     embedder.dispose();

@@ -7,6 +7,7 @@ import { prepareLora } from './lora/prepare-lora.ts';
 import { prepareHead } from './prepare-head.ts';
 import { prepareLayers } from './prepare-layers.ts';
 import type { EngineOptions, Prepared } from './prepared.ts';
+import { explained, noHead, pulledOf, restoring } from './restore.ts';
 
 /**
  * Reads the data and builds the model: layers, a head on frozen embeddings, or a LoRA adapter.
@@ -14,6 +15,20 @@ import type { EngineOptions, Prepared } from './prepared.ts';
  * @throws BackendUnavailableError, DataError, ModelError, PretrainedError
  */
 export async function prepare(loadBackend: () => Promise<Backend>, given: EngineOptions): Promise<Prepared> {
+  const pulled = pulledOf(given);
+  if (pulled === undefined) {
+    const { from, pretrained } = given.model.spec.architecture;
+    if (from !== undefined && pretrained !== undefined) throw noHead();
+    return prepareByKind(loadBackend, given);
+  }
+  try {
+    return await prepareByKind(loadBackend, restoring(given, pulled));
+  } catch (error) {
+    throw explained(error);
+  }
+}
+
+async function prepareByKind(loadBackend: () => Promise<Backend>, given: EngineOptions): Promise<Prepared> {
   const { limits = DEFAULT_DATA_LIMITS, scratch = tmpdir(), onProgress, base } = given;
   const reading = { limits, scratch, onProgress };
   const { model } = given;

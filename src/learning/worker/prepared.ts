@@ -15,6 +15,7 @@ export interface EngineOptions
     | 'dataName'
     | 'ownData'
     | 'start'
+    | 'isUntrained'
     | 'base'
     | 'embeddings'
     | 'scaling'

@@ -9,7 +9,6 @@ import {
   type Learner,
   type LearnerInit,
   type Snapshot,
-  type StartModel,
 } from '../../learning/index.ts';
 import type { TrainingModel } from '../../membership/index.ts';
 
@@ -20,7 +19,7 @@ export interface LoadedData {
   /** Digest of the shared file, if it can change. */
   readonly digest?: string | undefined;
   readonly ownData?: DataFile | undefined;
-  readonly start?: StartModel | undefined;
+  readonly start?: LearnerInit['start'];
   readonly base?: BaseModel | undefined;
   readonly embeddings?: EmbeddingKeeper | undefined;
   readonly pipeline?: LearnerInit['pipeline'];
@@ -81,8 +80,9 @@ export async function startLearner(
     options.onUnusable(error);
     return undefined;
   });
+  const isUntrained = resume === undefined && model.certified === undefined;
   try {
-    return { learner: await ready({ ...init, resume }, options, signal), resumed: resume?.age };
+    return { learner: await ready({ ...init, resume, isUntrained }, options, signal), resumed: resume?.age };
   } catch (error) {
     if (resume === undefined || signal.aborted || !(error instanceof ModelError)) throw error;
     // Either the checkpoint has another architecture, or the spec cannot be run at all; then this throws again.

@@ -169,7 +169,7 @@ export class UserRequests {
 
   #offer({ member, model, terms, input, task }: RequestContext): Uint8Array {
     const { opener, rows } = this.#options;
-    const { columns, shape, layers, scaling, targetScaling } = input;
+    const { columns, shape, layers, architecture, scaling, targetScaling } = input;
     const { factor, offset } = scaling;
     const { accuracy, age } = task.progress;
     return userAnswer.offer.encode({
@@ -181,6 +181,7 @@ export class UserRequests {
       columns,
       ...(shape === undefined ? {} : { shape: [...shape] }),
       ...(layers === undefined ? {} : { layers }),
+      ...(architecture === undefined ? {} : { architecture }),
       classes: classesOf({ model, input }),
       ...(targetScaling === undefined ? {} : { targetScaling }),
       scaling: offset === undefined ? { factor } : { factor: [...factor], offset: [...offset] },

@@ -79,7 +79,10 @@ const batchNormalization: Forward = (x, { core, config, weights, isTraining }) =
     moving[key].assign(core.sub(moving[key], change));
   }
   const epsilon = config.epsilon as number;
-  if (axis === x.rank - 1 && x.rank <= 4) return core.batchNorm(x, found.mean, found.variance, beta, gamma, epsilon);
+  // TensorFlow.js cannot differentiate its fused kernel without beta or gamma.
+  const canFuse = !isTraining || (gamma !== undefined && beta !== undefined);
+  if (canFuse && axis === x.rank - 1 && x.rank <= 4)
+    return core.batchNorm(x, found.mean, found.variance, beta, gamma, epsilon);
   // The kernel of the wasm backend normalizes the last axis only.
   const sides = x.shape.map((side, i) => (i === axis ? side : 1));
   const factor = core.mul(core.rsqrt(core.add(found.variance, epsilon)), gamma ?? 1);

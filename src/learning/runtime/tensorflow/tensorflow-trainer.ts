@@ -55,7 +55,7 @@ export class TensorFlowTrainer implements Trainer, ClippingTrainer {
     this.#regularization = new Regularization(backend.core, model.graph, named);
     // Pegasos has a decay of its own.
     this.#weightDecay = architecture.preset === 'pegasos' ? 0 : options.weightDecay;
-    if (architecture.preset === 'pegasos') this.#optimizer = new Pegasos(backend, architecture.lambda);
+    if (architecture.preset === 'pegasos') this.#optimizer = new Pegasos(backend, architecture);
     else if (optimizer === 'adam') this.#optimizer = new TensorFlowAdam(backend, this.#trainable);
     else if (momentum > 0) this.#optimizer = new TensorFlowMomentum(backend, this.#trainable, options);
     else this.#optimizer = backend.core.train.sgd(rate(1));

@@ -287,7 +287,7 @@ describe('loadStart', () => {
 
   it('reads model.json and the files that it names from a claim, and checks their common digest', async () => {
     const sha256 = await written(plain.saved);
-    const start = await loadStart({ claim, sha256 }, { fetch: noFetch, claim: folder });
+    const start = (await loadStart({ claim, sha256 }, { fetch: noFetch, claim: folder })) as StartModel;
     const expected = files(plain.saved);
     expect(Buffer.from(start.json).equals(expected.json)).toBe(true);
     expect(Buffer.from(start.weights).equals(expected.weights)).toBe(true);
@@ -313,7 +313,7 @@ describe('loadStart', () => {
       };
     };
     const url = 'https://example.test/model/model.json';
-    const start = await loadStart({ url, sha256 }, { fetch });
+    const start = (await loadStart({ url, sha256 }, { fetch })) as StartModel;
     expect(start.weights.length).toBe(weights.length);
     expect(asked).toEqual([url, 'https://example.test/model/w1.bin', 'https://example.test/model/w2.bin']);
   });
