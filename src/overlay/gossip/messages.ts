@@ -1,5 +1,14 @@
 import { z } from 'zod';
-import { BaseVersion, LayerRange, MAX_STAGES, METRIC_NAMES, PretrainedPin, Unaudited } from '../../api/index.ts';
+import {
+  BaseVersion,
+  HeldOutReport,
+  LayerRange,
+  MAX_STAGES,
+  METRIC_NAMES,
+  PretrainedPin,
+  SplitRecord,
+  Unaudited,
+} from '../../api/index.ts';
 import { MAX_COMMITMENT_BYTES } from '../../audit/index.ts';
 import { bytesUpTo, decodeChecked, encodeChecked } from '../../codec/index.ts';
 import { cidText, count, holderText, MAX_OWNERS, nameText, peerIdText, uidText } from '../../membership/index.ts';
@@ -107,6 +116,8 @@ const report = z.object({
         unaudited: Unaudited.exactOptional(),
         problem: problem.exactOptional(),
         loading: z.string().max(reportLimits.loading).exactOptional(),
+        split: SplitRecord.exactOptional(),
+        heldOut: HeldOutReport.exactOptional(),
         notes: z.array(z.string().max(reportLimits.note)).max(reportLimits.notes).exactOptional(),
         data: z.object({ generation: count, digest: z.string().regex(/^[0-9a-f]{64}$/) }).exactOptional(),
       }),
@@ -120,6 +131,7 @@ const report = z.object({
   problems: z.array(problem).max(reportLimits.problems),
   votes: count.min(1).exactOptional(),
   countsFactors: z.boolean().exactOptional(),
+  splits: count.min(1).exactOptional(),
   manifests: count.min(1).exactOptional(),
   closed: z
     .array(z.object({ uid: uidText, from: count }))

@@ -1,4 +1,12 @@
-import type { BaseVersion, LayerRange, Metrics, PretrainedPin, Unaudited } from '../../api/index.ts';
+import type {
+  BaseVersion,
+  HeldOutReport,
+  LayerRange,
+  Metrics,
+  PretrainedPin,
+  SplitRecord,
+  Unaudited,
+} from '../../api/index.ts';
 import type { Credit } from '../../audit/index.ts';
 import type { AuditReport } from './audit-reports.ts';
 import type { ConvictionReport } from './convictions.ts';
@@ -106,6 +114,10 @@ export interface ModelReport {
   readonly loading?: string;
   /** What was assumed of the shared data, in sentences that are the same on all validators. Absent until the data are read. */
   readonly notes?: readonly string[];
+  /** The shared rows that the sender has never trained on. */
+  readonly split?: SplitRecord;
+  /** Absent until the data are read. */
+  readonly heldOut?: HeldOutReport;
   /** Which shared data were read last, where they can change: a digest, and the generation of the spec that names them. */
   readonly data?: { readonly generation: number; readonly digest: string };
 }
@@ -193,6 +205,8 @@ export interface Report {
   readonly countsFactors?: boolean;
   /** The newest format of manifests that the sender can read. Absent: 1. */
   readonly manifests?: number;
+  /** The newest way to split rows that the sender knows. Towards its own fleet, a seat speaks for the other owners too. Absent: 1. */
+  readonly splits?: number;
   readonly closed?: readonly ClosedReport[];
   /** Encoded evidence of double votes by members. Receivers verify it; it may be different in each report. */
   readonly evidence?: readonly Uint8Array[];
