@@ -29,6 +29,8 @@ export type { SourceColumn, TableSchema } from './schema.ts';
 export { tableSchema } from './schema-shape.ts';
 export {
   applyScaling,
+  checkTestRows,
+  concatRows,
   givenScaling,
   type InputScaling,
   judgedRows,

@@ -25,18 +25,29 @@ export interface Split {
   readonly test: Rows;
 }
 
+export function concatRows(first: Rows, second: Rows): Rows {
+  const both = new Int32Array(first.length + second.length);
+  both.set(first);
+  both.set(second, first.length);
+  return both;
+}
+
+/** @throws DataError if nothing would be left to train on */
+export function checkTestRows(rows: number, testRows: number): void {
+  if (testRows < rows) return;
+  throw new DataError(
+    'DataMalformed',
+    `The data have ${rows} rows and data.split.testRows is ${testRows}, so nothing is left to train on. ` +
+      'Set data.split.testRows to about a fifth of the rows.',
+  );
+}
+
 /**
- * Shuffles the rows with the seed and holds out the first `testRows`. All validators compute the same split.
+ * Shuffles the rows with the seed and holds out the first `testRows`. This split by position is valid only while the table stays the same.
  * @throws DataError if nothing would be left to train on
  */
 export function splitRows(rows: number, split: { readonly seed: number; readonly testRows: number }): Split {
-  if (split.testRows >= rows) {
-    throw new DataError(
-      'DataMalformed',
-      `The data have ${rows} rows and data.split.testRows is ${split.testRows}, so nothing is left to train on. ` +
-        'Set data.split.testRows to about a fifth of the rows.',
-    );
-  }
+  checkTestRows(rows, split.testRows);
   const order = shuffle(
     Int32Array.from({ length: rows }, (_, row) => row),
     seeded(split.seed),

@@ -5,7 +5,7 @@ import { deepEqual } from '../base/index.ts';
 import { divideByRank, type RowSets, type SplitSizes, testRowsAmong } from './content-split.ts';
 import type { Dataset } from './dataset.ts';
 import { keyColumnsOf, keysOf } from './row-keys.ts';
-import { splitRows } from './split.ts';
+import { concatRows, splitRows } from './split.ts';
 import { holdOut } from './validation-rows.ts';
 
 /** A limit is given up if it leaves fewer rows than this, and less than a quarter of those that are wanted. */
@@ -133,10 +133,7 @@ function withinPositions(context: Context, basis: SplitRecord, sizes: Omit<Split
   const limit = Math.min(basis.limit, neededLimit, first.record.limit);
   if (limit === first.record.limit && limit === neededLimit && sizes.testRows === context.testRows)
     return { ...first, record: { ...basis, limit }, isAsWritten: basis.seed === context.seed };
-  const order = new Int32Array(context.table.rows);
-  order.set(first.test);
-  order.set(first.validation, first.test.length);
-  order.set(first.train, order.length - first.train.length);
+  const order = concatRows(concatRows(first.test, first.validation), first.train);
   const cut = testRowsAmong(limit, context);
   const sets = { test: order.slice(0, cut), validation: order.slice(cut, limit), train: order.slice(limit) };
   return { ...sets, neededLimit, record: { ...basis, limit } };

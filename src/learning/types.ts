@@ -9,6 +9,8 @@ import type {
   Labels,
   OnDataProgress,
   PartitionSlot,
+  SplitBasis,
+  SplitSummary,
   TableSchema,
 } from '../data/index.ts';
 import type { Pipeline } from '../pipeline/index.ts';
@@ -199,6 +201,8 @@ export interface LearnerInit {
   readonly maxWeights?: number | undefined;
   /** Weights to start from, usually from `CheckpointStore.load()`. They are moved to the worker, and cannot be used afterwards. */
   readonly resume?: Snapshot | undefined;
+  /** The split that the weights were trained with so far. Default: `position`. */
+  readonly split?: SplitBasis | undefined;
   /** With `learning.audit`: in whose name updates are claimed. Absent: none are claimed or repeated. */
   readonly audit?: Claimant | undefined;
   /** The only backend to use; the validator passes MURMURATION_BACKEND. Default: the best that loads. */
@@ -227,6 +231,8 @@ export interface Learner {
   readonly input: ModelInput | undefined;
   /** Undefined without `learning.audit` or `LearnerInit.audit`, and before `ready` has resolved. */
   readonly audit: Auditability | undefined;
+  /** Which rows are held out; undefined before `ready` has resolved. */
+  readonly split?: SplitSummary | undefined;
   /** Size of the start state of an update: nothing longer needs to be read. 0 unless `audit` has terms. */
   readonly maxStateBytes: number;
   /** Resolves when data and model are loaded; rejects with DataError or ModelError. */

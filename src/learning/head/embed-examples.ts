@@ -2,6 +2,7 @@ import { fromLittleEndian, littleEndian } from '../../codec/index.ts';
 import {
   type Dataset,
   identitiesOf,
+  keysOf,
   OWN_DATA,
   type RawExampleSets,
   type RawExamples,
@@ -92,7 +93,11 @@ async function tableOf(examples: RawExamples, parts: readonly Part[], context: E
         builder.add(labels[row] ?? 0);
       }
     }
-    return { ...builder.finish({ schema, notes }), identities: identitiesOf(examples.digests) };
+    return {
+      ...builder.finish({ schema, notes }),
+      identities: identitiesOf(examples.digests),
+      keys: keysOf(examples.digests),
+    };
   } catch (error) {
     builder.discard();
     throw error;

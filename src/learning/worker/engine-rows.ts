@@ -1,8 +1,19 @@
 import { seeded, seedOf } from '../../base/index.ts';
-import { givenScaling, originsOf, type Rows, Sample, type Scaling, scalingOf } from '../../data/index.ts';
+import {
+  allRows,
+  concatRows,
+  DataError,
+  type Dataset,
+  givenScaling,
+  originsOf,
+  type Rows,
+  Sample,
+  type Scaling,
+  scalingOf,
+  withoutRepeats,
+} from '../../data/index.ts';
 import { vocabularyOf } from '../model/topology.ts';
 import type { ModelInput } from '../types.ts';
-import { heldOutRows } from './held-out-rows.ts';
 import { modelInputOf } from './model-input.ts';
 import { type Prepared, withProgress } from './prepared.ts';
 import { pulledOf } from './restore.ts';
@@ -17,6 +28,8 @@ export interface EngineRows {
   /** Number of tokens, where features are token ids. */
   readonly vocabulary: number | undefined;
   readonly train: Rows;
+  /** The validator's own table, without the rows that repeat held-out ones. */
+  readonly own: Dataset | undefined;
   readonly reference: Rows;
   readonly test: Sample;
   /** Absent if no rows are held out for validation. */
@@ -30,20 +43,29 @@ export interface EngineRows {
 
 /** @throws DataError, ModelError */
 export function engineRowsOf({ options, tables, split, compiled, input }: Prepared): EngineRows {
-  const { shared, own, scale } = tables;
-  const { spec, uid, name, probeSeed } = options.model;
+  const { shared, scale } = tables;
+  const { spec, uid, name } = options.model;
   const vocabulary = vocabularyOf(spec.architecture);
   const given = options.scaling ?? tables.scaling;
   const scaling =
     given === undefined
-      ? scalingOf(withProgress(shared, options), split.train, vocabulary === undefined ? scale : 1)
+      ? scalingOf(withProgress(shared, options), split.fitted, vocabulary === undefined ? scale : 1)
       : givenScaling(given, shared.columns, name, originsOf(shared.schema));
   const sampleOf = (rows: Rows): Sample => new Sample(shared, rows, scaling);
-  const { train, validation, reference } = heldOutRows(withProgress(shared, options), split.train, spec, probeSeed);
+  const { train, validation, reference } = split;
+  // If the shared rows repeat each other anyway, they may have so few different inputs that all of them must be learned.
+  const unseen = (table: Dataset): Dataset =>
+    split.summary.hasRepeats ? table : withoutRepeats(table, shared, concatRows(split.test, validation));
+  const own = tables.own && unseen(tables.own);
+  if (own?.rows === 0)
+    throw new DataError(
+      'DataMalformed',
+      "All rows of the validator's own data are test or validation rows of data.source, so nothing is left to train on. Add other rows.",
+    );
   const trained = {
-    ...{ model: options.model, scaling, vocabulary },
+    ...{ model: options.model, scaling, vocabulary, unseen },
     table: own ?? shared,
-    rows: own === undefined ? train : Int32Array.from({ length: own.rows }, (_, row) => row),
+    rows: own === undefined ? train : allRows(own),
     targetScaling: compiled.task.output.scaling,
   };
   const described = (): ModelInput => {
@@ -68,7 +90,7 @@ export function engineRowsOf({ options, tables, split, compiled, input }: Prepar
     },
     trainingRows: (seed) =>
       new TrainingRows({ ...trained, random: seeded(seedOf(`${uid}/${seed}`)) }, options.partition),
-    ...{ scaling, vocabulary, train, reference, sampleOf },
+    ...{ scaling, vocabulary, train, reference, sampleOf, own },
     test: sampleOf(split.test),
     validation: validation.length > 0 ? sampleOf(validation) : undefined,
   };

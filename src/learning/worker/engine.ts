@@ -52,6 +52,7 @@ export type { EngineOptions };
 export class Engine {
   readonly backend: Prepared['backend'];
   readonly audit: Auditability | undefined;
+  readonly split: Prepared['split']['summary'];
   readonly #model: ModelInit;
   readonly #compiled: Compiled;
   readonly #evaluator: Evaluator;
@@ -76,6 +77,7 @@ export class Engine {
     const { spec, uid } = model;
     const { oversight = fullOversight(compiled, spec) } = prepared;
     this.backend = prepared.backend;
+    this.split = prepared.split.summary;
     this.#tables = tables;
     this.#model = model;
     this.#compiled = compiled;
@@ -83,7 +85,7 @@ export class Engine {
     this.#evaluator = evaluator;
 
     this.#rows = engineRowsOf(prepared);
-    const { scaling, train, reference, test, validation, sampleOf, trainingRows } = this.#rows;
+    const { scaling, train, reference, test, validation, sampleOf, trainingRows, own } = this.#rows;
     this.#validation =
       validation &&
       new BestWeights({
@@ -95,7 +97,7 @@ export class Engine {
     this.#reference = sampleOf(reference.subarray(0, oversight.referenceRows));
     // Validators of one model draw different mini-batches.
     this.#trainingRows = trainingRows(`${options.partition.index}/${options.resume?.age ?? 0}`);
-    const dpSgd = dpSgdOf(spec, compiled, tables, scaling);
+    const dpSgd = dpSgdOf(spec, compiled, { ...tables, ...(own && { own }) }, scaling);
 
     const start = new Float32Array(compiled.layout.size);
     compiled.read(start);

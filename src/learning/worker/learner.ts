@@ -93,6 +93,7 @@ class WorkerClient implements Omit<Learner, Operation> {
   #maxMessageBytes = 0;
   #input: ModelInput | undefined;
   #audit: Learner['audit'];
+  #split: Learner['split'];
   #maxStateBytes = 0;
   #isReady = false;
   #nextId = 0;
@@ -143,6 +144,10 @@ class WorkerClient implements Omit<Learner, Operation> {
 
   get audit(): Learner['audit'] {
     return this.#audit;
+  }
+
+  get split(): Learner['split'] {
+    return this.#split;
   }
 
   get maxStateBytes(): number {
@@ -208,6 +213,7 @@ class WorkerClient implements Omit<Learner, Operation> {
         this.#maxMessageBytes = report.maxMessageBytes;
         this.#input = report.input;
         this.#audit = report.audit;
+        this.#split = report.split;
         this.#maxStateBytes = report.maxStateBytes;
         this.#isReady = true;
         this.#ready.resolve();

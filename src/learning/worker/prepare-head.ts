@@ -8,7 +8,7 @@ import { headSettings } from '../head/head-settings.ts';
 import type { Backend } from '../runtime/tensorflow/backend.ts';
 import { checkModality } from './check-modality.ts';
 import { fitTask } from './fit-task.ts';
-import { heldOutRows, testSplitOf } from './held-out-rows.ts';
+import { heldOutRows } from './held-out-rows.ts';
 import { prepareLayers } from './prepare-layers.ts';
 import type { EngineOptions, Prepared, PretrainedContext } from './prepared.ts';
 
@@ -31,9 +31,8 @@ export async function prepareHead(
   try {
     const { spec, scale, notes } = headSettings(given.model.spec, shared.rows);
     // These throw if the spec does not fit the data, which should be known before the long work.
-    const { train } = testSplitOf(shared.rows, spec);
-    heldOutRows(shared.digests, train, spec, given.model.probeSeed);
-    fitTask(spec, shared.digests, train);
+    const { fitted } = heldOutRows(shared.digests, { ...given, model: { ...given.model, spec } });
+    fitTask(spec, shared.digests, fitted);
     const file = given.dataName ?? fileNameOf(spec.data.source);
     const tables = await embedExamples(
       { ...examples, shared: { ...shared, notes: [...notes, ...(shared.notes ?? [])] } },

@@ -8,7 +8,7 @@ import { CompiledModel } from '../runtime/compiled-model.ts';
 import type { Backend } from '../runtime/tensorflow/backend.ts';
 import { buildModel } from '../runtime/tensorflow/build-model.ts';
 import { fitTask } from './fit-task.ts';
-import { testSplitOf } from './held-out-rows.ts';
+import { heldOutRows } from './held-out-rows.ts';
 import { prepareStart } from './prepare-start.ts';
 import { closeTables, type EngineOptions, type Prepared, withProgress } from './prepared.ts';
 
@@ -17,8 +17,8 @@ export async function prepareLayers(backend: Backend, given: EngineOptions, tabl
   let compiled: CompiledModel | undefined;
   try {
     const { shared } = tables;
-    const split = testSplitOf(shared.rows, given.model.spec);
-    const task = fitTask(given.model.spec, shared, split.train, given.targetScaling);
+    const split = heldOutRows(withProgress(shared, given), given);
+    const task = fitTask(given.model.spec, shared, split.fitted, given.targetScaling);
     const start = prepareStart(given, tables, task.output.scaling);
     const { options: init, record } = start;
     const { spec, uid } = init.model;

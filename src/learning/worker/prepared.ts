@@ -1,7 +1,8 @@
-import { type Dataset, fileNameOf, type ReadContext, type splitRows, type Tables } from '../../data/index.ts';
+import { type Dataset, fileNameOf, type ReadContext, type Tables } from '../../data/index.ts';
 import type { LoadModelOptions } from '../../pretrained/index.ts';
 import type { Compiled } from '../runtime/compiled-model.ts';
 import type { BackendName, BaseModel, LearnerInit, LearnerLog, ModelInput, TrainingBackend } from '../types.ts';
+import type { HeldOutRows } from './held-out-rows.ts';
 import type { PipelinePort } from './lora/remote-pipeline.ts';
 import type { Oversight } from './oversight.ts';
 
@@ -25,6 +26,7 @@ export interface EngineOptions
     | 'limits'
     | 'maxWeights'
     | 'resume'
+    | 'split'
     | 'audit'
     | 'onProgress'
   > {
@@ -53,7 +55,7 @@ export interface Prepared {
   /** The options with the spec that is in effect. */
   readonly options: EngineOptions;
   readonly tables: Tables;
-  readonly split: ReturnType<typeof splitRows>;
+  readonly split: HeldOutRows;
   readonly compiled: Compiled;
   /** A second instance of the model, for `learning.baseline`. */
   readonly copy?: Compiled | undefined;

@@ -64,6 +64,7 @@ export type Report =
       readonly maxMessageBytes: number;
       readonly input: ModelInput;
       readonly audit: Learner['audit'];
+      readonly split: Learner['split'];
       readonly maxStateBytes: number;
     }
   | { readonly kind: 'unready'; readonly error: WireError }

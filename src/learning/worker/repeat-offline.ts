@@ -5,7 +5,7 @@ import type { LearnerInit } from '../types.ts';
 import { createLearner } from './learner.ts';
 
 /** The model and its files, as a validator has them. */
-export type OfflineModel = Pick<LearnerInit, 'model' | 'data' | 'base' | 'start' | 'scratch' | 'onProgress'>;
+export type OfflineModel = Pick<LearnerInit, 'model' | 'data' | 'base' | 'start' | 'split' | 'scratch' | 'onProgress'>;
 
 /**
  * Repeats a claimed update without a validator, in a worker of its own. The caller checks the signature and the proof.
@@ -15,6 +15,7 @@ export async function repeatOffline(model: OfflineModel, { signed, claim, state 
   const { validator, run, terms } = signed.commitment;
   const learner = createLearner({
     ...model,
+    split: model.split ?? 'position',
     partition: { index: 0, of: 1 },
     audit: { validator, run },
     log: () => undefined,

@@ -14,6 +14,8 @@ export interface TrainingRowsOptions {
   readonly targetScaling: TargetScaling | undefined;
   /** Number of tokens, where features are token ids. */
   readonly vocabulary: number | undefined;
+  /** Leaves out the rows that repeat held-out ones. */
+  readonly unseen: (table: Dataset) => Dataset;
   readonly random: Random;
 }
 
@@ -54,7 +56,8 @@ export class TrainingRows {
 
   /** See Learner.lend. */
   lend(rows: LentRows | undefined): void {
-    this.#userRows = rows === undefined || rows.labels.length === 0 ? undefined : this.#checker.tableOf(rows);
+    this.#userRows =
+      rows === undefined || rows.labels.length === 0 ? undefined : this.#options.unseen(this.#checker.tableOf(rows));
     this.#batches = this.#batchesOf(this.#partition);
   }
 

@@ -1,10 +1,13 @@
 import { hasOwnProbe } from '../../../api/index.ts';
 import {
   BadInputError,
+  type Conversation,
   DataError,
   type DataFile,
   type Dataset,
   fileNameOf,
+  keyOfText,
+  keysOf,
   noOwnData,
   OWN_DATA,
   type RawExamples,
@@ -60,13 +63,16 @@ async function sequenceTable(
   const limit = maxTokensOf(model);
   const builder = new TableBuilder({ file, shape: [limit], classes: 0, kind: 'float32' }, context);
   let [tokens, longest, split, truncated, empty] = [0, 0, 0, 0, 0];
+  const keys: number[] = [];
   try {
     for await (const conversation of conversations) {
       const { sequences, isTruncated } = await inRow(conversation.row, file, () => tokenize(model, conversation));
       if (sequences.length === 0) empty++;
       else if (sequences.length > 1) split++;
       else if (isTruncated) truncated++;
+      const key = keyOf(conversation);
       for (const sequence of sequences) {
+        keys.push(key);
         writeTokens(builder.next, sequence);
         builder.add(sequence.predicted.length);
         tokens += sequence.tokens.length;
@@ -89,7 +95,14 @@ async function sequenceTable(
     ...note(truncated, `that were truncated to ${limit} tokens`),
     ...note(empty, `that were left out, because they have no text or answer within ${limit} tokens`),
   ];
-  return { table: builder.finish({ notes }), tokens, longest };
+  return { table: { ...builder.finish({ notes }), keys: Float64Array.from(keys) }, tokens, longest };
+}
+
+/** All pieces of a text have its key. Answers are labels, so an example is known by what its user says, if there is one. */
+function keyOf(conversation: Conversation): number {
+  if (!('messages' in conversation)) return keyOfText(conversation.prompt || conversation.completion);
+  const asked = conversation.messages.filter(({ role }) => role === 'user');
+  return keyOfText((asked.length > 0 ? asked : conversation.messages).map(({ content }) => content).join('\n'));
 }
 
 /** The token ids or pixels of an encoder, with their labels. @throws DataError */
@@ -121,7 +134,7 @@ export async function encoderTables(
       builder.discard();
       throw error;
     }
-    return { table: builder.finish({ schema, notes }), tokens, longest };
+    return { table: { ...builder.finish({ schema, notes }), keys: keysOf(examples.digests) }, tokens, longest };
   };
   try {
     const table = await read(shared, options.dataName ?? fileNameOf(data.source));

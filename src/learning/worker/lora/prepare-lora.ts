@@ -6,7 +6,6 @@ import {
   servingPolicyOf,
 } from '../../../api/index.ts';
 import { seeded, seedOf } from '../../../base/index.ts';
-import { splitRows } from '../../../data/index.ts';
 import {
   type AdapterNetwork,
   type AdapterSession,
@@ -25,7 +24,8 @@ import { generation } from '../../task/generation.ts';
 import type { Task } from '../../task/task.ts';
 import type { ModelInput } from '../../types.ts';
 import { fitTask } from '../fit-task.ts';
-import { closeTables, type EngineOptions, type Prepared, type PretrainedContext } from '../prepared.ts';
+import { heldOutRows } from '../held-out-rows.ts';
+import { closeTables, type EngineOptions, type Prepared, type PretrainedContext, withProgress } from '../prepared.ts';
 import { type EvaluationPlan, evaluationPlanOf } from './evaluation-plan.ts';
 import { LoraModel } from './lora-model.ts';
 import { loraOversight } from './lora-oversight.ts';
@@ -110,8 +110,8 @@ async function assemble<Example>(
     const workload = { isGeneration: spec.task === 'generation', rows, meanTokens: tables.meanTokens, work };
     const plan = evaluationPlanOf(workload, settings, spec.data.split.validationRows);
     const effective = withSettings(options, settings, plan);
-    const split = splitRows(rows, effective.model.spec.data.split);
-    const task = kind.task(split.train);
+    const split = heldOutRows(withProgress(tables.shared, options), effective);
+    const task = kind.task(split.fitted);
     const compiled = new LoraModel({
       network,
       session: kind.session?.(network) ?? (await loadAdapterSession(network, tables.longest, load)),

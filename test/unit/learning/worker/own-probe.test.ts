@@ -3,7 +3,7 @@ import { TrainingSpec } from '../../../../src/api/index.ts';
 import { readTable, tableSpecOf } from '../../../../src/data/index.ts';
 import type { EmbeddingKeeper, EmbeddingPlan } from '../../../../src/learning/index.ts';
 import { Engine, type EngineOptions } from '../../../../src/learning/worker/engine.ts';
-import { heldOutRows, testSplitOf } from '../../../../src/learning/worker/held-out-rows.ts';
+import { heldOutRows } from '../../../../src/learning/worker/held-out-rows.ts';
 import { trainingRunOf } from '../../../../src/validator/learn/training-run.ts';
 import { png, zip } from '../../data/data-files.ts';
 import { scratch } from '../../data/read-data.ts';
@@ -101,11 +101,11 @@ describe('an own probe', () => {
     const spec = specOf();
     const file = `${patients(1, 400).replaceAll(',ill', ',well')}${'79,north,ill\n'.repeat(3)}`;
     const table = await readTable(Buffer.from(file), 'rows', tableSpecOf(spec.data, undefined));
-    const split = testSplitOf(table.rows, spec);
-    const { train, validation, reference } = heldOutRows(table, split.train, spec, 7);
+    const split = heldOutRows(table, { model: { uid: 'uid-1', name: 'wards', spec, probeSeed: 7 } });
+    const { train, validation, reference } = split;
     expect(split.test).toHaveLength(81);
-    expect([...split.test, ...train, ...validation].sort((a, b) => a - b)).toEqual([...table.labels.keys()]);
-    expect(reference.toSorted()).toEqual(validation.toSorted());
+    expect([...split.test, ...train, ...reference].sort((a, b) => a - b)).toEqual([...table.labels.keys()]);
+    expect([...reference]).toEqual(expect.arrayContaining([...validation]));
     expect(reference.some((row) => table.labels[row] === 1)).toBe(true);
   });
 
