@@ -9,6 +9,8 @@ type Pair = [number, number];
 export function forwardOf({ className, config, mask }: GraphLayer): Forward | undefined {
   const isPadded = config.padding === 'same' && config.data_format === 'channels_last';
   if (className.startsWith('AveragePooling') && isPadded) return paddedAverage;
+  if (className === 'LayerNormalization' && (config.center === false || config.scale === false))
+    return layerNormalization;
   return className === 'GlobalAveragePooling1D' && mask !== undefined ? maskedMean : FORWARD[className];
 }
 
@@ -88,6 +90,16 @@ const batchNormalization: Forward = (x, { core, config, weights, isTraining }) =
   const factor = core.mul(core.rsqrt(core.add(found.variance, epsilon)), gamma ?? 1);
   const shift = core.sub(beta ?? 0, core.mul(found.mean, factor));
   return core.add(core.mul(x, core.reshape(factor, sides)), core.reshape(shift, sides));
+};
+
+/** For layers without beta or gamma, which TensorFlow.js cannot differentiate. */
+const layerNormalization: Forward = (x, { core, config, weights: { gamma, beta } }) => {
+  const axes = [config.axis as number | number[]].flat().map((axis) => (axis + x.rank) % x.rank);
+  const sides = x.shape.map((side, i) => (axes.includes(i) ? side : 1));
+  const { mean, variance } = core.moments(x, axes, true);
+  const normalized = core.mul(core.sub(x, mean), core.rsqrt(core.add(variance, config.epsilon as number)));
+  const scaled = gamma === undefined ? normalized : core.mul(normalized, core.reshape(gamma, sides));
+  return beta === undefined ? scaled : core.add(scaled, core.reshape(beta, sides));
 };
 
 const FORWARD: Readonly<Record<string, Forward>> = {

@@ -55,7 +55,7 @@ describe('the files of a model', () => {
       { mounts },
       signal,
     );
-    expect(text(start?.weights)).toBe('weights');
+    expect(start).toMatchObject({ weights: Buffer.from('weights') });
     await release?.();
     const other = digits({ architecture: { from: { claim, sha256: '0'.repeat(64) } } });
     await expect(loadFiles(other, { mounts }, signal)).rejects.toMatchObject({ reason: 'DataDigestMismatch' });
