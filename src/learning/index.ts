@@ -33,6 +33,7 @@ export type {
   RawInput,
   TrainedWeights,
 } from './inference/pretrained/protocol.ts';
+export { convertWeights, needsConversion } from './model/convert-weights.ts';
 export { describeModel, descriptionOf, type ModelDescription, withoutAccess } from './model/description.ts';
 export { GRAPH_INPUT, type Graph, type GraphLayer, graphOf } from './model/graph.ts';
 export { type LayersModelParts, layersModelOf } from './model/layers-model.ts';

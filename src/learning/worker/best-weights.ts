@@ -29,6 +29,7 @@ export class BestWeights {
   readonly #gap: number | undefined;
   #best: Validated | undefined;
   #dueAge: number;
+  #isFinal = false;
 
   constructor({ lossOf, rows, batchSize, gap }: BestWeightsOptions) {
     this.#gap = gap;
@@ -49,9 +50,15 @@ export class BestWeights {
     return isBest ? best.loss : this.#lossOf(weights);
   }
 
+  /** Takes restored weights as the first best ones. @param isFinal whether later weights are ignored */
+  startWith(weights: Float32Array, isFinal: boolean): void {
+    this.observe(weights, 0, true);
+    this.#isFinal = isFinal;
+  }
+
   /** Validates the weights if that is due at this age, or is forced. */
   observe(weights: Float32Array, age: number, isForced = false): void {
-    if (age < this.#dueAge && !isForced) return;
+    if (this.#isFinal || (age < this.#dueAge && !isForced)) return;
     const gap = this.#gap;
     this.#dueAge = age + (gap === undefined ? Math.min(this.#maxGap, age * GROWTH) : gap - (age % gap));
     const loss = this.#lossOf(weights);

@@ -1,4 +1,5 @@
 import { ModelError, type Tables } from '../../data/index.ts';
+import { isSameScaling } from '../model/feature-scaling.ts';
 import type { RecordShape } from '../model/input-shape.ts';
 import { selfScalingOf } from '../model/scaling-layer.ts';
 import { type Start, startOf } from '../model/start-model.ts';
@@ -6,7 +7,7 @@ import { vocabularyOf } from '../model/topology.ts';
 import { fromTensors } from '../model/weight-layout.ts';
 import type { TargetScaling } from '../types.ts';
 import type { EngineOptions } from './prepared.ts';
-import { checkScaling, checkTables, isSameScaling } from './restore.ts';
+import { checkScaling, checkTables } from './restore.ts';
 
 const UNNAMED =
   'The model.json of architecture.from has no names of columns, categories and classes, so they must be in the order of its ' +

@@ -2,15 +2,17 @@
 import { deepEqual } from '../../base/index.ts';
 import { DataError, type InputScaling, ModelError, type TableSchema, type Tables } from '../../data/index.ts';
 import type { ModelDescription } from '../model/description.ts';
+import { isNear, isSameScaling } from '../model/feature-scaling.ts';
 import type { LearnableModelSpec } from '../spec.ts';
 import type { PulledModel } from '../types.ts';
 import type { EngineOptions } from './prepared.ts';
 
-/** Numbers of a spec are decimal text, and those of a version are often float32. */
-const TOLERANCE = 1e-6;
-
 export const pulledOf = ({ start }: Pick<EngineOptions, 'start'>): PulledModel | undefined =>
   start !== undefined && 'description' in start ? start : undefined;
+
+/** Whether `serving.version` is the CID that the pulled version had in its former Model. */
+export const pinsPulled = (options: EngineOptions): boolean =>
+  options.model.spec.serving?.version === (pulledOf(options)?.version ?? null);
 
 /** The options with which the data are read as those of the pulled version were. @throws ModelError if the spec contradicts it */
 export function restoring(given: EngineOptions, pulled: PulledModel): EngineOptions {
@@ -70,22 +72,6 @@ export function checkScaling(tables: Tables, { data }: LearnableModelSpec, pulle
     `The model of architecture.from keeps the scaling that it was trained with, but the spec has another. Remove ${field}.`,
   );
 }
-
-export function isSameScaling(one: InputScaling, other: InputScaling, columns: number): boolean {
-  const at = ({ factor, offset }: InputScaling, c: number): Affine => ({
-    factor: typeof factor === 'number' ? factor : (factor[c] ?? Number.NaN),
-    offset: offset?.[c] ?? 0,
-  });
-  for (let c = 0; c < columns; c++) if (!isNear(at(one, c), at(other, c))) return false;
-  return true;
-}
-
-type Affine = Readonly<Record<'offset' | 'factor', number | string>>;
-
-const isNear = (one: Affine, other: Affine): boolean =>
-  (['offset', 'factor'] as const).every(
-    (key) => Math.abs(Number(one[key]) - Number(other[key])) <= TOLERANCE * Math.abs(Number(other[key])),
-  );
 
 function checkBase({ model, base }: EngineOptions, pulled: PulledModel): void {
   const [given, wanted] = [model.spec.architecture.pretrained, pulled.description.architecture.pretrained];

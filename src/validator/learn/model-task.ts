@@ -1,6 +1,7 @@
 import type { Logger } from 'pino';
 import { type Metrics, REASONS } from '../../api/index.ts';
 import { backoffMs } from '../../base/index.ts';
+import type { Manifest } from '../../chunks/index.ts';
 import { DataError, type DataProgress, ModelError, type OnDataProgress, type PartitionSlot } from '../../data/index.ts';
 import { isVolumeFull } from '../../disk/index.ts';
 import {
@@ -21,6 +22,7 @@ import { Deliveries } from './deliveries.ts';
 import type { ExchangeLoop } from './exchange-loop.ts';
 import { exchangeLoopOf, type NeighbourOptions } from './exchange-model.ts';
 import { UserRowsFeeder, type UserRowsSource } from './feed-user-rows.ts';
+import { followExport } from './follow-export.ts';
 import { progressLogger } from './log-progress.ts';
 import { movedDivergence, reportedLoss } from './measurements.ts';
 import { SameData } from './same-data.ts';
@@ -54,6 +56,8 @@ export interface ModelTaskOptions
   readonly watchData?: (model: TrainingModel) => DataWatch;
   /** The newest certified version that neighbours know, if its age is above `age`. */
   readonly catchUp: (model: TrainingModel, age: number, signal: AbortSignal) => Promise<Snapshot | undefined>;
+  /** The manifest of the newest certified version that is stored here. */
+  readonly newestManifest?: (uid: string, signal: AbortSignal) => Promise<Manifest | undefined>;
   /** The age has grown; called after every update. */
   readonly aged: (task: ModelTask) => void;
   /** User rows that the model is trained on too. */
@@ -227,6 +231,7 @@ export class ModelTask {
       if (this.#divergedAt === undefined) this.#clearProblem();
       this.#log.info(from, resumed === undefined ? 'starts to learn' : 'resumes learning from its checkpoint');
       this.#origin = await chooseStart(learner, resumed, await options.catchUp(model, age, end), this.#log);
+      await followExport(learner, model.spec, await options.newestManifest?.(model.uid, end), this.#log);
       this.#progress = { ...this.#progress, age: this.#origin.age };
       this.sameData.check();
       const loop = this.#exchangeLoop(learner);

@@ -1,0 +1,108 @@
+/** Converts weights for data whose columns, categories or classes are in another order, or are scaled in another way. Pure. */
+import { deepEqual } from '../../base/index.ts';
+import type { NamedTensor } from '../types.ts';
+import type { ModelDescription } from './description.ts';
+import { scalingAt } from './feature-scaling.ts';
+import { GRAPH_INPUT, type GraphLayer, graphOf } from './graph.ts';
+
+/** Weights of a Dense layer. The kernel has a row for each input. */
+interface Dense {
+  readonly kernel: Float32Array;
+  readonly bias: Float32Array | undefined;
+  readonly units: number;
+}
+
+/** Whether the weights of one model fit the other, but mean something else there. */
+export function needsConversion(from: ModelDescription, to: ModelDescription): boolean {
+  const form = ({ task, architecture, columns, classes, shape }: ModelDescription) => [
+    task,
+    architecture,
+    columns,
+    classes,
+    shape,
+  ];
+  const meaning = (one: ModelDescription) => [featureNames(one), one.schema?.classes, one.scaling, one.targetScaling];
+  return (
+    to.architecture.pretrained?.lora === undefined &&
+    deepEqual(form(from), form(to)) &&
+    !deepEqual(meaning(from), meaning(to))
+  );
+}
+
+/**
+ * A copy of weights of `from` with which `to` predicts the same. The input is converted if only Dense layers read it, and the output
+ * if a Dense layer has a unit for each class or the quantity. Offsets need a bias.
+ * @param isRescaled false: only the order is converted, which is right if the data have other units
+ */
+export function convertWeights(
+  tensors: readonly NamedTensor[],
+  from: ModelDescription,
+  to: ModelDescription,
+  isRescaled: boolean,
+): NamedTensor[] {
+  const copy = tensors.map((tensor) => ({ ...tensor, data: tensor.data.slice() }));
+  const denseOf = ({ name, className, shape }: GraphLayer): Dense[] => {
+    const [kernel, bias] = ['kernel', 'bias'].map((own) => copy.find((one) => one.name === `${name}/${own}`)?.data);
+    return className === 'Dense' && kernel !== undefined ? [{ kernel, bias, units: shape.at(-1) ?? 0 }] : [];
+  };
+  const isHead = to.architecture.pretrained !== undefined;
+  const { layers } = graphOf(isHead ? { ...to, architecture: { preset: 'logistic' } } : to);
+  const readers = layers.filter(({ inputs }) => inputs.includes(GRAPH_INPUT));
+  const first = readers.flatMap(denseOf);
+  if (first.length === readers.length) for (const layer of first) convertInput(layer, from, to, isRescaled);
+  for (const layer of layers.slice(-1).flatMap(denseOf)) {
+    reorderClasses(layer, from, to);
+    if (isRescaled) rescaleTarget(layer, from, to);
+  }
+  return copy;
+}
+
+function convertInput(
+  { kernel, bias, units }: Dense,
+  from: ModelDescription,
+  to: ModelDescription,
+  isRescaled: boolean,
+): void {
+  const old = kernel.slice();
+  for (const [row, source] of sourcesOf(featureNames(from), featureNames(to), to.columns).entries()) {
+    const now = scalingAt(to.scaling, row);
+    const before = isRescaled ? scalingAt(from.scaling, source) : now;
+    // A constant column has the factor 0.
+    const ratio = now.factor === 0 ? 1 : before.factor / now.factor;
+    for (let unit = 0; unit < units; unit++) {
+      const weight = old[source * units + unit] ?? 0;
+      kernel[row * units + unit] = weight * ratio;
+      if (bias !== undefined) bias[unit] = (bias[unit] ?? 0) + weight * (now.offset - before.offset) * before.factor;
+    }
+  }
+}
+
+function reorderClasses({ kernel, bias, units }: Dense, from: ModelDescription, to: ModelDescription): void {
+  const sources = sourcesOf(from.schema?.classes ?? [], to.schema?.classes ?? [], units);
+  for (const values of [kernel, bias])
+    values?.set(values.map((_, i) => values[i - (i % units) + (sources[i % units] ?? 0)] ?? 0));
+}
+
+function rescaleTarget(
+  { kernel, bias }: Dense,
+  { targetScaling: from }: ModelDescription,
+  { targetScaling: to }: ModelDescription,
+): void {
+  if (from === undefined || to === undefined) return;
+  kernel.set(kernel.map((weight) => (weight * to.factor) / from.factor));
+  bias?.set(bias.map((value) => (value / from.factor + from.offset - to.offset) * to.factor));
+}
+
+/** The earlier index of each name. New names take the places that are left in their order, so renaming changes nothing. */
+function sourcesOf(before: readonly string[], now: readonly string[], length: number): number[] {
+  const places = new Map(before.map((name, i) => [name, i]));
+  const found = Array.from({ length }, (_, i) => places.get(now[i] ?? ''));
+  const taken = new Set(found);
+  const left = found.keys().filter((i) => !taken.has(i));
+  return found.map((place, i) => place ?? left.next().value ?? i);
+}
+
+const featureNames = ({ schema }: ModelDescription): string[] =>
+  (schema?.columns ?? []).flatMap(({ name, categories = [''] }, i) =>
+    categories.map((one) => JSON.stringify([name ?? i, one])),
+  );
