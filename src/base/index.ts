@@ -14,3 +14,4 @@ export * from './log.ts';
 export * from './one-at-a-time.ts';
 export * from './quantity.ts';
 export * from './random.ts';
+export * from './tokenization.ts';

@@ -1,5 +1,5 @@
 /** Reads the data of language models: texts, chats, and prompts with completions. */
-import { isRecord } from '../../base/index.ts';
+import { deepEqual, isRecord } from '../../base/index.ts';
 import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { type ByteSource, watchedSource } from '../files/byte-source.ts';
@@ -14,17 +14,24 @@ import { shownName } from '../typed/typed-table.ts';
 interface Message {
   readonly role: string;
   readonly content: string;
+  /** Whether the file says that it is not to be learned: by `weight: 0`, or as a part of `prompt`. */
+  readonly isContext?: boolean;
 }
 
 /** One row of a file. A plain text is a completion without a prompt. */
 export type Conversation = { readonly row: number } & (
   | { readonly prompt: string; readonly completion: string }
-  | { readonly messages: readonly Message[] }
+  | {
+      readonly messages: readonly Message[];
+      /** Why the row cannot be learned as it is meant, and the fix. */
+      readonly unsupported?: string | undefined;
+    }
 );
 
 type ConversationSpec = Pick<DataSpec, 'format' | 'text' | 'dialect'>;
 
 const FORMS = '{"text": ...}, {"messages": [{"role": ..., "content": ...}]} or {"prompt": ..., "completion": ...}';
+const TOOL_KEYS = ['tool_calls', 'function_call', 'tools', 'functions'];
 
 /**
  * The rows of a file, one after another.
@@ -60,15 +67,45 @@ function conversationOf(record: unknown, row: number, file: string, keys: Conver
     return { row, prompt: '', completion: parts.join('\n') };
   }
   const { text, prompt, completion } = record;
-  const messages = Array.isArray(prompt) && Array.isArray(completion) ? [...prompt, ...completion] : record.messages;
+  const isPair = Array.isArray(prompt) && Array.isArray(completion);
+  const messages = isPair ? [...prompt, ...completion] : record.messages;
   if (Array.isArray(messages)) {
+    const unsupported = toolsIn([...messages, record]) ?? wrongWeightIn(messages);
     const wrong = messages.findIndex((message) => !isMessage(message));
+    if (wrong >= 0 && unsupported !== undefined)
+      throw new DataError('DataMalformed', `Row ${row} of ${file} cannot be used. ${unsupported}`);
     if (wrong >= 0) throw fail(`has no texts in "role" and "content" of message ${wrong + 1}`);
-    return { row, messages: messages.map(({ role, content }: Message) => ({ role, content })) };
+    const given = isPair ? prompt.length : 0;
+    return {
+      row,
+      messages: messages.map(({ role, content, weight }, at) => ({
+        role,
+        content,
+        isContext: at < given || weight === 0,
+      })),
+      unsupported,
+    };
   }
   if (typeof prompt === 'string' && typeof completion === 'string') return { row, prompt, completion };
   if (typeof text === 'string' || text === null) return { row, prompt: '', completion: text ?? '' };
   throw fail(`is not ${FORMS}, and data.text names no other key`);
+}
+
+/** Serving takes no tools, so a model that has learned with them would never see such a prompt. */
+function toolsIn(parts: readonly unknown[]): string | undefined {
+  const key = TOOL_KEYS.find((name) =>
+    parts.some((part) => isRecord(part) && part[name] && !deepEqual(part[name], [])),
+  );
+  return key && `It has "${key}", but tools are not supported. Write them as text in "content", or remove the row.`;
+}
+
+function wrongWeightIn(messages: readonly unknown[]): string | undefined {
+  const at = messages.findIndex(
+    (one) => isRecord(one) && (one.weight ?? 0) !== 0 && !(one.weight === 1 && one.role === 'assistant'),
+  );
+  return at < 0
+    ? undefined
+    : `The "weight" of message ${at + 1} must be 0, or 1 for the role "assistant". Change or remove it.`;
 }
 
 const isMessage = (value: unknown): value is Message =>

@@ -1,32 +1,32 @@
 import { z } from 'zod';
-import { errorMessage } from '../../base/index.ts';
+import { errorMessage, type Tokenization } from '../../base/index.ts';
 import { malformed, PretrainedError } from '../errors.ts';
 import type { Checkpoint } from './checkpoint.ts';
+import { type Encoding, encodingOf } from './tokens/encoding.ts';
+import type { AddedToken, Library } from './tokens/library.ts';
 import { readWordPieces } from './word-pieces.ts';
 
+interface EncodeOptions {
+  readonly addSpecialTokens: boolean;
+  /** Whether the text follows other tokens directly, so that no space is put before it. */
+  readonly isContinuation?: boolean;
+  /** Default: the current one. */
+  readonly tokenization?: Tokenization | undefined;
+}
+
 /** Converts between text and token ids, as the library tokenizers does. */
-export interface Tokenizer {
+export interface Tokenizer extends Pick<Encoding, 'encodeSections'> {
   /** The content of tokenizer_config.json. */
   readonly config: Readonly<Record<string, unknown>>;
+  readonly addedTokens: readonly AddedToken[];
+  /** Of the token for characters that the vocabulary lacks. */
+  readonly unknownId: number | undefined;
   /** Does not truncate. */
-  encode(text: string, options: { readonly addSpecialTokens: boolean }): readonly number[];
+  encode(text: string, options: EncodeOptions): readonly number[];
   /** Leaves out special tokens. */
   decode(ids: readonly number[]): string;
   idOf(token: string): number | undefined;
   highestId(): number;
-}
-
-/** The part of @huggingface/tokenizers that is used. Its own declarations do not resolve under Node's rules. */
-interface Library {
-  readonly Tokenizer: new (
-    definition: object,
-    config: object,
-  ) => {
-    encode(text: string, options: { add_special_tokens: boolean }): { ids: number[] };
-    decode(ids: number[], options: { skip_special_tokens: boolean; clean_up_tokenization_spaces: boolean }): string;
-    token_to_id(token: string): number | undefined;
-    get_vocab(withAddedTokens: boolean): Map<string, number>;
-  };
 }
 
 /** @throws PretrainedError */
@@ -41,11 +41,19 @@ export async function loadTokenizer(checkpoint: Checkpoint): Promise<Tokenizer> 
   const config = (await checkpoint.json('tokenizer_config.json', z.looseObject({}))) ?? {};
   const library = (await import('@huggingface/tokenizers')) as unknown as Library;
   const tokenizer = blamingFile(() => new library.Tokenizer(definition, config));
+  const encoding = blamingFile(() => encodingOf({ definition: { ...definition }, config }, tokenizer, library));
   const decoding = { skip_special_tokens: true, clean_up_tokenization_spaces: false };
   return {
     config,
-    encode: (text, { addSpecialTokens }) =>
-      blamingFile(() => tokenizer.encode(text, { add_special_tokens: addSpecialTokens }).ids),
+    addedTokens: tokenizer.added_tokens,
+    unknownId: tokenizer.model.unk_token_id ?? undefined,
+    encode: (text, { addSpecialTokens, isContinuation, tokenization }) =>
+      blamingFile(() =>
+        tokenization === 1
+          ? tokenizer.encode(text, { add_special_tokens: addSpecialTokens }).ids
+          : encoding.encode(text, isContinuation ? 'continuation' : 'first', addSpecialTokens),
+      ),
+    encodeSections: (...given) => blamingFile(() => encoding.encodeSections(...given)),
     decode: (ids) => (ids.length === 0 ? '' : tokenizer.decode([...ids], decoding)),
     idOf: (token) => tokenizer.token_to_id(token),
     highestId: () => blamingFile(() => [...tokenizer.get_vocab(true).values()].reduce((a, b) => Math.max(a, b), 0)),

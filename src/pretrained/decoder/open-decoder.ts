@@ -3,6 +3,7 @@ import { type Elementary, mathOf } from '../../base/index.ts';
 import type { Checkpoint, Tokenizer } from '../checkpoint/index.ts';
 import { loadTokenizer } from '../checkpoint/tokenizer.ts';
 import { malformed, PretrainedError } from '../errors.ts';
+import { chatOf } from './chat.ts';
 import { chatTemplateOf, loadChatTemplate, specialTokensOf } from './chat-template.ts';
 import { type Architecture, requireSetting } from './family.ts';
 import { gpt2 } from './gpt2.ts';
@@ -39,6 +40,9 @@ export async function openDecoder(
   const tokenizer = await loadTokenizer(checkpoint);
   const specialTokens = await specialTokensOf(checkpoint, tokenizer);
   const render = await loadChatTemplate(checkpoint, specialTokens, isExact);
+  const source = await chatTemplateOf(checkpoint);
+  const endTokens = await endTokensOf(checkpoint, tokenizer, specialTokens.eos_token, vocabulary);
+  const endTexts = tokenizer.addedTokens.filter(({ id }) => endTokens.includes(id)).map(({ content }) => content);
   return {
     contextLength,
     vocabulary,
@@ -47,10 +51,10 @@ export async function openDecoder(
     isExact,
     tokenizer,
     network,
-    endTokens: await endTokensOf(checkpoint, tokenizer, specialTokens.eos_token, vocabulary),
-    isChatDated: (await chatTemplateOf(checkpoint))?.includes('strftime_now') === true,
-    chat: (messages, { addGenerationPrompt }) =>
-      tokenizer.encode(render(messages, addGenerationPrompt), { addSpecialTokens: false }),
+    endTokens,
+    hasChatTemplate: source !== undefined,
+    isChatDated: source?.includes('strftime_now') === true,
+    ...chatOf({ tokenizer, render, source: source ?? '', namedTokens: [...Object.values(specialTokens), ...endTexts] }),
     forward: (g, lora) => network.forward(g, lora),
     feeds: (batch) => network.feeds(batch),
   };

@@ -1,4 +1,5 @@
 import type { Lora } from '../../api/index.ts';
+import type { Tokenization } from '../../base/index.ts';
 import type { NamedTensor } from '../../codec/index.ts';
 import type { GraphBuilder, Tensor, Value } from '../../graph/index.ts';
 import type { AdapterInput, Tokenizer } from '../checkpoint/index.ts';
@@ -33,13 +34,22 @@ export interface DecoderModel {
   readonly network: Network;
   /** Tokens that end a completion. The first one also ends a text in training. */
   readonly endTokens: readonly number[];
+  readonly hasChatTemplate: boolean;
   /** Whether the chat template reads the clock. */
   readonly isChatDated: boolean;
   /**
-   * The tokens of a conversation, by the chat template.
+   * The tokens of a conversation, by the chat template. Only the template writes control tokens: in a message they are text.
    * @throws BadInputError if the model has no template, or the template refuses the messages or exceeds its limits
    */
-  chat(messages: readonly ChatMessage[], options: { readonly addGenerationPrompt: boolean }): readonly number[];
+  chat(
+    messages: readonly ChatMessage[],
+    options: { readonly addGenerationPrompt: boolean; readonly tokenization?: Tokenization | undefined },
+  ): readonly number[];
+  /** The prompt that `chat` makes of messages, and from `start` on the tokens of an answer to them. @throws as `chat` */
+  answer(
+    messages: readonly ChatMessage[],
+    content: string,
+  ): { readonly tokens: readonly number[]; readonly start: number };
   /** @throws PretrainedError if the tensors do not match config.json */
   forward(g: GraphBuilder, lora?: Lora): DecoderValues;
   /** The inputs of that graph, without the adapter. Sequences are padded on the right to the longest one. */

@@ -1,9 +1,10 @@
+import type { Tokenization } from '../../base/index.ts';
 import type { Value } from '../../graph/index.ts';
 import type { Checkpoint } from '../checkpoint/index.ts';
 import type { Layers } from '../checkpoint/layers.ts';
 import type { Sizes } from './block.ts';
 import type { Pool, PoolingMode } from './pooling.ts';
-import type { EncoderModel } from './types.ts';
+import type { EncoderInput, EncoderModel, PreparedInput } from './types.ts';
 
 /** Reads the config.json of one `model_type`. @throws PretrainedError */
 export type Family = (checkpoint: Checkpoint) => TextNetwork | ImageNetwork;
@@ -56,9 +57,10 @@ export interface ImageNetwork extends Network {
 }
 
 /** The part of an encoder that depends on its modality. */
-export interface Input extends Pick<EncoderModel, 'maxTokens' | 'prepare' | 'feeds'> {
+export interface Input extends Pick<EncoderModel, 'maxTokens' | 'feeds'> {
   readonly pooling: PoolingMode;
   readonly isNormalized: boolean;
+  prepare(input: EncoderInput, tokenization: Tokenization): Promise<PreparedInput>;
   /** Adds the inputs and the network to a graph. */
   encode(layers: Layers): Pool;
 }

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { TOKENIZATION, type Tokenization } from '../../base/index.ts';
 import type { Checkpoint } from '../checkpoint/index.ts';
 import { Layers } from '../checkpoint/layers.ts';
 import { PretrainedError } from '../errors.ts';
@@ -38,7 +39,7 @@ export async function openEncoder(checkpoint: Checkpoint): Promise<EncoderModel>
   const { prefix, defaultTargets, sizes } = network;
   const spellings = (name: string): readonly string[] =>
     [name, network.storedName?.(name) ?? legacyName(name)].flatMap((one) => [one, `${prefix}.${one}`]);
-  return {
+  const withTokenization = (tokenization: Tokenization): EncoderModel => ({
     modality: network.modality,
     dimensions: sizes.size,
     ...(network.modality === 'text' && { vocabulary: network.vocabulary }),
@@ -46,7 +47,8 @@ export async function openEncoder(checkpoint: Checkpoint): Promise<EncoderModel>
     ...(classifier === undefined ? {} : { classifier }),
     // Scores before and after the mask and softmax, and the widest layers.
     activationBytes: (tokens) => 4 * tokens * (3 * sizes.heads * tokens + 3 * sizes.inner + 6 * sizes.size),
-    prepare: input.prepare,
+    prepare: (given) => input.prepare(given, tokenization),
+    withTokenization,
     feeds: input.feeds,
     forward(g, lora) {
       if (lora !== undefined && input.pooling === 'max') {
@@ -67,7 +69,8 @@ export async function openEncoder(checkpoint: Checkpoint): Promise<EncoderModel>
         blockInputs: layers.blockInputs,
       };
     },
-  };
+  });
+  return withTokenization(TOKENIZATION);
 }
 
 /** Checkpoints that were converted from TensorFlow have these names. */

@@ -36,9 +36,11 @@ export async function textInput(checkpoint: Checkpoint, network: TextNetwork): P
     maxTokens,
     pooling: settings.pooling,
     isNormalized: settings.isNormalized,
-    async prepare(input) {
+    async prepare(input, tokenization) {
       if (typeof input !== 'string') throw new BadInputError('This model reads texts, not images. Send a text.');
-      const ids = firstTokens(tokenizer, input, maxTokens, settings.isLowerCase);
+      const encode = (text: string): readonly number[] =>
+        tokenizer.encode(settings.isLowerCase ? text.toLowerCase() : text, { addSpecialTokens: false, tokenization });
+      const ids = firstTokens(encode, input, maxTokens);
       const all = Int32Array.from([...before, ...known(ids.slice(0, room)), ...after]);
       if (all.length === 0) throw new BadInputError('The text has no tokens. Send a text that is not empty.');
       return all;
@@ -73,11 +75,11 @@ export async function textInput(checkpoint: Checkpoint, network: TextNetwork): P
 }
 
 /** Tokens of a text, of which the first `count` are as if all of it had been tokenized. */
-function firstTokens(tokenizer: Tokenizer, text: string, count: number, isLowerCase: boolean): readonly number[] {
+function firstTokens(encode: (text: string) => readonly number[], text: string, count: number): readonly number[] {
   let ids: readonly number[] = [];
   for (const characters of CHARACTERS_PER_TOKEN) {
     const start = text.slice(0, characters * count).toWellFormed();
-    ids = tokenizer.encode(isLowerCase ? start.toLowerCase() : start, { addSpecialTokens: false });
+    ids = encode(start);
     if (start.length === text.length || ids.length >= count + CUT_TOKENS) break;
   }
   return ids;

@@ -1,4 +1,5 @@
 import type { Lora } from '../../api/index.ts';
+import type { Tokenization } from '../../base/index.ts';
 import type { NamedTensor } from '../../codec/index.ts';
 import type { GraphBuilder, Tensor, Value } from '../../graph/index.ts';
 import type { AdapterInput } from '../checkpoint/index.ts';
@@ -35,6 +36,8 @@ export interface EncoderModel {
   activationBytes(tokens: number): number;
   /** @throws BadInputError if it is of the other modality, or not a valid image */
   prepare(input: EncoderInput): Promise<PreparedInput>;
+  /** The same model, whose `prepare` follows these rules. */
+  withTokenization(tokenization: Tokenization): EncoderModel;
   /** @throws PretrainedError if the tensors do not match config.json */
   forward(g: GraphBuilder, lora?: Lora): EncoderValues;
   /** The inputs of that graph for a batch, without the adapter. */

@@ -1,12 +1,14 @@
-import type { Conversation } from '../../../data/index.ts';
+import { commonLength, TOKENIZATION, type Tokenization } from '../../../base/index.ts';
+import { BadInputError, type Conversation } from '../../../data/index.ts';
 import type { DecoderModel, TokenSequence } from '../../../pretrained/index.ts';
+import { allAssistantTurns, learnedTurns, type Masked } from './learned-turns.ts';
 
 /** Texts are split into pieces with this many predicted tokens. Short rows make short steps, and so frequent exchanges. */
 export const PIECE_TOKENS = 128;
 /** Chats and prompts with completions cannot be split, and are truncated to this length. Memory grows with it. */
 const MAX_TOKENS = 512;
 
-type Tokenizing = Pick<DecoderModel, 'tokenizer' | 'chat' | 'endTokens' | 'contextLength'>;
+type Tokenizing = Pick<DecoderModel, 'tokenizer' | 'chat' | 'answer' | 'endTokens' | 'contextLength'>;
 
 export const maxTokensOf = ({ contextLength }: Tokenizing): number => Math.min(contextLength, MAX_TOKENS);
 
@@ -16,34 +18,37 @@ export interface Tokenized {
   readonly isTruncated: boolean;
 }
 
-/** Only completions and the turns of the assistant count in the loss. @throws BadInputError if the chat template fails */
-export function tokenize(model: Tokenizing, conversation: Conversation): Tokenized {
+/**
+ * Only completions and the answers of the assistant count in the loss.
+ * @throws BadInputError if the chat template fails, or the row cannot be learned as it is meant
+ */
+export function tokenize(
+  model: Tokenizing,
+  conversation: Conversation,
+  tokenization: Tokenization = TOKENIZATION,
+): Tokenized {
   const limit = maxTokensOf(model);
   if ('messages' in conversation) {
-    const { messages } = conversation;
-    if (!messages.some(({ role }) => role === 'assistant')) return { sequences: [], isTruncated: false };
-    const all = model.chat(messages, { addGenerationPrompt: false });
-    const lengthOf = (count: number, addGenerationPrompt: boolean): number =>
-      count === messages.length
-        ? all.length
-        : commonLength(all, model.chat(messages.slice(0, count), { addGenerationPrompt }));
-    const predicted: number[] = [];
-    for (const [turn, { role }] of messages.entries()) {
-      if (role !== 'assistant') continue;
-      const start = turn === 0 ? 1 : lengthOf(turn, true);
-      if (start >= limit) break;
-      predicted.push(...range(start, Math.min(limit, lengthOf(turn + 1, false))));
-    }
-    return { sequences: sequenceOf(all, [...new Set(predicted)]), isTruncated: all.length > limit };
+    const { messages, unsupported } = conversation;
+    if (tokenization === 1) return truncated(allAssistantTurns(model, messages, limit), limit);
+    if (unsupported !== undefined) throw new BadInputError(unsupported);
+    return truncated(learnedTurns(model, messages, limit), limit);
   }
   const { prompt, completion } = conversation;
   if (completion.trim() === '') return { sequences: [], isTruncated: false };
-  const encode = (text: string): readonly number[] => model.tokenizer.encode(text, { addSpecialTokens: true });
-  const text = encode(prompt + completion);
-  const all = model.endTokens.includes(text.at(-1) ?? -1) ? text : text.concat(model.endTokens.slice(0, 1));
+  const { tokenizer, endTokens } = model;
+  const encode = (text: string): readonly number[] => tokenizer.encode(text, { addSpecialTokens: true, tokenization });
+  const ended = (text: readonly number[]): readonly number[] =>
+    endTokens.includes(text.at(-1) ?? -1) ? text : text.concat(endTokens.slice(0, 1));
+  const all = ended(encode(prompt + completion));
   if (prompt !== '') {
-    const predicted = range(commonLength(all, encode(prompt)), Math.min(limit, all.length));
-    return { sequences: sequenceOf(all, predicted), isTruncated: all.length > limit };
+    const served = encode(prompt);
+    // A model that is given the prompt could never write a token that spans its end.
+    const tokens =
+      tokenization === 1 || commonLength(all, served) === served.length
+        ? all
+        : ended(served.concat(tokenizer.encode(completion, { addSpecialTokens: false, isContinuation: true })));
+    return truncated([{ tokens, spans: [[commonLength(tokens, served), tokens.length]] }], limit);
   }
   // Pieces have equal lengths, and overlap by one token so that each is predicted once.
   const pieces = Math.ceil((all.length - 1) / Math.min(PIECE_TOKENS, limit - 1));
@@ -55,6 +60,13 @@ export function tokenize(model: Tokenizing, conversation: Conversation): Tokeniz
   return { sequences, isTruncated: false };
 }
 
+function truncated(all: readonly Masked[], limit: number): Tokenized {
+  const sequences = all.flatMap(({ tokens, spans }) =>
+    sequenceOf(tokens, [...new Set(spans.flatMap(([start, end]) => range(start, Math.min(limit, end))))]),
+  );
+  return { sequences, isTruncated: all.some(({ tokens }) => tokens.length > limit) };
+}
+
 /** The tokens up to the last predicted one. The first token cannot be predicted. */
 function sequenceOf(tokens: readonly number[], positions: readonly number[]): readonly TokenSequence[] {
   const predicted = Int32Array.from(positions.filter((at) => at > 0)).sort();
@@ -63,8 +75,3 @@ function sequenceOf(tokens: readonly number[], positions: readonly number[]): re
 }
 
 const range = (start: number, end: number): number[] => Array.from({ length: end - start }, (_, i) => start + i);
-
-function commonLength(a: readonly number[], b: readonly number[]): number {
-  const differing = b.findIndex((token, at) => token !== a[at]);
-  return differing < 0 ? b.length : differing;
-}
