@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
+import { ARITHMETIC, type Tokenization } from '../base/index.ts';
 import { cidText, count, digestText, type Identity, peerIdText, uidText, wireNameText } from '../membership/index.ts';
 import { identitySignature, signAsIdentity, stakeKeyText, verifyAsIdentity } from './identity-signature.ts';
 
@@ -22,6 +23,7 @@ const receiptSchema = z
     model: uidText.regex(/^[!-~]+$/, 'is not printable ASCII'),
     /** CID of the certified version, or of the base of a pretrained model. */
     version: cidText,
+    /** See `arithmeticOf`. */
     arithmetic: count,
     /** Peer id of the signer. */
     validator: peerIdText,
@@ -39,6 +41,16 @@ export type Receipt = z.infer<typeof receiptSchema>;
 
 export const signedReceiptSchema = z.strictObject({ receipt: receiptSchema, signature: identitySignature }).readonly();
 export type SignedReceipt = z.infer<typeof signedReceiptSchema>;
+
+/**
+ * The `arithmetic` of a receipt, which covers the tokenization too: it is the one field by which release 0.3.0 knows that it cannot
+ * repeat an answer.
+ */
+export const arithmeticOf = (tokenization: Tokenization): number => ARITHMETIC + tokenization - 1;
+
+/** The tokenization with which an answer is repeated; undefined if this release does not have its arithmetic. */
+export const tokenizationOf = ({ arithmetic }: Pick<Receipt, 'arithmetic'>): Tokenization | undefined =>
+  ([1, 2] as const).find((one) => arithmeticOf(one) === arithmetic);
 
 /** The digest of the body of a request or response. Texts count as UTF-8. */
 export const bodyDigest = (body: string | Uint8Array): string => createHash('sha256').update(body).digest('hex');

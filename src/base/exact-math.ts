@@ -1,7 +1,10 @@
 // Elementary functions that give the same bits on every processor. Those of `Math`, and `**`, are approximations that differ between x64
 // and arm64. These use only the operations that IEEE 754 rounds uniquely. The polynomials are those of fdlibm.
 
-/** The version of the exact arithmetic. Raise it with every change that alters a bit of an exact step or answer; see docs/adr/0034. */
+/**
+ * The version of the exact arithmetic. Raise it with every change that alters a bit of an exact step or answer; see docs/adr/0034. The
+ * next one is 3, since receipts use 2 for this arithmetic with tokenization 2.
+ */
 export const ARITHMETIC = 1;
 
 /** The sum is ln 2. The first part has so few bits that its product with an exponent is not rounded. */

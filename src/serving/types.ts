@@ -1,4 +1,5 @@
 import type { SignedReceipt } from '../audit/index.ts';
+import type { Tokenization } from '../base/index.ts';
 import type { Manifest } from '../chunks/index.ts';
 import type { NamedTensor } from '../codec/index.ts';
 import type { Instance } from '../data/index.ts';
@@ -90,6 +91,8 @@ export interface Call {
   /** JSON that is not parsed yet; empty without a body. */
   readonly body: string;
   readonly needsReceipt?: boolean | undefined;
+  /** To repeat a signed answer. Neither clients nor peers can set it. Default: the current one. */
+  readonly tokenization?: Tokenization | undefined;
   /** Aborted when nobody waits for the answer any more. */
   readonly signal?: AbortSignal | undefined;
 }

@@ -4,8 +4,15 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { modelUid } from '../../api/index.ts';
-import { bodyDigest, type ForgedAnswer, type Receipt, verifyReceipt } from '../../audit/index.ts';
-import { ARITHMETIC, silent, systemClock } from '../../base/index.ts';
+import {
+  arithmeticOf,
+  bodyDigest,
+  type ForgedAnswer,
+  type Receipt,
+  tokenizationOf,
+  verifyReceipt,
+} from '../../audit/index.ts';
+import { silent, systemClock, TOKENIZATION } from '../../base/index.ts';
 import { BadInputError, ModelError } from '../../data/index.ts';
 import { BaseUnusableError } from '../../learning/index.ts';
 import { Repeater } from '../../serving/index.ts';
@@ -73,9 +80,9 @@ export async function firstForged<T extends SignedRequest>(
       trained: trained && { manifest: trained.manifest, tensors: await trained.tensors() },
       base: base && { ...base, cache },
     });
-  const outputFor = async ({ input }: T): Promise<string> => {
+  const outputFor = async ({ input, receipt: { receipt } }: T): Promise<string> => {
     if (!isUtf8(input)) throw cannotRepeat('Its request is not UTF-8.');
-    return bodyDigest(await repeater.answer(Buffer.from(input).toString(), signal));
+    return bodyDigest(await repeater.answer(Buffer.from(input).toString(), signal, tokenizationOf(receipt)));
   };
   try {
     await load();
@@ -96,9 +103,9 @@ export async function firstForged<T extends SignedRequest>(
 
 /** @throws CommandError */
 export function checkArithmetic({ arithmetic }: Receipt): void {
-  if (arithmetic === ARITHMETIC) return;
+  if (tokenizationOf({ arithmetic }) !== undefined) return;
   throw failed(
-    `The answer was computed with version ${arithmetic} of the exact arithmetic, and this program has version ${ARITHMETIC}.`,
+    `The answer was computed with version ${arithmetic} of the exact arithmetic, and this program has version ${arithmeticOf(TOKENIZATION)}.`,
     'Use the release of murmur that the validators run.',
   );
 }

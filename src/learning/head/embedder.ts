@@ -61,6 +61,8 @@ export class Embedder {
     const { base, load } = this.#context;
     // The other runtimes differ in their last bits anyway, so they share their keys.
     const runtime = this.isExact ? `exact/${ARITHMETIC}` : (load.quantize ?? '');
+    // Embeddings of other tokens are neither read from the volume nor taken from peers.
+    const format = this.#model.modality === 'text' ? this.#model.tokenization : 1;
     const rowBytes = 4 * this.dimensions;
     const size = Math.max(1, Math.min(PART[this.#model.modality].rows, Math.floor(MAX_PART_BYTES / rowBytes)));
     return Array.from({ length: Math.ceil(examples.rows / size) }, (_, index) => {
@@ -69,7 +71,7 @@ export class Embedder {
         (_, i) => index * size + i,
       );
       const key = createHash('sha256')
-        .update(`murmuration/embeddings/1\0${kind}\0${base.cid}\0${runtime}\0`)
+        .update(`murmuration/embeddings/${format}\0${kind}\0${base.cid}\0${runtime}\0`)
         .update(Uint8Array.from(examples.digests.read(rows)))
         .digest('hex');
       return { key, bytes: rows.length * rowBytes, examples, rows };

@@ -36,6 +36,7 @@ export interface EncoderModel {
   activationBytes(tokens: number): number;
   /** @throws BadInputError if it is of the other modality, or not a valid image */
   prepare(input: EncoderInput): Promise<PreparedInput>;
+  readonly tokenization: Tokenization;
   /** The same model, whose `prepare` follows these rules. */
   withTokenization(tokenization: Tokenization): EncoderModel;
   /** @throws PretrainedError if the tensors do not match config.json */

@@ -1,16 +1,16 @@
-import { bodyDigest, type Receipt, type ReceiptVerb, type SignedReceipt } from '../../audit/index.ts';
-import type { Clock } from '../../base/index.ts';
-import { InferenceUnavailableError } from '../../learning/index.ts';
+import { arithmeticOf, bodyDigest, type Receipt, type ReceiptVerb, type SignedReceipt } from '../../audit/index.ts';
+import type { Clock, Tokenization } from '../../base/index.ts';
+import { InferenceUnavailableError, type PretrainedPredictor } from '../../learning/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import { labelOf, predictAnswer } from '../answers.ts';
 import { modelNameIn } from '../openai/requests.ts';
 import { pretrainedAnswer } from '../pretrained/pretrained-answer.ts';
 import type { Usage } from '../pretrained/types.ts';
-import type { Answer, Call, SingleServable, TwinServable } from '../types.ts';
+import type { Answer, Call, PretrainedServable, SingleServable, TwinServable } from '../types.ts';
 
-/** Adds the network, the arithmetic and the validator's keys, and signs. Undefined while it is not in the charter. */
+/** Adds the network and the validator's keys, and signs. Undefined while it is not in the charter. */
 export type Sign = (
-  what: Pick<Receipt, 'model' | 'version' | 'verb' | 'input' | 'output'>,
+  what: Pick<Receipt, 'model' | 'version' | 'arithmetic' | 'verb' | 'input' | 'output'>,
 ) => SignedReceipt | undefined;
 
 type SignedCall = Call & { readonly verb: ReceiptVerb };
@@ -19,22 +19,50 @@ const UNCOUNTED: Usage = { tokens: () => undefined, firstToken: () => undefined 
 
 /**
  * The answer that a receipt stands for. Its body follows from the version, the verb and the body of the call, and from nothing else:
- * not from the spec, the time or chance.
+ * not from the spec, the time or chance. It names the oldest arithmetic that gives it, so that most releases can check it.
  * @throws BadInputError, and what the predictor throws
  */
 export async function repeatableAnswer(
   servable: SingleServable,
   call: SignedCall,
   { name, clock, usage = UNCOUNTED }: { readonly name: string; readonly clock: Clock; readonly usage?: Usage },
-): Promise<Answer> {
-  if (!('open' in servable)) return predictAnswer(servable, call.body);
+): Promise<Answer & Pick<Receipt, 'arithmetic'>> {
+  if (!('open' in servable)) return { ...(await predictAnswer(servable, call.body)), arithmetic: arithmeticOf(1) };
   // OpenAI's answers repeat the name. Owners of a joint network may have different ones.
   const model = { name: call.verb === 'predict' ? name : modelNameIn(call.body), spec: {} };
   const counted: Usage = {
     tokens: (_name, input, output) => usage.tokens(name, input, output),
     firstToken: (_name, seconds) => usage.firstToken(name, seconds),
   };
-  return pretrainedAnswer(servable, model, { ...call, needsReceipt: true }, { usage: counted, random: () => 0, clock });
+  let oldest: Tokenization = 1;
+  const watched = withTokenization(servable, call.tokenization, (used) => {
+    if (used > oldest) oldest = used;
+  });
+  const options = { usage: counted, random: () => 0, clock };
+  const answer = await pretrainedAnswer(watched, model, { ...call, needsReceipt: true }, options);
+  return { ...answer, arithmetic: arithmeticOf(oldest) };
+}
+
+/** @param onResult gets the oldest tokenization that gives a result */
+function withTokenization(
+  servable: PretrainedServable,
+  tokenization: Tokenization | undefined,
+  onResult: (oldest: Tokenization) => void,
+): PretrainedServable {
+  const noted = <T extends Pick<Call, 'tokenization'>>(result: T): T => {
+    onResult(result.tokenization ?? 1);
+    return result;
+  };
+  const view = (predictor: PretrainedPredictor): PretrainedPredictor => ({
+    ...predictor,
+    encode: (inputs, signal) => predictor.encode(inputs, signal, { tokenization }).then(noted),
+    generate: (request, onPiece, signal) => predictor.generate(request, onPiece, signal, { tokenization }).then(noted),
+  });
+  return {
+    version: servable.version,
+    onUnusable: () => servable.onUnusable(),
+    open: () => servable.open().then((opened) => ({ ...opened, predictor: view(opened.predictor) })),
+  };
 }
 
 /**
@@ -49,16 +77,16 @@ export async function signedAnswer(
 ): Promise<Answer> {
   const input = bodyDigest(call.body);
   // One after the other: if there is memory for one base only, the second takes the place of the first.
-  const first = await repeatableAnswer(copies[0], call, { name, clock, usage });
+  const { arithmetic, ...first } = await repeatableAnswer(copies[0], call, { name, clock, usage });
   if (first.status !== 200) return first;
-  const second = await repeatableAnswer(copies[1], call, { name, clock });
+  const { arithmetic: again, ...second } = await repeatableAnswer(copies[1], call, { name, clock });
   if (second.status !== 200) return second;
   const output = bodyDigest(first.body);
-  if (output !== bodyDigest(second.body) || input !== bodyDigest(call.body)) {
+  if (output !== bodyDigest(second.body) || arithmetic !== again || input !== bodyDigest(call.body)) {
     onMismatch();
     throw new InferenceUnavailableError(`Two copies of model "${name}" gave different answers, and are loaded again.`);
   }
-  const receipt = sign({ model: uid, version: labelOf(version), verb: call.verb, input, output });
+  const receipt = sign({ model: uid, version: labelOf(version), arithmetic, verb: call.verb, input, output });
   if (receipt === undefined)
     throw new InferenceUnavailableError('This validator is not in the charter, and cannot sign.');
   return { ...first, receipt };

@@ -24,8 +24,9 @@ export const exactPretrained = (cache: PretrainedOptions['cache'], copy: number)
     const predictor = cache.predictor({ ...use, copy }, trained);
     return {
       load: () => predictor.load(EXACT),
-      encode: (inputs, signal) => predictor.encode(inputs, signal, EXACT),
-      generate: (request, onPiece, signal) => predictor.generate(request, onPiece, signal, EXACT),
+      encode: (inputs, signal, options) => predictor.encode(inputs, signal, { ...options, ...EXACT }),
+      generate: (request, onPiece, signal, options) =>
+        predictor.generate(request, onPiece, signal, { ...options, ...EXACT }),
       unload: () => predictor.unload(),
     };
   },

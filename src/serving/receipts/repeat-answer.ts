@@ -1,5 +1,5 @@
 import type { Receipt } from '../../audit/index.ts';
-import type { Clock, Log } from '../../base/index.ts';
+import type { Clock, Log, Tokenization } from '../../base/index.ts';
 import { type Manifest, updatesOf } from '../../chunks/index.ts';
 import type { NamedTensor } from '../../codec/index.ts';
 import { BadInputError } from '../../data/index.ts';
@@ -48,12 +48,16 @@ export class Repeater implements AsyncDisposable {
   }
 
   /** The body of the right answer. @throws BadInputError if no validator would sign one, and what the predictor throws */
-  async answer(body: string, signal: AbortSignal): Promise<string> {
+  async answer(body: string, signal: AbortSignal, tokenization?: Tokenization): Promise<string> {
     const { model, verb } = this.#asked;
     const servable = this.#loaded?.servable;
     if (servable === undefined) throw new TypeError('no weights are loaded');
     if ('open' in servable) checkRepeatable({ verb, body });
-    const answer = await repeatableAnswer(servable, { verb, body, signal }, { name: model, clock: this.#clock });
+    const answer = await repeatableAnswer(
+      servable,
+      { verb, body, signal, tokenization },
+      { name: model, clock: this.#clock },
+    );
     if (answer.status !== 200) throw new BadInputError(`The version gives no answer: ${answer.body}`);
     return answer.body;
   }

@@ -1,6 +1,6 @@
 import { hasOwnProbe } from '../../api/index.ts';
-import { type ForgedAnswer, MAX_RECEIPT_INPUT_BYTES, type SignedReceipt } from '../../audit/index.ts';
-import { ARITHMETIC, type Log, type Random } from '../../base/index.ts';
+import { type ForgedAnswer, MAX_RECEIPT_INPUT_BYTES, type SignedReceipt, tokenizationOf } from '../../audit/index.ts';
+import type { Log, Random } from '../../base/index.ts';
 import { LearnerStoppedError } from '../../learning/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import {
@@ -97,8 +97,12 @@ export class AnswerChecks {
     if (own === undefined) return 'skipped';
     const theirs = await this.#receiptOf(peer, model, call, signal);
     if (typeof theirs === 'string') return theirs;
-    if (theirs.receipt.arithmetic !== ARITHMETIC) return 'skipped';
-    if (theirs.receipt.output === own.receipt.output) return 'right';
+    const tokenization = tokenizationOf(theirs.receipt);
+    if (tokenization === undefined) return 'skipped';
+    const isAlike = theirs.receipt.arithmetic === own.receipt.arithmetic;
+    const right = isAlike ? own : (await server.answerAlone(uid, { ...call, tokenization, signal }))?.receipt;
+    if (right === undefined) return 'skipped';
+    if (theirs.receipt.output === right.receipt.output) return 'right';
     await accuse({ v: 1, reason: 'ForgedAnswer', receipt: theirs, input });
     return 'forged';
   }

@@ -4,9 +4,9 @@ import {
   type Check,
   type ForgedAnswer,
   MAX_RECEIPT_INPUT_BYTES,
+  tokenizationOf,
   verifyReceipt,
 } from '../../audit/index.ts';
-import { ARITHMETIC } from '../../base/index.ts';
 import type { ModelServer } from '../../serving/index.ts';
 
 /**
@@ -19,10 +19,11 @@ export const forgeryCheck =
   (server: Pick<ModelServer, 'answerAlone'>): Check<ForgedAnswer> =>
   async ({ receipt: signed, input }, signal) => {
     if (input.byteLength > MAX_RECEIPT_INPUT_BYTES || !verifyReceipt(signed, { input })) return 'refuted';
-    const { model, version: cid, verb, arithmetic, output } = signed.receipt;
-    if (arithmetic !== ARITHMETIC || !isUtf8(input)) return 'undecided';
+    const { model, version: cid, verb, output } = signed.receipt;
+    const tokenization = tokenizationOf(signed.receipt);
+    if (tokenization === undefined || !isUtf8(input)) return 'undecided';
     const body = Buffer.from(input).toString();
-    const own = await server.answerAlone(model, { verb, cid, body, needsReceipt: true, signal });
+    const own = await server.answerAlone(model, { verb, cid, body, needsReceipt: true, tokenization, signal });
     // The own receipt shows that both copies have answered this very question.
     const repeated = own?.receipt?.receipt;
     if (own === undefined || repeated?.version !== cid || repeated.input !== signed.receipt.input) return 'undecided';

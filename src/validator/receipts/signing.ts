@@ -1,5 +1,4 @@
 import { type Receipt, signReceipt } from '../../audit/index.ts';
-import { ARITHMETIC } from '../../base/index.ts';
 import { type Charter, type Identity, wireName } from '../../membership/index.ts';
 import type { Sign } from '../../serving/index.ts';
 
@@ -17,5 +16,5 @@ export const signingAs =
   (what) => {
     const validator = identity.peerId;
     const signer = signerIn(charter(), validator);
-    return signer && signReceipt({ v: 1, ...signer, validator, arithmetic: ARITHMETIC, ...what }, identity);
+    return signer && signReceipt({ v: 1, ...signer, validator, ...what }, identity);
   };

@@ -91,11 +91,13 @@ export class PretrainedCache {
     };
     return {
       load: ({ isExact } = {}) => run({ kind: 'load', isExact }),
-      encode: (inputs, signal, { isExact } = {}) =>
-        this.#admitted('inputs', inputs.length, () => run({ kind: 'encode', inputs, isExact }, signal)),
-      generate: (request, onPiece, signal, { isExact } = {}) =>
+      encode: (inputs, signal, { isExact, tokenization } = {}) =>
+        this.#admitted('inputs', inputs.length, () => run({ kind: 'encode', inputs, isExact, tokenization }, signal)),
+      generate: (request, onPiece, signal, { isExact, tokenization } = {}) =>
         this.#admitted('completions', 1, () =>
-          run({ kind: 'generate', request, isExact }, signal, (piece) => onPiece(piece as CompletionPiece)),
+          run({ kind: 'generate', request, isExact, tokenization }, signal, (piece) =>
+            onPiece(piece as CompletionPiece),
+          ),
         ),
       unload,
     };

@@ -1,3 +1,4 @@
+import type { Tokenization } from '../../../base/index.ts';
 import { BadInputError } from '../../../data/index.ts';
 import type { PreparedInput } from '../../../pretrained/index.ts';
 import type { NamedTensor } from '../../types.ts';
@@ -14,6 +15,7 @@ export interface EncoderJob {
   /** Numbers that the encoder gives for each input. */
   readonly width: number;
   readonly inputs: readonly RawInput[];
+  readonly tokenization?: Tokenization | undefined;
   readonly signal: AbortSignal;
 }
 
@@ -86,7 +88,8 @@ export class EncoderQueue {
       if (batch.length >= MAX_BATCH_INPUTS || tokens >= MAX_BATCH_TOKENS) break;
       const index = entry.left.pop();
       if (index === undefined) continue;
-      const { model } = entry.encoder;
+      const { encoder, tokenization } = entry;
+      const model = tokenization === undefined ? encoder.model : encoder.model.withTokenization(tokenization);
       try {
         const prepared = await model.prepare(entry.inputs[index] ?? '');
         const length = model.modality === 'text' ? prepared.length : model.maxTokens;

@@ -8,6 +8,7 @@ import { DrivenModels } from './driven-models.ts';
 import { EncoderQueue } from './encoder-queue.ts';
 import { GenerationQueue } from './generation-queue.ts';
 import { infoOf, type Loaded, LoadedBases, type LoadedBasesOptions, type LoadedEncoder } from './loaded-bases.ts';
+import { oldestTokenization } from './oldest-tokenization.ts';
 import { encodeThrough, generateThrough } from './pipeline-jobs.ts';
 import { type BaseUse, type Command, type Encoded, keyOf, type Notice, type Result, type Work } from './protocol.ts';
 
@@ -81,9 +82,11 @@ export class PretrainedEngine {
       const held = this.#held.get(weights);
       if (held === undefined) throw new Error(`No weights with the id ${weights} are held.`);
       const result = await (held.use.pipeline === undefined
-        ? this.#bases.using(held.use, work.isExact === true, (loaded) =>
-            this.#work(work, held, loaded, signal, onPiece),
-          )
+        ? this.#bases.using(held.use, work.isExact === true, async (loaded) => ({
+            ...(await this.#work(work, held, loaded, signal, onPiece)),
+            ...(work.isExact === true &&
+              work.kind !== 'load' && { tokenization: await oldestTokenization(work, loaded) }),
+          }))
         : this.#drive(job, work, held, signal, onPiece));
       send({ kind: 'result', job, result, isLast: true });
     } catch (error) {
@@ -99,16 +102,23 @@ export class PretrainedEngine {
     onPiece: (piece: Result) => void,
   ): Promise<Result> {
     const { use, adapter, head } = held;
-    const { isExact = false } = work;
+    const { isExact = false, tokenization } = work;
     if (work.kind === 'load') return infoOf(loaded);
     void this.#run();
     if (work.kind === 'generate' && loaded.kind === 'decoder')
-      return this.#generations.add({ decoder: loaded, adapter, request: work.request, signal, onPiece });
+      return this.#generations.add({ decoder: loaded, adapter, request: work.request, tokenization, signal, onPiece });
     if (work.kind !== 'encode' || loaded.kind !== 'encoder')
       throw new TypeError(`The ${loaded.kind} cannot ${work.kind}.`);
     const classifier = use.output === 'logits' ? loaded.model.classifier : undefined;
     const width = classifier?.labels.length ?? loaded.model.dimensions;
-    const encoded = await this.#encoders.add({ encoder: loaded, adapter, width, inputs: work.inputs, signal });
+    const encoded = await this.#encoders.add({
+      encoder: loaded,
+      adapter,
+      width,
+      inputs: work.inputs,
+      tokenization,
+      signal,
+    });
     if (classifier !== undefined) return activated(encoded, classifier, mathOf(isExact));
     if (head === undefined) return encoded;
     const values = Float64Array.from(head(encoded.values, isExact).flat());

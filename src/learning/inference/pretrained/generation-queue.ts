@@ -1,3 +1,4 @@
+import type { Tokenization } from '../../../base/index.ts';
 import { BadInputError } from '../../../data/index.ts';
 import type { DecoderModel, Generation } from '../../../pretrained/index.ts';
 import type { NamedTensor } from '../../types.ts';
@@ -15,6 +16,7 @@ export interface GenerationJob {
   readonly decoder: LoadedDecoder;
   readonly adapter: readonly NamedTensor[] | undefined;
   readonly request: CompletionRequest;
+  readonly tokenization?: Tokenization | undefined;
   readonly signal: AbortSignal;
   /** Called after each step but the last, also if it has no new text. */
   readonly onPiece: (piece: CompletionPiece) => void;
@@ -49,7 +51,7 @@ export class GenerationQueue {
   async add(job: GenerationJob): Promise<CompletionPiece> {
     const { decoder, adapter, request } = job;
     const { model, session } = decoder;
-    const prompt = tokensOf(request, model);
+    const prompt = tokensOf(request, model, job.tokenization);
     const fitting = Math.floor(this.#cacheBytes() / session.cacheBytesPerToken);
     const room = Math.min(model.contextLength, fitting) - prompt.length;
     // An exact completion must not end sooner on a validator with less memory.
@@ -111,7 +113,11 @@ export class GenerationQueue {
 }
 
 /** @throws BadInputError */
-export function tokensOf({ prompt }: CompletionRequest, model: DecoderModel): readonly number[] {
+export function tokensOf(
+  { prompt }: CompletionRequest,
+  model: DecoderModel,
+  tokenization?: Tokenization,
+): readonly number[] {
   if ('tokens' in prompt) return prompt.tokens;
   const characters =
     'text' in prompt ? prompt.text.length : prompt.messages.reduce((sum, { content }) => sum + content.length, 0);
@@ -122,6 +128,6 @@ export function tokensOf({ prompt }: CompletionRequest, model: DecoderModel): re
     );
   }
   return 'text' in prompt
-    ? model.tokenizer.encode(prompt.text, { addSpecialTokens: true })
-    : model.chat(prompt.messages, { addGenerationPrompt: true });
+    ? model.tokenizer.encode(prompt.text, { addSpecialTokens: true, tokenization })
+    : model.chat(prompt.messages, { addGenerationPrompt: true, tokenization });
 }

@@ -1,4 +1,5 @@
 import type { Lora } from '../../../api/index.ts';
+import type { Tokenization } from '../../../base/index.ts';
 import type { EncoderBatch, Widths } from '../../../pipeline/index.ts';
 import type { ModelDescription } from '../../model/description.ts';
 import type { BackendName, BaseModel, LearnerLog, NamedTensor } from '../../types.ts';
@@ -51,8 +52,13 @@ export interface BaseInfo {
 /** A text, or the bytes of an image file. */
 export type RawInput = string | Uint8Array;
 
+export interface Repeatable {
+  /** In the last result of exact work: the oldest tokenization that gives the same result. */
+  readonly tokenization?: Tokenization | undefined;
+}
+
 /** Embeddings or predictions: `width` numbers for each input. */
-export interface Encoded {
+export interface Encoded extends Repeatable {
   readonly values: Float32Array | Float64Array;
   readonly width: number;
   /** Tokens or image patches that were read. */
@@ -78,7 +84,7 @@ export interface CompletionRequest {
 }
 
 /** New text of a completion, and the tokens so far. The last piece has `finishReason`. */
-export interface CompletionPiece {
+export interface CompletionPiece extends Repeatable {
   readonly text: string;
   readonly promptTokens: number;
   readonly completionTokens: number;
@@ -91,6 +97,8 @@ export interface Exactness {
    * needs a copy of the base of its own. If that does not fit, or the base is quantized, the call throws BaseUnusableError.
    */
   readonly isExact?: boolean | undefined;
+  /** To repeat an answer of an earlier release. Default: the current one. */
+  readonly tokenization?: Tokenization | undefined;
 }
 
 export type Work = Exactness &

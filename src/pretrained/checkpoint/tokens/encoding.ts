@@ -29,9 +29,13 @@ export function encodingOf(files: Files, tokenizer: LibraryTokenizer, library: L
   );
   const splitRaw = tokenSplitter(raw);
   const splitNormal = tokenSplitter(normal, (content) => normalize(content, 'first'));
+  // The library puts added tokens into the vocabulary, where it would find them within words too.
+  const vocabulary = tokenizer.added_tokens.some(({ single_word }) => single_word)
+    ? new library.Tokenizer({ ...files.definition, added_tokens: [] }, files.config)
+    : tokenizer;
   const idOf = (token: string): number => tokenizer.token_to_id(token) ?? tokenizer.model.unk_token_id ?? Number.NaN;
   const tokensOf = (text: string, place: Place): string[] =>
-    text === '' ? [] : wordsOf(text, place).flatMap((word) => tokensOfWord(word, tokenizer));
+    text === '' ? [] : wordsOf(text, place).flatMap((word) => tokensOfWord(word, vocabulary));
   return {
     encode(text, place, addSpecialTokens) {
       const tokens = flatten(splitRaw(text.toWellFormed()), place, (section, where) =>
@@ -43,7 +47,7 @@ export function encodingOf(files: Files, tokenizer: LibraryTokenizer, library: L
       const isFree = (token: string): boolean => !reserved.has(idOf(token));
       // A vocabulary can have a reserved token among its ordinary ones.
       const spelled = (token: string): string[] =>
-        isFree(token) ? [token] : [...token].flatMap((one) => tokensOfWord(one, tokenizer)).filter(isFree);
+        isFree(token) ? [token] : [...token].flatMap((one) => tokensOfWord(one, vocabulary)).filter(isFree);
       return flatten(sections, place, (text, where) =>
         tokensOf(normalize(text.toWellFormed(), where), where).flatMap(spelled),
       ).map(idOf);

@@ -13,8 +13,10 @@ const GPT2_WORDS = new RegExp(
 /** The `pre_tokenizer` of tokenizer.json. It splits a text into words, and no token spans two of them. */
 export function preTokenizerOf(steps: readonly Step[], library: Library): PreTokenizer {
   const all = steps.map((step) => preTokenizer(step, library));
-  return (text, place) =>
-    all.reduce((words, step) => words.flatMap((word, at) => step(word, at === 0 ? place : 'later')), [text]);
+  return (text, place) => {
+    const placeOf = (word: string, at: number): Place => (at === 0 && text.startsWith(word) ? place : 'later');
+    return all.reduce((words, step) => words.flatMap((word, at) => step(word, placeOf(word, at))), [text]);
+  };
 }
 
 function preTokenizer(step: Step, library: Library): PreTokenizer {
