@@ -32,7 +32,7 @@ export function addEvidence(program: Command, io: Io): void {
     .argument('<file>', 'JSON from `murmur evidence get`, or a file of a volume; - for standard input')
     .option('--data <file>', "for a false claim: the model's data file, unless it is built in")
     .option('--labels <file>', 'its file of labels, if it has one')
-    .option('--from <file>', 'the model.json of architecture.from')
+    .option('--from <file>', 'the file that architecture.from names')
     .option('--base <folder>', 'the files of the pretrained model')
     .option('--download', 'fetch missing files from the addresses in the evidence, which anybody may have chosen')
     .option(

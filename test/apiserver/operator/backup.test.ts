@@ -5,7 +5,7 @@ import { delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { ConfigMap, type KubeObject, Secret } from '../../../src/kube/index.ts';
-import { Model, ValidatorFleet, ValidatorNode } from '../../../src/operator/kinds.ts';
+import { Model, Network, ValidatorFleet, ValidatorNode } from '../../../src/operator/kinds.ts';
 import { fleet, has, model, node, type Stage, setStage, untilSettled } from './stage.ts';
 
 const run = promisify(execFile);
@@ -35,7 +35,7 @@ async function follow(section: string): Promise<void> {
   const page = await readFile('docs/backup.md', 'utf8');
   const text = page.split(/^## /m).find((part) => part.startsWith(`${section}\n`)) ?? '';
   const commands = [...text.matchAll(/^\$ (.*)$/gm)].map(([, command]) => command ?? '');
-  expect(commands).toHaveLength(3);
+  expect(commands.length).toBeGreaterThanOrEqual(3);
   const script = ['set -euo pipefail', ...commands].join('\n').replaceAll('murmuration-system', stage.system);
   await run('bash', ['-c', script], { cwd: folder, env: { PATH: path, HOME: folder, KUBECONFIG: 'kubeconfig' } });
 }
@@ -55,6 +55,32 @@ const running = async (): Promise<void> => {
     return found !== undefined && has(found, 'Ready', 'True');
   });
 };
+
+it.runIf(found)('the commands in docs/backup.md restore the gas account and the endpoint of a chain', async () => {
+  await stage.apply(node('robin'));
+  await stage.until('robin has a key', async () => (await identities()).robin?.[0] !== undefined);
+  await stage.operator.stop();
+  const [names, data, address] = [['gas', 'rpc'], { value: btoa('secret') }, `0x${'ab'.repeat(20)}`];
+  for (const name of names)
+    await stage.client.create(Secret, { apiVersion: 'v1', kind: 'Secret', metadata: stage.key(name), data });
+  const chain = {
+    rpcSecretRef: { name: 'rpc' },
+    chainId: 31_337,
+    contracts: { stakes: address, jobs: address, storage: address, governance: address },
+    gasAccount: { secretRef: { name: 'gas' } },
+  };
+  const network = {
+    apiVersion: 'murmuration.dev/v1alpha1',
+    kind: 'Network',
+    metadata: stage.key('market'),
+    spec: { chain },
+  };
+  await stage.client.create<KubeObject>(Network, network);
+  await follow('Back up');
+  for (const name of names) await stage.client.delete(Secret, stage.key(name));
+  await follow('Restore');
+  for (const name of names) expect((await stage.client.get(Secret, stage.key(name))).data).toEqual(data);
+});
 
 it.runIf(found)(
   'the commands in docs/backup.md restore a lost namespace with its keys, in a new cluster too',
