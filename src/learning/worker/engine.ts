@@ -41,6 +41,7 @@ import { prepare } from './prepare.ts';
 import { type AuditsFactory, prepareAudits } from './prepare-audits.ts';
 import { closeTables, type EngineOptions, type Prepared } from './prepared.ts';
 import { dpSgdOf } from './private-training.ts';
+import { pinsPulled, pulledOf } from './restore.ts';
 import type { TrainingRows } from './training-rows.ts';
 
 export type { EngineOptions };
@@ -101,6 +102,8 @@ export class Engine {
 
     const start = new Float32Array(compiled.layout.size);
     compiled.read(start);
+    if (pulledOf(options) !== undefined && !hasOwnProbe(spec.data))
+      this.#validation?.startWith(start, pinsPulled(options));
     // Its self-test overwrites the weights in the model.
     const audits = typeof auditing === 'function' ? auditing(train, scaling) : undefined;
     this.#audits = audits;

@@ -33,6 +33,13 @@ const from = (before: Case, after: Case): Case => ({
   title: `${after.title}, as an update`,
   before: before.spec,
 });
+const START = { url: 'https://models.example/manifest.cbor', sha256: 'a'.repeat(64) };
+const restored = (title: string, fields: Fields, says?: string): Case =>
+  model(
+    `that restores ${title}`,
+    { architecture: { pretrained: { ...HUB, ...fields }, from: START }, data: TEXTS },
+    says,
+  );
 const plain = pretrained('', {});
 const claim = (path: string): Fields => ({ hub: undefined, claim: { claimName: 'models', path } });
 
@@ -96,6 +103,10 @@ export const PRETRAINED_CASES: readonly Case[] = [
   ),
   from(pretrained('', claim('songs')), pretrained('from another folder', claim('calls'), FIXED)),
   from(model('', { architecture: {}, data: { source: TEXTS.source } }), pretrained('in place of an mlp', {}, FIXED)),
+  restored('a head', {}),
+  restored('an adapter', { lora: { rank: 8 } }, 'adapters cannot be restored'),
+  stored({ architecture: { pretrained: HUB, from: START } }, 'architecture.from cannot be used without data'),
+  from(plain, restored('a head', {}, FIXED)),
   from(plain, stored({}, 'data cannot be added or removed later')),
   from(stored({}), head({}, 'data cannot be added or removed later')),
 ];

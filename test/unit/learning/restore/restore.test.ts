@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { buildVersion, decodeManifest, encodeManifest } from '../../../../src/chunks/index.ts';
+import { buildVersion, decodeManifest, encodeManifest, manifestCid } from '../../../../src/chunks/index.ts';
 import { loadStart } from '../../../../src/learning/index.ts';
 import { asked, csv, loans } from './loans.ts';
 import { type Case, pull, restore, serving, started, train } from './pulled-folders.ts';
@@ -131,5 +131,23 @@ describe('the files of architecture.from', () => {
     const edited = Buffer.from(String(folder['model.json']).replace('"relu"', '"tanh"'));
     const { description } = await restore({ ...folder, 'model.json': edited }, GRADES, 'model.json');
     expect(description.architecture.layers?.[1]?.config).toMatchObject({ activation: 'tanh' });
+  });
+});
+
+describe('the best weights of a restored model', () => {
+  it('are the pulled ones until training finds better ones', async () => {
+    const before = await started(GRADES);
+    const after = await restore(await pull(before), { ...GRADES, serving: { version: 'best' } });
+    expect(after.engine.best(Number.POSITIVE_INFINITY)).toMatchObject(before.engine.snapshot());
+    expect(train(after).engine.best(Number.POSITIVE_INFINITY)?.age).toBeGreaterThan(0);
+  });
+
+  it.each(['manifest.cbor', 'model.json'])('stay the pulled ones while the spec pins those: %s', async (file) => {
+    const before = await started(GRADES);
+    const folder = await pull(before);
+    const version = String(manifestCid(folder['manifest.cbor']!));
+    const { engine } = train(await restore(folder, { ...GRADES, serving: { version } }, file));
+    expect(engine.best(Number.POSITIVE_INFINITY)).toMatchObject(before.engine.snapshot());
+    expect(engine.score().loss).toBeLessThan(before.engine.score().loss / 2);
   });
 });
