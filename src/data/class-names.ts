@@ -20,6 +20,8 @@ export interface ClassOptions {
   readonly mayBeNumbers?: boolean | undefined;
   /** Whether the spec says where the labels are. */
   readonly isNamed?: boolean | undefined;
+  /** See `CellTable.isValidText`. */
+  readonly isValidText?: (() => boolean) | undefined;
   /** Decimal mark of the table; absent: a point. */
   readonly decimal?: Decimal | undefined;
 }
@@ -116,7 +118,7 @@ export class ClassNames {
   }
 
   #register(text: string, row: number): number {
-    if (isGarbled(text)) {
+    if (isGarbled(text, this.#options.isValidText?.())) {
       throw new DataError(
         'DataMalformed',
         `Row ${row} of ${this.#options.file} has a label that is not valid UTF-8. Save the file as UTF-8, or set ` +

@@ -4,7 +4,7 @@ import { readFully } from './files/byte-source.ts';
 import type { DataLimits } from './files/limits.ts';
 import type { OnDataProgress } from './files/progress.ts';
 import { ScratchFile } from './files/scratch-file.ts';
-import type { TableSchema } from './schema.ts';
+import type { TableSchema, TimeUnits } from './schema.ts';
 
 /** A table of labelled rows of numbers, in memory or on the scratch volume. */
 export interface Dataset {
@@ -22,6 +22,8 @@ export interface Dataset {
   readonly scale?: number | undefined;
   /** Names and kinds of columns and labels; absent if they are plain numbers. */
   readonly schema?: TableSchema | undefined;
+  /** Other files for the same model are converted to these. */
+  readonly timeUnits?: TimeUnits;
   /** Notes for the user on what was inferred rather than stated in the file. */
   readonly notes?: readonly string[] | undefined;
   /** A hash of what each row was made of, if its features can differ between machines. Validation rows are chosen by it. */

@@ -21,6 +21,13 @@ export class DataError extends Error {
   }
 }
 
+/** A table is empty. That is allowed if it is one of several parts. */
+export class NoRowsError extends DataError {
+  constructor(message: string) {
+    super('DataMalformed', message);
+  }
+}
+
 /** The architecture or learning settings of a model cannot be used; `message` says why and what to do. */
 export class ModelError extends Error {
   override readonly name = 'ModelError';

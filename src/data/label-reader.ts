@@ -1,9 +1,8 @@
 /** Chooses how labels are read: as classes, or as the quantities of a regression. */
 import type { TaskName } from '../api/index.ts';
-import { ClassNames } from './class-names.ts';
+import { ClassNames, type ClassOptions } from './class-names.ts';
 import { Quantities } from './quantities.ts';
 import type { TableSchema } from './schema.ts';
-import type { Decimal } from './text/values.ts';
 
 /** What is known about the labels before they are read. */
 export interface LabelOptions {
@@ -39,7 +38,7 @@ export interface LabelReader {
 export function labelReader(
   file: string,
   { task, classes, schema }: LabelOptions,
-  { decimal, isNamed }: { readonly decimal?: Decimal; readonly isNamed?: boolean } = {},
+  { decimal, isNamed, isValidText }: Pick<ClassOptions, 'decimal' | 'isNamed' | 'isValidText'> = {},
 ): LabelReader {
   if (task === 'regression') return new Quantities({ file, decimal, unit: schema && (schema.labelUnit ?? '') });
   return new ClassNames({
@@ -50,6 +49,7 @@ export function labelReader(
     mayBeNumbers: schema?.image !== undefined,
     areNumbers: schema !== undefined && schema.classes === undefined,
     isNamed,
+    isValidText,
   });
 }
 

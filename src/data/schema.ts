@@ -37,3 +37,9 @@ export interface SourceColumn {
 }
 
 export type ColumnKind = 'number' | 'boolean' | 'date' | 'category';
+
+/** Each is a thousandth of the one before. Arrow numbers them in this order. */
+export const TIME_UNITS = ['s', 'ms', 'us', 'ns'] as const;
+export type TimeUnit = (typeof TIME_UNITS)[number];
+/** The units of durations, by the name of their column. They are not part of the schema, which release 0.3.0 must derive too. */
+export type TimeUnits = ReadonlyMap<string, TimeUnit>;

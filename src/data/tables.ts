@@ -10,12 +10,14 @@ import { featuresIn } from './features.ts';
 import { readArchivedTable } from './files/archived-table.ts';
 import { type ByteSource, diskSource, memorySource, watchedSource } from './files/byte-source.ts';
 import type { DataBytes, DataFile } from './files/data-file.ts';
-import { formatOf, type TableFormat, tableFormatOf } from './files/file-format.ts';
+import { formatOf, isTable, type TableFormat, tableFormatOf } from './files/file-format.ts';
 import { DEFAULT_DATA_LIMITS } from './files/limits.ts';
 import { redactedUrl } from './files/shown-address.ts';
 import type { ImageSource } from './images/image-files.ts';
 import { readImages } from './images/images.ts';
-import type { TableSchema } from './schema.ts';
+import { joinParts } from './parts/join-parts.ts';
+import { type TableParts, tablePartsIn } from './parts/table-parts.ts';
+import type { TableSchema, TimeUnits } from './schema.ts';
 import type { InputScaling } from './split.ts';
 import type { CellTable } from './text/cell-table.ts';
 import { type CsvOptions, readCells } from './text/csv.ts';
@@ -101,7 +103,7 @@ export async function prepareData(init: DataInit, context: ReadContext): Promise
     const own = await readTable(
       init.ownData,
       OWN_DATA,
-      ownSpec({ ...spec, classes: shared.classes }, shared.schema),
+      ownSpec({ ...spec, classes: shared.classes, timeUnits: shared.timeUnits }, shared.schema),
       context,
     );
     if (own.columns !== shared.columns) {
@@ -165,6 +167,8 @@ export interface TableSpec
   readonly classes?: number | undefined;
   /** Columns and classes, if another table defines them. */
   readonly schema?: TableSchema | undefined;
+  /** Those of the table that defines `schema`. */
+  readonly timeUnits?: TimeUnits | undefined;
   /** Whether `schema` is that of `data.schema`. Then other columns are left out. */
   readonly isDeclared?: boolean | undefined;
 }
@@ -217,7 +221,14 @@ export async function readFile<T extends Pick<Dataset, 'notes'>>(
 ): Promise<T> {
   const { records, labels } = 'records' in file ? file : { records: file, labels: undefined };
   const labelFile = labels === undefined || 'folder' in labels ? undefined : labelsSource(labels, spec);
+  const options = { format: spec.format, dialect: spec.dialect, isIgnored: readers.isIgnored ?? ignoring(spec.ignore) };
+  const readParts = async (parts: TableParts): Promise<T> =>
+    readers.table(await joinParts(parts, options), await tableSpec(spec, labelFile, context));
   if ('folder' in records) {
+    const mayBeTable = spec.format === 'auto' || isTable(spec.format);
+    const parts =
+      mayBeTable && (await tablePartsIn({ ...records, name }, { mayBeImages: spec.format === 'auto' }, context));
+    if (parts) return readParts(parts);
     if (spec.format !== 'auto' && spec.format !== 'images') {
       throw new DataError(
         'DataFormatUnknown',
@@ -228,10 +239,8 @@ export async function readFile<T extends Pick<Dataset, 'notes'>>(
   }
   const source = watchedSource(sourceOf(records, name), context.onProgress);
   const format = await formatOf(source, spec.format, context);
-  const read = async (table: ByteSource, as: TableFormat, wanted: CsvOptions): Promise<T> => {
-    const options = { dialect: spec.dialect, isIgnored: readers.isIgnored ?? ignoring(spec.ignore) };
-    return readers.table(await openTable(table, as, options, context), wanted);
-  };
+  const read = async (table: ByteSource, as: TableFormat, wanted: CsvOptions): Promise<T> =>
+    readers.table(await openTable(table, as, options, context), wanted);
   switch (format) {
     case 'csv':
     case 'parquet':
@@ -239,6 +248,8 @@ export async function readFile<T extends Pick<Dataset, 'notes'>>(
     case 'xlsx':
       return read(source, format, await tableSpec(spec, labelFile, context));
     case 'archivedTable': {
+      const parts = await tablePartsIn(source, {}, context);
+      if (parts !== undefined) return readParts(parts);
       const own = await tableSpec(spec, labelFile, context);
       return readArchivedTable(source, context, async (table, companions) =>
         read(table, await tableFormatOf(table, context, spec.format), { ...companions, ...own }),

@@ -24,7 +24,12 @@ const column = withRules(
       .max(1000)
       .optional()
       .describe('All values of the column. Each becomes a feature that is 0 or 1.'),
-    unit: z.string().min(1).max(8).optional().describe('A currency or percent sign that the numbers have.'),
+    unit: z
+      .string()
+      .min(1)
+      .max(8)
+      .optional()
+      .describe('A currency or percent sign that the numbers have. For durations in Parquet files: s, ms, us or ns.'),
     fill: name
       .optional()
       .describe('For data.missing: fill. The value that an empty cell gets. Default: none may be empty.'),

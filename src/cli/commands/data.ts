@@ -121,8 +121,9 @@ function withName(reading: Summary, name: string): Summary {
 async function readOwn(file: string, spec: TableSpec, shared: Table, io: Io): Promise<Summary> {
   const { label, ...rest } = spec;
   const { schema, classes } = shared;
+  const timeUnits = 'digests' in shared ? undefined : shared.timeUnits;
   const isNamed = schema?.label !== undefined;
-  const own = await readFile(file, { ...(isNamed ? rest : { ...rest, label }), classes, schema }, io);
+  const own = await readFile(file, { ...(isNamed ? rest : { ...rest, label }), classes, schema, timeUnits }, io);
   try {
     if ('digests' in own || 'digests' in shared || own.columns === shared.columns) return await summaryOf(own, spec);
     throw failed(

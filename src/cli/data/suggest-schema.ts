@@ -49,7 +49,7 @@ export function suggestSchema(table: Dataset, isText: boolean): Suggestion {
   const sums = sumsOf(table, all);
   let at = 0;
   const columns = schema.columns.map((column, i) => {
-    const { name = `column${i + 1}`, kind, categories, unit, fill, origin = 0 } = column;
+    const { name = `column${i + 1}`, kind, categories, unit = table.timeUnits?.get(name), fill, origin = 0 } = column;
     const start = at;
     at += categories?.length ?? 1;
     if (categories !== undefined) {

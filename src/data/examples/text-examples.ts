@@ -12,12 +12,12 @@ import type { RawExamples } from './types.ts';
  * @throws DataError that names all problems, each with its first rows and the fix
  */
 export async function readTextExamples(
-  source: CellTable,
+  table: CellTable,
   wanted: CsvOptions,
   context: ReadContext,
 ): Promise<RawExamples> {
-  const opened = openedTable(source, wanted, context);
-  const { layout, problems } = opened;
+  const opened = openedTable(table, wanted, context);
+  const { source, layout, problems } = opened;
   if (layout.sample.length === 0) throw await noRows(opened);
   const { name: file } = source;
   const { decimal } = source.dialect;
@@ -34,9 +34,11 @@ export async function readTextExamples(
     missingValues,
     isInferred: wanted.schema === undefined,
     areQuantities: task === 'regression',
+    classes: wanted.schema?.classes,
     builder,
     labels: labelReader(file, wanted, {
       decimal,
+      isValidText: beside === undefined ? source.isValidText : undefined,
       isNamed: beside !== undefined || (wanted.label ?? 'last') !== 'last',
     }),
     problems,

@@ -13,11 +13,13 @@ const TABLES = [
   /\.(csv|tsv|tab|psv)(\.gz)?$/i,
   /\.(data|dat|txt)(\.gz)?$/i,
   /\.(parquet|xlsx|(jsonl|ndjson)(\.gz)?)$/i,
+  // Spark writes JSON Lines under such names.
+  /(^|\/)part-[^/]*\.json(\.gz)?$/i,
 ] as const;
 /** Files that describe a table. */
 const TEXTS = /(^|\/)(readme|licen[cs]e|about|notes?|changelog|citation|index)[^/]*$/i;
 const TRAINING = /(^|[^a-z])train(ing)?([^a-z]|$)/i;
-const MAX_NAMES = 10_000;
+export const MAX_TABLES = 10_000;
 
 /** Whether a file in an archive may be a table, according to its name. */
 export const mayBeTable = ({ path, isFolder, linkTo }: ArchivedFile): boolean =>
@@ -94,21 +96,27 @@ async function tablesIn(source: ByteSource, context: ReadContext): Promise<strin
   const names: string[] = [];
   for await (const entry of archiveEntries(source, context)) {
     if (mayBeTable(entry)) names.push(entry.path);
-    if (names.length > MAX_NAMES) {
+    if (names.length > MAX_TABLES) {
       throw new DataError(
         'DataMalformed',
-        `${source.name} has more than ${MAX_NAMES} tables. Use an archive with one table.`,
+        `${source.name} has more than ${MAX_TABLES} tables. Use an archive with one table.`,
       );
     }
   }
   return names;
 }
 
-function chosen(names: readonly string[], file: string): { readonly path: string; readonly left: readonly string[] } {
+/** The files that are most certainly tables. Of several, those with `train` in their name or folder, if there are any. */
+export function trainingTables(names: readonly string[]): readonly string[] {
   const best = TABLES.map((kind) => names.filter((name) => kind.test(name))).find((found) => found.length > 0) ?? [];
   const named = best.filter((name) => TRAINING.test(name.split('/').at(-1) ?? ''));
   const training = named.length > 0 ? named : best.filter((name) => TRAINING.test(name.split('/').at(-2) ?? ''));
-  const [path, second] = best.length > 1 && training.length > 0 ? training : best;
+  return best.length > 1 && training.length > 0 ? training : best;
+}
+
+function chosen(names: readonly string[], file: string): { readonly path: string; readonly left: readonly string[] } {
+  const best = trainingTables(names);
+  const [path, second] = best;
   if (path === undefined) {
     throw new DataError('DataMalformed', `${file} has no table. Pack a CSV file whose name ends with .csv.`);
   }

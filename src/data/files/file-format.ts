@@ -19,6 +19,8 @@ export type FoundFormat = TableFormat | 'archivedTable' | 'npy' | 'npz' | 'idx' 
 type Container = 'zip' | 'tar' | 'npy' | 'idx' | 'text' | 'parquet' | 'jsonl' | 'xlsx' | 'unknown';
 
 const HEAD_BYTES = 1024;
+/** An ARFF file can begin with a long description. */
+const COMMENT_BYTES = 256 * 1024;
 const ARCHIVE = /\.(zip|tar|tgz|tar\.gz)$/i;
 const CONTAINERS: Readonly<Record<Exclude<ModelData['format'], 'auto'>, readonly Container[]>> = {
   csv: ['text', 'zip', 'tar'],
@@ -134,7 +136,11 @@ async function containerOf(source: ByteSource, context: ReadContext): Promise<Co
     if (isIdx(head)) return 'idx';
     const hasText = isText(head);
     if (hasText && isJson(head)) return 'jsonl';
-    const foreign = foreignFormat(head, hasText);
+    const hasComments = hasText && /^\s*%/.test(head.toString());
+    const foreign = foreignFormat(
+      hasComments ? Buffer.concat([head, await reader.take(COMMENT_BYTES)]) : head,
+      hasText,
+    );
     if (foreign !== undefined) throw unsupported(source.name, foreign);
     if (hasText) return 'text';
     const stray = strayCharacter(head, source.name);

@@ -45,11 +45,13 @@ export async function openJson(source: ByteSource, isIgnored: IsIgnored, context
       yield { row: text.row, values };
     }
   }
+  const found = { isDamaged: false };
   return {
     names: keys?.flatMap(({ name, length }) => (typeof length === 'number' ? itemNames(name, length) : name)),
     notes: [],
+    isValidText: () => !found.isDamaged,
     async *rows() {
-      for await (const texts of jsonTexts(source, context)) yield rowsIn(texts);
+      for await (const texts of jsonTexts(source, context, found)) yield rowsIn(texts);
     },
   };
 }

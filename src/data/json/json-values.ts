@@ -3,7 +3,7 @@ import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { type ByteSource, storedSize, unpacked } from '../files/byte-source.ts';
 import { lineLimit } from '../files/limits.ts';
-import { asUtf8, formOf } from '../text/encoding.ts';
+import { asUtf8, decoded, formOf } from '../text/encoding.ts';
 
 /** A record as text, and the number of its line, or its place in the array. */
 export interface JsonText {
@@ -67,8 +67,16 @@ class ArraySplitter implements Splitter {
   }
 }
 
-/** The records of a file, in groups. Blank lines are skipped. @throws DataError */
-export async function* jsonTexts(source: ByteSource, context: ReadContext): AsyncGenerator<readonly JsonText[]> {
+/**
+ * The records of a file, in groups. Blank lines are skipped.
+ * @param found is told of bytes that cannot be decoded
+ * @throws DataError
+ */
+export async function* jsonTexts(
+  source: ByteSource,
+  context: ReadContext,
+  found: { isDamaged?: boolean } = {},
+): AsyncGenerator<readonly JsonText[]> {
   const { name } = source;
   const head = await firstPart(source, context);
   const isArray = ARRAY.test(startOf(head));
@@ -83,7 +91,7 @@ export async function* jsonTexts(source: ByteSource, context: ReadContext): Asyn
     for (let at = splitter.end(part, 0); at >= 0; at = splitter.end(part, from)) {
       row++;
       const bytes = from === 0 ? Buffer.concat([rest, part.subarray(0, at)]) : undefined;
-      const text = bytes?.toString() ?? (at === from ? '' : part.toString('utf8', from, at));
+      const text = (bytes && decoded(bytes, found)) ?? (at === from ? '' : decoded(part, found, from, at));
       if (text.trim() !== '') texts.push({ text, row });
       from = at + 1;
     }
@@ -102,7 +110,7 @@ export async function* jsonTexts(source: ByteSource, context: ReadContext): Asyn
       `${name} ends before its array is closed. Copy it again, or check the quotes and brackets of row ${row + 1}.`,
     );
   }
-  if (rest.toString().trim() !== '') yield [{ text: rest.toString(), row: row + 1 }];
+  if (rest.toString().trim() !== '') yield [{ text: decoded(rest, found), row: row + 1 }];
 }
 
 async function firstPart(source: ByteSource, { limits }: ReadContext): Promise<Buffer> {

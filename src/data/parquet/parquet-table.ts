@@ -1,4 +1,5 @@
 /** Reads a Parquet file as a table (https://parquet.apache.org/docs/file-format/). */
+
 import type { FileMetaData, RowGroup, SchemaTree } from 'hyparquet';
 import { parquetMetadata, parquetSchema } from 'hyparquet/src/metadata.js';
 import { z } from 'zod';
@@ -20,6 +21,7 @@ import {
 } from '../typed/typed-table.ts';
 import { readerOf, skipStruct, withTimeLimit } from './bounds.ts';
 import { CODECS, ColumnReader, type Leaf, type Usage } from './column-reader.ts';
+import { timeUnitsOf } from './time-units.ts';
 import { isSupported } from './values.ts';
 
 /** A column of the table. */
@@ -72,9 +74,16 @@ export function openParquet(source: ByteSource, isIgnored: IsIgnored, context: R
       });
     const { maxUnpacked } = measuring.usage;
     if (rows * width > maxUnpacked) throw unpackedTooLarge(file, maxUnpacked);
+    const timeUnits = [
+      ...timeUnitsOf(
+        metadata,
+        parquetSchema(metadata).children.map(({ element }) => element),
+      ),
+    ];
     return {
       names: columns.flatMap(({ name, length }) => (length === undefined ? name : itemNames(name, length))),
       notes: columns.length < all.length ? ['The index that pandas saved without a name is left out.'] : [],
+      timeUnits: new Map(timeUnits.filter(([name]) => !isIgnored(name))),
       rows: () => [rowsOf(columns, pass())],
     };
   } catch (error) {

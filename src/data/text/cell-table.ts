@@ -1,3 +1,4 @@
+import type { TimeUnits } from '../schema.ts';
 import type { TableRecord } from './cells.ts';
 import type { Dialect } from './dialect.ts';
 
@@ -14,6 +15,39 @@ export interface CellTable {
   readonly above: number;
   /** What was inferred about the format. Reading the records may add to it. */
   readonly notes: readonly string[];
+  readonly timeUnits?: TimeUnits | undefined;
+  /** Whether all text so far could be decoded. Then a replacement character, U+FFFD, is one that the file has. */
+  readonly isValidText: () => boolean;
   /** Reads all records from the start, in groups. @throws DataError */
   records(): AsyncIterable<Iterable<TableRecord>>;
+}
+
+interface Changes extends Partial<Pick<CellTable, 'head' | 'timeUnits'>> {
+  /** Notes besides those of the table. */
+  readonly notes?: () => readonly string[];
+}
+
+/** A table with other records. Those for which `change` returns undefined are left out. */
+export function mapRecords(
+  table: CellTable,
+  change: (record: TableRecord) => TableRecord | undefined,
+  { notes, ...changes }: Changes,
+): CellTable {
+  function* changed(records: Iterable<TableRecord>): Generator<TableRecord> {
+    for (const record of records) {
+      const result = change(record);
+      if (result !== undefined) yield result;
+    }
+  }
+  return {
+    ...table,
+    head: [...changed(table.head)],
+    ...changes,
+    get notes() {
+      return [...(notes?.() ?? []), ...table.notes];
+    },
+    async *records() {
+      for await (const records of table.records()) yield changed(records);
+    },
+  };
 }

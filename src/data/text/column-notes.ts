@@ -21,6 +21,9 @@ export const looksLikeDate = (text: string): boolean => DATE_LIKE.test(text);
 /** @param cells number of cells in the column that are not missing */
 export function categoryNotes(name: string, categories: readonly string[], cells: number): readonly string[] {
   const [first] = categories;
+  const replaced = categories.find((text) => text.includes('\ufffd'));
+  if (replaced !== undefined)
+    return [`Column ${name} has the category ${quotedCell(replaced)}, in which a character was lost.`];
   if (first !== undefined && categories.every(looksLikeDate)) {
     return [
       `Column ${name} has dates such as ${quotedCell(first)}, which are used as categories. To use them as dates, write them like 2024-01-31.`,
@@ -50,6 +53,15 @@ export function numericIdNotes(name: string, at: number, first: readonly TableRe
   return cells.every((cell) => /^\d+$/.test(cell)) && new Set(cells).size >= 0.9 * cells.length
     ? [identifierNote(name)]
     : [];
+}
+
+/** For a column of numbers. Two digits are usually a month or an hour. */
+export function leadingZeroNotes(name: string, at: number, first: readonly TableRecord[]): readonly string[] {
+  const code = first.find(({ cells }) => /^0\d{2,}$/.test(cells[at] ?? ''))?.cells[at];
+  if (code === undefined) return [];
+  return [
+    `Column ${name} is read as numbers, so ${quotedCell(code)} is ${Number(code)}. If it has codes, add it to data.categories.`,
+  ];
 }
 
 /** Limits of the sample in which leaks are looked for. */

@@ -40,8 +40,12 @@ export function strayCharacter(head: Buffer, file: string): DataError | undefine
 
 const codeOf = (code: number): string => `0x${code.toString(16).padStart(2, '0')}`;
 
-/** Whether a text was decoded with a wrong encoding: it has replacement characters or C1 control characters. */
-export const isGarbled = (text: string): boolean => /[\u0080-\u009f\ufffd]/.test(text);
+/**
+ * Whether a text was decoded with a wrong encoding: it has C1 control characters, or replacement characters that its file does not have.
+ * @param isValidText whether the file could be decoded
+ */
+export const isGarbled = (text: string, isValidText = false): boolean =>
+  /[\u0080-\u009f]/.test(text) || (!isValidText && text.includes('\ufffd'));
 
 /** Whether a cell has a control character. Tabs and line ends are allowed in quoted cells. */
 export const hasControlCharacter = (text: string): boolean =>

@@ -1,19 +1,21 @@
 import { columnsOf, type Dataset, type ReadContext, TableBuilder } from '../dataset.ts';
-import { DataError } from '../errors.ts';
+import { DataError, NoRowsError } from '../errors.ts';
 import { featuresIn } from '../features.ts';
 import type { ByteSource } from '../files/byte-source.ts';
 import { type LabelOptions, labelReader } from '../label-reader.ts';
 import { Problems } from '../problems.ts';
-import type { SourceColumn } from '../schema.ts';
+import type { SourceColumn, TimeUnits } from '../schema.ts';
+import { declaredTimeUnits, inTimeUnits, timeUnitNotes } from '../typed/time-units.ts';
 import type { CellTable } from './cell-table.ts';
 import type { Separator, TableRecord } from './cells.ts';
 import { nameOfColumn } from './column-names.ts';
-import { leakNotes } from './column-notes.ts';
+import { leadingZeroNotes, leakNotes } from './column-notes.ts';
 import { type Dialect, declaredSeparator, dialectOf, recordsIn } from './dialect.ts';
 import { type TextFormat, WESTERN } from './encoding.ts';
 import { inferColumns } from './infer-columns.ts';
-import { type Layout, layoutOf } from './layout.ts';
+import { expectedNames, type Layout, layoutOf } from './layout.ts';
 import { headOf, recordsOf } from './records.ts';
+import { headerIn, withoutRepeatedHeader } from './repeated-header.ts';
 import { RowWriter } from './row-writer.ts';
 import type { SeparateLabels } from './separate-labels.ts';
 import { type DateOrder, type Decimal, isListed, kindOf } from './values.ts';
@@ -37,6 +39,8 @@ export interface CsvOptions extends LabelOptions {
   readonly dialect?: DialectSpec | undefined;
   /** Whether `schema` is that of `data.schema`. */
   readonly isDeclared?: boolean | undefined;
+  /** Those of the model's table, if this is a different one. */
+  readonly timeUnits?: TimeUnits | undefined;
   /** The labels, if they are in another file. */
   readonly beside?: SeparateLabels | undefined;
   /** Names of the columns, if they are in another file. A header overrides them. */
@@ -59,6 +63,7 @@ const SEPARATORS: Readonly<Record<NonNullable<DialectSpec['separator']>, Separat
   pipe: '|',
   blanks: 'blanks',
 };
+const MAX_CODE_NOTES = 3;
 const NUMBER: SourceColumn = { kind: 'number' };
 
 /** A table whose first lines have been examined. */
@@ -94,6 +99,9 @@ export async function readCells(source: CellTable, wanted: CsvOptions, context: 
     dates: wanted.dialect?.dates,
     isFilled: wanted.missing === 'fill',
     missingValues: wanted.missingValues,
+    isValidText: source.isValidText,
+    // A spec that says what to do with missing cells may mean `-`. A note then says that it is read as missing.
+    hasSigns: (wanted.missing ?? 'refuse') === 'refuse',
   });
   return readRows({ ...opened, layout: surveyed.layout }, surveyed.columns);
 }
@@ -107,7 +115,7 @@ export async function openCsv(
   const { form, lines } = await headOf(source, context, spec?.encoding);
   const { name: file } = source;
   if (lines.length === 0) {
-    throw new DataError('DataMalformed', `${file} is empty. Use a CSV file with one record per row.`);
+    throw new NoRowsError(`${file} is empty. Use a CSV file with one record per row.`);
   }
   const { separator, decimal } = spec ?? {};
   const hints = { separator: separator && SEPARATORS[separator], decimal };
@@ -122,19 +130,28 @@ export async function openCsv(
     get notes() {
       return notesOn(form, dialect);
     },
+    isValidText: () => form.isDamaged !== true,
     records: () => recordsOf(source, form, dialect.separator, context),
   };
 }
 
 /** Finds header, features and label. @throws DataError */
-export function openedTable(source: CellTable, wanted: CsvOptions, context: ReadContext): Opened {
-  const { name: file, dialect } = source;
-  const records = source.head.map((record) => withoutListed(record, wanted.missingValues));
+export function openedTable(table: CellTable, wanted: CsvOptions, context: ReadContext): Opened {
+  const { name: file, dialect } = table;
+  const { schema, text, missingValues, timeUnits = declaredTimeUnits(schema) } = wanted;
+  const unlisted = ({ head }: CellTable) => head.map((record) => withoutListed(record, missingValues));
+  const classes = wanted.task === 'regression' ? undefined : wanted.classes;
+  const expected = { header: wanted.dialect?.header, classes, names: expectedNames({ schema, text }) };
+  const source = withoutRepeatedHeader(
+    inTimeUnits(table, timeUnits),
+    headerIn({ ...table, head: unlisted(table) }, expected),
+  );
+  const records = unlisted(source);
   const header = source.hasNames ? 'present' : wanted.dialect?.header;
   const found = layoutOf(records, dialect, file, {
     ...wanted,
     header,
-    classes: wanted.task === 'regression' ? undefined : wanted.classes,
+    classes,
     hasLabelsBeside: wanted.beside !== undefined,
   });
   const layout = {
@@ -224,6 +241,7 @@ async function rowsOf(opened: Opened, columns: readonly SourceColumn[]): Promise
   const { task, classes } = wanted;
   const labels = labelReader(file, wanted, {
     decimal: dialect.decimal,
+    isValidText: wanted.beside === undefined ? source.isValidText : undefined,
     isNamed: wanted.beside !== undefined || (wanted.label !== undefined && wanted.label !== 'last'),
   });
   const builder = new TableBuilder({ file, shape: arranged, classes: classes ?? 0, task, kind: 'float32' }, context);
@@ -236,6 +254,7 @@ async function rowsOf(opened: Opened, columns: readonly SourceColumn[]): Promise
     missingValues: wanted.missingValues,
     isInferred: wanted.schema === undefined,
     areQuantities: task === 'regression',
+    classes: wanted.schema?.classes,
     builder,
     labels,
     problems,
@@ -257,12 +276,21 @@ function finished({ source, layout, wanted }: Opened, columns: readonly SourceCo
   const labelAt = wanted.schema === undefined ? labelPlace(layout) : wanted.schema.labelAt;
   const table = writer.finish(
     { columns, ...(label === undefined ? {} : { label }), ...(labelAt === undefined ? {} : { labelAt }) },
-    [...source.notes, ...layout.notes],
+    [...source.notes, ...timeUnitNotes(source), ...layout.notes],
   );
   if (wanted.schema !== undefined) return table;
-  const leaks = leakNotes(table, columns, (i) => nameOfColumn(layout.names, layout.features[i] as number));
+  const nameOf = (i: number): string => nameOfColumn(layout.names, layout.features[i] as number);
+  const whole = layout.sample.filter(({ cells }) => cells.length >= layout.width);
+  const codes = columns.flatMap(({ kind }, i) =>
+    kind === 'number' ? leadingZeroNotes(nameOf(i), layout.features[i] as number, whole) : [],
+  );
   // First, because a report has room for a few notes only.
-  return leaks.length === 0 ? table : { ...table, notes: [...leaks, ...(table.notes ?? [])] };
+  const warnings = [...leakNotes(table, columns, nameOf), ...codes.slice(0, MAX_CODE_NOTES)];
+  return {
+    ...table,
+    ...(warnings.length > 0 && { notes: [...warnings, ...(table.notes ?? [])] }),
+    ...(source.timeUnits?.size ? { timeUnits: source.timeUnits } : {}),
+  };
 }
 
 /** Index of the label among the columns that are used; undefined if it is the last, or in another file. */

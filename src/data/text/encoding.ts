@@ -1,5 +1,5 @@
 /** Detects the encoding of a text, and converts it to UTF-8 with newlines. */
-import { isAscii } from 'node:buffer';
+import { isAscii, isUtf8 as isValidUtf8 } from 'node:buffer';
 
 /** Encoding and line ends of a text. */
 export interface TextFormat {
@@ -11,6 +11,8 @@ export interface TextFormat {
   readonly isUndecided: boolean;
   /** Whether the text is not Unicode, and is assumed to be windows-1252. For an undecided text, reading it sets this. */
   isAssumed: boolean;
+  /** Set when reading meets bytes that are not valid in the encoding. */
+  isDamaged?: boolean;
 }
 
 const RETURN = 0x0d;
@@ -73,9 +75,19 @@ export async function* asUtf8(stored: AsyncIterable<Buffer>, form: TextFormat): 
   const parts = form.isUndecided ? decidedLater(stored, form) : stored;
   if (form.encoding === 'utf-8' && !form.hasReturnsOnly) return yield* withoutMark(parts);
   const decoder = new TextDecoder(form.encoding);
-  const written = (text: string) => Buffer.from(form.hasReturnsOnly ? text.replaceAll('\r', '\n') : text);
+  const written = (text: string): Buffer => {
+    if (text.includes('\uFFFD') && !form.encoding.startsWith('utf-16')) form.isDamaged = true;
+    return Buffer.from(form.hasReturnsOnly ? text.replaceAll('\r', '\n') : text);
+  };
   for await (const part of parts) yield written(decoder.decode(part, { stream: true }));
   yield written(decoder.decode());
+}
+
+/** Decodes whole characters that {@link asUtf8} has returned, and notes in `form` if they are not valid. */
+export function decoded(bytes: Buffer, form: Pick<TextFormat, 'isDamaged'>, from = 0, to = bytes.length): string {
+  const text = bytes.toString('utf8', from, to);
+  if (text.includes('\uFFFD') && !isValidUtf8(bytes.subarray(from, to))) form.isDamaged = true;
+  return text;
 }
 
 /** Converts an undecided text to UTF-8. The result does not depend on how the text is split into parts. */

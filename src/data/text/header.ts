@@ -106,7 +106,7 @@ function isHeader(
   const hasNumber = first.some((cell) => kindOf(cell, decimal) === 'number');
   const kinds = first.map((cell) => (hasNumber && isNullWord(cell) ? 'missing' : kindOf(cell, decimal)));
   const shift = below[0] !== undefined && below[0].cells.length === first.length + 1 ? 1 : 0;
-  // Files that were appended to each other repeat the header. The repetition is reported later, with its row.
+  // Files that were appended to each other repeat the header.
   const others = kinds.includes('number')
     ? below
     : below.filter(({ cells }) => !first.every((cell, i) => cells[i + shift] === cell));
@@ -119,9 +119,35 @@ function isHeader(
   const hasText = kinds.includes('text');
   const numbers = kinds.flatMap((kind, i) => (kind === 'number' ? [i] : []));
   if (!hasText && numbers.length === 0) return 'no';
-  if (recurs) return 'no';
+  if (recurs)
+    return kinds.every((kind) => kind === 'text')
+      ? isRepeatedHeader(first, below.length - others.length, others, options)
+      : 'no';
   if (numbers.length === 0) return kinds.some((kind) => kind === 'date' || kind === 'truth') ? 'no' : 'yes';
   return isCounting(first, kinds, below, options);
+}
+
+/** Files that were appended to each other have at least this many records each, on average. */
+const MIN_RECORDS_PER_HEADER = 3;
+
+/**
+ * In a table of texts: whether a row that occurs again is a header. Its cells occur nowhere else, while those of records combine freely.
+ * @param others the records below it, without its copies
+ */
+function isRepeatedHeader(
+  first: readonly string[],
+  copies: number,
+  others: readonly TableRecord[],
+  { classes }: HeaderOptions,
+): 'yes' | 'no' | 'maybe' {
+  const isRare = others.length >= MIN_RECORDS_PER_HEADER * (copies + 1);
+  if (!isRare || others.some(({ cells }) => first.some((cell, i) => cells[i] === cell))) return 'no';
+  const count = (key: (cells: readonly string[]) => unknown): number =>
+    new Set(others.map(({ cells }) => key(cells))).size;
+  const different = count((cells) => cells.join('\n'));
+  const combines = first.every((_, i) => count((cells) => cells[i]) < different) || different === others.length;
+  const isClass = classes === count((cells) => cells[first.length - 1]) + 1;
+  return combines && !isClass ? 'yes' : 'maybe';
 }
 
 /** What is left of a number that was not computed or has a remark, such as inf or "about 5.1". */

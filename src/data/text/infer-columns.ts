@@ -1,4 +1,5 @@
 /** Infers the columns of a table in a pass over all of its rows. */
+
 import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { MAX_OCCURRENCES, type Problems } from '../problems.ts';
@@ -7,6 +8,7 @@ import type { CellTable } from './cell-table.ts';
 import { caseNotes, columnFor, nameOfColumn } from './column-names.ts';
 import type { Layout } from './layout.ts';
 import { hasAllColumns, isBlank } from './row-writer.ts';
+import { hasPlus } from './signs.ts';
 import { ColumnSurvey, checkCategories, checkSurveyWidth, type SurveyOptions } from './survey.ts';
 import { unitNotes } from './units.ts';
 
@@ -20,6 +22,7 @@ interface Surveyed {
 /**
  * The feature columns, and the layout with only these. Empty columns are left out, and so are those that add to `problems`.
  * @param categories the columns that the spec says have categories
+ * @param options `hasSigns` applies to the columns that have `+`
  */
 export async function inferColumns(
   table: Surveyed,
@@ -32,7 +35,16 @@ export async function inferColumns(
   const forced = new Set(
     categories?.map((name) => columnFor(name, 'data.categories', { file: source.name, names, width })),
   );
-  const surveys = features.map((at) => new ColumnSurvey(at, names?.[at] || undefined, forced.has(at), options));
+  const withoutSigns = { ...options, hasSigns: false };
+  const surveys = features.map(
+    (at) =>
+      new ColumnSurvey(
+        at,
+        names?.[at] || undefined,
+        forced.has(at),
+        options.hasSigns === true && !hasPlus(layout.sample, at) ? withoutSigns : options,
+      ),
+  );
   await surveyRows(table, surveys);
   const columns: SourceColumn[] = [];
   const left: number[] = [];

@@ -69,13 +69,7 @@ export function layoutOf(
   const { schema, header, classes } = options;
   const filled = records.filter(({ cells }) => cells.some((cell) => cell !== ''));
   const usual = usualWidth(withoutComments(filled, ({ cells }) => cells[0] ?? ''));
-  const known = options.text?.filter((name) => !isPlace(name)) ?? schema?.columns.flatMap(({ name }) => name ?? []);
-  const found = splitHeader(filled, usual, {
-    dialect,
-    header,
-    classes,
-    names: known?.length === 0 ? undefined : known?.concat(schema?.label ?? []),
-  });
+  const found = splitHeader(filled, usual, { dialect, header, classes, names: expectedNames(options) });
   const { below, above } = found;
   const isNumbered = hasRowNames(found.names, below);
   const full = isNumbered ? ['', ...(found.names ?? [])] : (found.names ?? namesBeside(options, below, file));
@@ -119,6 +113,12 @@ export function layoutOf(
   }
   const matched = matchedColumns(schema, columns, features, options.isDeclared === true);
   return { above, width, standard, names, features: matched, labelAt, notes, sample: below };
+}
+
+/** The names that a header has, if the spec or the schema gives some. */
+export function expectedNames({ text, schema }: Pick<ColumnOptions, 'text' | 'schema'>): readonly string[] | undefined {
+  const known = text?.filter((name) => !isPlace(name)) ?? schema?.columns.flatMap(({ name }) => name ?? []);
+  return known?.length === 0 ? undefined : known?.concat(schema?.label ?? []);
 }
 
 /** @throws DataError if a column of `data.text` has another use too, or none is left for the labels */

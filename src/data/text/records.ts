@@ -4,7 +4,7 @@ import { ByteReader, type ByteSource, storedSize, unpacked } from '../files/byte
 import { lineLimit } from '../files/limits.ts';
 import { RecordReader, type Separator, type TableRecord } from './cells.ts';
 import { type Lines, SEPARATORS } from './dialect.ts';
-import { asUtf8, formOf, type TextFormat } from './encoding.ts';
+import { asUtf8, decoded, formOf, type TextFormat } from './encoding.ts';
 
 const NEWLINE = 0x0a;
 /** DOS programs ended a text with this character. */
@@ -73,11 +73,11 @@ async function* linesOf(source: ByteSource, form: TextFormat, context: ReadConte
   const maxLines = lineLimit(storedSize(source), context.limits);
   const line = (part: Buffer, from: number, to: number): Line => {
     row++;
-    if (pending.length === 0) return { text: part.toString('utf8', from, to), row };
+    if (pending.length === 0) return { text: decoded(part, form, from, to), row };
     const bytes = Buffer.concat([...pending, part.subarray(from, to)]);
     pending = [];
     pendingBytes = 0;
-    return { text: bytes.toString('utf8'), row };
+    return { text: decoded(bytes, form), row };
   };
   for await (const part of asUtf8(unpacked(source, context.limits), form)) {
     let from = 0;

@@ -60,10 +60,6 @@ export const wrongWidth = (file: string, { width, standard }: Layout, { cells, r
   message: `Row ${row} of ${file} has ${cells.length} columns, but ${standard} has ${width}. Fix or remove the row.`,
 });
 
-export const repeatedHeader = (file: string, { row }: TableRecord): Problem => ({
-  message: `Row ${row} of ${file} repeats the header, as in files that were appended to each other. Remove the row.`,
-});
-
 /** A warning if the last record is the total that spreadsheets have below a table. Its label would be an outlier. */
 export function totalNotes(last: TableRecord | undefined): readonly string[] {
   const first = last?.cells.find((cell) => cell !== '') ?? '';

@@ -9,8 +9,9 @@ import type { SourceColumn, TableSchema } from '../schema.ts';
 import type { TableRecord } from './cells.ts';
 import type { Layout } from './layout.ts';
 import { MissingCells } from './missing-cells.ts';
-import { invalidCell, missingCell, repeatedHeader, totalNotes, wrongWidth } from './row-problems.ts';
+import { invalidCell, missingCell, totalNotes, wrongWidth } from './row-problems.ts';
 import type { SeparateLabels } from './separate-labels.ts';
+import { isSign } from './signs.ts';
 import { joinedText } from './text-columns.ts';
 import { type Decimal, isListed, isMissing, isNullWord, plainNumber } from './values.ts';
 
@@ -30,6 +31,8 @@ export interface RowOptions {
   readonly builder: TableBuilder;
   readonly labels: LabelReader;
   readonly areQuantities: boolean;
+  /** Names of the classes, if another table or the spec defines them. */
+  readonly classes: readonly string[] | undefined;
   /** The labels, if they are in another file. */
   readonly beside: SeparateLabels | undefined;
   readonly problems: Problems;
@@ -45,6 +48,7 @@ export class RowWriter {
   readonly #ranges: ColumnRanges;
   readonly #missing: MissingCells;
   readonly #keys: RowKeys;
+  readonly #hasSignedLabels: boolean;
   #dropped = 0;
   /** Number of records so far, including those that were left out. */
   #records = 0;
@@ -67,6 +71,7 @@ export class RowWriter {
     this.#isPlain = columns.map(
       ({ kind, origin, unit }) => isUsual && kind === 'number' && origin === undefined && unit === undefined,
     );
+    this.#hasSignedLabels = hasSignedLabels(options);
     this.#ranges = new ColumnRanges(columns);
     this.#keys = new RowKeys(columns);
     this.#missing = new MissingCells(options.layout.names);
@@ -94,7 +99,6 @@ export class RowWriter {
     const into = builder.next;
     this.#keys.begin();
     const text = this.#checkText(record);
-    if (text === 'header') return;
     let isKept = text !== 'dropped';
     for (let i = 0; i < features.length; i++) {
       const cell = cells[features[i] as number] as string;
@@ -105,9 +109,7 @@ export class RowWriter {
         if (isKept) this.#ranges.add(value, i);
         continue;
       }
-      const outcome = this.#write(record, i, into, isKept);
-      if (outcome === 'header') return;
-      if (outcome === 'dropped') isKept = false;
+      if (this.#write(record, i, into, isKept) === 'dropped') isKept = false;
     }
     if (isKept) this.#addLabel(record, number);
     else this.#dropped++;
@@ -163,12 +165,7 @@ export class RowWriter {
    * Writes a cell that is not a plain number, or reports its problem.
    * @param isKept false if the row is left out anyway, so that only missing cells are counted
    */
-  #write(
-    record: TableRecord,
-    i: number,
-    into: Float32Array | Uint8Array,
-    isKept: boolean,
-  ): 'dropped' | 'header' | undefined {
+  #write(record: TableRecord, i: number, into: Float32Array | Uint8Array, isKept: boolean): 'dropped' | undefined {
     const { layout, columns, decimal, missing, missingValues, file, problems, isInferred } = this.#options;
     const at = layout.features[i] as number;
     const column = columns[i] as SourceColumn;
@@ -194,10 +191,6 @@ export class RowWriter {
       return missing === 'drop' ? 'dropped' : undefined;
     }
     if (!isKept) return undefined;
-    if (cell === layout.names?.[at] && layout.names[layout.labelAt] === record.cells[layout.labelAt]) {
-      problems.add('header', record.row, () => repeatedHeader(file, record));
-      return 'header';
-    }
     const place = { file, layout, record, at };
     problems.add(`${problem} ${at}`, record.row, () =>
       isAbsent
@@ -208,14 +201,10 @@ export class RowWriter {
   }
 
   /** A text is missing only if all of its cells are. It is filled with the empty text. */
-  #checkText(record: TableRecord): 'dropped' | 'header' | undefined {
+  #checkText(record: TableRecord): 'dropped' | undefined {
     const { textAt, layout, missing, missingValues, file, problems } = this.#options;
     const at = textAt?.[0];
     if (textAt === undefined || at === undefined) return undefined;
-    if (layout.names?.every((name, i) => name === record.cells[i]) === true) {
-      problems.add('header', record.row, () => repeatedHeader(file, record));
-      return 'header';
-    }
     if (joinedText(record, textAt, missingValues) !== '') return undefined;
     if (missing === 'drop' || missing === 'fill') this.#missing.add('', at, false);
     else
@@ -229,7 +218,7 @@ export class RowWriter {
     const { layout, builder, labels, beside, problems, missingValues, areQuantities } = this.#options;
     const label = beside === undefined ? (record.cells[layout.labelAt] ?? '') : beside.at(number);
     const isUsual = areQuantities || missingValues === undefined ? isMissing(label) : label === '';
-    if (isUsual || isListed(label, missingValues) || (areQuantities && isNullWord(label))) {
+    if ((isUsual && !this.#isClass(label)) || isListed(label, missingValues) || (areQuantities && isNullWord(label))) {
       this.#unlabelled(record, number, label);
       return;
     }
@@ -251,6 +240,11 @@ export class RowWriter {
     this.#keys.end();
   }
 
+  /** Whether a label that usually means a missing one is a class. */
+  #isClass(label: string): boolean {
+    return this.#options.classes?.includes(label) ?? (this.#hasSignedLabels && isSign(label));
+  }
+
   #unlabelled(record: TableRecord, number: number, label: string): void {
     const { layout, beside, missing, missingValues, areQuantities, file, problems } = this.#options;
     const mayBeValue = !areQuantities && missingValues === undefined;
@@ -268,6 +262,16 @@ export class RowWriter {
       return { message, missing: 'drop' };
     });
   }
+}
+
+/** With `missing: drop`, `-` is taken for a class only if there would be just one without it. */
+function hasSignedLabels({ layout, beside, missing, areQuantities }: RowOptions): boolean {
+  const labels = layout.sample.map(({ cells }, i) => beside?.at(i) ?? cells[layout.labelAt] ?? '');
+  return (
+    !areQuantities &&
+    labels.includes('+') &&
+    (missing !== 'drop' || labels.every((label) => label === '+' || isMissing(label)))
+  );
 }
 
 /** Whether a record has only empty cells. */

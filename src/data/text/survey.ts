@@ -7,6 +7,7 @@ import type { TableRecord } from './cells.ts';
 import { categoryNotes, freeTextAdvice, looksLikeDate } from './column-notes.ts';
 import { escapeInvisible, hasControlCharacter, isGarbled, quotedCell } from './control-characters.ts';
 import { needsOrigin, originOf } from './origin.ts';
+import { isSign } from './signs.ts';
 import { splitUnit, unitOf } from './units.ts';
 import {
   booleanOf,
@@ -36,6 +37,10 @@ export interface SurveyOptions {
   readonly dates?: DateOrder | undefined;
   /** Whether missing cells are filled, so that a value must be imputed. */
   readonly isFilled: boolean;
+  /** See `CellTable.isValidText`. */
+  readonly isValidText?: (() => boolean) | undefined;
+  /** Whether `-` is a category. */
+  readonly hasSigns?: boolean;
   readonly missingValues?: readonly string[] | undefined;
 }
 
@@ -115,7 +120,7 @@ export class ColumnSurvey {
   add({ cells, row }: TableRecord): void {
     const cell = cells[this.#at] ?? '';
     const { missingValues, decimal } = this.#options;
-    const isMarker = isMissing(cell);
+    const isMarker = isMissing(cell) && !(this.#options.hasSigns === true && isSign(cell));
     if (missingValues === undefined ? isMarker : cell === '') return;
     if (isListed(cell, missingValues)) {
       this.#hasListed = true;
@@ -213,7 +218,7 @@ export class ColumnSurvey {
   #categorical(named: Named): SourceColumn | Problem {
     const { file, isFilled } = this.#options;
     const categories = [...this.#texts.keys()].sort();
-    if (categories.some(isGarbled)) {
+    if (categories.some((text) => isGarbled(text, this.#options.isValidText?.()))) {
       return {
         message:
           `Column ${this.#shown} of ${file} has text that is not valid UTF-8. Save the file as UTF-8, or set data.dialect.encoding to its ` +

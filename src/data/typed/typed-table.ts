@@ -1,9 +1,11 @@
 /** Tables whose values have types, as in Parquet, JSON and Excel. They are read like the same table in CSV. */
+
 import type { ReadContext } from '../dataset.ts';
-import { DataError } from '../errors.ts';
+import { DataError, NoRowsError } from '../errors.ts';
 import { type ByteSource, storedSize, unpackedTooLarge } from '../files/byte-source.ts';
 import { unpackedLimit } from '../files/limits.ts';
 import { folded } from '../names.ts';
+import type { TimeUnits } from '../schema.ts';
 import type { CellTable } from '../text/cell-table.ts';
 import type { TableRecord } from '../text/cells.ts';
 import { escapeInvisible } from '../text/control-characters.ts';
@@ -22,6 +24,9 @@ export interface TypedTable {
   /** Absent if the format does not name columns. Then the first row may be a header. */
   readonly names?: readonly string[] | undefined;
   readonly notes: readonly string[];
+  readonly timeUnits?: TimeUnits;
+  /** See {@link CellTable.isValidText}. Default: true, for formats that have only one encoding. */
+  readonly isValidText?: () => boolean;
   /** Reads all rows from the start, in groups. @throws DataError */
   rows(): AsyncIterable<Iterable<TypedRow>> | Iterable<Iterable<TypedRow>>;
 }
@@ -77,12 +82,24 @@ export async function cellTableOf(
   const head = await headOf(records());
   const hasNames = table.names !== undefined;
   if (head.length <= (hasNames ? 1 : 0)) {
-    throw new DataError('DataMalformed', `${name} has no rows. Use a file with one record per row.`);
+    throw new NoRowsError(`${name} has no rows. Use a file with one record per row.`);
   }
-  return { name, dialect: { separator: ',', decimal }, head, hasNames, above: 0, notes: table.notes, records };
+  const { notes, timeUnits, isValidText = () => true } = table;
+  return {
+    name,
+    dialect: { separator: ',', decimal },
+    head,
+    hasNames,
+    above: 0,
+    notes,
+    timeUnits,
+    isValidText,
+    records,
+  };
 }
 
-async function headOf(groups: AsyncIterable<Iterable<TableRecord>>): Promise<readonly TableRecord[]> {
+/** The first records of a table. */
+export async function headOf(groups: AsyncIterable<Iterable<TableRecord>>): Promise<readonly TableRecord[]> {
   const head: TableRecord[] = [];
   let characters = 0;
   for await (const records of groups) {

@@ -1,4 +1,5 @@
 /** Converts the rows of a table to instances. Columns are found by their names, or else by their places. */
+
 import { DataError } from '../errors.ts';
 import { cellValue, expectedValue, widthOf, writeCell } from '../features.ts';
 import type { Cell } from '../instances.ts';
@@ -8,7 +9,9 @@ import type { CellTable } from '../text/cell-table.ts';
 import { columnFor, distinctNames, UnusedColumns } from '../text/column-names.ts';
 import { usualWidth, withoutComments } from '../text/dialect.ts';
 import { type HeaderOptions, type HeaderSplit, splitHeader } from '../text/header.ts';
+import { withoutRepeatedHeader } from '../text/repeated-header.ts';
 import { type DateOrder, type Decimal, dateOf, needsOrder, orderOf, plainNumber } from '../text/values.ts';
+import { declaredTimeUnits, inTimeUnits, timeUnitNotes } from '../typed/time-units.ts';
 import { type IsIgnored, ignoring, shownName } from '../typed/typed-table.ts';
 import { type UnlabelledOptions, type UnlabelledRecord, valuesIn } from './model-inputs.ts';
 
@@ -26,15 +29,16 @@ export function unusedColumns(options: UnlabelledOptions): IsIgnored {
 }
 
 /** @throws DataError that names the row and the fix */
-export async function* tableRecords(table: CellTable, options: UnlabelledOptions): AsyncGenerator<UnlabelledRecord> {
-  const { name: file, dialect } = table;
-  const header = headerOf(table, namesOf(options), options.dialect?.header);
+export async function* tableRecords(stored: CellTable, options: UnlabelledOptions): AsyncGenerator<UnlabelledRecord> {
+  const { name: file, dialect } = stored;
+  const header = headerOf(stored, namesOf(options), options.dialect?.header);
+  const table = withoutRepeatedHeader(inTimeUnits(stored, declaredTimeUnits(options.schema)), header);
   const width = header.names?.length ?? usualWidth(header.below);
   const places = byName(header.names, file, options) ?? byPlace(header.names, width, file, options);
   const columns = places.map((_, i) => options.schema?.columns[i] ?? NUMBER);
   const buffer = new Float32Array(columns.reduce((most, column) => Math.max(most, widthOf(column)), 1));
   const needed = places.reduce((most, at) => Math.max(most, at + 1), 0);
-  for (const note of header.notes) options.onNote(note);
+  for (const note of [...header.notes, ...timeUnitNotes(table)]) options.onNote(note);
   for await (const records of table.records()) {
     for (const { cells, row } of records) {
       if (row <= Math.max(header.above, table.above) || (!table.hasNames && cells.every((cell) => cell === '')))

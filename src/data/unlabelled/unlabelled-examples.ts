@@ -7,6 +7,7 @@ import type { CellTable } from '../text/cell-table.ts';
 import { columnFor, distinctNames, indexOfColumn } from '../text/column-names.ts';
 import type { CsvOptions } from '../text/csv.ts';
 import { usualWidth } from '../text/dialect.ts';
+import { withoutRepeatedHeader } from '../text/repeated-header.ts';
 import { allBut, joinedText } from '../text/text-columns.ts';
 import type { UnlabelledOptions } from './model-inputs.ts';
 import { headerOf } from './table-records.ts';
@@ -77,7 +78,7 @@ async function* textsIn(
   const names = header.names && distinctNames(header.names);
   const places = text.map((column) => columnFor(column, 'data.text', { file, names, width }));
   for (const note of header.notes) onNote(note);
-  for await (const records of table.records()) {
+  for await (const records of withoutRepeatedHeader(table, header).records()) {
     for (const record of records) {
       const { cells, row } = record;
       if (row <= Math.max(header.above, table.above) || (!table.hasNames && cells.every((cell) => cell === '')))

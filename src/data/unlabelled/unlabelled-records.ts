@@ -1,4 +1,5 @@
 /** Reads a file to predict. It can have any format that training takes, and need not have labels. */
+
 import { tmpdir } from 'node:os';
 import { recordsName } from '../arrays/array-names.ts';
 import { arrayIn as idxArray } from '../arrays/idx.ts';
@@ -24,6 +25,8 @@ import { isJpeg } from '../images/jpeg.ts';
 import { isPng } from '../images/png.ts';
 import { resized } from '../images/resize.ts';
 import { listed } from '../names.ts';
+import { joinParts } from '../parts/join-parts.ts';
+import { type TableParts, tablePartsIn } from '../parts/table-parts.ts';
 import { sourceOf } from '../tables.ts';
 import type { CellTable } from '../text/cell-table.ts';
 import type { DialectSpec } from '../text/csv.ts';
@@ -76,7 +79,11 @@ export async function* readUnlabelled<T>(
 ): AsyncGenerator<T> {
   const allImages = (source: ImageSource) => readers.images(imagesIn(source, options, context), source);
   const table = (source: ByteSource, format: TableFormat) => recordsIn(source, format, options, context, readers);
-  if ('folder' in file) return yield* allImages({ folder: file.folder, name });
+  if ('folder' in file) {
+    const folder = { folder: file.folder, name };
+    const parts = await tablePartsIn(folder, { mayBeImages: true, choose: testTables }, context);
+    return yield* parts === undefined ? allImages(folder) : recordsInParts(parts, options, readers);
+  }
   const source = sourceOf(file, name);
   const head = source.read(0, 8);
   if (isPng(head) || isJpeg(head)) {
@@ -87,8 +94,12 @@ export async function* readUnlabelled<T>(
   switch (format) {
     case 'images':
       return yield* allImages(source);
-    case 'archivedTable':
-      return yield* archivedRecords(source, options, context, table);
+    case 'archivedTable': {
+      const parts = await tablePartsIn(source, { choose: testTables }, context);
+      return yield* parts === undefined
+        ? archivedRecords(source, options, context, table)
+        : recordsInParts(parts, options, readers);
+    }
     case 'idx':
       return yield* readers.array(idxArray(source, context));
     case 'npy':
@@ -122,6 +133,24 @@ async function* recordsIn<T>(
   yield* table(await open(), open);
 }
 
+async function* recordsInParts<T>(
+  parts: TableParts,
+  options: FileOptions,
+  { table, isIgnored }: Readers<T>,
+): AsyncGenerator<T> {
+  const dialect = { sheet: options.sheet, decimal: options.dialect?.decimal, encoding: options.dialect?.encoding };
+  const open = (separator?: DialectSpec['separator']) =>
+    joinParts(parts, { format: 'auto', dialect: { ...dialect, separator }, isIgnored });
+  for (const note of parts.notes) options.onNote(note);
+  yield* table(await open(), open);
+}
+
+/** Those with `test` in their name, or else all. */
+function testTables(tables: readonly string[]): readonly string[] {
+  const tests = tables.filter((path) => /(^|\/)(x[-_ ]?)?test[^/]*$/i.test(path));
+  return tests.length > 0 ? tests : tables;
+}
+
 const npyArray =
   (source: ByteSource, { limits }: ReadContext): OpenArray =>
   async (use) => {
@@ -142,8 +171,7 @@ async function* archivedRecords<T>(
 ): AsyncGenerator<T> {
   const tables: string[] = [];
   for await (const entry of archiveEntries(source, context)) if (mayBeTable(entry)) tables.push(entry.path);
-  const tests = tables.filter((path) => /(^|\/)(x[-_ ]?)?test[^/]*$/i.test(path));
-  const [path, other] = tables.length > 1 && tests.length > 0 ? tests : tables;
+  const [path, other] = testTables(tables);
   if (other !== undefined) {
     throw new DataError(
       'DataMalformed',

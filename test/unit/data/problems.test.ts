@@ -43,7 +43,6 @@ describe('a refusal', () => {
       expect.stringMatching(/^Row 7 .* has 2 columns.* 2 rows have this problem: 7, 11\.$/),
       expect.stringMatching(/^Row 8 .*must be a label.* data\.missing to drop\.$/),
       expect.stringMatching(/^Row 9 .*empty cell in column 1 \(a\)/),
-      expect.stringMatching(/^Row 10 .*repeats the header/),
       expect.stringMatching(/^Row 12 .*quote that is not closed/),
     ]);
   });

@@ -100,7 +100,6 @@ describe('texts of a table', () => {
     [/has no column "body"; its columns are text, topic/, csv(...lines), { text: ['body'] }],
     [/is in data\.text and in data\.label/, csv(...lines), { ...TEXT, label: 'text' }],
     [/no column for the labels/, csv(...lines), { text: ['text', 'topic'] }],
-    [/Row 3 of train repeats the header/, csv('text,topic', 'x,a', 'text,topic', 'y,b'), TEXT],
     [/Row 3 of train has 3 columns/, csv('text,topic', 'x,a', 'y, z,b', 'y,b'), TEXT],
     [/is a table.*Set data\.text/, csv(...lines), {}],
     [/has images, but data\.text/, zip({ 'a/1.png': DARK, 'b/1.png': LIGHT }), TEXT],

@@ -686,7 +686,7 @@ spec:
                                   minLength: 1
                                   maxLength: 253
                               unit:
-                                description: A currency or percent sign that the numbers have.
+                                description: "A currency or percent sign that the numbers have. For durations in Parquet files: s, ms, us or ns."
                                 type: string
                                 minLength: 1
                                 maxLength: 8

@@ -49,9 +49,9 @@ it('a missing quote is reported, although a later one seems to close the cell', 
   expect((await read('age,remarks,label\n1,"red,\nor blue, or\ngreen",0\n2,"blue",1\n')).rows).toBe(2);
 });
 
-it('a header that is repeated below is reported with its row', async () => {
+it('a header that is repeated below is left out', async () => {
   const table = 'age,weight,label\n1,2.5,0\n3,4.5,1\n';
-  await expect(read(table + table)).rejects.toThrow('Row 4 of pets.csv repeats the header');
+  expect((await read(table + table)).rows).toBe(4);
   // Equal records of a table of texts are no header.
   expect((await read('red,cat\nblue,dog\nred,cat\n')).rows).toBe(3);
 });

@@ -1,0 +1,117 @@
+/** The parts of a table in a folder or an archive. */
+import type { ReadContext } from '../dataset.ts';
+import { DataError } from '../errors.ts';
+import { archiveEntries } from '../files/archive.ts';
+import { MAX_TABLES, mayBeTable, trainingTables } from '../files/archived-table.ts';
+import type { ByteSource } from '../files/byte-source.ts';
+import { unpackedLimit } from '../files/limits.ts';
+import { tooLarge } from '../files/store-bytes.ts';
+import { splitTableIn } from '../files/table-companions.ts';
+import { unpackedFile } from '../files/unpacked-file.ts';
+import { type ArchivedFile, isContent } from '../files/zip.ts';
+import { filesIn, type ImageSource } from '../images/image-files.ts';
+import { isImage } from '../images/image-index.ts';
+import { listed } from '../names.ts';
+import { shownName } from '../typed/typed-table.ts';
+import { partsAmong } from './find-parts.ts';
+
+/** Delta Lake, Hudi and Iceberg keep the files of deleted and changed rows. Only their logs say which files count. */
+const TRANSACTION_LOG = /(^|\/)(_delta_log|\.hoodie)\/|\.metadata\.json$/;
+/** What Spark writes beside the parts, such as `_SUCCESS` and `_temporary`. */
+const BOOKKEEPING = /(^|\/)_[^/=]*(\/|$)/;
+
+export interface Part {
+  readonly path: string;
+  readonly source: ByteSource;
+  /** With this part's share of the limits. */
+  readonly context: ReadContext;
+}
+
+export interface TableParts {
+  readonly name: string;
+  readonly notes: readonly string[];
+  /** Each part can be read until the next one is requested. @throws DataError */
+  each(): AsyncGenerator<Part>;
+}
+
+export interface PartsOptions {
+  /** Whether a folder with an image is one of images, whose tables have labels. */
+  readonly mayBeImages?: boolean;
+  /** Which of the tables are wanted. Default: those to learn from. */
+  readonly choose?: (tables: readonly string[]) => readonly string[];
+}
+
+const entriesOf = (source: ImageSource, context: ReadContext): AsyncGenerator<ArchivedFile> =>
+  'folder' in source ? filesIn(source, () => true, context) : archiveEntries(source, context);
+
+/**
+ * The parts of the table in a folder or an archive. Undefined if it has no table, or for an archive, no table of several parts.
+ * @throws DataError
+ */
+export async function tablePartsIn(
+  source: ImageSource,
+  { mayBeImages = false, choose = trainingTables }: PartsOptions,
+  context: ReadContext,
+): Promise<TableParts | undefined> {
+  const { name } = source;
+  const found = await tablesIn(source, mayBeImages, context);
+  if (found === undefined || found.sizes.size === 0) return undefined;
+  const tables = [...found.sizes.keys()];
+  const paths = new Set(splitTableIn(tables) === undefined ? partsAmong(choose(tables), name) : []);
+  if (!('folder' in source) && paths.size < 2) return undefined;
+  if (found.refusal !== undefined) throw new DataError('DataMalformed', `${name} ${found.refusal}`);
+  if (paths.size === 0) {
+    throw new DataError(
+      'DataMalformed',
+      `${name} has ${tables.length} tables: ${listed(tables.map(shownName))}. Give the path of one, or name its parts like part-0.csv and part-1.csv.`,
+    );
+  }
+  const total = [...paths].reduce((sum, path) => sum + (found.sizes.get(path) ?? 0), 0);
+  if ('folder' in source && total > context.limits.fileBytes) throw tooLarge(name, context.limits.fileBytes);
+  const limit = unpackedLimit('folder' in source ? total : source.size, context.limits);
+  const [first = ''] = paths;
+  const unused = tables.filter((path) => !paths.has(path)).map(shownName);
+  const used =
+    paths.size === 1
+      ? `The table is ${shownName(first)}.`
+      : `${paths.size} files such as ${shownName(first)} are read as one table.`;
+  return {
+    name,
+    notes: [unused.length === 0 ? used : `${used} Not used: ${listed(unused)}.`],
+    async *each() {
+      const left = new Set(paths);
+      for await (const { path, size, bytes } of entriesOf(source, context)) {
+        if (!left.delete(path) || size === 0) continue;
+        const share = Math.ceil((limit * size) / total);
+        const limits = { ...context.limits, unpackedBytes: share, freelyUnpackedBytes: share };
+        const file = await unpackedFile(`${shownName(path)} in ${name}`, bytes(), context);
+        try {
+          yield { path, source: file.source, context: { ...context, limits } };
+        } finally {
+          file.close();
+        }
+      }
+      if (left.size > 0)
+        throw new DataError('DataUnreachable', `${name} lost files while it was read. Wait until it is complete.`);
+    },
+  };
+}
+
+/** The sizes of the tables by their paths, and why they must not be joined. Undefined for images. */
+async function tablesIn(source: ImageSource, mayBeImages: boolean, context: ReadContext) {
+  const sizes = new Map<string, number>();
+  let refusal: string | undefined;
+  for await (const entry of entriesOf(source, context)) {
+    const { linkTo, ...file } = entry;
+    const { path } = file;
+    if (mayBeImages && isContent(path) && isImage(path)) return undefined;
+    if (TRANSACTION_LOG.test(path))
+      refusal = 'has a transaction log, so its files can have deleted rows. Export the table as plain Parquet.';
+    if (!mayBeTable(file) || BOOKKEEPING.test(path)) continue;
+    if (linkTo !== undefined)
+      refusal = `has the link ${shownName(path)}, which is not followed. Replace it with the file.`;
+    if (sizes.size < MAX_TABLES) sizes.set(path, file.size);
+    else refusal = `has more than ${MAX_TABLES} tables. Write fewer parts.`;
+  }
+  return { sizes, refusal };
+}
