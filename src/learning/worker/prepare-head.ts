@@ -9,6 +9,7 @@ import type { Backend } from '../runtime/tensorflow/backend.ts';
 import { checkModality } from './check-modality.ts';
 import { fitTask } from './fit-task.ts';
 import { heldOutRows } from './held-out-rows.ts';
+import { inheritedTokensNotes, tokenizationFor } from './inherited-tokens.ts';
 import { prepareLayers } from './prepare-layers.ts';
 import type { EngineOptions, Prepared, PretrainedContext } from './prepared.ts';
 
@@ -27,15 +28,20 @@ export async function prepareHead(
   checkModality(encoder, given.model.spec.data.text);
   const examples = await readRawExamples(given, context);
   const { shared, own } = examples;
-  const embedder = new Embedder(encoder, context, () => randomInt(RANDOM_STEPS) / RANDOM_STEPS);
+  let embedder: Embedder | undefined;
   try {
     const { spec, scale, notes } = headSettings(given.model.spec, shared.rows);
+    // With the shape of the embeddings, the digests get the same split as those will.
+    const standIn = { ...shared.digests, shape: [encoder.dimensions] };
     // These throw if the spec does not fit the data, which should be known before the long work.
-    const { fitted } = heldOutRows(shared.digests, { ...given, model: { ...given.model, spec } });
+    const { fitted, summary } = heldOutRows(standIn, { ...given, model: { ...given.model, spec } });
     fitTask(spec, shared.digests, fitted);
+    const model = encoder.withTokenization(tokenizationFor(given.split && summary.record));
+    embedder = new Embedder(model, context, () => randomInt(RANDOM_STEPS) / RANDOM_STEPS);
+    const tokenNotes = await inheritedTokensNotes(model, shared);
     const file = given.dataName ?? fileNameOf(spec.data.source);
     const tables = await embedExamples(
-      { ...examples, shared: { ...shared, notes: [...notes, ...(shared.notes ?? [])] } },
+      { ...examples, shared: { ...shared, notes: [...notes, ...tokenNotes, ...(shared.notes ?? [])] } },
       { ...context, file, embedder, keeper: given.embeddings, isPrivate: hasOwnProbe(spec.data) },
     );
     embedder.dispose();
@@ -44,7 +50,7 @@ export async function prepareHead(
     if (given.start === undefined) prepared.compiled.write(new Float32Array(prepared.compiled.layout.size));
     return prepared;
   } finally {
-    embedder.dispose();
+    embedder?.dispose();
     shared.close();
     own?.close();
   }

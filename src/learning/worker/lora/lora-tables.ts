@@ -1,4 +1,5 @@
 import { hasOwnProbe } from '../../../api/index.ts';
+import { TOKENIZATION, type Tokenization } from '../../../base/index.ts';
 import {
   BadInputError,
   type Conversation,
@@ -19,6 +20,7 @@ import {
 } from '../../../data/index.ts';
 import type { DecoderModel, EncoderModel } from '../../../pretrained/index.ts';
 import { checkModality } from '../check-modality.ts';
+import { differ, INHERITED_TOKENS_NOTE, inheritedTokensNotes, tokenizationFor } from '../inherited-tokens.ts';
 import type { EngineOptions } from '../prepared.ts';
 import { maxTokensOf, PIECE_TOKENS, tokenize } from './sequences.ts';
 import { writeTokens } from './token-rows.ts';
@@ -47,7 +49,10 @@ export async function decoderTables(
   const { data } = options.model.spec;
   const read = (file: DataFile | undefined, name: string): Promise<InputTable> => {
     if (file === undefined) throw noOwnData();
-    return sequenceTable(model, readConversations(file, name, data, context), name, context);
+    return sequenceTable(model, readConversations(file, name, data, context), name, {
+      ...context,
+      tokenization: tokenizationFor(options.split),
+    });
   };
   const shared = await read(options.data, options.dataName ?? fileNameOf(data.source));
   const hasBoth = data.partition === 'own' && !hasOwnProbe(data);
@@ -58,17 +63,23 @@ async function sequenceTable(
   model: DecoderModel,
   conversations: ReturnType<typeof readConversations>,
   file: string,
-  context: ReadContext,
+  { tokenization, ...context }: ReadContext & { readonly tokenization: Tokenization },
 ): Promise<InputTable> {
   const limit = maxTokensOf(model);
   const builder = new TableBuilder({ file, shape: [limit], classes: 0, kind: 'float32' }, context);
-  let [tokens, longest, split, truncated, empty] = [0, 0, 0, 0, 0];
+  let [tokens, longest, split, truncated, empty, plain] = [0, 0, 0, 0, 0, 0];
+  let isOutdated = false;
   const keys: number[] = [];
   try {
     for await (const conversation of conversations) {
-      const { sequences, isTruncated } = await inRow(conversation.row, file, () => tokenize(model, conversation));
+      const { sequences, isTruncated } = await inRow(conversation.row, file, () =>
+        tokenize(model, conversation, tokenization),
+      );
+      if (tokenization !== TOKENIZATION)
+        isOutdated ||= await differ(async () => [sequences, tokenize(model, conversation).sequences]);
+      if (model.hasChatTemplate && 'prompt' in conversation && conversation.prompt !== '') plain++;
       if (sequences.length === 0) empty++;
-      else if (sequences.length > 1) split++;
+      else if (sequences.length > 1 && 'prompt' in conversation) split++;
       else if (isTruncated) truncated++;
       const key = keyOf(conversation);
       for (const sequence of sequences) {
@@ -91,6 +102,11 @@ async function sequenceTable(
   }
   const note = (rows: number, what: string): string[] => (rows === 0 ? [] : [`Rows ${what}: ${rows}.`]);
   const notes = [
+    ...(isOutdated ? [INHERITED_TOKENS_NOTE] : []),
+    ...note(
+      plain,
+      'with a text in "prompt", which are learned for /v1/completions and not for chat (for chat, write "messages")',
+    ),
     ...note(split, `that were split into pieces of at most ${Math.min(PIECE_TOKENS, limit - 1)} tokens`),
     ...note(truncated, `that were truncated to ${limit} tokens`),
     ...note(empty, `that were left out, because they have no text or answer within ${limit} tokens`),
@@ -115,7 +131,8 @@ export async function encoderTables(
   checkModality(model, data.text);
   const { shared, own } = await readRawExamples(options, context);
   const read = async (examples: RawExamples, file: string): Promise<InputTable> => {
-    const { rows, labels, classes, schema, notes } = examples;
+    const { rows, labels, classes, schema } = examples;
+    const notes = [...(await inheritedTokensNotes(model, examples)), ...(examples.notes ?? [])];
     const prepare = (row: number) => inRow(row + 1, file, async () => model.prepare(await examples.read(row)));
     const columns = model.modality === 'text' ? model.maxTokens : (await prepare(0)).length;
     const builder = new TableBuilder({ file, shape: [columns], classes, task, kind: 'float32' }, context);

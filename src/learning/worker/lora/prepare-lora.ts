@@ -6,6 +6,7 @@ import {
   servingPolicyOf,
 } from '../../../api/index.ts';
 import { seeded, seedOf } from '../../../base/index.ts';
+import { BadInputError, DataError, isInheritedSplit } from '../../../data/index.ts';
 import {
   type AdapterNetwork,
   type AdapterSession,
@@ -25,6 +26,7 @@ import type { Task } from '../../task/task.ts';
 import type { ModelInput } from '../../types.ts';
 import { fitTask } from '../fit-task.ts';
 import { heldOutRows } from '../held-out-rows.ts';
+import { tokenizationFor } from '../inherited-tokens.ts';
 import { closeTables, type EngineOptions, type Prepared, type PretrainedContext, withProgress } from '../prepared.ts';
 import { type EvaluationPlan, evaluationPlanOf } from './evaluation-plan.ts';
 import { LoraModel } from './lora-model.ts';
@@ -34,6 +36,9 @@ import { trainThrough } from './remote-pipeline.ts';
 import { readTokens } from './token-rows.ts';
 
 type PreparedLora = Omit<Prepared, 'backend'>;
+
+/** The rows are no longer those that release 0.3.0 has split. */
+class RowsChangedError extends Error {}
 
 /** What differs between encoders and decoders. */
 interface Kind<Example> {
@@ -53,7 +58,29 @@ export async function prepareLora(
   context: PretrainedContext,
 ): Promise<PreparedLora> {
   const checkpoint = await openCheckpoint(context.base.folder);
-  if (options.model.spec.task !== 'generation') return prepareEncoder(checkpoint, options, lora, context);
+  const prepare = options.model.spec.task === 'generation' ? prepareDecoder : prepareEncoder;
+  try {
+    return await prepare(checkpoint, options, lora, context);
+  } catch (error) {
+    // Only the old tokens show whether the rows have changed. If they have, the current ones apply.
+    const mayEnd = options.split !== 'position' && isInheritedSplit(options.split);
+    if (
+      !(
+        mayEnd &&
+        (error instanceof RowsChangedError || (error instanceof DataError && error.cause instanceof BadInputError))
+      )
+    )
+      throw error;
+    return prepare(checkpoint, { ...options, split: 'none' }, lora, context);
+  }
+}
+
+async function prepareDecoder(
+  checkpoint: Checkpoint,
+  options: EngineOptions,
+  lora: Lora,
+  context: PretrainedContext,
+): Promise<PreparedLora> {
   const model = await openDecoder(checkpoint, { isExact: context.load.executor.isExact });
   const { pipelinePort: port } = options;
   return assemble<TokenSequence>(options, context, {
@@ -75,7 +102,7 @@ async function prepareEncoder(
   context: PretrainedContext,
 ): Promise<PreparedLora> {
   const { spec } = options.model;
-  const model = await openEncoder(checkpoint);
+  const model = (await openEncoder(checkpoint)).withTokenization(tokenizationFor(options.split));
   const tables = await encoderTables(model, options, context);
   const head =
     spec.task === 'regression'
@@ -111,6 +138,7 @@ async function assemble<Example>(
     const plan = evaluationPlanOf(workload, settings, spec.data.split.validationRows);
     const effective = withSettings(options, settings, plan);
     const split = heldOutRows(withProgress(tables.shared, options), effective);
+    if (isInheritedSplit(options.split) && !isInheritedSplit(split.summary.record)) throw new RowsChangedError();
     const task = kind.task(split.fitted);
     const compiled = new LoraModel({
       network,

@@ -1,0 +1,20 @@
+/** Prints recorded/0.3.0/tokens.json. Copy it and observe-tokens.ts into a checkout of that release, and run it there. */
+import { tmpdir } from 'node:os';
+import { receiptHeaderOf } from '../../../src/audit/index.ts';
+import { silent, systemClock } from '../../../src/base/index.ts';
+import { PretrainedCache } from '../../../src/learning/index.ts';
+import { observeTraining, REQUESTS, signerOf, TRAININGS, type Training } from './observe-tokens.ts';
+
+const trainings: Record<string, object> = {};
+for (const name of Object.keys(TRAININGS))
+  trainings[name] = (await observeTraining(name as Training, tmpdir())).compared;
+
+const receipts: Record<string, string> = {};
+const cache = new PretrainedCache({ clock: systemClock, log: silent });
+for (const [name, { family, ...call }] of Object.entries(REQUESTS)) {
+  const signer = signerOf(family, cache, tmpdir());
+  receipts[name] = receiptHeaderOf((await signer.ask(call)).receipt!);
+  await signer.server.close();
+}
+await cache.close();
+console.log(JSON.stringify({ trainings, receipts }, undefined, 2));
