@@ -19,7 +19,7 @@ import { publicModel } from './public-model.ts';
 export interface AccusationsOptions {
   readonly store: ConvictionStore;
   readonly charter: () => Charter | undefined;
-  readonly problems: Pick<Problems, 'writing'>;
+  readonly problems: Pick<Problems, 'keeping'>;
   readonly log: Logger;
 }
 
@@ -63,7 +63,7 @@ export class Accusations {
       reason === 'FalseClaim' ? { ...accusation, model: publicModel(accusation.model, pin?.commit) } : accusation;
     log.warn({ validator: member.name, reason, model: accused.model }, 'a validator has cheated; the evidence is kept');
     await problems
-      .writing('accusations', () => store.add({ ...accused, ...this.#keyOf(member), reason }, encodeAccusation(kept)))
+      .keeping('accusations', () => store.add({ ...accused, ...this.#keyOf(member), reason }, encodeAccusation(kept)))
       .catch((error: unknown) => log.error({ err: error }, 'could not save evidence'));
   }
 

@@ -32,7 +32,7 @@ export function buildEvidence(
     isConvicted: (member) => accusations.against(member) !== undefined,
     writing: (write) =>
       void problems
-        .writing('evidence', write)
+        .keeping('evidence', write)
         .catch((error: unknown) => log.error({ err: error }, 'could not save evidence')),
     random: world.random,
   });

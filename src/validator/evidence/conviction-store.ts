@@ -41,6 +41,8 @@ export interface ConvictionStoreOptions {
  */
 export class ConvictionStore {
   readonly #folder: string;
+  /** Ids of convictions that could not be written. */
+  readonly #unsaved = new Set<string>();
   readonly #options: ConvictionStoreOptions;
   /** Oldest first. */
   readonly #kept = new Map<string, Conviction>();
@@ -86,12 +88,14 @@ export class ConvictionStore {
   }
 
   /**
-   * Convicts a key, unless it is convicted already. That has its effect at once, also if the volume is full.
+   * Convicts a key, unless it is convicted already. That has its effect at once, also if the volume is full. The same call saves it later.
    * @param proof the encoded accusation
    * @throws the disk's error
    */
   async add(found: Omit<Conviction, 'id' | 'bytes'>, proof: Uint8Array): Promise<void> {
-    if (this.against(found) !== undefined) return;
+    const known = this.against(found);
+    if (known !== undefined && !(this.#unsaved.has(known.id) && known.id === accusationId(proof))) return;
+    if (known !== undefined) this.#unsaved.delete(known.id);
     const { disk, maxBytes } = this.#options;
     const record = { ...found, id: accusationId(proof) };
     this.#set({ ...record, bytes: 0 });
@@ -102,6 +106,9 @@ export class ConvictionStore {
       if (bytes === 0) return;
       await replaceFile(disk, this.#proofFile(record.id), proof);
       this.#set({ ...record, bytes });
+    }).catch((error: unknown) => {
+      this.#unsaved.add(record.id);
+      throw error;
     });
   }
 

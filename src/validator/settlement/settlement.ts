@@ -232,7 +232,7 @@ export class Settlement implements Settling {
       if (!this.books.has(period) && this.#votesOf(chain, period)?.isCertified(certified)) this.#keep(certified);
     }
     for (const evidence of board.signed.length > votes ? board.evidence() : [])
-      await context.problems.writing('evidence', async () => void (await context.state.evidence.add(evidence)));
+      await context.problems.keeping('evidence', async () => void (await context.state.evidence.add(evidence)));
   }
 
   #keep(certified: CertifiedStatement): void {

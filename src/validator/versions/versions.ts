@@ -202,10 +202,10 @@ export class Versions {
     times.record(version, world.now());
     if (model !== undefined) metrics.certification.certified(uid, age, model.name, world.monotonic());
     log.info({ model: model?.name, age, version, voters: signatures.length }, 'a version is certified');
-    const work = this.#options.overlay.charter?.chain?.work ?? [];
-    const results = work.flatMap(({ result }) => (result === undefined ? [] : [versionOfDigest(result.version)]));
-    const selected = [...this.stored.selected().map(({ cid }) => cid), ...results].map(String);
     this.#keep('certificates', async () => {
+      const work = this.#options.overlay.charter?.chain?.work ?? [];
+      const results = work.flatMap(({ result }) => (result === undefined ? [] : [versionOfDigest(result.version)]));
+      const selected = [...this.stored.selected().map(({ cid }) => cid), ...results].map(String);
       await certificates.add(certificate, model?.spec.versions.keep ?? 1, selected);
       await times.keepOnly(new Set(certificates.list().map((kept) => kept.version)));
     });
@@ -217,7 +217,7 @@ export class Versions {
   #keep(what: 'evidence' | 'certificates', write: () => Promise<void>): void {
     const { problems, log } = this.#options;
     const writing: Promise<unknown> = problems
-      .writing(what, write)
+      .keeping(what, write)
       .catch((error: unknown) => log.error({ err: error }, `could not save ${what}`))
       .finally(() => this.#writes.delete(writing));
     this.#writes.add(writing);

@@ -40,3 +40,30 @@ it('lists each reason once', async () => {
   await problems.writing('certificates', failing(full));
   expect(problems.list().map(({ reason }) => reason)).toEqual(['VolumeFull']);
 });
+
+it('repeats what is written only once until there is room, and then has no problem', async () => {
+  const problems = new Problems();
+  const written: number[] = [];
+  let isFull = true;
+  for (const age of [1, 2]) {
+    await problems.keeping('certificates', async () => {
+      if (isFull) throw full;
+      written.push(age);
+    });
+  }
+  await problems.writeOverdue();
+  expect(problems.list()).toHaveLength(1);
+  isFull = false;
+  await problems.writeOverdue();
+  await problems.writeOverdue();
+  expect([written, problems.list()]).toEqual([[1, 2], []]);
+});
+
+it('clears the problem of a write that is not repeated when it would fit', async () => {
+  const problems = new Problems();
+  await problems.writing('proposal', () => Promise.reject(new VolumeFullError('/state', 10)));
+  problems.clearIfFits('proposal', 9);
+  expect(problems.list()).toHaveLength(1);
+  problems.clearIfFits('proposal', 10);
+  expect(problems.list()).toEqual([]);
+});

@@ -41,9 +41,14 @@ it('passes on no damaged proof, and cleans up after a crash', async () => {
   expect([sizes(again), await readdir(dir)]).toEqual([{ 'key-1': 0 }, [`${id}.conviction`]]);
 });
 
-it('convicts also if the volume is full', async () => {
+it('convicts also if the volume is full, and saves the conviction when there is room', async () => {
   const full = Object.assign(new Error('full'), { code: 'ENOSPC' });
-  const store = await open(await folder(), { ...realDisk, open: () => Promise.reject(full) });
+  const disk: Disk = { ...realDisk, open: () => Promise.reject(full) };
+  const dir = await folder();
+  const store = await open(dir, disk);
   await expect(store.add(found(1), proof(1))).rejects.toThrow(VolumeFullError);
   expect(sizes(store)).toEqual({ 'key-1': 0 });
+  disk.open = realDisk.open;
+  await store.add(found(1), proof(1));
+  expect(sizes(await open(dir))).toEqual({ 'key-1': proof(1).length });
 });
