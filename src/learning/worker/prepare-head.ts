@@ -1,6 +1,6 @@
 import { randomInt } from 'node:crypto';
 import { hasOwnProbe } from '../../api/index.ts';
-import { fileNameOf, readRawExamples } from '../../data/index.ts';
+import { fileNameOf, identitiesOf, readRawExamples } from '../../data/index.ts';
 import { openCheckpoint, openEncoder } from '../../pretrained/index.ts';
 import { embedExamples } from '../head/embed-examples.ts';
 import { Embedder } from '../head/embedder.ts';
@@ -31,8 +31,8 @@ export async function prepareHead(
   let embedder: Embedder | undefined;
   try {
     const { spec, scale, notes } = headSettings(given.model.spec, shared.rows);
-    // With the shape of the embeddings, the digests get the same split as those will.
-    const standIn = { ...shared.digests, shape: [encoder.dimensions] };
+    // With the shape and identities of the embeddings, the digests get the same split as those will.
+    const standIn = { ...shared.digests, shape: [encoder.dimensions], identities: identitiesOf(shared.digests) };
     // These throw if the spec does not fit the data, which should be known before the long work.
     const { fitted, summary } = heldOutRows(standIn, { ...given, model: { ...given.model, spec } });
     fitTask(spec, shared.digests, fitted);
