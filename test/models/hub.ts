@@ -26,11 +26,13 @@ export async function hubIsReachable(what: string): Promise<boolean> {
 }
 
 /** Returns the folder with the files of a repository. Files from an earlier run are kept if they have the right hashes. */
-export async function download(hub: string, signal: AbortSignal): Promise<string> {
+export async function download(hub: string, signal: AbortSignal, isWanted = (_path: string) => true): Promise<string> {
   await using fetcher = hubFetcher(process.env);
   const source = sourceOf({ hub }, '', fetcher.fetch);
   const folder = join(MODELS, hub);
   const partial = `${folder}.partial`;
-  await downloadFiles(source, await pinOf(source), { folder, partial, signal, onProgress: () => undefined });
+  const pin = await pinOf(source);
+  const files = pin.files.filter(({ path }) => isWanted(path));
+  await downloadFiles(source, { ...pin, files }, { folder, partial, signal, onProgress: () => undefined });
   return folder;
 }
