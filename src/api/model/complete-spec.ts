@@ -29,7 +29,7 @@ export const hasExplicitFields = ({ learning, versions, data }: ModelSpec): bool
   [learning, learning.optimizer, versions, data?.split].some((parent) => parent?.explicit !== undefined);
 
 /** Adds the defaults that the API server leaves out. */
-function withDefaults(spec: ModelSpec): ModelSpec {
+export function withDefaults(spec: ModelSpec): ModelSpec {
   const { learningRate, batchSize, localSteps, everyAge, testRows } = GENERAL_DEFAULTS;
   const fill = <T extends object>(given: T, defaults: Partial<T>): T => ({ ...defaults, ...given });
   const { learning, versions, data } = spec;

@@ -78,7 +78,10 @@ function unusedOptimizerFields(
       .map((name) => `${OPTIMIZER}.${name}`)
       .flatMap((path) => (fieldAt(written, path) === undefined ? [] : noEffect(path, when)));
   if (architecture.pretrained?.lora !== undefined)
-    return optimizer.name === 'sgd' && !isComplete(written) ? unused(['name'], 'with LoRA, which uses AdamW') : [];
+    // With a momentum, the name can be left from the stored default optimizer.
+    return optimizer.name === 'sgd' && optimizer.momentum === undefined && !isComplete(written)
+      ? unused(['name'], 'with LoRA, which uses AdamW')
+      : [];
   if (optimizer.name === 'adam') return unused(['momentum', 'maxVelocity'], 'with name: adam');
   return Number(optimizer.momentum ?? 0) === 0 ? unused(['maxVelocity'], 'without momentum') : [];
 }

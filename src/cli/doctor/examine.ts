@@ -8,6 +8,7 @@ import { checkNetwork } from './check-network.ts';
 import { checkClocks, checkDns, checkGpus } from './check-nodes.ts';
 import { checkOwners } from './check-owners.ts';
 import { checkPermissions } from './check-permissions.ts';
+import { checkResources } from './check-resources.ts';
 import { checkStakes } from './check-stakes.ts';
 import { checkVolumes } from './check-volumes.ts';
 import type { Facts } from './facts.ts';
@@ -23,6 +24,7 @@ const checks: readonly ((facts: Facts) => readonly Finding[])[] = [
   checkDns,
   checkPodSecurity,
   checkQuotas,
+  checkResources,
   checkNetwork,
   checkClocks,
   checkStakes,

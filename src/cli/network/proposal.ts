@@ -1,5 +1,5 @@
 /** Makes a first agreement, or a successor, from what an administrator asks for. Pure. */
-import { ModelSpec } from '../../api/index.ts';
+import { ModelSpec, specWarnings } from '../../api/index.ts';
 import { FULL_FACTOR, isRecord } from '../../base/index.ts';
 import { MalformedError } from '../../codec/index.ts';
 import {
@@ -127,14 +127,17 @@ function modelOf(
   }
   const { spec, removed } = agreedSpecOf(given);
   const local = removed.filter((field) => field !== 'network');
+  const warnings = specWarnings(ModelSpec.parse(given), { written: given }).map((one) => `Model ${name}: ${one}`);
   const uid = draft.models.find((one) => one.name === name)?.uid;
   const isKept = uid !== undefined && changeProblems({ uid, name, spec }, draft).length === 0;
   return {
     model: { uid: isKept ? uid : newUid(), name, spec },
-    notes: local.map((field) =>
-      field === 'versions.quorum'
-        ? `Model ${name}: versions.quorum is left out. It follows from the weights of the owners.`
-        : `Model ${name}: ${field} is left out. Each owner sets it in its own Model, after joining.`,
-    ),
+    notes: local
+      .map((field) =>
+        field === 'versions.quorum'
+          ? `Model ${name}: versions.quorum is left out. It follows from the weights of the owners.`
+          : `Model ${name}: ${field} is left out. Each owner sets it in its own Model, after joining.`,
+      )
+      .concat(warnings),
   };
 }

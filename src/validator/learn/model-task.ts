@@ -97,6 +97,8 @@ export class ModelTask {
   readonly #stop = new AbortController();
   #partition: PartitionSlot;
   #origin: Origin | undefined;
+  /** Whether the checkpoint did not fit the model as its spec and data are now. */
+  hasDiscardedWeights = false;
   #learner: Learner | undefined;
   #run: TrainingRun | undefined;
   #loop: ExchangeLoop | undefined;
@@ -221,7 +223,8 @@ export class ModelTask {
       },
       signal,
     );
-    const { learner, resumed } = await starting.finally(() => loaded.release?.());
+    const { learner, resumed, isDiscarded = false } = await starting.finally(() => loaded.release?.());
+    this.hasDiscardedWeights = isDiscarded;
     const ended = new AbortController();
     const end = AbortSignal.any([signal, ended.signal]);
     try {

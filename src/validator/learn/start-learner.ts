@@ -58,7 +58,7 @@ export async function startLearner(
   loaded: LoadedData,
   options: StartLearnerOptions,
   signal: AbortSignal,
-): Promise<{ readonly learner: Learner; readonly resumed: number | undefined }> {
+): Promise<{ readonly learner: Learner; readonly resumed: number | undefined; readonly isDiscarded?: true }> {
   const { backend, log } = options;
   const init: LearnerInit = {
     model,
@@ -88,7 +88,7 @@ export async function startLearner(
     // Either the checkpoint has another architecture, or the spec cannot be run at all; then this throws again.
     const learner = await ready(init, options, signal);
     log.warn({ age: resume.age, why: error.message }, 'the checkpoint does not fit the changed spec and is not used');
-    return { learner, resumed: undefined };
+    return { learner, resumed: undefined, isDiscarded: true };
   }
 }
 

@@ -169,8 +169,11 @@ function byImportance({ holdings, latest, selected, tasks }: ReportOptions): rea
     .map(({ holding }) => holding);
 }
 
+const STARTED_AGAIN =
+  'Training has started again, since the earlier weights do not fit the columns or classes that are read now. To keep an earlier version, save it with murmur pull before it is deleted.';
+
 function modelReport(
-  { model, progress, learner, sameData, lease }: ModelTask,
+  { model, progress, learner, sameData, lease, hasDiscardedWeights }: ModelTask,
   { latest, selected, certifiedAt, holdings }: ReportOptions,
 ): ModelReport {
   const certificate = latest(model.uid);
@@ -207,7 +210,9 @@ function modelReport(
           },
         }),
     ...(progress.data === undefined ? {} : { loading: progressText(progress.data) }),
-    ...(learner?.input === undefined ? {} : { notes: truncateNotes(learner.input.notes ?? []) }),
+    ...(learner?.input === undefined
+      ? {}
+      : { notes: truncateNotes([...(hasDiscardedWeights ? [STARTED_AGAIN] : []), ...(learner.input.notes ?? [])]) }),
     ...(sameData.digest === undefined ? {} : { data: { generation: model.generation, digest: sameData.digest } }),
   };
 }

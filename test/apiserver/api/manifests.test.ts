@@ -3,6 +3,7 @@ import { afterAll, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { KINDS, type KindName } from '../../../src/api/index.ts';
 import { apiServer } from '../harness.ts';
+import { withAllDefaults } from './stored-spec.ts';
 
 const api = apiServer();
 afterAll(() => api.close());
@@ -25,7 +26,7 @@ test.each([...files, ...examples])(
       const path = `/apis/${object.apiVersion}/namespaces/${namespace}/${kind.plural}?fieldValidation=Strict`;
       const { code, body } = await api.call('POST', path, object);
       expect(code, body.message).toBe(201);
-      expect(kind.schema.parse(object).spec).toEqual(body.spec);
+      expect(kind.schema.parse(object).spec).toEqual(withAllDefaults(object.kind, body.spec));
     }
   },
 );

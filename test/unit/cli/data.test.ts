@@ -28,6 +28,23 @@ describe('murmur data --schema', () => {
   );
   const table = ['colour,weight,kind', ...rows].join('\n');
 
+  it.each(['1.1', '1.2'] as const)('prints names that are text in YAML %s', async (version) => {
+    const text = await shown('x,y,country,on\n1,2,NO,yes\n3,5,DK,no\n4,1,12:30,no\n', { schema: true, label: 'on' });
+    expect(parse(text, { version }).data).toMatchObject({
+      label: 'on',
+      schema: {
+        columns: [{ name: 'x' }, { name: 'y' }, { categories: ['12:30', 'DK', 'NO'] }],
+        classes: ['no', 'yes'],
+      },
+    });
+  });
+
+  it('prints the notes on the file', async () => {
+    const io = fakeIo({ folder: join(import.meta.dirname, '../data/exports') });
+    await data({ file: 'city_case.csv', schema: true }, io);
+    expect(io.written.err()).toMatch(/^! Categories .*ROME/m);
+  });
+
   it('prints a valid spec with rounded values, and warns of rare categories beside it', async () => {
     writeFileSync(join(folder, 'train.csv'), table);
     const io = fakeIo({ folder });

@@ -1,4 +1,4 @@
-import { ModelSpec } from '../../../api/index.ts';
+import { ModelSpec, specWarnings } from '../../../api/index.ts';
 import { isRecord } from '../../../base/index.ts';
 import { type Call, ChainError, type ChainView, type JobTerms } from '../../../chain/index.ts';
 import { agreedSpecOf, encodeJobSpec, modelProblems, vetJobSpec, withoutLocalFields } from '../../../joint/index.ts';
@@ -98,5 +98,7 @@ async function readJobSpec(file: string, pay: JobTerms['pay'], io: Io) {
   if ('problems' in vetted) throw refuse(vetted.problems);
   const left = agreedSpecOf(model.spec).removed.filter((field) => field !== 'network');
   if (left.length > 0) io.err.write(`These fields are left out, since the network sets them: ${left.join(', ')}.\n`);
+  for (const warning of specWarnings(ModelSpec.parse(model.spec), { written: model.spec }))
+    io.err.write(`! ${warning}\n`);
   return { name, spec: vetted.spec, bytes };
 }

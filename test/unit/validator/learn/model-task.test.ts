@@ -244,6 +244,7 @@ describe('the first weights of a model', () => {
     changed.task.start();
     await changed.begun;
     expect(changed.task.origin).toEqual({ from: 'scratch', age: 0 });
+    expect(changed.task.hasDiscardedWeights).toBe(true);
     expect(changed.task.progress.problem).toBeUndefined();
     expect(changed.lines.map(({ msg }) => msg)).toContain(
       'the checkpoint does not fit the changed spec and is not used',
