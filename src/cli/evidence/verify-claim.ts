@@ -38,7 +38,7 @@ async function repeat(
   await using opened = new AsyncDisposableStack();
   const scratch = await mkdtemp(join(tmpdir(), 'murmur-evidence-'));
   opened.defer(() => rm(scratch, { recursive: true, force: true }));
-  const { fetch, close } = fileFetcher(io.env);
+  const { fetch, close } = fileFetcher(io.env, 'public');
   opened.defer(close);
   const options = { flags, folder: io.folder, fetch, scratch, signal: io.signal };
   const data = await dataOf(spec, options, opened);

@@ -4,6 +4,7 @@ import { jobOf } from '../../membership/index.ts';
 import type { Pipeline } from '../../pipeline/index.ts';
 import { trustInModels } from '../../trust/index.ts';
 import type { AuditStore } from '../audit/audit-store.ts';
+import { reachOf } from '../downloads/reach.ts';
 import { jobLimitsOf } from '../jobs/job-limits.ts';
 import { JobTraining } from '../jobs/job-training.ts';
 import { encodeLearn, LEARN_PROTOCOL } from '../member-protocols.ts';
@@ -134,7 +135,12 @@ function modelTaskOptions(
       return {
         ...(await loadFiles(
           model,
-          { ...options, onProgress, limits: jobLimitsOf(overlay.charter, model.uid) },
+          {
+            ...options,
+            onProgress,
+            limits: jobLimitsOf(overlay.charter, model.uid),
+            reach: reachOf(overlay.charter, model.uid),
+          },
           signal,
         )),
         base,

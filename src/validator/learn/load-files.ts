@@ -12,6 +12,7 @@ import {
 } from '../../data/index.ts';
 import { loadStart } from '../../learning/index.ts';
 import type { TrainingModel } from '../../membership/index.ts';
+import type { Reach } from '../downloads/reach.ts';
 import type { JobLimits } from '../jobs/job-limits.ts';
 import type { ValidatorOptions } from '../start/options.ts';
 import { DataWatch } from './data-watch.ts';
@@ -22,6 +23,8 @@ export interface LoadFilesOptions extends Pick<ValidatorOptions, 'mounts' | 'own
   readonly onProgress?: OnDataProgress | undefined;
   /** For the model of a job. */
   readonly limits?: JobLimits | undefined;
+  /** Where its URLs may lead. Default: anywhere. */
+  readonly reach?: Reach;
 }
 
 /**
@@ -34,7 +37,7 @@ export async function loadFiles(
   options: LoadFilesOptions,
   signal: AbortSignal,
 ): Promise<LoadedData> {
-  const fetcher = fileFetcher(options.env, options.limits?.hosts);
+  const fetcher = fileFetcher(options.env, options.reach);
   try {
     return await load(model, options, { fetch: fetcher.fetch, signal });
   } finally {

@@ -1,4 +1,6 @@
 import path from 'node:path';
+import type { HubFetch } from '../../pretrained/index.ts';
+import { reachOf } from '../downloads/reach.ts';
 import { jobLimitsOf } from '../jobs/job-limits.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
 import type { ValidatorContext } from '../start/context.ts';
@@ -13,7 +15,7 @@ export function buildBases(
   onChange: () => void,
   opened: AsyncDisposableStack,
 ): Bases {
-  const { fetch } = opened.use(hubFetcher(options.env));
+  const hubs = opened.use(hubFetcher(options.env));
   /** Folders and chunks share the requested size of the volume. */
   const limitChunks = (): void => {
     const storage = roster.validators().find(({ peerId }) => peerId === overlay.peerId)?.storage;
@@ -32,6 +34,8 @@ export function buildBases(
     caches: path.join(options.scratch ?? options.stateDir, 'converted', options.name),
     source(pretrained, uid) {
       const limits = jobLimitsOf(overlay.charter, uid);
+      const reach = reachOf(overlay.charter, uid);
+      const fetch: HubFetch = (url, request) => hubs.fetch(url, request, reach);
       return limits
         ? jobSourceOf(pretrained, options.mounts, fetch, limits)
         : sourceOf(pretrained, options.mounts, fetch);

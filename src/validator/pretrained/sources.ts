@@ -11,28 +11,40 @@ import {
   PretrainedError,
   type PretrainedSource,
 } from '../../pretrained/index.ts';
+import { HostRefusedError } from '../downloads/allowed-addresses.ts';
+import { type Dialer, dispatcherFor, type Environment } from '../downloads/dispatcher.ts';
+import { RateLimits } from '../downloads/rate-limits.ts';
+import type { Reach } from '../downloads/reach.ts';
 import type { JobLimits } from '../jobs/job-limits.ts';
-import { agentFor, type Environment, HostRefusedError, withRedirects } from '../learn/fetch-file.ts';
 
-/** @param hosts if given, the only hosts that are asked, also after redirects */
-type LimitedFetch = (...request: [...Parameters<HubFetch>, hosts?: readonly string[]]) => ReturnType<HubFetch>;
+/** @param reach default: anywhere */
+type LimitedFetch = (...request: [...Parameters<HubFetch>, reach?: Reach]) => ReturnType<HubFetch>;
 
-/** Requests to hubs, through the same proxies as those for data files. */
-export function hubFetcher(env: Environment = {}): { readonly fetch: LimitedFetch } & AsyncDisposable {
-  let agent: Dispatcher | undefined;
-  return {
-    async fetch(url, { headers, signal }, hosts) {
-      agent ??= agentFor(env);
-      const dispatcher = withRedirects(agent, hosts);
+/** Requests to hubs, within their rate limits, and through the same proxies as those for data files. */
+export function hubFetcher(env: Environment = {}, dialer?: Dialer): { readonly fetch: LimitedFetch } & AsyncDisposable {
+  const limits = new RateLimits(systemClock);
+  // One for each reach, or the spec of a stranger could use a connection that is open for one of ours.
+  const dispatchers = new Map<string, Dispatcher>();
+  const within =
+    (reach: Reach): HubFetch =>
+    async (url, { headers, signal }) => {
+      const key = JSON.stringify(reach);
+      const dispatcher = dispatchers.get(key) ?? dispatcherFor(env, reach, dialer);
+      dispatchers.set(key, dispatcher);
       const all = { ...headers, 'accept-encoding': 'identity', 'user-agent': 'murmuration' };
-      const response = await request(url, { dispatcher, signal, headers: all }).catch((error: unknown) => {
-        if (!(error instanceof HostRefusedError)) throw error;
-        throw new PretrainedError('HubUnreachable', `The pretrained model cannot be downloaded: ${error.message}.`);
-      });
+      const response = await request(url, { dispatcher, signal, headers: all });
       response.body.on('error', () => undefined); // a body that is aborted without being read
       return { status: response.statusCode, headers: response.headers, body: response.body };
+    };
+  return {
+    fetch: (url, options, reach = 'anywhere') =>
+      limits.send(within(reach), url, options).catch((error: unknown) => {
+        if (!(error instanceof HostRefusedError)) throw error;
+        throw new PretrainedError('HubUnreachable', `The pretrained model cannot be downloaded: ${error.message}.`);
+      }),
+    async [Symbol.asyncDispose]() {
+      await Promise.all(dispatchers.values().map((dispatcher) => dispatcher.destroy()));
     },
-    [Symbol.asyncDispose]: async () => agent?.destroy(),
   };
 }
 
@@ -40,10 +52,10 @@ export function hubFetcher(env: Environment = {}): { readonly fetch: LimitedFetc
 export function jobSourceOf(
   pretrained: Pretrained,
   mounts: string,
-  fetch: LimitedFetch,
+  fetch: HubFetch,
   limits: JobLimits,
 ): PretrainedSource {
-  const source = sourceOf(pretrained, mounts, (url, options) => fetch(url, options, limits.hosts));
+  const source = sourceOf(pretrained, mounts, fetch);
   return {
     ...source,
     async pin(options) {

@@ -14,6 +14,8 @@ const INHERITED: ReadonlySet<string> = new Set([
   'NODE_USE_SYSTEM_CA',
   'SSL_CERT_FILE',
   'SSL_CERT_DIR',
+  // The private addresses that may be downloaded from.
+  'MURMURATION_ALLOWED_ADDRESSES',
 ]);
 
 /** A proxy cannot reach this machine or the services of its cluster. */

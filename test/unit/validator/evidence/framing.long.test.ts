@@ -47,17 +47,17 @@ describe('a validator that repeats the update', () => {
 });
 
 describe('murmur evidence verify', () => {
-  async function verify(accusation: Accusation, ...flags: readonly string[]) {
+  async function verify(accusation: Accusation, flags: readonly string[] = [], env: Record<string, string> = {}) {
     const dir = await folder();
     await writeFile(join(dir, 'proof'), encodeAccusation(accusation));
     await writeFile(join(dir, 'other.csv'), gunzipSync(await readFile(DATA_FILE)).subarray(1000));
-    const io = fakeIo({ folder: dir });
+    const io = fakeIo({ folder: dir, env });
     const code = await run(['evidence', 'verify', 'proof', ...flags], io);
     return { code, out: io.written.out(), err: io.written.err() };
   }
 
   it('ends with 1 for a true claim, and for one that was altered', async () => {
-    const { code, out } = await verify(honest, '-o', 'json');
+    const { code, out } = await verify(honest, ['-o', 'json']);
     expect([code, JSON.parse(out)]).toMatchObject([1, { valid: false, finding: 'refuted', publicKey: ANNA.stakeKey }]);
     const altered = await verify({ ...honest, opening: { ...honest.opening, claim: cheated.opening.claim } });
     expect(altered).toMatchObject({ code: 1, out: '', err: expect.stringContaining('has not signed') });
@@ -69,7 +69,7 @@ describe('murmur evidence verify', () => {
     ['a spec that is none', withSpec(honest, { data: 7 }), [], 'cannot read the spec'],
     ['a receipt without its version', forgedAnswer(ANNA), ['--pulled', 'missing'], 'cannot be read'],
   ])('ends with 2 for %s', async (_what, accusation, flags, why) => {
-    expect(await verify(accusation, ...flags)).toMatchObject({ code: 2, out: '', err: expect.stringContaining(why) });
+    expect(await verify(accusation, flags)).toMatchObject({ code: 2, out: '', err: expect.stringContaining(why) });
   });
 
   it.runIf(FULL)('ends with 2 for a true claim with another spec', async () => {
@@ -82,7 +82,7 @@ describe('murmur evidence verify', () => {
     expect([code, err]).toEqual([2, expect.stringContaining('Name the data file with --data.')]);
   });
 
-  it('fetches a URL in the evidence only with --download', async () => {
+  it('fetches a URL in the evidence only with --download, and a private one only if it is allowed', async () => {
     const data = 'not the data that were signed';
     let requests = 0;
     const server = createServer((_request, response) => {
@@ -94,8 +94,13 @@ describe('murmur evidence verify', () => {
     const source = { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/digits.csv.gz` };
     const accusation = withSpec(cheated, { data: { ...MODEL.spec.data, source, sha256: bodyDigest(data) } });
     expect(await verify(accusation)).toMatchObject({ code: 2, err: expect.stringContaining(source.url) });
+    expect((await verify(accusation, ['--download'])).err).toContain('MURMURATION_ALLOWED_ADDRESSES');
     expect(requests).toBe(0);
-    expect(await verify(accusation, '--download')).toMatchObject({ code: 2, err: expect.stringContaining('SHA-256') });
+    const env = { MURMURATION_ALLOWED_ADDRESSES: '127.0.0.1' };
+    expect(await verify(accusation, ['--download'], env)).toMatchObject({
+      code: 2,
+      err: expect.stringContaining('SHA-256'),
+    });
     expect(requests).toBe(1);
   });
 });
