@@ -49,7 +49,7 @@ spec:
         limits:
           memory: 3Gi # training and serving each load the model in float32
       storage:
-        size: 1Gi # more than twice the model: its files and its chunks
+        size: 2Gi # the files, their chunks, and the weights in float32: see docs/volumes.md
 ---
 apiVersion: v1
 kind: ConfigMap

@@ -28,7 +28,10 @@ spec:
     spec:
       network: relay
       resources:
+        requests:
+          cpu: 50m
+          memory: 640Mi
         limits:
           memory: 640Mi # the whole model needs 960Mi
       storage:
-        size: 1Gi # more than twice the model: its files and its chunks
+        size: 2Gi # the files, their chunks, and the weights in float32: see docs/volumes.md

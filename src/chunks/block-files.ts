@@ -67,9 +67,9 @@ export class BlockFiles {
    * resolves. Waits while too many bytes are not synced.
    * @throws VolumeFullError or the disk's error; no file is left then
    */
-  async write(name: string, bytes: Uint8Array): Promise<{ readonly durable: Promise<void> }> {
+  async write(name: string, bytes: Uint8Array, mayUseReserve: boolean): Promise<{ readonly durable: Promise<void> }> {
     const size = bytes.byteLength;
-    await this.#headroom.take(size);
+    if (!mayUseReserve) await this.#headroom.take(size);
     try {
       await this.#syncs.reserve(size);
       let file: DiskFile;
@@ -81,7 +81,7 @@ export class BlockFiles {
       }
       return { durable: this.#syncs.add(file, size) };
     } finally {
-      this.#headroom.release(size);
+      if (!mayUseReserve) this.#headroom.release(size);
     }
   }
 

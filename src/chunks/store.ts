@@ -1,10 +1,10 @@
 import type { CID } from 'multiformats/cid';
 import { systemClock } from '../base/index.ts';
-import { errorCode, realDisk, VolumeFullError } from '../disk/index.ts';
+import { errorCode, inBlocks, realDisk, VolumeFullError } from '../disk/index.ts';
 import { BlockCache } from './block-cache.ts';
 import { BlockFiles } from './block-files.ts';
 import { Checksums } from './checksum.ts';
-import { type Codec, cidOf, isBlockCid, parseBlockCid, RAW } from './cid.ts';
+import { type Codec, cidOf, DAG_CBOR, isBlockCid, parseBlockCid, RAW } from './cid.ts';
 import { WrongBytesError } from './errors.ts';
 import { Hasher } from './hasher.ts';
 import { type CheckResult, Scrub, type ScrubCounts, type Verification } from './scrub.ts';
@@ -15,6 +15,8 @@ export type { ChunkStoreEvents, ChunkStoreOptions, Loss } from './store-options.
 
 /** Blocks that {@link ChunkStore.putAll} writes in parallel. */
 const WRITERS = 16;
+/** Manifests up to this size are stored also beyond `maxBytes` and `minFreeBytes`. */
+const MAX_EXEMPT_MANIFEST_BYTES = 1024 * 1024;
 const CACHE_BYTES = 16 * 1024 * 1024;
 const UNSYNCED_BYTES = 64 * 1024 * 1024;
 const INLINE_HASH_BYTES_PER_SECOND = 16 * 1024 * 1024;
@@ -73,6 +75,7 @@ export class ChunkStore {
   #verification: Promise<Verification> = Promise.resolve({ checked: 0, corrupt: 0 });
   #scrubbing: Promise<void> = Promise.resolve();
   #usedBytes = 0;
+  #allocatedBytes = 0;
   #reservedBytes = 0;
 
   private constructor(dir: string, options: ChunkStoreOptions) {
@@ -111,6 +114,16 @@ export class ChunkStore {
   /** Bytes of all blocks on disk. */
   get usedBytes(): number {
     return this.#usedBytes;
+  }
+
+  /** The same, with each file rounded up to whole blocks of the file system. */
+  get allocatedBytes(): number {
+    return this.#allocatedBytes;
+  }
+
+  /** The length of a block, by the text of its CID; 0 if it is not on disk. */
+  sizeOf(name: string): number {
+    return this.#entries.get(name)?.bytes ?? 0;
   }
 
   /** Settles when every file from before the start was checked, or the store was closed. */
@@ -314,11 +327,13 @@ export class ChunkStore {
 
   async #writeBlock(cid: CID, key: string, { bytes, checksum, cache }: Checked): Promise<Entry> {
     const size = bytes.byteLength;
-    this.#checkQuota(size);
+    // Nothing is deleted while the manifest of a kept version is missing, so a store that refused it would stay full.
+    const mayUseReserve = cid.code === DAG_CBOR && size <= MAX_EXEMPT_MANIFEST_BYTES;
+    if (!mayUseReserve) this.#checkQuota(size);
     let written: { readonly durable: Promise<void> };
     this.#reservedBytes += size;
     try {
-      written = await this.#files.write(key, bytes);
+      written = await this.#files.write(key, bytes, mayUseReserve);
     } finally {
       this.#reservedBytes -= size;
     }
@@ -383,7 +398,8 @@ export class ChunkStore {
   }
 
   #add(key: string, entry: Entry): void {
-    this.#usedBytes += entry.bytes - (this.#entries.get(key)?.bytes ?? 0);
+    this.#usedBytes += entry.bytes - this.sizeOf(key);
+    this.#allocatedBytes += inBlocks(entry.bytes) - inBlocks(this.sizeOf(key));
     this.#entries.set(key, entry);
   }
 
@@ -394,6 +410,7 @@ export class ChunkStore {
     this.#entries.delete(key);
     this.#cache.delete(key);
     this.#usedBytes -= entry.bytes;
+    this.#allocatedBytes -= inBlocks(entry.bytes);
     const removed = this.#files.remove(key).finally(() => this.#removing.delete(key));
     this.#removing.set(
       key,

@@ -2,7 +2,7 @@ import { createHash, randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, open, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isVolumeFull, VolumeFullError } from '../../disk/index.ts';
+import { inBlocks, isVolumeFull, namesIn, realDisk, VolumeFullError } from '../../disk/index.ts';
 import { elementsOf, readPieces, readTransposed, type StoredTensor } from '../stored-tensor.ts';
 
 /** Numbers of consecutive 8-bit weights that may share one scale. The larger is faster, and needs less memory. */
@@ -13,9 +13,32 @@ const PIECE = 4096 * BLOCK_SIZES[0];
 /** Undefined if a matrix with this number of inputs cannot be quantized. */
 export const blockSizeOf = (inputs: number): number | undefined => BLOCK_SIZES.find((size) => inputs % size === 0);
 
+const isMappable = ({ dtype, offset }: Pick<StoredTensor, 'dtype' | 'offset'>): boolean =>
+  dtype === 'float32' && offset % 4 === 0;
+
+/** The most that the converted copies of a tensor take on disk. @param use how graphs are loaded, and whether they gather its rows */
+export function convertedBytes(
+  tensor: Pick<StoredTensor, 'dtype' | 'shape' | 'offset'>,
+  use: { readonly float32: boolean; readonly int8: boolean; readonly isTable: boolean },
+): number {
+  const { dtype, shape } = tensor;
+  const elements = elementsOf(shape);
+  const mayBeInt8 = use.int8 && shape.length === 2;
+  const isOnlyInt8 =
+    mayBeInt8 && !use.float32 && !(use.isTable && dtype === 'float32') && shape.every((side) => blockSizeOf(side));
+  const int8 = mayBeInt8 ? inBlocks(elements * (1 + 4 / BLOCK_SIZES[1])) : 0;
+  return int8 + (isOnlyInt8 || isMappable(tensor) ? 0 : inBlocks(4 * elements));
+}
+
+/** Deletes the files that threads were writing when they were killed. No thread may use the folder meanwhile. */
+export async function removeUnfinished(cache: string): Promise<void> {
+  for (const name of await namesIn(realDisk, cache))
+    if (name.split('.').length > 2) await rm(join(cache, name), { force: true });
+}
+
 /** The tensor itself if it is aligned float32, else such a copy. @throws VolumeFullError */
 export async function asFloat32(tensor: StoredTensor, cache: string): Promise<StoredTensor> {
-  if (tensor.dtype === 'float32' && tensor.offset % 4 === 0) return tensor;
+  if (isMappable(tensor)) return tensor;
   const file = await convertOnce(tensor, cache, 'float32', () => readPieces(tensor, PIECE));
   return { ...tensor, dtype: 'float32', file, offset: 0 };
 }
@@ -68,7 +91,8 @@ async function convertOnce(
     for (const { buffer, byteOffset, byteLength } of pieces())
       await handle.writeFile(new Uint8Array(buffer, byteOffset, byteLength));
     await handle.datasync();
-    await rename(partial, converted);
+    // A file that another thread has mapped would keep its space after it was replaced.
+    await (existsSync(converted) ? rm(partial) : rename(partial, converted));
     return converted;
   } catch (error) {
     await rm(partial, { force: true });

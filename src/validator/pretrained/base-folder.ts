@@ -47,7 +47,7 @@ export class BaseFolder {
 
   /** Marks the files as complete. */
   async save({ cid, manifest, layout }: KnownBase): Promise<void> {
-    await rm(this.partial, { recursive: true, force: true });
+    await this.dropPartial();
     await replaceFile(this.#disk, this.#manifest, [cid.bytes, encodeBase(layout, manifest.chunks)]);
   }
 
@@ -68,10 +68,8 @@ export class BaseFolder {
     return (await this.#stats(this.files)).map((one) => `${one?.size} ${one?.mtimeMs}`).join();
   }
 
-  /** Bytes that the files take so far. Those that are being filled have holes. */
-  async usedBytes(): Promise<number> {
-    const stats = [...(await this.#stats(this.files)), ...(await this.#stats(this.partial))];
-    return stats.reduce((sum, one) => sum + (one === undefined ? 0 : Math.min(one.size, one.blocks * 512)), 0);
+  dropPartial(): Promise<void> {
+    return rm(this.partial, { recursive: true, force: true });
   }
 
   /**

@@ -75,12 +75,15 @@ function chunkBytesOf(pin: SizedFiles): number {
 }
 
 /** Small files, headers and embeddings, then the layers, each from the start of a chunk, then the rest. @throws PretrainedError */
-export async function layoutOfFiles(folder: string, pin: SizedFiles): Promise<BaseLayout> {
+export async function layoutOfHeaders(
+  pin: SizedFiles,
+  headerOf: (file: SizedFiles['files'][number]) => Promise<readonly SafetensorsEntry[]>,
+): Promise<BaseLayout> {
   const pieces: Piece[] = [];
   const layers = new Map<number, Piece[]>();
   const rest: Piece[] = [];
   for (const { path, bytes } of pin.files) {
-    const entries = path.endsWith('.safetensors') ? await readSafetensorsHeader(join(folder, path)) : [];
+    const entries = path.endsWith('.safetensors') ? await headerOf({ path, bytes }) : [];
     pieces.push(raw(path, entries[0]?.offset ?? bytes));
     for (const entry of entries) {
       const dtype = DTYPES[entry.dtype];
@@ -111,6 +114,10 @@ export async function layoutOfFiles(folder: string, pin: SizedFiles): Promise<Ba
   }
   return { chunkBytes, bytes: lengthOf(all), pieces: all, layerStarts };
 }
+
+/** @throws PretrainedError */
+export const layoutOfFiles = (folder: string, pin: SizedFiles): Promise<BaseLayout> =>
+  layoutOfHeaders(pin, ({ path }) => readSafetensorsHeader(join(folder, path)));
 
 /** The manifest block of a base version. */
 export function encodeBase({ chunkBytes, bytes, pieces, layerStarts }: BaseLayout, chunks: readonly CID[]): Uint8Array {

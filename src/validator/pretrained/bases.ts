@@ -16,7 +16,7 @@ const READY_POLL_MS = 100;
 
 export interface BasesOptions
   extends Pick<ValidatorContext, 'overlay' | 'roster' | 'neighbours' | 'world' | 'log'>,
-    Pick<StoredBaseOptions, 'store' | 'fetcher' | 'onReceived' | 'onChange' | 'onReserved'>,
+    Pick<StoredBaseOptions, 'store' | 'fetcher' | 'onReceived' | 'onChange' | 'volume'>,
     Pick<PretrainedModelOptions, 'source'> {
   /** Has a folder for the files of each pin. */
   readonly folders: string;
@@ -58,11 +58,6 @@ export class Bases implements BaseSource {
   /** Whether it is known which bases are needed. Until then, none may be deleted. */
   get isSettled(): boolean {
     return this.#isSettled;
-  }
-
-  /** Bytes that the folders take, or will take when they are complete. */
-  get reservedBytes(): number {
-    return [...this.#running.values()].reduce((sum, { stored }) => sum + stored.reservedBytes, 0);
   }
 
   /** The Models with `architecture.pretrained`, if this is a validator of the charter. */
@@ -232,12 +227,12 @@ export class Bases implements BaseSource {
   }
 
   async #keepOnly(keys: readonly string[]): Promise<void> {
-    const { folders, caches, world, onReserved, log } = this.#options;
+    const { folders, caches, world, volume, log } = this.#options;
     for (const [key, running] of this.#running) {
       if (keys.includes(key)) continue;
       this.#running.delete(key);
       await running.stop();
-      onReserved();
+      volume.limitChunks();
     }
     if (this.#tidiedFor === keys.join()) return;
     for (const parent of [folders, caches]) {

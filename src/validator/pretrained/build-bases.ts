@@ -4,8 +4,10 @@ import { reachOf } from '../downloads/reach.ts';
 import { jobLimitsOf } from '../jobs/job-limits.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
 import type { ValidatorContext } from '../start/context.ts';
-import { quotaOf } from '../start/volume.ts';
-import { Bases } from './bases.ts';
+import type { Demand } from '../volume/budget.ts';
+import { Bases, type SharedBase } from './bases.ts';
+import { footprintOf } from './footprint.ts';
+import { keyOf } from './pretrained-model.ts';
 import { hubFetcher, jobSourceOf, sourceOf } from './sources.ts';
 
 /** @param onChange others wait for the next report */
@@ -16,10 +18,21 @@ export function buildBases(
   opened: AsyncDisposableStack,
 ): Bases {
   const hubs = opened.use(hubFetcher(options.env));
-  /** Folders and chunks share the requested size of the volume. */
-  const limitChunks = (): void => {
-    const storage = roster.validators().find(({ peerId }) => peerId === overlay.peerId)?.storage;
-    state.chunks.maxBytes = Math.max(0, quotaOf(storage) - bases.reservedBytes);
+  const { volume, chunks } = state;
+  const folders = path.resolve(options.stateDir, 'bases');
+  const caches = path.resolve(options.stateDir, 'converted', options.name);
+  const demandOf = ({ pin, stored, models }: SharedBase): Demand => {
+    const key = keyOf(pin);
+    const blocks = stored.saved?.manifest.chunks.map(String) ?? [...stored.protectedBlocks];
+    const present = {
+      files: volume.bytesIn(path.join(folders, key)),
+      converted: volume.bytesIn(path.join(caches, key)),
+      chunks: blocks.reduce((sum, block) => sum + chunks.sizeOf(block), 0),
+      adapters: models.reduce((sum, { uid }) => sum + volume.bytesIn(state.checkpoints(uid)), 0),
+    };
+    const specs = models.map(({ spec }) => spec);
+    const peak = footprintOf(pin, stored.layout, specs);
+    return { key, peak, present, models: models.length, isGranted: stored.isGranted };
   };
   const bases: Bases = new Bases({
     overlay,
@@ -29,9 +42,9 @@ export function buildBases(
     log,
     store: state.chunks,
     fetcher,
-    folders: path.join(options.stateDir, 'bases'),
-    // Not the system's temporary folder: what no Model names is deleted, and other validators may use that folder too.
-    caches: path.join(options.scratch ?? options.stateDir, 'converted', options.name),
+    volume,
+    folders,
+    caches,
     source(pretrained, uid) {
       const limits = jobLimitsOf(overlay.charter, uid);
       const reach = reachOf(overlay.charter, uid);
@@ -42,8 +55,12 @@ export function buildBases(
     },
     onReceived: (source, bytes) => metrics.pretrainedDownloadBytes.inc({ source }, bytes),
     onChange,
-    onReserved: limitChunks,
   });
-  overlay.onCharter(limitChunks);
+  volume.demands = () => bases.list().map(demandOf);
+  overlay.onCharter(() => {
+    volume.size =
+      roster.validators().find(({ peerId }) => peerId === overlay.peerId)?.storage ?? Number.POSITIVE_INFINITY;
+    volume.limitChunks();
+  });
   return bases;
 }

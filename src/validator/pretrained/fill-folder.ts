@@ -10,8 +10,13 @@ import {
   RAW,
 } from '../../chunks/index.ts';
 import { MalformedError } from '../../codec/index.ts';
-import { VolumeFullError } from '../../disk/index.ts';
-import { downloadFiles, filesBytes, PretrainedError, type PretrainedSource } from '../../pretrained/index.ts';
+import {
+  downloadFiles,
+  filesBytes,
+  PretrainedError,
+  type PretrainedSource,
+  readSourceHeader,
+} from '../../pretrained/index.ts';
 import type { BaseFolder } from './base-folder.ts';
 import {
   type BaseLayout,
@@ -19,10 +24,10 @@ import {
   extentsOf,
   type KnownBase,
   layoutOfFiles,
+  layoutOfHeaders,
   layoutOfManifest,
 } from './base-format.ts';
 
-const MIB = 2 ** 20;
 /** Chunks that are cut at a time, so that one is hashed while others are read or written. */
 const CUTTERS = 4;
 
@@ -34,8 +39,8 @@ export interface FillOptions {
   readonly signal: AbortSignal;
   /** Keeps a block from being deleted. */
   readonly protect: (block: CID) => void;
-  /** The files take this many bytes of the validator's quota from now on. */
-  readonly reserve: (bytes: number) => void;
+  /** Gets room on the volume before anything is written, or throws. */
+  readonly reserve: (layout: BaseLayout) => Promise<void> | void;
   /** @param done bytes of the files that are here @param received bytes that have just arrived */
   readonly onProgress: (done: number, received: number) => void;
 }
@@ -44,7 +49,9 @@ export interface FillOptions {
 export async function fillFromSource(source: PretrainedSource, options: FillOptions): Promise<KnownBase> {
   const { folder, saved, store, signal, protect, onProgress } = options;
   const { pin, files, partial } = folder;
-  await makeRoom(options, saved === undefined ? filesBytes(pin) : 0);
+  await options.reserve(
+    saved?.layout ?? (await layoutOfHeaders(pin, (file) => readSourceHeader(source, pin, file, signal))),
+  );
   await downloadFiles(source, pin, { folder: files, partial, signal, onProgress });
   if (saved !== undefined) return saved;
   const layout = await layoutOfFiles(files, pin);
@@ -118,7 +125,7 @@ async function fetchIntoFiles({ cid, manifest, layout }: KnownBase, options: Pee
     if (!(await store.check(chunk))) absent.add(index);
   }
   let missing = [...absent].reduce((sum, index) => sum + chunkLength(manifest, index), 0);
-  await makeRoom(options, missing);
+  await options.reserve(layout);
   const progress = (received: number): void => {
     missing -= received;
     onProgress(Math.floor(filesBytes(folder.pin) * (1 - missing / manifest.bytes)), received);
@@ -127,12 +134,16 @@ async function fetchIntoFiles({ cid, manifest, layout }: KnownBase, options: Pee
   await using writer = await folder.openToWrite();
   // Chunks are written as they arrive, one at a time. The queue holds only their numbers.
   let written = Promise.resolve(true);
+  let dropped: Promise<void> | undefined;
   const onChunk = (index: number, chunk: CID): void => {
     if (absent.has(index)) progress(chunkLength(manifest, index));
     written = written.then(async (fits) => {
       if (!fits || signal.aborted) return false;
       const bytes = await store.getInto(chunk, memory);
       if (bytes === undefined) throw new FetchStalledError(cid.toString(), 1, 0, []);
+      // Peers deliver, and there may be no room for a download from the hub beside the files.
+      dropped ??= folder.dropPartial();
+      await dropped;
       return writer.write(extents[index] ?? [], bytes);
     });
     written.catch(() => undefined); // thrown below
@@ -140,19 +151,4 @@ async function fetchIntoFiles({ cid, manifest, layout }: KnownBase, options: Pee
   await fetcher.fetch(cid, { chunks: wanted, sources, signal, onChunk }).finally(() => written);
   signal.throwIfAborted();
   return written;
-}
-
-/** Checks that the rest of the files and this many bytes of chunks fit, before any is written. @throws VolumeFullError */
-async function makeRoom({ folder, store, reserve }: FillOptions, chunkBytes: number): Promise<void> {
-  const [total, present] = [filesBytes(folder.pin), await folder.usedBytes()];
-  reserve(present);
-  const needed = Math.max(0, total - present) + chunkBytes;
-  const free = await store.freeBytes();
-  if (needed > free) {
-    const mib = (bytes: number): string => `${Math.ceil(bytes / MIB)}Mi`;
-    throw new VolumeFullError(folder.files, needed, {
-      because: `the files and chunks of the pretrained model need ${mib(needed)}, which is ${mib(needed - free)} more than is free`,
-    });
-  }
-  reserve(total);
 }

@@ -11,10 +11,15 @@ const MAX_DELAY_MS = 60 * second;
 const COSTLY: readonly string[] = [REASONS.PretrainedDigestMismatch, REASONS.PretrainedMalformed];
 const COSTLY_FACTOR = 30;
 
+/** When thrown, a pretrained model was refused before its download. */
+export class NoRoomError extends Error {
+  override readonly name = 'NoRoomError';
+}
+
 export function problemOf(error: unknown): ProblemReport {
   const problem = (reason: string, message: string) => ({ reason, message: message.slice(0, reportLimits.message) });
   if (error instanceof PretrainedError) return problem(error.reason, error.message);
-  if (isVolumeFull(error)) {
+  if (error instanceof NoRoomError || isVolumeFull(error)) {
     const { message } = error;
     return problem(
       REASONS.VolumeFull,

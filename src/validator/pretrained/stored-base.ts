@@ -1,15 +1,19 @@
 import { rm } from 'node:fs/promises';
 import type { CID } from 'multiformats/cid';
 import type { Logger } from 'pino';
+import { REASONS } from '../../api/index.ts';
 import { type ChunkFetcher, type ChunkStore, FetchStalledError, matches, parseBlockCid } from '../../chunks/index.ts';
+import { removeUnfinished } from '../../graph/index.ts';
 import type { PretrainedReport, ProblemReport } from '../../overlay/index.ts';
 import { checkPin, filesBytes, PretrainedError, type PretrainedSource } from '../../pretrained/index.ts';
+import { refusalOf } from '../volume/budget.ts';
+import type { Volume } from '../volume/volume.ts';
 import type { World } from '../world.ts';
 import type { BaseFolder } from './base-folder.ts';
-import { type Extent, extentsOf, type KnownBase } from './base-format.ts';
+import { type BaseLayout, type Extent, extentsOf, type KnownBase } from './base-format.ts';
 import { DownloadTurn, type TurnInput } from './download-turn.ts';
 import { type FillOptions, fillFromPeers, fillFromSource } from './fill-folder.ts';
-import { Retry } from './retry.ts';
+import { NoRoomError, Retry } from './retry.ts';
 
 const second = 1000;
 const POLL_MS = 250;
@@ -39,7 +43,7 @@ export interface StoredBaseOptions {
   readonly onReceived: (from: DownloadFrom, bytes: number) => void;
   /** The state has changed in a way that others wait for. */
   readonly onChange: () => void;
-  readonly onReserved: () => void;
+  readonly volume: Pick<Volume, 'measure' | 'budget' | 'limitChunks'>;
   readonly world: Pick<World, 'sleep' | 'monotonic'>;
   readonly log: Logger;
 }
@@ -55,8 +59,10 @@ export class StoredBase {
   /** The version that the folder holds or has held. */
   saved: KnownBase | undefined;
   download: PretrainedReport['download'];
-  /** Bytes of the validator's quota that the files take. */
-  reservedBytes = 0;
+  /** Known before the weights are downloaded. */
+  layout: BaseLayout | undefined;
+  /** Whether room on the volume is held for it. */
+  isGranted = false;
   /** Blocks of the version that is being built or fetched. */
   readonly protectedBlocks = new Set<string>();
   readonly #options: StoredBaseOptions;
@@ -69,6 +75,8 @@ export class StoredBase {
   #stalls = 0;
   #attempts = 0;
   #isSuspect = false;
+  /** Why it got no room. */
+  #refusal: string | undefined;
 
   constructor(options: StoredBaseOptions) {
     this.#options = options;
@@ -78,6 +86,7 @@ export class StoredBase {
   }
 
   get problem(): ProblemReport | undefined {
+    if (this.#refusal !== undefined) return { reason: REASONS.VolumeFull, message: this.#refusal };
     return this.#fromPeers.problem ?? this.#fromOrigin.problem;
   }
 
@@ -104,6 +113,7 @@ export class StoredBase {
       await this.#attempt(this.#fromOrigin, signal, async () => {
         checkPin(folder.pin);
         this.saved = await folder.saved();
+        if (this.layout === undefined) await removeUnfinished(cache);
         if (this.saved !== undefined) await this.#watch(this.saved, undefined, signal);
         for (;;) {
           // They may have been converted from damaged files.
@@ -122,7 +132,7 @@ export class StoredBase {
   /** Offers the files while they are intact, and returns when they are not. @param checked their stamp, if they were just verified */
   async #watch(base: KnownBase, checked: string | undefined, signal: AbortSignal): Promise<void> {
     const { folder, world, log, onChange } = this.#options;
-    this.#reserve(filesBytes(folder.pin));
+    await this.#reserve(base.layout);
     this.#extents = extentsOf(base.layout);
     for (let last = { stamp: checked, at: world.monotonic() }; ; await world.sleep(STAMP_MS, signal)) {
       const stamp = await folder.stamp();
@@ -148,6 +158,7 @@ export class StoredBase {
     const { origins, fleet, folder, world } = this.#options;
     this.#stalls = 0;
     for (; ; await world.sleep(POLL_MS, signal)) {
+      this.#reviewRefusal();
       const waiting = { from: 'peers', bytes: 0, of: filesBytes(folder.pin) } as const;
       this.download =
         this.problem !== undefined ? undefined : this.download?.from === 'peers' ? this.download : waiting;
@@ -220,7 +231,7 @@ export class StoredBase {
       store,
       signal,
       protect: (block) => this.protectedBlocks.add(block.toString()),
-      reserve: (bytes) => this.#reserve(bytes),
+      reserve: (layout) => this.#reserve(layout),
       onProgress: (bytes, received) => {
         this.download = { from, bytes, of };
         if (received === 0) return;
@@ -232,9 +243,23 @@ export class StoredBase {
     };
   }
 
-  #reserve(bytes: number): void {
-    this.reservedBytes = bytes;
-    this.#options.onReserved();
+  /** A base that was complete once keeps its room. @throws NoRoomError */
+  async #reserve(layout: BaseLayout): Promise<void> {
+    const { volume, key } = this.#options;
+    this.layout = layout;
+    if (this.saved === undefined) await volume.measure();
+    // Nothing is awaited from here on, so two bases cannot get the same room.
+    this.#refusal = this.saved === undefined ? refusalOf(volume.budget(), key) : undefined;
+    this.isGranted = this.#refusal === undefined;
+    volume.limitChunks();
+    if (this.#refusal !== undefined) throw new NoRoomError(this.#refusal);
+  }
+
+  /** The size in the message follows the other Models, and the download begins as soon as there is room. */
+  #reviewRefusal(): void {
+    if (this.#refusal === undefined) return;
+    this.#refusal = refusalOf(this.#options.volume.budget(), this.#options.key);
+    if (this.#refusal === undefined) this.retryNow();
   }
 
   /** A failure becomes the problem that is reported. */
@@ -245,7 +270,10 @@ export class StoredBase {
       if (signal.aborted) return undefined;
       const { reason, message } = retry.failed(error);
       this.download = undefined;
-      this.#options.log.error({ reason, ...(error instanceof PretrainedError ? {} : { err: error }) }, message);
+      this.#options.log.error(
+        { reason, ...(error instanceof PretrainedError || error instanceof NoRoomError ? {} : { err: error }) },
+        message,
+      );
       this.#options.onChange();
       return undefined;
     }

@@ -12,6 +12,7 @@ import type { Reporter } from '../report/reporter.ts';
 import type { UserRequests } from '../users/index.ts';
 import type { DepositWatch } from '../versions/deposit-watch.ts';
 import type { Versions } from '../versions/versions.ts';
+import { watchVolume } from '../volume/watch-volume.ts';
 import { followFile } from './charter-file.ts';
 import type { ValidatorContext } from './context.ts';
 import { repeat } from './repeat.ts';
@@ -21,6 +22,7 @@ const CHARTER_FILE_MS = 2 * second;
 const VERSIONS_MS = 1 * second;
 const REPLICAS_MS = 1 * second;
 const BASES_MS = second / 2;
+const VOLUME_MS = 2 * second;
 const CHALLENGE_MS = 5 * second;
 const ANNOUNCE_MS = 5 * second;
 const MAIL_MS = 1 * second;
@@ -82,6 +84,7 @@ export async function runLoops(context: ValidatorContext, parts: LoopsOptions, u
       context.problems.writing('results', () => chunks.results.sync(until)),
     ),
     again(BASES_MS, 'load the stages that the charter places here', () => parts.pipelines.sync()),
+    again(VOLUME_MS, 'measure the volume', watchVolume(context)),
     again(SERVING_MS, 'load the served versions', () => serving.refresh()),
     again(ANNOUNCE_MS, 'announce in the DHT what is here', () => announcer.sync()),
     again(MAIL_MS, 'send agreements to other owners', () => mailbox.deliver(until)),

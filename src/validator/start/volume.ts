@@ -9,6 +9,8 @@ import { EmbeddingStore } from '../learn/embeddings/embedding-store.ts';
 import { loadReputation } from '../report/reputation-file.ts';
 import { CertificateStore } from '../versions/certificates.ts';
 import { CertifiedTimes } from '../versions/certified-times.ts';
+import { reservedBytes } from '../volume/budget.ts';
+import { Volume } from '../volume/volume.ts';
 import type { World } from '../world.ts';
 import type { ValidatorOptions } from './options.ts';
 import { step } from './start-error.ts';
@@ -16,6 +18,7 @@ import { step } from './start-error.ts';
 /** What a validator keeps on its volume. */
 export interface ValidatorState {
   readonly identity: Uint8Array;
+  readonly volume: Volume;
   readonly chunks: ChunkStore;
   readonly embeddings: EmbeddingStore;
   readonly certificates: CertificateStore;
@@ -34,19 +37,6 @@ export interface ValidatorState {
 const MEBIBYTE = 1024 * 1024;
 /** Of all accusations on a large volume. */
 const MAX_PROOF_BYTES = 256 * MEBIBYTE;
-
-/**
- * Bytes of a volume that chunks leave free for checkpoints, certificates, evidence and reputation: 5 %, at least 64 MiB and at
- * most 4 GiB (three of the largest checkpoints), but never more than half.
- */
-export const reservedBytes = (totalBytes: number): number =>
-  Math.floor(Math.min(Math.max(totalBytes / 20, 64 * MEBIBYTE), 4096 * MEBIBYTE, totalBytes / 2));
-
-/**
- * Bytes that chunks may take of a volume of the requested size. Volumes that are folders on a Kubernetes node's disk (local-path,
- * hostPath) do not limit this themselves. No limit if no size was requested.
- */
-export const quotaOf = (storage = Number.POSITIVE_INFINITY): number => storage - reservedBytes(storage);
 
 function clockOf({ now, monotonic, sleep }: World): Clock {
   return {
@@ -86,10 +76,12 @@ export async function openState(
         minFreeBytes: reservedBytes(totalBytes),
       });
       opened.defer(() => chunks.close());
+      const volume = await Volume.open(stateDir, world.disk, chunks);
       const embeddings = await EmbeddingStore.open(path.join(stateDir, 'embeddings'), world.disk, chunks);
       opened.defer(() => embeddings.close());
       return {
         identity: key,
+        volume,
         chunks,
         embeddings,
         certificates: await CertificateStore.open(path.join(stateDir, 'certificates'), onUnreadable),
@@ -97,7 +89,9 @@ export async function openState(
         evidence: await EvidenceStore.open(path.join(stateDir, 'evidence')),
         convictions: await ConvictionStore.open(path.join(stateDir, 'accusations'), {
           disk: world.disk,
-          maxBytes: Math.min(MAX_PROOF_BYTES, reservedBytes(totalBytes) / 2),
+          get maxBytes() {
+            return Math.min(MAX_PROOF_BYTES, reservedBytes(volume.capacity) / 2);
+          },
         }),
         charters: fileCharterStore(path.join(stateDir, 'charter.bin')),
         reputation: await loadReputation(reputationFile, world.monotonic, log),

@@ -28,9 +28,18 @@ export async function openUserRows({ options, state, overlay, world, log }: Vali
   return step(`open the rows of users in ${folder}`, fix, async () => {
     const opener = await openerOf(state.identity, network);
     const { disk, now } = world;
-    const { totalBytes } = await disk.space(stateDir);
-    const maxBytes = Math.min(MAX_BYTES, Math.floor(totalBytes / 100));
-    const rows = await UserRows.open({ folder, disk, opener, network, self: overlay.peerId, maxBytes, now, log });
+    const rows = await UserRows.open({
+      folder,
+      disk,
+      opener,
+      network,
+      self: overlay.peerId,
+      get maxBytes() {
+        return Math.min(MAX_BYTES, Math.floor(state.volume.capacity / 100));
+      },
+      now,
+      log,
+    });
     return { opener, rows };
   });
 }

@@ -137,11 +137,12 @@ describe('fetching a version', () => {
     await expect(fetching).rejects.toThrow('enough');
   });
 
-  it('fails at once when the volume is full, even for the manifest', async () => {
+  it('fails at once when the volume is full, but keeps the manifest, without which nothing is deleted', async () => {
     const hub = new Hub();
     await peer(hub, 'a', built);
-    const { fetcher } = await asker(hub, { maxBytes: 100 });
+    const { fetcher, store } = await asker(hub, { maxBytes: 100 });
     await expect(fetcher.fetch(built.cid, { chunks: 'all', sources: sources('a') })).rejects.toThrow(VolumeFullError);
+    expect(store.names()).toEqual([built.cid.toString()]);
   });
 
   it('requests no chunk when there is no room for all of them', async () => {

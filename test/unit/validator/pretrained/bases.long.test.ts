@@ -112,7 +112,10 @@ test('a validator says what it lacks, goes on when it is there, and shares and d
   const models = [gated, embedder({ hub: 'test/copy', endpoint: hub.url }, 2)].map((model) => ({ ...model, pin }));
   await flock.charter([{ ...member, storage: 2 * weights.length }], models);
   const full = await reported(flock, name, ({ problem }) => problem);
-  expect(full).toMatchObject({ reason: 'VolumeFull', message: expect.stringMatching(/need 1Mi.*storage\.size/) });
+  expect(full).toMatchObject({
+    reason: 'VolumeFull',
+    message: expect.stringMatching(/storage\.size .* at least 64Mi/),
+  });
   expect(hub.weightBytes).toBe(0);
   await flock.charter([member], models);
   expect(await baseOf(flock, name, 1)).toEqual(await baseOf(flock, name));
@@ -140,7 +143,7 @@ test('a validator whose claim is empty gets the pinned files from its peers', { 
   for (const bird of birds) await flock.start(bird);
   expect((await reported(flock, 'flock-1', ({ problem }) => problem)).reason).toBe('PretrainedNotFound');
   const pin = await pinOf(flock, 'flock-0');
-  const small = [members[0]!, { ...members[1]!, storage: 3 * weights.length }];
+  const small = [members[0]!, { ...members[1]!, storage: 5 * weights.length }];
   await flock.charter(small, [{ ...model, pin }]);
   const base = await baseOf(flock, 'flock-0');
 

@@ -15,6 +15,7 @@ import {
 } from '../../../../src/validator/pretrained/base-format.ts';
 import { fillFromPeers, fillFromSource } from '../../../../src/validator/pretrained/fill-folder.ts';
 import { StoredBase } from '../../../../src/validator/pretrained/stored-base.ts';
+import { Volume } from '../../../../src/validator/volume/volume.ts';
 import { realWorld } from '../../../../src/validator/world.ts';
 import { Hub } from '../../chunks/swarm/hub.ts';
 import { folder, silent } from '../fixtures.ts';
@@ -141,7 +142,7 @@ it('passes over a peer that offers a wrong base, and repairs files that are dele
       uptime: 0,
     }),
     onReceived: () => undefined,
-    onReserved: () => undefined,
+    volume: await Volume.open(await folder(), realDisk, empty.store),
     onChange: () => seen.push(stored.verified?.cid.toString()),
     world: { ...realWorld, sleep: (_ms, until) => realWorld.sleep(10, until) },
     log: silent,

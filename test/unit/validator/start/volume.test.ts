@@ -3,7 +3,8 @@ import path from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type Disk, realDisk, replaceFile, VolumeFullError } from '../../../../src/disk/index.ts';
 import { CheckpointStore } from '../../../../src/learning/worker/checkpoint.ts';
-import { openState, reservedBytes } from '../../../../src/validator/start/volume.ts';
+import { openState } from '../../../../src/validator/start/volume.ts';
+import { reservedBytes } from '../../../../src/validator/volume/budget.ts';
 import { realWorld } from '../../../../src/validator/world.ts';
 import { folder, silent } from '../fixtures.ts';
 
@@ -72,7 +73,7 @@ describe('the volume of a validator', () => {
       await replaceFile(it.disk, path.join(home, 'state', file), new Uint8Array(10_000));
     expect((await learned.load())?.age).toBe(3);
     await expect(chunks.put(new Uint8Array(mebibyte).fill(200))).rejects.toThrow(
-      /could not write 1048576 bytes under .*chunks: the volume has 0 bytes left beside 67108864 .*raise spec\.storage\.size/,
+      /could not write 1048576 bytes under .*chunks: blocks take 100663296 bytes .*raise spec\.storage\.size/,
     );
   });
 

@@ -1,0 +1,105 @@
+import type { Space } from '../../disk/index.ts';
+
+// The arithmetic of a validator's volume; see docs/volumes.md. All numbers are bytes.
+
+const MIB = 2 ** 20;
+/** A file system keeps up to an eighth of a volume for itself, and the placement of shards leaves a margin. */
+const SIZE_FACTOR = 1.25;
+const SIZE_STEP = 64 * MIB;
+
+/** What a pretrained model takes on a volume. */
+export interface Footprint {
+  readonly files: number;
+  readonly converted: number;
+  readonly chunks: number;
+  /** Checkpoints and versions of its adapters. */
+  readonly adapters: number;
+}
+
+/** A pretrained model that has room on the volume, or wants it. */
+export interface Demand {
+  readonly key: string;
+  readonly peak: Footprint;
+  readonly present: Footprint;
+  /** Number of Models that name it. */
+  readonly models: number;
+  readonly isGranted: boolean;
+}
+
+export interface Budget {
+  /** `storage.size`; infinite until a charter names it. */
+  readonly size: number;
+  /** Of the file system, which may be that of the whole Kubernetes node. */
+  readonly space: Space;
+  /** All that is on the volume, in whole blocks. */
+  readonly used: number;
+  /** The length of all chunks. */
+  readonly chunks: number;
+  readonly demands: readonly Demand[];
+  /** The volume is from a release that held only chunks and pretrained files to `size`, so it may be above that and work. */
+  readonly isLegacy: boolean;
+}
+
+/**
+ * Bytes of a volume that chunks leave free for checkpoints, certificates, evidence and reputation: 5 %, at least 64 MiB and at
+ * most 4 GiB (three of the largest checkpoints), but never more than half.
+ */
+export const reservedBytes = (totalBytes: number): number =>
+  Math.floor(Math.min(Math.max(totalBytes / 20, 64 * MIB), 4096 * MIB, totalBytes / 2));
+
+const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
+const granted = ({ demands }: Budget): readonly Demand[] => demands.filter(({ isGranted }) => isGranted);
+const mebibytes = (bytes: number): string => `${Math.ceil(bytes / MIB)}Mi`;
+
+const unwritten = (
+  demands: readonly Demand[],
+  parts: readonly (keyof Footprint)[] = ['files', 'converted', 'chunks', 'adapters'],
+): number => sum(demands.flatMap(({ peak, present }) => parts.map((part) => Math.max(0, peak[part] - present[part]))));
+
+const room = ({ size, space, used }: Budget): number =>
+  Math.min(size - used - reservedBytes(size), space.freeBytes - reservedBytes(space.totalBytes));
+
+/** What is held free for the files and converted weights of pretrained models. */
+export const promisedBytes = (budget: Budget): number => unwritten(granted(budget), ['files', 'converted']);
+
+/** How much more chunks may take. Negative if they take too much. */
+export function roomForChunks(budget: Budget): number {
+  if (!budget.isLegacy) return room(budget) - promisedBytes(budget);
+  return room({ ...budget, used: budget.chunks + sum(granted(budget).map(({ peak }) => peak.files)) });
+}
+
+/** A `storage.size` for what is on the volume, and for all pretrained models at once. */
+export function neededSize({ used, demands }: Pick<Budget, 'used' | 'demands'>): number {
+  // Models with the same files share their chunks, but the placement counts them for each.
+  const placed = sum(demands.map(({ peak, models }) => Math.max(0, models - 1) * peak.chunks));
+  const content = used + unwritten(demands) + placed;
+  const size = SIZE_FACTOR * (content + reservedBytes(2 * content));
+  return Math.ceil(size / SIZE_STEP) * SIZE_STEP;
+}
+
+/** Why a pretrained model does not fit beside those that have room; undefined if it fits. */
+export function refusalOf(budget: Budget, key: string): string | undefined {
+  const own = budget.demands.find((demand) => demand.key === key);
+  if (own === undefined || unwritten([...new Set([own, ...granted(budget)])]) <= room(budget)) return undefined;
+  const parts = Object.entries(own.peak).filter(([, bytes]) => bytes > 0);
+  const shown = parts.map(([part, bytes]) => `${part} ${mebibytes(bytes)}`).join(', ');
+  return `The pretrained model (${shown}) does not fit on the volume, and is not downloaded. ${adviceOn(budget)}`;
+}
+
+/** Why the volume is full; undefined if it is not. */
+export function overflowOf(budget: Budget): string | undefined {
+  const { size, space, used, isLegacy } = budget;
+  const promised = promisedBytes(budget);
+  if ((isLegacy ? space.freeBytes : Math.min(size - used, space.freeBytes) - promised) > 0) return undefined;
+  const more = promised > 0 ? `, and pretrained models need ${mebibytes(promised)} more` : '';
+  return `The volume is full: it holds ${mebibytes(used)}${more}. ${adviceOn(budget)}`;
+}
+
+function adviceOn(budget: Budget): string {
+  const needed = neededSize(budget);
+  if (needed > budget.size) return `Set storage.size of the validators to at least ${mebibytes(needed)}.`;
+  return (
+    `A storage.size of ${mebibytes(needed)} is enough, but the file system has less room. ` +
+    'Check that the volume was resized (condition VolumeSized), or free the disk that it is on.'
+  );
+}

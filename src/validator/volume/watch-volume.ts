@@ -1,0 +1,38 @@
+import path from 'node:path';
+import { REASONS } from '../../api/index.ts';
+import type { ValidatorContext } from '../start/context.ts';
+import { overflowOf, refusalOf } from './budget.ts';
+import { Leftovers } from './leftovers.ts';
+
+/** Measuring a volume with many files takes at most this share of the time, unless the pauses would get too long. */
+const MAX_MEASURING_SHARE = 0.05;
+const MAX_PAUSE_MS = 15_000;
+
+/** Returns a function to call regularly. It measures the volume, reports when it is full, and catches up when it has room again. */
+export function watchVolume(context: ValidatorContext): () => Promise<void> {
+  const { options, state, overlay, roster, problems, world, log } = context;
+  const { volume, chunks } = state;
+  const leftovers = new Leftovers(path.join(options.stateDir, 'models'), world, log);
+  let dueAt = Number.NEGATIVE_INFINITY;
+  return async () => {
+    const begun = world.monotonic();
+    if (begun < dueAt) return;
+    await volume.measure();
+    dueAt = begun + Math.min(MAX_PAUSE_MS, (world.monotonic() - begun) / MAX_MEASURING_SHARE);
+    const budget = volume.budget();
+    const message = overflowOf(budget);
+    // Of the problems with one reason the newest is shown, and only this one names a size.
+    problems.clear('volume');
+    if (message !== undefined) problems.set('volume', { reason: REASONS.VolumeFull, message });
+    // There may be no next proposal to clear it.
+    problems.clearIfFits('proposal', await chunks.freeBytes());
+    await problems.writeOverdue();
+
+    const { charter } = overlay;
+    const isKnown = roster.ids().includes(overlay.peerId) && (charter?.unreadable ?? []).length === 0;
+    const isFull =
+      problems.list().some(({ reason }) => reason === REASONS.VolumeFull) ||
+      budget.demands.some(({ key, isGranted }) => !isGranted && refusalOf(budget, key) !== undefined);
+    await leftovers.sweep(isKnown ? charter?.models.map(({ uid }) => uid) : undefined, isFull);
+  };
+}
