@@ -3,7 +3,10 @@ import { describe, expect, it } from 'vitest';
 import { asked, csv, loans } from './loans.ts';
 import { type Folder, restore, train } from './pulled-folders.ts';
 
-/** Written by release 0.3.0: folders of `murmur pull` with the answers of `murmur predict`, and Models that continued `scaled`. */
+/**
+ * Written by release 0.3.0: folders of `murmur pull` with the answers of `murmur predict`, and Models that continued `scaled`. The
+ * folder of release 0.2.0, which did not serve versions, has the answers of TensorFlow.js.
+ */
 const RECORDED: {
   readonly pulled: Record<string, { readonly files: Record<string, string>; readonly predictions: number[][] }>;
   readonly continued: readonly {
@@ -12,7 +15,7 @@ const RECORDED: {
     readonly tensors: readonly { name: string; shape: number[]; data: number[] }[];
     readonly predictions: number[][];
   }[];
-} = JSON.parse(readFileSync(new URL('release-0.3.0.json', import.meta.url), 'utf8'));
+} = JSON.parse(readFileSync(new URL('earlier-releases.json', import.meta.url), 'utf8'));
 
 const folderOf = (name: string): Folder =>
   Object.fromEntries(
@@ -20,11 +23,12 @@ const folderOf = (name: string): Folder =>
   );
 const [TABLE, REGRESSION, SCALED] = ['income,debt,region,outcome', 'income,debt,region,limit', 'income,debt,outcome'];
 
-describe('a folder that release 0.3.0 has pulled', () => {
+describe('a folder that an earlier release has pulled', () => {
   it.each([
     ['table', 'manifest.cbor', TABLE, {}],
     ['table', 'model.json', TABLE, {}],
     ['table', 'model.json', TABLE, { data: { scale: '1' } }],
+    ['table of 0.2.0', 'model.json', TABLE, {}],
     ['regression', 'manifest.cbor', REGRESSION, { task: 'regression' }],
     ['regression', 'model.json', REGRESSION, { task: 'regression' }],
     ['scaled', 'manifest.cbor', SCALED, { data: { scale: '4000' } }],

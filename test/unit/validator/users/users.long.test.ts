@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -27,6 +28,8 @@ import {
 } from '../../../../src/user/index.ts';
 import type { World } from '../../../../src/validator/world.ts';
 import { npy, zip } from '../../data/data-files.ts';
+import { csv as loansCsv } from '../../learning/restore/loans.ts';
+import { pull, started, train } from '../../learning/restore/pulled-folders.ts';
 import { digits, eventually, Flock } from '../flock.ts';
 
 const network = 'test/default';
@@ -77,7 +80,7 @@ class Stage implements AsyncDisposable {
       readonly world?: Partial<World>;
       readonly spec?: object;
       /** Files of the volume claim `files`. */
-      readonly claimed?: Readonly<Record<string, string>>;
+      readonly claimed?: Readonly<Record<string, string | Uint8Array>>;
     } = {},
   ): Promise<Stage> {
     const flock = await Flock.make();
@@ -289,6 +292,25 @@ it('a user of a table with names writes its columns in any order, and knows some
   expect(own?.loss).toBeLessThan(2);
   const unknown = Buffer.from('kind,born,colour,size\ncat,1700000011,blue,3\nemu,1700000011,green,3\n');
   await expect(stage.user(overlay, 'both', { data: unknown })).rejects.toThrow(/column "size" in mine\.csv/);
+});
+
+it('a user of a restored model gets its architecture from the validators', async () => {
+  const ann = await generateIdentity();
+  const data = loansCsv('income,debt,region,grade');
+  const folder = await pull(train(await started({ file: data, architecture: { preset: 'logistic' } })));
+  const sha256 = createHash('sha256').update(folder['manifest.cbor']!).digest('hex');
+  const at = (path: string) => ({ claim: { claimName: 'files', path } });
+  await using stage = await Stage.set(undefined, [person(ann)], {
+    size: 1,
+    spec: {
+      architecture: { from: { ...at('manifest.cbor'), sha256 } },
+      data: { source: at('loans.csv'), split: { testRows: 20 }, users: {} },
+    },
+    claimed: { ...folder, 'loans.csv': data },
+  });
+  const { overlay } = await stage.enter(ann);
+  const { sent } = await (await stage.user(overlay, 'model', { data })).round(signal);
+  expect(sent).toMatchObject([{ model: { age: expect.any(Number) } }]);
 });
 
 it('a user of a regression sends quantities, and trains with the scaling of the validators', async () => {
