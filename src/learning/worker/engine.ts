@@ -186,8 +186,6 @@ export class Engine {
     const unused = this.#training.lease(leased);
     const updated = this.#participant.update();
     this.#baseline?.follow(updated.age);
-    // With an own probe, only certified versions are validated.
-    if (hasOwnProbe(this.#model.spec.data)) return updated;
     const isPrivate = unused !== undefined;
     // Without steps, the age at which the next validation is due may never come.
     this.#validation?.observe(this.#participant.average, updated.age, isPrivate && leased === 0);

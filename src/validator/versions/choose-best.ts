@@ -1,7 +1,7 @@
 /** Chooses the best version where validators have different validation rows (`data.probe: own`). Pure. */
 
 /** A version replaces the best one only if it lowers a validator's loss by this share. Less is noise, and would reload all servers. */
-const MIN_GAIN = 0.001;
+export const MIN_GAIN = 0.001;
 
 export interface Candidate {
   readonly cid: string;

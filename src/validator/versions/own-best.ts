@@ -41,6 +41,12 @@ export class OwnBest {
     return measured.flatMap(([cid, loss]) => (loss === undefined ? [] : [{ cid, loss }])).slice(-reportLimits.losses);
   }
 
+  /** The loss of the best version on this validator's validation rows, once it is measured. */
+  lossOfBest(uid: string): number | undefined {
+    const best = this.#options.stored.best(uid)?.cid.toString();
+    return this.losses(uid).find(({ cid }) => cid === best)?.loss;
+  }
+
   /** Measures what is new, and chooses again. Never rejects; what fails is tried again in the next call. */
   async update({ uid, spec }: CharterModel, signal: AbortSignal): Promise<void> {
     const { stored, task, log } = this.#options;

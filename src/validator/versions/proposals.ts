@@ -1,8 +1,10 @@
 import type { CID } from 'multiformats/cid';
+import { hasOwnProbe } from '../../api/index.ts';
 import { assemble, buildVersion, type Manifest, parseBlockCid } from '../../chunks/index.ts';
 import { MalformedError } from '../../codec/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import type { Certificate, Proposal, Verdict, VotingSet } from '../../trust/index.ts';
+import { BestOffers } from './best-offers.ts';
 import { JUDGE_MS, judge, type OpenedVersion, type VoterContext } from './judge-version.ts';
 import { contentOf } from './propose-version.ts';
 import { ProtectedBlocks } from './protected-blocks.ts';
@@ -16,6 +18,8 @@ export interface ProposalsLinks {
   /** The newest certificate of a model. */
   readonly latest: (uid: string) => Certificate | undefined;
   readonly votingSet: (uid: string, height: number) => VotingSet | undefined;
+  /** See OwnBest.lossOfBest. */
+  readonly lossOfBest: (uid: string) => number | undefined;
   /** Aborted when the validator stops. */
   readonly signal: AbortSignal;
 }
@@ -26,6 +30,7 @@ export class Proposals {
   readonly protected = new ProtectedBlocks();
   readonly #options: VersionsOptions;
   readonly #links: ProposalsLinks;
+  readonly #offers = new BestOffers();
 
   constructor(options: VersionsOptions, links: ProposalsLinks) {
     this.#options = options;
@@ -39,7 +44,8 @@ export class Proposals {
     const context = await this.#context(uid);
     const learner = this.#options.task(uid)?.learner;
     if (model === undefined || context === undefined || learner === undefined) return undefined;
-    const content = await contentOf(height, learner, context);
+    const offer = () => this.#offers.next(learner, this.#links.lossOfBest(uid));
+    const content = await contentOf(height, learner, context, hasOwnProbe(model.spec.data) ? offer : undefined);
     // The data may have been read again meanwhile.
     if (this.#options.task(uid)?.run !== context.run) return undefined;
     const parent = parseBlockCid(this.#links.latest(uid)?.version ?? '');

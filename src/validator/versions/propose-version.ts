@@ -1,10 +1,9 @@
 import type { BestVersion, Provenance } from '../../chunks/index.ts';
 import { encode, type NamedTensor } from '../../codec/index.ts';
-import type { Learner } from '../../learning/index.ts';
+import type { Learner, Snapshot } from '../../learning/index.ts';
 import type { TrainingRun } from '../learn/training-run.ts';
+import { MIN_GAIN } from './choose-best.ts';
 
-/** Weights replace the best version only if they lower its validation loss by this share. Less is noise, and would reload all servers. */
-const MIN_GAIN = 0.001;
 /** A description must leave space in the manifest for the largest list of chunks. */
 const MAX_DESCRIPTION_BYTES = 1024 * 1024;
 
@@ -24,15 +23,18 @@ export const canDescribe = ({ description }: TrainingRun): boolean =>
 /**
  * What to propose for a height: the best weights that this validator has seen, if they beat the incumbent. Otherwise the present
  * weights, which new validators start from, with a link to the incumbent.
+ * @param offer chooses the weights with `data.probe: own`. Nobody can check their loss, so the manifest claims nothing
  */
 export async function contentOf(
   height: number,
   learner: Pick<Learner, 'best' | 'snapshot'>,
   { run, incumbent, needsFormat1 }: VersionContext,
+  offer?: () => Promise<Snapshot>,
 ): Promise<{ readonly tensors: readonly NamedTensor[]; readonly provenance?: Provenance }> {
   // Format 1 cannot name a base. Members that read only that format cannot train such a model anyway.
   if (run.base === undefined && (needsFormat1 || !canDescribe(run)))
     return { tensors: (await learner.snapshot()).tensors };
+  if (offer !== undefined) return { tensors: (await offer()).tensors, provenance: { ...run, updates: height } };
   const better = await learner.best((incumbent?.validationLoss ?? Number.POSITIVE_INFINITY) * (1 - MIN_GAIN));
   if (better !== undefined) {
     const { tensors, age, validationLoss } = better;

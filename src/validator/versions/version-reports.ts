@@ -6,7 +6,7 @@ import { updatesOf } from '../../chunks/index.ts';
 import type { CharterModel } from '../../membership/index.ts';
 import type { ModelReport, VersionReport } from '../../overlay/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
-import { isComparable } from '../learn/training-run.ts';
+import { isComparable, type TrainingRun } from '../learn/training-run.ts';
 import type { OwnBest } from './own-best.ts';
 import type { StoredVersions } from './stored-versions.ts';
 
@@ -20,11 +20,11 @@ export interface VersionReportsOptions {
   readonly log: Logger;
 }
 
-/** What a validator reports of the best and the pinned version. Each is measured once on the test rows, which decides nothing. */
+/** What a validator reports of the best and the pinned version. Each is measured once in a run on the test rows, which decides nothing. */
 export class VersionReports {
   readonly #options: VersionReportsOptions;
-  /** By CID. Undefined for a version that was trained on other data. */
-  readonly #metrics = new Map<string, Metrics | undefined>();
+  /** By CID. A new run may have other test rows. A version that was trained on other data has no metrics. */
+  readonly #metrics = new Map<string, { readonly run: TrainingRun; readonly metrics: Metrics | undefined }>();
 
   constructor(options: VersionReportsOptions) {
     this.#options = options;
@@ -43,11 +43,11 @@ export class VersionReports {
 
   /** Measures the versions that have no metrics yet. Never rejects; what fails is tried again in the next call. */
   async measure(models: readonly CharterModel[], signal: AbortSignal): Promise<void> {
-    const { stored, ownBest, log } = this.#options;
+    const { stored, ownBest, task, log } = this.#options;
     for (const model of models) {
       await ownBest?.update(model, signal);
       for (const { cid } of [stored.best(model.uid) ?? [], stored.pinned(model) ?? []].flat()) {
-        if (this.#metrics.has(cid.toString())) continue;
+        if (this.#metrics.get(cid.toString())?.run === task(model.uid)?.run) continue;
         await this.#measure(model.uid, cid, signal).catch((error: unknown) =>
           log.debug({ err: error, version: cid.toString() }, 'a version cannot be measured yet'),
         );
@@ -63,12 +63,12 @@ export class VersionReports {
     const isMeasurable = manifest.v === 2 && isComparable(manifest, run);
     const tensors = isMeasurable ? (await stored.read(cid, signal)).tensors : undefined;
     const evaluation = tensors && (await learner.evaluate({ age: manifest.age, tensors }));
-    this.#metrics.set(cid.toString(), evaluation?.metrics);
+    this.#metrics.set(cid.toString(), { run, metrics: evaluation?.metrics });
     dropOldest(this.#metrics, MAX_MEASURED);
   }
 
   #report(cid: CID, age: number, updates: number): VersionReport {
-    const metrics = this.#metrics.get(cid.toString());
+    const metrics = this.#metrics.get(cid.toString())?.metrics;
     return { cid: cid.toString(), age, updates, ...(metrics && { metrics }) };
   }
 }

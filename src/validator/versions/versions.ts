@@ -34,11 +34,13 @@ export class Versions {
   constructor(options: VersionsOptions) {
     this.#options = options;
     this.stored = options.stored;
-    this.reports = new VersionReports({ ...options, ownBest: new OwnBest(options) });
+    const ownBest = new OwnBest(options);
+    this.reports = new VersionReports({ ...options, ownBest });
     this.#proposals = new Proposals(options, {
       model: (uid) => this.#model(uid),
       latest: (uid) => this.latest(uid),
       votingSet: (uid, height) => this.votingSet(uid, height),
+      lossOfBest: (uid) => ownBest.lossOfBest(uid),
       signal: this.#stop.signal,
     });
     const { overlay, stakeKey, sign, validators, roster, certificates, world, log } = options;

@@ -109,11 +109,10 @@ describe('an own probe', () => {
     expect(reference.some((row) => table.labels[row] === 1)).toBe(true);
   });
 
-  it('keeps notes that quote rows for the log, and offers no best weights', async () => {
+  it('keeps notes that quote rows for the log', async () => {
     const one = trained(await learner(`${patients(1, 100)}30,secret-ward,ill\n`), 2);
     expect(JSON.stringify(one.inputWithNotes)).toContain('secret-ward');
     expect(JSON.stringify(one.input)).not.toContain('secret');
-    expect(one.best(Number.POSITIVE_INFINITY)).toBeUndefined();
     expect(one.validate()).toBeLessThan(1);
   });
 

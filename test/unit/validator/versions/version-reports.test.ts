@@ -11,7 +11,25 @@ it('does not fetch the chunks of a version that cannot be measured', async () =>
     manifest: vi.fn(async () => manifest),
     read: vi.fn(),
   };
-  const reports = new VersionReports({ stored, task: () => ({ learner: {}, run: {} }) as never, log: silent });
+  const task = { learner: {}, run: {} };
+  const reports = new VersionReports({ stored, task: () => task as never, log: silent });
   for (let i = 0; i < 2; i++) await reports.measure([digits()], new AbortController().signal);
   expect([stored.manifest.mock.calls.length, stored.read.mock.calls.length]).toEqual([1, 0]);
+});
+
+it('measures the best version again after new own data, which its digests do not show', async () => {
+  const run = { description: {}, sha256: { spec: 'a', data: 'b', validation: 'c' } };
+  const stored = {
+    best: () => ({ cid: version(2).cid, age: 200, updates: 200 }),
+    pinned: () => undefined,
+    manifest: async () => ({ v: 2, age: 200, ...run }),
+    read: async () => ({ tensors: [] }),
+  };
+  let task: object;
+  const reports = new VersionReports({ stored: stored as never, task: () => task as never, log: silent });
+  for (const accuracy of [0.92, 0.06]) {
+    task = { run: { ...run }, learner: { evaluate: async () => ({ metrics: { accuracy } }) } };
+    await reports.measure([digits()], new AbortController().signal);
+    expect(reports.of(digits()).best?.metrics).toEqual({ accuracy });
+  }
 });
