@@ -220,6 +220,8 @@ export const REASONS = {
   ArchitectureInvalid: 'ArchitectureInvalid',
   /** The loss or the weights are no longer finite. Usually the learning rate is too high, or the data are not scaled. */
   TrainingDiverged: 'TrainingDiverged',
+  /** Training has ended with an unexpected error. The reason stays until it has run for longer than before the crash. */
+  TrainerCrashed: 'TrainerCrashed',
 
   /** The files of a pretrained model are being downloaded, or copied from other validators. */
   Downloading: 'Downloading',
@@ -235,6 +237,8 @@ export const REASONS = {
   PretrainedMalformed: 'PretrainedMalformed',
   /** A file of the pretrained model does not have the hash that was pinned. */
   PretrainedDigestMismatch: 'PretrainedDigestMismatch',
+  /** The files of the pretrained model are stored, but a validator cannot load them. The message has the error. */
+  PretrainedLoadFailed: 'PretrainedLoadFailed',
   /** The pretrained model does not fit into the validator's memory. The message has the limit that it needs. */
   InsufficientMemory: 'InsufficientMemory',
   /** No running validator has loaded a stage of the pipeline, so the model cannot answer or train. The message names the stage. */
@@ -365,6 +369,7 @@ export const PRETRAINED_REASONS = [
   REASONS.PretrainedUnsupported,
   REASONS.PretrainedMalformed,
   REASONS.PretrainedDigestMismatch,
+  REASONS.PretrainedLoadFailed,
   REASONS.InsufficientMemory,
   REASONS.StageUnavailable,
 ] as const;
@@ -383,6 +388,7 @@ export const UNTRAINABLE: readonly Reason[] = [
   REASONS.LabelOutOfRange,
   REASONS.ArchitectureInvalid,
   REASONS.TrainingDiverged,
+  REASONS.TrainerCrashed,
   ...PRETRAINED_REASONS,
 ];
 
