@@ -65,6 +65,12 @@ export const validatorsOf = (network: string): Record<string, string> => ({
   [LABELS.network]: network,
 });
 
+/** The label of {@link validatorsOf} that neither network policies nor the operator's caches select by. */
+export const APP_NAME = 'app.kubernetes.io/name';
+
+/** Takes the pod of a convicted validator out of the Services of all Models. */
+export const convictedLabels = { [APP_NAME]: 'murmuration-convicted-validator' } as const;
+
 /** Labels of the volume and the keys of one validator. These have no owner, so they must not seem to be part of an application. */
 export function retainedLabels(node: ValidatorNode): Readonly<Record<string, string>> {
   const { [INSTANCE]: _, ...labels } = validatorLabels(node);

@@ -38,7 +38,7 @@ export const NAMESPACED_RULES: readonly PolicyRule[] = [
     resources: ['validatorfleets/finalizers', 'validatornodes/finalizers', 'models/finalizers', 'networks/finalizers'],
     verbs: ['update'],
   },
-  // Only the label of an exposed seat is patched.
+  // Only labels are patched: those of exposed seats and of convicted validators.
   { apiGroups: [''], resources: ['pods'], verbs: [...READ, 'create', 'patch', 'delete'] },
   { apiGroups: [''], resources: ['services'], verbs: [...READ, 'create', 'patch', 'delete'] },
   // Watched by the operator's label, and otherwise read by name. Rules cannot select by label.

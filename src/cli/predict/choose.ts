@@ -25,6 +25,9 @@ export interface Running {
   readonly pod: string;
 }
 
+const isTrusted = (node: Listed['nodes'][number]): boolean =>
+  findCondition(node, NODE_CONDITIONS.Trusted)?.status !== 'False';
+
 /** Validators of a network whose pods run, ready ones first. One with evidence against it does not count as ready. */
 export function runningIn(network: string, { nodes }: Pick<Listed, 'nodes'>): readonly Running[] {
   const ready: Running[] = [];
@@ -32,8 +35,7 @@ export function runningIn(network: string, { nodes }: Pick<Listed, 'nodes'>): re
   for (const node of nodes) {
     const pod = node.status?.podName;
     if (node.spec.network !== network || pod === undefined) continue;
-    const isTrusted = findCondition(node, NODE_CONDITIONS.Trusted)?.status !== 'False';
-    (isTrusted && isTrue(node, NODE_CONDITIONS.Ready) ? ready : others).push({ node: node.metadata.name, pod });
+    (isTrusted(node) && isTrue(node, NODE_CONDITIONS.Ready) ? ready : others).push({ node: node.metadata.name, pod });
   }
   return [...ready, ...others];
 }
@@ -48,6 +50,14 @@ export function runningFor({ metadata, spec }: Model, listed: Listed, location: 
   );
 }
 
-/** Names of pods to ask in this order. @throws CommandError */
-export const chooseValidators = (listed: Listed, modelName: string, location: Location): readonly string[] =>
-  runningFor(chooseModel(listed, modelName, location), listed, location).map(({ pod }) => pod);
+/** Names of pods to ask for predictions, in this order. Convicted validators are not asked. @throws CommandError */
+export function chooseValidators(listed: Listed, modelName: string, location: Location): readonly string[] {
+  const convicted = new Set(listed.nodes.filter((node) => !isTrusted(node)).map(({ metadata }) => metadata.name));
+  const running = runningFor(chooseModel(listed, modelName, location), listed, location);
+  const pods = running.filter(({ node }) => !convicted.has(node)).map(({ pod }) => pod);
+  if (pods.length > 0) return pods;
+  throw failed(
+    `There is evidence against every running validator of model ${modelName}.`,
+    `See what to do: murmur status ${location.where}`,
+  );
+}

@@ -11,7 +11,8 @@ import {
   Service,
 } from '../../kube/index.ts';
 import { StakeKeyReservation, ValidatorNode } from '../kinds.ts';
-import { INSTANCE, REPLACE_POD } from '../labels.ts';
+import { APP_NAME, convictedLabels, INSTANCE, REPLACE_POD } from '../labels.ts';
+import { isConvicted } from '../network/weights.ts';
 import type { Action, KeyKind } from '../reconcile/action.ts';
 import { deletion } from '../reconcile/action.ts';
 import { buildKeySecret, isUserProvidedKey, keySecretName } from './children/key-secret.ts';
@@ -41,10 +42,10 @@ import type { NodeWorld } from './world.ts';
  */
 export function planNode(world: NodeWorld): readonly Action[] {
   const { node } = world;
-  if (node.metadata.deletionTimestamp !== undefined) return planRemoval(world);
+  if (node.metadata.deletionTimestamp !== undefined) return [...planRemoval(world), ...planConvicted(world)];
   if (node.spec.paused || world.namespaceTerminating) return [];
   if (!hasFinalizer(node)) return [{ do: 'finalizer', kind: ValidatorNode, object: node, present: true }];
-  return [...planKeys(world), ...planVolume(world), ...planService(world), ...planPod(world)];
+  return [...planKeys(world), ...planVolume(world), ...planService(world), ...planPod(world), ...planConvicted(world)];
 }
 
 const hasFinalizer = (node: ValidatorNode): boolean => node.metadata.finalizers?.includes(FINALIZER) ?? false;
@@ -140,6 +141,14 @@ function planPod(world: NodeWorld): readonly Action[] {
   const isStuck = hasOldKey(world, pod) || lacksPullSecret(pod, setting.pullSecrets);
   if (!isStuck && (wanted === podHashOf(pod) || !mayReplace(world, wanted))) return [];
   return [{ ...deletion(Pod, pod), successor: buildPod(node, setting) }];
+}
+
+/** A convicted validator cannot be trusted to fail its own readiness probe. The label is never set back: a new key gets a new pod. */
+function planConvicted({ node, pod }: NodeWorld): readonly Action[] {
+  if (pod === undefined || !isControlledBy(pod, node) || !isConvicted(node)) return [];
+  if (pod.metadata.labels?.[APP_NAME] === convictedLabels[APP_NAME]) return [];
+  const patch = { metadata: { uid: pod.metadata.uid, labels: convictedLabels } };
+  return [{ do: 'patch', kind: Pod, key: keyOf(pod), patch }];
 }
 
 /** Whether a failed pod waits before it is replaced, since the next one would fail too. A changed pod may work, so it does not wait. */

@@ -11,7 +11,7 @@ import type {
   Service,
 } from '../../kube/index.ts';
 import type { StakeKeyReservation, ValidatorFleet, ValidatorNode } from '../kinds.ts';
-import { INSTANCE } from '../labels.ts';
+import { APP_NAME, INSTANCE } from '../labels.ts';
 
 /**
  * Reduces objects to what the controllers read before they are cached, and stores equal parts only once. With ten thousand
@@ -169,7 +169,11 @@ export function trimPod(pod: Existing<Pod>): Existing<Pod> {
   return {
     apiVersion,
     kind,
-    metadata: metadataOf(pod, ownerLabels(pod), only(pod.metadata.annotations, isOfOperator)),
+    metadata: metadataOf(
+      pod,
+      only(pod.metadata.labels, (name) => name === APP_NAME || OWNER_LABELS.includes(name)),
+      only(pod.metadata.annotations, isOfOperator),
+    ),
     spec: {
       ...(spec?.nodeName === undefined ? {} : { nodeName: text(spec.nodeName) }),
       ...(spec?.imagePullSecrets === undefined ? {} : { imagePullSecrets: shared(spec.imagePullSecrets) }),

@@ -2,7 +2,8 @@ import { ANNOTATIONS, FILES, MOUNTS, PORTS, STAKE_KEY_VARIABLE } from '../../../
 import { parseQuantity } from '../../../base/index.ts';
 import { ownerReference, type Pod } from '../../../kube/index.ts';
 import type { ValidatorNode } from '../../kinds.ts';
-import { names, PEER_ID, STAKE_KEY, validatorLabels } from '../../labels.ts';
+import { convictedLabels, names, PEER_ID, STAKE_KEY, validatorLabels } from '../../labels.ts';
+import { isConvicted } from '../../network/weights.ts';
 import { digestOf } from '../../reconcile/digest.ts';
 import { type DataVolume, dataVolumes, type ModelFiles } from './data-volumes.ts';
 import { keySecretName } from './key-secret.ts';
@@ -102,7 +103,7 @@ export function buildPod(node: ValidatorNode, setting: PodSetting, volume?: stri
     metadata: {
       name,
       ...(namespace === undefined ? {} : { namespace }),
-      labels: plan.labels,
+      labels: { ...plan.labels, ...(isConvicted(node) && convictedLabels) },
       annotations: {
         ...plan.annotations,
         // Not part of the hash, so that pods of earlier releases are not replaced for it.
